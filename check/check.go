@@ -5,55 +5,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// Stage is a step in the start of a cluster. Checks run in the order of their stages. The
-// first problem that stops a node determines its outcome, because Kafka gets no further.
-type Stage int
-
-// The stages, in the order in which they run.
-const (
-	// StageSelection decides which nodes are simulated. Its checks report nothing.
-	StageSelection Stage = iota + 1
-
-	StageConfiguration
-	StageDiskAccess
-	StageIdentity
-	StageMetadataLocation
-	StageFormatting
-	StageMetadataLog
-	StageComponentSettings // Kafka validates the TLS settings before it opens a key store
-	StageSecurity
-	StagePortConflicts
-	StageListeners
-	StageAuthorization
-
-	// The checks of StageQuorumState, StageVoters and StageElected run only if the cluster has
-	// no active controller.
-	StageQuorumState
-	StageVoters
-
-	// StageElection simulates the election, and reports nothing. Later stages can use
-	// Pass.Election and Pass.Metadata.
-	StageElection
-	StageElected
-
-	StageJoin
-
-	// StageOwnCopy sets Pass.Metadata if the election has not, and reports nothing.
-	StageOwnCopy
-	StageLoadLogs
-	StageOfflineDirectories
-	StageReplicas
-
-	// The remaining stages diagnose the present state, and can build on the findings of the
-	// simulation; see package health.
-	StageDiagnosis
-	StageLint
-	StageChanges
-
-	// StageMigration and the values after it order the checks of package migration.
-	StageMigration
-)
-
 // MetadataNeed describes which cluster metadata a check requires.
 type MetadataNeed int
 
@@ -75,10 +26,9 @@ type Check struct {
 	// Subject is a noun phrase for the list of checks that could not run, such as
 	// "the certificates". For EachNode, the framework appends "of node 1".
 	Subject string
-	Stage   Stage
 
 	// Rules is used only to generate documentation: the page of each listed rule names the
-	// commands that run this check. See [List.Reports].
+	// commands that run this check.
 	Rules []*finding.Rule
 
 	// Needs lists the kinds of facts without which the check cannot run. If one kind is unknown,
@@ -114,9 +64,10 @@ type Check struct {
 	// lists a [FailedGuard], which can make [start.DecideStart] block the node.
 	FindsHazards bool
 
-	// By default, EachNode is called for every node that is about to start. If an earlier
-	// check has predicted that the node will exit, the check looks for independent faults;
-	// see [Pass.ReportOnly] and [Node.MarkFaulty]. These fields change that selection.
+	// A health check's EachNode is called for nodes in any state. In the simulated start, it is
+	// called by default for every node that is about to start. If an earlier check has predicted
+	// that the node will exit, the check looks for independent faults; see [Pass.ReportOnly] and
+	// [Node.MarkFaulty]. These fields change that selection.
 	BrokersOnly   bool // omit the nodes without the broker role
 	IncludeFailed bool // treat the nodes that will exit like any other
 	IncludeReady  bool // add the nodes that are already running
@@ -135,29 +86,4 @@ func (c *Check) Reads() collect.Kinds {
 		kinds |= observedMetadataFacts
 	}
 	return kinds
-}
-
-// concernsElection reports whether a check applies only while there is no active controller.
-func (c *Check) concernsElection() bool {
-	return c.Stage == StageQuorumState || c.Stage == StageVoters || c.Stage == StageElected
-}
-
-// appliesTo reports whether the check's EachNode function is called for n.
-func (c *Check) appliesTo(n *Node) bool {
-	switch {
-	case c.BrokersOnly && !n.IsBroker():
-		return false
-	case n.Facts.Ready:
-		return c.IncludeReady
-	case c.IncludeFailed || !n.Exits():
-		return true
-	default:
-		// Whatever makes the node exit would also keep it from contacting other nodes.
-		return !c.involvesOtherNodes() && !n.IsFaulty(c.Needs)
-	}
-}
-
-// involvesOtherNodes reports whether a check examines how a node votes or joins the cluster.
-func (c *Check) involvesOtherNodes() bool {
-	return c.Stage >= StageQuorumState && c.Stage <= StageJoin
 }

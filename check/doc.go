@@ -11,7 +11,7 @@
 //	impact    what becomes unavailable while nodes are down
 //	disks     comparisons of log directories with the metadata, which the others share
 //
-// A check does not know which command runs it. A command chooses a [List] of checks,
+// A check does not know which command runs it. A command chooses a [Suite] of checks,
 // collects the facts that they need, and calls [Run].
 //
 // # Checks

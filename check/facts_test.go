@@ -1,7 +1,6 @@
 package check_test
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"reflect"
@@ -59,10 +58,10 @@ var kindNames = map[collect.Kinds]string{
 func TestEveryCheckDeclaresFacts(t *testing.T) {
 	checks := allChecks()
 	for _, stage := range zkmigration.Stages {
-		checks = append(checks, migration.Checks(stage)...)
+		checks = append(checks, migration.Checks(stage).All()...)
 	}
 	for _, c := range checks {
-		if c.Needs == 0 && c.Metadata == check.NoMetadata && !onlyPrepares(c) {
+		if c.Needs == 0 && c.Metadata == check.NoMetadata {
 			t.Errorf("%s sets neither Needs nor Metadata", functionName(c))
 		}
 		if c.Needs&c.Wants != 0 || (c.Needs|c.Wants)&c.Optional != 0 {
@@ -82,7 +81,7 @@ func TestEveryCheckDeclaresFacts(t *testing.T) {
 // TestChecksReadOnlyDeclaredFacts hides from each check the facts that it has not declared.
 // The check must report exactly what it reports with all facts.
 func TestChecksReadOnlyDeclaredFacts(t *testing.T) {
-	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.List) {
+	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.Suite) {
 		forgetter := scenario.NewForgetter(cluster)
 		complete := check.NewPass(cluster)
 		runHiding := func(hidden func(*check.Check) collect.Kinds) observation {
@@ -129,12 +128,9 @@ func TestChecksReadOnlyDeclaredFacts(t *testing.T) {
 func TestUnknownFacts(t *testing.T) {
 	reason := collect.Reason{Cause: collect.NotAvailable, Message: "the test has hidden a fact"}
 
-	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.List) {
+	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.Suite) {
 		forgetter := scenario.NewForgetter(cluster)
 		want := observe(cluster, checks, nil)
-		inOrder := slices.SortedStableFunc(slices.Values(checks), func(a, b *check.Check) int {
-			return cmp.Compare(a.Stage, b.Stage)
-		})
 
 		for kind, name := range kindNames {
 			partial := forgetter.Forget(withRelated(kind), reason)
@@ -142,10 +138,10 @@ func TestUnknownFacts(t *testing.T) {
 			mentionsReason := func(skipped finding.Skipped) bool { return skipped.Because == reason.Message }
 			namesItem := listKinds.Has(kind) && slices.ContainsFunc(got.report.NotChecked, mentionsReason)
 
-			for _, c := range inOrder {
+			for _, c := range checks.All() {
 				isSame := slices.Equal(got.problems(c), want.problems(c))
 				hasUnknownItem := namesItem && c.Reads().Has(kind)
-				usesFallback := kind == collect.KindLiveMetadata && c.Stage < check.StageDiagnosis
+				usesFallback := kind == collect.KindLiveMetadata && !slices.Contains(checks.Health, c)
 				isListed := got.isListed(c, kind, want) || isListedInSummary(c, partial, got.report)
 				if !isSame && !isListed && !hasUnknownItem && !usesFallback {
 					t.Errorf("without %s, %s reports %q and is not listed as not checked; want %q",
@@ -194,7 +190,7 @@ func withRelated(kind collect.Kinds) collect.Kinds {
 }
 
 // forEachRun calls test with the facts and the checks of each command in each scenario.
-func forEachRun(t *testing.T, test func(*testing.T, *collect.Cluster, check.List)) {
+func forEachRun(t *testing.T, test func(*testing.T, *collect.Cluster, check.Suite)) {
 	for _, s := range loadScenarios(t) {
 		for command, checks := range scenarioCommands {
 			hasSection := slices.ContainsFunc(s.archive.Files, func(section txtar.File) bool {
@@ -223,7 +219,7 @@ type observation struct {
 
 // observe runs checks. If around is not nil, it is called in place of each check's function.
 func observe(
-	cluster *collect.Cluster, checks check.List, around func(p *check.Pass, c *check.Check, run func()),
+	cluster *collect.Cluster, checks check.Suite, around func(p *check.Pass, c *check.Check, run func()),
 ) observation {
 	o := observation{
 		findings:  map[*check.Check][]finding.Finding{},
@@ -231,16 +227,15 @@ func observe(
 		stopsNode: map[*check.Check]bool{},
 		effects:   map[*check.Check]string{},
 	}
+	if around == nil {
+		around = func(_ *check.Pass, _ *check.Check, run func()) { run() }
+	}
 	call := func(p *check.Pass, c *check.Check, run func()) {
 		o.order = append(o.order, c)
 		before := slices.Clone(p.Findings)
 		skipsBefore := p.SkipCount()
 		exitingBefore := sliceutil.Filter(p.AllNodes, (*check.Node).Exits)
-		if around != nil {
-			around(p, c, run)
-		} else {
-			run()
-		}
+		around(p, c, run)
 
 		for _, f := range p.Findings {
 			if !slices.ContainsFunc(before, func(old finding.Finding) bool { return reflect.DeepEqual(f, old) }) {
@@ -255,7 +250,7 @@ func observe(
 			len(p.Hazards), len(p.Election.Candidates), p.Metadata != nil)
 	}
 
-	o.report = check.Run(cluster, sliceutil.Map(checks, func(original *check.Check) *check.Check {
+	watch := func(original *check.Check) *check.Check {
 		c := *original
 		if c.Cluster != nil {
 			c.Cluster = func(p *check.Pass) { call(p, original, func() { original.Cluster(p) }) }
@@ -263,7 +258,20 @@ func observe(
 			c.EachNode = func(p *check.Pass, n *check.Node) { call(p, original, func() { original.EachNode(p, n) }) }
 		}
 		return &c
-	}))
+	}
+	watched := check.Suite{Health: sliceutil.Map(checks.Health, watch)}
+	for _, phase := range checks.Start {
+		phase.Checks = sliceutil.Map(phase.Checks, watch)
+		if step := phase.Step; step != nil {
+			// A step must declare its facts too. An error in that shows in the checks that follow.
+			asCheck := &check.Check{Optional: step.Reads, Cluster: step.Run}
+			phase.Step = &check.Step{Subject: step.Subject, Reads: step.Reads, Run: func(p *check.Pass) {
+				around(p, asCheck, func() { step.Run(p) })
+			}}
+		}
+		watched.Start = append(watched.Start, phase)
+	}
+	o.report = check.Run(cluster, watched)
 	return o
 }
 
@@ -306,5 +314,5 @@ func (o observation) isListed(c *check.Check, kind collect.Kinds, complete obser
 
 // callCount returns how often a check's function was called.
 func (o observation) callCount(c *check.Check) int {
-	return len(o.order.Filter(func(called *check.Check) bool { return called == c }))
+	return len(sliceutil.Filter(o.order, func(called *check.Check) bool { return called == c }))
 }

@@ -67,7 +67,7 @@ func (p *Pass) listScope(s scope, reason collect.Reason) {
 func (p *Pass) listMissingWants(s scope) {
 	nodes := []*Node{s.node}
 	if s.node == nil {
-		nodes = append(nodes, p.nodesFor(s.check)...)
+		nodes = append(nodes, p.nodesInScope()...)
 	}
 	if reason, found := p.findUnknown(nodes, s.check.Wants); found {
 		p.listScope(s, reason)

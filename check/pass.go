@@ -27,7 +27,7 @@ type Pass struct {
 	// for, because they were not given or their metadata logs are unknown.
 	IsPartial bool
 
-	// Election and metadata are set from StageElected on. metadata is nil if there is no
+	// Election and Metadata are set by the step of the election. Metadata is nil if there is no
 	// leader, unless a node's own metadata log is used instead; see simulateElection.
 	Election       Election
 	Metadata       *image.Image
@@ -36,6 +36,9 @@ type Pass struct {
 	// Assumption is a clause that states what the current check takes for granted. While it
 	// is not empty, errors become warnings and do not change the outcome of a node.
 	Assumption string
+
+	// phase is the current part of the simulated start. It is nil during the health checks.
+	phase *Phase
 
 	// reportsOnly is true if ReportOnly was called for the current check and node.
 	reportsOnly bool

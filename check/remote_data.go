@@ -20,7 +20,7 @@ func (p *Pass) BestMetadata() *image.Image {
 }
 
 // MayHaveRemoteData reports whether a partition has records in remote storage, or whether
-// that is unknown. It must not be called before StageElected.
+// that is unknown. It must not be called before the election.
 func (p *Pass) MayHaveRemoteData(topicID clusterid.ID, partition int32) bool {
 	if p.remote == nil {
 		var dirs []*collect.Directory

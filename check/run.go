@@ -11,19 +11,57 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Run performs checks in the order of their stages. It does not modify cluster.
+// Run simulates the start of the nodes, and then runs the health checks. It does not modify cluster.
 //
 // The fixes may still contradict each other. Each policy ends with [finding.ApplyProhibitions],
 // because a policy can rewrite a fix or lift a prohibition.
-func Run(cluster *collect.Cluster, checks List) *Report {
+func Run(cluster *collect.Cluster, suite Suite) *Report {
 	p := NewPass(cluster)
-	for _, c := range checks.inOrder() {
-		if c.concernsElection() && cluster.LiveMetadata.Known() {
-			continue // the cluster already has an active controller
-		}
+	for _, phase := range suite.Start {
+		p.runPhase(phase)
+	}
+
+	p.phase = nil
+	for _, c := range suite.Health {
 		p.runCheck(c)
 	}
 	return p.buildReport()
+}
+
+// runPhase runs a part of the simulated start.
+func (p *Pass) runPhase(phase Phase) {
+	p.phase = &phase
+	if step := phase.Step; step != nil {
+		p.reportsOnly = false
+		p.runProtected(scope{check: &Check{Subject: step.Subject, FindsHazards: true}}, func() { step.Run(p) })
+	}
+
+	if phase.OnlyWithoutLeader && p.Cluster.LiveMetadata.Known() {
+		return
+	}
+	for _, c := range phase.Checks {
+		p.runCheck(c)
+	}
+}
+
+// isSimulating reports whether the current check is part of the simulated start.
+func (p *Pass) isSimulating() bool { return p.phase != nil }
+
+// appliesTo reports whether the EachNode function of the current check c is called for n.
+func (p *Pass) appliesTo(c *Check, n *Node) bool {
+	switch {
+	case c.BrokersOnly && !n.IsBroker():
+		return false
+	case !p.isSimulating():
+		return true
+	case n.Facts.Ready:
+		return c.IncludeReady
+	case c.IncludeFailed || !n.Exits():
+		return true
+	default:
+		// Whatever makes the node exit would also keep it from contacting other nodes.
+		return !p.phase.InvolvesOtherNodes && !n.IsFaulty(c.Needs)
+	}
 }
 
 // runCheck runs a check for the whole cluster, or for each node to which it applies.
@@ -34,17 +72,17 @@ func (p *Pass) runCheck(c *Check) {
 	}
 
 	// A check that compares the settings of nodes must not mistake a layout for a configuration.
-	nodes := p.nodesFor(c)
+	nodes := p.nodesInScope()
 	unconfigured := sliceutil.Reject(nodes, func(n *Node) bool { return n.Facts.HasConfigFile() })
 	if c.Needs.Has(collect.KindConfig) && len(unconfigured) > 0 {
 		defer p.hideNodes(unconfigured)()
 	}
 
 	for _, n := range nodes {
-		if !c.appliesTo(n) {
+		if !p.appliesTo(c, n) {
 			continue
 		}
-		p.reportsOnly = n.Exits() && !c.IncludeFailed
+		p.reportsOnly = p.isSimulating() && n.Exits() && !c.IncludeFailed
 		p.runWithInputs(scope{check: c, node: n}, p.nodeInputs(c, n), func() { c.EachNode(p, n) })
 	}
 }
@@ -57,7 +95,7 @@ func (p *Pass) runClusterCheck(c *Check) {
 
 	var hidden []*Node
 	if inputs.certainty != collect.Unknown {
-		for _, n := range p.nodesFor(c) {
+		for _, n := range p.nodesInScope() {
 			certainty, reason := p.Cluster.Certainty(n.Facts, c.Needs)
 			switch {
 			case certainty == collect.Unknown:
@@ -188,7 +226,7 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.
 			}
 			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
 		}
-		if c.Stage >= StageDiagnosis && p.Cluster.LiveMetadata.Reason.Cause != collect.NotCollected {
+		if !p.isSimulating() && p.Cluster.LiveMetadata.Reason.Cause != collect.NotCollected {
 			return collect.Unknown, p.whyMetadataIsUnobserved()
 		}
 		if reason, found := p.findUnknown(p.Nodes, collect.KindMetadataLog); found {
@@ -300,10 +338,10 @@ func (p *Pass) finalOutcome(n *Node) Outcome {
 	}
 }
 
-// nodesFor returns the nodes that a check may apply to.
-func (p *Pass) nodesFor(c *Check) []*Node {
-	if c.Stage >= StageDiagnosis {
-		return p.GivenNodes
+// nodesInScope returns the nodes that the current check may apply to.
+func (p *Pass) nodesInScope() []*Node {
+	if p.isSimulating() {
+		return p.AllNodes
 	}
-	return p.AllNodes
+	return p.GivenNodes
 }

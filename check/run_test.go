@@ -76,10 +76,11 @@ func TestFrameworkHandlesUncertainty(t *testing.T) {
 
 			// A later check must run in every case, without inheriting the assumption.
 			laterCheckRan := false
-			report := check.Run(cluster, check.List{
+			checks := check.List{
 				{Needs: collect.KindVersion, FindsHazards: true, EachNode: test.run},
 				{Cluster: func(p *check.Pass) { laterCheckRan = p.Assumption == "" }},
-			})
+			}
+			report := check.Run(cluster, check.Suite{Start: []check.Phase{{Checks: checks}}})
 
 			got := result{
 				hazards:      len(report.Hazards),

@@ -32,7 +32,7 @@ type scenarioFile struct {
 }
 
 // scenarioCommands maps the first word of a section's name to the checks that it runs.
-var scenarioCommands = map[string]func() check.List{
+var scenarioCommands = map[string]func() check.Suite{
 	"ensure":    start.NodeChecks,
 	"preflight": start.ClusterChecks,
 	"doctor":    health.Checks,
@@ -59,7 +59,7 @@ func allChecks() check.List {
 	var all check.List
 	for _, command := range slices.Sorted(maps.Keys(scenarioCommands)) {
 		isNew := func(c *check.Check) bool { return !slices.Contains(all, c) }
-		all = append(all, scenarioCommands[command]().Filter(isNew)...)
+		all = append(all, scenarioCommands[command]().Filter(isNew).All()...)
 	}
 	return all
 }
@@ -126,11 +126,10 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// TestEveryCheckHasAScenario fails if a registered check reports no finding in any
-// scenario.
+// TestEveryCheckHasAScenario fails if a listed check reports no finding in any scenario.
 func TestEveryCheckHasAScenario(t *testing.T) {
 	hasReported := map[*check.Check]bool{}
-	run := func(cluster *collect.Cluster, checks check.List) *check.Report {
+	run := func(cluster *collect.Cluster, checks check.Suite) *check.Report {
 		o := observe(cluster, checks, nil)
 		for c := range o.findings {
 			hasReported[c] = true
@@ -147,15 +146,10 @@ func TestEveryCheckHasAScenario(t *testing.T) {
 	}
 
 	for _, c := range allChecks() {
-		if !hasReported[c] && !onlyPrepares(c) {
+		if !hasReported[c] {
 			t.Errorf("%s reports no finding in any scenario", functionName(c))
 		}
 	}
-}
-
-// onlyPrepares reports whether a check merely sets up the state for later ones.
-func onlyPrepares(c *check.Check) bool {
-	return c.Stage == check.StageSelection || c.Stage == check.StageElection || c.Stage == check.StageOwnCopy
 }
 
 // functionName returns the name of the function that implements a check.
@@ -169,7 +163,7 @@ func functionName(c *check.Check) string {
 
 // run returns the result of a command line such as "ensure --strict".
 func (s *scenarioFile) run(
-	t *testing.T, commandLine string, run func(*collect.Cluster, check.List) *check.Report,
+	t *testing.T, commandLine string, run func(*collect.Cluster, check.Suite) *check.Report,
 ) string {
 	words := strings.Fields(commandLine)
 	command := words[0]

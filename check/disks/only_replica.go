@@ -57,7 +57,8 @@ func (c Cluster) onlyReplicaAdvice(broker int32) finding.Fix {
 
 	targets := activeBrokers(c.Metadata)
 	if len(targets) == 0 {
-		return fix.Thenf("To restore writes, start another broker, then run 'kraftctl doctor' again.")
+		return fix.Thenf("To restore writes, start another broker, then run 'kraftctl doctor' again.").
+			Does(finding.StartOthers(broker))
 	}
 
 	fix = fix.Thenf("Decide whether to restore writes with a reassignment and an unclean leader election. The "+

@@ -36,23 +36,22 @@ var everyoneDenied = finding.Register(finding.Rule{
 	Fix: "Remove the ACL with kafka-acls.sh.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the permissions of the brokers",
-		Rules:   []*finding.Rule{brokersLockedOut},
-		Needs:   collect.KindConfig,
-		Wants:   collect.KindReadiness | collect.KindLiveMetadata | collect.KindLeader,
-		Optional: collect.KindStores | collect.KindStoredMetadata | collect.KindMetadataLog |
-			collect.KindRecentChanges,
-		Cluster: checkBrokerPermissions,
-	})
-	register(check.Check{
-		Subject:  "the ACLs",
-		Rules:    []*finding.Rule{everyoneDenied},
-		Optional: collect.KindRecentChanges,
-		Metadata: check.ObservedMetadata,
-		Cluster:  checkDenyAllACLs,
-	})
+var brokerPermissionsCheck = &check.Check{
+	Subject: "the permissions of the brokers",
+	Rules:   []*finding.Rule{brokersLockedOut},
+	Needs:   collect.KindConfig,
+	Wants:   collect.KindReadiness | collect.KindLiveMetadata | collect.KindLeader,
+	Optional: collect.KindStores | collect.KindStoredMetadata | collect.KindMetadataLog |
+		collect.KindRecentChanges,
+	Cluster: checkBrokerPermissions,
+}
+
+var denyAllACLsCheck = &check.Check{
+	Subject:  "the ACLs",
+	Rules:    []*finding.Rule{everyoneDenied},
+	Optional: collect.KindRecentChanges,
+	Metadata: check.ObservedMetadata,
+	Cluster:  checkDenyAllACLs,
 }
 
 // checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. The

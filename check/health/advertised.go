@@ -22,13 +22,11 @@ var advertisedAddress = finding.Register(finding.Rule{
 	Fix: "Correct advertised.listeners on the broker, or fix name resolution on the machine that cannot reach it.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "advertised broker addresses",
-		Needs:    collect.KindAdvertised,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | nodestate.Kinds,
-		Cluster:  checkAdvertisedAddresses,
-	})
+var advertisedAddressesCheck = &check.Check{
+	Subject:  "advertised broker addresses",
+	Needs:    collect.KindAdvertised,
+	Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | nodestate.Kinds,
+	Cluster:  checkAdvertisedAddresses,
 }
 
 // isWrongAddress reports whether a failed connection shows a mistake in advertised.listeners, even

@@ -20,14 +20,12 @@ var advertisedHostUnknown = finding.Register(finding.Rule{
 	Fix: "Correct the host name in advertised.listeners and restart the broker, or add the name to DNS.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the advertised host names",
-		Rules:    []*finding.Rule{advertisedHostUnknown},
-		Needs:    collect.KindAdvertisedHosts,
-		Optional: collect.KindAdvertised | collect.KindConfig,
-		Cluster:  checkHostsResolve,
-	})
+var hostsResolveCheck = &check.Check{
+	Subject:  "the advertised host names",
+	Rules:    []*finding.Rule{advertisedHostUnknown},
+	Needs:    collect.KindAdvertisedHosts,
+	Optional: collect.KindAdvertised | collect.KindConfig,
+	Cluster:  checkHostsResolve,
 }
 
 // checkHostsResolve reports an advertised host name that does not resolve, provided that

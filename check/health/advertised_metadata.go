@@ -29,14 +29,12 @@ var replicationRules = []*finding.Rule{
 	&validate.AdvertisedLocalhost.Rule,
 }
 
-func init() {
-	register(check.Check{
-		Subject:  "the endpoints in the metadata",
-		Rules:    []*finding.Rule{controllerAddressUnusable},
-		Metadata: check.ObservedMetadata,
-		Optional: collect.KindConfig,
-		Cluster:  checkRegisteredEndpoints,
-	})
+var registeredEndpointsCheck = &check.Check{
+	Subject:  "the endpoints in the metadata",
+	Rules:    []*finding.Rule{controllerAddressUnusable},
+	Metadata: check.ObservedMetadata,
+	Optional: collect.KindConfig,
+	Cluster:  checkRegisteredEndpoints,
 }
 
 // checkRegisteredEndpoints compares the endpoints in the metadata, as validate compares those in files.

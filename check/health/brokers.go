@@ -40,16 +40,14 @@ var ReplicasNotInSync = finding.Register(finding.Rule{
 	Fix:      "Unless the broker has just started, check its server log for disk and authentication errors.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: string(check.AreaPartitions),
-		Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
-		Optional: nodestate.Kinds | collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
-			collect.KindRecentChanges | collect.KindServerLogs | collect.KindDirectories | collect.KindReplicas |
-			collect.KindMetadataLog,
-		Metadata: check.ObservedMetadata,
-		Cluster:  checkBrokers,
-	})
+var brokersCheck = &check.Check{
+	Subject: string(check.AreaPartitions),
+	Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
+	Optional: nodestate.Kinds | collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
+		collect.KindRecentChanges | collect.KindServerLogs | collect.KindDirectories | collect.KindReplicas |
+		collect.KindMetadataLog,
+	Metadata: check.ObservedMetadata,
+	Cluster:  checkBrokers,
 }
 
 // brokerHealth is the state of the brokers and partitions that the report functions of

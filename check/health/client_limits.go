@@ -21,15 +21,13 @@ var rejectsClients = finding.Register(finding.Rule{
 	Fix: "Change the limit in the broker's configuration file and restart the broker, or reconfigure the clients.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the limits of the running brokers",
-		Rules:    []*finding.Rule{rejectsClients},
-		Optional: collect.KindStoredMetadata,
-		Needs:    collect.KindRemoteConfigs,
-		Wants:    collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindLeader,
-		Cluster:  checkClientLimits,
-	})
+var clientLimitsCheck = &check.Check{
+	Subject:  "the limits of the running brokers",
+	Rules:    []*finding.Rule{rejectsClients},
+	Optional: collect.KindStoredMetadata,
+	Needs:    collect.KindRemoteConfigs,
+	Wants:    collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindLeader,
+	Cluster:  checkClientLimits,
 }
 
 // clientBound is a static broker configuration that bounds a setting of the clients.

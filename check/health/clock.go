@@ -19,13 +19,11 @@ var clockSkew = finding.Register(finding.Rule{
 	Fix: "Enable time synchronization on the machine whose clock is wrong, for example with timedatectl.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the clocks",
-		Rules:   []*finding.Rule{clockSkew},
-		Needs:   collect.KindLeader,
-		Cluster: checkClock,
-	})
+var clockCheck = &check.Check{
+	Subject: "the clocks",
+	Rules:   []*finding.Rule{clockSkew},
+	Needs:   collect.KindLeader,
+	Cluster: checkClock,
 }
 
 // tolerableClockSkew is the largest clock difference that is not reported.

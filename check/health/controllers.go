@@ -44,36 +44,37 @@ var damagedLeader = finding.Register(finding.Rule{
 		"compare' on all of them, to find an intact metadata log.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the controllers",
-		Needs:   collect.KindQuorum,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | collect.KindDirectories |
-			collect.KindMetadataLog | nodestate.Kinds,
-		Cluster: checkControllersRespond,
-	})
-	register(check.Check{
-		Subject: "the voters",
-		Needs:   collect.KindQuorum,
-		Wants: collect.KindConfig | collect.KindVoters | collect.KindMetadataLog | collect.KindReadiness |
-			collect.KindLeader,
-		Optional: collect.KindDirectories | collect.KindReplicas | collect.KindIntent,
-		Cluster:  checkControllersHaveVoters,
-	})
-	register(check.Check{
-		Subject: "the controller quorum",
-		Needs:   collect.KindQuorum | collect.KindLeader,
-		Optional: collect.KindAdvertised | collect.KindMetadataLog | collect.KindVersion |
-			nodestate.Kinds&^collect.KindLeader,
-		Cluster: checkQuorumHealth,
-	})
-	register(check.Check{
-		Subject:  "the metadata log of the active controller",
-		Needs:    collect.KindQuorum,
-		Wants:    collect.KindLeader,
-		Optional: collect.KindLiveMetadata,
-		Cluster:  checkLeaderMetadata,
-	})
+var controllersRespondCheck = &check.Check{
+	Subject: "the controllers",
+	Needs:   collect.KindQuorum,
+	Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | collect.KindDirectories |
+		collect.KindMetadataLog | nodestate.Kinds,
+	Cluster: checkControllersRespond,
+}
+
+var controllersHaveVotersCheck = &check.Check{
+	Subject: "the voters",
+	Needs:   collect.KindQuorum,
+	Wants: collect.KindConfig | collect.KindVoters | collect.KindMetadataLog | collect.KindReadiness |
+		collect.KindLeader,
+	Optional: collect.KindDirectories | collect.KindReplicas | collect.KindIntent,
+	Cluster:  checkControllersHaveVoters,
+}
+
+var quorumHealthCheck = &check.Check{
+	Subject: "the controller quorum",
+	Needs:   collect.KindQuorum | collect.KindLeader,
+	Optional: collect.KindAdvertised | collect.KindMetadataLog | collect.KindVersion |
+		nodestate.Kinds&^collect.KindLeader,
+	Cluster: checkQuorumHealth,
+}
+
+var leaderMetadataCheck = &check.Check{
+	Subject:  "the metadata log of the active controller",
+	Needs:    collect.KindQuorum,
+	Wants:    collect.KindLeader,
+	Optional: collect.KindLiveMetadata,
+	Cluster:  checkLeaderMetadata,
 }
 
 // nodeOfQuery returns the node whose configuration kraftctl used to query the controllers. It

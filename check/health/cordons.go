@@ -24,14 +24,12 @@ var tooManyCordons = finding.Register(finding.Rule{
 	Fix: "Remove cordoned.log.dirs from enough brokers, or add more brokers.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the cordoned log directories",
-		Rules:    []*finding.Rule{tooManyCordons},
-		Optional: collect.KindConfig | collect.KindRunningConfig | collect.KindRemoteConfigs,
-		Metadata: check.ObservedMetadata,
-		Cluster:  checkCordons,
-	})
+var cordonsCheck = &check.Check{
+	Subject:  "the cordoned log directories",
+	Rules:    []*finding.Rule{tooManyCordons},
+	Optional: collect.KindConfig | collect.KindRunningConfig | collect.KindRemoteConfigs,
+	Metadata: check.ObservedMetadata,
+	Cluster:  checkCordons,
 }
 
 const (

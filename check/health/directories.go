@@ -6,13 +6,11 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-func init() {
-	register(check.Check{
-		Subject:  "the disks",
-		Needs:    collect.KindDisks,
-		Optional: check.DiskFacts,
-		EachNode: checkDisksAreWritable,
-	})
+var disksAreWritableCheck = &check.Check{
+	Subject:  "the disks",
+	Needs:    collect.KindDisks,
+	Optional: check.DiskFacts,
+	EachNode: checkDisksAreWritable,
 }
 
 // checkDisksAreWritable reports full and inaccessible log directories. Unlike

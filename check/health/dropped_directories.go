@@ -13,15 +13,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-func init() {
-	register(check.Check{
-		Subject: "the log directories",
-		Needs:   collect.KindLiveMetadata,
-		Optional: collect.KindConfig | collect.KindDisks | collect.KindDirectories | collect.KindReplicas |
-			collect.KindBrokerProbes,
-		BrokersOnly: true,
-		EachNode:    checkDroppedDirectories,
-	})
+var droppedDirectoriesCheck = &check.Check{
+	Subject: "the log directories",
+	Needs:   collect.KindLiveMetadata,
+	Optional: collect.KindConfig | collect.KindDisks | collect.KindDirectories | collect.KindReplicas |
+		collect.KindBrokerProbes,
+	BrokersOnly: true,
+	EachNode:    checkDroppedDirectories,
 }
 
 // checkDroppedDirectories reports a broker that runs without some of its log directories.
@@ -97,5 +95,5 @@ func simulateRestart(cluster *collect.Cluster, running *collect.Node) *check.Rep
 	alone := *cluster
 	alone.Nodes = []*collect.Node{&stopped}
 
-	return check.Run(&alone, Checks().Filter(func(c *check.Check) bool { return c.Stage < check.StageDiagnosis }))
+	return check.Run(&alone, simulatedStart())
 }

@@ -23,15 +23,13 @@ var NodeRunsTwice = finding.Register(finding.Rule{
 	HelpTopic: "returned-nodes",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "repeated elections, fencing and ISR changes",
-		Rules:    []*finding.Rule{NodeRunsTwice},
-		Needs:    collect.KindRecentChanges,
-		Wants:    collect.KindLiveMetadata | collect.KindLeader,
-		Optional: collect.KindStoredMetadata | collect.KindMetadataLog,
-		Cluster:  checkDuplicateProcesses,
-	})
+var duplicateProcessesCheck = &check.Check{
+	Subject:  "repeated elections, fencing and ISR changes",
+	Rules:    []*finding.Rule{NodeRunsTwice},
+	Needs:    collect.KindRecentChanges,
+	Wants:    collect.KindLiveMetadata | collect.KindLeader,
+	Optional: collect.KindStoredMetadata | collect.KindMetadataLog,
+	Cluster:  checkDuplicateProcesses,
 }
 
 // checkDuplicateProcesses reports the node IDs for which an earlier incarnation has registered again.

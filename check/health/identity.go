@@ -43,28 +43,28 @@ var partitionRecreated = finding.Register(finding.Rule{
 		"'kraftctl preflight' before you start the broker.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the registrations of the controllers",
-		Rules:    []*finding.Rule{controllerUnregistered},
-		Metadata: check.ObservedMetadata,
-		Optional: collect.KindMetadataLog | collect.KindSecondLook,
-		Cluster:  checkControllersRegistered,
-	})
-	register(check.Check{
-		Subject:  "the changes to topics",
-		Rules:    []*finding.Rule{partitionRecreated},
-		Needs:    collect.KindRecentChanges,
-		Wants:    collect.KindLiveMetadata | collect.KindLeader,
-		Optional: collect.KindStoredMetadata | collect.KindMetadataLog,
-		Cluster:  checkAbandonedReplicas,
-	})
-	register(check.Check{
-		Subject: "whether the running nodes have the same metadata history",
-		Needs:   collect.KindLogComparison,
-		Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindMetadataLog | collect.KindDirectories,
-		Cluster: checkSharedHistory,
-	})
+var controllersRegisteredCheck = &check.Check{
+	Subject:  "the registrations of the controllers",
+	Rules:    []*finding.Rule{controllerUnregistered},
+	Metadata: check.ObservedMetadata,
+	Optional: collect.KindMetadataLog | collect.KindSecondLook,
+	Cluster:  checkControllersRegistered,
+}
+
+var abandonedReplicasCheck = &check.Check{
+	Subject:  "the changes to topics",
+	Rules:    []*finding.Rule{partitionRecreated},
+	Needs:    collect.KindRecentChanges,
+	Wants:    collect.KindLiveMetadata | collect.KindLeader,
+	Optional: collect.KindStoredMetadata | collect.KindMetadataLog,
+	Cluster:  checkAbandonedReplicas,
+}
+
+var sharedHistoryCheck = &check.Check{
+	Subject: "whether the running nodes have the same metadata history",
+	Needs:   collect.KindLogComparison,
+	Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindMetadataLog | collect.KindDirectories,
+	Cluster: checkSharedHistory,
 }
 
 // blameVotersWithOtherDisks makes an error of each warning about a running controller that cannot

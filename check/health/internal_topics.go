@@ -18,14 +18,12 @@ var tooFewBrokersRules = []*finding.Rule{
 	&validate.ReplicationFactorExceedsBrokers.Rule,
 }
 
-func init() {
-	register(check.Check{
-		Subject:  "the internal topics",
-		Needs:    collect.KindConfig,
-		Optional: collect.KindRemoteConfigs,
-		Metadata: check.ObservedMetadata,
-		Cluster:  checkInternalTopics,
-	})
+var internalTopicsCheck = &check.Check{
+	Subject:  "the internal topics",
+	Needs:    collect.KindConfig,
+	Optional: collect.KindRemoteConfigs,
+	Metadata: check.ObservedMetadata,
+	Cluster:  checkInternalTopics,
 }
 
 // internalTopics are created when a client first uses their feature.

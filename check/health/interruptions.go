@@ -54,15 +54,13 @@ var repeatedISRChanges = finding.Register(finding.Rule{
 		"leaders.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "repeated elections, fencing and ISR changes",
-		Rules:    []*finding.Rule{repeatedElections, repeatedFencing, repeatedISRChanges},
-		Needs:    collect.KindRecentChanges,
-		Wants:    collect.KindLiveMetadata | collect.KindLeader,
-		Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindConfig,
-		Cluster:  checkInterruptions,
-	})
+var interruptionsCheck = &check.Check{
+	Subject:  "repeated elections, fencing and ISR changes",
+	Rules:    []*finding.Rule{repeatedElections, repeatedFencing, repeatedISRChanges},
+	Needs:    collect.KindRecentChanges,
+	Wants:    collect.KindLiveMetadata | collect.KindLeader,
+	Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindConfig,
+	Cluster:  checkInterruptions,
 }
 
 const (

@@ -21,15 +21,13 @@ var idleBroker = finding.Register(finding.Rule{
 		"kafka-reassign-partitions.sh.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the distribution of the leaders",
-		Rules:   []*finding.Rule{idleBroker},
-		Needs:   collect.KindLiveMetadata,
-		Optional: collect.KindStoredMetadata | collect.KindLeader | collect.KindRemoteConfigs |
-			collect.KindRunningConfig,
-		Cluster: checkLeadership,
-	})
+var leadershipCheck = &check.Check{
+	Subject: "the distribution of the leaders",
+	Rules:   []*finding.Rule{idleBroker},
+	Needs:   collect.KindLiveMetadata,
+	Optional: collect.KindStoredMetadata | collect.KindLeader | collect.KindRemoteConfigs |
+		collect.KindRunningConfig,
+	Cluster: checkLeadership,
 }
 
 // minPartitionsPerBroker is the average from which an idle broker cannot be chance.

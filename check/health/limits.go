@@ -27,25 +27,23 @@ var blockingValue = finding.Register(finding.Rule{
 	Fix: "Use kafka-configs.sh to restore the previous value, or to delete the config or quota.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the dynamic configurations and quotas",
-		Rules:    []*finding.Rule{blockingValue},
-		Optional: collect.KindRecentChanges | collect.KindReadiness,
-		Metadata: check.ObservedMetadata,
-		Cluster:  checkLimits,
-	})
-	register(check.Check{
-		Subject: "the readiness",
-		Rules:   []*finding.Rule{blockingValue},
-		Needs:   collect.KindReadiness,
-		Wants:   collect.KindLeader | collect.KindLiveMetadata,
-		Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindConfig |
-			collect.KindRecentChanges,
-		BrokersOnly:   true,
-		IncludeFailed: true,
-		EachNode:      checkConnectionLimit,
-	})
+var limitsCheck = &check.Check{
+	Subject:  "the dynamic configurations and quotas",
+	Rules:    []*finding.Rule{blockingValue},
+	Optional: collect.KindRecentChanges | collect.KindReadiness,
+	Metadata: check.ObservedMetadata,
+	Cluster:  checkLimits,
+}
+
+var connectionLimitCheck = &check.Check{
+	Subject: "the readiness",
+	Rules:   []*finding.Rule{blockingValue},
+	Needs:   collect.KindReadiness,
+	Wants:   collect.KindLeader | collect.KindLiveMetadata,
+	Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindConfig |
+		collect.KindRecentChanges,
+	BrokersOnly: true,
+	EachNode:    checkConnectionLimit,
 }
 
 // maxValueFindings limits the findings when the same mistake was made for many topics.

@@ -15,14 +15,12 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func init() {
-	register(check.Check{
-		Subject:  "configurations",
-		Stage:    check.StageLint,
-		Needs:    collect.KindLint,
-		Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindMetadataLog,
-		Cluster:  checkLint,
-	})
+// LintCheck reports the results of the linter.
+var LintCheck = &check.Check{
+	Subject:  "configurations",
+	Needs:    collect.KindLint,
+	Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindMetadataLog,
+	Cluster:  checkLint,
 }
 
 // advertisingRules concern only clients, so they never explain why a node is not running.

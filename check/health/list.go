@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -9,36 +8,68 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-// registered holds the checks of this package in the order of their registration.
-var registered check.List
-
-// register adds a check to [Checks]. The check applies to nodes in any state. Call it
-// from the init function of the check's file.
-func register(c check.Check) {
-	c.Stage = cmp.Or(c.Stage, check.StageDiagnosis)
-	c.IncludeReady = true
-	c.IncludeFailed = true
-	registered = append(registered, &c)
+// checks lists the checks of this package. They are independent, so their order has no effect.
+var checks = check.List{
+	mutualTrustCheck,
+	brokerPermissionsCheck,
+	denyAllACLsCheck,
+	advertisedAddressesCheck,
+	hostsResolveCheck,
+	registeredEndpointsCheck,
+	brokersCheck,
+	clientLimitsCheck,
+	clockCheck,
+	controllersRespondCheck,
+	controllersHaveVotersCheck,
+	quorumHealthCheck,
+	leaderMetadataCheck,
+	cordonsCheck,
+	disksAreWritableCheck,
+	droppedDirectoriesCheck,
+	duplicateProcessesCheck,
+	controllersRegisteredCheck,
+	abandonedReplicasCheck,
+	sharedHistoryCheck,
+	internalTopicsCheck,
+	interruptionsCheck,
+	leadershipCheck,
+	limitsCheck,
+	connectionLimitCheck,
+	majoritySurvivesCheck,
+	negativeLagCheck,
+	podsAndVolumesCheck,
+	readinessCheck,
+	reassignmentsCheck,
+	ownBrokerListenerCheck,
+	replicaInventoryCheck,
+	offlineReplicasCheck,
+	reportedSettingsCheck,
+	runningConfigCheck,
+	runningDynamicConfigsCheck,
+	reportedLogDirsCheck,
+	servedCertificatesCheck,
+	serverLogCheck,
+	unattributedLogsCheck,
+	strimziCheck,
+	timestampsCheck,
+	topicChangesCheck,
+	transactionsCheck,
+	LintCheck,
+	recentChangesCheck,
 }
 
-// Checks returns the checks of what is wrong now. They include the simulated start of the
+// Checks returns the checks of what is wrong now. They follow the simulated start of the
 // nodes that are not ready, which often shows why.
-func Checks() check.List {
-	return slices.Concat(start.ChecksAfterLint(), registered)
+func Checks() check.Suite {
+	return check.Suite{Start: simulatedStart().Start, Health: checks}
 }
 
-// LintChecks returns the checks that report the results of the linter.
-func LintChecks() check.List {
-	return registered.Filter(func(c *check.Check) bool { return c.Stage == check.StageLint })
-}
-
-func init() {
-	register(check.Check{
-		Subject:  "the node IDs",
-		Stage:    check.StageSelection,
-		Optional: collect.KindConfig,
-		Cluster:  excludeUnidentifiedNodes,
-	})
+// simulatedStart returns the part of [Checks] that predicts what the nodes do when they start.
+func simulatedStart() check.Suite {
+	selection := check.Phase{
+		Step: &check.Step{Subject: "the node IDs", Reads: collect.KindConfig, Run: excludeUnidentifiedNodes},
+	}
+	return check.Suite{Start: slices.Insert(start.ChecksAfterLint().Start, 0, selection)}
 }
 
 // excludeUnidentifiedNodes removes the nodes whose files lack a valid node.id from the

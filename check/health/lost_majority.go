@@ -22,15 +22,13 @@ import (
 )
 
 // The check amends the findings of checkControllersRespond, which is registered earlier.
-func init() {
-	register(check.Check{
-		Subject: "the voters",
-		Needs:   collect.KindDirectories,
-		Wants: collect.KindConfig | collect.KindVoters | collect.KindMetadataLog | collect.KindReadiness |
-			collect.KindLeader,
-		Optional: collect.KindQuorum | collect.KindLiveMetadata | collect.KindPods,
-		Cluster:  checkMajoritySurvives,
-	})
+var majoritySurvivesCheck = &check.Check{
+	Subject: "the voters",
+	Needs:   collect.KindDirectories,
+	Wants: collect.KindConfig | collect.KindVoters | collect.KindMetadataLog | collect.KindReadiness |
+		collect.KindLeader,
+	Optional: collect.KindQuorum | collect.KindLiveMetadata | collect.KindPods,
+	Cluster:  checkMajoritySurvives,
 }
 
 const lostQuorumTopic = "lost-quorum"

@@ -6,15 +6,12 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-func init() {
-	// For nodes that are about to start, the simulation reports the consequences of a
-	// rejected certificate instead.
-	register(check.Check{
-		Subject: "whether the nodes trust each other's certificates",
-		Stage:   check.StageSecurity,
-		Needs:   collect.KindConfig | collect.KindStores,
-		Cluster: checkMutualTrust,
-	})
+// For nodes that are about to start, the simulation reports the consequences of a
+// rejected certificate instead.
+var mutualTrustCheck = &check.Check{
+	Subject: "whether the nodes trust each other's certificates",
+	Needs:   collect.KindConfig | collect.KindStores,
+	Cluster: checkMutualTrust,
 }
 
 // checkMutualTrust reports each certificate that another node rejects, once per server.

@@ -22,14 +22,12 @@ var negativeLag = finding.Register(finding.Rule{
 	Fix: "Pause the producers, and reset the group to the offset at which the partition continued.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the offsets of consumer groups",
-		Rules:    []*finding.Rule{negativeLag},
-		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-		Optional: collect.KindStoredMetadata | collect.KindLeader,
-		Cluster:  checkNegativeLag,
-	})
+var negativeLagCheck = &check.Check{
+	Subject:  "the offsets of consumer groups",
+	Rules:    []*finding.Rule{negativeLag},
+	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+	Optional: collect.KindStoredMetadata | collect.KindLeader,
+	Cluster:  checkNegativeLag,
 }
 
 // maxListedGroupOffsets keeps the finding within one screen.

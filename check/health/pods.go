@@ -46,13 +46,11 @@ var podNotReady = finding.Register(finding.Rule{
 		"If the pod still does not become ready, run 'kubectl describe pod'.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the pods",
-		Needs:    collect.KindPods,
-		Optional: collect.KindDirectories | collect.KindLeader | collect.KindMetadataLog | collect.KindVoters,
-		Cluster:  checkPodsAndVolumes,
-	})
+var podsAndVolumesCheck = &check.Check{
+	Subject:  "the pods",
+	Needs:    collect.KindPods,
+	Optional: collect.KindDirectories | collect.KindLeader | collect.KindMetadataLog | collect.KindVoters,
+	Cluster:  checkPodsAndVolumes,
 }
 
 // checkPodsAndVolumes reports the pods that are not ready, the faults in their logs, and the loss of

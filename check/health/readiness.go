@@ -16,13 +16,11 @@ var notReady = finding.Register(finding.Rule{
 		"'kraftctl ready' to check again.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the readiness",
-		Needs:    collect.KindReadiness,
-		Optional: nodestate.Kinds &^ collect.KindReadiness,
-		EachNode: checkReadiness,
-	})
+var readinessCheck = &check.Check{
+	Subject:  "the readiness",
+	Needs:    collect.KindReadiness,
+	Optional: nodestate.Kinds &^ collect.KindReadiness,
+	EachNode: checkReadiness,
 }
 
 // checkReadiness reports a node that is stopped, is not ready, or rejects its own

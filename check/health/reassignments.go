@@ -23,14 +23,12 @@ var stalledReassignment = finding.Register(finding.Rule{
 	Fix:      "Raise the replication throttle. Without a throttle, check the server log of the new replica's broker.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the reassignments",
-		Rules:    []*finding.Rule{stalledReassignment},
-		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-		Optional: collect.KindSecondLook | collect.KindLeader,
-		Cluster:  checkReassignments,
-	})
+var reassignmentsCheck = &check.Check{
+	Subject:  "the reassignments",
+	Rules:    []*finding.Rule{stalledReassignment},
+	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+	Optional: collect.KindSecondLook | collect.KindLeader,
+	Cluster:  checkReassignments,
 }
 
 // A throttled follower fetches in bursts, and can pause for longer than the time between two

@@ -28,17 +28,14 @@ var suspectChange = finding.Register(finding.Rule{
 	Fix: "Revert the change, then run 'kraftctl doctor' again.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the recent changes",
-		Rules:   []*finding.Rule{suspectChange, clientChange},
-		Stage:   check.StageChanges,
-		Needs:   collect.KindRecentChanges,
-		Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindConfig,
-		Optional: collect.KindMetadataLog | collect.KindServerLogs |
-			nodestate.Kinds&^(collect.KindLiveMetadata|collect.KindLeader),
-		Cluster: checkRecentChanges,
-	})
+var recentChangesCheck = &check.Check{
+	Subject: "the recent changes",
+	Rules:   []*finding.Rule{suspectChange, clientChange},
+	Needs:   collect.KindRecentChanges,
+	Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindConfig,
+	Optional: collect.KindMetadataLog | collect.KindServerLogs |
+		nodestate.Kinds&^(collect.KindLiveMetadata|collect.KindLeader),
+	Cluster: checkRecentChanges,
 }
 
 const (

@@ -97,14 +97,12 @@ func checkOwnBrokerListener(p *check.Pass, n *check.Node) {
 	}
 }
 
-func init() {
-	register(check.Check{
-		Subject:     "the readiness",
-		Rules:       []*finding.Rule{connectionRejected},
-		Needs:       collect.KindLeader,
-		Wants:       collect.KindConfig | collect.KindVoters | collect.KindLiveMetadata | collect.KindReadiness,
-		Optional:    collect.KindStores,
-		BrokersOnly: true,
-		EachNode:    checkOwnBrokerListener,
-	})
+var ownBrokerListenerCheck = &check.Check{
+	Subject:     "the readiness",
+	Rules:       []*finding.Rule{connectionRejected},
+	Needs:       collect.KindLeader,
+	Wants:       collect.KindConfig | collect.KindVoters | collect.KindLiveMetadata | collect.KindReadiness,
+	Optional:    collect.KindStores,
+	BrokersOnly: true,
+	EachNode:    checkOwnBrokerListener,
 }

@@ -43,23 +43,22 @@ const (
 		"which one is the most up to date."
 )
 
-func init() {
-	register(check.Check{
-		Subject:     "the replicas",
-		Rules:       []*finding.Rule{replicasDiffer},
-		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Optional:    collect.KindSecondLook | collect.KindLiveMetadata,
-		Metadata:    check.AnyMetadata,
-		BrokersOnly: true,
-		EachNode:    checkReplicaInventory,
-	})
-	register(check.Check{
-		Subject:  "the replicas of offline partitions",
-		Rules:    []*finding.Rule{mostRecentReplica},
-		Needs:    collect.KindDirectories | collect.KindReplicas,
-		Metadata: check.AnyMetadata,
-		Cluster:  checkOfflineReplicas,
-	})
+var replicaInventoryCheck = &check.Check{
+	Subject:     "the replicas",
+	Rules:       []*finding.Rule{replicasDiffer},
+	Needs:       collect.KindDirectories | collect.KindReplicas,
+	Optional:    collect.KindSecondLook | collect.KindLiveMetadata,
+	Metadata:    check.AnyMetadata,
+	BrokersOnly: true,
+	EachNode:    checkReplicaInventory,
+}
+
+var offlineReplicasCheck = &check.Check{
+	Subject:  "the replicas of offline partitions",
+	Rules:    []*finding.Rule{mostRecentReplica},
+	Needs:    collect.KindDirectories | collect.KindReplicas,
+	Metadata: check.AnyMetadata,
+	Cluster:  checkOfflineReplicas,
 }
 
 // checkReplicaInventory lists how the log directories of a broker differ from the metadata.

@@ -19,14 +19,12 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func init() {
-	register(check.Check{
-		Subject: "the settings of the running brokers",
-		Needs:   collect.KindRemoteConfigs,
-		Optional: collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindStoredMetadata |
-			collect.KindLeader,
-		Cluster: checkReportedSettings,
-	})
+var reportedSettingsCheck = &check.Check{
+	Subject: "the settings of the running brokers",
+	Needs:   collect.KindRemoteConfigs,
+	Optional: collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindStoredMetadata |
+		collect.KindLeader,
+	Cluster: checkReportedSettings,
 }
 
 // checkReportedSettings runs the linter on the settings of the brokers whose files were not passed.

@@ -22,14 +22,12 @@ var editedConfiguration = finding.Register(finding.Rule{
 	Fix:      "Restart the broker to apply the change, or revert the file.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:     "the running configuration",
-		Needs:       collect.KindRunningConfig | collect.KindConfig,
-		Optional:    collect.KindLiveMetadata,
-		BrokersOnly: true,
-		EachNode:    checkRunningConfig,
-	})
+var runningConfigCheck = &check.Check{
+	Subject:     "the running configuration",
+	Needs:       collect.KindRunningConfig | collect.KindConfig,
+	Optional:    collect.KindLiveMetadata,
+	BrokersOnly: true,
+	EachNode:    checkRunningConfig,
 }
 
 // checkRunningConfig compares a running broker's settings with its configuration file.

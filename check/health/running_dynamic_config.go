@@ -32,16 +32,14 @@ var dynamicConfigIgnored = finding.Register(finding.Rule{
 	Fix: "Correct or delete the dynamic config. If the value is valid, look for errors in the broker's server log.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the dynamic configs of the running brokers",
-		Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns, dynamicConfigIgnored},
-		Optional: collect.KindRunningConfig | collect.KindQuorum | collect.KindStoredMetadata |
-			collect.KindSecondLook | collect.KindVersion,
-		Needs:   collect.KindRemoteConfigs,
-		Wants:   collect.KindLiveMetadata,
-		Cluster: checkRunningDynamicConfigs,
-	})
+var runningDynamicConfigsCheck = &check.Check{
+	Subject: "the dynamic configs of the running brokers",
+	Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns, dynamicConfigIgnored},
+	Optional: collect.KindRunningConfig | collect.KindQuorum | collect.KindStoredMetadata |
+		collect.KindSecondLook | collect.KindVersion,
+	Needs:   collect.KindRemoteConfigs,
+	Wants:   collect.KindLiveMetadata,
+	Cluster: checkRunningDynamicConfigs,
 }
 
 // mismatchKind describes what the value of a running broker disagrees with.

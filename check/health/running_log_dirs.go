@@ -18,13 +18,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-func init() {
-	register(check.Check{
-		Subject:  "the disks of the brokers",
-		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-		Optional: collect.KindStoredMetadata | collect.KindLeader,
-		Cluster:  checkReportedLogDirs,
-	})
+var reportedLogDirsCheck = &check.Check{
+	Subject:  "the disks of the brokers",
+	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+	Optional: collect.KindStoredMetadata | collect.KindLeader,
+	Cluster:  checkReportedLogDirs,
 }
 
 // brokerSkips maps the ID of a broker to the reason why a check could not run for it.

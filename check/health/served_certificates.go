@@ -17,14 +17,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-func init() {
-	register(check.Check{
-		Subject: "the served certificates",
-		Needs:   collect.KindServedCertificates,
-		Optional: collect.KindLiveMetadata | collect.KindRunningConfig | collect.KindStores |
-			collect.KindRemoteConfigs,
-		Cluster: checkServedCertificates,
-	})
+var servedCertificatesCheck = &check.Check{
+	Subject: "the served certificates",
+	Needs:   collect.KindServedCertificates,
+	Optional: collect.KindLiveMetadata | collect.KindRunningConfig | collect.KindStores |
+		collect.KindRemoteConfigs,
+	Cluster: checkServedCertificates,
 }
 
 // checkServedCertificates checks the certificates that running listeners present to clients.

@@ -62,19 +62,18 @@ var logRules = []*finding.Rule{nodeStopped, nodeLog, repeatedLogMessage, loggedF
 // unknownMessage is the explanation of a logged message that is not in the catalog of explain.
 const unknownMessage = "kraftctl does not recognize this message."
 
-func init() {
-	register(check.Check{
-		Subject:  "the server log",
-		Needs:    collect.KindServerLogs,
-		Optional: collect.KindReadiness,
-		EachNode: checkServerLog,
-	})
-	register(check.Check{
-		Subject: "the server logs",
-		Rules:   []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
-		Needs:   collect.KindServerLogs,
-		Cluster: checkUnattributedLogs,
-	})
+var serverLogCheck = &check.Check{
+	Subject:  "the server log",
+	Needs:    collect.KindServerLogs,
+	Optional: collect.KindReadiness,
+	EachNode: checkServerLog,
+}
+
+var unattributedLogsCheck = &check.Check{
+	Subject: "the server logs",
+	Rules:   []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
+	Needs:   collect.KindServerLogs,
+	Cluster: checkUnattributedLogs,
 }
 
 // checkServerLog reports the errors in the server log of a node that is not ready, and the

@@ -45,17 +45,15 @@ var strimziClusterID = finding.Register(finding.Rule{
 		"old controllers, it prints the commands that restore that ID.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the Strimzi resources",
-		Rules: []*finding.Rule{
-			strimziRejected, strimziCondition, strimziClusterID, strimziNotApplied, strimziWaiting,
-		},
-		Needs: collect.KindPods,
-		Optional: collect.KindConfig | collect.KindMetadataLog | collect.KindLeaderComparison |
-			collect.KindLiveMetadata,
-		Cluster: checkStrimzi,
-	})
+var strimziCheck = &check.Check{
+	Subject: "the Strimzi resources",
+	Rules: []*finding.Rule{
+		strimziRejected, strimziCondition, strimziClusterID, strimziNotApplied, strimziWaiting,
+	},
+	Needs: collect.KindPods,
+	Optional: collect.KindConfig | collect.KindMetadataLog | collect.KindLeaderComparison |
+		collect.KindLiveMetadata,
+	Cluster: checkStrimzi,
 }
 
 // checkStrimzi reports the conditions, cluster ID and claims of each Strimzi cluster among the pods.

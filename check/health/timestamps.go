@@ -23,14 +23,12 @@ var wrongTimestamps = finding.Register(finding.Rule{
 		"on the topic.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the record timestamps",
-		Rules:    []*finding.Rule{wrongTimestamps},
-		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-		Optional: collect.KindStoredMetadata | collect.KindLeader,
-		Cluster:  checkTimestamps,
-	})
+var timestampsCheck = &check.Check{
+	Subject:  "the record timestamps",
+	Rules:    []*finding.Rule{wrongTimestamps},
+	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+	Optional: collect.KindStoredMetadata | collect.KindLeader,
+	Cluster:  checkTimestamps,
 }
 
 const (

@@ -48,16 +48,14 @@ var uncleanElection = finding.Register(finding.Rule{
 		"'kraftctl inspect timeline' to see why the in-sync replicas were unavailable.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the changes to topics",
-		Rules:   []*finding.Rule{internalTopicChanged, repeatedDeletion, uncleanElection},
-		Needs:   collect.KindRecentChanges,
-		Wants:   collect.KindLiveMetadata | collect.KindLeader,
-		Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindRemoteConfigs |
-			collect.KindRunningConfig,
-		Cluster: checkTopicChanges,
-	})
+var topicChangesCheck = &check.Check{
+	Subject: "the changes to topics",
+	Rules:   []*finding.Rule{internalTopicChanged, repeatedDeletion, uncleanElection},
+	Needs:   collect.KindRecentChanges,
+	Wants:   collect.KindLiveMetadata | collect.KindLeader,
+	Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindRemoteConfigs |
+		collect.KindRunningConfig,
+	Cluster: checkTopicChanges,
 }
 
 // minDeletions is the number of deletions of one topic that is reported.

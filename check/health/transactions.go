@@ -42,14 +42,12 @@ var oldTransaction = finding.Register(finding.Rule{
 		"discards its records.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  openTransactions,
-		Rules:    []*finding.Rule{HangingTransaction, oldTransaction},
-		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-		Optional: collect.KindStoredMetadata | collect.KindSecondLook | collect.KindLeader,
-		Cluster:  checkTransactions,
-	})
+var transactionsCheck = &check.Check{
+	Subject:  openTransactions,
+	Rules:    []*finding.Rule{HangingTransaction, oldTransaction},
+	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+	Optional: collect.KindStoredMetadata | collect.KindSecondLook | collect.KindLeader,
+	Cluster:  checkTransactions,
 }
 
 const (

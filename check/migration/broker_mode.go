@@ -11,14 +11,14 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// These are the checks for switching brokers from ZooKeeper to KRaft mode.
-func init() {
-	register(stageBrokerModes, only(zkmigration.PreMigration), brokerTooEarlyRule, checkEarlyKRaftBrokers)
-	register(stageBrokerModes, only(zkmigration.DualWrite), brokerOnZooKeeperRule, checkRemainingBrokers)
-	register(stageBrokerModes, only(zkmigration.Finalised), brokerLeftBehindRule, checkStrandedBrokers)
-	register(stageBrokerModes, afterTransfer, ConfigOnZooKeeper, checkUnconvertedConfigs)
-	register(stageBrokerModes, afterStart, &validate.ZooKeeperAuthorizer.Rule, checkZooKeeperAuthorizer)
-	register(stageBrokerModes, afterTransfer, brokerFencedRule, checkFencedBrokers)
+// brokerModeChecks are the checks for switching brokers from ZooKeeper to KRaft mode.
+var brokerModeChecks = []ruleCheck{
+	{only(zkmigration.PreMigration), brokerTooEarlyRule, checkEarlyKRaftBrokers},
+	{only(zkmigration.DualWrite), brokerOnZooKeeperRule, checkRemainingBrokers},
+	{only(zkmigration.Finalised), brokerLeftBehindRule, checkStrandedBrokers},
+	{afterTransfer, ConfigOnZooKeeper, checkUnconvertedConfigs},
+	{afterStart, &validate.ZooKeeperAuthorizer.Rule, checkZooKeeperAuthorizer},
+	{afterTransfer, brokerFencedRule, checkFencedBrokers},
 }
 
 // checkEarlyKRaftBrokers reports brokers that are configured for KRaft mode before the

@@ -11,16 +11,15 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// These checks check whether the brokers can register
-// with the KRaft controllers.
-func init() {
-	register(stageBrokers, beforeTransfer, brokerIDGeneratedRule, checkGeneratedIDs)
-	register(stageBrokers, beforeTransfer, &validate.MigrationIBPTooLow.Rule, checkMinimumProtocol)
-	register(stageBrokers, duringMigration, ibpDiffersRule, checkProtocolMatches)
-	register(stageBrokers, beforeTransfer, jbodRule, checkJBOD)
-	register(stageBrokers, duringMigration, brokerNotPreparedRule, checkBrokersPrepared)
-	register(stageBrokers, duringMigration, &validate.ListenerUnmapped.Rule, checkListenerMap)
-	register(stageBrokers, duringMigration, brokerNotRegisteredRule, checkBrokersRegistered)
+// brokerChecks examine whether the brokers can register with the KRaft controllers.
+var brokerChecks = []ruleCheck{
+	{beforeTransfer, brokerIDGeneratedRule, checkGeneratedIDs},
+	{beforeTransfer, &validate.MigrationIBPTooLow.Rule, checkMinimumProtocol},
+	{duringMigration, ibpDiffersRule, checkProtocolMatches},
+	{beforeTransfer, jbodRule, checkJBOD},
+	{duringMigration, brokerNotPreparedRule, checkBrokersPrepared},
+	{duringMigration, &validate.ListenerUnmapped.Rule, checkListenerMap},
+	{duringMigration, brokerNotRegisteredRule, checkBrokersRegistered},
 }
 
 // checkGeneratedIDs reports brokers that rely on ZooKeeper to generate their IDs.

@@ -17,16 +17,16 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// These checks concern the whole cluster or compare several nodes.
-func init() {
-	register(stageCluster, untilFinalised, releaseCannotMigrateRule, checkKafkaVersion)
-	register(stageCluster, only(zkmigration.None), start.BornInKRaft, checkCreatedInKRaft)
-	register(stageCluster, beforeTransfer, metadataVersionTooLowRule, checkMetadataVersion)
-	register(stageCluster, untilFinalised, &validate.ClusterIDDiffers.Rule, checkClusterIDs)
-	register(stageCluster, untilFinalised, &validate.DuplicateNodeID.Rule, checkNodeIDConflicts)
-	register(stageCluster, untilFinalised, &validate.MigrationZooKeeperDiffers.Rule, checkZooKeeperConnect)
-	register(stageCluster, only(zkmigration.PreMigration), copyUnfinishedRule, checkUnfinishedTransfer)
-	register(stageCluster, duringMigration, replicasOnUnknownBrokerRule, checkUnregisteredReplicas)
+// clusterChecks concern the whole cluster or compare several nodes.
+var clusterChecks = []ruleCheck{
+	{untilFinalised, releaseCannotMigrateRule, checkKafkaVersion},
+	{only(zkmigration.None), start.BornInKRaft, checkCreatedInKRaft},
+	{beforeTransfer, metadataVersionTooLowRule, checkMetadataVersion},
+	{untilFinalised, &validate.ClusterIDDiffers.Rule, checkClusterIDs},
+	{untilFinalised, &validate.DuplicateNodeID.Rule, checkNodeIDConflicts},
+	{untilFinalised, &validate.MigrationZooKeeperDiffers.Rule, checkZooKeeperConnect},
+	{only(zkmigration.PreMigration), copyUnfinishedRule, checkUnfinishedTransfer},
+	{duringMigration, replicasOnUnknownBrokerRule, checkUnregisteredReplicas},
 }
 
 // checkKafkaVersion reports a Kafka version that does not support the migration.

@@ -14,17 +14,17 @@ import (
 // RegisterControllerRecord (MetadataVersion.isControllerRegistrationSupported).
 const levelControllerRegistration int16 = 15
 
-// These are the checks for the KRaft controllers.
-func init() {
-	register(stageControllers, beforeTransfer, controllerFlagMissingRule, checkMigrationEnabled)
-	register(stageControllers, beforeTransfer, controllerCombinedRule, checkCombinedRoles)
-	register(stageControllers, only(zkmigration.PreMigration), controllerNotRegisteredRule, checkVotersRegistered)
-	register(stageControllers, only(zkmigration.PreMigration), controllerNotReadyRule, checkVotersReady)
-	register(stageControllers, only(zkmigration.DualWrite), controllerWouldFinaliseRule, checkEarlyFinalization)
-	register(stageControllers, only(zkmigration.DualWrite), finalisingHasBegunRule, checkPendingFinalization)
-	register(stageControllers, beforeTransfer, encoderSecretMissingRule, checkEncoderSecret)
-	register(stageControllers, untilFinalised, controllerAuthorizerMissingRule, checkControllerAuthorizer)
-	register(stageControllers, afterTransfer, &validate.ZooKeeperLeftover.Rule, checkLeftoverSettings)
+// controllerChecks are the checks for the KRaft controllers.
+var controllerChecks = []ruleCheck{
+	{beforeTransfer, controllerFlagMissingRule, checkMigrationEnabled},
+	{beforeTransfer, controllerCombinedRule, checkCombinedRoles},
+	{only(zkmigration.PreMigration), controllerNotRegisteredRule, checkVotersRegistered},
+	{only(zkmigration.PreMigration), controllerNotReadyRule, checkVotersReady},
+	{only(zkmigration.DualWrite), controllerWouldFinaliseRule, checkEarlyFinalization},
+	{only(zkmigration.DualWrite), finalisingHasBegunRule, checkPendingFinalization},
+	{beforeTransfer, encoderSecretMissingRule, checkEncoderSecret},
+	{untilFinalised, controllerAuthorizerMissingRule, checkControllerAuthorizer},
+	{afterTransfer, &validate.ZooKeeperLeftover.Rule, checkLeftoverSettings},
 }
 
 // checkMigrationEnabled reports controllers whose files do not enable the migration.

@@ -12,14 +12,14 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// These checks report problems in the given logs and configuration files. They are listed
+// inputChecks report problems in the given logs and configuration files. They are listed
 // first, because such problems can make other findings unreliable.
-func init() {
-	register(stageInput, zkmigration.Stages, loading.Damage, checkLogDamage)
-	register(stageInput, zkmigration.Stages, copiesDisagreeRule, checkLogConflicts)
-	register(stageInput, zkmigration.Stages, &validate.KafkaRejects.Rule, checkRejectedConfigs)
-	register(stageInput, zkmigration.Stages, configUnresolvedRule, checkUnresolvedConfigs)
-	register(stageInput, duringMigration, copyGivenUpRule, checkAbortedTransfers)
+var inputChecks = []ruleCheck{
+	{zkmigration.Stages, loading.Damage, checkLogDamage},
+	{zkmigration.Stages, copiesDisagreeRule, checkLogConflicts},
+	{zkmigration.Stages, &validate.KafkaRejects.Rule, checkRejectedConfigs},
+	{zkmigration.Stages, configUnresolvedRule, checkUnresolvedConfigs},
+	{duringMigration, copyGivenUpRule, checkAbortedTransfers},
 }
 
 // checkLogDamage reports corruption in the log on which the report is based.

@@ -9,15 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// The order in which findings are reported.
-const (
-	stageInput = check.StageMigration + iota
-	stageCluster
-	stageBrokers
-	stageBrokerModes
-	stageControllers
-)
-
 // The sets of migration stages that several checks share. The transfer is the copying of the
 // metadata from ZooKeeper, which ends the pre-migration stage.
 var (
@@ -32,32 +23,38 @@ func only(stage zkmigration.Stage) []zkmigration.Stage {
 	return []zkmigration.Stage{stage}
 }
 
-// registered holds the checks that apply in each stage of a migration.
-var registered = map[zkmigration.Stage]check.List{}
-
-// register adds a check that reports one rule, and applies in the given stages of a migration.
-func register(
-	order check.Stage, stages []zkmigration.Stage, rule *finding.Rule, run func(*check.Pass, *zkmigration.State),
-) {
-	c := &check.Check{
-		Subject: "the migration",
-		Stage:   order,
-		Rules:   []*finding.Rule{rule},
-		Needs:   collect.KindMigration,
-		Cluster: func(p *check.Pass) { run(p, p.Cluster.Migration.Value) },
-	}
-	for _, stage := range stages {
-		registered[stage] = append(registered[stage], c)
-	}
+// A ruleCheck reports one rule, and applies in some stages of a migration.
+type ruleCheck struct {
+	stages []zkmigration.Stage
+	rule   *finding.Rule
+	run    func(*check.Pass, *zkmigration.State)
 }
 
-// Checks returns the checks for a stage of a migration. Their errors block the next stage.
-func Checks(stage zkmigration.Stage) check.List {
+// appliesIn reports whether c applies in a stage. If the stage is unknown, c must apply throughout
+// the migration.
+func (c ruleCheck) appliesIn(stage zkmigration.Stage) bool {
 	if stage == zkmigration.Unknown {
-		appliesLater := func(c *check.Check) bool { return slices.Contains(registered[zkmigration.DualWrite], c) }
-		return registered[zkmigration.PreMigration].Filter(appliesLater)
+		return c.appliesIn(zkmigration.PreMigration) && c.appliesIn(zkmigration.DualWrite)
 	}
-	return slices.Clone(registered[stage])
+	return slices.Contains(c.stages, stage)
+}
+
+// Checks returns the checks for a stage of a migration, in the order in which their findings are
+// reported. Their errors block the next stage.
+func Checks(stage zkmigration.Stage) check.Suite {
+	var list check.List
+	for _, c := range slices.Concat(inputChecks, clusterChecks, brokerChecks, brokerModeChecks, controllerChecks) {
+		if !c.appliesIn(stage) {
+			continue
+		}
+		list = append(list, &check.Check{
+			Subject: "the migration",
+			Rules:   []*finding.Rule{c.rule},
+			Needs:   collect.KindMigration,
+			Cluster: func(p *check.Pass) { c.run(p, p.Cluster.Migration.Value) },
+		})
+	}
+	return check.Suite{Start: []check.Phase{{Checks: list}}}
 }
 
 // reportForNode reports a finding about a node. id is negative if the node's ID is not known.

@@ -12,16 +12,13 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func init() {
-	register(check.Check{
-		Subject:  "the authorizer",
-		Rules:    []*finding.Rule{&validate.NotAuthorized.Rule},
-		Stage:    check.StageAuthorization,
-		Needs:    collect.KindConfig | collect.KindVoters,
-		Wants:    collect.KindMetadataLog,
-		Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindStores,
-		EachNode: checkAuthorization,
-	})
+var authorizationCheck = &check.Check{
+	Subject:  "the authorizer",
+	Rules:    []*finding.Rule{&validate.NotAuthorized.Rule},
+	Needs:    collect.KindConfig | collect.KindVoters,
+	Wants:    collect.KindMetadataLog,
+	Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindStores,
+	EachNode: checkAuthorization,
 }
 
 // checkAuthorization finds the nodes whose requests a voter's authorizer will deny.

@@ -21,15 +21,12 @@ var BrokerLoginRefused = finding.Register(finding.Rule{
 		"brokers that you changed.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "authentication between brokers",
-		Stage:    check.StageReplicas,
-		Needs:    collect.KindConfig,
-		Optional: collect.KindStores | collect.KindLiveMetadata | collect.KindMetadataLog,
-		Metadata: check.CurrentMetadata,
-		Cluster:  checkBrokerAuthentication,
-	})
+var brokerAuthenticationCheck = &check.Check{
+	Subject:  "authentication between brokers",
+	Needs:    collect.KindConfig,
+	Optional: collect.KindStores | collect.KindLiveMetadata | collect.KindMetadataLog,
+	Metadata: check.CurrentMetadata,
+	Cluster:  checkBrokerAuthentication,
 }
 
 // rejectedBroker is a broker that cannot connect to some of the other brokers.

@@ -11,15 +11,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-func init() {
-	register(check.Check{
-		Subject:     "the controller addresses",
-		Stage:       check.StageJoin,
-		Needs:       collect.KindConfig | collect.KindVoters,
-		Metadata:    check.CurrentMetadata,
-		BrokersOnly: true,
-		EachNode:    checkBrokerKnowsVoters,
-	})
+var brokerKnowsVotersCheck = &check.Check{
+	Subject:     "the controller addresses",
+	Needs:       collect.KindConfig | collect.KindVoters,
+	Metadata:    check.CurrentMetadata,
+	BrokersOnly: true,
+	EachNode:    checkBrokerKnowsVoters,
 }
 
 // checkBrokerKnowsVoters finds a broker that has only bootstrap servers although the quorum

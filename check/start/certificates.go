@@ -25,17 +25,14 @@ var Certificate = finding.Register(finding.Rule{
 	Fix: "Correct the keystore or its settings, renew the certificate, or add the signing CA to the truststore.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:       "the certificates",
-		Stage:         check.StageSecurity,
-		Needs:         collect.KindConfig | collect.KindStores,
-		Wants:         collect.KindMetadataLog,
-		Optional:      collect.KindLiveMetadata,
-		IncludeFailed: true,
-		IncludeReady:  true,
-		EachNode:      checkCertificates,
-	})
+var certificatesCheck = &check.Check{
+	Subject:       "the certificates",
+	Needs:         collect.KindConfig | collect.KindStores,
+	Wants:         collect.KindMetadataLog,
+	Optional:      collect.KindLiveMetadata,
+	IncludeFailed: true,
+	IncludeReady:  true,
+	EachNode:      checkCertificates,
 }
 
 const (

@@ -12,30 +12,27 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func init() {
-	// This check does not need collect.KindVersion. If kraftctl has to guess the version, it
-	// picks one that accepts the file, so a rejection means that every version rejects it.
-	register(check.Check{
-		Subject:  "the configuration",
-		Rules:    []*finding.Rule{&validate.KafkaRejects.Rule},
-		Stage:    check.StageConfiguration,
-		Needs:    collect.KindConfig,
-		Optional: collect.KindVersion,
-		Linted:   true,
-		EachNode: checkConfigurationIsAccepted,
-	})
-	register(check.Check{
-		Subject:  "the configuration",
-		Stage:    check.StageConfiguration,
-		Needs:    collect.KindConfig | collect.KindVersion,
-		EachNode: checkDuplicateLogDirs,
-	})
-	register(check.Check{
-		Subject:  "the configuration",
-		Stage:    check.StageComponentSettings,
-		Needs:    collect.KindConfig,
-		EachNode: checkSettingsRejectedLater,
-	})
+// This check does not need collect.KindVersion. If kraftctl has to guess the version, it
+// picks one that accepts the file, so a rejection means that every version rejects it.
+var configurationIsAcceptedCheck = &check.Check{
+	Subject:  "the configuration",
+	Rules:    []*finding.Rule{&validate.KafkaRejects.Rule},
+	Needs:    collect.KindConfig,
+	Optional: collect.KindVersion,
+	Linted:   true,
+	EachNode: checkConfigurationIsAccepted,
+}
+
+var duplicateLogDirsCheck = &check.Check{
+	Subject:  "the configuration",
+	Needs:    collect.KindConfig | collect.KindVersion,
+	EachNode: checkDuplicateLogDirs,
+}
+
+var settingsRejectedLaterCheck = &check.Check{
+	Subject:  "the configuration",
+	Needs:    collect.KindConfig,
+	EachNode: checkSettingsRejectedLater,
 }
 
 // validateFix returns the advice to run the linter on the source of a node's configuration.

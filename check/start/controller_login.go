@@ -12,31 +12,28 @@ import (
 
 // These checks find the authentication failures that a node's own files reveal. If the other
 // nodes are known too, the election and checkJoin find those failures instead.
-func init() {
-	register(check.Check{
-		Subject:  "the SASL mechanism",
-		Stage:    check.StageElected,
-		Needs:    collect.KindConfig | collect.KindVoters,
-		Wants:    collect.KindMetadataLog,
-		Optional: collect.KindDirectories,
-		Linted:   true,
-		EachNode: checkSCRAMBetweenVoters,
-	})
-	register(check.Check{
-		Subject:  "the SASL credentials",
-		Stage:    check.StageJoin,
-		Needs:    collect.KindConfig | collect.KindVoters,
-		Wants:    collect.KindMetadataLog,
-		EachNode: checkOwnPLAINLogin,
-	})
-	register(check.Check{
-		Subject:     "the SASL credentials",
-		Stage:       check.StageJoin,
-		Needs:       collect.KindConfig,
-		Metadata:    check.CurrentMetadata,
-		BrokersOnly: true,
-		EachNode:    checkSCRAMUser,
-	})
+var scramBetweenVotersCheck = &check.Check{
+	Subject:  "the SASL mechanism",
+	Needs:    collect.KindConfig | collect.KindVoters,
+	Wants:    collect.KindMetadataLog,
+	Optional: collect.KindDirectories,
+	Linted:   true,
+	EachNode: checkSCRAMBetweenVoters,
+}
+
+var ownPLAINLoginCheck = &check.Check{
+	Subject:  "the SASL credentials",
+	Needs:    collect.KindConfig | collect.KindVoters,
+	Wants:    collect.KindMetadataLog,
+	EachNode: checkOwnPLAINLogin,
+}
+
+var scramuserCheck = &check.Check{
+	Subject:     "the SASL credentials",
+	Needs:       collect.KindConfig,
+	Metadata:    check.CurrentMetadata,
+	BrokersOnly: true,
+	EachNode:    checkSCRAMUser,
 }
 
 // controllerMechanism returns the SASL mechanism with which the node authenticates to

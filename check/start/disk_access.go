@@ -36,15 +36,12 @@ var FileOwner = finding.Register(finding.Rule{
 	Fix: "Change the owner of the files to the user that runs Kafka.",
 })
 
-func init() {
-	// This check does not need collect.KindDirectories, because a wrong owner is a common
-	// reason why meta.properties cannot be read.
-	register(check.Check{
-		Subject:  "the disks",
-		Stage:    check.StageDiskAccess,
-		Needs:    collect.KindDisks,
-		EachNode: checkDiskAccess,
-	})
+// This check does not need collect.KindDirectories, because a wrong owner is a common
+// reason why meta.properties cannot be read.
+var diskAccessCheck = &check.Check{
+	Subject:  "the disks",
+	Needs:    collect.KindDisks,
+	EachNode: checkDiskAccess,
 }
 
 // checkDiskAccess marks the log directories that Kafka cannot use as offline. The node

@@ -15,16 +15,13 @@ var unsupportedDistribution = finding.Register(finding.Rule{
 	Fix: "Use the vendor's tools to examine the metadata.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:      "the metadata log",
-		Stage:        check.StageMetadataLog,
-		Rules:        []*finding.Rule{unsupportedDistribution},
-		Needs:        collect.KindDisks,
-		Wants:        collect.KindMetadataLog,
-		IncludeReady: true,
-		EachNode:     checkDistribution,
-	})
+var distributionCheck = &check.Check{
+	Subject:      "the metadata log",
+	Rules:        []*finding.Rule{unsupportedDistribution},
+	Needs:        collect.KindDisks,
+	Wants:        collect.KindMetadataLog,
+	IncludeReady: true,
+	EachNode:     checkDistribution,
 }
 
 // checkDistribution reports a node whose metadata log is not that of Apache Kafka.

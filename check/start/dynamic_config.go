@@ -55,16 +55,13 @@ var OverriddenConfiguration = finding.Register(finding.Rule{
 	Fix:      "Run 'kafka-configs.sh --describe --all' to see both values, and copy the dynamic value into the file.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:     "the dynamic configs",
-		Stage:       check.StageLoadLogs,
-		Rules:       []*finding.Rule{DynamicConfigRejected, DeletedConfigReturns, OverriddenConfiguration},
-		Needs:       collect.KindConfig | collect.KindVersion | collect.KindMetadataLog,
-		Optional:    collect.KindStores | collect.KindVoters,
-		BrokersOnly: true,
-		EachNode:    checkDynamicConfigs,
-	})
+var dynamicConfigsCheck = &check.Check{
+	Subject:     "the dynamic configs",
+	Rules:       []*finding.Rule{DynamicConfigRejected, DeletedConfigReturns, OverriddenConfiguration},
+	Needs:       collect.KindConfig | collect.KindVersion | collect.KindMetadataLog,
+	Optional:    collect.KindStores | collect.KindVoters,
+	BrokersOnly: true,
+	EachNode:    checkDynamicConfigs,
 }
 
 // checkDynamicConfigs predicts which dynamic configs a broker will discard at startup, and

@@ -19,15 +19,12 @@ var startedBeforeLeader = finding.Register(finding.Rule{
 		"Start the new controller after 'kraftctl ready' reports a quorum leader.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the metadata log",
-		Stage:    check.StageVoters,
-		Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
-		Optional: collect.KindDirectories,
-		EachNode: checkEarlyObserver,
-		Rules:    []*finding.Rule{startedBeforeLeader},
-	})
+var earlyObserverCheck = &check.Check{
+	Subject:  "the metadata log",
+	Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
+	Optional: collect.KindDirectories,
+	EachNode: checkEarlyObserver,
+	Rules:    []*finding.Rule{startedBeforeLeader},
 }
 
 // checkEarlyObserver predicts that a new controller exits if it starts before the existing

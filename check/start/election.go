@@ -10,23 +10,17 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-func init() {
-	// The checks for hazards depend on the election, so a panic in the simulation counts as
-	// a failure of such a check.
-	register(check.Check{
-		Subject: "the election",
-		Stage:   check.StageElection,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
-			collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores,
-		FindsHazards: true,
-		Cluster:      simulateElection,
-	})
-	register(check.Check{
-		Subject:  "the replicas",
-		Stage:    check.StageOwnCopy,
-		Optional: collect.KindDirectories | collect.KindMetadataLog,
-		Cluster:  useOwnCopy,
-	})
+var electionStep = &check.Step{
+	Subject: "the election",
+	Reads: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
+		collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores,
+	Run: simulateElection,
+}
+
+var ownCopyStep = &check.Step{
+	Subject: "the replicas",
+	Reads:   collect.KindDirectories | collect.KindMetadataLog,
+	Run:     useOwnCopy,
 }
 
 // simulateElection sets p.Election and p.Metadata.

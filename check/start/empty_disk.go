@@ -27,20 +27,17 @@ var emptyDisk = finding.Register(finding.Rule{
 	HelpTopic: "lost-quorum",
 })
 
-func init() {
-	register(check.Check{
-		Subject:      "the log directories",
-		Rules:        []*finding.Rule{emptyDisk},
-		Stage:        check.StageReplicas,
-		Needs:        collect.KindDirectories | collect.KindIntent | collect.KindVoters,
-		Wants:        collect.KindMetadataLog | collect.KindReplicas,
-		Optional:     collect.KindLiveMetadata | collect.KindConfig,
-		FindsHazards: true,
-		// Formatting cannot be undone, even if the node then fails to start.
-		IncludeFailed: true,
-		NeedsLeaderIf: mayHaveLostData,
-		EachNode:      checkEmptyDisk,
-	})
+var emptyDiskCheck = &check.Check{
+	Subject:      "the log directories",
+	Rules:        []*finding.Rule{emptyDisk},
+	Needs:        collect.KindDirectories | collect.KindIntent | collect.KindVoters,
+	Wants:        collect.KindMetadataLog | collect.KindReplicas,
+	Optional:     collect.KindLiveMetadata | collect.KindConfig,
+	FindsHazards: true,
+	// Formatting cannot be undone, even if the node then fails to start.
+	IncludeFailed: true,
+	NeedsLeaderIf: mayHaveLostData,
+	EachNode:      checkEmptyDisk,
 }
 
 // checkEmptyDisk makes a node that may have lost its data wait for the cluster. Once the

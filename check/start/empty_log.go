@@ -12,15 +12,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-func init() {
-	register(check.Check{
-		Subject:      "the metadata log",
-		Stage:        check.StageElected,
-		Needs:        collect.KindDirectories | collect.KindMetadataLog | collect.KindVoters,
-		Optional:     collect.KindReplicas | collect.KindIntent,
-		FindsHazards: true,
-		EachNode:     checkEmptyLogElection,
-	})
+var emptyLogElectionCheck = &check.Check{
+	Subject:      "the metadata log",
+	Needs:        collect.KindDirectories | collect.KindMetadataLog | collect.KindVoters,
+	Optional:     collect.KindReplicas | collect.KindIntent,
+	FindsHazards: true,
+	EachNode:     checkEmptyLogElection,
 }
 
 // checkEmptyLogElection finds the only voter of an existing cluster whose metadata log is

@@ -16,15 +16,12 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-func init() {
-	register(check.Check{
-		Subject:      "the log directories",
-		Stage:        check.StageFormatting,
-		Needs:        collect.KindDirectories,
-		Optional:     collect.KindVoters | collect.KindVersion | collect.KindMetadataLog,
-		FindsHazards: true,
-		EachNode:     checkFormatting,
-	})
+var formattingCheck = &check.Check{
+	Subject:      "the log directories",
+	Needs:        collect.KindDirectories,
+	Optional:     collect.KindVoters | collect.KindVersion | collect.KindMetadataLog,
+	FindsHazards: true,
+	EachNode:     checkFormatting,
 }
 
 // checkFormatting predicts an exit if a meta.properties file is missing or unusable. It

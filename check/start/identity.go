@@ -17,44 +17,41 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func init() {
-	register(check.Check{
-		Subject: "the cluster IDs of the log directories",
-		Stage:   check.StageIdentity,
-		Needs:   collect.KindDiskOwners,
-		Cluster: checkDiskOwners,
-	})
-	// A directory of another cluster or node must be reported even if another directory
-	// cannot be read, so this check does not need collect.KindDirectories.
-	register(check.Check{
-		Subject:       "the log directories",
-		Rules:         []*finding.Rule{&validate.ClusterIDDiffers.Rule, &validate.MetaNodeIDDiffers.Rule},
-		Stage:         check.StageIdentity,
-		Needs:         collect.KindDisks,
-		Wants:         collect.KindDirectories,
-		Optional:      collect.KindIntent | collect.KindReplicas | collect.KindMetadataLog | collect.KindVersion,
-		FindsHazards:  true,
-		IncludeFailed: true,
-		EachNode:      checkDirectoryOwners,
-	})
-	register(check.Check{
-		Subject:       "the cluster ID",
-		Stage:         check.StageIdentity,
-		Needs:         collect.KindDisks,
-		Wants:         collect.KindDirectories | collect.KindLeader | collect.KindVoters | collect.KindMetadataLog,
-		Optional:      collect.KindIntent | collect.KindReplicas | collect.KindVersion,
-		IncludeReady:  true,
-		FindsHazards:  true,
-		IncludeFailed: true,
-		EachNode:      checkClusterMembership,
-	})
-	register(check.Check{
-		Subject:  "the log directories",
-		Stage:    check.StageIdentity,
-		Needs:    collect.KindDirectories,
-		Optional: collect.KindVersion,
-		EachNode: checkDirectoryIDs,
-	})
+var diskOwnersCheck = &check.Check{
+	Subject: "the cluster IDs of the log directories",
+	Needs:   collect.KindDiskOwners,
+	Cluster: checkDiskOwners,
+}
+
+// A directory of another cluster or node must be reported even if another directory
+// cannot be read, so this check does not need collect.KindDirectories.
+var directoryOwnersCheck = &check.Check{
+	Subject:       "the log directories",
+	Rules:         []*finding.Rule{&validate.ClusterIDDiffers.Rule, &validate.MetaNodeIDDiffers.Rule},
+	Needs:         collect.KindDisks,
+	Wants:         collect.KindDirectories,
+	Optional:      collect.KindIntent | collect.KindReplicas | collect.KindMetadataLog | collect.KindVersion,
+	FindsHazards:  true,
+	IncludeFailed: true,
+	EachNode:      checkDirectoryOwners,
+}
+
+var clusterMembershipCheck = &check.Check{
+	Subject:       "the cluster ID",
+	Needs:         collect.KindDisks,
+	Wants:         collect.KindDirectories | collect.KindLeader | collect.KindVoters | collect.KindMetadataLog,
+	Optional:      collect.KindIntent | collect.KindReplicas | collect.KindVersion,
+	IncludeReady:  true,
+	FindsHazards:  true,
+	IncludeFailed: true,
+	EachNode:      checkClusterMembership,
+}
+
+var directoryIDsCheck = &check.Check{
+	Subject:  "the log directories",
+	Needs:    collect.KindDirectories,
+	Optional: collect.KindVersion,
+	EachNode: checkDirectoryIDs,
 }
 
 // checkDirectoryOwners compares each meta.properties with the configuration and with the

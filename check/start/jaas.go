@@ -21,15 +21,12 @@ var loginMissing = finding.Register(finding.Rule{
 		"kraftctl with the same KAFKA_OPTS.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the SASL credentials",
-		Stage:    check.StageSecurity,
-		Needs:    collect.KindConfig,
-		Wants:    collect.KindMetadataLog,
-		Optional: collect.KindLiveMetadata,
-		EachNode: checkJAAS,
-	})
+var jaasCheck = &check.Check{
+	Subject:  "the SASL credentials",
+	Needs:    collect.KindConfig,
+	Wants:    collect.KindMetadataLog,
+	Optional: collect.KindLiveMetadata,
+	EachNode: checkJAAS,
 }
 
 // checkJAAS verifies that each mechanism of each SASL listener has a JAAS entry

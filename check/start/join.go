@@ -19,15 +19,12 @@ var neverJoins = finding.Register(finding.Rule{
 	Fix: "Make the node's cluster ID, controller addresses and security settings match those of the controllers.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the controller connection",
-		Stage:    check.StageJoin,
-		Needs:    collect.KindConfig | collect.KindVoters,
-		Wants:    collect.KindMetadataLog | collect.KindDirectories,
-		Optional: returnFacts&^(collect.KindConfig|collect.KindDirectories) | collect.KindStores,
-		EachNode: checkJoin,
-	})
+var joinCheck = &check.Check{
+	Subject:  "the controller connection",
+	Needs:    collect.KindConfig | collect.KindVoters,
+	Wants:    collect.KindMetadataLog | collect.KindDirectories,
+	Optional: returnFacts&^(collect.KindConfig|collect.KindDirectories) | collect.KindStores,
+	EachNode: checkJoin,
 }
 
 // checkJoin predicts whether a node can connect and authenticate to the leader and, for a

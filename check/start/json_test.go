@@ -33,7 +33,7 @@ func TestReportsSurviveJSON(t *testing.T) {
 				decoded.Nodes = append(decoded.Nodes, &copied)
 			}
 
-			lists := map[string]check.List{"cluster": start.ClusterChecks(), "node": start.NodeChecks()}
+			lists := map[string]check.Suite{"cluster": start.ClusterChecks(), "node": start.NodeChecks()}
 			for name, checks := range lists {
 				got := check.Run(&decoded, checks)
 				want := check.Run(original, checks)

@@ -28,23 +28,20 @@ var unflushedRecords = finding.Register(finding.Rule{
 	HelpTopic: "cluster-crash",
 })
 
-func init() {
-	register(check.Check{
-		Subject:     "the replicas",
-		Rules:       []*finding.Rule{TieredReplicaLost},
-		Stage:       check.StageReplicas,
-		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Wants:       collect.KindMetadataLog, // it shows whether the live metadata is from before a recovery
-		Optional:    collect.KindLiveMetadata | collect.KindReadiness | collect.KindVoters,
-		Metadata:    check.AnyMetadata,
-		Provisional: []*finding.Rule{unflushedRecords},
-		BrokersOnly: true,
-		// Include a node that exits only for lack of formatting: it will start once formatted.
-		IncludeFailed: true,
-		FindsHazards:  true,
-		NeedsLeaderIf: needsComparison,
-		EachNode:      checkLastReplicas,
-	})
+var lastReplicasCheck = &check.Check{
+	Subject:     "the replicas",
+	Rules:       []*finding.Rule{TieredReplicaLost},
+	Needs:       collect.KindDirectories | collect.KindReplicas,
+	Wants:       collect.KindMetadataLog, // it shows whether the live metadata is from before a recovery
+	Optional:    collect.KindLiveMetadata | collect.KindReadiness | collect.KindVoters,
+	Metadata:    check.AnyMetadata,
+	Provisional: []*finding.Rule{unflushedRecords},
+	BrokersOnly: true,
+	// Include a node that exits only for lack of formatting: it will start once formatted.
+	IncludeFailed: true,
+	FindsHazards:  true,
+	NeedsLeaderIf: needsComparison,
+	EachNode:      checkLastReplicas,
 }
 
 // leadershipRisk describes what happens if a broker starts without all records of a

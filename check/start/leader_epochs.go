@@ -10,15 +10,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-func init() {
-	register(check.Check{
-		Subject:     "the replicas",
-		Stage:       check.StageReplicas,
-		Needs:       collect.KindReplicas,
-		Metadata:    check.AnyMetadata,
-		BrokersOnly: true,
-		EachNode:    checkLeaderEpochs,
-	})
+var leaderEpochsCheck = &check.Check{
+	Subject:     "the replicas",
+	Needs:       collect.KindReplicas,
+	Metadata:    check.AnyMetadata,
+	BrokersOnly: true,
+	EachNode:    checkLeaderEpochs,
 }
 
 // checkLeaderEpochs finds replicas with a later leader epoch than the metadata (KAFKA-18723).

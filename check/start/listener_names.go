@@ -17,24 +17,21 @@ import (
 // Since KIP-853, a node finds the leader's address by looking up the name of its own first
 // controller listener among the leader's listeners. It exits if the leader has no listener
 // of that name (seen on 3.9.2 and 4.3.1). Only brokers in a static quorum can use any name.
-func init() {
-	register(check.Check{
-		Subject:  "the controller listener names",
-		Stage:    check.StageVoters,
-		Needs:    collect.KindConfig | collect.KindVersion | collect.KindVoters,
-		Optional: collect.KindDirectories | collect.KindMetadataLog,
-		Linted:   true,
-		Cluster:  checkVoterListenerNames,
-	})
-	register(check.Check{
-		Subject:     "the controller listener name",
-		Stage:       check.StageJoin,
-		Needs:       collect.KindConfig,
-		Optional:    collect.KindVoters | collect.KindDirectories | collect.KindMetadataLog,
-		Metadata:    check.CurrentMetadata,
-		BrokersOnly: true,
-		EachNode:    checkBrokerListenerName,
-	})
+var voterListenerNamesCheck = &check.Check{
+	Subject:  "the controller listener names",
+	Needs:    collect.KindConfig | collect.KindVersion | collect.KindVoters,
+	Optional: collect.KindDirectories | collect.KindMetadataLog,
+	Linted:   true,
+	Cluster:  checkVoterListenerNames,
+}
+
+var brokerListenerNameCheck = &check.Check{
+	Subject:     "the controller listener name",
+	Needs:       collect.KindConfig,
+	Optional:    collect.KindVoters | collect.KindDirectories | collect.KindMetadataLog,
+	Metadata:    check.CurrentMetadata,
+	BrokersOnly: true,
+	EachNode:    checkBrokerListenerName,
 }
 
 // checkVoterListenerNames predicts an exit for a voter whose listener name other voters do

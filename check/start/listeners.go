@@ -27,24 +27,20 @@ var cannotListen = finding.Register(finding.Rule{
 		"clients use in advertised.listeners.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the ports",
-		Stage:    check.StagePortConflicts,
-		Needs:    collect.KindConfig,
-		Optional: collect.KindVoters | collect.KindLiveMetadata | collect.KindMetadataLog,
-		EachNode: checkPortConflicts,
-	})
+var portConflictsCheck = &check.Check{
+	Subject:  "the ports",
+	Needs:    collect.KindConfig,
+	Optional: collect.KindVoters | collect.KindLiveMetadata | collect.KindMetadataLog,
+	EachNode: checkPortConflicts,
+}
 
-	register(check.Check{
-		Subject:  "the listeners",
-		Rules:    []*finding.Rule{cannotListen},
-		Stage:    check.StageListeners,
-		Needs:    collect.KindConfig | collect.KindNetwork,
-		Wants:    collect.KindMetadataLog,
-		Optional: collect.KindVoters | collect.KindLiveMetadata,
-		EachNode: checkListeners,
-	})
+var listenersCheck = &check.Check{
+	Subject:  "the listeners",
+	Rules:    []*finding.Rule{cannotListen},
+	Needs:    collect.KindConfig | collect.KindNetwork,
+	Wants:    collect.KindMetadataLog,
+	Optional: collect.KindVoters | collect.KindLiveMetadata,
+	EachNode: checkListeners,
 }
 
 // The errors that Java reports when it cannot bind to an address.

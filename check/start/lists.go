@@ -1,34 +1,135 @@
 package start
 
+// This file lists the checks in the order in which Kafka meets problems. The order matters: the
+// first problem that stops a node determines its outcome, because Kafka gets no further.
+
 import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-// registered holds the checks of this package in the order of their registration.
-var registered check.List
+// ownFileChecks cover what a node does before it contacts another node.
+var ownFileChecks = check.List{
+	// The configuration.
+	configurationIsAcceptedCheck,
+	duplicateLogDirsCheck,
 
-// register adds a check to the lists in this file. Call it from the init function of the
-// check's file.
-func register(c check.Check) {
-	registered = append(registered, &c)
+	// The log directories.
+	diskAccessCheck,
+	diskOwnersCheck,
+	directoryOwnersCheck,
+	clusterMembershipCheck,
+	directoryIDsCheck,
+	disksShareNodeIDCheck,
+	metadataLocationCheck,
+	formattingCheck,
+
+	// The metadata log.
+	distributionCheck,
+	metadataLogIsSupportedCheck,
+	metadataLogIsIntactCheck,
+	onlyCopyCheck,
+	snapshotCheck,
+
+	// The listeners. Kafka validates the TLS settings before it opens a key store.
+	settingsRejectedLaterCheck,
+	certificatesCheck,
+	jaasCheck,
+	pluginsCheck,
+	portConflictsCheck,
+	listenersCheck,
+
+	// The authorizer, and the node's place in the cluster.
+	authorizationCheck,
+	duplicateNodeIDCheck,
+	voterDirectoryIDCheck,
+	zooKeeperAuthorizerCheck,
+	migrationFlagCheck,
+}
+
+// voterChecks decide which controllers can take part in an election.
+var voterChecks = check.List{
+	quorumStateCheck,
+	earlyObserverCheck,
+	voterListenerNamesCheck,
+	recordedListenerNameCheck,
+	staticVotersCheck,
+}
+
+// electionChecks examine the result of the election.
+var electionChecks = check.List{
+	scramBetweenVotersCheck,
+	emptyLogElectionCheck,
+	leaderExistsCheck,
+	separateQuorumsCheck,
+	electedLogCheck,
+	recordedHostsCheck,
+}
+
+// joinChecks decide whether each node can join the leader.
+var joinChecks = check.List{
+	brokerKnowsVotersCheck,
+	ownPLAINLoginCheck,
+	scramuserCheck,
+	joinCheck,
+	brokerListenerNameCheck,
+	lostHistoryCheck,
+	brokerHasVoterIDCheck,
+	standaloneBootstrapCheck,
+	leaderHasHistoryCheck,
+}
+
+// replicaChecks cover what a broker does with its replicas once it has the cluster metadata.
+var replicaChecks = check.List{
+	// Loading the logs.
+	dynamicConfigsCheck,
+	loadLogsCheck,
+	topicConfigsCheck,
+	offlineDirectoriesCheck,
+
+	// Becoming a leader or a follower.
+	brokerAuthenticationCheck,
+	emptyDiskCheck,
+	lastReplicasCheck,
+	leaderEpochsCheck,
+	unreportedMovesCheck,
+	lostDirectoryCheck,
+	brokerEpochCheck,
+	strayReplicasCheck,
+	tieredEpochsCheck,
+	tieredSettingCheck,
+	remoteMetadataPartitionsCheck,
+	tieredStorageCheck,
+	timeIndexesCheck,
+	unlistedReplicasCheck,
+}
+
+// simulation returns all checks of a start.
+func simulation() check.Suite {
+	return check.Suite{Start: []check.Phase{
+		{Checks: ownFileChecks},
+		{Checks: voterChecks, InvolvesOtherNodes: true, OnlyWithoutLeader: true},
+		{Step: electionStep, Checks: electionChecks, InvolvesOtherNodes: true, OnlyWithoutLeader: true},
+		{Checks: joinChecks, InvolvesOtherNodes: true},
+		{Step: ownCopyStep, Checks: replicaChecks},
+	}}
 }
 
 // NodeChecks returns the checks for one node directly before it starts. That node may not
 // be on its final network yet, and there is no other log to compare with its own.
-func NodeChecks() check.List {
-	return registered.Without(collect.KindNetwork | collect.KindLogComparison)
+func NodeChecks() check.Suite {
+	return simulation().Without(collect.KindNetwork | collect.KindLogComparison)
 }
 
 // ClusterChecks returns the checks for nodes that will start together, with the disks as
 // they are.
-func ClusterChecks() check.List {
-	return registered.Without(collect.KindIntent)
+func ClusterChecks() check.Suite {
+	return simulation().Without(collect.KindIntent)
 }
 
 // ChecksAfterLint is like [ClusterChecks], for a caller that also runs the linter, and that
 // may not run in the nodes' own environment.
-func ChecksAfterLint() check.List {
+func ChecksAfterLint() check.Suite {
 	elsewhere := ClusterChecks().Without(collect.KindNetwork | collect.KindPlugins)
 	return elsewhere.Filter(func(c *check.Check) bool { return !c.Linted })
 }

@@ -49,27 +49,24 @@ var partitionFileDamaged = finding.Register(finding.Rule{
 		"leader-epoch-checkpoint of a tiered partition, because Kafka then deletes its records in remote storage.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:     "the replicas",
-		Stage:       check.StageLoadLogs,
-		Needs:       collect.KindReplicas,
-		Wants:       collect.KindDirectories | collect.KindMetadataLog,
-		Optional:    collect.KindLiveMetadata,
-		BrokersOnly: true,
-		// The checks for hazards rely on the replicas having been read.
-		FindsHazards:  true,
-		NeedsLeaderIf: hasFileToRepairFromMetadata,
-		EachNode:      checkLoadLogs,
-	})
-	register(check.Check{
-		Subject:     "the replicas",
-		Stage:       check.StageOfflineDirectories,
-		Needs:       collect.KindDisks,
-		Wants:       collect.KindReplicas,
-		BrokersOnly: true,
-		EachNode:    checkOfflineDirectories,
-	})
+var loadLogsCheck = &check.Check{
+	Subject:     "the replicas",
+	Needs:       collect.KindReplicas,
+	Wants:       collect.KindDirectories | collect.KindMetadataLog,
+	Optional:    collect.KindLiveMetadata,
+	BrokersOnly: true,
+	// The checks for hazards rely on the replicas having been read.
+	FindsHazards:  true,
+	NeedsLeaderIf: hasFileToRepairFromMetadata,
+	EachNode:      checkLoadLogs,
+}
+
+var offlineDirectoriesCheck = &check.Check{
+	Subject:     "the replicas",
+	Needs:       collect.KindDisks,
+	Wants:       collect.KindReplicas,
+	BrokersOnly: true,
+	EachNode:    checkOfflineDirectories,
 }
 
 // checkLoadLogs finds the files and subdirectories that a broker cannot load. It follows

@@ -22,31 +22,28 @@ var directoryRemovedEarly = finding.Register(finding.Rule{
 	Fix: "Keep the old directory in log.dirs for one more start of the broker.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:     "the replicas",
-		Rules:       []*finding.Rule{directoryRemovedEarly},
-		Stage:       check.StageReplicas,
-		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Metadata:    check.AnyMetadata,
-		BrokersOnly: true,
-		EachNode:    checkUnreportedMoves,
-	})
-	register(check.Check{
-		Subject:     "the replicas",
-		Stage:       check.StageReplicas,
-		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Wants:       collect.KindMetadataLog,
-		Optional:    collect.KindLiveMetadata,
-		BrokersOnly: true,
-		// Formatting cannot be undone, even if the node then fails to start.
-		IncludeFailed: true,
-		FindsHazards:  true,
-		NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool {
-			return !n.Exits() && lacksRegisteredDirectory(n, n.Log.State.Image)
-		},
-		EachNode: checkLostDirectory,
-	})
+var unreportedMovesCheck = &check.Check{
+	Subject:     "the replicas",
+	Rules:       []*finding.Rule{directoryRemovedEarly},
+	Needs:       collect.KindDirectories | collect.KindReplicas,
+	Metadata:    check.AnyMetadata,
+	BrokersOnly: true,
+	EachNode:    checkUnreportedMoves,
+}
+
+var lostDirectoryCheck = &check.Check{
+	Subject:     "the replicas",
+	Needs:       collect.KindDirectories | collect.KindReplicas,
+	Wants:       collect.KindMetadataLog,
+	Optional:    collect.KindLiveMetadata,
+	BrokersOnly: true,
+	// Formatting cannot be undone, even if the node then fails to start.
+	IncludeFailed: true,
+	FindsHazards:  true,
+	NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool {
+		return !n.Exits() && lacksRegisteredDirectory(n, n.Log.State.Image)
+	},
+	EachNode: checkLostDirectory,
 }
 
 // checkLostDirectory finds the partitions whose only replica was in a log directory that is

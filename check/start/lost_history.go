@@ -30,9 +30,8 @@ var MetadataLost = finding.Register(finding.Rule{
 })
 
 // lostHistoryCheck is also run on its own; see [FindingAgainstVoter].
-var lostHistoryCheck = check.Check{
+var lostHistoryCheck = &check.Check{
 	Subject:      "the metadata log",
-	Stage:        check.StageJoin,
 	Rules:        []*finding.Rule{MetadataLost, SnapshotDiverged, NodeReplaced},
 	Needs:        collect.KindMetadataLog,
 	Wants:        collect.KindDirectories,
@@ -40,8 +39,6 @@ var lostHistoryCheck = check.Check{
 	FindsHazards: true,
 	Cluster:      checkLostHistory,
 }
-
-func init() { register(lostHistoryCheck) }
 
 // checkLostHistory reports the nodes whose history the quorum leader lacks. Those that may have the
 // only copy of a topic share one finding.

@@ -19,14 +19,11 @@ var metadataLogElsewhere = finding.Register(finding.Rule{
 	Fix: "Set metadata.log.dir to the directory that contains __cluster_metadata-0.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:      "the log directories",
-		Stage:        check.StageMetadataLocation,
-		Needs:        collect.KindDirectories,
-		FindsHazards: true,
-		EachNode:     checkMetadataLocation,
-	})
+var metadataLocationCheck = &check.Check{
+	Subject:      "the log directories",
+	Needs:        collect.KindDirectories,
+	FindsHazards: true,
+	EachNode:     checkMetadataLocation,
 }
 
 // checkMetadataLocation predicts an exit if a log directory other than metadata.log.dir

@@ -21,27 +21,24 @@ var metadataLogShortened = finding.Register(finding.Rule{
 })
 
 // The rules of these checks are in package loading.
-func init() {
-	register(check.Check{
-		Subject: "the metadata log",
-		Stage:   check.StageMetadataLog,
-		Needs:   collect.KindMetadataLog | collect.KindVersion,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
-			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum,
-		Provisional:  []*finding.Rule{loading.VotersChanged},
-		IncludeReady: true, // its log is read only if the user has passed its directory
-		EachNode:     checkMetadataLogIsSupported,
-	})
-	register(check.Check{
-		Subject: "the metadata log",
-		Stage:   check.StageMetadataLog,
-		Needs:   collect.KindMetadataLog,
-		// The checks for hazards compare the disks with this log.
-		FindsHazards: true,
-		Rules:        []*finding.Rule{metadataLogShortened},
-		IncludeReady: true,
-		EachNode:     checkMetadataLogIsIntact,
-	})
+var metadataLogIsSupportedCheck = &check.Check{
+	Subject: "the metadata log",
+	Needs:   collect.KindMetadataLog | collect.KindVersion,
+	Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
+		collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum,
+	Provisional:  []*finding.Rule{loading.VotersChanged},
+	IncludeReady: true, // its log is read only if the user has passed its directory
+	EachNode:     checkMetadataLogIsSupported,
+}
+
+var metadataLogIsIntactCheck = &check.Check{
+	Subject: "the metadata log",
+	Needs:   collect.KindMetadataLog,
+	// The checks for hazards compare the disks with this log.
+	FindsHazards: true,
+	Rules:        []*finding.Rule{metadataLogShortened},
+	IncludeReady: true,
+	EachNode:     checkMetadataLogIsIntact,
 }
 
 // checkMetadataLogIsSupported predicts an exit if the Kafka version cannot load an intact

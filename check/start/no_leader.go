@@ -34,16 +34,13 @@ var NoVoters = finding.Register(finding.Rule{
 	Fix: "Set controller.quorum.voters on every node.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the election",
-		Stage:    check.StageElected,
-		Rules:    []*finding.Rule{NoVoters},
-		Needs:    collect.KindVoters,
-		Wants:    collect.KindConfig | collect.KindDirectories | collect.KindMetadataLog,
-		Optional: collect.KindIntent | collect.KindReplicas,
-		Cluster:  checkLeaderExists,
-	})
+var leaderExistsCheck = &check.Check{
+	Subject:  "the election",
+	Rules:    []*finding.Rule{NoVoters},
+	Needs:    collect.KindVoters,
+	Wants:    collect.KindConfig | collect.KindDirectories | collect.KindMetadataLog,
+	Optional: collect.KindIntent | collect.KindReplicas,
+	Cluster:  checkLeaderExists,
 }
 
 // checkLeaderExists reports why no leader can be elected, and predicts that the nodes that

@@ -13,28 +13,25 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func init() {
-	register(check.Check{
-		Subject: "the node IDs of the log directories",
-		Stage:   check.StageIdentity,
-		Needs:   collect.KindDiskOwners,
-		Cluster: checkDisksShareNodeID,
-	})
-	register(check.Check{
-		Subject:  "the node ID",
-		Stage:    check.StageAuthorization,
-		Needs:    collect.KindConfig,
-		Linted:   true,
-		EachNode: checkDuplicateNodeID,
-	})
-	register(check.Check{
-		Subject:     "the node ID",
-		Stage:       check.StageJoin,
-		Needs:       collect.KindConfig,
-		Metadata:    check.CurrentMetadata,
-		BrokersOnly: true,
-		EachNode:    checkBrokerHasVoterID,
-	})
+var disksShareNodeIDCheck = &check.Check{
+	Subject: "the node IDs of the log directories",
+	Needs:   collect.KindDiskOwners,
+	Cluster: checkDisksShareNodeID,
+}
+
+var duplicateNodeIDCheck = &check.Check{
+	Subject:  "the node ID",
+	Needs:    collect.KindConfig,
+	Linted:   true,
+	EachNode: checkDuplicateNodeID,
+}
+
+var brokerHasVoterIDCheck = &check.Check{
+	Subject:     "the node ID",
+	Needs:       collect.KindConfig,
+	Metadata:    check.CurrentMetadata,
+	BrokersOnly: true,
+	EachNode:    checkBrokerHasVoterID,
 }
 
 // checkDuplicateNodeID finds a node with the ID of an earlier node, such as a cloned machine.

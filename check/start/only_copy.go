@@ -17,15 +17,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-func init() {
-	register(check.Check{
-		Subject:      "the metadata log",
-		Stage:        check.StageMetadataLog,
-		Needs:        collect.KindMetadataLog | collect.KindVoters,
-		Optional:     collect.KindDirectories,
-		FindsHazards: true,
-		EachNode:     checkOnlyCopy,
-	})
+var onlyCopyCheck = &check.Check{
+	Subject:      "the metadata log",
+	Needs:        collect.KindMetadataLog | collect.KindVoters,
+	Optional:     collect.KindDirectories,
+	FindsHazards: true,
+	EachNode:     checkOnlyCopy,
 }
 
 // losesOnlyCopy reports whether a node will start without records that it cannot fetch from

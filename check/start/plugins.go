@@ -17,14 +17,11 @@ var pluginMissing = finding.Register(finding.Rule{
 		"is started with a CLASSPATH, run kraftctl with the same CLASSPATH.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the plugins",
-		Stage:    check.StageSecurity,
-		Needs:    collect.KindConfig | collect.KindPlugins,
-		EachNode: checkPlugins,
-		Rules:    []*finding.Rule{pluginMissing},
-	})
+var pluginsCheck = &check.Check{
+	Subject:  "the plugins",
+	Needs:    collect.KindConfig | collect.KindPlugins,
+	EachNode: checkPlugins,
+	Rules:    []*finding.Rule{pluginMissing},
 }
 
 // checkPlugins predicts an exit if a setting names a class that is not installed.

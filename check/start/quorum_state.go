@@ -22,14 +22,11 @@ var QuorumStateContradicts = finding.Register(finding.Rule{
 		"a leader.\nStart the controller that has the conflicting quorum-state file.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the metadata log",
-		Stage:    check.StageQuorumState,
-		Needs:    collect.KindMetadataLog | collect.KindVoters,
-		Optional: collect.KindDirectories,
-		EachNode: checkQuorumState,
-	})
+var quorumStateCheck = &check.Check{
+	Subject:  "the metadata log",
+	Needs:    collect.KindMetadataLog | collect.KindVoters,
+	Optional: collect.KindDirectories,
+	EachNode: checkQuorumState,
 }
 
 // checkQuorumState finds a controller that exits when another voter tells it who led an

@@ -22,18 +22,15 @@ var diskOutdated = finding.Register(finding.Rule{
 		"that make another replica the leader.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:     "the replicas",
-		Rules:       []*finding.Rule{diskOutdated},
-		Stage:       check.StageReplicas,
-		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Wants:       collect.KindMetadataLog,
-		Optional:    collect.KindLiveMetadata | collect.KindReadiness,
-		Metadata:    check.AnyMetadata,
-		BrokersOnly: true,
-		EachNode:    checkBrokerEpoch,
-	})
+var brokerEpochCheck = &check.Check{
+	Subject:     "the replicas",
+	Rules:       []*finding.Rule{diskOutdated},
+	Needs:       collect.KindDirectories | collect.KindReplicas,
+	Wants:       collect.KindMetadataLog,
+	Optional:    collect.KindLiveMetadata | collect.KindReadiness,
+	Metadata:    check.AnyMetadata,
+	BrokersOnly: true,
+	EachNode:    checkBrokerEpoch,
 }
 
 // checkBrokerEpoch compares the broker epoch on each disk with the broker's registration. A restored

@@ -44,9 +44,8 @@ var SnapshotVotersDiffer = finding.Register(finding.Rule{
 })
 
 // snapshotCheck is also run on its own; see [FindingAgainstVoter].
-var snapshotCheck = check.Check{
+var snapshotCheck = &check.Check{
 	Subject:       "the metadata log",
-	Stage:         check.StageMetadataLog,
 	Rules:         []*finding.Rule{SnapshotDiverged, SnapshotVotersDiffer},
 	Needs:         collect.KindMetadataLog,
 	Optional:      returnFacts | collect.KindVoters | collect.KindReplicas,
@@ -56,8 +55,6 @@ var snapshotCheck = check.Check{
 	IncludeFailed: true, // the snapshot can be the reason why the node exits
 	EachNode:      checkSnapshot,
 }
-
-func init() { register(snapshotCheck) }
 
 // checkSnapshot reports a newest snapshot that contradicts the log. [checkLostHistory] reports one
 // that only the leader contradicts.
@@ -82,7 +79,11 @@ func FindingAgainstVoter(cluster *collect.Cluster) (f finding.Finding, found boo
 	}
 
 	// A node that is only suspected of having been replaced may be the right one, and adding it settles that.
-	findings := check.Run(cluster, check.List{&snapshotCheck, &lostHistoryCheck}).Findings
+	checks := check.Suite{Start: []check.Phase{
+		{Checks: check.List{snapshotCheck}},
+		{Checks: check.List{lostHistoryCheck}, InvolvesOtherNodes: true},
+	}}
+	findings := check.Run(cluster, checks).Findings
 	return sliceutil.Find(findings, func(f finding.Finding) bool { return !isSuspectedReplacement(f) })
 }
 

@@ -12,24 +12,21 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-func init() {
-	register(check.Check{
-		Subject:  "the election",
-		Stage:    check.StageElected,
-		Needs:    collect.KindVoters,
-		Wants:    collect.KindMetadataLog,
-		Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindVersion,
-		Cluster:  checkSeparateQuorums,
-	})
-	register(check.Check{
-		Subject:       "the initial voters",
-		Stage:         check.StageJoin,
-		Needs:         collect.KindIntent | collect.KindVoters,
-		Optional:      collect.KindLiveMetadata | collect.KindMetadataLog,
-		FindsHazards:  true,
-		NeedsLeaderIf: bootstrapsAmongOthers,
-		EachNode:      checkStandaloneBootstrap,
-	})
+var separateQuorumsCheck = &check.Check{
+	Subject:  "the election",
+	Needs:    collect.KindVoters,
+	Wants:    collect.KindMetadataLog,
+	Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindVersion,
+	Cluster:  checkSeparateQuorums,
+}
+
+var standaloneBootstrapCheck = &check.Check{
+	Subject:       "the initial voters",
+	Needs:         collect.KindIntent | collect.KindVoters,
+	Optional:      collect.KindLiveMetadata | collect.KindMetadataLog,
+	FindsHazards:  true,
+	NeedsLeaderIf: bootstrapsAmongOthers,
+	EachNode:      checkStandaloneBootstrap,
 }
 
 // splitBrainWhy describes the consequence of two quorums in one cluster.

@@ -27,16 +27,13 @@ var StaleLeader = finding.Register(finding.Rule{
 const findCompleteVoters = "Run 'kraftctl inspect compare' to see which nodes can start.\n" +
 	"If those nodes are not a majority of the voters, use 'kraftctl recover'."
 
-func init() {
-	register(check.Check{
-		Subject: "whether the controllers have all committed metadata records",
-		Stage:   check.StageElected,
-		Needs:   collect.KindLogComparison | collect.KindVoters,
-		Wants:   collect.KindMetadataLog,
-		Optional: collect.KindConfig | collect.KindDirectories | collect.KindLeaderComparison |
-			collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion | collect.KindIntent,
-		Cluster: checkElectedLog,
-	})
+var electedLogCheck = &check.Check{
+	Subject: "whether the controllers have all committed metadata records",
+	Needs:   collect.KindLogComparison | collect.KindVoters,
+	Wants:   collect.KindMetadataLog,
+	Optional: collect.KindConfig | collect.KindDirectories | collect.KindLeaderComparison |
+		collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion | collect.KindIntent,
+	Cluster: checkElectedLog,
 }
 
 // checkElectedLog compares the logs of the controllers that can be elected with the logs

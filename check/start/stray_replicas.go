@@ -27,19 +27,16 @@ var StrayReplica = finding.Register(finding.Rule{
 	HelpTopic: "stray-replicas",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the replicas",
-		Stage:   check.StageReplicas,
-		Needs:   collect.KindDirectories | collect.KindReplicas,
-		Optional: collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindLeaderComparison |
-			collect.KindQuorum | collect.KindLeader,
-		Metadata:     check.AnyMetadata,
-		Provisional:  []*finding.Rule{StrayReplica},
-		BrokersOnly:  true,
-		FindsHazards: true,
-		EachNode:     checkStrayReplicas,
-	})
+var strayReplicasCheck = &check.Check{
+	Subject: "the replicas",
+	Needs:   collect.KindDirectories | collect.KindReplicas,
+	Optional: collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindLeaderComparison |
+		collect.KindQuorum | collect.KindLeader,
+	Metadata:     check.AnyMetadata,
+	Provisional:  []*finding.Rule{StrayReplica},
+	BrokersOnly:  true,
+	FindsHazards: true,
+	EachNode:     checkStrayReplicas,
 }
 
 // strayCause is the reason why a broker will mark a replica as stray

@@ -31,18 +31,15 @@ var tieredEpochsMissing = finding.Register(finding.Rule{
 // tieredRunbook is the help topic for the repairs that need more than one command.
 const tieredRunbook = "tiered-topics"
 
-func init() {
-	register(check.Check{
-		Subject:      "the replicas",
-		Rules:        []*finding.Rule{tieredEpochsMissing},
-		Stage:        check.StageReplicas,
-		Needs:        collect.KindReplicas,
-		Optional:     collect.KindDirectories | collect.KindLiveMetadata | collect.KindMetadataLog,
-		Provisional:  []*finding.Rule{tieredEpochsMissing}, // the repair depends on the current ISR
-		BrokersOnly:  true,
-		FindsHazards: true,
-		EachNode:     checkTieredEpochs,
-	})
+var tieredEpochsCheck = &check.Check{
+	Subject:      "the replicas",
+	Rules:        []*finding.Rule{tieredEpochsMissing},
+	Needs:        collect.KindReplicas,
+	Optional:     collect.KindDirectories | collect.KindLiveMetadata | collect.KindMetadataLog,
+	Provisional:  []*finding.Rule{tieredEpochsMissing}, // the repair depends on the current ISR
+	BrokersOnly:  true,
+	FindsHazards: true,
+	EachNode:     checkTieredEpochs,
 }
 
 // epochLoss describes whether a tiered replica has lost leader epochs.

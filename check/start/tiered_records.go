@@ -36,19 +36,16 @@ var tieredSettingLost = finding.Register(finding.Rule{
 	Risky: risky.RestoreTieringSetting,
 })
 
-func init() {
-	register(check.Check{
-		Subject:      "the replicas",
-		Rules:        []*finding.Rule{tieredSettingLost},
-		Stage:        check.StageReplicas,
-		Needs:        collect.KindReplicas,
-		Wants:        collect.KindConfig,
-		Optional:     collect.KindVoters | collect.KindDirectories | collect.KindLiveMetadata,
-		Metadata:     check.AnyMetadata,
-		BrokersOnly:  true,
-		FindsHazards: true,
-		EachNode:     checkTieredSetting,
-	})
+var tieredSettingCheck = &check.Check{
+	Subject:      "the replicas",
+	Rules:        []*finding.Rule{tieredSettingLost},
+	Needs:        collect.KindReplicas,
+	Wants:        collect.KindConfig,
+	Optional:     collect.KindVoters | collect.KindDirectories | collect.KindLiveMetadata,
+	Metadata:     check.AnyMetadata,
+	BrokersOnly:  true,
+	FindsHazards: true,
+	EachNode:     checkTieredSetting,
 }
 
 // lostOnlyReplicaRisk returns the risk for a partition whose only replica lacks records.

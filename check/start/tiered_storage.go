@@ -33,27 +33,24 @@ var remoteMetadataPartitions = finding.Register(finding.Rule{
 	Fix: "Set rlmm.config.remote.log.metadata.topic.num.partitions to the topic's partition count on every broker.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:      "the replicas",
-		Rules:        []*finding.Rule{remoteMetadataPartitions},
-		Stage:        check.StageReplicas,
-		Needs:        collect.KindConfig,
-		Metadata:     check.AnyMetadata,
-		BrokersOnly:  true,
-		IncludeReady: true,
-		EachNode:     checkRemoteMetadataPartitions,
-	})
-	register(check.Check{
-		Subject:      "the replicas",
-		Rules:        []*finding.Rule{tieredStorageOff},
-		Stage:        check.StageReplicas,
-		Needs:        collect.KindConfig,
-		Metadata:     check.AnyMetadata,
-		BrokersOnly:  true,
-		IncludeReady: true,
-		EachNode:     checkTieredStorage,
-	})
+var remoteMetadataPartitionsCheck = &check.Check{
+	Subject:      "the replicas",
+	Rules:        []*finding.Rule{remoteMetadataPartitions},
+	Needs:        collect.KindConfig,
+	Metadata:     check.AnyMetadata,
+	BrokersOnly:  true,
+	IncludeReady: true,
+	EachNode:     checkRemoteMetadataPartitions,
+}
+
+var tieredStorageCheck = &check.Check{
+	Subject:      "the replicas",
+	Rules:        []*finding.Rule{tieredStorageOff},
+	Needs:        collect.KindConfig,
+	Metadata:     check.AnyMetadata,
+	BrokersOnly:  true,
+	IncludeReady: true,
+	EachNode:     checkTieredStorage,
 }
 
 // checkTieredStorage reports a broker without tiered storage in a cluster with tiered

@@ -6,18 +6,15 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-func init() {
-	register(check.Check{
-		Subject:      "the replicas",
-		Stage:        check.StageReplicas,
-		Needs:        collect.KindReplicas,
-		Wants:        collect.KindConfig,
-		Optional:     collect.KindDirectories,
-		Metadata:     check.AnyMetadata,
-		BrokersOnly:  true,
-		FindsHazards: true,
-		EachNode:     checkTimeIndexes,
-	})
+var timeIndexesCheck = &check.Check{
+	Subject:      "the replicas",
+	Needs:        collect.KindReplicas,
+	Wants:        collect.KindConfig,
+	Optional:     collect.KindDirectories,
+	Metadata:     check.AnyMetadata,
+	BrokersOnly:  true,
+	FindsHazards: true,
+	EachNode:     checkTimeIndexes,
 }
 
 // checkTimeIndexes finds replicas whose time index was not trimmed, so that retention will

@@ -9,15 +9,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-func init() {
-	register(check.Check{
-		Subject:  "the topic configs",
-		Stage:    check.StageLoadLogs,
-		Rules:    []*finding.Rule{loading.TopicConfig},
-		Needs:    collect.KindVersion,
-		Metadata: check.AnyMetadata,
-		Cluster:  checkTopicConfigs,
-	})
+var topicConfigsCheck = &check.Check{
+	Subject:  "the topic configs",
+	Rules:    []*finding.Rule{loading.TopicConfig},
+	Needs:    collect.KindVersion,
+	Metadata: check.AnyMetadata,
+	Cluster:  checkTopicConfigs,
 }
 
 // checkTopicConfigs finds topic configs that the Kafka version rejects. Each broker validates

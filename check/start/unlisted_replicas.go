@@ -25,20 +25,17 @@ var replicasWithoutMetadata = finding.Register(finding.Rule{
 		"configuration file, and follow its fix.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the replicas",
-		Rules:   []*finding.Rule{replicasWithoutMetadata},
-		Stage:   check.StageReplicas,
-		Needs:   check.DiskFacts,
-		Wants:   collect.KindVoters, // to predict the leader
-		// The check itself reports a leader or a snapshot that is unknown.
-		Optional:      collect.KindLiveMetadata | collect.KindConfig | collect.KindIntent,
-		NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool { return len(replicasAheadOfLog(n)) > 0 },
-		BrokersOnly:   true,
-		FindsHazards:  true,
-		EachNode:      checkUnlistedReplicas,
-	})
+var unlistedReplicasCheck = &check.Check{
+	Subject: "the replicas",
+	Rules:   []*finding.Rule{replicasWithoutMetadata},
+	Needs:   check.DiskFacts,
+	Wants:   collect.KindVoters, // to predict the leader
+	// The check itself reports a leader or a snapshot that is unknown.
+	Optional:      collect.KindLiveMetadata | collect.KindConfig | collect.KindIntent,
+	NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool { return len(replicasAheadOfLog(n)) > 0 },
+	BrokersOnly:   true,
+	FindsHazards:  true,
+	EachNode:      checkUnlistedReplicas,
 }
 
 // checkUnlistedReplicas finds a broker whose replicas are neither all in its own metadata log nor

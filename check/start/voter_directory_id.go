@@ -25,19 +25,16 @@ var VoterDirectoryIDDiffers = finding.Register(finding.Rule{
 	Fix: "Run 'kraftctl doctor' with the controller's configuration file to get the steps for the cause.",
 })
 
-func init() {
-	register(check.Check{
-		Subject:  "the directory ID",
-		Stage:    check.StageAuthorization,
-		Needs:    collect.KindDirectories | collect.KindMetadataLog,
-		Wants:    collect.KindVoters,
-		Optional: returnFacts&^collect.KindDirectories | collect.KindReplicas | collect.KindVersion,
-		Rules:    []*finding.Rule{VoterDirectoryIDDiffers},
-		// The log may have been moved to a directory that is not formatted.
-		IncludeFailed: true,
-		IncludeReady:  true,
-		EachNode:      checkVoterDirectoryID,
-	})
+var voterDirectoryIDCheck = &check.Check{
+	Subject:  "the directory ID",
+	Needs:    collect.KindDirectories | collect.KindMetadataLog,
+	Wants:    collect.KindVoters,
+	Optional: returnFacts&^collect.KindDirectories | collect.KindReplicas | collect.KindVersion,
+	Rules:    []*finding.Rule{VoterDirectoryIDDiffers},
+	// The log may have been moved to a directory that is not formatted.
+	IncludeFailed: true,
+	IncludeReady:  true,
+	EachNode:      checkVoterDirectoryID,
 }
 
 // checkVoterDirectoryID compares the ID of a controller's metadata log directory with the voter set.

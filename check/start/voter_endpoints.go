@@ -16,20 +16,17 @@ import (
 
 // The voters' endpoints in the metadata log of a dynamic quorum can be outdated even
 // though all configuration files agree.
-func init() {
-	register(check.Check{
-		Subject:  "the metadata log",
-		Stage:    check.StageVoters,
-		Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
-		EachNode: checkRecordedListenerName,
-	})
-	register(check.Check{
-		Subject: "the controllers' host names",
-		Stage:   check.StageElected,
-		Needs:   collect.KindConfig | collect.KindVoters,
-		Wants:   collect.KindMetadataLog,
-		Cluster: checkRecordedHosts,
-	})
+var recordedListenerNameCheck = &check.Check{
+	Subject:  "the metadata log",
+	Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
+	EachNode: checkRecordedListenerName,
+}
+
+var recordedHostsCheck = &check.Check{
+	Subject: "the controllers' host names",
+	Needs:   collect.KindConfig | collect.KindVoters,
+	Wants:   collect.KindMetadataLog,
+	Cluster: checkRecordedHosts,
 }
 
 // checkRecordedListenerName finds a controller whose listener has a different name than in

@@ -14,26 +14,23 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-func init() {
-	register(check.Check{
-		Subject: "the metadata log",
-		Stage:   check.StageVoters,
-		Needs:   collect.KindMetadataLog | collect.KindVoters,
-		Optional: collect.KindConfig | collect.KindDirectories |
-			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion |
-			collect.KindIntent,
-		FindsHazards: true,
-		EachNode:     checkStaticVoters,
-	})
-	register(check.Check{
-		Subject: "the metadata log",
-		Stage:   check.StageJoin,
-		Needs:   collect.KindMetadataLog | collect.KindVoters,
-		Optional: collect.KindConfig | collect.KindDirectories |
-			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
-		FindsHazards: true,
-		EachNode:     checkLeaderHasHistory,
-	})
+var staticVotersCheck = &check.Check{
+	Subject: "the metadata log",
+	Needs:   collect.KindMetadataLog | collect.KindVoters,
+	Optional: collect.KindConfig | collect.KindDirectories |
+		collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion |
+		collect.KindIntent,
+	FindsHazards: true,
+	EachNode:     checkStaticVoters,
+}
+
+var leaderHasHistoryCheck = &check.Check{
+	Subject: "the metadata log",
+	Needs:   collect.KindMetadataLog | collect.KindVoters,
+	Optional: collect.KindConfig | collect.KindDirectories |
+		collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
+	FindsHazards: true,
+	EachNode:     checkLeaderHasHistory,
 }
 
 // checkStaticVoters compares controller.quorum.voters with the voters that a controller last

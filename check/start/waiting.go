@@ -63,7 +63,7 @@ func isAboutLostRecords(f finding.Finding) bool {
 
 // CompareLockedReplicas adds the losses of records that only the replicas in locked directories show.
 // The checks ignore such replicas, but without a quorum, their broker may not have loaded them yet.
-func CompareLockedReplicas(cluster *collect.Cluster, checks check.List, report *check.Report) {
+func CompareLockedReplicas(cluster *collect.Cluster, checks check.Suite, report *check.Report) {
 	isLockedBroker := func(n *collect.Node) bool { return n.RunningDirectories != nil && n.Settings().IsBroker() }
 	if !slices.ContainsFunc(cluster.Nodes, isLockedBroker) || !isQuorumStopped(check.NewPass(cluster)) {
 		return
@@ -80,7 +80,7 @@ func CompareLockedReplicas(cluster *collect.Cluster, checks check.List, report *
 		return &unlocked
 	})
 	stopped.Partial = !stopped.HasAllControllers()
-	simulated := check.Run(&stopped, checks.Filter(func(c *check.Check) bool { return c.Stage < check.StageDiagnosis }))
+	simulated := check.Run(&stopped, check.Suite{Start: checks.Start})
 	losses := sliceutil.Filter(simulated.Findings, isAboutLostRecords)
 	if slices.ContainsFunc(losses, func(f finding.Finding) bool { return f.Prohibits(finding.Start()) }) {
 		report.Findings = slices.Concat(losses, sliceutil.Reject(report.Findings, isAboutLostRecords))

@@ -12,21 +12,18 @@ import (
 )
 
 // These checks find settings that were left over from ZooKeeper mode.
-func init() {
-	register(check.Check{
-		Subject:  "the authorizer",
-		Stage:    check.StageAuthorization,
-		Needs:    collect.KindConfig,
-		Linted:   true,
-		EachNode: checkZooKeeperAuthorizer,
-	})
-	register(check.Check{
-		Subject:  "the ZooKeeper migration setting",
-		Stage:    check.StageAuthorization,
-		Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVersion,
-		EachNode: checkMigrationFlag,
-		Rules:    []*finding.Rule{BornInKRaft},
-	})
+var zooKeeperAuthorizerCheck = &check.Check{
+	Subject:  "the authorizer",
+	Needs:    collect.KindConfig,
+	Linted:   true,
+	EachNode: checkZooKeeperAuthorizer,
+}
+
+var migrationFlagCheck = &check.Check{
+	Subject:  "the ZooKeeper migration setting",
+	Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVersion,
+	EachNode: checkMigrationFlag,
+	Rules:    []*finding.Rule{BornInKRaft},
 }
 
 // checkZooKeeperAuthorizer finds an authorizer that fails with a NullPointerException on

@@ -14,8 +14,8 @@ import (
 
 // healthChecks returns the checks of doctor, except the linter's. A recovery does not change the
 // configuration files.
-func healthChecks() check.List {
-	return health.Checks().Filter(func(c *check.Check) bool { return c.Stage != check.StageLint })
+func healthChecks() check.Suite {
+	return health.Checks().Filter(func(c *check.Check) bool { return c != health.LintCheck })
 }
 
 // diagnose runs [healthChecks] on the recovered cluster. It does not group the findings by cause as

@@ -76,7 +76,7 @@ type ruleInfo struct {
 func rulesBySlug() map[string]ruleInfo {
 	bySlug := map[string]ruleInfo{}
 	for _, stage := range zkmigration.Stages {
-		for _, c := range checks.Checks(stage) {
+		for _, c := range checks.Checks(stage).All() {
 			rule := c.Rules[0]
 			bySlug[rule.Slug] = ruleInfo{
 				stages: append(bySlug[rule.Slug].stages, stage),
@@ -185,8 +185,9 @@ func assertFactsAreDeclared(t *testing.T, input zkmigration.Input) {
 	forgetter := scenario.NewForgetter(cluster)
 	unknown := collect.Reason{Cause: collect.NotAvailable, Message: "the test has hidden a fact"}
 
-	for _, c := range checks.Checks(cluster.Migration.Value.Stage) {
-		run := func(facts *collect.Cluster) finding.Report { return check.Run(facts, check.List{c}).Report }
+	for _, c := range checks.Checks(cluster.Migration.Value.Stage).All() {
+		alone := check.Suite{Start: []check.Phase{{Checks: check.List{c}}}}
+		run := func(facts *collect.Cluster) finding.Report { return check.Run(facts, alone).Report }
 		want := run(cluster)
 
 		got := run(forgetter.Forget(collect.AllKinds&^c.Reads(), collect.Reason{}))

@@ -119,7 +119,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	checks := start.ClusterChecks()
 	if len(set.Lint.Sources) > 0 {
 		// Only the linter knows the nodes in a Compose file.
-		checks = append(checks, health.LintChecks()...)
+		checks.Health = check.List{health.LintCheck}
 	}
 	facts, needs, err := o.collectFacts(ctx, app, set, checks, overrides)
 	if err != nil {
@@ -192,7 +192,7 @@ func requireArguments(clusters []*collect.Cluster, args []string) error {
 // collectFacts collects the facts for the Kafka version that is specified or detected, or else for an
 // assumption that fits the files. It also returns the needs with that version.
 func (o *preflightOptions) collectFacts(
-	ctx context.Context, app *cli.App, set *source.Set, checks check.List, overrides []config.Property,
+	ctx context.Context, app *cli.App, set *source.Set, checks check.Suite, overrides []config.Property,
 ) (*collect.Result, collect.Needs, error) {
 	leaderLogs, err := fetchLeaderLogs(app, set)
 	if err != nil {
@@ -248,7 +248,7 @@ func uncheckedContainers(set *source.Set) []finding.Skipped {
 
 // preflightNeeds describes what to collect about the nodes that are about to start.
 func preflightNeeds(
-	app *cli.App, set *source.Set, checks check.List, version collect.Fact[release.Release],
+	app *cli.App, set *source.Set, checks check.Suite, version collect.Fact[release.Release],
 	overrides []config.Property,
 ) collect.Needs {
 	needs := collect.Needs{
@@ -282,7 +282,7 @@ func passedPods(app *cli.App) []*collect.Pod {
 }
 
 // checkStarts runs the checks on each cluster, and returns the combined report.
-func checkStarts(facts *collect.Result, checks check.List, pods []*collect.Pod) *check.Report {
+func checkStarts(facts *collect.Result, checks check.Suite, pods []*collect.Pod) *check.Report {
 	var reports []*check.Report
 	var toStop []*check.Node
 	for _, cluster := range facts.Clusters {

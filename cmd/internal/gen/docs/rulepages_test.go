@@ -263,7 +263,7 @@ func TestReportersNameExistingRules(t *testing.T) {
 }
 
 // listsRule reports whether one of the checks lists the rule with the given slug.
-func listsRule(checks check.List, slug string) bool {
+func listsRule(checks check.Suite, slug string) bool {
 	hasSlug := func(rule *finding.Rule) bool { return rule.Slug == slug }
-	return slices.ContainsFunc(checks, func(c *check.Check) bool { return slices.ContainsFunc(c.Rules, hasSlug) })
+	return slices.ContainsFunc(checks.All(), func(c *check.Check) bool { return slices.ContainsFunc(c.Rules, hasSlug) })
 }
