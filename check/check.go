@@ -27,8 +27,8 @@ type Check struct {
 	// "the certificates". For EachNode, the framework appends "of node 1".
 	Subject string
 
-	// Rules is used only to generate documentation: the page of each listed rule names the
-	// commands that run this check.
+	// Rules lists the rules that the check reports. The page of each rule names the commands that
+	// run this check, and every item that the check skips records them; see [finding.Skipped.MayHide].
 	Rules []*finding.Rule
 
 	// Needs lists the kinds of facts without which the check cannot run. If one kind is unknown,

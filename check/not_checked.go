@@ -3,6 +3,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -26,10 +27,13 @@ func (s scope) String() string {
 	return s.check.Subject + " of " + s.node.Title()
 }
 
-// skippedScope is a check that the framework has listed as not checked.
-type skippedScope struct {
-	scope
-	because string
+// SkipUnknown is like [Pass.Skip], for an item that depends on an unknown fact.
+func (p *Pass) SkipUnknown(what string, reason collect.Reason) { p.SkipItem(reason.Skipped(what)) }
+
+// SkipItem is the general form of [Pass.Skip].
+func (p *Pass) SkipItem(skipped finding.Skipped) {
+	skipped.Rules = p.currentRules
+	p.notChecked = finding.AppendSkipped(p.notChecked, skipped)
 }
 
 // recordSkip lists a check in [Report.NotChecked], unless the command deliberately did not
@@ -51,15 +55,14 @@ func (p *Pass) recordSkip(s scope, reason collect.Reason) {
 
 // listScope adds a check to [Report.NotChecked], unless one with the same subject is listed.
 func (p *Pass) listScope(s scope, reason collect.Reason) {
-	if reason.Subject != "" {
-		p.Skip(reason.Subject, reason.String()) // one entry stands for all checks with this reason
-		return
-	}
+	// With a subject, one entry stands for all checks with this reason.
+	skipped := reason.Skipped(cmp.Or(reason.Subject, s.String()))
+	skipped.Rules = s.check.Rules
 
-	count := len(p.notChecked)
-	p.Skip(s.String(), reason.String())
-	if len(p.notChecked) > count {
-		p.skippedScopes = append(p.skippedScopes, skippedScope{scope: s, because: reason.String()})
+	index := len(p.notChecked)
+	p.notChecked = finding.AppendSkipped(p.notChecked, skipped)
+	if len(p.notChecked) > index && reason.Subject == "" {
+		p.skippedScopes[index] = s
 	}
 }
 
@@ -96,18 +99,25 @@ const maxSeparateSkips = 3
 // into one entry.
 func (p *Pass) listNotChecked() []finding.Skipped {
 	scopesByReason := map[string][]scope{}
-	for _, skipped := range p.skippedScopes {
-		scopesByReason[skipped.because] = append(scopesByReason[skipped.because], skipped.scope)
+	for i, skipped := range p.notChecked {
+		if s, isScope := p.skippedScopes[i]; isScope {
+			scopesByReason[skipped.Because] = append(scopesByReason[skipped.Because], s)
+		}
 	}
 
 	var list []finding.Skipped
-	for _, skipped := range p.notChecked {
+	combined := map[string]int{} // the index in list, by reason
+	for i, skipped := range p.notChecked {
+		_, isScope := p.skippedScopes[i]
 		scopes := scopesByReason[skipped.Because]
-		index := slices.IndexFunc(scopes, func(s scope) bool { return s.String() == skipped.What })
+		index, isListed := combined[skipped.Because]
 		switch {
-		case index < 0 || len(scopes) <= maxSeparateSkips:
+		case !isScope || len(scopes) <= maxSeparateSkips:
 			list = append(list, skipped)
-		case index == 0:
+		case isListed:
+			list[index].Absorb(skipped)
+		default:
+			combined[skipped.Because] = len(list)
 			skipped.What = describeScopes(scopes)
 			list = append(list, skipped)
 		}

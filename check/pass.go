@@ -46,6 +46,9 @@ type Pass struct {
 	// current is the node for which a check is running. It is nil for a check of the cluster.
 	current *Node
 
+	// currentRules are the rules of the check that is running.
+	currentRules []*finding.Rule
+
 	// remote is the evidence for MayHaveRemoteData, which sets it.
 	remote *collect.RemoteStorage
 
@@ -57,7 +60,7 @@ type Pass struct {
 	Hazards           []Hazard
 	UncomparedBrokers []int32
 	notChecked        []finding.Skipped
-	skippedScopes     []skippedScope
+	skippedScopes     map[int]scope // the entries of notChecked that stand for a whole call, by index
 	failedGuards      []FailedGuard
 	needsControllers  bool
 	needsSecondLook   bool
@@ -81,6 +84,8 @@ func NewPass(cluster *collect.Cluster) *Pass {
 		Version:   cluster.Version.Value,
 		IsPartial: cluster.Partial,
 		cache:     map[reflect.Type]any{},
+
+		skippedScopes: map[int]scope{},
 	}
 	for _, facts := range cluster.Nodes {
 		n := newNode(facts, p.Version)
@@ -244,10 +249,7 @@ func (p *Pass) Skip(what, because string) { p.SkipWithFix(what, because, finding
 // SkipWithFix is like Skip, for an item that changes the next step. It is printed in full even
 // without --verbose.
 func (p *Pass) SkipWithFix(what, because string, fix finding.Fix) {
-	skipped := finding.Skipped{What: what, Because: because, Fix: fix}
-	if !slices.ContainsFunc(p.notChecked, skipped.Duplicates) {
-		p.notChecked = append(p.notChecked, skipped)
-	}
+	p.SkipItem(finding.Skipped{What: what, Because: because, Fix: fix})
 }
 
 // VersionFlag returns the arguments that pass the Kafka version to a printed command. There are none

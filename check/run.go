@@ -193,6 +193,7 @@ func (p *Pass) runProtected(s scope, run func()) {
 	}()
 
 	p.current = s.node
+	p.currentRules = s.check.Rules
 	run()
 }
 
@@ -231,9 +232,10 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.
 		}
 		if reason, found := p.findUnknown(p.Nodes, collect.KindMetadataLog); found {
 			return collect.Unknown, collect.Reason{
-				Cause:   collect.NotAvailable,
-				Subject: reason.Subject,
-				Message: reason.String(),
+				Cause:    collect.NotAvailable,
+				Subject:  reason.Subject,
+				Message:  reason.String(),
+				HintFlag: reason.HintFlag,
 			}
 		}
 		// There is nothing to compare, or a finding already explains why there is no leader.

@@ -105,6 +105,47 @@ func TestFrameworkHandlesUncertainty(t *testing.T) {
 	}
 }
 
+// TestSkippedItemsRecordRules checks that a rule can be traced to the skipped item that may hide its
+// findings, even if one entry stands for several checks.
+func TestSkippedItemsRecordRules(t *testing.T) {
+	skipItem := func(p *check.Pass) { p.Skip("an item", "it is unknown") }
+	tests := []struct {
+		name    string
+		count   int // the number of checks
+		needs   collect.Kinds
+		subject string // of the reason
+		run     func(*check.Pass)
+	}{
+		{name: "unknown fact", count: 1, needs: collect.KindLint},
+		{name: "combined by reason", count: 5, needs: collect.KindLint},
+		{name: "combined by subject", count: 2, needs: collect.KindLint, subject: "everything"},
+		{name: "duplicate items", count: 2, run: skipItem},
+		{name: "panic", count: 1, run: func(*check.Pass) { panic("bug") }},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			cluster := &collect.Cluster{}
+			cluster.Lint.Reason = collect.Reason{Cause: collect.NotAvailable, Subject: test.subject}
+			var checks check.List
+			for _, rule := range finding.Rules()[:test.count] {
+				checks = append(checks, &check.Check{
+					Subject: rule.Slug, Rules: []*finding.Rule{rule}, Needs: test.needs, Cluster: test.run,
+				})
+			}
+
+			got := check.Run(cluster, check.Suite{Health: checks}).NotChecked
+			if len(got) != 1 {
+				t.Fatalf("NotChecked = %v, want one entry", got)
+			}
+			for i, rule := range finding.Rules()[:test.count+1] {
+				if want := i < test.count; got[0].MayHide(rule) != want {
+					t.Errorf("MayHide(%s) = %t, want %t", rule.Slug, !want, want)
+				}
+			}
+		})
+	}
+}
+
 // FuzzRunOnJSON verifies that any facts about disks that decode can be checked and encoded
 // again. Those facts are untrusted, because they can come from a backup.
 func FuzzRunOnJSON(f *testing.F) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -140,6 +141,11 @@ func (r Reason) String() string {
 		return r.Message
 	}
 	return r.Message + "; " + r.Hint
+}
+
+// Skipped returns the entry for an item that could not be checked for this reason.
+func (r Reason) Skipped(what string) finding.Skipped {
+	return finding.Skipped{What: what, Because: r.String(), NeedsMoreTime: r.HintFlag == remote.TimeoutFlag}
 }
 
 // ReasonOf returns a reason with the text, details and hint of err.

@@ -127,7 +127,9 @@ func readinessOf(connector Connector, listeners []quorum.Listener, checks []quor
 	// If every failed check merely ran out of time, the node may well be ready.
 	isConclusive := func(check quorum.Check) bool { return !check.IsLate }
 	if len(unready) > 0 && !slices.ContainsFunc(unready, isConclusive) {
-		return NotKnown[Readiness](Reason{Cause: TimedOut, Message: unready[0].Reason, Hint: unready[0].Hint})
+		late := unready[0]
+		reason := Reason{Cause: TimedOut, Message: late.Reason, Hint: late.Hint, HintFlag: late.HintFlag}
+		return NotKnown[Readiness](reason)
 	}
 
 	isListening := len(unready) == 0 || slices.ContainsFunc(listeners, func(listener quorum.Listener) bool {
@@ -183,6 +185,7 @@ func (c *clusterInputs) discountSlowLeader() {
 		unready := node.Readiness.Value.UnreadyRoles
 		if len(unready) > 0 && !slices.ContainsFunc(unready, isConclusive) && c.isSlowLeaderLikely(node) {
 			reason := Reason{Cause: TimedOut, Message: unready[0].Reason, Hint: remote.TimeoutHint}
+			reason.HintFlag = remote.TimeoutFlag
 			node.Readiness = NotKnown[Readiness](reason)
 		}
 	}

@@ -76,7 +76,7 @@ func checkAdvertisedAddresses(p *check.Pass) {
 		case isWrongAddress(p, broker):
 			p.Report(wrongAddressFinding(broker, advertisedPlace(p, broker)))
 		case !explainsFailure(nodeStates(p), broker.NodeID):
-			p.Skip(fmt.Sprintf("the advertised address of broker %d", broker.NodeID), broker.Failure.String())
+			p.SkipUnknown(fmt.Sprintf("the advertised address of broker %d", broker.NodeID), *broker.Failure)
 		}
 	}
 

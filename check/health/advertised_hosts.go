@@ -33,7 +33,7 @@ var hostsResolveCheck = &check.Check{
 func checkHostsResolve(p *check.Pass) {
 	for _, host := range p.Cluster.AdvertisedHosts {
 		if reason := host.Resolves.Reason; !host.Resolves.Known() && reason.Cause != collect.NotCollected {
-			p.Skip("the advertised host name "+host.Host, reason.String())
+			p.SkipUnknown("the advertised host name "+host.Host, reason)
 		}
 		if !host.Resolves.Known() || host.Resolves.Value {
 			continue

@@ -158,7 +158,7 @@ func checkBrokers(p *check.Pass) {
 	metadata, source := p.ObservedMetadata()
 	if metadata == nil {
 		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != collect.NotCollected {
-			p.Skip(string(check.AreaPartitions), reason.String())
+			p.SkipUnknown(string(check.AreaPartitions), reason)
 		}
 		return
 	}

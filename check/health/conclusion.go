@@ -159,6 +159,6 @@ func (d *Diagnosis) DecisiveSkips() []finding.Skipped {
 	return sliceutil.Filter(d.NotChecked, func(skipped finding.Skipped) bool {
 		// Parts of a Kubernetes workload are routinely out of reach. They qualify only a clean report.
 		isRoutine := slices.Contains(d.Checked, check.AreaPods) && d.Problems() > 0
-		return slices.Contains(d.unreadInputs, skipped.What) && !isRoutine
+		return skipped.IsInput && !isRoutine
 	})
 }

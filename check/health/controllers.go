@@ -134,7 +134,7 @@ func checkControllersRespond(p *check.Pass) {
 		case usedNodeSettings && reportRejection(p, client, client.ControllerListenerName(), reason):
 			p.MarkChecked(check.AreaControllers)
 		default:
-			p.Skip(cmp.Or(reason.Subject, "the controllers"), reason.String())
+			p.SkipUnknown(cmp.Or(reason.Subject, "the controllers"), reason)
 		}
 	}
 }
@@ -380,7 +380,7 @@ func checkLeaderMetadata(p *check.Pass) {
 			continue
 		}
 
-		because := failure.String()
+		skipped := failure.Skipped(string(check.AreaPartitions))
 		if failure.Cause == collect.OtherDistribution {
 			p.Report(start.DistributionFinding(placeOfQuery(p, query), *failure))
 		}
@@ -388,10 +388,10 @@ func checkLeaderMetadata(p *check.Pass) {
 			place := finding.Place{File: failure.Server}
 			f := damagedLeader.At(place, "the active controller's metadata log is corrupt")
 			p.Report(f.WithEvidence(failure.Message))
-			because = "the active controller's metadata log is corrupt, and no other metadata log is available"
+			skipped.Because = "the active controller's metadata log is corrupt, and no other metadata log is available"
 		}
 		if !p.Cluster.LiveMetadata.Known() {
-			p.Skip(string(check.AreaPartitions), because)
+			p.SkipItem(skipped)
 		}
 	}
 }

@@ -43,8 +43,7 @@ type Diagnosis struct {
 	// call [collect.Result.LookAgain], and then [Diagnose] again.
 	NeedsSecondLook bool `json:"-"`
 
-	unreadInputs []string // the What of the entries in NotChecked that stand for an argument
-	hazardRules  []string // the rules of the findings that predict irreversible harm
+	hazardRules []string // the rules of the findings that predict irreversible harm
 
 	// briefEffects maps the full messages of some related findings to their headlines.
 	briefEffects map[string]string
@@ -149,7 +148,7 @@ func provesUnhealthy(f finding.Finding) bool {
 	return f.Severity >= finding.Warning && !isOnlyFromHere
 }
 
-// sortAndDeduplicate orders Checked and NotChecked, and removes the entries that several
+// sortAndDeduplicate orders Checked and NotChecked, and removes the areas that several
 // checks or clusters have in common.
 func (d *Diagnosis) sortAndDeduplicate() {
 	slices.SortFunc(d.Checked, func(a, b finding.Area) int {
@@ -160,7 +159,6 @@ func (d *Diagnosis) sortAndDeduplicate() {
 	slices.SortFunc(d.NotChecked, func(a, b finding.Skipped) int {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
 	})
-	d.NotChecked = slices.CompactFunc(d.NotChecked, finding.Skipped.Duplicates)
 }
 
 // add merges the report about one cluster into d.
@@ -184,12 +182,13 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 
 	notChecked := slices.Clone(report.NotChecked)
 	for _, input := range cluster.UnusableInputs {
-		notChecked = append(notChecked, finding.Skipped{What: input.Name, Because: input.Reason.String()})
-		d.unreadInputs = append(d.unreadInputs, input.Name)
+		skipped := input.Reason.Skipped(input.Name)
+		skipped.IsInput = true
+		notChecked = append(notChecked, skipped)
 	}
 	for _, skipped := range notChecked {
 		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
-		d.NotChecked = append(d.NotChecked, skipped)
+		d.NotChecked = finding.AppendSkipped(d.NotChecked, skipped)
 	}
 }
 

@@ -27,7 +27,7 @@ func checkDisksAreWritable(p *check.Pass, n *check.Node) {
 
 		// If the node is not ready, the simulated start has already listed the directory.
 		if !dir.Meta.Known() && n.Facts.Ready {
-			p.Skip("the log directory "+dir.Path, dir.Meta.Reason.String())
+			p.SkipUnknown("the log directory "+dir.Path, dir.Meta.Reason)
 		}
 	}
 	markCheckedDisks(p, n)

@@ -71,7 +71,7 @@ func adviseForPods(findings []finding.Finding, pods []*collect.Pod) {
 // withoutGeneratedFile rewrites the steps that edit or check a pod's configuration file. kraftctl
 // derives that file and names it after the pod, so the user cannot open it.
 func withoutGeneratedFile(fix finding.Fix, pod *collect.Pod) finding.Fix {
-	if pod.Address == "" || !strings.Contains(fix.Text, pod.Address) {
+	if pod.Address == "" {
 		return fix
 	}
 	origin := "the manifests of " + pod.Workload

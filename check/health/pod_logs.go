@@ -140,7 +140,7 @@ const needsExpansion = "The storage class must allow volume expansion."
 // successful reconciliation. While a pod is not ready, they are mostly its consequences.
 func checkOperatorLog(p *check.Pass, operator *collect.ContainerLog, pods []*collect.Pod) {
 	if operator.Failure != nil {
-		p.Skip("the log of the Strimzi operator", operator.Failure.String())
+		p.SkipUnknown("the log of the Strimzi operator", *operator.Failure)
 	}
 	isUnready := func(pod *collect.Pod) bool { return pod.State != podstatus.Ready }
 	if operator.Log == nil || slices.ContainsFunc(pods, isUnready) {

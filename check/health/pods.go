@@ -65,7 +65,7 @@ func checkPodsAndVolumes(p *check.Pass) {
 	}
 	for _, pod := range p.Cluster.Pods {
 		if pod.Failure != nil {
-			p.Skip("the log or the events of pod "+pod.Name, pod.Failure.String())
+			p.SkipUnknown("the log or the events of pod "+pod.Name, *pod.Failure)
 		}
 		checkRunningPodLog(p, pod)
 	}

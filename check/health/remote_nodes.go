@@ -16,7 +16,7 @@ import (
 // listViewGaps lists the checks that have run without their facts, because a broker cannot supply them.
 func listViewGaps(p *check.Pass, view *collect.BrokerView) {
 	for _, gap := range view.Gaps() {
-		p.Skip(gap.What, gap.Reason.String())
+		p.SkipUnknown(gap.What, gap.Reason)
 	}
 
 	because := "kraftctl used the metadata of the broker at " + view.Server + "; " + remote.LogRequirement

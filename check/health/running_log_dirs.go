@@ -38,14 +38,14 @@ func (s brokerSkips) record(p *check.Pass, subject string) {
 
 	// The messages cannot be compared, because each has the address of its broker.
 	first := s[ids[0]]
-	reason := first.String()
+	reason := *first
 	switch {
 	case slices.ContainsFunc(ids, func(id int32) bool { return s[id].Cause != first.Cause }):
-		reason = fmt.Sprintf("the reasons differ between the brokers; for broker %d, %s", ids[0], reason)
+		reason.Message = fmt.Sprintf("the reasons differ between the brokers; for broker %d, %s", ids[0], first.Message)
 	case slices.ContainsFunc(ids, func(id int32) bool { return s[id].Message != first.Message }):
-		reason = "for example, " + reason
+		reason.Message = "for example, " + first.Message
 	}
-	p.Skip(subject+" of "+text.Nodes("broker", ids), reason)
+	p.SkipUnknown(subject+" of "+text.Nodes("broker", ids), reason)
 }
 
 // placeOfProbe returns where a finding about a queried broker belongs: the broker's

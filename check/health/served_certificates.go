@@ -47,7 +47,7 @@ func checkServedCertificates(p *check.Pass) {
 
 	if len(unknown) > 0 {
 		addresses := text.FormatEach(unknown, func(listener *collect.TLSListener) string { return listener.Address })
-		p.Skip("the certificates served at "+text.JoinFirstTen(addresses), unknown[0].Certificate.Reason.String())
+		p.SkipUnknown("the certificates served at "+text.JoinFirstTen(addresses), unknown[0].Certificate.Reason)
 	}
 }
 

@@ -115,7 +115,7 @@ func checkUnattributedLogs(p *check.Pass) {
 // reportLogErrors reports the errors in a log. owner is empty if the node is unknown.
 func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, owner string) {
 	if !log.Errors.Known() && log.Errors.Reason.Cause != collect.NotCollected {
-		p.Skip(log.Path, log.Errors.Reason.String())
+		p.SkipUnknown(log.Path, log.Errors.Reason)
 	}
 
 	for _, logged := range log.Errors.Value {
@@ -145,7 +145,7 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 func reportRecurringMessages(p *check.Pass, log *collect.ServerLog, owner string, reported []collect.LogError) {
 	if !log.Recurring.Known() {
 		if reason := log.Recurring.Reason; reason.Cause != collect.NotCollected {
-			p.Skip(log.Path, reason.String())
+			p.SkipUnknown(log.Path, reason)
 		}
 		return
 	}

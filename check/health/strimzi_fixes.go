@@ -25,6 +25,13 @@ var strimziPhrases = strings.NewReplacer(
 	"securityContext.fsGroup in the pod's spec", "template.pod.securityContext.fsGroup in the KafkaNodePool",
 )
 
+// strimziRules are the rules whose fixes already refer to the resources of Strimzi.
+var strimziRules = []string{
+	strimziRejected.Slug, strimziCondition.Slug, strimziClusterID.Slug, strimziNotApplied.Slug, strimziWaiting.Slug,
+	manifest.StrimziNoController, manifest.StrimziNoBroker, manifest.StrimziMetadataVersion,
+	manifest.StrimziKafkaVersion, manifest.StrimziAPIVersion, manifest.StrimziIgnoredKey, manifest.StrimziReference,
+}
+
 // adviseForStrimzi rewrites the fixes for a cluster, if all pods belong to one Strimzi cluster.
 func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
 	isOfOtherCluster := func(pod *collect.Pod) bool { return pod.Strimzi == nil || pod.Workload != pods[0].Workload }
@@ -34,7 +41,7 @@ func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
 
 	for i, f := range findings {
 		isAboutCluster := collect.IsClusterAddress(f.File)
-		hasStrimziFix := strings.HasPrefix(f.Rule, "strimzi-")
+		hasStrimziFix := slices.Contains(strimziRules, f.Rule)
 		if isAboutCluster && !hasStrimziFix && !f.Fix.IsEmpty() {
 			findings[i].Fix = strimziFix(f, pods)
 		}

@@ -2,6 +2,7 @@ package health
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -92,5 +93,13 @@ func TestFixDoesNotNameGeneratedFile(t *testing.T) {
 	const want = "Set a=b in the manifests of k8s://prod/kafka. Check: kraftctl doctor k8s://prod/kafka --image tools"
 	if got := withoutGeneratedFile(fix, pod).Text; got != want {
 		t.Errorf("withoutGeneratedFile(%q) = %q, want %q", fix, got, want)
+	}
+}
+
+func TestStrimziRulesAreListed(t *testing.T) {
+	for _, rule := range finding.Rules() {
+		if strings.HasPrefix(rule.Slug, "strimzi-") && !slices.Contains(strimziRules, rule.Slug) {
+			t.Errorf("strimziRules = %q, want it to include %s", strimziRules, rule.Slug)
+		}
 	}
 }

@@ -59,19 +59,14 @@ const (
 	abortDelay = time.Minute
 )
 
-// openTransactions is a part of the subject of everything that checkTransactions skips.
+// openTransactions is the subject of the check.
 const openTransactions = "the open transactions"
-
-// IsAboutTransactions reports whether a skipped check could have found a hanging transaction.
-func IsAboutTransactions(skipped finding.Skipped) bool {
-	return strings.Contains(skipped.What, openTransactions)
-}
 
 // transactionVerdict is what the coordinators show about a transaction that is open in a partition.
 type transactionVerdict struct {
 	isHanging bool                // no coordinator will end the transaction in this partition
 	isOld     bool                // the transaction has outlived its timeout
-	doubt     string              // why no verdict is possible; empty if there is one
+	doubt     *collect.Reason     // why no verdict is possible; nil if there is one
 	state     *remote.Transaction // nil if no coordinator has listed the producer
 }
 
@@ -88,9 +83,9 @@ func checkTransactions(p *check.Pass) {
 		for _, open := range probe.OpenTransactions {
 			verdict := confirmTransaction(p, probe.NodeID, open)
 			switch {
-			case verdict.doubt != "":
+			case verdict.doubt != nil:
 				subject := fmt.Sprintf("whether %s on broker %d are hanging", openTransactions, probe.NodeID)
-				p.Skip(subject, verdict.doubt)
+				p.SkipUnknown(subject, *verdict.doubt)
 			case verdict.isHanging:
 				p.Report(hangingTransactionFinding(p, probe, open, verdict.state))
 			case verdict.isOld && !reported[open.ProducerID]:
@@ -111,7 +106,12 @@ func confirmTransaction(p *check.Pass, leader int32, open remote.OpenTransaction
 		return first
 	}
 
-	const unconfirmed = "a transaction may be hanging, but the query to confirm it did not complete; increase --timeout"
+	unconfirmed := &collect.Reason{
+		Cause:    collect.TimedOut,
+		Message:  "a transaction may be hanging, but the query to confirm it did not complete",
+		Hint:     remote.TimeoutHint,
+		HintFlag: remote.TimeoutFlag,
+	}
 	look := p.SecondLook()
 	if look == nil {
 		return transactionVerdict{doubt: unconfirmed}
@@ -152,10 +152,10 @@ func judgeTransaction(
 
 	// No coordinator lists the producer. That proves a hang only if all lists are complete.
 	if doubts := cluster.BrokerView.Doubts(); len(doubts) > 0 {
-		return transactionVerdict{doubt: doubts[0].Reason.String()} // the coordinators are unknown
+		return transactionVerdict{doubt: &doubts[0].Reason} // the coordinators are unknown
 	}
 	metadata := cluster.LiveMetadata.Value.Image
-	if doubt := doubtAboutCoordinators(probes, metadata); doubt != "" {
+	if doubt := doubtAboutCoordinators(probes, metadata); doubt != nil {
 		return transactionVerdict{doubt: doubt}
 	}
 
@@ -164,8 +164,10 @@ func judgeTransaction(
 	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
 	mayBeHidden := hasTransactionalIDACL(metadata) || cluster.BrokerView != nil
 	if mayBeHidden && idle < maxTransactionTimeout {
-		return transactionVerdict{doubt: fmt.Sprintf("the transaction of producer %d is either hanging or hidden "+
-			"from kraftctl by an ACL; run 'kraftctl doctor' again in 15 minutes to find out", open.ProducerID)}
+		message := fmt.Sprintf("the transaction of producer %d is either hanging or hidden from kraftctl by an ACL",
+			open.ProducerID)
+		hint := "run 'kraftctl doctor' again in 15 minutes to find out"
+		return transactionVerdict{doubt: &collect.Reason{Cause: collect.NotAvailable, Message: message, Hint: hint}}
 	}
 	return transactionVerdict{isHanging: true}
 }
@@ -198,23 +200,25 @@ func expiryOf(state *remote.Transaction) time.Time {
 
 // doubtAboutCoordinators returns why the coordinators' lists of transactions may be
 // incomplete, or "" if they are complete.
-func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image) string {
+func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image) *collect.Reason {
 	topic := metadata.Topics.ByName("__transaction_state")
 	if topic == nil {
-		return ""
+		return nil
 	}
 	for partition := range topic.Partitions() {
 		switch probe := findProbe(probes, partition.Leader); {
 		case probe == nil || probe.Failure != nil:
-			return fmt.Sprintf("a transaction coordinator (the leader of __transaction_state-%d) could not be "+
+			message := fmt.Sprintf("a transaction coordinator (the leader of __transaction_state-%d) could not be "+
 				"queried", partition.ID)
+			return &collect.Reason{Cause: collect.NoAnswer, Message: message}
 		case !probe.Coordinated.Known():
-			return probe.Coordinated.Reason.String()
+			return &probe.Coordinated.Reason
 		case probe.HidesTransactions:
-			return "kraftctl needs the Describe permission on all transactional IDs"
+			const message = "kraftctl needs the Describe permission on all transactional IDs"
+			return &collect.Reason{Cause: collect.NotAvailable, Message: message}
 		}
 	}
-	return ""
+	return nil
 }
 
 // hangingTransactionFinding describes a transaction that no coordinator will end. state is

@@ -113,7 +113,7 @@ func startupHandshakeFailure(broker *check.Node) *check.ConnectionFailure {
 // checkReplacedStores checks the stores that dynamic configs have put into effect.
 func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact collect.Fact[collect.Stores]) {
 	if !fact.Known() {
-		p.Skip(fmt.Sprintf("the dynamic keystore of listener %s on %s", listener, n.Title()), fact.Reason.String())
+		p.SkipUnknown(fmt.Sprintf("the dynamic keystore of listener %s on %s", listener, n.Title()), fact.Reason)
 		return
 	}
 	if failure := fact.Value.Failure; failure != nil {
@@ -149,7 +149,7 @@ func checkStoresLoad(p *check.Pass, n *check.Node, listener string) *remote.Stor
 		return nil
 	}
 	if !fact.Known() {
-		p.Skip(fmt.Sprintf("the certificate for listener %s on %s", listener, n.Title()), fact.Reason.String())
+		p.SkipUnknown(fmt.Sprintf("the certificate for listener %s on %s", listener, n.Title()), fact.Reason)
 		return nil
 	}
 

@@ -159,7 +159,7 @@ func replaceDirectoryFix(n *check.Node, dir *collect.Directory) finding.Fix {
 func checkClusterMembership(p *check.Pass, n *check.Node) {
 	reported := p.Cluster.ReportedClusterIDs
 	if !reported.Known() && reported.Reason.Cause != collect.NotCollected {
-		p.Skip("whether "+n.Title()+" belongs to the same cluster as its controllers", reported.Reason.String())
+		p.SkipUnknown("whether "+n.Title()+" belongs to the same cluster as its controllers", reported.Reason)
 	}
 
 	// checkDirectoryOwners does not examine a ready node, which will fail only at its next start.

@@ -70,7 +70,7 @@ const (
 func checkLastReplicas(p *check.Pass, n *check.Node) {
 	// The brokers' files are read at different moments, so a working broker can seem to be behind.
 	if n.Facts.HasProcess && !n.Facts.Readiness.Known() && n.Facts.Readiness.Reason.Cause != collect.NotCollected {
-		p.Skip("whether "+n.Title()+" is missing topic records", n.Facts.Readiness.Reason.String())
+		p.SkipUnknown("whether "+n.Title()+" is missing topic records", n.Facts.Readiness.Reason)
 		return
 	}
 

@@ -160,7 +160,7 @@ func checkListeners(p *check.Pass, n *check.Node) {
 func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind collect.Fact[collect.Bind]) {
 	subject := fmt.Sprintf("whether %s can listen on %s", n.Title(), listener.HostPort)
 	if !bind.Known() {
-		p.Skip(subject, bind.Reason.String())
+		p.SkipUnknown(subject, bind.Reason)
 		return
 	}
 

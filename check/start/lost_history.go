@@ -55,7 +55,7 @@ func checkLostHistory(p *check.Pass) {
 		switch {
 		case !comparison.Known():
 			if comparison.Reason.Cause != collect.NotCollected {
-				p.Skip(subject, comparison.Reason.String())
+				p.SkipUnknown(subject, comparison.Reason)
 			}
 		case holdsLostHistory(n) && hasReturned(p, n) && result.Coverage != copies.OtherHistory:
 			reportReturnedHolder(p, n)

@@ -29,7 +29,7 @@ func checkPlugins(p *check.Pass, n *check.Node) {
 	for _, plugin := range n.Facts.Plugins {
 		switch {
 		case !plugin.IsInstalled.Known():
-			p.Skip("whether class "+plugin.Class+" is installed on "+n.Title(), plugin.IsInstalled.Reason.String())
+			p.SkipUnknown("whether class "+plugin.Class+" is installed on "+n.Title(), plugin.IsInstalled.Reason)
 		case !plugin.IsInstalled.Value:
 			f := pluginMissing.At(n.Place(plugin.Key), "%s names a class that is not installed", plugin.Key)
 			f = f.WithEvidence(plugin.Class + " is neither in Kafka's libs directory nor on the CLASSPATH")

@@ -341,7 +341,7 @@ func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
 		Thenf("Compare the directories with 'kraftctl inspect compare'.").
 		Thenf("Select the log to keep with 'kraftctl recover plan --copy'.")
 	if !p.Cluster.SplitBrain.Known() {
-		p.Skip("the metadata logs of the two leaders", p.Cluster.SplitBrain.Reason.String())
+		p.SkipUnknown("the metadata logs of the two leaders", p.Cluster.SplitBrain.Reason)
 		return f
 	}
 

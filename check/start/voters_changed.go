@@ -57,7 +57,7 @@ func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
 		reportSecondQuorum(p, n, changedVotersFinding(p, n))
 	case !comparison.Known():
 		if comparison.Reason.Cause != collect.NotCollected {
-			p.Skip("whether the quorum leader has the metadata of "+n.Title(), comparison.Reason.String())
+			p.SkipUnknown("whether the quorum leader has the metadata of "+n.Title(), comparison.Reason)
 		}
 	case comparison.Value.LacksHistory():
 		f := changedVotersFinding(p, n)

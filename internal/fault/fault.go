@@ -31,7 +31,7 @@ type Error struct {
 	Hint    string   // what to do next; optional
 
 	// HintFlag is the flag that Hint recommends. It needs to be set only for a flag that a caller
-	// would otherwise recommend a second time.
+	// looks for, for example to avoid recommending it a second time.
 	HintFlag string
 
 	// HintCommand is the program and the arguments of the command that Hint ends with, if any.

@@ -204,8 +204,41 @@ type Skipped struct {
 	// only a part of a node was skipped.
 	Kind string `json:"kind,omitempty"`
 
+	// Rules are the rules of the checks that skipped the item. See [Skipped.MayHide].
+	Rules []*Rule `json:"-"`
+
+	// IsInput is true if the item is an argument of the command that could not be read.
+	IsInput bool `json:"-"`
+
+	// NeedsMoreTime is true if the remedy is a longer --timeout.
+	NeedsMoreTime bool `json:"-"`
+
 	// Fix is the next step, if there is one.
 	Fix
+}
+
+// MayHide reports whether a finding of rule may be missing because the item was skipped.
+func (s Skipped) MayHide(rule *Rule) bool { return slices.Contains(s.Rules, rule) }
+
+// Absorb makes s stand for other too, which is left out of a list because it has the same reason.
+func (s *Skipped) Absorb(other Skipped) {
+	for _, rule := range other.Rules {
+		if !s.MayHide(rule) {
+			s.Rules = append(slices.Clip(s.Rules), rule)
+		}
+	}
+	s.IsInput = s.IsInput || other.IsInput
+	s.NeedsMoreTime = s.NeedsMoreTime || other.NeedsMoreTime
+}
+
+// AppendSkipped appends skipped to list, unless a duplicate in list can absorb it.
+func AppendSkipped(list []Skipped, skipped Skipped) []Skipped {
+	index := slices.IndexFunc(list, skipped.Duplicates)
+	if index < 0 {
+		return append(list, skipped)
+	}
+	list[index].Absorb(skipped)
+	return list
 }
 
 // String formats the item and the reason as one line.

@@ -205,6 +205,7 @@ func combineErrors(errs []error) error {
 	for _, err := range errs {
 		if explained, ok := errors.AsType[*fault.Error](err); ok && explained.Hint != "" {
 			combined.Hint = explained.Hint
+			combined.HintFlag = explained.HintFlag
 			combined.HintCommand = explained.HintCommand
 		}
 		if detail := err.Error(); !slices.Contains(combined.Details, detail) {
@@ -214,6 +215,7 @@ func combineErrors(errs []error) error {
 	if len(errs) > 0 && len(sliceutil.Filter(errs, IsLeaderOutOfReach)) == len(errs) {
 		combined.Err = &outOfReachError{combined.Err}
 		combined.Hint = "specify the addresses of all controllers, or the address of a broker"
+		combined.HintFlag = ""
 	}
 	return combined
 }

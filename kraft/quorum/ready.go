@@ -34,6 +34,9 @@ type Check struct {
 	Reason string `json:"reason"`         // what was observed
 	Hint   string `json:"hint,omitempty"` // what the user can do next
 
+	// HintFlag is the flag that Hint recommends; see [fault.Error].
+	HintFlag string `json:"-"`
+
 	// IsLate is true if the state is NotReady only because kraftctl ran out of time.
 	IsLate bool `json:"-"`
 	// LacksLeader is true if the state is NotReady only because the quorum leader did not answer a
@@ -72,6 +75,7 @@ func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Mem
 		Hint:   explained.Hint,
 		IsLate: remote.IsLate(err),
 
+		HintFlag:           explained.HintFlag,
 		ControllerResponds: c.RoleOf(c.Servers()[0]) == remote.Controller,
 		BrokerResponds:     check.BrokerResponds,
 	}, nil

@@ -103,8 +103,12 @@ func serverFailure(server, hint, format string, args ...any) *fault.Error {
 	return fault.New(fault.Failure, hint, "%s %w", server, fmt.Errorf(format, args...))
 }
 
-// TimeoutHint is the hint of an error for a request that needed more time.
-const TimeoutHint = "increase --timeout"
+const (
+	// TimeoutFlag is the [fault.Error.HintFlag] of an error for a request that needed more time.
+	TimeoutFlag = "--timeout"
+	// TimeoutHint is the usual hint of such an error.
+	TimeoutHint = "increase " + TimeoutFlag
+)
 
 // explainTimeout returns the error for a server that made no progress within timeout.
 func explainTimeout(server string, failedStage stage, err error, timeout time.Duration) *fault.Error {
@@ -121,7 +125,7 @@ func explainTimeout(server string, failedStage stage, err error, timeout time.Du
 	if partial, ok := errors.AsType[*partialResponseError](err); ok {
 		return partial.explain(server)
 	}
-	return serverFailure(server, TimeoutHint, "did not respond within %s", timeout)
+	return serverFailure(server, TimeoutHint, "did not respond within %s", timeout).Recommending(TimeoutFlag)
 }
 
 // explainBrokenConnection returns the error for a server that accepted the connection, and
@@ -158,7 +162,7 @@ func (s *security) explainBrokenConnection(server string, failedStage stage, err
 // explain reports how much of the response has arrived from server.
 func (e *partialResponseError) explain(server string) *fault.Error {
 	return serverFailure(server, "the connection may be too slow; increase --timeout",
-		"sent an incomplete response (%d of %d bytes)", e.have, e.want)
+		"sent an incomplete response (%d of %d bytes)", e.have, e.want).Recommending(TimeoutFlag)
 }
 
 // explain identifies the protocol that server speaks, if possible.

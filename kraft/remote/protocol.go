@@ -73,7 +73,8 @@ func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.C
 		// err is the result of abandoning the handshake above.
 		return served, nil
 	case errors.Is(err, context.DeadlineExceeded):
-		return nil, fault.New(fault.Failure, "increase --timeout", "%s did not present a certificate in time", server)
+		return nil, fault.New(fault.Failure, TimeoutHint, "%s did not present a certificate in time", server).
+			Recommending(TimeoutFlag)
 	default:
 		return nil, fmt.Errorf("%s did not present a certificate: %w", server, err)
 	}

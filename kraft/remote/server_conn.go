@@ -62,7 +62,7 @@ func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 // a message for the user.
 func (s *serverConn) use(ctx context.Context, do func(*conn) error) error {
 	if slices.Contains(s.cluster.options.Skipped, s.server) {
-		return fault.New(fault.Failure, "", "%s %w", s.server, errLate)
+		return fault.New(fault.Failure, "", "%s %w", s.server, errLate).Recommending(TimeoutFlag)
 	}
 
 	s.mu.Lock()
@@ -79,7 +79,7 @@ func (s *serverConn) use(ctx context.Context, do func(*conn) error) error {
 
 	// A request that had almost no time proves nothing about the server; see IsLate.
 	if startedLate && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fault.New(fault.Failure, TimeoutHint, "%s %w", s.server, errLate)
+		return fault.New(fault.Failure, TimeoutHint, "%s %w", s.server, errLate).Recommending(TimeoutFlag)
 	}
 	return err
 }

@@ -105,7 +105,8 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 		return CheckPending.resultf("the partitions were NOT checked")
 	}
 	if v.plan.TopicData.MayLoseTransactions {
-		if skipped, isSkipped := sliceutil.Find(v.Health.NotChecked, health.IsAboutTransactions); isSkipped {
+		mayHideHang := func(skipped finding.Skipped) bool { return skipped.MayHide(health.HangingTransaction) }
+		if skipped, isSkipped := sliceutil.Find(v.Health.NotChecked, mayHideHang); isSkipped {
 			return CheckPending.resultf("the open transactions were NOT checked: %s", skipped.Because)
 		}
 	}

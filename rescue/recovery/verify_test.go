@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -113,7 +114,9 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		f.Severity = finding.Error
 		s.seen.Health.Findings = append(s.seen.Health.Findings, f)
 	case "no-transactions":
-		s.seen.Health.NotChecked = []finding.Skipped{{What: "the open transactions", Because: "timed out"}}
+		s.seen.Health.NotChecked = []finding.Skipped{
+			{What: "the open transactions", Because: "timed out", Rules: []*finding.Rule{health.HangingTransaction}},
+		}
 	case "no-doctor":
 		s.seen.Health = nil
 	case "broker":

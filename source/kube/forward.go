@@ -135,8 +135,9 @@ func (f *Forwarder) open(ctx context.Context, target podPort) (*forward, error) 
 		if errors.Is(context.Cause(ctx), context.Canceled) {
 			return nil, context.Canceled
 		}
-		return nil, tunnelFailure("check the connection to Kubernetes, or increase --timeout",
+		late := fault.New(fault.Failure, "check the connection to Kubernetes, or "+remote.TimeoutHint,
 			"'kubectl port-forward' to pod %s did not start in time", target.pod)
+		return nil, &remote.TunnelError{Reason: late.Recommending(remote.TimeoutFlag)}
 	}
 }
 

@@ -41,7 +41,7 @@ func ExplainFlagError(cmd *cobra.Command, err error) error {
 		return unknownFlagError(cmd, unknown)
 	}
 	if noValue, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return UsageError(fmt.Errorf("--%s requires a value", noValue.GetFlag().Name), SeeHelp(cmd))
+		return UsageError(fmt.Errorf("--%s %w", noValue.GetFlag().Name, ErrMissingValue), SeeHelp(cmd))
 	}
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return invalidValueError(cmd, invalid)
@@ -121,12 +121,15 @@ func listFlags(cmd *cobra.Command) string {
 	return SeeHelp(cmd) + ", which include " + text.And(names)
 }
 
+// ErrMissingValue is wrapped by the errors for a flag without a value. Its text follows the flag's name.
+var ErrMissingValue = errors.New("requires a value")
+
 // ExplainMissingValue replaces a usage error about a flag's value if that value is the next flag,
 // as in "--dead --output json". It returns other errors unchanged. Such values cannot be rejected
 // in advance, because some are valid, such as a search pattern.
 func ExplainMissingValue(cmd *cobra.Command, err error) error {
 	// The check of --cluster-id reports a missing value itself, with a more specific hint.
-	if fault.KindOf(err) != ExitUsage || strings.Contains(err.Error(), "requires a value") {
+	if fault.KindOf(err) != ExitUsage || errors.Is(err, ErrMissingValue) {
 		return err
 	}
 
@@ -158,7 +161,7 @@ func IsFlag(cmd *cobra.Command, arg string) bool {
 
 // missingValueError returns the usage error for a flag that took the next flag as its value.
 func missingValueError(cmd *cobra.Command, flag *pflag.Flag, next string) error {
-	return UsageError(fmt.Errorf("--%s requires a value, but is followed by the flag %s", flag.Name, next),
+	return UsageError(fmt.Errorf("--%s %w, but is followed by the flag %s", flag.Name, ErrMissingValue, next),
 		fmt.Sprintf("pass a value, as in --%s %s", flag.Name, exampleValue(cmd, flag)))
 }
 

@@ -98,11 +98,10 @@ func mergeByReason(notChecked []finding.Skipped) []finding.Skipped {
 		return notChecked
 	}
 
-	isTimeout := func(skipped finding.Skipped) bool { return strings.HasSuffix(skipped.Because, remote.TimeoutHint) }
 	var merged []finding.Skipped
 	for _, skipped := range notChecked {
 		index := slices.IndexFunc(merged, func(first finding.Skipped) bool {
-			hasSameReason := first.Because == skipped.Because || isTimeout(first) && isTimeout(skipped)
+			hasSameReason := first.Because == skipped.Because || first.NeedsMoreTime && skipped.NeedsMoreTime
 			return hasSameReason && first.Fix.Equal(skipped.Fix)
 		})
 		if index < 0 {

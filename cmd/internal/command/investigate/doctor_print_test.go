@@ -9,11 +9,11 @@ import (
 
 func TestMergeByReason(t *testing.T) {
 	notChecked := []finding.Skipped{
-		{What: "the disks", Because: "a:9092 did not respond within 1s; increase --timeout"},
+		{What: "the disks", Because: "a:9092 did not respond within 1s; increase --timeout", NeedsMoreTime: true},
 		{What: "the ACLs", Because: "the Describe permission is missing"},
 		{What: "the users", Because: "the Describe permission is missing"},
-		{What: "the limits", Because: "b:9092 did not respond within 5s; increase --timeout"},
-		{What: "the changes", Because: "c:9093 did not respond within 5s; increase --timeout"},
+		{What: "the limits", Because: "b:9092 did not respond within 5s; increase --timeout", NeedsMoreTime: true},
+		{What: "the changes", Because: "c:9093 did not respond within 5s; increase --timeout", NeedsMoreTime: true},
 	}
 
 	var got []string

@@ -196,7 +196,8 @@ func checkClusterID(cmd *cobra.Command, id string) error {
 		return err
 	}
 	if cli.IsFlag(cmd, id) {
-		err := fmt.Errorf("--cluster-id requires a value, but is followed by the flag %s; nothing was formatted", id)
+		err := fmt.Errorf("--cluster-id %w, but is followed by the flag %s; nothing was formatted",
+			cli.ErrMissingValue, id)
 		return cli.UsageError(err, format.ClusterIDHint)
 	}
 	return nil

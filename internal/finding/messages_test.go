@@ -1,0 +1,119 @@
+package finding_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// messageFields are the fields and methods that hold text for the user, or the name of a rule.
+var messageFields = []string{
+	"Because", "Error", "Evidence", "Headline", "Hint", "If", "Message", "Rule", "Slug", "Text", "What", "Why",
+}
+
+// searchFunctions are the functions of package strings that search their first argument, followed by
+// the methods of a regular expression that do.
+var searchFunctions = []string{
+	"Contains", "Cut", "CutPrefix", "CutSuffix", "HasPrefix", "HasSuffix", "Index", "LastIndex",
+	"FindAllString", "FindAllStringSubmatch", "FindString", "FindStringSubmatch", "MatchString",
+}
+
+// maySearchMessages has the files that may search such a field, with the reason.
+var maySearchMessages = map[string]string{
+	// These files search the text of other programs.
+	"check/health/strimzi.go":          "the conditions of Strimzi",
+	"check/health/strimzi_progress.go": "the conditions of Strimzi",
+	"explain/explain.go":               "the catalogue of Kafka's messages",
+	"kraft/config/headlines.go":        "a listener's name in Kafka's message",
+	"kraft/remote/kerberos/errors.go":  "the errors of gokrb5",
+	"kraft/remote/rejection.go":        "the alerts of crypto/tls",
+	"kraft/remote/token_endpoint.go":   "the errors of net/http",
+	"source/kube/logs.go":              "the logs of containers",
+	"source/kube/status.go":            "the events of Kubernetes",
+	"source/kube/strimzi.go":           "the conditions of Strimzi",
+
+	// These files search for a value that they would print, so any wording works.
+	"cmd/internal/command/cli/usage_errors.go": "the errors of cobra, and a flag's value in an error",
+	"internal/finding/fix.go":                  "does not repeat a warning",
+	"source/pods.go":                           "does not repeat the name of a pod",
+	"validate/refusal.go":                      "does not repeat a key",
+	"validate/rule.go":                         "does not repeat a caution",
+
+	"check/health/lost_majority.go": "finds an option by its condition, which has no type yet",
+}
+
+// TestNoDecisionsFromMessages checks that rewording a message cannot change a decision. It goes by
+// the names of fields, so it misses a message that was first copied to a variable.
+func TestNoDecisionsFromMessages(t *testing.T) {
+	root := os.DirFS("../..")
+	hasSearch := map[string]bool{}
+	visit := func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() && slices.Contains([]string{".git", "conformance", "testdata", "testkit"}, entry.Name()) {
+			return fs.SkipDir
+		}
+		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+
+		for _, position := range findMessageSearches(t, "../../"+name) {
+			hasSearch[name] = true
+			if maySearchMessages[name] == "" {
+				t.Errorf("%s searches a message, want a typed value or an entry in maySearchMessages", position)
+			}
+		}
+		return nil
+	}
+	if err := fs.WalkDir(root, ".", visit); err != nil {
+		t.Fatal(err)
+	}
+
+	for name := range maySearchMessages {
+		if !hasSearch[name] {
+			t.Errorf("%s does not search a message, want no entry in maySearchMessages", name)
+		}
+	}
+}
+
+// findMessageSearches returns the calls in a Go file that search one of messageFields.
+func findMessageSearches(t *testing.T, name string) []token.Position {
+	t.Helper()
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, name, nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var positions []token.Position
+	for node := range ast.Preorder(file) {
+		if call, ok := node.(*ast.CallExpr); ok && isTextSearch(call) && readsMessage(call.Args[0]) {
+			positions = append(positions, files.Position(call.Pos()))
+		}
+	}
+	return positions
+}
+
+func isTextSearch(call *ast.CallExpr) bool {
+	function, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok || len(call.Args) == 0 || !slices.Contains(searchFunctions, function.Sel.Name) {
+		return false
+	}
+	pkg, ok := function.X.(*ast.Ident)
+	return ok && pkg.Name == "strings" || strings.Contains(function.Sel.Name, "String")
+}
+
+func readsMessage(expr ast.Expr) bool {
+	for node := range ast.Preorder(expr) {
+		if selector, ok := node.(*ast.SelectorExpr); ok && slices.Contains(messageFields, selector.Sel.Name) {
+			return true
+		}
+	}
+	return false
+}
