@@ -116,9 +116,9 @@ func TestSkippedItemsRecordRules(t *testing.T) {
 		subject string // of the reason
 		run     func(*check.Pass)
 	}{
-		{name: "unknown fact", count: 1, needs: collect.KindLint},
-		{name: "combined by reason", count: 5, needs: collect.KindLint},
-		{name: "combined by subject", count: 2, needs: collect.KindLint, subject: "everything"},
+		{name: "unknown fact", count: 1, needs: collect.KindLint, run: skipItem},
+		{name: "combined by reason", count: 5, needs: collect.KindLint, run: skipItem},
+		{name: "combined by subject", count: 2, needs: collect.KindLint, subject: "everything", run: skipItem},
 		{name: "duplicate items", count: 2, run: skipItem},
 		{name: "panic", count: 1, run: func(*check.Pass) { panic("bug") }},
 	}
