@@ -45,6 +45,13 @@ var (
 		`Received a fatal error while waiting|Got exception while starting SharedServer|` + notRegistered + `|` +
 		`Stopped due to fatal error|Stopping the server as it|^Exception in thread "main"`)
 
+	// startupLine matches messages that Kafka logs only during a start, and in the same file as the
+	// end of the start.
+	startupLine = text.LazyRegexp(processStarted + `|Transition from SHUTDOWN to STARTING|` +
+		`\[(Broker|Controller)Server id=\d+\] Waiting for |` +
+		// A node that is stuck repeats these messages, so they also appear in the tail of its log.
+		`[Tt]he loader is still catching up|Unable to register the broker because`)
+
 	// storageError matches an I/O error for which Kafka takes a log directory offline.
 	storageError = text.LazyRegexp(`LogDirFailureChannel|KafkaStorageException|` +
 		`Error while .* (in (log )?dir|(checkpoint|metadata) file) |No space left on device|` +
@@ -108,17 +115,16 @@ func blameRun(entries []entry) (Blame, bool) {
 	}
 
 	// Until a node has started, any of its errors may be what it is stuck on.
-	isUp := slices.ContainsFunc(entries, lineContains(serverStarted))
-	isStarting := !isUp && strings.Contains(entries[0].line, processStarted)
+	isStarting := showsUnfinishedStart(entries)
 	wholeRun := entries
 	if !isStarting {
 		entries = withoutSurvivedErrors(entries)
 	}
 
 	// Once a node is serving clients, a single failed request says nothing about its health.
-	minRelevance := oneRequest
-	if isUp {
-		minRelevance = unexplained
+	minRelevance := unexplained
+	if isStarting {
+		minRelevance = oneRequest
 	}
 	if blame, ok := blameLatest(entries, levelError, minRelevance); ok {
 		return blame, true
@@ -129,7 +135,7 @@ func blameRun(entries []entry) (Blame, bool) {
 	if blame, ok := blameMissingLeader(entries); ok {
 		return blame, true
 	}
-	if isUp {
+	if !isStarting {
 		return blameLastingWarning(wholeRun)
 	}
 
@@ -138,6 +144,17 @@ func blameRun(entries []entry) (Blame, bool) {
 		return blame, true
 	}
 	return blameLatest(entries, levelInfo, explained)
+}
+
+// showsUnfinishedStart reports whether the entries include a part of a start, but not its end.
+//
+// The absence of the end proves nothing by itself. Kafka logs it only once, and only in server.log,
+// so controller.log, state-change.log, rotated files and the tails of logs all lack it.
+func showsUnfinishedStart(entries []entry) bool {
+	if slices.ContainsFunc(entries, lineContains(serverStarted)) {
+		return false
+	}
+	return slices.ContainsFunc(entries, func(e entry) bool { return startupLine().MatchString(e.line) })
 }
 
 // blameLastingWarning returns the first warning whose effect remains although the node works.

@@ -123,6 +123,16 @@ func TestBlameSelectsEntry(t *testing.T) {
 		threadExit = "ERROR Stopped due to fatal error with exit code 1\n" +
 			"org.apache.kafka.common.internals.FatalExitError"
 		sigterm = "INFO Terminating process due to signal SIGTERM"
+
+		processStart = "INFO Registered kafka:type=kafka.Log4jController MBean"
+		topicExists  = "INFO [QuorumController id=1] CreateTopics result(s): CreatableTopic(name='a'): " +
+			"TOPIC_ALREADY_EXISTS (Topic 'a' already exists.)"
+		refused = "WARN [RaftManager id=1] Connection to node 2 (kafka2/10.0.0.2:9093) could not be established. " +
+			"Node may not be available."
+		catchingUp = "INFO [MetadataLoader id=1] initializeNewPublishers: the loader is still catching up " +
+			"because we still don't know the high water mark yet."
+		portScan = "ERROR Closing socket for 10.0.0.1:9092-10.0.0.9:4711-0 because of error\n" +
+			"org.apache.kafka.common.errors.InvalidRequestException: Error parsing request header."
 	)
 
 	tests := []struct {
@@ -178,6 +188,29 @@ func TestBlameSelectsEntry(t *testing.T) {
 			name:      "old failed disk",
 			log:       at("10:00:00", started) + at("10:01:00", diskFull) + at("11:00:00", routineInfo),
 			wantQuote: "No space left",
+		},
+		{name: "routine INFO in controller.log", log: at("10:00:00", topicExists)},
+		{name: "one warning in a rotated log", log: at("10:00:00", refused) + at("10:00:01", routineInfo)},
+		{name: "one invalid request in a rotated log", log: at("10:00:00", portScan) + at("10:00:01", routineInfo)},
+		{
+			name:      "fatal error in a rotated log",
+			log:       at("10:00:00", topicExists) + at("10:00:01", unknownFatal),
+			wantQuote: "Boom: y",
+			wantFatal: true,
+		},
+		{
+			name:      "unfinished start",
+			log:       at("10:00:00", processStart) + at("10:00:01", refused),
+			wantQuote: "Connection to node 2",
+		},
+		{
+			name:      "tail of an unfinished start",
+			log:       at("10:00:00", refused) + at("10:00:01", catchingUp),
+			wantQuote: "Connection to node 2",
+		},
+		{
+			name: "tail of a finished start",
+			log:  at("10:00:00", refused) + at("10:00:01", catchingUp) + at("10:00:02", started),
 		},
 		{
 			name:      "start script",

@@ -149,8 +149,8 @@ func TestReadLogFindsTheCause(t *testing.T) {
 			want: expectedBlame{quote: "it is closed"},
 		},
 		{
-			name: "only a warning",
-			log:  strings.Replace(pluginError, "ERROR", "WARN", 1),
+			name: "only a warning during a start",
+			log:  processStart + strings.Replace(pluginError, "ERROR", "WARN", 1),
 			want: expectedBlame{quote: "it is closed"},
 		},
 		{
