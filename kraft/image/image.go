@@ -214,6 +214,10 @@ type Broker struct {
 	MigratingZK          bool            // the broker still runs on ZooKeeper
 	Directories          []metadata.UUID // online log directories, sorted by ID
 	Cordoned             []metadata.UUID // closed to new replicas (KIP-1066); nil if not recorded
+
+	// IsNew is true if the replayed log shows that the broker's process has registered, and has not
+	// been unfenced since. It is not part of Kafka's image, and a snapshot does not preserve it.
+	IsNew bool
 }
 
 // State returns "fenced", "shutting-down" or "active".

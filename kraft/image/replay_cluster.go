@@ -26,7 +26,8 @@ const unknownProtocol = -1
 // registerBroker adds a broker or replaces its registration.
 func (b *Builder) registerBroker(r *metadata.RegisterBrokerRecord) {
 	path := brokerPath(r.BrokerId)
-	if old := b.img.Brokers[r.BrokerId]; old != nil && old.Epoch > r.BrokerEpoch {
+	old := b.img.Brokers[r.BrokerId]
+	if old != nil && old.Epoch > r.BrokerEpoch {
 		b.reportApplied(BrokerEpochBack, path,
 			"broker %d registered with epoch %d, but its previous epoch was %d", r.BrokerId, r.BrokerEpoch, old.Epoch)
 	}
@@ -55,6 +56,10 @@ func (b *Builder) registerBroker(r *metadata.RegisterBrokerRecord) {
 	for _, f := range r.Features {
 		broker.Features[b.intern(f.Name)] = Range{Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion}
 	}
+
+	// A process can also amend its registration, and then keeps its incarnation ID.
+	isNewProcess := old == nil || old.Incarnation != r.IncarnationId
+	broker.IsNew = r.Fenced && !b.inSnapshot() && (isNewProcess || old.IsNew)
 
 	b.img.Brokers[r.BrokerId] = broker
 }
@@ -93,6 +98,7 @@ func (b *Builder) fenceBroker(id int32, epoch int64) {
 func (b *Builder) unfenceBroker(id int32, epoch int64) {
 	if broker := b.brokerToChange(id, epoch, "unfence"); broker != nil {
 		broker.Fenced = false
+		broker.IsNew = false
 	}
 }
 
@@ -115,6 +121,7 @@ func (b *Builder) replayBrokerChange(r *metadata.BrokerRegistrationChangeRecord)
 
 	if r.Fenced != flagUnchanged {
 		broker.Fenced = r.Fenced == flagSet
+		broker.IsNew = broker.IsNew && broker.Fenced
 	}
 	if r.InControlledShutdown == flagSet {
 		broker.InControlledShutdown = true
