@@ -25,12 +25,7 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 		end := local.MetadataLog.Value.State.Provenance
 		isUpToDate := canFetch && end.Offset >= cluster.metadata.Value.Provenance.Offset-maxLocalLag
 		if isUpToDate || !canFetch {
-			if recent := local.MetadataLog.Value.recent; recent != nil {
-				return Observe(recent)
-			}
-			return gather(func() (*timeline.Recent, error) {
-				return timeline.ReadRecent(cluster.logs[local].SkipNoOps(metalog.Whole()), end)
-			})
+			return gather(func() (*timeline.Recent, error) { return readLocalRecent(cluster.logs[local], local) })
 		}
 	}
 	if !canFetch {
@@ -46,6 +41,21 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 		return NotKnown[*timeline.Recent](queryErrorReason(err))
 	}
 	return Observe(recent)
+}
+
+// readLocalRecent returns the recent events in the metadata log of a node.
+func readLocalRecent(log *metalog.Log, node *Node) (recent *timeline.Recent, err error) {
+	log = log.SkipNoOps(metalog.Whole())
+	state := node.MetadataLog.Value.State.Image
+
+	recent = node.MetadataLog.Value.recent
+	if recent == nil {
+		if recent, err = timeline.ReadRecent(log, state.Provenance); err != nil {
+			return nil, err
+		}
+	}
+	_ = recent.AddOlderShutdowns(log, state) // after an error, a shutdown is reported without its time
+	return recent, nil
 }
 
 // A changeFinder finds the recent changes while the metadata logs of one cluster are loaded, one

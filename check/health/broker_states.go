@@ -58,10 +58,10 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 		place := p.PlaceOfNode(node.ID, health.source)
 
 		switch {
-		case node.IsLocallyDown && node.State != nodestate.Starting:
+		case node.IsLocallyDown && !node.RunsWithoutServing:
 			// checkReadiness has the details.
 		case !node.IsNeeded:
-			p.Report(unusedBrokerFinding(node.ID, place, health))
+			p.Report(withShutdownEvidence(p, unusedBrokerFinding(node.ID, place, health), broker))
 		case node.State == nodestate.Unreachable:
 			if !hasAddressFinding(p, node) {
 				p.Report(unreachableBrokerFinding(p, node))
@@ -71,7 +71,8 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 		case node.State == nodestate.Lagging, node.State == nodestate.ReplacedDisk && !broker.Fenced:
 			// checkQuorumHealth reports the voter.
 		case node.HasProblem():
-			p.Report(warnOfUnseenDisk(p, unavailableBrokerFinding(node, place, health), health))
+			f := withShutdownEvidence(p, unavailableBrokerFinding(node, place, health), broker)
+			p.Report(warnOfUnseenDisk(p, f, health))
 		}
 	}
 }
@@ -142,7 +143,7 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 		f.Why = "The broker is running and answers clients, but its metadata is stale."
 		f.Fix = finding.Fixf("Restore the connection from broker %d to the controller listener.", id)
 	case node.State == nodestate.Starting:
-		f = f.WithEvidence("the broker is running and fetches the metadata log, but is still fenced")
+		f = f.WithEvidence("the broker has registered and fetches the metadata log, but has not been unfenced yet")
 		f.Fix = finding.Fixf("Wait for broker %d. After an unclean shutdown, it first recovers its logs, "+
 			"and a restart would delay that.", id).
 			Casef("If the broker stays fenced").Thenf("Look for progress or errors in its server log.")
@@ -150,8 +151,20 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 		f.Why = "The broker has given up its partitions. A controlled shutdown ends only when all other " +
 			"unfenced brokers have fetched that change."
 		f.Fix = finding.Fixf("Wait for the process of broker %d to end.", id)
+	case node.RunsWithoutServing:
+		f.Message += describeSilence(node)
+		f = f.WithEvidence(fmt.Sprintf("a process with node ID %d is running and fetches the metadata log", id))
+		f.Fix = finding.Fixf("Read the end of the server log of broker %d. It shows whether the broker is "+
+			"recovering its logs, shutting down, or failing to register or to send heartbeats.", id).
+			Casef("If the broker is recovering its logs or shutting down").Thenf("Wait for it to finish.")
 	case node.Fetches || node.State == nodestate.ReplacedDisk:
 		f.Fix = finding.Fixf("Broker %d is running. Look for heartbeat errors in its server log.", id)
+	case node.WasShutDown:
+		f.Message = fmt.Sprintf("broker %d is down%s", id, afterShutdown)
+		f.Fix = withShutdownAdvice(startFix("broker", id))
+		if metadata.Brokers[id].Fenced { // see the next case
+			f.Fix = f.Fix.Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+		}
 	case !metadata.Brokers[id].Fenced:
 		// The fencing will elect new leaders, so advice for a lost broker would be premature.
 		f.Severity = finding.Error
@@ -173,6 +186,18 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 		f.Severity = finding.Error
 	}
 	return health.withListedPartitions(f, affected).WithEvidence(node.Evidence...)
+}
+
+// describeSilence continues the headline "broker 1 is fenced" with the result of contacting the broker.
+func describeSilence(node nodestate.Node) string {
+	switch {
+	case node.IsLocallyDown:
+		return " and not listening"
+	case len(node.Evidence) > 0:
+		return " and does not answer"
+	default:
+		return "" // the broker was not contacted
+	}
 }
 
 // warnOfUnseenDisk qualifies the advice to start a broker for which a replicated partition is waiting. Kafka

@@ -1,7 +1,6 @@
 package health_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +16,7 @@ import (
 
 // observed describes broker 5 of a cluster in which controller 1 and broker 4 are healthy.
 type observed struct {
-	isVoter, hasReplicas, isFenced, isShuttingDown, hasStopped, isBehind, refuses, isFrozen bool
+	isVoter, hasReplicas, isFenced, isShuttingDown, hasStopped, isBehind, refuses, isFrozen, isNew bool
 }
 
 func (o observed) cluster() *collect.Cluster {
@@ -39,7 +38,7 @@ func (o observed) cluster() *collect.Cluster {
 	state := image.New()
 	state.Provenance.Offset = 100
 	state.Brokers[4] = &image.Broker{ID: 4}
-	state.Brokers[5] = &image.Broker{ID: 5, Fenced: o.isFenced, InControlledShutdown: o.isShuttingDown}
+	state.Brokers[5] = &image.Broker{ID: 5, Fenced: o.isFenced, InControlledShutdown: o.isShuttingDown, IsNew: o.isNew}
 	if o.hasReplicas {
 		partition := image.Partition{Leader: 5, Replicas: []int32{5, 4}, ISR: []int32{5, 4}}
 		state.Topics.Put(metadata.UUID{1}, "orders", []image.Partition{partition})
@@ -66,10 +65,10 @@ func (o observed) cluster() *collect.Cluster {
 
 // TestStatusAndDoctorAgree tries every combination of observations about one broker.
 func TestStatusAndDoctorAgree(t *testing.T) {
-	const signs = 8
+	const signs = 9
 	for bits := range 1 << signs {
 		has := func(bit int) bool { return bits&(1<<bit) != 0 }
-		o := observed{has(0), has(1), has(2), has(3), has(4), has(5), has(6), has(7)}
+		o := observed{has(0), has(1), has(2), has(3), has(4), has(5), has(6), has(7), has(8)}
 		clusters := []*collect.Cluster{o.cluster()}
 		node := nodestate.Of(clusters[0]).Node(5)
 		summary := status.Summarize(clusters)
@@ -93,7 +92,10 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 		if !strings.Contains(first.Message, " is "+node.State.Phrase()) {
 			t.Errorf("%+v: the state is %s, but the first finding is %q", o, node.State, first.Message)
 		}
-		isRunning := slices.Contains([]nodestate.State{nodestate.Starting, nodestate.CutOff}, node.State)
+		if node.State == nodestate.Starting && !o.isNew {
+			t.Errorf("%+v: the broker is called starting, although it has no new registration", o)
+		}
+		isRunning := node.Fetches || node.State == nodestate.CutOff
 		if isRunning && strings.Contains(first.Fix.Text, "Start broker") {
 			t.Errorf("%+v: the broker is running, but the fix is %q", o, first.Fix.Text)
 		}

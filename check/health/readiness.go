@@ -19,7 +19,7 @@ var notReady = finding.Register(finding.Rule{
 var readinessCheck = &check.Check{
 	Subject:  "the readiness",
 	Needs:    collect.KindReadiness,
-	Optional: nodestate.Kinds &^ collect.KindReadiness,
+	Optional: nodestate.Kinds&^collect.KindReadiness | collect.KindRecentChanges | collect.KindMetadataLog,
 	EachNode: checkReadiness,
 }
 
@@ -27,8 +27,8 @@ var readinessCheck = &check.Check{
 // credentials.
 func checkReadiness(p *check.Pass, n *check.Node) {
 	p.MarkChecked(check.AreaNodes)
-	if n.Facts.Ready || nodeStates(p).Node(n.NodeID).State == nodestate.Starting {
-		return // reportBrokerStates describes a starting broker
+	if n.Facts.Ready || nodeStates(p).Node(n.NodeID).RunsWithoutServing {
+		return // reportBrokerStates describes a fenced broker that is running
 	}
 
 	readiness := n.Facts.Readiness.Value
@@ -45,6 +45,11 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 		f = notReady.At(n.Place(), "%s is not running", n.Title())
 		f.Why = "A stopped node cannot serve clients or other nodes."
 		f.Fix = startFix("node", n.NodeID)
+		if metadata, _ := lastKnownMetadata(p); metadata != nil && wasShutDown(metadata.Brokers[n.NodeID]) {
+			f.Message += afterShutdown
+			f = f.WithEvidence(describeShutdown(p, metadata.Brokers[n.NodeID]))
+			f.Fix = withShutdownAdvice(f.Fix)
+		}
 	default:
 		f = notReady.At(n.Place(), "%s is not ready", n.Title())
 		f.Fix = finding.Fixf("Unless %s has just started, check its server log for errors.", n.Title())

@@ -151,12 +151,15 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 		isLocallyDown: node.IsLocallyDown,
 	})
 
+	node.WasShutDown = broker != nil && broker.InControlledShutdown
+	node.RunsWithoutServing = (node.State == Starting || node.State == Fenced) && node.Fetches && !contact.HasAnswered()
+
 	switch {
 	case node.State == Unreachable:
 		node.Address = route.address
 		node.SharesAddress = route.isShared
 		node.Evidence = route.evidence
-	case node.State == Down && contact.Failure != nil:
+	case (node.State == Down || node.State == Fenced && node.Fetches) && contact.Failure != nil:
 		node.Evidence = []string{contact.Failure.Message}
 	case contact.Progress == collect.NotApplying:
 		node.Evidence = []string{fmt.Sprintf(
@@ -200,11 +203,13 @@ func decide(s signs) State {
 	// Only a broker that misses its heartbeats is fenced while it serves clients.
 	case isFenced && !s.hasQuorum && s.progress == collect.NotApplying:
 		return CutOff
-	// The flag stays set after the fencing that ends a controlled shutdown.
-	case isShuttingDown && (s.fetches || !isFenced):
+	// The flag stays set after the fencing that ends a controlled shutdown, until a new process
+	// registers. A fenced broker that only fetches may be such a process, whose registration fails.
+	case isShuttingDown && (!isFenced || s.fetches && s.answers):
 		return ShuttingDown
-	// A broker opens its listeners only after it has recovered its logs and was unfenced.
-	case isFenced && s.fetches && !s.answers:
+	// A broker opens its listeners only after it has recovered its logs and was unfenced. A broker
+	// that hangs or cannot register does not answer either, so only a new registration proves a start.
+	case isFenced && s.fetches && !s.answers && s.broker.IsNew:
 		return Starting
 	case isFenced:
 		return Fenced
@@ -230,6 +235,8 @@ func (f facts) isInTransition(node Node) bool {
 		return node.IsBroker() && !f.metadata.Brokers[node.ID].Fenced
 	case Starting, ShuttingDown, Lagging, Unreachable:
 		return node.IsBroker()
+	case Fenced:
+		return node.RunsWithoutServing
 	default:
 		return false
 	}

@@ -6,7 +6,7 @@
 // No single source can decide the question:
 //
 //   - The quorum leader knows which nodes fetch the metadata log. A broker also fetches while it
-//     recovers its logs, and while it fails to apply what it has fetched.
+//     recovers its logs, while it cannot register, and while it fails to apply what it has fetched.
 //   - The metadata shows which brokers are fenced, but only broker.session.timeout.ms after a crash.
 //   - A connection from this machine shows what clients here experience, but it also fails if this
 //     machine is outside the cluster's network.
@@ -27,7 +27,7 @@ const (
 	Up           State = "up"            // caught up with the metadata log and, if it is a broker, unfenced
 	Down         State = "down"          // does not fetch the metadata log, and does not answer
 	CutOff       State = "cut-off"       // answers requests, but does not fetch the metadata log
-	Starting     State = "starting"      // a fenced broker that fetches the log, and does not answer yet
+	Starting     State = "starting"      // has registered and fetches the log, but was not unfenced yet
 	Fenced       State = "fenced"        // any other broker that the controller has fenced
 	ShuttingDown State = "shutting-down" // a broker in controlled shutdown
 	Stalled      State = "stalled"       // an unfenced broker that does not apply new metadata records
@@ -89,6 +89,12 @@ type Node struct {
 	SharesAddress bool `json:"-"`
 	// Fetches is true if the quorum leader is known to hear from the node.
 	Fetches bool `json:"-"`
+	// RunsWithoutServing is true for a fenced broker that fetches the metadata log, but has not answered.
+	// It may be starting, finishing a shutdown, hanging, or failing to register.
+	RunsWithoutServing bool `json:"-"`
+	// WasShutDown is true if the metadata records a controlled shutdown of the registered broker process.
+	// False proves nothing: Kafka does not record the shutdown of a broker that leads no partitions.
+	WasShutDown bool `json:"-"`
 	// IsLocallyDown is true if a node with this ID is on this machine, and none of its listeners is
 	// open. The state can still be [Up], if another node uses the same ID.
 	IsLocallyDown bool `json:"-"`

@@ -97,7 +97,11 @@ func TestSummarize(t *testing.T) {
 		},
 		{"broker without contact", func(f facts) { f.leader.Observers[0].ID = 5 }, status.Unhealthy, "node 4 is down"},
 		{"new leader without observers", func(f facts) { f.leader.Observers = nil }, status.Healthy, ""},
-		{"starting", func(f facts) { f.state.Brokers[3].Fenced = true }, status.Unhealthy, "node 3 is starting"},
+		{"fenced", func(f facts) { f.state.Brokers[3].Fenced = true }, status.Unhealthy, "node 3 is fenced"},
+		{
+			"newly registered", func(f facts) { f.state.Brokers[3] = &image.Broker{ID: 3, Fenced: true, IsNew: true} },
+			status.Unhealthy, "node 3 is starting",
+		},
 		{
 			"controlled shutdown", func(f facts) { f.state.Brokers[4].InControlledShutdown = true },
 			status.Unhealthy, "node 4 is shutting down",

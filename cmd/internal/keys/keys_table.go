@@ -528,6 +528,7 @@ var Table = []Key{
 	{"unseenNodeIds", Numbers, "the IDs of the surviving brokers whose disks were not all examined"},
 	{"until", Text, "the last Kafka version that a rule applies to"},
 	{"upgrade", Object, "what changes in a newer Kafka version"},
+	{"upperBound", Bool, "whether an event happened at an unknown point before the given time and offset"},
 	{"usable", Bool, "whether a backup can be restored"},
 	{"user", Text, "the user that an item applies to"},
 	{"userCount", Number, "the number of SCRAM credentials"},

@@ -73,6 +73,7 @@ type brokerJSON struct {
 	Fenced               bool                   `json:"fenced"`
 	InControlledShutdown bool                   `json:"inControlledShutdown"`
 	MigratingZK          bool                   `json:"migratingZk"`
+	IsNew                bool                   `json:"new"`
 	Directories          []clusterid.ID         `json:"directories"`
 	Cordoned             []clusterid.ID         `json:"cordoned"`
 }
@@ -191,6 +192,7 @@ func decodeBroker(id int32, b brokerJSON) *image.Broker {
 		Fenced:               b.Fenced,
 		InControlledShutdown: b.InControlledShutdown,
 		MigratingZK:          b.MigratingZK,
+		IsNew:                b.IsNew,
 		Directories:          b.Directories,
 		Cordoned:             b.Cordoned,
 	}
