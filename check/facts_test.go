@@ -281,7 +281,7 @@ func (o observation) text(c *check.Check) string {
 	var out strings.Builder
 	for _, f := range o.findings[c] {
 		f.Place = finding.Place{File: f.File}
-		fmt.Fprintf(&out, "%s  why: %s\n  changes: %v\n", describeFinding(f), f.Why, f.Changes)
+		fmt.Fprintf(&out, "%s  why: %s\n", describeFinding(f), f.Why)
 	}
 	fmt.Fprintf(&out, "%d skipped, %s", o.skipCount[c], o.effects[c])
 	return out.String()

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -84,28 +83,6 @@ func formatCancelReassignment(partitions []toolPartition, metadata *image.Image)
 		With(BrokerConnection(metadata, "--command-config")...).
 		With("--reassignment-json-file", "/dev/stdin")
 	return echoJSON(input).PipeTo(cancel)
-}
-
-// CancelReassignmentsCommand returns a command that cancels the running reassignments of the
-// named topics. It returns the zero Command if there are none, or if [risky.CancelReassignment]
-// is not known to be safe for all of them.
-func (c Cluster) CancelReassignmentsCommand(topics []string) finding.Command {
-	var moves []toolPartition
-	for _, name := range topics {
-		topic := c.Metadata.Topics.ByName(name)
-		if topic == nil {
-			continue
-		}
-		for p := range topic.Partitions() {
-			if p.Reassigning() {
-				moves = append(moves, toolPartition{Topic: name, Partition: p.ID, Replicas: p.Replicas})
-			}
-		}
-	}
-	if len(moves) == 0 || risky.CancelReassignment.Unobserved(c.cancellationFacts(moves)) != nil {
-		return finding.Command{}
-	}
-	return formatCancelReassignment(moves, c.Metadata)
 }
 
 // echoJSON returns a shell command that prints value as JSON.

@@ -8,9 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -37,19 +35,17 @@ var everyoneDenied = finding.Register(finding.Rule{
 })
 
 var brokerPermissionsCheck = &check.Check{
-	Subject: "the permissions of the brokers",
-	Rules:   []*finding.Rule{brokersLockedOut},
-	Needs:   collect.KindConfig,
-	Wants:   collect.KindReadiness | collect.KindLiveMetadata | collect.KindLeader,
-	Optional: collect.KindStores | collect.KindStoredMetadata | collect.KindMetadataLog |
-		collect.KindRecentChanges,
-	Cluster: checkBrokerPermissions,
+	Subject:  "the permissions of the brokers",
+	Rules:    []*finding.Rule{brokersLockedOut},
+	Needs:    collect.KindConfig,
+	Wants:    collect.KindReadiness | collect.KindLiveMetadata | collect.KindLeader,
+	Optional: collect.KindStores | collect.KindStoredMetadata | collect.KindMetadataLog,
+	Cluster:  checkBrokerPermissions,
 }
 
 var denyAllACLsCheck = &check.Check{
 	Subject:  "the ACLs",
 	Rules:    []*finding.Rule{everyoneDenied},
-	Optional: collect.KindRecentChanges,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkDenyAllACLs,
 }
@@ -84,7 +80,7 @@ func checkBrokerPermissions(p *check.Pass) {
 		}
 	}
 	if len(denied) > 0 {
-		f := lockoutFinding(denied[0], firstServer, place, recentChanges(p))
+		f := lockoutFinding(denied[0], firstServer, place)
 		f.Fix = lockoutFix(denied, metadata).Or(f.Fix)
 		p.Report(f)
 	}
@@ -117,22 +113,14 @@ func deniedPrincipals(client, server *check.Node, metadata *image.Image) []strin
 	return denied
 }
 
-// lockoutFinding describes the denial of ClusterAction to principal on server, with the
-// ACL changes that may have caused it.
-func lockoutFinding(principal string, server *check.Node, place finding.Place, changes []recentChange) finding.Finding {
+// lockoutFinding describes the denial of ClusterAction to principal on server.
+func lockoutFinding(principal string, server *check.Node, place finding.Place) finding.Finding {
 	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to the brokers' principal (%s)", principal)
 	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
 		principal, server.Title()))
 	if principal == config.Anonymous {
 		f = f.WithEvidence("every unauthenticated client is also " + config.Anonymous +
 			", and gets the same permissions as the brokers")
-	}
-
-	for _, change := range changes {
-		isACL := change.Kind == timeline.ACLAdded || change.Kind == timeline.ACLRemoved
-		if isACL && canBreakBrokers(change) && len(f.Changes) < maxChangesPerFinding {
-			f.Changes = append(f.Changes, change.summary)
-		}
 	}
 	return f
 }
@@ -210,9 +198,7 @@ func checkDenyAllACLs(p *check.Pass) {
 
 	blocking := sliceutil.Filter(denyRules(metadata), blocksEveryone)
 	for _, acl := range blocking[:min(len(blocking), maxValueFindings)] {
-		f := denyAllFinding(acl, place, metadata)
-		f.Changes = changesOfACL(acl, recentChanges(p))
-		p.Report(f)
+		p.Report(denyAllFinding(acl, place, metadata))
 	}
 }
 
@@ -232,20 +218,4 @@ func denyAllFinding(acl *image.ACL, place finding.Place, metadata *image.Image) 
 		f.Fix = finding.Advice("Remove the ACL.").Run(command)
 	}
 	return f
-}
-
-// changesOfACL returns the changes that concern acl and are still in effect.
-func changesOfACL(acl *image.ACL, changes []recentChange) []finding.Change {
-	// The ACL in a change has no ID.
-	withoutID := *acl
-	withoutID.ID = clusterid.Zero
-
-	var summaries []finding.Change
-	for _, change := range changes {
-		concernsACL := change.Edit.ACL != nil && *change.Edit.ACL == withoutID
-		if concernsACL && !change.summary.Superseded {
-			summaries = append(summaries, change.summary)
-		}
-	}
-	return summaries
 }

@@ -29,16 +29,6 @@ func nodeStates(p *check.Pass) nodestate.Table {
 	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
 }
 
-// hasStopped reports whether the process of a broker is known to have ended. A broker that the
-// controllers reject is also down, but its process may still be running.
-func hasStopped(p *check.Pass, id int32) bool {
-	if n := p.LocalNode(id); n != nil {
-		return n.Facts.IsDown()
-	}
-	hasJustFailed := func(c *collect.Contact) bool { return c.NodeID == id && c.Failure != nil && !c.WasFenced }
-	return nodeStates(p).Node(id).State == nodestate.Down && slices.ContainsFunc(p.Cluster.Contacts, hasJustFailed)
-}
-
 // reportBrokerStates reports each broker that is not up.
 func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 	if because := health.states.NoContact; because != "" {

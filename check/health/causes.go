@@ -35,17 +35,17 @@ var (
 		loading.VotersChanged, start.MetadataLost, start.SnapshotDiverged, start.StaleLeader, damagedLeader,
 		start.VoterDirectoryIDDiffers, start.SnapshotVotersDiffer, partitionRecreated,
 		strimziRejected,
-		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
+		brokersLockedOut, blockingValue, tooManyCordons,
 
 		// These are observed faults, so they come before the linter's warnings.
-		internalTopicChanged, repeatedDeletion, uncleanElection, wrongTimestamps, negativeLag,
+		internalTopicChanged, repeatedDeletion, uncleanElection, negativeLag,
 		repeatedElections, repeatedFencing, loggedFault, repeatedLogMessage, repeatedISRChanges,
 	}
 	symptomRules = slices.Concat(
 		[]*finding.Rule{brokerForController, start.Certificate, connectionRejected},
 		[]*finding.Rule{nodeStopped, podFailed, strimziWaiting, podNotReady, strimziCondition, nodeDown},
 		quorumRules,
-		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
+		[]*finding.Rule{brokerUnregistered, leaderUnreachable},
 		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerBehind, brokerDown, advertisedHostUnknown},
 		tooFewBrokersRules,
 		[]*finding.Rule{ReplicasNotInSync},
@@ -160,9 +160,6 @@ func observedFaultLeadsTo(cause, f finding.Finding) bool {
 		// An error often has the unavailable replicas among its own symptoms.
 		isReplicaMissing := isReplicationFault(cause) || check.HasRule(cause, nodeDown, brokerDown, repeatedFencing)
 		return isReplicaMissing || cause.Severity >= finding.Error
-	case check.HasRule(f, loggedFault):
-		// Of the lasting faults, only the deletion of new records has the same remedy.
-		return check.HasRule(cause, wrongTimestamps) && cause.Fix.Equal(f.Fix)
 	case check.HasRule(f, ReplicasNotInSync, repeatedISRChanges) && f.Key != throttleKey:
 		isSameBroker := cause.NodeID != nil && f.NodeID != nil && *cause.NodeID == *f.NodeID
 		return isSameBroker && check.HasRule(cause, repeatedFencing, repeatedISRChanges)
@@ -232,9 +229,9 @@ func (a causeAnalysis) promoteSuspectedLoss(findings []finding.Finding) {
 }
 
 // repeats reports whether two findings of one rule can be printed as one. A group shows only
-// the severity, the changes and the fix of its first finding, so these must be the same.
+// the severity and the fix of its first finding, so these must be the same.
 func (a causeAnalysis) repeats(x, y finding.Finding) bool {
-	hidesNothing := x.Severity == y.Severity && x.Fix.Equal(y.Fix) && slices.Equal(x.Changes, y.Changes)
+	hidesNothing := x.Severity == y.Severity && x.Fix.Equal(y.Fix)
 	if isNodeSymptom(x) && isNodeSymptom(y) && *x.NodeID != *y.NodeID {
 		return false // mergeSharedSymptoms also counts the nodes in the headline
 	}
@@ -351,4 +348,15 @@ func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
 	default:
 		return false
 	}
+}
+
+// isReplicationFault reports whether f is about replicas that are unavailable or do not catch up.
+func isReplicationFault(f finding.Finding) bool {
+	return check.HasRule(f, ReplicasNotInSync, repeatedISRChanges, partitionUnavailable, stalledReassignment)
+}
+
+// isBrokerFault reports whether f is about a broker that does not work, or about its replicas.
+func isBrokerFault(f finding.Finding) bool {
+	return isReplicationFault(f) || check.HasRule(f, nodeDown, brokerDown, brokerBehind, notReady, nodeLog,
+		advertisedAddress, leaderUnreachable, repeatedLogMessage, loggedFault, writesNotReplicated)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -213,14 +212,6 @@ func TestFaultNextToLastReplicaKeepsItsFix(t *testing.T) {
 	}
 }
 
-// The deletion of new records is grouped under the wrong timestamps because both have the same fix.
-func TestCatalogHasFixForWrongTimestamps(t *testing.T) {
-	const logged = "due to retention time 1000ms breach based on the largest record timestamp in the segment"
-	if got := explain.Explain(logged)[0].Fix.Text; got != wrongTimestamps.Fix {
-		t.Errorf("the fix for %q is %q, want %q", logged, got, wrongTimestamps.Fix)
-	}
-}
-
 func TestObservedFaultsAreGrouped(t *testing.T) {
 	broker := int32(3)
 	at := func(rule *finding.Rule, file string) finding.Finding {
@@ -232,8 +223,6 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 	unknown.Why = unknownMessage
 	collision := at(&validate.AdvertisedCollision.Rule, "node1")
 	collision.Severity = finding.Error
-	deletion := at(loggedFault, "1.log")
-	deletion.Fix = finding.Advice(wrongTimestamps.Fix)
 
 	tests := []struct {
 		name     string
@@ -259,16 +248,6 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 			name:     "an unknown message comes last",
 			findings: []finding.Finding{unknown, at(ReplicasNotInSync, "node3"), at(repeatedISRChanges, "kafka")},
 			want:     []string{"repeated-isr-changes", "repeated-log-message"},
-		},
-		{
-			name:     "wrong timestamps explain only the deletion",
-			findings: []finding.Finding{deletion, at(wrongTimestamps, "kafka")},
-			want:     []string{"record-timestamps-invalid"},
-		},
-		{
-			name:     "another lasting fault",
-			findings: []finding.Finding{at(loggedFault, "1.log"), at(wrongTimestamps, "kafka")},
-			want:     []string{"record-timestamps-invalid", "server-log-lasting-fault"},
 		},
 	}
 	for _, test := range tests {

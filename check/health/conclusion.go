@@ -18,12 +18,12 @@ import (
 // isFault reports whether f can explain why clients fail. Every error can, and so can a warning
 // about an observed fault. A warning about a configuration can only if the value blocks clients.
 func isFault(f finding.Finding) bool {
-	// Many healthy nodes keep logging some warning, which must not hide the recent changes.
+	// Many healthy nodes keep logging some warning, so it explains nothing.
 	if check.HasRule(f, repeatedLogMessage) && isUnknownMessage(f) {
 		return false
 	}
-	isObserved := isBrokerFault(f) || check.HasRule(f, repeatedElections, repeatedFencing, suspectChange,
-		internalTopicChanged, repeatedDeletion, uncleanElection, wrongTimestamps, negativeLag, start.MetadataLost,
+	isObserved := isBrokerFault(f) || check.HasRule(f, repeatedElections, repeatedFencing,
+		internalTopicChanged, repeatedDeletion, uncleanElection, negativeLag, start.MetadataLost,
 		quorum.OtherDisk, start.VoterDirectoryIDDiffers, partitionRecreated, controllerUnregistered, strimziNotApplied)
 	blocksClients := check.HasRule(f, blockingValue, everyoneDenied)
 	return f.Severity == finding.Error || f.Severity == finding.Warning && (isObserved || blocksClients)

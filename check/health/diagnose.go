@@ -29,9 +29,6 @@ type Diagnosis struct {
 	// are pods, a suspected loss of the metadata is sorted like an error. The cause is always first.
 	finding.Report
 
-	// Histories has an entry for each cluster whose metadata log could be read.
-	Histories []*RecentChanges `json:"changeHistories,omitempty"`
-
 	// Unqueried is true if a cluster was given by a configuration or an address, and its quorum or
 	// its current partitions could not be queried. The absence of findings then proves nothing.
 	Unqueried bool `json:"unqueried,omitempty"`
@@ -166,9 +163,6 @@ func (d *Diagnosis) sortAndDeduplicate() {
 // add merges the report about one cluster into d.
 func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
-	if changes := listChanges(check.NewPass(cluster)); changes != nil {
-		d.Histories = append(d.Histories, changes)
-	}
 	d.Unqueried = d.Unqueried || isUnqueried(cluster)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
 	for _, hazard := range report.Hazards {
@@ -191,11 +185,6 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
 		d.NotChecked = append(d.NotChecked, skipped)
 	}
-}
-
-// SuspectsChange reports whether a recent change is named as a possible cause of client failures.
-func (d *Diagnosis) SuspectsChange() bool {
-	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return check.HasRule(f, clientChange) })
 }
 
 // isUnqueried reports whether a cluster has addresses, but its quorum or some of its partitions could

@@ -214,3 +214,7 @@ func withTimeouts(p *check.Pass, f finding.Finding, keys ...string) finding.Find
 	}
 	return f
 }
+
+func timeBetween(earlier, later image.Timestamp) time.Duration {
+	return time.Duration(later-earlier) * time.Millisecond
+}

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"math"
 	"slices"
 	"strings"
 )
@@ -19,11 +18,6 @@ type limit struct {
 	errorBelow   float64
 	warningBelow float64
 
-	// routineMinimum is the lowest value that counts as a routine change when the limit is
-	// set for the first time. It is Kafka's default, except for quotas, which have none. It
-	// is zero if exceeding the limit does not make requests fail or time out.
-	routineMinimum float64
-
 	// effect is a clause that describes the limit's effect.
 	effect string
 }
@@ -39,43 +33,37 @@ const (
 // of a setting, or are related settings with the same effect.
 var limits = []limit{
 	{
-		keys:           []string{"message.max.bytes", "max.message.bytes"},
-		errorBelow:     minBatchSize,
-		warningBelow:   1024,
-		routineMinimum: 1_048_588,
-		effect:         "brokers reject record batches above the limit with MESSAGE_TOO_LARGE",
+		keys:         []string{"message.max.bytes", "max.message.bytes"},
+		errorBelow:   minBatchSize,
+		warningBelow: 1024,
+		effect:       "brokers reject record batches above the limit with MESSAGE_TOO_LARGE",
 	},
 	{
-		keys:           []string{"max.connections"},
-		lowestValid:    1,
-		warningBelow:   6,
-		routineMinimum: math.MaxInt32,
-		effect:         "brokers do not accept client connections above the limit",
+		keys:         []string{"max.connections"},
+		lowestValid:  1,
+		warningBelow: 6,
+		effect:       "brokers do not accept client connections above the limit",
 	},
 	{
 		// Even 0 admits the hosts in max.connections.per.ip.overrides.
-		keys:           []string{"max.connections.per.ip"},
-		warningBelow:   6,
-		routineMinimum: math.MaxInt32,
-		effect:         "brokers close new connections from an IP address that has reached the limit",
+		keys:         []string{"max.connections.per.ip"},
+		warningBelow: 6,
+		effect:       "brokers close new connections from an IP address that has reached the limit",
 	},
 	{
-		keys:           []string{"max.connection.creation.rate", "connection_creation_rate"},
-		warningBelow:   1,
-		routineMinimum: 10,
-		effect:         "brokers delay or close new connections that arrive faster than the limit allows",
+		keys:         []string{"max.connection.creation.rate", "connection_creation_rate"},
+		warningBelow: 1,
+		effect:       "brokers delay or close new connections that arrive faster than the limit allows",
 	},
 	{
-		keys:           []string{"producer_byte_rate", "consumer_byte_rate"},
-		warningBelow:   1024,
-		routineMinimum: 1 << 20, // one request of the default max.request.size per second
-		effect:         "brokers throttle clients that exceed this number of bytes per second",
+		keys:         []string{"producer_byte_rate", "consumer_byte_rate"},
+		warningBelow: 1024,
+		effect:       "brokers throttle clients that exceed this number of bytes per second",
 	},
 	{
-		keys:           []string{"request_percentage"},
-		warningBelow:   0.1,
-		routineMinimum: 5,
-		effect:         "brokers throttle clients that use more than this percentage of one broker thread's time",
+		keys:         []string{"request_percentage"},
+		warningBelow: 0.1,
+		effect:       "brokers throttle clients that use more than this percentage of one broker thread's time",
 	},
 	{
 		keys:         []string{"controller_mutation_rate"},
@@ -98,29 +86,8 @@ var limits = []limit{
 			"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms",
 			"message.timestamp.difference.max.ms", "log.message.timestamp.difference.max.ms",
 		},
-		warningBelow:   100,
-		routineMinimum: math.MaxInt64,
-		effect:         "brokers reject records whose timestamps are older than the limit allows (INVALID_TIMESTAMP)",
-	},
-	{
-		keys:   []string{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
-		effect: "brokers reject records whose timestamps are further in the future than the limit allows",
-	},
-	{
-		keys:   []string{"segment.ms", "log.roll.ms", "segment.bytes", "log.segment.bytes", "segment.index.bytes"},
-		effect: "brokers create more segments and can run out of file descriptors",
-	},
-	{
-		keys:   []string{"leader.replication.throttled.rate", "follower.replication.throttled.rate"},
-		effect: "throttled replicas catch up no faster than this number of bytes per second",
-	},
-	{
-		keys:   []string{"fetch.max.bytes", "replica.fetch.max.bytes", "replica.fetch.response.max.bytes"},
-		effect: "each fetch returns less data, which slows down consumers or replication",
-	},
-	{
-		keys:   []string{"flush.messages", "flush.ms", "log.flush.interval.messages", "log.flush.interval.ms"},
-		effect: "brokers flush to disk more often, which slows down producers",
+		warningBelow: 100,
+		effect:       "brokers reject records whose timestamps are older than the limit allows (INVALID_TIMESTAMP)",
 	},
 }
 

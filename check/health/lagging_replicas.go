@@ -34,7 +34,7 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 		f := laggingBrokerFinding(id, p.PlaceOfNode(id, health.source), lagging[id], health)
 
 		// Name the most likely cause, or else show the errors in the broker's server log.
-		hasOtherCause := rejectedLogin != nil || p.FindingOf(brokersLockedOut) != nil || suspectFor(p, id) != nil
+		hasOtherCause := rejectedLogin != nil || p.FindingOf(brokersLockedOut) != nil
 		mayBeThrottled := !removeThrottle.IsZero() && health.hasThrottledReplica(id)
 		local := p.LocalNode(id)
 		switch {

@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -274,44 +273,62 @@ func assessMinISR(stored storedValue, topic *image.Topic) *finding.Finding {
 }
 
 // withValueFix advises restoring the previous value if that value is known and usable, and
-// otherwise deleting the value.
+// otherwise removing the limit. changes are sorted oldest first.
 func withValueFix(
-	f finding.Finding, stored storedValue, changes []recentChange, metadata *image.Image,
+	f finding.Finding, stored storedValue, changes []timeline.Change, metadata *image.Image,
 ) finding.Finding {
-	var previous *string // nil deletes the value
-	if change, found := lastChangeOf(stored, changes); found {
-		f.Changes = []finding.Change{change.summary}
-		before := change.Edit.Before
-		if before != nil && !isTooLow(stored.key, *before) {
-			previous = before
-		}
+	f.Key = stored.key
+	previous, isKnown := previousValue(stored, changes, metadata)
+	isUsable := isKnown && (previous == nil || !isTooLow(stored.key, *previous))
+
+	var target *string // nil deletes the value
+	advice := "Delete the value."
+	switch {
+	case isUsable && previous != nil:
+		target = previous
+		advice = "Restore the previous value."
+	case !isUsable && isRetentionLimit(stored.key):
+		// The default may keep fewer records than the value that the operator intended.
+		target = new("-1")
+		advice = "Turn the limit off until you have chosen the retention that you need."
 	}
 
-	advice := "Delete the value."
-	if previous != nil {
-		advice = "Restore the previous value."
-	}
 	connection := connectionFor(stored.key, metadata)
-	if command := setValueCommand(connection, stored.entity, stored.key, previous); !command.IsZero() {
+	if command := setValueCommand(connection, stored.entity, stored.key, target); !command.IsZero() {
 		f.Fix = finding.Advice(advice).Run(command)
 	}
-	f.Key = stored.key
 	return f
 }
 
-// lastChangeOf returns the change that set a value. changes are sorted newest first.
-func lastChangeOf(stored storedValue, changes []recentChange) (recentChange, bool) {
-	return sliceutil.Find(changes, func(change recentChange) bool {
+// previousValue returns the value that stored has replaced, which is nil if none was set. isKnown
+// is false unless one of changes, which are sorted oldest first, has set stored.
+func previousValue(stored storedValue, changes []timeline.Change, metadata *image.Image) (value *string, isKnown bool) {
+	for i, change := range slices.Backward(withoutDeletedTopics(changes, metadata)) {
 		entity := quotaEntity(change.Edit.Entity)
 		if change.Kind == timeline.ConfigChanged {
 			entity = configEntity(change.Edit.Resource)
 		}
-		return change.Edit.Key == stored.key && sameArguments(entity, stored.entity)
-	})
+		if change.Edit.Key != stored.key || !sameArguments(entity, stored.entity) {
+			continue
+		}
+
+		// A new topic has none of the values of a deleted topic with the same name.
+		isOfDeletedTopic := len(change.Topics) < len(changes[i].Topics)
+		return change.Edit.Before, !isOfDeletedTopic && sameValue(change.Edit.After, &stored.value)
+	}
+	return nil, false
 }
 
 // sameArguments reports whether a and b have the same elements. It ignores the order,
 // because a quota record lists its entities in any order.
 func sameArguments(a, b []string) bool {
 	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}
+
+// sameValue reports whether two optional values are equal. nil equals only nil.
+func sameValue(a, b *string) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
 }

@@ -17,7 +17,6 @@ var checks = check.List{
 	hostsResolveCheck,
 	registeredEndpointsCheck,
 	brokersCheck,
-	clientLimitsCheck,
 	clockCheck,
 	controllersRespondCheck,
 	controllersHaveVotersCheck,
@@ -32,7 +31,6 @@ var checks = check.List{
 	sharedHistoryCheck,
 	internalTopicsCheck,
 	interruptionsCheck,
-	leadershipCheck,
 	limitsCheck,
 	connectionLimitCheck,
 	majoritySurvivesCheck,
@@ -50,12 +48,11 @@ var checks = check.List{
 	servedCertificatesCheck,
 	serverLogCheck,
 	unattributedLogsCheck,
+	staticLimitsCheck,
 	strimziCheck,
-	timestampsCheck,
 	topicChangesCheck,
 	transactionsCheck,
 	LintCheck,
-	recentChangesCheck,
 }
 
 // Checks returns the checks of what is wrong now. They follow the simulated start of the

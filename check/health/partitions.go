@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -68,7 +69,7 @@ func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
 	// A running broker without replicas or a registration may simply be starting. Only a
 	// recent unregistration shows that it has lost its registration.
 	for _, change := range recentChanges(p) {
-		if change.isUnregistration() {
+		if change.Kind == timeline.BrokerUnregistered {
 			running := sliceutil.Filter(change.Nodes, func(id int32) bool { return isRunning(p, id) })
 			candidates = append(candidates, running...)
 		}

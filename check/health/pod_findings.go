@@ -20,7 +20,7 @@ import (
 // the running cluster reports the same problems.
 func removeStoredSymptoms(report *check.Report) {
 	report.Findings = slices.DeleteFunc(report.Findings, func(f finding.Finding) bool {
-		return check.HasRule(f, brokerDown, brokerUnregistered, ReplicasNotInSync, partitionUnavailable, suspectChange)
+		return check.HasRule(f, brokerDown, brokerUnregistered, ReplicasNotInSync, partitionUnavailable)
 	})
 	report.Checked = slices.DeleteFunc(report.Checked, func(area finding.Area) bool {
 		return area == check.AreaPartitions

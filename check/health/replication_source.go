@@ -50,7 +50,7 @@ func reportUnreachableLeader(p *check.Pass, health *brokerHealth, followers []in
 	failure := connectionErrorOf(p, leader)
 	if failure == "" {
 		mayBeAtFault := func(id int32) bool {
-			return !isInSyncFollower(metadata, id, leader) || health.hasThrottledReplica(id) || suspectFor(p, id) != nil
+			return !isInSyncFollower(metadata, id, leader) || health.hasThrottledReplica(id)
 		}
 		if len(followers) < 2 || slices.ContainsFunc(followers, mayBeAtFault) {
 			return

@@ -1,17 +1,14 @@
-// This file builds the command lines of Kafka's tools that appear in fixes, mainly those
-// that revert a change to the cluster metadata.
+// This file builds the command lines of Kafka's tools that appear in fixes.
 
 package health
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -50,32 +47,6 @@ func connectionFor(key string, metadata *image.Image) []string {
 		return controllerConnection(metadata)
 	}
 	return brokerConnection(metadata)
-}
-
-// revertCommand returns the command that reverts a change. It returns no command if Kafka cannot
-// revert the change, if reverting it can delete records, or if the command would have to contain
-// a secret.
-func revertCommand(change timeline.Change, cluster disks.Cluster, connection []string) finding.Command {
-	edit := change.Edit
-	switch change.Kind {
-	case timeline.ConfigChanged:
-		if (edit.IsSecret && edit.Before != nil) || mayDeleteRecords(edit.Key, edit.After, edit.Before) {
-			return finding.Command{}
-		}
-		return setValueCommand(connection, configEntity(edit.Resource), edit.Key, edit.Before)
-	case timeline.QuotaChanged:
-		return setValueCommand(connection, quotaEntity(edit.Entity), edit.Key, edit.Before)
-	case timeline.ACLAdded:
-		return ACLCommand(connection, edit.ACL, "--remove", "--force")
-	case timeline.ACLRemoved:
-		return ACLCommand(connection, edit.ACL, "--add")
-	case timeline.FeatureChanged:
-		return revertFeatureCommand(connection, edit)
-	case timeline.ReassignmentBegun:
-		return cluster.CancelReassignmentsCommand(change.Topics)
-	default:
-		return finding.Command{}
-	}
 }
 
 // toolCommand returns a command that runs a Kafka tool. It returns no command if an argument would not
@@ -170,23 +141,6 @@ func ACLCommand(connection []string, acl *image.ACL, action ...string) finding.C
 		args = append(args, "--resource-pattern-type", strings.ToLower(acl.PatternType))
 	}
 	return toolCommand("kafka-acls.sh", connection, args...)
-}
-
-// revertFeatureCommand returns a command that restores the previous feature level, if there is one.
-func revertFeatureCommand(connection []string, edit timeline.Edit) finding.Command {
-	// Kafka refuses most downgrades of metadata.version, and all of kraft.version.
-	isIrreversible := edit.Key == image.MetadataVersionFeature || edit.Key == "kraft.version"
-	before, hasBefore := numberOf(edit.Before)
-	after, hasAfter := numberOf(edit.After)
-	if isIrreversible || !hasBefore || !hasAfter {
-		return finding.Command{}
-	}
-
-	direction := "upgrade"
-	if before < after {
-		direction = "downgrade"
-	}
-	return toolCommand("kafka-features.sh", connection, direction, "--feature", fmt.Sprintf("%s=%v", edit.Key, before))
 }
 
 // numberOf parses an optional configuration value, and reports whether it is a number.

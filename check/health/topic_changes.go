@@ -65,10 +65,13 @@ const minDeletions = 3
 func checkTopicChanges(p *check.Pass) {
 	metadata, source := lastKnownMetadata(p)
 	if !p.Cluster.Recent.Known() || metadata == nil {
+		if reason := p.Cluster.Recent.Reason; !p.Cluster.Recent.Known() && reason.Cause != collect.NotCollected {
+			p.Skip("the recent changes", reason.String())
+		}
 		return
 	}
 	now := presentTime(p)
-	changes := withoutDeletedTopics(p.Cluster.Recent.Value.Changes, metadata)
+	changes := withoutDeletedTopics(recentChanges(p), metadata)
 	deletions := changeTimes(changes, timeline.TopicDeleted, now)
 	extensions := changeTimes(changes, timeline.PartitionsAdded, now)
 
@@ -197,4 +200,32 @@ func allowsUncleanElection(p *check.Pass, metadata *image.Image, topic string) b
 		return strings.EqualFold(value, "true")
 	}
 	return slices.Contains(runningValues(p, impact.Unclean), "true")
+}
+
+// withoutDeletedTopics returns a copy of changes, which must be in log order, in which only a deletion
+// lists a topic that has since been deleted. A change names a topic, but applies to the topic that had
+// the name at that time. Deleting a topic also deletes its configurations, without a record for each.
+func withoutDeletedTopics(changes []timeline.Change, metadata *image.Image) []timeline.Change {
+	deletedLater := map[string]bool{}
+	isDeleted := func(topic string) bool { return deletedLater[topic] || metadata.Topics.ByName(topic) == nil }
+
+	result := slices.Clone(changes)
+	for i, change := range slices.Backward(changes) {
+		if change.Kind != timeline.TopicDeleted {
+			result[i].Topics = sliceutil.Reject(change.Topics, isDeleted)
+			continue
+		}
+		for _, topic := range change.Topics {
+			deletedLater[topic] = true
+		}
+	}
+	return result
+}
+
+// recentChanges returns the recent changes in the metadata log, oldest first, or nil if they are unknown.
+func recentChanges(p *check.Pass) []timeline.Change {
+	if !p.Cluster.Recent.Known() {
+		return nil
+	}
+	return p.Cluster.Recent.Value.Changes
 }

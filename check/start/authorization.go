@@ -163,7 +163,7 @@ func AllowsClusterAction(server *check.Node, principal string, metadata *image.I
 			continue
 		}
 		hasClusterACL = true
-		if acl.Permission == "ALLOW" && CoversClusterAction(acl) && coversPrincipal(acl, principal) {
+		if acl.Permission == "ALLOW" && coversClusterAction(acl) && coversPrincipal(acl, principal) {
 			return true
 		}
 	}
@@ -229,11 +229,11 @@ func voteAuthorizationFailure(candidate, voter *check.Node) *check.ConnectionFai
 // rule for a single host, because a broker's address is not known.
 func DeniesClusterAction(acl *image.ACL, principal string) bool {
 	deniesAllHosts := acl.Permission == "DENY" && acl.Host == "*"
-	return deniesAllHosts && coversCluster(acl) && coversPrincipal(acl, principal) && CoversClusterAction(acl)
+	return deniesAllHosts && coversCluster(acl) && coversPrincipal(acl, principal) && coversClusterAction(acl)
 }
 
-// CoversClusterAction reports whether an ACL applies to the ClusterAction operation, which
+// coversClusterAction reports whether an ACL applies to the ClusterAction operation, which
 // brokers need for replication and for requests to the controller.
-func CoversClusterAction(acl *image.ACL) bool {
+func coversClusterAction(acl *image.ACL) bool {
 	return acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
 }

@@ -107,27 +107,6 @@ type Related struct {
 	Message string `json:"message"`
 }
 
-// Change is a recent change to a cluster, according to its metadata log. A [Finding] lists
-// the changes that concern it, so that the operator can see what may have caused it.
-type Change struct {
-	Time   string `json:"time"` // in RFC 3339 format
-	Offset int64  `json:"offset"`
-	Kind   string `json:"kind"` // an event kind of "kraftctl inspect timeline"
-	Text   string `json:"text"` // a description of the change
-
-	// Risk describes how the change can stop clients or lose records. It is empty if it cannot.
-	Risk string `json:"possibleEffect,omitempty"`
-
-	// Revert is a command that reverts the change. It is empty if there is none, if it would
-	// need a secret, or if the change is itself a repair.
-	Revert string `json:"revertCommand,omitempty"`
-	// RevertWarning is the [Command.Warning] of Revert.
-	RevertWarning string `json:"revertWarning,omitempty"`
-
-	// Superseded is true if a later change has replaced or reverted this one.
-	Superseded bool `json:"superseded,omitempty"`
-}
-
 // Finding is one violation of a rule at one place. Its JSON form is stable: fields may
 // be added, but not changed.
 type Finding struct {
@@ -152,9 +131,6 @@ type Finding struct {
 
 	// Workload is equal for findings about the volumes of the same pods, and otherwise empty.
 	Workload string `json:"-"`
-
-	// Changes are the recent changes to the cluster that concern the finding, newest first.
-	Changes []Change `json:"recentChanges,omitempty"`
 
 	// Why describes what happens if nothing is done, and Fix describes what to do.
 	Why string `json:"why"`

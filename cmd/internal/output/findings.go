@@ -200,17 +200,6 @@ func (t *textReport) writeFinding(f finding.Finding, nodes string) {
 	if nodes != "" {
 		t.writeParagraph("  " + nodes)
 	}
-	for _, change := range f.Changes {
-		label := t.dim("possibly related change:")
-		t.writeParagraph(fmt.Sprintf("  %s %s %s", label, plain(change.Time), plain(change.Text)))
-		if change.Revert != "" && !f.Fix.HasCommand(change.Revert) {
-			if change.RevertWarning != "" {
-				t.writeParagraph("    " + t.dim("before you revert:") + " " + plain(change.RevertWarning))
-			}
-			t.writeParagraph("    " + t.dim("revert that change only if it was a mistake:"))
-			t.printf("      %s\n", plain(change.Revert))
-		}
-	}
 
 	if f.Why != "" {
 		t.writeParagraph("  " + t.dim("why:") + " " + plain(f.Why))

@@ -112,11 +112,6 @@ func newIncident(diagnosis *health.Diagnosis, summary *status.Summary, now time.
 	if findings := findingSection(diagnosis); len(findings.Blocks) > 0 {
 		incident.Sections = slices.Insert(incident.Sections, 0, findings)
 	}
-
-	// The findings begin with the root cause, and its changes are sorted newest first.
-	if len(diagnosis.Findings) > 0 && len(diagnosis.Findings[0].Changes) > 0 {
-		incident.Offset = &diagnosis.Findings[0].Changes[0].Offset
-	}
 	return incident
 }
 
@@ -134,16 +129,13 @@ func verdictBlock(diagnosis *health.Diagnosis) timeline.Block {
 	case diagnosis.Unqueried:
 		block.Level = timeline.Warn
 		block.Lines = append(block.Lines, text.Sentence(errUnqueried.Error()))
-	case diagnosis.SuspectsChange():
-		block.Level = timeline.Warn
 	case len(diagnosis.NotChecked) > 0:
 		block.Level = timeline.Info
 	}
 	return block
 }
 
-// findingSection lists all findings, the recent changes and the skipped checks, in the words of
-// the text output.
+// findingSection lists all findings and the skipped checks, in the words of the text output.
 func findingSection(diagnosis *health.Diagnosis) timeline.Section {
 	renderer := output.Renderer{Verbose: true, RelatedHeading: relatedHeading}
 	section := timeline.Section{ID: "findings", Title: "Findings"}
@@ -155,14 +147,6 @@ func findingSection(diagnosis *health.Diagnosis) timeline.Section {
 		section.Blocks = append(section.Blocks, block)
 	}
 
-	if !diagnosis.HasFault() {
-		const noWrapping = 0
-		for _, history := range diagnosis.Histories {
-			if changes := formatHistory(history, diagnosis.Findings, noWrapping); changes != "" {
-				section.Blocks = append(section.Blocks, timeline.Block{Lines: splitLines(changes)})
-			}
-		}
-	}
 	if len(diagnosis.NotChecked) > 0 {
 		section.Blocks = append(section.Blocks, timeline.Block{
 			Heading:     text.Count(len(diagnosis.NotChecked), "check") + " could not run",

@@ -29,7 +29,7 @@ const relatedHeading = "related to this problem:"
 // is read in a ticket, a pager or a CI log, which do not wrap lines at spaces.
 const pipedWidth = 100
 
-// printDiagnosis writes the text output: the findings, the recent changes, the skipped checks, and
+// printDiagnosis writes the text output: the findings, the skipped checks, and
 // last the verdict, which is what remains visible on a terminal.
 func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 	width := cmp.Or(app.Width, output.Width(app.Out, app.LookupEnv), output.RequestedWidth(app.LookupEnv), pipedWidth)
@@ -50,14 +50,6 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 
 	var b strings.Builder
 	b.WriteString(renderer.Findings(findings))
-
-	// A finding lists the changes that relate to it. Other changes would distract from a cause.
-	if !diagnosis.HasFault() {
-		for _, history := range diagnosis.Histories {
-			b.WriteString(formatHistory(history, renderer.Detailed(diagnosis.Findings), width))
-		}
-	}
-
 	b.WriteString(formatNotChecked(renderer, diagnosis))
 
 	// The checked areas qualify a clean report. After a problem, they only take up space.
@@ -68,7 +60,7 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 		lines = slices.Insert(lines, 0, summary+formatChecked(diagnosis))
 	case len(renderer.Detailed(diagnosis.Findings)) < len(diagnosis.Findings):
 		lines = slices.Insert(lines, 0, summary+" (--verbose shows every fix)")
-	case len(lines) == 0 || diagnosis.SuspectsChange():
+	case len(lines) == 0:
 		lines = slices.Insert(lines, 0, summary)
 	}
 	for _, line := range lines {
@@ -121,25 +113,14 @@ func mergeByReason(notChecked []finding.Skipped) []finding.Skipped {
 
 // formatSummary returns the line with the number of problems.
 func formatSummary(diagnosis *health.Diagnosis) string {
-	problems := diagnosis.Problems()
-
-	var summary string
-	switch {
+	switch problems := diagnosis.Problems(); {
 	case problems > 0:
-		summary = "Found " + text.Count(problems, "problem")
+		return "Found " + text.Count(problems, "problem")
 	case diagnosis.Unqueried:
-		summary = "Cannot tell whether the cluster is healthy"
+		return "Cannot tell whether the cluster is healthy"
 	default:
-		summary = "No problems found"
+		return "No problems found"
 	}
-
-	switch {
-	case diagnosis.SuspectsChange() && problems == 0:
-		summary += ", but a recent change to the cluster could make clients fail"
-	case diagnosis.SuspectsChange():
-		summary += "; in addition, a recent change to the cluster could make clients fail"
-	}
-	return summary
 }
 
 // formatChecked returns the checked areas as a suffix for the summary.
