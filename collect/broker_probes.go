@@ -45,11 +45,6 @@ type BrokerProbe struct {
 	// the permission to describe some transactions.
 	HidesTransactions bool `json:"hidesTransactions,omitempty"`
 
-	// MaxTimestamps has, by topic, the largest record timestamp of one partition that the broker
-	// leads. TimestampsFailure is set if some topics are missing.
-	MaxTimestamps     map[string]image.Timestamp `json:"maxTimestamps,omitempty"`
-	TimestampsFailure *Reason                    `json:"timestampsFailure,omitempty"`
-
 	// GroupsAhead are the committed offsets beyond the end of a partition that the broker leads.
 	// GroupsFailure is set if the list may be incomplete.
 	GroupsAhead   []remote.GroupOffset `json:"groupsAhead,omitempty"`
@@ -118,13 +113,11 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 	queryCoordinators(targets)
 	queryGroupsAhead(targets, cluster.metadata.Value.Image)
 
-	// This query can make a broker read from its disks, so it must not delay the others.
-	forEachProbe(targets, func(target *brokerTarget) {
+	for _, target := range targets {
 		if target.conn != nil {
-			defer target.conn.Close()
-			target.queryMaxTimestamps()
+			target.conn.Close()
 		}
-	})
+	}
 	return probes
 }
 

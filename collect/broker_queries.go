@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -18,7 +17,6 @@ const (
 	maxSizedReplicas         = 2500 // reassigned replicas whose sizes are requested
 	maxSizedReplicasWhenFull = 5000 // all replicas whose sizes are requested if a disk is nearly full
 	maxUnstablePartitions    = 50   // partitions whose open transactions are requested
-	maxTimestampedTopics     = 500  // topics whose largest timestamp is requested
 )
 
 // recentWrite is how recently a producer must have written for its open transaction to count
@@ -113,29 +111,4 @@ func (t *brokerTarget) queryCoordinator(producerIDs []int64) {
 		return
 	}
 	t.Coordinated = Observe(transactions)
-}
-
-// queryMaxTimestamps sets [BrokerProbe.MaxTimestamps]. A producer usually writes to all partitions
-// of a topic, so one of them is enough. Kafka itself sets the timestamps of its internal topics.
-func (t *brokerTarget) queryMaxTimestamps() {
-	sample := slices.SortedFunc(slices.Values(t.led), metadata.TopicPartition.Compare)
-	sample = slices.CompactFunc(sample, func(a, b metadata.TopicPartition) bool { return a.Topic == b.Topic })
-	sample = slices.DeleteFunc(sample, func(p metadata.TopicPartition) bool { return strings.HasPrefix(p.Topic, "__") })
-	if len(sample) == 0 {
-		return
-	}
-	if len(sample) > maxTimestampedTopics {
-		sample = sample[:maxTimestampedTopics]
-		t.TimestampsFailure = limitReason(maxTimestampedTopics, "topics on each broker")
-	}
-
-	// After an error, the partial results are still used.
-	timestamps, err := t.conn.MaxTimestamps(context.Background(), t.Address, sample)
-	if err != nil {
-		t.TimestampsFailure = new(queryErrorReason(err))
-	}
-	t.MaxTimestamps = map[string]image.Timestamp{}
-	for partition, timestamp := range timestamps {
-		t.MaxTimestamps[partition.Topic] = image.Timestamp(timestamp)
-	}
 }

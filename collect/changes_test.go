@@ -103,8 +103,8 @@ func TestRecentChangesNeedNoSecondReplay(t *testing.T) {
 			}
 
 			want, err := timeline.ReadRecent(log, loaded.State.Provenance)
-			if err != nil || len(want.Degradations) == 0 {
-				t.Fatalf("ReadRecent() = %+v, %v, want degradations", want, err)
+			if err != nil || len(want.Interruptions) == 0 {
+				t.Fatalf("ReadRecent() = %+v, %v, want interruptions", want, err)
 			}
 			if !reflect.DeepEqual(got.Value, want) {
 				t.Errorf("got changes %+v, want %+v", got, want)

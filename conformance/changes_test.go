@@ -165,7 +165,6 @@ func (c *changedCluster) testMessageSizeLimit(t *testing.T) {
 func (c *changedCluster) testDenyRule(t *testing.T) {
 	requireFullSuite(t)
 	c.lockOut(t, kadm.NewACLs().Clusters().Deny("User:node").DenyHosts("*").Operations(kadm.OpClusterAction))
-	c.diagnoseByAddress(t, "change-affects-brokers: possible cause: ACL added: User:node DENY")
 	c.repair(t, c.diagnose(t, "acl-locks-out-brokers: "))
 }
 
@@ -183,13 +182,13 @@ func (c *changedCluster) testFirstClusterACL(t *testing.T) {
 	}
 	c.lockOut(t, kadm.NewACLs().Clusters().Allow("User:monitor").AllowHosts("*").Operations(kadm.OpDescribe))
 
-	c.diagnose(t, "acl-locks-out-brokers: ")
-	for _, finding := range runDoctor(t, nil, c.url()).Findings {
+	lockout := c.diagnose(t, "acl-locks-out-brokers: ")
+	for _, finding := range runDoctor(t, c.nodes).Findings {
 		if strings.Contains(finding.Fix, "throttle") {
 			t.Errorf("doctor blames the throttle instead of the ACL: %+v", finding)
 		}
 	}
-	c.repair(t, c.diagnoseByAddress(t, "change-affects-brokers: possible cause: ACL added: User:monitor ALLOW"))
+	c.repair(t, lockout)
 }
 
 func (c *changedCluster) testTinyQuota(t *testing.T) {

@@ -59,13 +59,6 @@ func TestDoctorSickCluster(t *testing.T) {
 		suspendUntilFenced(t, paused, client)
 	}
 	waitForFirstFinding(t, nodes, "repeated-fencing: broker 12 was fenced")
-
-	createTopic(t, client, "seconds", 1)
-	record := &kgo.Record{Topic: "seconds", Timestamp: time.UnixMilli(time.Now().Unix())}
-	if err := client.ProduceSync(requestContext(t), record).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-	waitForFirstFinding(t, nodes, "record-timestamps-invalid: the record timestamps of topic seconds are in seconds")
 }
 
 // restartOneByOne performs a rolling restart. The controllers run in h, and the brokers in their own JVMs.

@@ -29,6 +29,10 @@ type Diagnosis struct {
 	// are pods, a suspected loss of the metadata is sorted like an error. The cause is always first.
 	finding.Report
 
+	// Timeline lists the latest events of a cluster that has a fault, or that is running and looks
+	// healthy. It is zero if no metadata log was read. The caller adds the connection flags.
+	Timeline finding.Command `json:"timelineCommand,omitzero"`
+
 	// Unqueried is true if a cluster was given by a configuration or an address, and its quorum or
 	// its current partitions could not be queried. The absence of findings then proves nothing.
 	Unqueried bool `json:"unqueried,omitempty"`
@@ -123,6 +127,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	default:
 		diagnosis.Verdict = status.Healthy
 	}
+	diagnosis.Timeline = diagnosis.suggestTimeline(clusters)
 	return diagnosis
 }
 

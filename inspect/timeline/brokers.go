@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -27,7 +28,6 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 		how = departureOf(old, true)
 	}
 	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker, o.isPreviousUnknown))
-	o.attachEdit(func() Edit { return registrationEdit(r.BrokerId, old, broker) })
 	if old != nil {
 		o.observeTakeover(broker.ID, process{old.Incarnation, old.Endpoints},
 			process{broker.Incarnation, broker.Endpoints})
@@ -49,7 +49,7 @@ func describeRegistration(old, broker *image.Broker, isOldUnknown bool) string {
 
 	var notes []string
 	if old != nil && !slices.Equal(old.Endpoints, broker.Endpoints) {
-		notes = registrationEdit(broker.ID, old, broker).DescribeEndpointChanges()
+		notes = describeEndpointChanges(old, broker)
 	}
 	if isOldUnknown { // any of the addresses may be new
 		for _, endpoint := range broker.Endpoints {
@@ -71,6 +71,35 @@ func describeRegistration(old, broker *image.Broker, isOldUnknown bool) string {
 		description += " (" + strings.Join(notes, ", ") + ")"
 	}
 	return description
+}
+
+// describeEndpointChanges returns a clause for each listener that a broker's registration changes.
+func describeEndpointChanges(old, broker *image.Broker) []string {
+	before := addressesByListener(old)
+	after := addressesByListener(broker)
+
+	var clauses []string
+	for _, name := range sliceutil.SortedKeys(before) {
+		if address, exists := after[name]; !exists {
+			clauses = append(clauses, fmt.Sprintf("listener %s at %s was removed", name, before[name]))
+		} else if address != before[name] {
+			clauses = append(clauses, fmt.Sprintf("listener %s changed from %s to %s", name, before[name], address))
+		}
+	}
+	for _, name := range sliceutil.SortedKeys(after) {
+		if _, existed := before[name]; !existed {
+			clauses = append(clauses, fmt.Sprintf("listener %s was added at %s", name, after[name]))
+		}
+	}
+	return clauses
+}
+
+func addressesByListener(broker *image.Broker) map[string]string {
+	addresses := map[string]string{}
+	for _, endpoint := range broker.Endpoints {
+		addresses[endpoint.Name] = endpoint.Address()
+	}
+	return addresses
 }
 
 // observeBrokerChange applies a record that modifies the registration of broker id, and
@@ -155,7 +184,6 @@ func (o *observer) reportCordons(old, broker *image.Broker) {
 	}
 	o.emit(DirectoryCordoned, []int32{broker.ID}, "broker %d cordoned %s, which will not receive new replicas",
 		broker.ID, formatLogDirs(cordoned))
-	o.attachEdit(func() Edit { return Edit{After: new(strings.Join(cordoned, ","))} })
 }
 
 // reportDirectoryChanges compares a broker's log directories with the old list. A directory

@@ -98,11 +98,7 @@ func (p *Page) WriteHTML(w io.Writer) error {
 		return err
 	}
 	if t := p.timeline; t != nil {
-		var offset *int64
-		if p.text.Incident != nil {
-			offset = p.text.Incident.Offset
-		}
-		if err := t.writeScript(out, p.rows, findIncident(p.rows, t.health.samples, offset)); err != nil {
+		if err := t.writeScript(out, p.rows, findIncident(p.rows, t.health.samples)); err != nil {
 			return err
 		}
 	}

@@ -21,10 +21,6 @@ type Incident struct {
 	Subtitle string
 	Verdict  Block
 	Sections []Section
-
-	// Offset is that of the record with which the incident began. If it is nil, the beginning
-	// is derived from the events.
-	Offset *int64
 }
 
 // A Section is a part of an [Incident], with an optional table that is followed by blocks of text.
@@ -59,10 +55,9 @@ type Block struct {
 }
 
 // findIncident returns the index of the row with which the latest incident began, or -1 if there
-// are no rows. offset is [Incident.Offset]. If nothing is alarming, it returns the last row.
-func findIncident(rows []*pageRow, health []Health, offset *int64) int {
+// are no rows. If nothing is alarming, it returns the last row.
+func findIncident(rows []*pageRow, health []Health) int {
 	candidates := []func(*pageRow) bool{
-		func(row *pageRow) bool { return offset != nil && row.history == mainHistory && row.offset == *offset },
 		func(row *pageRow) bool { return slices.Contains(unreliableLogKinds, row.kind) },
 	}
 

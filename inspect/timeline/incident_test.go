@@ -23,13 +23,10 @@ func TestFindIncident(t *testing.T) {
 		name       string
 		events     []*pageRow
 		health     []Health
-		offset     *int64
 		wantOffset int64
 	}{
 		{name: "nothing is alarming", events: twoIncidents[:2], wantOffset: 2},
 		{name: "last run of alarming events", events: twoIncidents, wantOffset: 60},
-		{name: "given offset", events: twoIncidents, offset: new(int64(50)), wantOffset: 50},
-		{name: "given offset without an event", events: twoIncidents, offset: new(int64(51)), wantOffset: 60},
 		{
 			name:       "partitions are still unhealthy",
 			events:     twoIncidents,
@@ -77,13 +74,13 @@ func TestFindIncident(t *testing.T) {
 		{name: "diverged logs", events: []*pageRow{at(5, HistoryDiverged), at(60, ISRShrunk)}, wantOffset: 5},
 	}
 	for _, test := range tests {
-		index := findIncident(test.events, test.health, test.offset)
+		index := findIncident(test.events, test.health)
 		if got := test.events[index].offset; got != test.wantOffset {
 			t.Errorf("%s: got the event at offset %d, want offset %d", test.name, got, test.wantOffset)
 		}
 	}
 
-	if got := findIncident(nil, nil, nil); got != -1 {
+	if got := findIncident(nil, nil); got != -1 {
 		t.Errorf("without events: got index %d, want -1", got)
 	}
 }

@@ -43,10 +43,7 @@ func NewRecentBuilder(log *metalog.Log, opts image.Options) (*RecentBuilder, err
 		return nil, nil //nolint:nilnil // documented above
 	}
 
-	summary, err := newRecentSummary(log, &timeline.opts, logEnd.Time)
-	if err != nil {
-		return nil, err
-	}
+	summary := newRecentSummary(&timeline.opts, logEnd.Time)
 	reader := timeline.newPartReader(wholeLog, opts, func(e *Event) bool {
 		summary.add(e)
 		return true

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -31,8 +30,7 @@ func (c *snapshotCounter) Open(name string) (fs.File, error) {
 // Stat keeps [fs.Stat] from opening the file.
 func (c *snapshotCounter) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
 
-// A busyLog is a simulated log with two snapshots and more than maxRecentEvents degradations
-// after each.
+// A busyLog is a simulated log with two snapshots and many ISR changes after each.
 type busyLog struct {
 	log     *metalog.Log
 	dir     string           // the log directory on disk
@@ -91,40 +89,20 @@ func TestRecentReadsTheSnapshotOnce(t *testing.T) {
 	}
 }
 
-// allDegradations returns the text of every degradation in log, oldest first.
-func allDegradations(t *testing.T, log *metalog.Log) []string {
-	t.Helper()
-	timeline, err := Read([]*metalog.Log{log}, DefaultOptions())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	var texts []string
-	for event, err := range timeline.Events() {
-		if err != nil {
-			t.Fatal(err)
-		}
-		if slices.Contains(degradationKinds, event.Kind) {
-			texts = append(texts, event.Text)
-		}
-	}
-	return texts
-}
-
 func TestRecentKeepsTheNewestEvents(t *testing.T) {
-	log := openBusyLog(t).log
-	all := allDegradations(t, log)
-	if len(all) <= maxRecentEvents {
-		t.Fatalf("the log has %d degradations, want more than %d", len(all), maxRecentEvents)
+	const dropped = 7
+	var changes newestChanges
+	for i := range int64(maxRecentEvents + dropped) {
+		changes.add(&Event{Time: i})
 	}
 
-	got := mustReadRecent(t, log, loadState(t, log).Provenance).Degradations
+	got := changes.list()
 	if len(got) != maxRecentEvents {
-		t.Fatalf("got %d degradations, want %d", len(got), maxRecentEvents)
+		t.Fatalf("got %d changes, want %d", len(got), maxRecentEvents)
 	}
-	for i, want := range all[len(all)-maxRecentEvents:] {
-		if got[i].Text != want {
-			t.Fatalf("degradation %d: got %q, want %q", i, got[i].Text, want)
+	for i, change := range got {
+		if want := image.Timestamp(i + dropped); change.Time != want {
+			t.Fatalf("change %d: got time %d, want %d", i, change.Time, want)
 		}
 	}
 }
@@ -137,7 +115,7 @@ func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 	// With this end, the recent events begin right after the newest snapshot.
 	end := loadState(t, log).Provenance
 	end.Offset = newestSnapshot.Offset + maxRecentRecords
-	want := mustReadRecent(t, log, end).Degradations
+	want := mustReadRecent(t, log, end).Interruptions
 
 	// ReadRecent must fall back to the older snapshot and return the same events.
 	const truncatedSize = 1000
@@ -145,8 +123,8 @@ func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 	if err := os.Truncate(snapshotPath, truncatedSize); err != nil {
 		t.Fatal(err)
 	}
-	if got := mustReadRecent(t, log, end).Degradations; !reflect.DeepEqual(got, want) {
-		t.Errorf("degradations after truncating the newest snapshot = %+v, want %+v", got, want)
+	if got := mustReadRecent(t, log, end).Interruptions; !reflect.DeepEqual(got, want) {
+		t.Errorf("interruptions after truncating the newest snapshot = %+v, want %+v", got, want)
 	}
 }
 
@@ -189,7 +167,7 @@ func TestRecentBuilderAgreesWithSeparateReplays(t *testing.T) {
 	log := openLogWithOneSnapshot(t)
 	wantState := loadState(t, log)
 	want := mustReadRecent(t, log, wantState.Provenance)
-	if len(want.Changes) == 0 || len(want.Degradations) == 0 || len(want.Interruptions) == 0 {
+	if len(want.Changes) == 0 || len(want.Interruptions) == 0 {
 		t.Fatalf("the log lacks a type of event: %+v", want)
 	}
 

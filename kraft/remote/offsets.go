@@ -19,36 +19,6 @@ const (
 	earliestTimestamp = -2
 )
 
-// maxTimestamp selects the record with the largest timestamp (KIP-734).
-const maxTimestamp = -3
-
-// MaxTimestamps asks a broker for the largest record timestamp of partitions that it leads, in
-// milliseconds since 1970. It omits empty partitions, and returns the first error among the others.
-func (c *Cluster) MaxTimestamps(
-	ctx context.Context, server string, partitions []metadata.TopicPartition,
-) (map[metadata.TopicPartition]int64, error) {
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.Topics = offsetQueries(partitions, maxTimestamp)
-	response, err := request.RequestWith(ctx, c.At(server))
-	if err != nil {
-		return nil, err
-	}
-
-	timestamps := map[metadata.TopicPartition]int64{}
-	var firstErr error
-	for _, topic := range response.Topics {
-		for _, answer := range topic.Partitions {
-			if answer.ErrorCode == 0 && answer.Timestamp > 0 {
-				timestamps[metadata.TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Timestamp
-			}
-			if firstErr == nil {
-				firstErr = partitionError(server, "Describe", topic.Topic, answer.ErrorCode)
-			}
-		}
-	}
-	return timestamps, firstErr
-}
-
 // LogEndOffsets asks a broker for the log end offsets of partitions that it leads. It returns
 // the offsets that the broker reported, and the first error among the other partitions.
 //

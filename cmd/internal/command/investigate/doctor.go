@@ -70,17 +70,13 @@ doctor checks for:
   - hanging or old transactions, and reassignments that make no progress
   - expired certificates that a listener still serves, and clock skew on the active controller
   - dynamic configurations, quotas and ACLs that prevent clients or brokers from working
-  - broker limits that would reject a client that uses default settings
   - cordoned log directories that leave too few brokers for new topics
   - elections, fencing, ISR changes and topic deletions that keep recurring
-  - unclean elections, changes to internal topics, and record timestamps that break retention
-  - brokers that lead no partitions
+  - unclean elections, and changes to internal topics
   - errors in server logs, and warnings, rebalances or denied requests that keep recurring
 
-doctor also reads the last day's metadata changes, such as changes to ACLs, configurations and
-quotas. If it finds a cause, it shows only the changes that relate to the cause. Otherwise, it
-lists the changes that can affect clients, with the commands that revert them. The JSON output has
-all recent changes.
+doctor does not guess which change caused a fault. If it has read a metadata log, it prints a
+'kraftctl inspect timeline' command that lists the changes and other events of the last day.
 
 The report ends with the most likely cause and the greatest danger. Use --verbose to see every fix,
 and the reason for each check that could not run.
@@ -145,7 +141,22 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 		needs.SkipSilentControllers = false
 		facts, diagnosis = diagnose(ctx, app, set, needs)
 	}
+	if !diagnosis.Timeline.IsZero() {
+		diagnosis.Timeline = diagnosis.Timeline.With(connectionFlags(app)...)
+	}
 	return o.report(app, facts, diagnosis)
+}
+
+// connectionFlags returns the connection flags that the user has passed, followed by flags for the
+// settings that came from elsewhere, such as a saved cluster.
+func connectionFlags(app *cli.App) []string {
+	flags := slices.Clone(app.ConnectionArguments)
+	for nameAndValue := range slices.Chunk(app.Opener.AccessFlags(), 2) {
+		if !slices.Contains(app.ConnectionArguments, nameAndValue[0]) {
+			flags = append(flags, nameAndValue...)
+		}
+	}
+	return flags
 }
 
 // diagnose collects the facts about set, and runs the checks on them.

@@ -147,6 +147,9 @@ func findingSection(diagnosis *health.Diagnosis) timeline.Section {
 		section.Blocks = append(section.Blocks, block)
 	}
 
+	if suggestion := formatTimeline(diagnosis); suggestion != "" {
+		section.Blocks = append(section.Blocks, timeline.Block{Lines: splitLines(suggestion)})
+	}
 	if len(diagnosis.NotChecked) > 0 {
 		section.Blocks = append(section.Blocks, timeline.Block{
 			Heading:     text.Count(len(diagnosis.NotChecked), "check") + " could not run",

@@ -29,8 +29,8 @@ const relatedHeading = "related to this problem:"
 // is read in a ticket, a pager or a CI log, which do not wrap lines at spaces.
 const pipedWidth = 100
 
-// printDiagnosis writes the text output: the findings, the skipped checks, and
-// last the verdict, which is what remains visible on a terminal.
+// printDiagnosis writes the text output: the findings, the skipped checks, the timeline command,
+// and last the verdict, which is what remains visible on a terminal.
 func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 	width := cmp.Or(app.Width, output.Width(app.Out, app.LookupEnv), output.RequestedWidth(app.LookupEnv), pipedWidth)
 
@@ -51,6 +51,7 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 	var b strings.Builder
 	b.WriteString(renderer.Findings(findings))
 	b.WriteString(formatNotChecked(renderer, diagnosis))
+	b.WriteString(formatTimeline(diagnosis))
 
 	// The checked areas qualify a clean report. After a problem, they only take up space.
 	summary := formatSummary(diagnosis)
@@ -67,6 +68,19 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 		b.WriteString(output.Paragraph(text.Escape(line), width))
 	}
 	return cli.Text(b.String())(app.Out)
+}
+
+// formatTimeline suggests the timeline command, if there is one. The command is never wrapped.
+func formatTimeline(diagnosis *health.Diagnosis) string {
+	command := text.Escape(diagnosis.Timeline.String())
+	switch {
+	case diagnosis.Timeline.IsZero():
+		return ""
+	case diagnosis.Problems() == 0:
+		return "If clients fail, see what changed: " + command + "\n"
+	default:
+		return "To see what happened before the fault, run:\n  " + command + "\n\n"
+	}
 }
 
 // formatNotChecked explains the skipped checks that matter, and summarizes the others.
