@@ -29,8 +29,9 @@ type Diagnosis struct {
 	// are pods, a suspected loss of the metadata is sorted like an error. The cause is always first.
 	finding.Report
 
-	// Histories has an entry for each cluster whose metadata log could be read.
-	Histories []*RecentChanges `json:"changeHistories,omitempty"`
+	// Timeline lists the latest events of a cluster that has a fault, or that is running and looks
+	// healthy. It is zero if no metadata log was read. The caller adds the connection flags.
+	Timeline finding.Command `json:"timelineCommand,omitzero"`
 
 	// Unqueried is true if a cluster was given by a configuration or an address, and its quorum or
 	// its current partitions could not be queried. The absence of findings then proves nothing.
@@ -125,6 +126,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	default:
 		diagnosis.Verdict = status.Healthy
 	}
+	diagnosis.Timeline = diagnosis.suggestTimeline(clusters)
 	return diagnosis
 }
 
@@ -164,9 +166,6 @@ func (d *Diagnosis) sortAndDeduplicate() {
 // add merges the report about one cluster into d.
 func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
-	if changes := listChanges(check.NewPass(cluster)); changes != nil {
-		d.Histories = append(d.Histories, changes)
-	}
 	d.Unqueried = d.Unqueried || isUnqueried(cluster)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
 	for _, hazard := range report.Hazards {
@@ -190,11 +189,6 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
 		d.NotChecked = finding.AppendSkipped(d.NotChecked, skipped)
 	}
-}
-
-// SuspectsChange reports whether a recent change is named as a possible cause of client failures.
-func (d *Diagnosis) SuspectsChange() bool {
-	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return check.HasRule(f, clientChange) })
 }
 
 // isUnqueried reports whether a cluster has addresses, but its quorum or some of its partitions could
