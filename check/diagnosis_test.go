@@ -1,6 +1,8 @@
 package check_test
 
 import (
+	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -38,6 +41,39 @@ func TestDiagnosisOfEveryScenario(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestHealthChecksAreIndependent runs the health checks in random orders. A check that depended on
+// another one, or an order of findings that depended on the list, would change a report.
+func TestHealthChecksAreIndependent(t *testing.T) {
+	const shuffles = 4
+
+	for _, s := range loadScenarios(t) {
+		t.Run(s.path, func(t *testing.T) {
+			t.Parallel()
+			cluster := s.facts(t, "doctor")
+			checks := health.Checks()
+			want := check.Run(cluster, checks)
+
+			random := rand.New(rand.NewPCG(1, uint64(len(s.path))))
+			for i := range shuffles {
+				if i == 0 {
+					slices.Reverse(checks.Health) // swaps every pair
+				} else {
+					random.Shuffle(len(checks.Health), reflect.Swapper(checks.Health))
+				}
+				if got := check.Run(cluster, checks); !isSameReport(t, got, want) {
+					t.Fatalf("in the order %v, the report is:\n%s\nwant:\n%s",
+						sliceutil.Map(checks.Health, functionName), describeReport(t, got), describeReport(t, want))
+				}
+			}
+		})
+	}
+}
+
+func isSameReport(t *testing.T, a, b *check.Report) bool {
+	return reflect.DeepEqual(a.Findings, b.Findings) && slices.Equal(a.Checked, b.Checked) &&
+		a.NeedsSecondLook == b.NeedsSecondLook && describeReport(t, a) == describeReport(t, b)
 }
 
 // checkConclusion checks that the conclusion begins with the first finding, and that it does not

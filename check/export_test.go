@@ -3,6 +3,8 @@ package check
 import (
 	"reflect"
 	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // SkipCount returns how many items the checks have passed to [Pass.Skip] so far.
@@ -29,4 +31,9 @@ func (p *Pass) UseFactsOf(other *Pass) {
 		n.ReplacedStores = replacement.ReplacedStores
 		n.replicaIndex = nil
 	}
+}
+
+// Reported returns the findings of the current check so far.
+func (p *Pass) Reported() []finding.Finding {
+	return p.reported
 }

@@ -3,7 +3,6 @@ package check_test
 import (
 	"fmt"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -211,7 +210,7 @@ type observation struct {
 	report *check.Report
 	order  check.List // the checks whose function was called
 
-	findings  map[*check.Check][]finding.Finding // those that the check added or changed
+	findings  map[*check.Check][]finding.Finding
 	skipCount map[*check.Check]int
 	stopsNode map[*check.Check]bool
 	effects   map[*check.Check]string // the state of the simulation after the check
@@ -232,15 +231,13 @@ func observe(
 	}
 	call := func(p *check.Pass, c *check.Check, run func()) {
 		o.order = append(o.order, c)
-		before := slices.Clone(p.Findings)
+		findingsBefore := len(p.Reported())
 		skipsBefore := p.SkipCount()
 		exitingBefore := sliceutil.Filter(p.AllNodes, (*check.Node).Exits)
 		around(p, c, run)
 
-		for _, f := range p.Findings {
-			if !slices.ContainsFunc(before, func(old finding.Finding) bool { return reflect.DeepEqual(f, old) }) {
-				o.findings[c] = append(o.findings[c], f)
-			}
+		if reported := p.Reported()[findingsBefore:]; len(reported) > 0 {
+			o.findings[c] = append(o.findings[c], reported...)
 		}
 		o.skipCount[c] += p.SkipCount() - skipsBefore
 		if len(sliceutil.Filter(p.AllNodes, (*check.Node).Exits)) > len(exitingBefore) {

@@ -79,16 +79,6 @@ func (p *Pass) PlaceOfNode(id int32, fallback finding.Place, keys ...string) fin
 	return fallback
 }
 
-// FindingOf returns the first finding of a rule that an earlier check reported, or nil.
-func (p *Pass) FindingOf(rule *finding.Rule) *finding.Finding {
-	for _, f := range p.Findings {
-		if HasRule(f, rule) {
-			return &f
-		}
-	}
-	return nil
-}
-
 // HasRule reports whether f is a finding of one of the rules.
 func HasRule(f finding.Finding, rules ...*finding.Rule) bool {
 	return slices.ContainsFunc(rules, func(rule *finding.Rule) bool { return rule.Slug == f.Rule })

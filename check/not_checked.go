@@ -98,8 +98,18 @@ const maxSeparateSkips = 3
 // listNotChecked returns p.notChecked, in which many checks with the same reason are combined
 // into one entry.
 func (p *Pass) listNotChecked() []finding.Skipped {
+	// The entries of the simulated start are in Kafka's order. The health checks have no order.
+	order := make([]int, len(p.notChecked))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order[p.simulatedSkips:], func(i, j int) int {
+		return cmp.Compare(p.notChecked[i].String(), p.notChecked[j].String())
+	})
+
 	scopesByReason := map[string][]scope{}
-	for i, skipped := range p.notChecked {
+	for _, i := range order {
+		skipped := p.notChecked[i]
 		if s, isScope := p.skippedScopes[i]; isScope {
 			scopesByReason[skipped.Because] = append(scopesByReason[skipped.Because], s)
 		}
@@ -107,7 +117,8 @@ func (p *Pass) listNotChecked() []finding.Skipped {
 
 	var list []finding.Skipped
 	combined := map[string]int{} // the index in list, by reason
-	for i, skipped := range p.notChecked {
+	for _, i := range order {
+		skipped := p.notChecked[i]
 		_, isScope := p.skippedScopes[i]
 		scopes := scopesByReason[skipped.Because]
 		index, isListed := combined[skipped.Because]

@@ -33,6 +33,9 @@ type Pass struct {
 	Metadata       *image.Image
 	MetadataSource MetadataSource
 
+	// Census is zero unless the suite has a step that takes it.
+	Census VoterCensus
+
 	// Assumption is a clause that states what the current check takes for granted. While it
 	// is not empty, errors become warnings and do not change the outcome of a node.
 	Assumption string
@@ -55,12 +58,21 @@ type Pass struct {
 	// cache holds the results of [Cached], by their type.
 	cache map[reflect.Type]any
 
-	// The results so far. [Report] documents them.
-	Findings          []finding.Finding
+	// predictions are the findings of the simulated start, and observations those of the health
+	// checks. reported collects the findings of the current check, which it cannot read back.
+	predictions  []finding.Finding
+	observations [][]finding.Finding // by check
+	reported     []finding.Finding
+
+	// superseding are the findings that were passed to [Pass.Supersede].
+	superseding []finding.Finding
+
+	// The other results so far. [Report] documents them.
 	Hazards           []Hazard
 	UncomparedBrokers []int32
 	notChecked        []finding.Skipped
 	skippedScopes     map[int]scope // the entries of notChecked that stand for a whole call, by index
+	simulatedSkips    int           // how many entries of notChecked belong to the simulated start
 	failedGuards      []FailedGuard
 	needsControllers  bool
 	needsSecondLook   bool
@@ -135,16 +147,36 @@ func (p *Pass) Assume(assumption string) {
 	}
 }
 
-// Report records a finding that does not affect whether a node starts.
+// Report records a finding that does not affect whether a node starts. Repeating a finding has no effect.
 func (p *Pass) Report(f finding.Finding) {
+	f = p.complete(f)
+	if !slices.ContainsFunc(p.reported, f.Duplicates) {
+		p.reported = append(p.reported, f)
+	}
+}
+
+// ReportAbout is like [Pass.Report], for a finding that does not name its node. Equal findings
+// about different nodes are all kept.
+func (p *Pass) ReportAbout(nodeID int32, f finding.Finding) {
+	f.NodeID = &nodeID
+	p.reported = append(p.reported, p.complete(f))
+}
+
+// Supersede is like [Pass.Report], for a health check that has the best evidence of a fault. The
+// report omits the findings of other checks that have the same rule and file.
+func (p *Pass) Supersede(f finding.Finding) {
+	p.superseding = append(p.superseding, p.complete(f))
+	p.Report(f)
+}
+
+// complete adds the subject and the assumption of the current check to f.
+func (p *Pass) complete(f finding.Finding) finding.Finding {
 	f = p.withSubject(f)
 	if p.Assumption != "" {
 		f.Severity = min(f.Severity, finding.Warning)
 		f = f.WithEvidence("this finding assumes that " + p.Assumption)
 	}
-	if !slices.ContainsFunc(p.Findings, f.Duplicates) {
-		p.Findings = append(p.Findings, f)
-	}
+	return f
 }
 
 // withSubject returns f with the node that is being checked as its subject, if the file of f
@@ -185,12 +217,6 @@ func (p *Pass) withSubject(f finding.Finding) finding.Finding {
 		f = f.WithEvidence(host)
 	}
 	return f
-}
-
-// ReportOrReplace is like report, but first removes an earlier finding that f duplicates.
-func (p *Pass) ReportOrReplace(f finding.Finding) {
-	p.Findings = slices.DeleteFunc(p.Findings, p.withSubject(f).Duplicates)
-	p.Report(f)
 }
 
 // maxExitsPerRule limits the findings of one rule that [Pass.Exit] reports for one node. A

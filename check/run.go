@@ -22,6 +22,7 @@ func Run(cluster *collect.Cluster, suite Suite) *Report {
 	}
 
 	p.phase = nil
+	p.simulatedSkips = len(p.notChecked)
 	for _, c := range suite.Health {
 		p.runCheck(c)
 	}
@@ -66,6 +67,8 @@ func (p *Pass) appliesTo(c *Check, n *Node) bool {
 
 // runCheck runs a check for the whole cluster, or for each node to which it applies.
 func (p *Pass) runCheck(c *Check) {
+	defer p.keepReported()
+
 	if c.Cluster != nil {
 		p.runClusterCheck(c)
 		return
@@ -172,12 +175,11 @@ func (p *Pass) runWithInputs(s scope, inputs inputState, run func()) {
 	}
 	p.listMissingWants(s)
 	p.runProtected(s, func() {
-		earlierFindings := len(p.Findings)
+		earlierFindings := len(p.reported)
 		earlierHazards := len(p.Hazards)
 		run()
 
-		// A check of the present state can also remove findings.
-		findings := p.Findings[min(earlierFindings, len(p.Findings)):]
+		findings := p.reported[earlierFindings:]
 		if p.mayQueryControllers() && p.dependsOnLeader(s, findings, p.Hazards[earlierHazards:]) {
 			p.needsControllers = true
 		}
@@ -290,14 +292,14 @@ func (p *Pass) buildReport() *Report {
 		Version:           1,
 		KafkaVersion:      p.Version,
 		Nodes:             []NodeOutcome{},
-		Report:            finding.NewReport(p.Findings, p.listNotChecked()),
+		Report:            finding.NewReport(p.allFindings(), p.listNotChecked()),
 		Hazards:           p.Hazards,
 		UncomparedBrokers: p.UncomparedBrokers,
 		FailedGuards:      p.failedGuards,
 		NeedsControllers:  p.needsControllers,
 		NeedsSecondLook:   p.needsSecondLook,
 	}
-	report.Checked = p.checked
+	report.Checked = slices.Compact(slices.Sorted(slices.Values(p.checked)))
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
 		return cmp.Compare(b.Severity, a.Severity)
 	})

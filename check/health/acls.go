@@ -53,17 +53,23 @@ var denyAllACLsCheck = &check.Check{
 // checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. The
 // finding describes the first denial, and its fix covers all of them.
 func checkBrokerPermissions(p *check.Pass) {
-	metadata, place := lastKnownMetadata(p)
-	if metadata == nil {
-		return
+	if denied, firstServer := findLockout(p); len(denied) > 0 {
+		metadata, place := lastKnownMetadata(p)
+		f := lockoutFinding(denied[0], firstServer, place)
+		f.Fix = lockoutFix(denied, metadata).Or(f.Fix)
+		p.Report(f)
 	}
+}
+
+// findLockout returns the principals of running brokers to which the ACLs deny ClusterAction, and
+// the first node that denies one of them.
+func findLockout(p *check.Pass) (denied []string, firstServer *check.Node) {
 	// Without any ACL, the fault is in the configuration, which the simulated start reports.
-	if p.FindingOf(&validate.NotAuthorized.Rule) != nil && len(metadata.ACLs) == 0 {
-		return
+	metadata, _ := lastKnownMetadata(p)
+	if metadata == nil || len(metadata.ACLs) == 0 && p.Predicts(&validate.NotAuthorized.Rule) {
+		return nil, nil
 	}
 
-	var denied []string
-	var firstServer *check.Node
 	for _, client := range check.Configured(p.AllNodes) {
 		if !client.IsBroker() || !client.Facts.Readiness.Value.Listening {
 			continue
@@ -79,11 +85,7 @@ func checkBrokerPermissions(p *check.Pass) {
 			}
 		}
 	}
-	if len(denied) > 0 {
-		f := lockoutFinding(denied[0], firstServer, place)
-		f.Fix = lockoutFix(denied, metadata).Or(f.Fix)
-		p.Report(f)
-	}
+	return denied, firstServer
 }
 
 // deniedPrincipals returns the principals with which the broker client connects to server,

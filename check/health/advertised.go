@@ -2,12 +2,14 @@ package health
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/validate"
@@ -53,47 +55,97 @@ func explainsFailure(states nodestate.Table, id int32) bool {
 	return states.NoContact != "" || node.State == nodestate.Unreachable || node.HasProblem()
 }
 
-// checkAdvertisedAddresses reports the advertised addresses that fail for a reason that kraftctl can
-// name, such as rejected credentials.
-func checkAdvertisedAddresses(p *check.Pass) {
-	var rejecting []*collect.AdvertisedBroker
-	firstByAddress := map[string]*collect.AdvertisedBroker{}
+// addressFault is the reason why an advertised address has failed.
+type addressFault int
 
+const (
+	noAddressFault    addressFault = iota // or checkReadiness reports the node
+	sharedAddress                         // an earlier broker advertises the same address
+	rejectedHandshake                     // a local node's TLS settings do not suit the broker
+	rejectedLogin
+	wrongAddress // see isWrongAddress
+	unexplainedFailure
+)
+
+// addressFaults returns the fault of each broker whose advertised address has one, by broker ID.
+func addressFaults(p *check.Pass) map[int32]addressFault {
+	faults := map[int32]addressFault{}
+	isTaken := map[string]bool{}
 	for _, broker := range p.Cluster.Advertised.Value.Brokers {
-		if first := firstByAddress[broker.Address]; first != nil {
-			reportSharedAddress(p, first, broker)
+		if isTaken[broker.Address] {
+			faults[broker.NodeID] = sharedAddress
 			continue
 		}
 		if n := p.LocalNode(broker.NodeID); n != nil && !n.Facts.Ready {
-			continue // reported by checkReadiness
+			continue
 		}
-		firstByAddress[broker.Address] = broker
+		isTaken[broker.Address] = true
 
 		switch {
-		case broker.Failure == nil || reportRejectedHandshake(p, broker):
+		case broker.Failure == nil:
+		case isRejected(advertisedClient(p), *broker.Failure):
+			faults[broker.NodeID] = rejectedHandshake
 		case broker.Failure.Cause == collect.LoginRefused:
-			rejecting = append(rejecting, broker)
+			faults[broker.NodeID] = rejectedLogin
 		case isWrongAddress(p, broker):
+			faults[broker.NodeID] = wrongAddress
+		default:
+			faults[broker.NodeID] = unexplainedFailure
+		}
+	}
+	return faults
+}
+
+// hasAddressFault reports whether the advertised address of any broker has one of the faults.
+func hasAddressFault(p *check.Pass, faults ...addressFault) bool {
+	for _, fault := range addressFaults(p) {
+		if slices.Contains(faults, fault) {
+			return true
+		}
+	}
+	return false
+}
+
+// advertisedClient returns the node whose settings kraftctl used for the advertised addresses, or nil.
+func advertisedClient(p *check.Pass) *check.Node {
+	if id := p.Cluster.Advertised.Value.ClientID; id != nil {
+		return p.LocalNode(*id)
+	}
+	return nil
+}
+
+// checkAdvertisedAddresses reports the advertised addresses that fail for a reason that kraftctl can
+// name, such as rejected credentials.
+func checkAdvertisedAddresses(p *check.Pass) {
+	brokers := p.Cluster.Advertised.Value.Brokers
+	faults := addressFaults(p)
+
+	var rejecting []*collect.AdvertisedBroker
+	for _, broker := range brokers {
+		switch faults[broker.NodeID] {
+		case noAddressFault:
+		case sharedAddress:
+			hasAddress := func(other *collect.AdvertisedBroker) bool { return other.Address == broker.Address }
+			first, _ := sliceutil.Find(brokers, hasAddress)
+			reportSharedAddress(p, first, broker)
+		case rejectedHandshake:
+			client := advertisedClient(p)
+			reportRejection(p, client, client.InterBrokerListenerName, *broker.Failure)
+		case rejectedLogin:
+			rejecting = append(rejecting, broker)
+		case wrongAddress:
 			p.Report(wrongAddressFinding(broker, advertisedPlace(p, broker)))
-		case !explainsFailure(nodeStates(p), broker.NodeID):
-			p.SkipUnknown(fmt.Sprintf("the advertised address of broker %d", broker.NodeID), *broker.Failure)
+		case unexplainedFailure:
+			if !explainsFailure(nodeStates(p), broker.NodeID) {
+				p.SkipUnknown(fmt.Sprintf("the advertised address of broker %d", broker.NodeID), *broker.Failure)
+			}
 		}
 	}
 
 	// If the configurations show whose credentials are wrong, that finding is more precise.
-	if len(rejecting) > 0 && p.FindingOf(start.BrokerLoginRefused) == nil {
+	if len(rejecting) > 0 && !p.Predicts(start.BrokerLoginRefused) {
 		reportRejectedLogins(p, rejecting)
 	}
-}
-
-// reportRejectedHandshake is [reportRejection] for the connection to an advertised address.
-func reportRejectedHandshake(p *check.Pass, broker *collect.AdvertisedBroker) bool {
-	clientID := p.Cluster.Advertised.Value.ClientID
-	if broker.Failure == nil || clientID == nil {
-		return false
-	}
-	client := p.LocalNode(*clientID)
-	return client != nil && reportRejection(p, client, client.InterBrokerListenerName, *broker.Failure)
 }
 
 func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {

@@ -28,20 +28,23 @@ var hostsResolveCheck = &check.Check{
 	Cluster:  checkHostsResolve,
 }
 
-// checkHostsResolve reports an advertised host name that does not resolve, provided that
-// the names of most other brokers on the same listener do.
+// isUnknownHost reports whether an advertised host name does not resolve, although the names of most
+// other brokers on the same listener do. If most names fail, they are probably meant for another network.
+func isUnknownHost(p *check.Pass, host *collect.AdvertisedHost) bool {
+	if !host.Resolves.Known() || host.Resolves.Value {
+		return false
+	}
+	resolving, failing := splitByLookup(p.Cluster.AdvertisedHosts, host.Listener)
+	return len(failing) <= len(resolving)
+}
+
+// checkHostsResolve reports each host for which [isUnknownHost] is true.
 func checkHostsResolve(p *check.Pass) {
 	for _, host := range p.Cluster.AdvertisedHosts {
 		if reason := host.Resolves.Reason; !host.Resolves.Known() && reason.Cause != collect.NotCollected {
 			p.SkipUnknown("the advertised host name "+host.Host, reason)
 		}
-		if !host.Resolves.Known() || host.Resolves.Value {
-			continue
-		}
-
-		// If most names of a listener fail, they are probably meant for another network.
-		resolving, failing := splitByLookup(p.Cluster.AdvertisedHosts, host.Listener)
-		if len(failing) > len(resolving) {
+		if !isUnknownHost(p, host) {
 			continue
 		}
 
@@ -53,6 +56,7 @@ func checkHostsResolve(p *check.Pass) {
 			continue // reported by checkAdvertisedAddresses
 		}
 
+		resolving, _ := splitByLookup(p.Cluster.AdvertisedHosts, host.Listener)
 		place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: host.NodeID, Address: address})
 		f := advertisedHostUnknown.At(place,
 			"possible cause: the advertised host name %s of broker %d does not resolve", host.Host, host.NodeID)

@@ -33,25 +33,30 @@ var registeredEndpointsCheck = &check.Check{
 	Subject:  "the endpoints in the metadata",
 	Rules:    []*finding.Rule{controllerAddressUnusable},
 	Metadata: check.ObservedMetadata,
-	Optional: collect.KindConfig,
+	Optional: collect.KindConfig | collect.KindAdvertised | collect.KindReadiness | collect.KindStores,
 	Cluster:  checkRegisteredEndpoints,
 }
 
-// checkRegisteredEndpoints compares the endpoints in the metadata, as validate compares those in files.
-func checkRegisteredEndpoints(p *check.Pass) {
-	metadata, source := p.ObservedMetadata()
+// endpointFaults compares the endpoints in the metadata, as validate compares those in files.
+func endpointFaults(p *check.Pass) []validate.EndpointFault {
+	metadata, _ := p.ObservedMetadata()
 	if metadata == nil || p.Cluster.BrokerView != nil {
-		return // a broker's view has only the listener that checkAdvertisedAddresses connects to
+		return nil // a broker's view has only the listener that checkAdvertisedAddresses connects to
 	}
 
 	var interBroker string
 	if n, found := sliceutil.Find(check.Configured(p.GivenNodes), (*check.Node).IsBroker); found {
 		interBroker = n.InterBrokerListenerName
 	}
+	return validate.CompareEndpoints(metadata, interBroker)
+}
+
+// checkRegisteredEndpoints reports the [endpointFaults].
+func checkRegisteredEndpoints(p *check.Pass) {
+	_, source := p.ObservedMetadata()
 
 	var ofControllers []finding.Finding
-	earlier := slices.Clone(p.Findings)
-	for _, fault := range validate.CompareEndpoints(metadata, interBroker) {
+	for _, fault := range endpointFaults(p) {
 		f := fault.Finding
 		if fault.IsController {
 			ofControllers = append(ofControllers, f)
@@ -59,11 +64,12 @@ func checkRegisteredEndpoints(p *check.Pass) {
 		}
 
 		// The files and the attempts to connect give more precise findings.
-		isReported := slices.ContainsFunc(earlier, func(other finding.Finding) bool {
-			isUnreachable := check.HasRule(other, advertisedAddress) && check.HasRule(f, advertisingRules...)
-			return (other.Rule == f.Rule || isUnreachable) && other.Severity >= f.Severity
+		isPredicted := slices.ContainsFunc(p.Predictions(), func(other finding.Finding) bool {
+			return other.Rule == f.Rule && other.Severity >= f.Severity
 		})
-		if !isReported {
+		isShared := check.HasRule(f, &validate.AdvertisedCollision.Rule) && hasAddressFault(p, sharedAddress)
+		isUnreachable := check.HasRule(f, advertisingRules...) && hasAddressFault(p, wrongAddress)
+		if !isPredicted && !isShared && !isUnreachable {
 			f.Place = source
 			f.Message = fmt.Sprintf("broker %d: %s", *f.NodeID, f.Message)
 			f.Fix = f.Fix.Then(restartFix("broker", *f.NodeID))

@@ -69,17 +69,11 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 
 // hasAddressFinding reports whether another check names the reason why a broker is unreachable.
 func hasAddressFinding(p *check.Pass, node nodestate.Node) bool {
-	isRejected := func(broker *collect.AdvertisedBroker) bool {
-		failure := broker.Failure
-		return broker.NodeID == node.ID && failure != nil && failure.Cause == collect.LoginRefused
-	}
-	isReported := func(f finding.Finding) bool {
-		isAboutNode := f.NodeID == nil || *f.NodeID == node.ID
-		return isAboutNode && check.HasRule(f, advertisedAddress, advertisedHostUnknown, connectionRejected)
-	}
-
-	return node.SharesAddress || slices.ContainsFunc(p.Cluster.Advertised.Value.Brokers, isRejected) ||
-		slices.ContainsFunc(p.Findings, isReported)
+	fault := addressFaults(p)[node.ID]
+	hasUnknownHost := slices.ContainsFunc(p.Cluster.AdvertisedHosts, func(host *collect.AdvertisedHost) bool {
+		return host.NodeID == node.ID && isUnknownHost(p, host)
+	})
+	return node.SharesAddress || hasUnknownHost || fault != noAddressFault && fault != unexplainedFailure
 }
 
 func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Finding {

@@ -45,7 +45,7 @@ var brokersCheck = &check.Check{
 	Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
 	Optional: nodestate.Kinds | collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
 		collect.KindRecentChanges | collect.KindServerLogs | collect.KindDirectories | collect.KindReplicas |
-		collect.KindMetadataLog,
+		collect.KindMetadataLog | collect.KindAdvertisedHosts | collect.KindStores,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkBrokers,
 }

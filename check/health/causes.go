@@ -85,7 +85,7 @@ func (a causeAnalysis) rank(f finding.Finding) int {
 	}
 
 	// The empty disks must not be repaired one by one.
-	if check.HasRule(f, start.NoLeader) && plansRecovery(f) {
+	if check.HasRule(f, start.NoLeader) && start.PlansRecovery(f) {
 		return unlistedRank - 1
 	}
 

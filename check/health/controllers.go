@@ -131,8 +131,9 @@ func checkControllersRespond(p *check.Pass) {
 		case reason.Cause == collect.NoLeader || isConnectionClosed:
 			p.MarkChecked(check.AreaControllers)
 			reportMissingLeader(p, query)
-		case usedNodeSettings && reportRejection(p, client, client.ControllerListenerName(), reason):
+		case isRejected(client, reason):
 			p.MarkChecked(check.AreaControllers)
+			reportRejection(p, client, client.ControllerListenerName(), reason)
 		default:
 			p.SkipUnknown(cmp.Or(reason.Subject, "the controllers"), reason)
 		}
@@ -164,8 +165,6 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 		}
 	}
 
-	blameVotersWithOtherDisks(p)
-
 	reason := query.Status.Reason
 	f := controllersUnavailable.At(placeOfQuery(p, query), "%s", reason.Message).WithEvidence(reason.Details...)
 	voter, isBlocked := blockedVoter(nodeOfQuery(p, query), query)
@@ -196,7 +195,12 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 		f.Fix = startControllersFix(down, others, reason.Hint)
 	}
 
-	// With the disks of a node, checkMajoritySurvives prints the whole command.
+	// A finding with a key has a more likely cause than lost disks.
+	if f.Key == "" {
+		f = withSuspectedLoss(p, f)
+	}
+
+	// With the disks of a node, withSuspectedLoss has added the whole command.
 	if len(p.GivenNodes)+len(p.Cluster.Pods) == 0 && reason.Cause == collect.NoLeader {
 		f.Fix = f.Fix.Casef("If the disks of at least half of the controllers are permanently lost").
 			Thenf("Pass the surviving nodes to 'kraftctl recover plan', and list the lost nodes in --dead.").
@@ -209,20 +213,16 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 // no voters. Before a start, that is only a suspicion, because a leader could still send them the
 // voters of a quorum that has become dynamic.
 func checkControllersHaveVoters(p *check.Pass) {
-	isLeaderless := func(query *collect.QuorumQuery) bool { return query.Status.Reason.Cause == collect.NoLeader }
-	if p.Cluster.LeaderQuery() != nil || !slices.ContainsFunc(p.Cluster.Quorums, isLeaderless) {
+	if !p.Census.IsQueried || !p.Census.LacksLeader {
 		return
 	}
 
 	// The simulated start leaves out the controllers that are already running.
-	if f, isLost := start.FindLostVoters(p); isLost && !slices.ContainsFunc(p.Findings, plansRecovery) {
+	if f, isLost := start.FindLostVoters(p); isLost && !slices.ContainsFunc(p.Predictions(), start.PlansRecovery) {
 		p.Report(f)
 	}
 
 	for _, n := range sliceutil.Filter(check.Configured(p.AllNodes), isStuckWithoutVoters) {
-		p.Findings = slices.DeleteFunc(p.Findings, func(predicted finding.Finding) bool {
-			return check.HasRule(predicted, start.NoVoters) && predicted.File == n.File
-		})
 		f := start.NoVoters.At(n.QuorumPlace(),
 			"%s is not set on %s, and its metadata log has no voters", start.VotersKey, n.Title())
 		f.Key = start.VotersKey
@@ -230,7 +230,7 @@ func checkControllersHaveVoters(p *check.Pass) {
 			"controller.quorum.bootstrap.servers does not make a static quorum dynamic."
 		f.Fix = finding.Fixf("Restore the previous value of %s on every node that lacks it.", start.VotersKey).
 			Thenf("Restart those nodes.").Does(finding.Restart()).See("static-voters")
-		p.Report(f)
+		p.Supersede(f)
 	}
 }
 

@@ -19,10 +19,10 @@ var disksAreWritableCheck = &check.Check{
 func checkDisksAreWritable(p *check.Pass, n *check.Node) {
 	for _, dir := range n.Facts.Directories {
 		if f, isFull := start.FullDiskFinding(dir); isFull {
-			p.ReportOrReplace(f)
+			p.Report(f)
 		}
 		if f, isUnusable := start.UnusableDirectoryFinding(dir); isUnusable {
-			p.ReportOrReplace(f)
+			p.Report(f)
 		}
 
 		// If the node is not ready, the simulated start has already listed the directory.

@@ -39,7 +39,7 @@ func checkDroppedDirectories(p *check.Pass, n *check.Node) {
 	for _, cause := range causes {
 		cause.Fix = finding.Fixf("Stop %s.", n.Title()).Does(finding.Stop(n.NodeID)).
 			Then(cause.Fix).Finally().Then(startFix("node", n.NodeID))
-		p.ReportOrReplace(cause)
+		p.Report(cause)
 	}
 
 	// Other causes, such as an unreadable file, do not show that the directory is already offline.

@@ -17,7 +17,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -65,19 +64,6 @@ var sharedHistoryCheck = &check.Check{
 	Needs:   collect.KindLogComparison,
 	Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindMetadataLog | collect.KindDirectories,
 	Cluster: checkSharedHistory,
-}
-
-// blameVotersWithOtherDisks makes an error of each warning about a running controller that cannot
-// vote. Call it if the quorum has no leader.
-func blameVotersWithOtherDisks(p *check.Pass) {
-	for i, f := range p.Findings {
-		if !check.HasRule(f, start.VoterDirectoryIDDiffers) || f.NodeID == nil {
-			continue
-		}
-		if n := p.LocalNode(*f.NodeID); n != nil && n.Facts.Readiness.Value.Listening {
-			p.Findings[i].Severity = finding.Error
-		}
-	}
 }
 
 // checkControllersRegistered reports the working voters that have no registration (KIP-919).
@@ -191,13 +177,14 @@ func checkSharedHistory(p *check.Pass) {
 		return
 	}
 
-	// These findings know which side is wrong.
-	isExplained := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
-		isAboutHistory := check.HasRule(f, quorum.TwoLeaders, start.MetadataLost, start.StaleLeader,
-			&validate.ClusterIDDiffers.Rule)
+	// Two leaders, and these predictions, have findings that know which side is wrong.
+	leader := p.Cluster.LeaderQuery()
+	hasTwoLeaders := leader != nil && leader.Probes.Rival(leader.Status.Value) != nil
+	isPredicted := slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
+		isAboutHistory := check.HasRule(f, start.MetadataLost, start.StaleLeader, &validate.ClusterIDDiffers.Rule)
 		return f.Severity == finding.Error && (isAboutHistory || f.Key == start.VotersKey)
 	})
-	if isExplained {
+	if hasTwoLeaders || isPredicted {
 		return
 	}
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
-	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -29,24 +28,20 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 	if view := health.view; view != nil && (view.ReassignmentsFailure != nil || view.Filtered != nil) {
 		removeThrottle = finding.Command{} // a reassignment that was not seen may need the throttle
 	}
-	rejectedLogin := p.FindingOf(start.BrokerLoginRefused)
+	isBlocked := len(brokers) > 0 && isReplicationBlocked(p)
 	for _, id := range brokers {
 		f := laggingBrokerFinding(id, p.PlaceOfNode(id, health.source), lagging[id], health)
 
 		// Name the most likely cause, or else show the errors in the broker's server log.
-		hasOtherCause := rejectedLogin != nil || p.FindingOf(brokersLockedOut) != nil
 		mayBeThrottled := !removeThrottle.IsZero() && health.hasThrottledReplica(id)
 		local := p.LocalNode(id)
 		switch {
-		case mayBeThrottled && !hasOtherCause:
+		case isBlocked: // another check reports the cause
+		case mayBeThrottled:
 			f.Message += ", possibly due to a leftover throttle"
 			f.Why = "A replication throttle is still set, although no reassignment is in progress."
 			f.Key = throttleKey
 			f.Fix = finding.Advice("Remove the replication throttle.").Run(removeThrottle)
-		case rejectedLogin != nil:
-			f.Place = rejectedLogin.Place
-			f.Why = rejectedLogin.MessageWithEvidence()
-			f.Fix = rejectedLogin.Fix
 		case local != nil && local.Facts.ServerLog != nil:
 			reportLogErrors(p, nodeLog, local.Facts.ServerLog, local.Title())
 		}

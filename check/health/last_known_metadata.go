@@ -17,4 +17,3 @@ func lastKnownMetadata(p *check.Pass) (*image.Image, finding.Place) {
 	}
 	return nil, finding.Place{}
 }
-

@@ -45,7 +45,7 @@ func checkLint(p *check.Pass) {
 		p.Skip(what, skipped.Because)
 	}
 
-	hasComparedClusterIDs := p.FindingOf(&validate.ClusterIDDiffers.Rule) != nil
+	hasComparedClusterIDs := p.Predicts(&validate.ClusterIDDiffers.Rule)
 	for _, f := range lint.Findings {
 		isOnDisk := slices.ContainsFunc(p.Cluster.Nodes, func(n *collect.Node) bool { return n.Owns(f.File) })
 		if check.HasRule(f, &validate.ClusterIDDiffers.Rule) && hasComparedClusterIDs && isOnDisk {
@@ -58,7 +58,7 @@ func checkLint(p *check.Pass) {
 			f.Severity = min(f.Severity, finding.Warning)
 		}
 		if f.Severity > finding.Info {
-			p.ReportOrReplace(attributeLintFinding(p, f))
+			p.Report(attributeLintFinding(p, f))
 		}
 	}
 }

@@ -58,7 +58,7 @@ var checks = check.List{
 // Checks returns the checks of what is wrong now. They follow the simulated start of the
 // nodes that are not ready, which often shows why.
 func Checks() check.Suite {
-	return check.Suite{Start: simulatedStart().Start, Health: checks}
+	return check.Suite{Start: simulatedStart().Start, Health: slices.Clone(checks)}
 }
 
 // simulatedStart returns the part of [Checks] that predicts what the nodes do when they start.
@@ -66,7 +66,7 @@ func simulatedStart() check.Suite {
 	selection := check.Phase{
 		Step: &check.Step{Subject: "the node IDs", Reads: collect.KindConfig, Run: excludeUnidentifiedNodes},
 	}
-	return check.Suite{Start: slices.Insert(start.ChecksAfterLint().Start, 0, selection)}
+	return check.Suite{Start: slices.Insert(start.ChecksAfterLint().Start, 0, selection, check.Phase{Step: censusStep})}
 }
 
 // excludeUnidentifiedNodes removes the nodes whose files lack a valid node.id from the

@@ -6,11 +6,9 @@ package health
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -21,7 +19,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-// The check amends the findings of checkControllersRespond, which is registered earlier.
 var majoritySurvivesCheck = &check.Check{
 	Subject: "the voters",
 	Needs:   collect.KindDirectories,
@@ -33,53 +30,32 @@ var majoritySurvivesCheck = &check.Check{
 
 const lostQuorumTopic = "lost-quorum"
 
-// voterCensus sorts the voters of a cluster that has run by what is known about their disks.
-type voterCensus struct {
-	voters  []int32
-	running []int32 // were running with their metadata logs
-	unread  []int32 // have answered, but their disks were not passed
-	empty   []int32 // were passed, and have no metadata records
-	unseen  []int32 // were not passed, and have not answered
+var censusStep = &check.Step{
+	Subject: "the voters",
+	Reads: collect.KindConfig | collect.KindVoters | collect.KindDirectories | collect.KindMetadataLog |
+		collect.KindReadiness | collect.KindQuorum | collect.KindLeader | collect.KindLiveMetadata,
+	Run: func(p *check.Pass) { p.Census = takeCensus(p) },
 }
 
-// suspects returns the voters that may have lost their disks.
-func (c voterCensus) suspects() []int32 {
-	return slices.Sorted(slices.Values(slices.Concat(c.empty, c.unseen)))
-}
-
-// spare returns how many voters can be lost without losing the majority.
-func (c voterCensus) spare() int {
-	return len(c.voters) - majority.Of(len(c.voters))
-}
-
-// checkMajoritySurvives reports that a majority of the voters may be lost, and withholds the advice
-// to format a controller while there is no leader.
-func checkMajoritySurvives(p *check.Pass) {
-	cluster := p.Cluster
-	isLeaderless := func(query *collect.QuorumQuery) bool { return query.Status.Reason.Cause == collect.NoLeader }
-	isQueried := len(cluster.Quorums) > 0
-	hasLeader := cluster.LeaderQuery() != nil || cluster.LiveMetadata.Known()
-	if hasLeader || isQueried && !slices.ContainsFunc(cluster.Quorums, isLeaderless) {
-		return
-	}
-
-	census, hasRun := countVoters(p)
-	if hasRun && !isQueried && majority.Reached(len(census.running), len(census.voters)) {
-		return // the running voters probably have a leader
-	}
-	withholdFormatting(p, hasRun)
+// mayHaveLostMajority reports whether too many voters may be lost, and no other fault leads to a recovery.
+func mayHaveLostMajority(p *check.Pass) bool {
+	census := p.Census
+	mayBeLost := census.LacksLeader && len(census.Unseen) > 0 && len(census.Suspects()) > census.Spare()
 
 	// The pods of a workload are all known, so checkLostVolumes covers them.
-	mayBeLost := len(census.unseen) > 0 && len(census.suspects()) > census.spare()
-	if !mayBeLost || len(cluster.Pods) > 0 || slices.ContainsFunc(p.Findings, plansRecovery) {
-		return
+	if !mayBeLost || len(p.Cluster.Pods) > 0 || slices.ContainsFunc(p.Predictions(), start.PlansRecovery) {
+		return false
 	}
 
 	// A recovery from the disk of another cluster would replace the metadata of working voters.
-	hasTheVoters := func(other *collect.Cluster) bool { return mayBeQuorumOf(other, cluster.Nodes, census.unseen) }
-	if !slices.ContainsFunc(cluster.Premises.OtherClusters, hasTheVoters) {
-		reportSuspectedLoss(p, census)
-	}
+	return !slices.ContainsFunc(p.Cluster.Premises.OtherClusters, func(other *collect.Cluster) bool {
+		return mayBeQuorumOf(other, p.Cluster.Nodes, census.Unseen)
+	})
+}
+
+// hasEvidenceOfLoss reports whether more than their silence suggests that voters are lost.
+func hasEvidenceOfLoss(p *check.Pass) bool {
+	return len(p.Census.Empty) > 0 || p.Cluster.Access.UnreachableHosts > p.Census.Spare()
 }
 
 // mayBeQuorumOf reports whether cluster has a leader, and may be where the nodes belong although their
@@ -106,53 +82,68 @@ func votersWithLeader(p *check.Pass) []int32 {
 		return ids
 	}
 
-	census, _ := countVoters(p)
-	isRunning := len(p.Cluster.Quorums) == 0 && majority.Reached(len(census.running), len(census.voters))
-	if isRunning || p.Cluster.LiveMetadata.Known() {
-		return census.voters
+	if census := takeCensus(p); !census.IsQueried && !census.LacksLeader || p.Cluster.LiveMetadata.Known() {
+		return census.Voters
 	}
 	return nil
-}
-
-func plansRecovery(f finding.Finding) bool {
-	return slices.ContainsFunc(f.Commands(), func(c finding.Command) bool { return slices.Contains(c.Args, "recover") })
 }
 
 // moveLostMajorityFirst puts the finding that leads to a recovery before one about empty replicas, which
 // the same lost disks cause. The fix of that finding cannot work without a leader.
 func moveLostMajorityFirst(findings []finding.Finding) {
 	i := slices.IndexFunc(findings, func(f finding.Finding) bool {
-		return f.Severity == finding.Error && check.HasRule(f, start.NoLeader) && plansRecovery(f)
+		return f.Severity == finding.Error && check.HasRule(f, start.NoLeader) && start.PlansRecovery(f)
 	})
 	if i > 0 && check.HasRule(findings[0], disks.LastReplica) {
 		moveToFront(findings, i)
 	}
 }
 
-// countVoters returns the census of the voters in the newest metadata log. hasRun is false if no
-// node has metadata records.
-func countVoters(p *check.Pass) (census voterCensus, hasRun bool) {
+// takeCensus counts the voters, and decides whether they have a leader.
+func takeCensus(p *check.Pass) check.VoterCensus {
+	cluster := p.Cluster
+	census := countVoters(p)
+	census.IsQueried = len(cluster.Quorums) > 0
+
+	isLeaderless := func(query *collect.QuorumQuery) bool { return query.Status.Reason.Cause == collect.NoLeader }
+	switch {
+	case cluster.LeaderQuery() != nil || cluster.LiveMetadata.Known():
+	case census.IsQueried:
+		census.LacksLeader = slices.ContainsFunc(cluster.Quorums, isLeaderless)
+	default:
+		census.LacksLeader = !census.HasRun || !majority.Reached(len(census.Running), len(census.Voters))
+	}
+	return census
+}
+
+// countVoters sorts the voters in the newest metadata log. A node whose directories could not be
+// read counts as not passed.
+func countVoters(p *check.Pass) check.VoterCensus {
+	nodes := sliceutil.Reject(p.AllNodes, func(n *check.Node) bool {
+		certainty, _ := p.Cluster.Certainty(n.Facts, collect.KindDirectories)
+		return certainty == collect.Unknown
+	})
 	newest := p.Cluster.NodeWithNewestLog()
-	reference, hasRun := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.Facts == newest })
+	reference, hasRun := sliceutil.Find(nodes, func(n *check.Node) bool { return n.Facts == newest })
 	if !hasRun {
-		return census, false
+		return check.VoterCensus{}
 	}
 
-	census.voters = reference.EffectiveVoterIDs()
-	for _, id := range census.voters {
-		n, isPassed := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+	census := check.VoterCensus{HasRun: true, Voters: reference.EffectiveVoterIDs()}
+	for _, id := range census.Voters {
+		n, isPassed := sliceutil.Find(nodes, func(n *check.Node) bool { return n.NodeID == id })
 		switch {
 		case !isPassed && hasAnswered(p, reference, id):
-			census.unread = append(census.unread, id)
+			census.Unread = append(census.Unread, id)
 		case !isPassed:
-			census.unseen = append(census.unseen, id)
+			census.Unseen = append(census.Unseen, id)
 		case n.Facts.MetadataLog.Known() && !n.HasMetadataRecords() && !n.Facts.HasMisplacedLog():
-			census.empty = append(census.empty, id)
+			census.Empty = append(census.Empty, id)
 		case n.Facts.Running:
-			census.running = append(census.running, id)
+			census.Running = append(census.Running, id)
 		}
 	}
-	return census, true
+	return census
 }
 
 // hasAnswered reports whether a query has reached a voter at the address that reference has for it.
@@ -170,98 +161,73 @@ func hasAnswered(p *check.Pass, reference *check.Node, id int32) bool {
 	})
 }
 
-// reportSuspectedLoss reports a census with too many suspects, as strongly as the evidence allows.
-func reportSuspectedLoss(p *check.Pass, census voterCensus) {
-	suspects := census.suspects()
-	controllers := text.Nodes("controller", suspects)
-	claim := fmt.Sprintf("%s (%d of %d voters) may be lost", controllers, len(suspects), len(census.voters))
-	keepEmpty := finding.Forbidf(finding.Format(suspects...),
-		"Do not format new disks for %s, because the cluster could lose its metadata.", controllers)
+// checkMajoritySurvives reports that a majority of the voters may be lost, as strongly as the evidence
+// allows. If the only evidence is a query that found no leader, checkControllersRespond reports it.
+func checkMajoritySurvives(p *check.Pass) {
+	if !mayHaveLostMajority(p) {
+		return
+	}
+	census := p.Census
 	recovery := suspectedLossFix(p.Cluster, census)
 
 	switch {
-	case len(census.empty) > 0 || p.Cluster.Access.UnreachableHosts > census.spare():
-		f := start.NoLeader.At(finding.Place{}, "%s, which would leave no majority", claim)
-		if len(census.empty) > 0 {
-			f = f.WithEvidence("the metadata log is missing on " + text.Nodes("controller", census.empty))
+	case hasEvidenceOfLoss(p):
+		f := start.NoLeader.At(finding.Place{}, "%s, which would leave no majority", describeSuspects(census))
+		if len(census.Empty) > 0 {
+			f = f.WithEvidence("the metadata log is missing on " + text.Nodes("controller", census.Empty))
 		} else {
 			f = f.WithEvidence(text.CountWithVerb("host", p.Cluster.Access.UnreachableHosts) + " unreachable over SSH")
 		}
-		f = f.WithEvidence("the disks of " + text.Nodes("controller", census.unseen) + " were not examined")
+		f = f.WithEvidence("the disks of " + text.Nodes("controller", census.Unseen) + " were not examined")
 		f.File = p.Cluster.NodeWithNewestLog().MetadataLogPath()
-		f.Fix = keepEmpty.Thenf("Start the controllers that still have their disks.").
-			Does(finding.StartOthers(census.empty...)).Then(recovery)
+		f.Fix = forbidNewDisks(census).Thenf("Start the controllers that still have their disks.").
+			Does(finding.StartOthers(census.Empty...)).Then(recovery)
 		p.Report(f)
 
-	case len(p.Cluster.Quorums) > 0:
-		for i, f := range p.Findings {
-			// A finding with a key has a more likely cause.
-			if check.HasRule(f, controllersUnavailable) && f.Key == "" {
-				p.Findings[i].Message += ", and " + claim
-				p.Findings[i].Fix = keepEmpty.Then(f.Fix).Then(recovery)
-			}
-		}
-
-	case len(suspects) < len(census.voters):
+	case !census.IsQueried && len(census.Suspects()) < len(census.Voters):
 		// The disks of a healthy cluster look the same.
+		controllers := text.Nodes("controller", census.Suspects())
 		p.SkipWithFix("whether the quorum has a majority", controllers+" were not examined", recovery)
 	}
 }
 
+// withSuspectedLoss adds to a finding about a missing leader that the silent voters may be lost.
+func withSuspectedLoss(p *check.Pass, f finding.Finding) finding.Finding {
+	if !mayHaveLostMajority(p) || hasEvidenceOfLoss(p) {
+		return f
+	}
+	f.Message += ", and " + describeSuspects(p.Census)
+	f.Fix = forbidNewDisks(p.Census).Then(f.Fix).Then(suspectedLossFix(p.Cluster, p.Census))
+	return f
+}
+
+// describeSuspects returns a clause such as "controllers 2 and 3 (2 of 3 voters) may be lost".
+func describeSuspects(census check.VoterCensus) string {
+	suspects := census.Suspects()
+	return fmt.Sprintf("%s (%d of %d voters) may be lost",
+		text.Nodes("controller", suspects), len(suspects), len(census.Voters))
+}
+
+func forbidNewDisks(census check.VoterCensus) finding.Fix {
+	suspects := census.Suspects()
+	return finding.Forbidf(finding.Format(suspects...),
+		"Do not format new disks for %s, because the cluster could lose its metadata.", text.Nodes("controller", suspects))
+}
+
 // suspectedLossFix returns the option that plans a recovery without the suspects of a census.
-func suspectedLossFix(cluster *collect.Cluster, census voterCensus) finding.Fix {
-	suspects := census.suspects()
+func suspectedLossFix(cluster *collect.Cluster, census check.VoterCensus) finding.Fix {
+	suspects := census.Suspects()
 	controllers := text.Nodes("controller", suspects)
 
 	fix := finding.Casef("If the disks of %s are permanently lost", controllers)
-	if fewest := census.spare() + 1; len(suspects) > fewest {
+	if fewest := census.Spare() + 1; len(suspects) > fewest {
 		fix = finding.Casef("If the disks of at least %d of %s are permanently lost", fewest, controllers).
 			Thenf("In the next command, remove each surviving controller from --dead, and add its " +
 				"configuration file as ssh://HOST/PATH.")
 	}
-	if len(census.unread) > 0 {
+	if len(census.Unread) > 0 {
 		fix = fix.Thenf("Add the configuration file of %s to the next command, as ssh://HOST/PATH.",
-			text.Nodes("controller", census.unread))
+			text.Nodes("controller", census.Unread))
 	}
-	return fix.Then(start.NewQuorumRecovery(cluster, census.voters, suspects).Advice()).See(lostQuorumTopic)
-}
-
-// withholdFormatting changes the advice for the empty disks of controllers in a quorum without a
-// leader. Once formatted, such controllers can elect a leader that has no metadata.
-func withholdFormatting(p *check.Pass, hasRun bool) {
-	formats := func(option finding.Option) bool {
-		return slices.ContainsFunc(option.Steps, func(step finding.Step) bool {
-			return step.Action.Verb == finding.VerbFormat
-		})
-	}
-
-	for i, f := range p.Findings {
-		n, isEmptyController := sliceutil.Find(p.AllNodes, func(n *check.Node) bool {
-			isOwnDisk := f.File == n.MetadataLogDir && f.MayBeSameNode(finding.Subject{NodeID: &n.NodeID})
-			return isOwnDisk && n.IsController() && !n.MetadataDirectory().HasData
-		})
-		if !isEmptyController || !slices.ContainsFunc(f.Options, formats) || !check.HasRule(f, loading.NotFormatted) {
-			continue
-		}
-
-		fix := f.Fix
-		fix.Options = sliceutil.Reject(f.Options, formats)
-		switch {
-		case hasRun:
-			fix.Procedures = nil
-			fix = finding.Forbidf(finding.Format(n.NodeID), "Do not format the disk while the quorum has no leader.").
-				Then(fix).Casef("If the disk is new").Thenf("Run this command again when the quorum has a leader.")
-		case n.IsOnlyVoter():
-			continue
-		default:
-			isForNewCluster := func(option finding.Option) bool {
-				return strings.HasPrefix(option.If, start.IfClusterIsNew)
-			}
-			fix.Options = append(fix.Options, sliceutil.Filter(f.Options, isForNewCluster)...)
-			fix = fix.Casef("If the cluster has run before").
-				Thenf("Leave the disk empty until the quorum has a leader. To find out whether the quorum needs a " +
-					"recovery, run 'kraftctl doctor' on a node that still has its data.")
-		}
-		p.Findings[i].Fix = fix
-	}
+	return fix.Then(start.NewQuorumRecovery(cluster, census.Voters, suspects).Advice()).See(lostQuorumTopic)
 }

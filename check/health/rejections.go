@@ -25,15 +25,15 @@ var connectionRejected = finding.Register(finding.Rule{
 		"you changed.",
 })
 
-// reportRejection reports that a connection failed for the given reason, if client would fail in
-// the same way, and returns whether it did. client is the node whose settings for listener were
-// used, or nil.
-func reportRejection(p *check.Pass, client *check.Node, listener string, reason collect.Reason) bool {
-	rejection := reason.Rejection
-	if client == nil || rejection == nil || mayNotAffect(client, rejection.Server) {
-		return false
-	}
+// isRejected reports whether a handshake has failed for the given reason, and client would fail in the
+// same way. client is the node whose settings were used, or nil.
+func isRejected(client *check.Node, reason collect.Reason) bool {
+	return client != nil && reason.Rejection != nil && !mayNotAffect(client, reason.Rejection.Server)
+}
 
+// reportRejection reports a handshake on a listener for which [isRejected] is true.
+func reportRejection(p *check.Pass, client *check.Node, listener string, reason collect.Reason) {
+	rejection := reason.Rejection
 	node := client.Title()
 	server := rejection.Server
 	place := func(key string) finding.Place { return client.Place(config.ListenerPrefix(listener)+key, key) }
@@ -62,7 +62,6 @@ func reportRejection(p *check.Pass, client *check.Node, listener string, reason 
 	}
 	f.NodeID = new(client.NodeID)
 	p.Report(f.WithEvidence(reason.Message))
-	return true
 }
 
 // mayNotAffect reports whether a node may work although its file does not suit server.
@@ -82,7 +81,7 @@ func mayNotAffect(n *check.Node, server string) bool {
 // listener. The other brokers normally connect with the same settings.
 func checkOwnBrokerListener(p *check.Pass, n *check.Node) {
 	reason := n.Facts.Readiness.Reason
-	if reason.Rejection == nil {
+	if !isRejected(n, reason) {
 		return
 	}
 	isServer := func(endpoint config.Endpoint) bool {

@@ -24,6 +24,18 @@ var leaderUnreachable = finding.Register(finding.Rule{
 		"inter-broker listener.\nIf they cannot, correct the firewall or advertised.listeners.",
 })
 
+// isReplicationBlocked reports whether the facts show why followers cannot fetch. Other checks
+// report those faults, so there is no need to suspect another one.
+func isReplicationBlocked(p *check.Pass) bool {
+	denied, _ := findLockout(p)
+	isCollision := func(fault validate.EndpointFault) bool {
+		return !fault.IsController && check.HasRule(fault.Finding, &validate.AdvertisedCollision.Rule)
+	}
+	return len(denied) > 0 || p.Predicts(start.BrokerLoginRefused) ||
+		hasAddressFault(p, rejectedLogin, sharedAddress) ||
+		slices.ContainsFunc(endpointFaults(p), isCollision)
+}
+
 // reportUnreachableLeader reports that a partition leader may be unreachable, if all lagging
 // replicas follow that one leader. followers are the running brokers with such replicas.
 func reportUnreachableLeader(p *check.Pass, health *brokerHealth, followers []int32) {
@@ -37,12 +49,8 @@ func reportUnreachableLeader(p *check.Pass, health *brokerHealth, followers []in
 		return
 	}
 
-	// These findings are more precise reasons why followers cannot fetch.
-	otherCauses := []*finding.Rule{start.BrokerLoginRefused, brokersLockedOut, &validate.AdvertisedCollision.Rule}
-	for _, rule := range otherCauses {
-		if p.FindingOf(rule) != nil {
-			return
-		}
+	if isReplicationBlocked(p) {
+		return
 	}
 
 	// If kraftctl itself can connect to the leader, the leader is suspected only if several

@@ -58,9 +58,15 @@ func checkReportedSettings(p *check.Pass) {
 		OneCluster: true,
 		Partial:    true,
 	})
+
+	// The files and the registrations of the brokers give more precise findings.
+	registered := endpointFaults(p)
 	confirmed := sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
 		rule, _ := validate.Lookup(f.Rule)
-		return showsEffect(p, f, idByPath[f.File]) && p.FindingOf(&rule.Rule) == nil
+		isRegistered := slices.ContainsFunc(registered, func(fault validate.EndpointFault) bool {
+			return !fault.IsController && fault.Finding.Rule == f.Rule
+		})
+		return showsEffect(p, f, idByPath[f.File]) && !p.Predicts(&rule.Rule) && !isRegistered
 	})
 	for _, linted := range confirmed {
 		id := idByPath[linted.File]

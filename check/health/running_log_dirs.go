@@ -121,11 +121,7 @@ const fullDiskErrorPercent = 97
 func reportFullLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	place := placeOfProbe(p, probe)
 	if p.LocalNode(probe.NodeID) != nil {
-		// The broker's report replaces what the file system has shown about the same disk.
 		place = finding.Place{File: dir.Path}
-		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool {
-			return check.HasRule(f, start.DiskFull) && f.File == dir.Path
-		})
 	}
 
 	usedPercent := 100 * float64(dir.TotalBytes-dir.FreeBytes) / float64(dir.TotalBytes)
@@ -142,7 +138,9 @@ func reportFullLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogD
 		dir.Replicas = nil // only the metadata log can justify the advice to delete a topic's records
 	}
 	f.Fix = freeSpaceAdvice(p.Cluster.LiveMetadata.Value.Image, probe.NodeID, dir).See("full-disk")
-	p.Report(f)
+
+	// The broker's report replaces what the file system has shown about the same disk.
+	p.Supersede(f)
 }
 
 // bytesByTopic adds up the sizes of each topic's replicas in a log directory.

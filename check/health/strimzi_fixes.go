@@ -47,16 +47,16 @@ func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
 		}
 
 		if check.HasRule(f, start.MetadataLost) {
-			findings[i].Fix = stopBeforeRecovery(findings[i].Fix, pods[0].Strimzi)
+			findings[i].Fix = stopBeforeRecovery(findings[i], pods[0].Strimzi)
 		}
 	}
 }
 
 // stopBeforeRecovery puts the commands that stop the cluster in front of a fix that plans a recovery.
 // The plan has them too, but it needs the survivor's volume, and the pod starts when that returns.
-func stopBeforeRecovery(fix finding.Fix, cluster *podstatus.Strimzi) finding.Fix {
-	isRecovery := func(command finding.Command) bool { return slices.Contains(command.Args, "recover") }
-	if !slices.ContainsFunc(fix.Commands(), isRecovery) || fix.HasCommand(cluster.StopCommands()[0].String()) {
+func stopBeforeRecovery(f finding.Finding, cluster *podstatus.Strimzi) finding.Fix {
+	fix := f.Fix
+	if !start.PlansRecovery(f) || fix.HasCommand(cluster.StopCommands()[0].String()) {
 		return fix
 	}
 	return finding.Casef("Stop the cluster now, because its pods start by themselves").

@@ -77,7 +77,8 @@ func TestStrimziStopsOnceBeforeRecovery(t *testing.T) {
 	cluster := &podstatus.Strimzi{Name: "shop", Kubectl: finding.NewCommand("kubectl")}
 	recovery := start.QuorumRecovery{LostVoters: []int32{1, 2}, HasSurvivingVoter: true}.Advice()
 
-	got := stopBeforeRecovery(stopBeforeRecovery(recovery, cluster), cluster).Commands()
+	once := stopBeforeRecovery(finding.Finding{Fix: recovery}, cluster)
+	got := stopBeforeRecovery(finding.Finding{Fix: once}, cluster).Commands()
 	if want := append(cluster.StopCommands(), recovery.Commands()...); !reflect.DeepEqual(got, want) {
 		t.Errorf("stopBeforeRecovery(%q) has the commands %s, want %s", recovery, got, want)
 	}

@@ -195,12 +195,12 @@ func checkBrokersRegistered(p *check.Pass, s *zkmigration.State) {
 		return
 	}
 
-	for _, broker := range expectedBrokers(s) {
+	for _, broker := range firstOfEachNode(expectedBrokers(s), func(b expectedBroker) int32 { return b.id }) {
 		if !s.IsRegistered(broker.id) {
 			f := brokerNotRegisteredRule.At(broker.place,
 				"the broker has not registered with the controllers")
 			f.Fix = broker.fix.Does(finding.Restart(broker.id))
-			reportOncePerNode(p, broker.id, f)
+			reportForNode(p, broker.id, f)
 		}
 	}
 }

@@ -126,13 +126,13 @@ func checkClusterIDs(p *check.Pass, s *zkmigration.State) {
 // checkNodeIDConflicts reports ZooKeeper brokers that have the ID of a controller, once
 // each. In KRaft mode, brokers and controllers share one ID space.
 func checkNodeIDConflicts(p *check.Pass, s *zkmigration.State) {
-	for _, broker := range locateZooKeeperBrokers(s) {
+	for _, broker := range firstOfEachNode(locateZooKeeperBrokers(s), func(b brokerLocation) int32 { return b.id }) {
 		if isControllerID(s, broker.id) {
 			f := validate.DuplicateNodeID.Finding(broker.place, "broker %d and a controller have the same ID",
 				broker.id)
 			f.Fix = finding.Fixf("The brokers must keep their IDs.").
 				Then(reformatFix(s, "with node IDs that no broker uses"))
-			reportOncePerNode(p, broker.id, f)
+			reportForNode(p, broker.id, f)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // The sets of migration stages that several checks share. The transfer is the copying of the
@@ -59,22 +60,20 @@ func Checks(stage zkmigration.Stage) check.Suite {
 
 // reportForNode reports a finding about a node. id is negative if the node's ID is not known.
 func reportForNode(p *check.Pass, id int32, f finding.Finding) {
-	if id >= 0 {
-		f.NodeID = &id
+	if id < 0 {
+		p.Report(f)
+		return
 	}
-
-	// The messages do not name the node, so [check.Pass.Report] would mistake the findings
-	// about two nodes in one metadata log for duplicates.
-	p.Findings = append(p.Findings, f)
+	p.ReportAbout(id, f)
 }
 
-// reportOncePerNode is like reportForNode, but drops f if its rule was already reported for the
-// node, or if the node's ID is not known.
-func reportOncePerNode(p *check.Pass, id int32, f finding.Finding) {
-	isReported := slices.ContainsFunc(p.Findings, func(earlier finding.Finding) bool {
-		return earlier.Rule == f.Rule && earlier.NodeID != nil && *earlier.NodeID == id
-	})
-	if id >= 0 && !isReported {
-		reportForNode(p, id, f)
+// firstOfEachNode returns the first item for each node ID. It omits the items whose ID is not known.
+func firstOfEachNode[T any](items []T, idOf func(T) int32) []T {
+	var first []T
+	for _, group := range sliceutil.GroupBy(items, idOf) {
+		if idOf(group[0]) >= 0 {
+			first = append(first, group[0])
+		}
 	}
+	return first
 }

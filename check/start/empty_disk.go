@@ -124,7 +124,7 @@ func noClusterToJoinHazard(p *check.Pass, n *check.Node) check.Hazard {
 	f.Why = "If the cluster has run before, bootstrapping it again would lose all of its topics, users and ACLs."
 	f.Fix = n.ForbidStart()
 	if !showsEarlierRun(n.Facts) {
-		f.Fix = f.Fix.Casef(IfClusterIsNew).Thenf("Pass --first-voter %d as the only quorum flag, and set "+
+		f.Fix = f.Fix.Casef(ifClusterIsNew).Thenf("Pass --first-voter %d as the only quorum flag, and set "+
 			"--first-deployment-until to a time in the near future.", n.NodeID).Finally()
 	}
 	f.Fix = f.Fix.Then(recoverLostLogsFix(p, []int32{n.NodeID}))

@@ -14,8 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-// IfClusterIsNew begins the condition of each option that is safe only if the cluster has never run.
-const IfClusterIsNew = "If the whole cluster is new"
+// ifClusterIsNew begins the condition of each option that is safe only if the cluster has never run.
+const ifClusterIsNew = "If the whole cluster is new"
 
 const (
 	autoClusterID        = "auto" // makes ensure find out the cluster ID itself
@@ -36,9 +36,27 @@ func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *collect.Directory) fi
 			Thenf("Leave the new disk empty, because no other controller has the metadata. Recover the metadata " +
 				"from a broker or a backup.").See(lostLogTopic)
 	}
+
+	// Once formatted, empty controllers can elect a leader that has no metadata.
+	isControllerDisk := n.IsController() && dir.Path == n.MetadataLogDir
+	if isControllerDisk && p.Census.LacksLeader && (p.Census.HasRun || !n.IsOnlyVoter()) {
+		return awaitLeaderFix(p, n, fix)
+	}
 	flags := append(joinFlags(n), "--first-deployment-until", quorum.Past)
 	return fix.Casef("If the node or the disk is new in an existing cluster").
 		Then(formatSteps(p, n, dir, autoClusterID, flags...))
+}
+
+// awaitLeaderFix returns the options for the empty disk of a controller while the quorum has no leader.
+// newCluster are the options for a cluster that has never run.
+func awaitLeaderFix(p *check.Pass, n *check.Node, newCluster finding.Fix) finding.Fix {
+	if p.Census.HasRun {
+		return finding.Forbidf(finding.Format(n.NodeID), "Do not format the disk while the quorum has no leader.").
+			Casef("If the disk is new").Thenf("Run this command again when the quorum has a leader.")
+	}
+	return newCluster.Casef("If the cluster has run before").
+		Thenf("Leave the disk empty until the quorum has a leader. To find out whether the quorum needs a " +
+			"recovery, run 'kraftctl doctor' on a node that still has its data.")
 }
 
 // formatNewClusterFix returns the options that format a node without the help of a running cluster.
@@ -58,7 +76,7 @@ func formatNewClusterFix(p *check.Pass, n *check.Node, dir *collect.Directory) f
 	comesEarlier := func(other *check.Node) bool { return other.NodeID < n.NodeID && isUnformatted(other) }
 	first, hasVoters := sliceutil.Find(p.AllNodes, (*check.Node).HasDynamicQuorum)
 
-	fix := finding.Casef(IfClusterIsNew)
+	fix := finding.Casef(ifClusterIsNew)
 	switch {
 	case !isDynamicController(n) || !isUnformatted(n):
 		return fix.Then(join)
@@ -73,8 +91,8 @@ func formatNewClusterFix(p *check.Pass, n *check.Node, dir *collect.Directory) f
 	case slices.ContainsFunc(controllersOf(p), comesEarlier):
 		return fix.Then(join)
 	default:
-		return finding.Casef(IfClusterIsNew + " and this is the first controller that you format").Then(bootstrap).
-			Casef(IfClusterIsNew + " and another controller was formatted with --standalone").Then(join)
+		return finding.Casef(ifClusterIsNew + " and this is the first controller that you format").Then(bootstrap).
+			Casef(ifClusterIsNew + " and another controller was formatted with --standalone").Then(join)
 	}
 }
 

@@ -37,7 +37,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 	leader := p.Election.Leader
 
 	// A wrong cluster ID already has a finding, which knows the odd one out.
-	isForeign := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
+	isForeign := slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
 		return check.HasRule(f, &validate.ClusterIDDiffers.Rule) && f.NodeID != nil && *f.NodeID == n.NodeID
 	})
 	if isForeign && n != leader {

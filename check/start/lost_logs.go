@@ -185,7 +185,7 @@ func OnlyIfClusterIsNew(fix finding.Fix) finding.Fix {
 	return finding.Casef("If the cluster has run before").
 		Thenf("Leave the controllers stopped and unchanged, and recover the lost metadata log from a broker " +
 			"or a backup.").See(lostLogTopic).
-		Casef(IfClusterIsNew).Then(fix)
+		Casef(ifClusterIsNew).Then(fix)
 }
 
 func controllersOf(p *check.Pass) []*check.Node {

@@ -110,13 +110,22 @@ var recoverCommand = finding.NewCommand("kraftctl", "recover", "plan")
 
 const deadFlag = "--dead"
 
+// PlansRecovery reports whether the fix of f has the command of [QuorumRecovery.Advice].
+func PlansRecovery(f finding.Finding) bool {
+	return slices.ContainsFunc(f.Commands(), isRecoveryPlan)
+}
+
+func isRecoveryPlan(command finding.Command) bool {
+	return len(command.Args) >= len(recoverCommand.Args) &&
+		slices.Equal(command.Args[:len(recoverCommand.Args)], recoverCommand.Args)
+}
+
 // WithRecoverySources returns fix with other sources in the command of [QuorumRecovery.Advice],
 // if fix has that command.
 func WithRecoverySources(fix finding.Fix, sources []string) finding.Fix {
 	return fix.MapCommands(func(command finding.Command) finding.Command {
-		firstSource := len(recoverCommand.Args)
 		firstFlag := slices.Index(command.Args, deadFlag)
-		if firstFlag <= firstSource || !slices.Equal(command.Args[:firstSource], recoverCommand.Args) {
+		if firstFlag <= len(recoverCommand.Args) || !isRecoveryPlan(command) {
 			return command
 		}
 		return recoverCommand.With(sources...).With(command.Args[firstFlag:]...)

@@ -379,7 +379,7 @@ func mayAdvertise(n *check.Node, registered []image.Endpoint) bool {
 
 // earlierFinding returns the first finding about the node that has one of the rules.
 func earlierFinding(p *check.Pass, n *check.Node, rules ...*finding.Rule) (finding.Finding, bool) {
-	return sliceutil.Find(p.Findings, func(f finding.Finding) bool {
+	return sliceutil.Find(p.Predictions(), func(f finding.Finding) bool {
 		return check.HasRule(f, rules...) && !isSuspectedReplacement(f) && f.NodeID != nil && *f.NodeID == n.NodeID
 	})
 }

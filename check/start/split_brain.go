@@ -128,7 +128,7 @@ func checkStandaloneBootstrap(p *check.Pass, n *check.Node) {
 // if f prohibits one of them. f is then a symptom of the split, and those steps resolve it too.
 func withDivergenceFix(p *check.Pass, f finding.Finding) finding.Finding {
 	isProhibited := func(step finding.Step) bool { return f.Prohibits(step.Action) }
-	for _, earlier := range p.Findings {
+	for _, earlier := range p.Predictions() {
 		endsSplit := slices.Contains(earlier.Procedures, risky.DiscardDivergedLog.Name)
 		if endsSplit && slices.ContainsFunc(earlier.Steps(), isProhibited) {
 			f.Fix = check.WithProhibitions(earlier.Fix, f.Forbids)

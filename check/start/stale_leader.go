@@ -85,7 +85,7 @@ func checkElectedLog(p *check.Pass) {
 // findSameRecovery returns an earlier error that names the cause, already keeps the unsafe
 // voters stopped and has the commands of f. The log comparison must not be nil.
 func findSameRecovery(p *check.Pass, f finding.Finding) (finding.Finding, bool) {
-	return sliceutil.Find(p.Findings, func(earlier finding.Finding) bool {
+	return sliceutil.Find(p.Predictions(), func(earlier finding.Finding) bool {
 		mayStart := func(id int32) bool { return !earlier.Prohibits(finding.Start(id)) }
 		return earlier.Severity == finding.Error &&
 			slices.Equal(text.Strings(earlier.Commands()), text.Strings(f.Commands())) &&
@@ -105,7 +105,7 @@ func onlyLacksVotes(p *check.Pass) bool {
 		})
 	}
 	hasSafeOrder := !comparison.Diverged && len(comparison.SafeVoters) > 0
-	isReported := p.FindingOf(VoterDirectoryIDDiffers) != nil
+	isReported := p.Predicts(VoterDirectoryIDDiffers)
 	return hasSafeOrder && isReported && !slices.ContainsFunc(comparison.UnsafeVoters, mayVote)
 }
 

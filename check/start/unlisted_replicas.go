@@ -47,7 +47,7 @@ func checkUnlistedReplicas(p *check.Pass, n *check.Node) {
 	}
 
 	// There is no leader to wait for, and the finding about the election has the fix.
-	if _, isLost := FindLostVoters(p); isLost && p.FindingOf(NoLeader) != nil {
+	if _, isLost := FindLostVoters(p); isLost && p.Predicts(NoLeader) {
 		return
 	}
 

@@ -76,6 +76,11 @@ func checkVoterDirectoryID(p *check.Pass, n *check.Node) {
 	default:
 		return
 	}
+
+	// The vote that a running controller cannot cast is then the likely reason.
+	if p.Census.IsQueried && p.Census.LacksLeader && n.Facts.Readiness.Value.Listening {
+		f.Severity = finding.Error
+	}
 	p.Report(f)
 }
 

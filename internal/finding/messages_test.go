@@ -43,8 +43,6 @@ var maySearchMessages = map[string]string{
 	"source/pods.go":                           "does not repeat the name of a pod",
 	"validate/refusal.go":                      "does not repeat a key",
 	"validate/rule.go":                         "does not repeat a caution",
-
-	"check/health/lost_majority.go": "finds an option by its condition, which has no type yet",
 }
 
 // TestNoDecisionsFromMessages checks that rewording a message cannot change a decision. It goes by
