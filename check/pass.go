@@ -176,6 +176,11 @@ func (p *Pass) complete(f finding.Finding) finding.Finding {
 		f.Severity = min(f.Severity, finding.Warning)
 		f = f.WithEvidence("this finding assumes that " + p.Assumption)
 	}
+
+	// An outage that is neither observed nor certain explains nothing.
+	if p.isSimulating() && f.Impact == finding.Outage && f.Severity < finding.Error {
+		f.Impact = finding.Latent
+	}
 	return f
 }
 

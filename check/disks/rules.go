@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 )
@@ -22,6 +23,9 @@ var endlessMove = finding.Register(finding.Rule{
 var LastReplica = finding.Register(finding.Rule{
 	Slug:     "last-replica-lost",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
+	// The empty directory is the lost disk, and must not be formatted yet.
+	Effects: finding.Effects{OnNode: []*finding.Rule{loading.NotFormatted}},
 	What: "A broker is the last in-sync replica of a partition, but its disk no longer has the partition's " +
 		"records, for example because the disk failed, was replaced, is not mounted or lost power.",
 	Why: "Kafka elects the last in-sync replica as leader even when its log is incomplete or empty. The other " +
@@ -35,6 +39,7 @@ var LastReplica = finding.Register(finding.Rule{
 var UntrimmedIndex = finding.Register(finding.Rule{
 	Slug:     "time-index-untrimmed",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
 	What: "The time index (.timeindex file) of a partition's last segment ends in zeros, and the broker will not " +
 		"rebuild it because its last shutdown was clean. This happens when a partition directory is copied from a " +
 		"running broker, or is renamed back after Kafka marked it as stray.",

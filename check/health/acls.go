@@ -20,6 +20,8 @@ import (
 var brokersLockedOut = finding.Register(finding.Rule{
 	Slug:     "acl-locks-out-brokers",
 	Severity: finding.Error,
+	Impact:   finding.Outage,
+	Effects:  finding.Effects{InCluster: []*finding.Rule{&validate.NotAuthorized.Rule}},
 	What:     "The ACLs of a running cluster deny ClusterAction to the principal that the brokers use.",
 	Why:      "Brokers without ClusterAction cannot replicate partitions or send heartbeats to the controllers.",
 	Fix:      validate.AddSuperUsersFix + "\nRestart the nodes, unless you revert the ACL change instead.",
@@ -28,6 +30,7 @@ var brokersLockedOut = finding.Register(finding.Rule{
 var everyoneDenied = finding.Register(finding.Rule{
 	Slug:     "acl-denies-everyone",
 	Severity: finding.Warning,
+	Impact:   finding.Outage,
 	What: "A DENY ACL for all principals (User:*) on all hosts blocks an operation that clients need, such as " +
 		"reading or writing a topic.",
 	Why: "A DENY rule overrides every ALLOW rule, so only super users can perform the operation.",

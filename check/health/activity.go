@@ -17,12 +17,12 @@ const maxActivityLength = 240
 // the node's log, and the last errors in the logs next to it, to the first symptom for which a
 // log is known. findings must be in their final order.
 func quoteNodeActivity(findings []finding.Finding, clusters []*collect.Cluster) {
-	if len(findings) == 0 || isCause(findings[0]) {
+	if len(findings) == 0 || findings[0].IsCause() {
 		return
 	}
 
 	for i, f := range findings {
-		if !isSymptom(f) {
+		if !f.IsSymptom || f.Severity == finding.Info {
 			continue
 		}
 		if log := logOfSymptom(f, clusters); log != nil {

@@ -18,7 +18,12 @@ import (
 var advertisedAddress = finding.Register(finding.Rule{
 	Slug:     "advertised-address-unreachable",
 	Severity: finding.Error,
-	What:     "A broker is unreachable at the address in its advertised.listeners.",
+	Impact:   finding.Outage,
+	Causes: finding.Causes{
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady},
+		AnyError: finding.OfSameNode,
+	},
+	What: "A broker is unreachable at the address in its advertised.listeners.",
 	Why: "After bootstrapping, clients connect to the address in advertised.listeners. Clients that cannot " +
 		"reach that address cannot use the broker.",
 	Fix: "Correct advertised.listeners on the broker, or fix name resolution on the machine that cannot reach it.",

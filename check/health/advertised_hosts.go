@@ -13,6 +13,9 @@ import (
 var advertisedHostUnknown = finding.Register(finding.Rule{
 	Slug:     "advertised-host-unknown",
 	Severity: finding.Error,
+	Impact:   finding.Degraded,
+	// The name may fail only on this machine, so it must not hide another finding.
+	Effects: finding.Effects{NotOfItsNode: true},
 	What: "A broker advertises a host name that does not resolve on the machine that runs kraftctl. The name is " +
 		"probably wrong, because the names that other brokers advertise for the same listener do resolve.",
 	Why: "Clients that cannot resolve the name cannot use the partitions that the broker leads. kraftctl looked up " +

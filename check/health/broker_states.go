@@ -17,6 +17,8 @@ import (
 var brokerBehind = finding.Register(finding.Rule{
 	Slug:     "broker-behind",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
+	Causes:   finding.Causes{OnNode: []*finding.Rule{nodeLog}},
 	What: "An unfenced broker is behind in fetching the metadata log, or no longer applies the records that it " +
 		"fetches. The finding is an error in the second case.",
 	Why: "The broker does not learn about new topics and leaders, so it gives clients stale answers. The " +

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/check/nodestate"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -16,12 +17,24 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 var brokerDown = finding.Register(finding.Rule{
 	Slug:     "broker-down",
 	Severity: finding.Warning,
-	What:     "A broker is down, starting, shutting down or fenced, so its replicas are unavailable.",
+	Impact:   finding.Outage,
+	// A broker that cannot reach the quorum leader is fenced, although it is running.
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			advertisedAddress, start.StaleLeader, start.MetadataLost, quorum.TwoLeaders, brokersLockedOut,
+			controllerAddressUnusable,
+		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady},
+		AnyError: finding.OfSameNode,
+	},
+	What: "A broker is down, starting, shutting down or fenced, so its replicas are unavailable.",
 	Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
 		"with acks=all.",
 	Fix: "If the broker is down, start it.\n" + lostBrokerFix,
@@ -33,11 +46,22 @@ const lostBrokerFix = "If the broker is permanently lost, run 'kraftctl doctor' 
 
 // ReplicasNotInSync is the rule for a running broker that is missing from some ISRs.
 var ReplicasNotInSync = finding.Register(finding.Rule{
-	Slug:     "replicas-not-in-sync",
-	Severity: finding.Warning,
-	What:     "A broker is running, but some of its replicas are not catching up with their leaders.",
-	Why:      "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
-	Fix:      "Unless the broker has just started, check its server log for disk and authentication errors.",
+	Slug:      "replicas-not-in-sync",
+	Severity:  finding.Warning,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			quorum.TwoLeaders, brokersLockedOut, start.BrokerLoginRefused, connectionRejected,
+			leaderUnreachable, &validate.AdvertisedCollision.Rule, &validate.SecurityProtocolDiffers.Rule,
+			&validate.InterBrokerListenerDiffers.Rule, &validate.AdvertisedLocalhost.Rule,
+		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, repeatedFencing, repeatedISRChanges},
+		AnyError: finding.OfSameNode,
+	},
+	What: "A broker is running, but some of its replicas are not catching up with their leaders.",
+	Why:  "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
+	Fix:  "Unless the broker has just started, check its server log for disk and authentication errors.",
 })
 
 var brokersCheck = &check.Check{

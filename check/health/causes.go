@@ -1,110 +1,267 @@
-// This file knows which findings of doctor are causes, and which are their symptoms.
+// This file groups findings by their causes, and sorts them. It has no list of rules: each rule
+// declares its [finding.Impact] and its [finding.Causes].
 
 package health
 
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-var (
-	// quorumRules report problems of the controller quorum.
-	quorumRules = append([]*finding.Rule{controllersUnavailable}, quorum.Rules...)
-
-	// leaderlessRules report that the quorum has no usable leader.
-	leaderlessRules = []*finding.Rule{controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader}
-
-	// rootCauseRules and symptomRules define the order of findings with the same severity:
-	// a rule comes before the rules whose problems it can cause. The rules in neither list
-	// concern configurations and starts, and are sorted between the two lists.
-	rootCauseRules = []*finding.Rule{
-		start.NodeReplaced, NodeRunsTwice,
-		quorum.TwoLeaders, serviceMissing, strimziClusterID, disks.LastReplica, start.TieredReplicaLost,
-		start.DiskFull, start.FileOwner, &validate.ClusterIDDiffers.Rule,
-		loading.VotersChanged, start.MetadataLost, start.SnapshotDiverged, start.StaleLeader, damagedLeader,
-		start.VoterDirectoryIDDiffers, start.SnapshotVotersDiffer, partitionRecreated,
-		strimziRejected,
-		brokersLockedOut, blockingValue, tooManyCordons,
-
-		// These are observed faults, so they come before the linter's warnings.
-		internalTopicChanged, repeatedDeletion, uncleanElection, negativeLag,
-		repeatedElections, repeatedFencing, loggedFault, repeatedLogMessage, repeatedISRChanges,
-	}
-	symptomRules = slices.Concat(
-		[]*finding.Rule{brokerForController, start.Certificate, connectionRejected},
-		[]*finding.Rule{nodeStopped, podFailed, strimziWaiting, podNotReady, strimziCondition, nodeDown},
-		quorumRules,
-		[]*finding.Rule{brokerUnregistered, leaderUnreachable},
-		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerBehind, brokerDown, advertisedHostUnknown},
-		tooFewBrokersRules,
-		[]*finding.Rule{ReplicasNotInSync},
-		[]*finding.Rule{partitionUnavailable, HangingTransaction, oldTransaction, stalledReassignment, clockSkew},
-		[]*finding.Rule{writesNotReplicated, controllerUnregistered},
-		[]*finding.Rule{strimziNotApplied, editedConfiguration, start.OverriddenConfiguration, replicasDiffer},
-	)
-)
-
-// causeAnalysis relates findings to each other through the nodes that they concern.
+// causeAnalysis relates findings to each other through their rules and their nodes.
 type causeAnalysis struct {
 	nodes []*collect.Node
 }
 
-// Compare orders findings by severity, and then causes before their effects. Of two copies
-// of a finding, the more precise one comes first.
-func (a causeAnalysis) Compare(x, y finding.Finding) int {
+// rulesBySlug finds the declarations of a finding's rule.
+var rulesBySlug = sync.OnceValue(func() map[string]*finding.Rule {
+	rules := map[string]*finding.Rule{}
+	for _, rule := range finding.Rules() {
+		rules[rule.Slug] = rule
+	}
+	return rules
+})
+
+// ruleOf returns the rule of f. A rule that is not registered has no causes or effects.
+func ruleOf(f finding.Finding) *finding.Rule {
+	if rule := rulesBySlug()[f.Rule]; rule != nil {
+		return rule
+	}
+	return &finding.Rule{Slug: f.Rule}
+}
+
+// impactRank orders findings that are equally urgent. An error in a node's files precedes an outage,
+// which it usually causes.
+var impactRank = map[finding.Impact]int{
+	finding.MetadataLoss: 0, finding.Danger: 1, finding.Latent: 1, finding.Outage: 2, finding.Degraded: 3,
+}
+
+// compare is the order of a report. The first finding is the most likely cause.
+func (a causeAnalysis) compare(x, y finding.Finding) int {
+	hasCauses := func(f finding.Finding) bool {
+		causes := ruleOf(f).Causes
+		return len(causes.InCluster)+len(causes.OnNode) > 0 || causes.AnyError != finding.OfNoNode
+	}
 	return cmp.Or(
-		cmp.Compare(y.Severity, x.Severity),
-		cmp.Compare(a.rank(x), a.rank(y)),
+		cmp.Compare(urgency(y), urgency(x)),
+		sliceutil.CompareTrueFirst(x.IsFault(), y.IsFault()),
+		sliceutil.CompareTrueFirst(x.IsCause(), y.IsCause()),
+		cmp.Compare(impactRank[x.Impact], impactRank[y.Impact]),
+		sliceutil.CompareTrueFirst(!hasCauses(x), !hasCauses(y)),
+		sliceutil.CompareTrueFirst(x.Impact == finding.Danger, y.Impact == finding.Danger),
+		sliceutil.CompareTrueFirst(a.isRejectedConfig(x), a.isRejectedConfig(y)),
+
+		// The log of a running node mostly reports failed connections to the nodes that are stopped.
+		sliceutil.CompareTrueFirst(needsStart(x), needsStart(y)),
+
 		cmp.Compare(x.File, y.File),
 		cmp.Compare(x.Rule, y.Rule),
+
+		// Of two copies of a finding, the more precise one comes first.
 		sliceutil.CompareTrueFirst(x.Line > 0, y.Line > 0),
 		sliceutil.CompareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
 	)
 }
 
-// rank returns the position of a finding in the order from root causes to symptoms.
-func (a causeAnalysis) rank(f finding.Finding) int {
-	const firstRootCauseRank = 0
-	unlistedRank := len(rootCauseRules)
-	firstSymptomRank := unlistedRank + 1
-
-	// Many healthy nodes keep logging some warning.
-	if check.HasRule(f, repeatedLogMessage) && isUnknownMessage(f) {
-		return firstSymptomRank + len(symptomRules)
+// urgency returns the severity by which f is sorted. A repaired pod or service starts by itself, so
+// a suspected loss of the metadata must be read before the fix of any error.
+func urgency(f finding.Finding) finding.Severity {
+	if f.Severity == finding.Warning && f.Impact == finding.MetadataLoss {
+		return finding.Error
 	}
+	return f.Severity
+}
 
-	// The empty disks must not be repaired one by one.
-	if check.HasRule(f, start.NoLeader) && start.PlansRecovery(f) {
-		return unlistedRank - 1
-	}
-
-	isRuleOfFinding := func(rule *finding.Rule) bool { return check.HasRule(f, rule) }
-	if index := slices.IndexFunc(rootCauseRules, isRuleOfFinding); index >= 0 {
-		return firstRootCauseRank + index
-	}
-	if index := slices.IndexFunc(symptomRules, isRuleOfFinding); index >= 0 {
-		return firstSymptomRank + index
-	}
-
-	// A rejected configuration file is a root cause, because Kafka does not touch a disk
-	// until it has accepted the configuration.
+// isRejectedConfig reports whether f is about a configuration file that Kafka rejects. Kafka
+// does not touch a disk until it has accepted the file.
+func (a causeAnalysis) isRejectedConfig(f finding.Finding) bool {
 	owner := a.ownerOf(f)
-	isConfigRejected := owner != nil && owner.Config.Known() && owner.Config.Value.Refusal != nil
-	if isConfigRejected && f.File == owner.Settings().File {
-		return firstRootCauseRank
+	isRejected := owner != nil && owner.Config.Known() && owner.Config.Value.Refusal != nil
+	return isRejected && f.File == owner.Settings().File
+}
+
+// group sorts findings, and moves each finding that another one explains into that finding's Related
+// list. It drops a finding that is a less precise copy of another. A cause takes over the prohibitions
+// of the errors among its effects.
+func (a causeAnalysis) group(findings []finding.Finding) []finding.Finding {
+	var sorted []finding.Finding
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), a.compare) {
+		if !slices.ContainsFunc(sorted, func(other finding.Finding) bool { return isLessPreciseCopy(f, other) }) {
+			sorted = append(sorted, f)
+		}
 	}
-	return unlistedRank
+
+	roots := a.findRoots(sorted)
+	grouped := slices.Clone(sorted)
+	for i, effect := range sorted {
+		if root := roots[i]; root != i {
+			grouped[root] = a.withEffect(grouped[root], effect)
+		}
+	}
+
+	causes := []finding.Finding{}
+	for i, f := range grouped {
+		if roots[i] == i {
+			causes = append(causes, f)
+		}
+	}
+	return causes
+}
+
+// findRoots returns for each of the sorted findings the index of the finding under which it is listed,
+// or else its own index.
+func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
+	const unvisited, visiting = -1, -2
+	roots := slices.Repeat([]int{unvisited}, len(findings))
+
+	var rootOf func(i int) int
+	rootOf = func(i int) int {
+		if roots[i] != unvisited {
+			return roots[i]
+		}
+		roots[i] = visiting
+
+		f := findings[i]
+		root := i
+		for j, cause := range findings {
+			isRepeated := j < i && a.repeats(cause, f)
+			if !isRepeated && !a.explains(cause, f) {
+				continue
+			}
+
+			// A finding with a fix of its own is hidden only by its direct cause. Two stopped
+			// controllers both need a start, although the missing leader explains each of them.
+			if found := rootOf(j); found == j || found != visiting && f.IsSymptom {
+				root = found
+				break
+			}
+		}
+		roots[i] = root
+		return root
+	}
+
+	for i := range findings {
+		rootOf(i)
+	}
+	return roots
+}
+
+// withEffect returns cause with effect in its Related list.
+func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding {
+	related := finding.Related{Place: effect.Place, Message: effect.MessageWithEvidence()}
+	if cause.Place == effect.Place {
+		related.Excerpt = "" // the cause already quotes this line
+	}
+
+	// The failed connections to a stopped node, and the quote of a failed write, add nothing to the cause.
+	owner := a.ownerOf(effect)
+	isObvious := owner != nil && owner.IsDown() && check.HasRule(effect, notReady, controllersUnavailable)
+	if isObvious || check.HasRule(effect, writesNotReplicated) {
+		related.Headline = effect.Message
+	}
+	cause.Related = slices.Concat(cause.Related, []finding.Related{related}, effect.Related)
+
+	// A mere precaution, such as keeping the remaining voters up, must yield to the cause's fix.
+	if effect.Severity == finding.Error {
+		cause.Fix = check.WithProhibitions(cause.Fix, effect.Forbids)
+	}
+	return cause
+}
+
+// explains reports whether f follows from cause, according to the declarations of their rules. A
+// cause is never less severe than its effect.
+func (a causeAnalysis) explains(cause, f finding.Finding) bool {
+	// A log that belongs to no known node has no cluster.
+	isOtherCluster := cause.Cluster != f.Cluster && f.Cluster != ""
+	if cause.Rule == f.Rule || cause.Severity < f.Severity || !cause.IsFault() || f.IsIndependent || isOtherCluster {
+		return false
+	}
+
+	causes := ruleOf(f).Causes
+	effects := ruleOf(cause).Effects
+	switch {
+	case check.HasRule(cause, causes.InCluster...) || check.HasRule(f, effects.InCluster...):
+		return true
+	case slices.Contains(effects.Keys, f.Key):
+		return true
+	case check.HasRule(cause, causes.OnNode...) || check.HasRule(f, effects.OnNode...):
+		hasSameID := cause.NodeID != nil && f.NodeID != nil && *cause.NodeID == *f.NodeID
+		return hasSameID || a.areOnSameNode(cause, f)
+	default:
+		return a.isErrorOf(causes.AnyError, cause, f)
+	}
+}
+
+// isErrorOf reports whether cause is an error in the files of a node that scope selects for f.
+func (a causeAnalysis) isErrorOf(scope finding.ErrorScope, cause, f finding.Finding) bool {
+	if scope == finding.OfNoNode || cause.Severity < finding.Error || cause.IsSymptom {
+		return false
+	}
+	isReversed := f.Severity == finding.Error && canFollow(ruleOf(cause), ruleOf(f))
+	if isReversed || ruleOf(cause).Effects.NotOfItsNode {
+		return false
+	}
+
+	if scope == finding.OfSameNode {
+		return a.areOnSameNode(cause, f)
+	}
+	node := a.nodeOf(cause)
+	return node != nil && node.Settings().IsController() &&
+		f.MayBeSameNode(finding.Subject{NodeID: &node.Settings().NodeID})
+}
+
+// canFollow reports whether the declared causes of rule lead to cause. The declarations have no
+// cycles, because the compiler rejects variables that refer to each other.
+func canFollow(rule, cause *finding.Rule) bool {
+	return slices.ContainsFunc(slices.Concat(rule.Causes.InCluster, rule.Causes.OnNode), func(r *finding.Rule) bool {
+		return r == cause || canFollow(r, cause)
+	})
+}
+
+// repeats reports whether two findings describe one fault, and can be printed as one.
+func (a causeAnalysis) repeats(x, y finding.Finding) bool {
+	// The linter finds these faults in the files, and another check finds them in the cluster.
+	if check.HasRule(x, tooFewBrokersRules...) && check.HasRule(y, tooFewBrokersRules...) {
+		return x.Key == y.Key && x.Cluster == y.Cluster
+	}
+	if x.Rule != y.Rule {
+		return false
+	}
+	if check.HasRule(x, &validate.ClusterIDDiffers.Rule) && a.areOnSameNode(x, y) {
+		return true
+	}
+
+	if isNodeSymptom(x) && isNodeSymptom(y) && *x.NodeID != *y.NodeID {
+		return false // mergeSharedSymptoms also counts the nodes in the headline
+	}
+
+	// A group shows only the severity and the fix of its first finding.
+	if x.Severity != y.Severity || !x.Fix.Equal(y.Fix) || !slices.Equal(x.Topics, y.Topics) {
+		return false
+	}
+
+	// One mistake in a configuration is often copied to every node, and every node finds the
+	// same problems of the quorum.
+	isSameKey := x.Key != "" && x.Key == y.Key
+	isSameQuorum := ruleOf(x).Causes.AnyError == finding.OfController && x.Cluster == y.Cluster
+	return x.File == y.File || a.areOnSameNode(x, y) || isSameKey || isSameQuorum
+}
+
+// isLessPreciseCopy reports whether a check has reported f, and the linter has reported the
+// same fault as other. Only the linter's findings have an excerpt.
+func isLessPreciseCopy(f, other finding.Finding) bool {
+	isLessPrecise := f.Excerpt == "" && other.Excerpt != "" && (f.Line == 0 || f.Line == other.Line)
+	mayBeSameKey := f.Key == "" || other.Key == "" || f.Key == other.Key
+	return f.Rule == other.Rule && f.File == other.File && isLessPrecise && mayBeSameKey
 }
 
 // ownerOf returns the node to which the file of a finding belongs, or nil. Nodes on different
@@ -123,49 +280,20 @@ func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
 	return first
 }
 
-// Explains reports whether f repeats cause or follows from it.
-func (a causeAnalysis) Explains(cause, f finding.Finding) bool {
-	// The linter finds these faults in the files, and another check finds them in the cluster.
-	if check.HasRule(cause, tooFewBrokersRules...) && check.HasRule(f, tooFewBrokersRules...) {
-		return cause.Key == f.Key && cause.Cluster == f.Cluster
+// nodeOf returns the owner of the file of f, unless f is about another node. The metadata log of one
+// node shows the faults of all nodes.
+func (a causeAnalysis) nodeOf(f finding.Finding) *collect.Node {
+	owner := a.ownerOf(f)
+	if owner == nil || f.NodeID != nil && owner.Settings().NodeID >= 0 && *f.NodeID != owner.Settings().NodeID {
+		return nil
 	}
-	if cause.Rule == f.Rule && check.HasRule(f, &validate.ClusterIDDiffers.Rule) && a.areOnSameNode(cause, f) {
-		return true
-	}
-
-	if cause.Rule == f.Rule {
-		return a.repeats(cause, f)
-	}
-
-	// The problems of a quorum are grouped by the file or address through which they were found,
-	// unless they concern different controllers.
-	if check.HasRule(cause, quorumRules...) && check.HasRule(f, quorumRules...) {
-		return cause.File == f.File && cause.MayBeSameNode(f.Subject)
-	}
-
-	// Even a suspected loss of the metadata must replace the advice to start a node.
-	isSerious := cause.Severity >= finding.Error || check.HasRule(cause, start.MetadataLost)
-	return observedFaultLeadsTo(cause, f) || isSerious && a.errorLeadsTo(cause, f)
+	return owner
 }
 
-// observedFaultLeadsTo reports whether f is a symptom of cause, which may be only a warning.
-func observedFaultLeadsTo(cause, f finding.Finding) bool {
-	// A log that belongs to no known node has no cluster.
-	if cause.Cluster != f.Cluster && f.Cluster != "" {
-		return false
-	}
-
-	switch {
-	case check.HasRule(f, writesNotReplicated):
-		// An error often has the unavailable replicas among its own symptoms.
-		isReplicaMissing := isReplicationFault(cause) || check.HasRule(cause, nodeDown, brokerDown, repeatedFencing)
-		return isReplicaMissing || cause.Severity >= finding.Error
-	case check.HasRule(f, ReplicasNotInSync, repeatedISRChanges) && f.Key != throttleKey:
-		isSameBroker := cause.NodeID != nil && f.NodeID != nil && *cause.NodeID == *f.NodeID
-		return isSameBroker && check.HasRule(cause, repeatedFencing, repeatedISRChanges)
-	default:
-		return false
-	}
+// areOnSameNode reports whether two findings are about the files of one node.
+func (a causeAnalysis) areOnSameNode(x, y finding.Finding) bool {
+	node := a.nodeOf(x)
+	return node != nil && node == a.nodeOf(y)
 }
 
 // postponeRepairs makes the other errors of a node wait if the node has lost the last in-sync replica
@@ -179,7 +307,8 @@ func (a causeAnalysis) postponeRepairs(findings []finding.Finding, inPods bool) 
 	for i, f := range findings {
 		loss, isAffected := sliceutil.Find(losses, func(loss finding.Finding) bool { return a.areOnSameNode(loss, f) })
 		// The loss may only be resolvable once the quorum is back.
-		if !isAffected || f.Severity < finding.Error || isLoss(f) || check.HasRule(f, quorumRules...) {
+		isAboutQuorum := ruleOf(f).Causes.AnyError == finding.OfController
+		if !isAffected || f.Severity < finding.Error || isLoss(f) || isAboutQuorum {
 			continue
 		}
 
@@ -197,166 +326,4 @@ func (a causeAnalysis) postponeRepairs(findings []finding.Finding, inPods bool) 
 			})
 		}
 	}
-}
-
-// briefEffects returns the headlines of the findings that a stopped node always has, by their full
-// messages. Their evidence lists failed connections, which add nothing once the cause is known.
-func (a causeAnalysis) briefEffects(findings []finding.Finding) map[string]string {
-	headlines := map[string]string{}
-	for _, f := range findings {
-		if !check.HasRule(f, notReady, controllersUnavailable) {
-			continue
-		}
-		if owner := a.ownerOf(f); owner != nil && owner.IsDown() {
-			headlines[f.MessageWithEvidence()] = f.Message
-		}
-	}
-	return headlines
-}
-
-// promoteSuspectedLoss moves a warning about lost metadata to the position that it would have as an
-// error. A repaired pod starts by itself, so the user must read the warning before any such fix.
-//
-// The findings must already be grouped, or else the warning would absorb errors as its effects.
-func (a causeAnalysis) promoteSuspectedLoss(findings []finding.Finding) {
-	promote := func(f finding.Finding) finding.Finding {
-		if f.Severity == finding.Warning && check.HasRule(f, start.MetadataLost) {
-			f.Severity = finding.Error
-		}
-		return f
-	}
-	slices.SortStableFunc(findings, func(x, y finding.Finding) int { return a.Compare(promote(x), promote(y)) })
-}
-
-// repeats reports whether two findings of one rule can be printed as one. A group shows only
-// the severity and the fix of its first finding, so these must be the same.
-func (a causeAnalysis) repeats(x, y finding.Finding) bool {
-	hidesNothing := x.Severity == y.Severity && x.Fix.Equal(y.Fix)
-	if isNodeSymptom(x) && isNodeSymptom(y) && *x.NodeID != *y.NodeID {
-		return false // mergeSharedSymptoms also counts the nodes in the headline
-	}
-	if !hidesNothing || !slices.Equal(x.Topics, y.Topics) {
-		return false
-	}
-
-	// One mistake in a configuration is often copied to every node, and every node finds the
-	// same problems of the quorum.
-	isSameKey := x.Key != "" && x.Key == y.Key
-	isSameQuorum := check.HasRule(x, quorumRules...) && x.Cluster == y.Cluster
-	return x.File == y.File || a.areOnSameNode(x, y) || isSameKey || isSameQuorum
-}
-
-// areOnSameNode reports whether the files of two findings belong to one node.
-func (a causeAnalysis) areOnSameNode(x, y finding.Finding) bool {
-	owner := a.ownerOf(x)
-	return owner != nil && owner == a.ownerOf(y)
-}
-
-// errorLeadsTo reports whether f is a symptom of cause, which is an error. It handles the
-// causes that need special treatment, and leaves the others to isUsualCause.
-func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
-	inSameCluster := cause.Cluster == f.Cluster
-
-	switch {
-	case check.HasRule(cause, disks.LastReplica) && a.areOnSameNode(cause, f):
-		// The empty directory is the lost disk, and must not be formatted yet. The node's other
-		// faults keep their own fixes, up to the step that would start the node.
-		return check.HasRule(f, loading.NotFormatted) || a.isUsualCause(cause, f)
-	case check.HasRule(cause, NodeRunsTwice):
-		return false // its file is that of the node whose log was read
-	case check.HasRule(cause, quorum.TwoLeaders):
-		// Each leader considers the other side's brokers to be down. Correcting the voters on
-		// one side without the advice of cause could lose the wrong side's metadata.
-		isEffect := check.HasRule(f, nodeDown, brokerDown, ReplicasNotInSync, partitionUnavailable, notReady) ||
-			check.HasRule(f, nodeLog) || check.HasRule(f, tooFewBrokersRules...)
-		return inSameCluster && (isEffect || f.Key == start.VotersKey)
-	case check.HasRule(cause, strimziClusterID):
-		isEffect := check.HasRule(f, podNotReady, strimziCondition, controllersUnavailable) && f.Severity > finding.Info
-		isSameExit := check.HasRule(f, podFailed, nodeStopped) &&
-			clusterIDMismatch().MatchString(f.MessageWithEvidence())
-		return isEffect || isSameExit
-	case check.HasRule(f, start.StaleLeader) && metalog.ParseName(f.File).Kind == metalog.Segment:
-		return false // a damaged segment is a fault of its own
-	case check.HasRule(cause, loading.VotersChanged) && check.HasRule(f, start.StaleLeader, start.MetadataLost):
-		return inSameCluster
-	case check.HasRule(cause, start.MetadataLost):
-		// The usual fix for a node that is down is to start it, which would destroy its copy.
-		isEffect := check.HasRule(f, start.StrayReplica, replicasDiffer, notReady, nodeStopped, nodeLog,
-			repeatedLogMessage, nodeDown, brokerDown, controllersUnavailable, podNotReady,
-			start.QuorumStateContradicts) ||
-			check.HasRule(f, quorum.Rules...) || check.HasRule(f, tooFewBrokersRules...)
-		return inSameCluster && isEffect
-	case check.HasRule(cause, brokersLockedOut):
-		isEffect := check.HasRule(f, &validate.NotAuthorized.Rule, nodeLog, notReady, nodeDown, brokerDown,
-			ReplicasNotInSync, partitionUnavailable)
-		return isEffect && inSameCluster
-	case check.HasRule(cause, blockingValue) && check.HasRule(f, controllersUnavailable):
-		// The missing leader remains a finding, so that it groups the symptoms of the other nodes.
-		return false
-	case check.HasRule(f, connectionRejected):
-		// The files of both sides give a more precise finding.
-		return inSameCluster && check.HasRule(cause, start.Certificate)
-	case check.HasRule(cause, leaderUnreachable, connectionRejected) && check.HasRule(f, ReplicasNotInSync):
-		return inSameCluster
-	case check.HasRule(cause, &validate.AdvertisedCollision.Rule) && check.HasRule(f, ReplicasNotInSync):
-		// The followers connect to the wrong leader, as the clients do.
-		return inSameCluster
-	case check.HasRule(cause, replicationRules...) && check.HasRule(f, ReplicasNotInSync, leaderUnreachable):
-		return inSameCluster
-	case check.HasRule(cause, controllerAddressUnusable):
-		// A broker that cannot reach the leader is fenced, although it is running.
-		return inSameCluster && check.HasRule(f, brokerDown, partitionUnavailable, notReady, controllersUnavailable)
-	case check.HasRule(cause, advertisedHostUnknown):
-		// The name may fail only on this machine, so it must not hide another finding.
-		return false
-	default:
-		return a.isUsualCause(cause, f)
-	}
-}
-
-// isUsualCause reports whether cause is one of the errors that usually lead to findings
-// with the rule of f.
-func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
-	failedNode := a.ownerOf(cause) // not nil if onSameNode is true
-	onSameNode := a.areOnSameNode(cause, f)
-	inSameCluster := cause.Cluster == f.Cluster
-
-	switch {
-	case check.HasRule(f, quorumRules...):
-		isController := failedNode != nil && failedNode.Settings().IsController()
-		return isController && f.MayBeSameNode(finding.Subject{NodeID: &failedNode.Settings().NodeID})
-	case check.HasRule(f, ReplicasNotInSync):
-		isLoginRefused := check.HasRule(cause, start.BrokerLoginRefused) && inSameCluster
-		return onSameNode || isLoginRefused
-	case check.HasRule(f, start.StrayReplica):
-		return onSameNode && check.HasRule(cause, start.StaleLeader)
-	case check.HasRule(f, brokerUnregistered):
-		return check.HasRule(cause, start.StaleLeader)
-	case check.HasRule(f, partitionUnavailable):
-		isNodeDown := failedNode != nil && failedNode.IsDown()
-		isBrokerFailure := check.HasRule(cause, nodeDown, brokerDown) || isNodeDown
-		lostItsBroker := isBrokerFailure && inSameCluster
-		return check.HasRule(cause, start.StaleLeader) || lostItsBroker
-	case check.HasRule(f, nodeStopped, advertisedAddress):
-		return onSameNode
-	case check.HasRule(f, nodeLog, repeatedLogMessage, loggedFault, notReady):
-		isLeaderless := check.HasRule(cause, leaderlessRules...) && inSameCluster
-		return onSameNode || isLeaderless
-	case check.HasRule(f, nodeDown, brokerDown):
-		isSameBroker := onSameNode && f.File == failedNode.Settings().File
-		return isSameBroker || check.HasRule(cause, advertisedAddress, start.StaleLeader)
-	default:
-		return false
-	}
-}
-
-// isReplicationFault reports whether f is about replicas that are unavailable or do not catch up.
-func isReplicationFault(f finding.Finding) bool {
-	return check.HasRule(f, ReplicasNotInSync, repeatedISRChanges, partitionUnavailable, stalledReassignment)
-}
-
-// isBrokerFault reports whether f is about a broker that does not work, or about its replicas.
-func isBrokerFault(f finding.Finding) bool {
-	return isReplicationFault(f) || check.HasRule(f, nodeDown, brokerDown, brokerBehind, notReady, nodeLog,
-		advertisedAddress, leaderUnreachable, repeatedLogMessage, loggedFault, writesNotReplicated)
 }

@@ -71,7 +71,7 @@ func TestGroupByCause(t *testing.T) {
 				with(newFinding(start.FileOwner, finding.Error, "a"), sameWhy),
 				with(newFinding(start.Certificate, finding.Error, "a"), sameWhy),
 			},
-			want: []string{start.FileOwner.Slug + " in a", start.Certificate.Slug + " in a"},
+			want: []string{start.Certificate.Slug + " in a", start.FileOwner.Slug + " in a"},
 		},
 		{
 			name: "a repetition is grouped only if it has the same fix",
@@ -88,7 +88,7 @@ func TestGroupByCause(t *testing.T) {
 				with(newFinding(quorum.Rules[1], finding.Warning, "a"), onNode(1)),
 				with(newFinding(quorum.Rules[2], finding.Warning, "a"), onNode(2)),
 			},
-			want: []string{quorum.Rules[1].Slug + " in a", quorum.Rules[2].Slug + " in a"},
+			want: []string{quorum.Rules[2].Slug + " in a", quorum.Rules[1].Slug + " in a"},
 		},
 		{
 			name: "the linter's finding replaces only a finding about the same key",
@@ -116,19 +116,35 @@ func TestGroupByCause(t *testing.T) {
 			},
 		},
 		{
-			name: "a warning explains nothing",
+			name: "a warning explains no error",
 			findings: []finding.Finding{
-				newFinding(notReady, finding.Warning, "a"),
+				newFinding(notReady, finding.Error, "a"),
 				newFinding(controllersUnavailable, finding.Warning, "b"),
 			},
-			want: []string{"quorum-unavailable in b", "node-not-ready in a"},
+			want: []string{"node-not-ready in a", "quorum-unavailable in b"},
+		},
+		{
+			name: "a symptom follows its cause into a group, but a finding with its own fix does not",
+			findings: []finding.Finding{
+				newFinding(partitionUnavailable, finding.Error, "a"),
+				newFinding(brokerDown, finding.Error, "b"),
+				newFinding(advertisedAddress, finding.Error, "c"),
+				newFinding(loggedFault, finding.Error, "d"),
+				newFinding(controllersUnavailable, finding.Error, "e"),
+				newFinding(strimziClusterID, finding.Error, "f"),
+			},
+			want: []string{
+				"strimzi-cluster-id-differs in f", "  quorum-unavailable in e",
+				"advertised-address-unreachable in c", "  broker-down in b", "  partition-unavailable in a",
+				"server-log-lasting-fault in d",
+			},
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var got []string
-			for _, cause := range check.GroupByCause(test.findings, causeAnalysis{}) {
+			for _, cause := range (causeAnalysis{}).group(test.findings) {
 				got = append(got, cause.Message)
 				for _, effect := range cause.Related {
 					got = append(got, "  "+effect.Message)
@@ -162,12 +178,12 @@ func TestConclusion(t *testing.T) {
 			want:     []string{"The cause was not found. Main symptom: quorum-unavailable"},
 		},
 		{
-			findings: []finding.Finding{at(serviceMissing), at(controllersUnavailable), at(disks.LastReplica)},
-			want:     []string{"Most likely cause: service-missing", "Greatest danger: last-replica-lost"},
+			findings: []finding.Finding{at(serviceMissing), at(controllersUnavailable), at(start.StrayReplica)},
+			want:     []string{"Most likely cause: service-missing", "Greatest danger: stray-replica"},
 		},
 	}
 	for _, test := range tests {
-		moveCauseFirst(test.findings)
+		slices.SortStableFunc(test.findings, causeAnalysis{}.compare)
 		diagnosis := Diagnosis{Report: finding.Report{Findings: test.findings}}
 		if got := diagnosis.Conclusion(); !slices.Equal(got, test.want) {
 			t.Errorf("Conclusion() of %v = %q, want %q", test.findings, got, test.want)
@@ -185,7 +201,7 @@ func TestClusterIDOfNodeIsReportedOnce(t *testing.T) {
 	observed.Fix = finding.Advice("Mount the correct disk.")
 	linted := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data/meta.properties"}, "linted")
 
-	got := check.GroupByCause([]finding.Finding{linted, observed}, causeAnalysis{nodes: []*collect.Node{n}})
+	got := (causeAnalysis{nodes: []*collect.Node{n}}).group([]finding.Finding{linted, observed})
 	if len(got) != 1 || got[0].Message != "observed" {
 		t.Errorf("GroupByCause() = %v, want only the observed finding", got)
 	}
@@ -197,11 +213,11 @@ func TestFaultNextToLastReplicaKeepsItsFix(t *testing.T) {
 	n := &collect.Node{Config: collect.Observe(settings), Directories: []*collect.Directory{{Path: "/data"}}}
 	analysis := causeAnalysis{nodes: []*collect.Node{n}}
 
-	got := check.GroupByCause([]finding.Finding{
+	got := analysis.group([]finding.Finding{
 		start.Certificate.At(finding.Place{File: "a"}, "expired"),
 		loading.NotFormatted.At(finding.Place{File: "/data"}, "empty"),
 		disks.LastReplica.At(finding.Place{File: "a"}, "lost"),
-	}, analysis)
+	})
 
 	if len(got) != 2 || got[0].Message != "lost" || len(got[0].Related) != 1 {
 		t.Fatalf("findings = %v, want the loss with the empty directory, and then the certificate", got)
@@ -220,7 +236,8 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 		return f
 	}
 	unknown := at(repeatedLogMessage, "1.log")
-	unknown.Why = unknownMessage
+	unknown.IsSymptom = true
+	unknown.Impact = finding.Latent
 	collision := at(&validate.AdvertisedCollision.Rule, "node1")
 	collision.Severity = finding.Error
 
@@ -252,7 +269,7 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 	}
 	for _, test := range tests {
 		var got []string
-		for _, f := range check.GroupByCause(mergeLoggedWarnings(test.findings), causeAnalysis{}) {
+		for _, f := range (causeAnalysis{}).group(mergeLoggedWarnings(test.findings)) {
 			got = append(got, f.Rule)
 		}
 		if !slices.Equal(got, test.want) {
@@ -300,13 +317,20 @@ func TestStoppedControllerPrecedesLogsOfOtherNodes(t *testing.T) {
 	analysis := causeAnalysis{nodes: []*collect.Node{broker, controller}}
 
 	stopped := notReady.At(finding.Place{File: "controller"}, "stopped")
+	stopped.IsSymptom = false
 	stopped.Fix = finding.Advice("Start node 1.").Does(finding.Start(1))
 
-	for log, want := range map[string]string{"broker.log": "stopped", "unknown.log": "logged"} {
-		findings := []finding.Finding{nodeLog.At(finding.Place{File: log}, "logged"), stopped}
-		analysis.moveStoppedControllerFirst(findings)
-		if got := findings[0].Message; got != want {
-			t.Errorf("with %s, the first finding is %q, want %q", log, got, want)
+	for owner, want := range map[string]string{"node 4": "stopped", "": "logged"} {
+		log := &collect.ServerLog{Path: "unknown.log"}
+		if owner != "" {
+			log = broker.ServerLog
+		}
+		log.Errors = collect.Observe([]collect.LogError{{Headline: "logged", Cause: "A cause."}})
+		logCheck := &check.Check{Cluster: func(p *check.Pass) { reportLogErrors(p, nodeLog, log, owner) }}
+		logged := check.Run(&collect.Cluster{}, check.Suite{Health: check.List{logCheck}}).Findings[0]
+
+		if got := analysis.group([]finding.Finding{logged, stopped})[0].Message; got != want {
+			t.Errorf("with %s, the first finding is %q, want %q", log.Path, got, want)
 		}
 	}
 }

@@ -19,11 +19,18 @@ import (
 )
 
 var controllersUnavailable = finding.Register(finding.Rule{
-	Slug:     "quorum-unavailable",
-	Severity: finding.Error,
-	What:     "The controller quorum has no leader, or some controllers are unreachable or lagging.",
-	Why:      "Without a leader, metadata cannot change and brokers cannot start.",
-	Fix:      "Start the controllers that are down.\nRun 'kraftctl quorum status' to see the state of each controller.",
+	Slug:      "quorum-unavailable",
+	Severity:  finding.Error,
+	Impact:    finding.Outage,
+	IsSymptom: true,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{start.MetadataLost, strimziClusterID, controllerAddressUnusable},
+		AnyError:  finding.OfController,
+	},
+	Effects: finding.Effects{InCluster: quorum.Rules},
+	What:    "The controller quorum has no leader, or some controllers are unreachable or lagging.",
+	Why:     "Without a leader, metadata cannot change and brokers cannot start.",
+	Fix:     "Start the controllers that are down.\nRun 'kraftctl quorum status' to see the state of each controller.",
 })
 
 var brokerForController = finding.Register(finding.Rule{
@@ -126,6 +133,7 @@ func checkControllersRespond(p *check.Pass) {
 				"%s cannot authenticate to the controllers", client.Title())
 			f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
 			f.Key = "sasl.jaas.config"
+			f.IsSymptom = false
 			f.Fix = finding.Advice(text.Sentence(reason.Hint))
 			p.Report(f.WithEvidence(reason.Message))
 		case reason.Cause == collect.NoLeader || isConnectionClosed:
@@ -195,8 +203,9 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 		f.Fix = startControllersFix(down, others, reason.Hint)
 	}
 
-	// A finding with a key has a more likely cause than lost disks.
-	if f.Key == "" {
+	// A setting that is known to be wrong is a more likely cause than lost disks.
+	f.IsSymptom = f.Key == ""
+	if f.IsSymptom {
 		f = withSuspectedLoss(p, f)
 	}
 
@@ -308,6 +317,12 @@ func reportBrokerListeners(p *check.Pass, query *collect.QuorumQuery, brokers ..
 		}
 		p.Report(f)
 	}
+}
+
+// hasTwoLeaders reports whether a probe has found another quorum leader in the same cluster.
+func hasTwoLeaders(p *check.Pass) bool {
+	leader := p.Cluster.LeaderQuery()
+	return leader != nil && leader.Probes.Rival(leader.Status.Value) != nil
 }
 
 // checkQuorumHealth reports the problems that the leader's view of the quorum shows, such

@@ -25,8 +25,8 @@ var areas = []finding.Area{
 type Diagnosis struct {
 	Version int `json:"version"`
 
-	// The findings are sorted by severity, and then with each cause before its effects. If there
-	// are pods, a suspected loss of the metadata is sorted like an error. The cause is always first.
+	// The findings are sorted by severity, and then with causes before symptoms and advice. A
+	// suspected loss of the metadata is sorted like an error.
 	finding.Report
 
 	// Timeline lists the latest events of a cluster that has a fault, or that is running and looks
@@ -45,9 +45,6 @@ type Diagnosis struct {
 	NeedsSecondLook bool `json:"-"`
 
 	hazardRules []string // the rules of the findings that predict irreversible harm
-
-	// briefEffects maps the full messages of some related findings to their headlines.
-	briefEffects map[string]string
 }
 
 // Diagnose runs the checks of doctor on each cluster, and combines the results.
@@ -98,16 +95,10 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	adviseForPods(diagnosis.Findings, pods)
 	adviseForStrimzi(diagnosis.Findings, pods)
 	analysis := causeAnalysis{nodes: nodes}
-	diagnosis.briefEffects = analysis.briefEffects(diagnosis.Findings)
-	diagnosis.Findings = check.GroupByCause(mergeLoggedWarnings(diagnosis.Findings), analysis)
-	diagnosis.Findings = mergeSharedSymptoms(diagnosis.Findings)
-	if len(pods) > 0 {
-		analysis.promoteSuspectedLoss(diagnosis.Findings)
-	}
+	diagnosis.Findings = mergeSharedSymptoms(analysis.group(mergeLoggedWarnings(diagnosis.Findings)))
+
+	// From here on, only the fixes change, and a finding moves only if it prohibits an earlier fix.
 	analysis.postponeRepairs(diagnosis.Findings, len(pods) > 0)
-	moveCauseFirst(diagnosis.Findings)
-	analysis.moveStoppedControllerFirst(diagnosis.Findings)
-	moveLostMajorityFirst(diagnosis.Findings)
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings)
 	for _, guard := range guards {
 		guard.apply(diagnosis.Findings)

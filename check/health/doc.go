@@ -1,15 +1,15 @@
 // Package health examines what is wrong with running or stopped nodes now.
 //
 // Its [Checks] run after those of package start, which simulate the start of the nodes that
-// are not ready, and can build on their findings. [Diagnose] runs all of them on each
-// cluster, and groups each finding under the finding that causes it.
+// are not ready. They have no order, and cannot see each other's findings. [Diagnose] runs
+// them on each cluster, and groups each finding under the finding that causes it.
 //
 // # Where to start reading
 //
-// Read [Diagnose] in diagnose.go, list.go for the registration of checks, and clock.go as an
-// example of a check. Three files then turn the findings into a diagnosis: causes.go links
-// symptoms to causes, merging.go combines repeated findings, and conclusion.go chooses what
-// the report emphasizes.
+// Read [Diagnose] in diagnose.go, list.go for the list of checks, and clock.go as an example
+// of a check. Three files then turn the findings into a diagnosis: causes.go groups and sorts
+// them as their rules declare, merging.go combines repeated findings, and conclusion.go
+// chooses what the report emphasizes.
 //
 // Most other files have the checks of one subject. The larger subjects start here:
 //

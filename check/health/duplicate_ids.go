@@ -14,6 +14,9 @@ import (
 var NodeRunsTwice = finding.Register(finding.Rule{
 	Slug:     "node-runs-twice",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
+	// The file of a finding is that of the node whose log was read.
+	Effects: finding.Effects{NotOfItsNode: true},
 	What: "Two processes have overwritten each other's registration for one node ID, as when the old machine of a " +
 		"replaced node is started again. The finding is a warning once that has not happened for a minute, and is " +
 		"informational after an hour. For files, the times are measured from the end of the metadata log.",

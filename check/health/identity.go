@@ -24,6 +24,7 @@ import (
 var controllerUnregistered = finding.Register(finding.Rule{
 	Slug:     "controller-registration-missing",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "A controller replicates the metadata log but has not registered, although metadata.version is 3.7 or " +
 		"later. A controller may not try again after its first attempt has timed out.",
 	Why: "The cluster does not know the controller's endpoints and supported versions. Feature upgrades and " +
@@ -34,6 +35,7 @@ var controllerUnregistered = finding.Register(finding.Rule{
 var partitionRecreated = finding.Register(finding.Rule{
 	Slug:     "partition-recreated",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "A broker registered without a log directory that had the last in-sync replica of a partition, and " +
 		"reported that replica in another directory. After an hour, the finding is only informational.",
 	Why: "Unless the files were moved by hand, Kafka started each partition again at offset 0. The earlier " +
@@ -178,13 +180,11 @@ func checkSharedHistory(p *check.Pass) {
 	}
 
 	// Two leaders, and these predictions, have findings that know which side is wrong.
-	leader := p.Cluster.LeaderQuery()
-	hasTwoLeaders := leader != nil && leader.Probes.Rival(leader.Status.Value) != nil
 	isPredicted := slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
 		isAboutHistory := check.HasRule(f, start.MetadataLost, start.StaleLeader, &validate.ClusterIDDiffers.Rule)
 		return f.Severity == finding.Error && (isAboutHistory || f.Key == start.VotersKey)
 	})
-	if hasTwoLeaders || isPredicted {
+	if hasTwoLeaders(p) || isPredicted {
 		return
 	}
 

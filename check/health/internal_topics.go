@@ -58,6 +58,10 @@ var internalTopics = []struct {
 // checkInternalTopics reports an internal topic that does not exist yet and cannot be
 // created, because its replication factor exceeds the number of brokers.
 func checkInternalTopics(p *check.Pass) {
+	if hasTwoLeaders(p) {
+		return // each leader knows only some of the brokers
+	}
+
 	metadata, _ := p.ObservedMetadata()
 	if metadata == nil || len(metadata.Brokers) == 0 {
 		return

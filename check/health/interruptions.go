@@ -18,8 +18,10 @@ import (
 )
 
 var repeatedElections = finding.Register(finding.Rule{
-	Slug:     "repeated-elections",
-	Severity: finding.Warning,
+	Slug:      "repeated-elections",
+	Severity:  finding.Warning,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
 	What: "The controllers held at least 4 elections in the last hour, and the latest was in the last 15 minutes. " +
 		"An election that a restart of the active controller caused does not count. For files, the times are " +
 		"measured from the end of the metadata log.",
@@ -30,8 +32,10 @@ var repeatedElections = finding.Register(finding.Rule{
 })
 
 var repeatedFencing = finding.Register(finding.Rule{
-	Slug:     "repeated-fencing",
-	Severity: finding.Warning,
+	Slug:      "repeated-fencing",
+	Severity:  finding.Warning,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
 	What: "A broker was fenced at least 3 times in the last hour without a controlled shutdown, most recently in " +
 		"the last 15 minutes. Crashes count, and so do pauses. Kafka does not record the controlled shutdown of a " +
 		"broker that leads no partitions, so such a restart counts only if it follows a crash or is too quick for " +
@@ -43,8 +47,11 @@ var repeatedFencing = finding.Register(finding.Rule{
 })
 
 var repeatedISRChanges = finding.Register(finding.Rule{
-	Slug:     "repeated-isr-changes",
-	Severity: finding.Warning,
+	Slug:      "repeated-isr-changes",
+	Severity:  finding.Warning,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
+	Causes:    finding.Causes{OnNode: []*finding.Rule{repeatedFencing}},
 	What: "A running broker left and rejoined the ISR at least 3 times in the last hour, most recently in the last " +
 		"15 minutes. Restarts, fencing and reassignments do not count. For files, the times are measured from the " +
 		"end of the metadata log.",

@@ -41,6 +41,8 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 			f.Message += ", possibly due to a leftover throttle"
 			f.Why = "A replication throttle is still set, although no reassignment is in progress."
 			f.Key = throttleKey
+			f.IsSymptom = false
+			f.IsIndependent = true
 			f.Fix = finding.Advice("Remove the replication throttle.").Run(removeThrottle)
 		case local != nil && local.Facts.ServerLog != nil:
 			reportLogErrors(p, nodeLog, local.Facts.ServerLog, local.Title())

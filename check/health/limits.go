@@ -20,6 +20,7 @@ import (
 var blockingValue = finding.Register(finding.Rule{
 	Slug:     "value-blocks-clients",
 	Severity: finding.Error,
+	Impact:   finding.Outage,
 	What: "A config or a quota of a running cluster is so low that clients cannot work normally, such as " +
 		"message.max.bytes=10. If some clients may still work, the finding is a warning instead of an error.",
 	Why: "Kafka accepts the value and the cluster looks healthy, but clients fail, stall or lose records.",
@@ -122,6 +123,7 @@ func isConnectionLimitOf(n *check.Node, stored storedValue, metadata *image.Imag
 func connectionsUsedUp(n *check.Node, f finding.Finding) finding.Finding {
 	f.Place = n.Place()
 	f.Severity = finding.Error
+	f.Impact = finding.Latent // like an error in the node's files, it keeps the node from working
 	f.Why = "A node that has reached the limit stops responding to new connections."
 
 	// The limit also applies to the controller listener of a combined node. The connections of

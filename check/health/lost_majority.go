@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -86,17 +85,6 @@ func votersWithLeader(p *check.Pass) []int32 {
 		return census.Voters
 	}
 	return nil
-}
-
-// moveLostMajorityFirst puts the finding that leads to a recovery before one about empty replicas, which
-// the same lost disks cause. The fix of that finding cannot work without a leader.
-func moveLostMajorityFirst(findings []finding.Finding) {
-	i := slices.IndexFunc(findings, func(f finding.Finding) bool {
-		return f.Severity == finding.Error && check.HasRule(f, start.NoLeader) && start.PlansRecovery(f)
-	})
-	if i > 0 && check.HasRule(findings[0], disks.LastReplica) {
-		moveToFront(findings, i)
-	}
 }
 
 // takeCensus counts the voters, and decides whether they have a leader.
@@ -179,6 +167,7 @@ func checkMajoritySurvives(p *check.Pass) {
 			f = f.WithEvidence(text.CountWithVerb("host", p.Cluster.Access.UnreachableHosts) + " unreachable over SSH")
 		}
 		f = f.WithEvidence("the disks of " + text.Nodes("controller", census.Unseen) + " were not examined")
+		f.Impact = finding.MetadataLoss
 		f.File = p.Cluster.NodeWithNewestLog().MetadataLogPath()
 		f.Fix = forbidNewDisks(census).Thenf("Start the controllers that still have their disks.").
 			Does(finding.StartOthers(census.Empty...)).Then(recovery)

@@ -3,7 +3,6 @@ package health
 import (
 	"testing"
 
-	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -15,7 +14,7 @@ func TestLostMetadataReplacesTheFixOfAQuorumStateConflict(t *testing.T) {
 	conflict := start.QuorumStateContradicts.At(finding.Place{File: "quorum-state"}, "conflict")
 	loss := start.MetadataLost.At(finding.Place{File: "pod"}, "loss")
 
-	got := check.GroupByCause([]finding.Finding{conflict, loss}, causeAnalysis{})
+	got := (causeAnalysis{}).group([]finding.Finding{conflict, loss})
 	if len(got) != 1 || got[0].Rule != loss.Rule || len(got[0].Related) != 1 {
 		t.Errorf("got findings %+v, want only the loss, with the conflict as its symptom", got)
 	}

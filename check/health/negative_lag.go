@@ -15,6 +15,7 @@ import (
 var negativeLag = finding.Register(finding.Rule{
 	Slug:     "negative-lag",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "A consumer group has committed an offset beyond the end of a partition, as after a recovery or an " +
 		"unclean election that lost records. Share groups are not checked.",
 	Why: "Once producers have written past the committed offset, many clients resume there, and skip the new " +

@@ -7,17 +7,21 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 var brokerUnregistered = finding.Register(finding.Rule{
 	Slug:     "broker-unregistered",
 	Severity: finding.Error,
+	Impact:   finding.Outage,
+	Causes:   finding.Causes{InCluster: []*finding.Rule{start.StaleLeader}},
 	What: "A broker was unregistered from the cluster, but it is still running or still has replicas assigned to " +
 		"it.",
 	Why: "The replicas of an unregistered broker stay out of sync. " +
@@ -26,11 +30,19 @@ var brokerUnregistered = finding.Register(finding.Rule{
 })
 
 var partitionUnavailable = finding.Register(finding.Rule{
-	Slug:     "partition-unavailable",
-	Severity: finding.Error,
-	What:     "A partition has no leader, or has fewer in-sync replicas than min.insync.replicas.",
-	Why:      brokerDown.Why,
-	Fix:      "Start or repair the brokers that have the partition's other replicas.",
+	Slug:      "partition-unavailable",
+	Severity:  finding.Error,
+	Impact:    finding.Outage,
+	IsSymptom: true,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			nodeDown, brokerDown, notReady, start.StaleLeader, quorum.TwoLeaders, brokersLockedOut,
+			controllerAddressUnusable,
+		},
+	},
+	What: "A partition has no leader, or has fewer in-sync replicas than min.insync.replicas.",
+	Why:  brokerDown.Why,
+	Fix:  "Start or repair the brokers that have the partition's other replicas.",
 })
 
 // partitionsOnUnavailableBrokers returns, for each broker that is fenced or not registered,

@@ -37,8 +37,10 @@ var serviceMissing = finding.Register(finding.Rule{
 })
 
 var podNotReady = finding.Register(finding.Rule{
-	Slug:     "pod-not-ready",
-	Severity: finding.Warning,
+	Slug:      "pod-not-ready",
+	Severity:  finding.Warning,
+	IsSymptom: true,
+	Causes:    finding.Causes{InCluster: []*finding.Rule{start.MetadataLost, strimziClusterID}},
 	What: "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes. " +
 		"The severity is info while a rolling update replaces the pod, for up to 5 minutes.",
 	Why: "The pod's Kafka node is not serving clients. This is normal during a restart.",
@@ -108,6 +110,9 @@ func checkPods(pods []*collect.Pod) []finding.Finding {
 		f := group.rule.At(finding.Place{File: group.first.Address}, "%s: %s", subject, group.summary)
 		f.Why = cmp.Or(group.why, f.Why)
 		f.Fix = group.fix
+		if loggedClusterIDs(group.first) != nil {
+			f.Key = clusterIDKey
+		}
 		if group.rule != podNotReady {
 			// A repaired pod starts by itself, so every step toward the repair counts as a start.
 			f.Fix = f.Fix.MapSteps(func(step finding.Step) finding.Step {
@@ -253,6 +258,7 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 	}
 	f := start.NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
 		text.Nodes("controller", lost))
+	f.Impact = finding.MetadataLoss
 	f.Fix = finding.Casef("If the original volumes still exist").Thenf("Restore them.").
 		Casef("Otherwise, recover the quorum").Then(recovery.Advice())
 	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}

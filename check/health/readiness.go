@@ -3,15 +3,29 @@ package health
 import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 var notReady = finding.Register(finding.Rule{
-	Slug:     "node-not-ready",
-	Severity: finding.Error,
-	What:     "A node is unreachable, or is running but not ready to serve requests.",
-	Why:      "The node cannot serve clients or other nodes until it is ready.",
+	Slug:      "node-not-ready",
+	Severity:  finding.Error,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
+	// The usual fix for a node that is down is a start, which would destroy a last copy of the metadata.
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
+			quorum.TwoLeaders, brokersLockedOut, controllerAddressUnusable,
+		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog},
+		AnyError: finding.OfSameNode,
+	},
+	Effects: finding.Effects{OnNode: quorum.Rules},
+	What:    "A node is unreachable, or is running but not ready to serve requests.",
+	Why:     "The node cannot serve clients or other nodes until it is ready.",
 	Fix: "If the node is stopped, start it. Otherwise, look for errors in its server log.\nRun " +
 		"'kraftctl ready' to check again.",
 })
@@ -39,10 +53,12 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 			"%s rejects the credentials in its own configuration", n.Title())
 		f = f.WithEvidence(readiness.LoginError)
 		f.Key = "sasl.jaas.config"
+		f.IsSymptom = false
 		f.Fix = finding.Fixf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
 			"They must belong to a user that the listener of %s accepts.", n.Title())
 	case !readiness.Listening && !n.Facts.HasProcess:
 		f = notReady.At(n.Place(), "%s is not running", n.Title())
+		f.IsSymptom = false
 		f.Why = "A stopped node cannot serve clients or other nodes."
 		f.Fix = startFix("node", n.NodeID)
 		if metadata, _ := lastKnownMetadata(p); metadata != nil && wasShutDown(metadata.Brokers[n.NodeID]) {

@@ -18,6 +18,7 @@ import (
 var stalledReassignment = finding.Register(finding.Rule{
 	Slug:     "stalled-reassignment",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What:     "A partition reassignment is making little or no progress, usually because of a replication throttle.",
 	Why:      "The reassignment cannot complete until the new replicas have caught up with their leaders.",
 	Fix:      "Raise the replication throttle. Without a throttle, check the server log of the new replica's broker.",

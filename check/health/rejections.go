@@ -17,6 +17,8 @@ import (
 var connectionRejected = finding.Register(finding.Rule{
 	Slug:     "connection-rejected",
 	Severity: finding.Error,
+	// The files of both sides give a more precise finding.
+	Causes: finding.Causes{InCluster: []*finding.Rule{start.Certificate}},
 	What: "A TLS handshake with a controller or broker fails, although kraftctl uses the keystore, truststore and " +
 		"security protocol in a node's own configuration.",
 	Why: "The node's own connections to that server fail in the same way. Existing connections keep working " +

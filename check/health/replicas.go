@@ -22,6 +22,7 @@ import (
 var replicasDiffer = finding.Register(finding.Rule{
 	Slug:     "replica-assignment-mismatch",
 	Severity: finding.Warning,
+	Causes:   finding.Causes{InCluster: []*finding.Rule{start.MetadataLost}},
 	What: "The replicas in a broker's log directories do not match the assignments in the cluster metadata. For a " +
 		"stopped broker, a difference that the next start resolves is reported only as information.",
 	Why: "A broker serves only the replicas that the cluster metadata assigns to it.",

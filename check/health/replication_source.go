@@ -16,6 +16,13 @@ import (
 var leaderUnreachable = finding.Register(finding.Rule{
 	Slug:     "partition-leader-unreachable",
 	Severity: finding.Error,
+	Impact:   finding.Outage,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			&validate.SecurityProtocolDiffers.Rule, &validate.InterBrokerListenerDiffers.Rule,
+			&validate.AdvertisedLocalhost.Rule,
+		},
+	},
 	What: "All partitions with out-of-sync replicas are led by the same broker. That broker's inter-broker " +
 		"listener may be unreachable.",
 	Why: "Followers fetch from the leader's inter-broker listener. If they cannot connect, they fall out of sync. " +

@@ -7,23 +7,38 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 var nodeStopped = finding.Register(finding.Rule{
 	Slug:     "node-stopped",
 	Severity: finding.Error,
-	What:     "A node is not running, and its server log ends with an error.",
-	Why:      "The last errors in the server log usually show why the node stopped.",
-	Fix:      "Pass the error message to 'kraftctl explain' to see its cause and fix.",
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{start.MetadataLost},
+		AnyError:  finding.OfSameNode,
+	},
+	What: "A node is not running, and its server log ends with an error.",
+	Why:  "The last errors in the server log usually show why the node stopped.",
+	Fix:  "Pass the error message to 'kraftctl explain' to see its cause and fix.",
 })
 
 var nodeLog = finding.Register(finding.Rule{
 	Slug:     "server-log-error",
 	Severity: finding.Error,
+	Impact:   finding.Degraded,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
+			quorum.TwoLeaders, brokersLockedOut,
+		},
+		OnNode:   []*finding.Rule{nodeStopped},
+		AnyError: finding.OfSameNode,
+	},
 	What: "A server log contains an error. 'kraftctl doctor' reads the logs that you pass to it, and the " +
 		"logs of running nodes that are not ready or not in sync.",
 	Why: "The error usually shows why the node is not working.",
@@ -33,6 +48,13 @@ var nodeLog = finding.Register(finding.Rule{
 var repeatedLogMessage = finding.Register(finding.Rule{
 	Slug:     "repeated-log-message",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
+		},
+		AnyError: finding.OfSameNode,
+	},
 	What: "A running node keeps logging the same error, warning or failed authentication, even if the node is " +
 		"ready. Failed connections to another node count only after 5 minutes, because restarts also cause them.",
 	Why: "Kafka retries after most faults, so a message that keeps recurring shows a fault that does not go away.",
@@ -42,6 +64,13 @@ var repeatedLogMessage = finding.Register(finding.Rule{
 var loggedFault = finding.Register(finding.Rule{
 	Slug:     "server-log-lasting-fault",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader,
+		},
+		AnyError: finding.OfSameNode,
+	},
 	What: "A running node has logged a fault whose effect remains: it ran out of memory, its log cleaner failed, " +
 		"retention deleted new records because of their timestamps, or a broker in a pod marked replicas as stray.",
 	Why: "The node looks healthy, but has lost records or has stopped some of its work.",
@@ -49,11 +78,20 @@ var loggedFault = finding.Register(finding.Rule{
 })
 
 var writesNotReplicated = finding.Register(finding.Rule{
-	Slug:     "writes-not-replicated",
-	Severity: finding.Warning,
-	What:     "A server log shows writes that failed because the partition's other replicas were down or slow.",
-	Why:      "Producers with acks=all and consumers that commit offsets receive errors.",
-	Fix:      "Run 'kraftctl doctor' on the running cluster to find the brokers that are down or out of sync.",
+	Slug:      "writes-not-replicated",
+	Severity:  finding.Warning,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			nodeDown, brokerDown, notReady, ReplicasNotInSync, partitionUnavailable, stalledReassignment,
+			repeatedFencing, repeatedISRChanges,
+		},
+		AnyError: finding.OfSameNode,
+	},
+	What: "A server log shows writes that failed because the partition's other replicas were down or slow.",
+	Why:  "Producers with acks=all and consumers that commit offsets receive errors.",
+	Fix:  "Run 'kraftctl doctor' on the running cluster to find the brokers that are down or out of sync.",
 })
 
 // logRules are the rules whose findings quote a logged message, and explain it in their Why.
@@ -127,11 +165,15 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 			f = rule.At(finding.Place{File: log.Path}, "%s has stopped without logging a fatal error", owner)
 			f = explainLogged(f, logged)
 			f.Why = whyNoFatalError(logged)
+			f.IsSymptom = false
 		default:
 			f = loggedFinding(rule, log, logged, owner)
 		}
-		if logged.Harmless {
+		switch {
+		case logged.Harmless:
 			f.Severity = finding.Warning
+		case owner == "" && f.Severity == finding.Error:
+			f.Impact = finding.Latent // like an error in a node's files, it may be why a node has stopped
 		}
 		if recurring, found := sliceutil.Find(log.Recurring.Value, logged.IsSameMessage); found && recurring.Count > 0 {
 			f = f.WithEvidence("the message appears " + describeRepetition(recurring))
@@ -167,6 +209,9 @@ func reportRecurringMessages(p *check.Pass, log *collect.ServerLog, owner string
 			f = repeatedLogMessage.At(finding.Place{File: log.Path}, "%s has the same message %s",
 				logName(recurring, owner), describeRepetition(recurring))
 			f = explainLogged(f, recurring)
+			if f.IsSymptom {
+				f.Impact = finding.Latent // many healthy nodes keep logging some warning
+			}
 		default:
 			f = loggedFinding(repeatedLogMessage, log, recurring, owner).
 				WithEvidence("the message appears " + describeRepetition(recurring))
@@ -191,6 +236,7 @@ func loggedFinding(rule *finding.Rule, log *collect.ServerLog, logged collect.Lo
 		f.Message = source + ": " + f.Message
 	}
 	f.Why = cmp.Or(logged.Details, rule.Why)
+	f.IsSymptom = rule.IsSymptom
 	return f
 }
 
@@ -200,18 +246,14 @@ func failedWritesFinding(log *collect.ServerLog, logged collect.LogError, owner 
 	return explainLogged(f, logged)
 }
 
-// isUnknownMessage reports whether f quotes a logged message that kraftctl cannot explain.
-func isUnknownMessage(f finding.Finding) bool {
-	return check.HasRule(f, logRules...) && f.Why == unknownMessage
-}
-
 // mergeLoggedWarnings keeps one finding for a fault that several nodes log, and adds the other
-// logs to its evidence. It removes the quote from a finding that will be listed under its cause.
+// logs to its evidence.
 func mergeLoggedWarnings(findings []finding.Finding) []finding.Finding {
 	var merged []finding.Finding
 	otherLogs := map[int][]string{} // by the index in merged
 	for _, f := range findings {
-		isMergeable := check.HasRule(f, repeatedLogMessage, loggedFault, writesNotReplicated) && !isUnknownMessage(f)
+		isExplained := !f.IsSymptom || check.HasRule(f, writesNotReplicated)
+		isMergeable := isExplained && check.HasRule(f, repeatedLogMessage, loggedFault, writesNotReplicated)
 		index := slices.IndexFunc(merged, func(first finding.Finding) bool {
 			// The headlines name different nodes, so the explanation has to identify the fault.
 			isSameFault := first.Rule == f.Rule && first.Why == f.Why && first.Fix.Equal(f.Fix)
@@ -225,14 +267,8 @@ func mergeLoggedWarnings(findings []finding.Finding) []finding.Finding {
 		}
 	}
 
-	for i, f := range merged {
-		isCause := func(cause finding.Finding) bool { return observedFaultLeadsTo(cause, f) }
-		if check.HasRule(f, logRules...) && slices.ContainsFunc(merged, isCause) {
-			merged[i].Evidence = nil
-		}
-		if logs := otherLogs[i]; len(logs) > 0 {
-			merged[i] = merged[i].WithEvidence("also in " + text.JoinFirstTen(logs))
-		}
+	for i, logs := range otherLogs {
+		merged[i] = merged[i].WithEvidence("also in " + text.JoinFirstTen(logs))
 	}
 	return merged
 }
@@ -240,6 +276,9 @@ func mergeLoggedWarnings(findings []finding.Finding) []finding.Finding {
 // explainLogged adds a logged message, its cause and its fix to f.
 func explainLogged(f finding.Finding, logged collect.LogError) finding.Finding {
 	f.Why = cmp.Or(logged.Cause, unknownMessage)
+	if logged.Cause == "" {
+		f.IsSymptom = true
+	}
 	f.Fix = logged.Fix.Or(finding.Advice("Read the lines that precede this message in the server log."))
 	f = f.WithEvidence(logged.Message)
 	if logged.Exit != "" {

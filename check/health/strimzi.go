@@ -26,17 +26,23 @@ var strimziRejected = finding.Register(finding.Rule{
 })
 
 var strimziCondition = finding.Register(finding.Rule{
-	Slug:     "strimzi-resource-not-ready",
-	Severity: finding.Warning,
+	Slug:      "strimzi-resource-not-ready",
+	Severity:  finding.Warning,
+	IsSymptom: true,
+	Causes:    finding.Causes{InCluster: []*finding.Rule{strimziClusterID}},
 	What: "The status of a Strimzi resource has the condition NotReady. The operator's own warnings, a paused " +
 		"reconciliation and a condition about an earlier generation are reported with the severity info.",
 	Why: "The operator could not bring the cluster into the state that the resource describes.",
 	Fix: "Fix any other reported problems first.\nRead the log of the Strimzi operator.",
 })
 
+// clusterIDKey is the key of a finding about a pod that has exited because of its cluster ID.
+const clusterIDKey = "cluster.id"
+
 var strimziClusterID = finding.Register(finding.Rule{
 	Slug:     "strimzi-cluster-id-differs",
 	Severity: finding.Error,
+	Effects:  finding.Effects{Keys: []string{clusterIDKey}},
 	What: "The volume of a Strimzi node has a different cluster ID than the operator expects. This happens when the " +
 		"Kafka resource and its pools are created again over their old claims, because the operator generates a " +
 		"new cluster ID without reading the volumes.",

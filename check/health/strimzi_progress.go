@@ -17,6 +17,7 @@ import (
 var strimziNotApplied = finding.Register(finding.Rule{
 	Slug:     "strimzi-change-not-applied",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "The Strimzi operator has ignored or reverted a change, or has not processed it for 2 minutes. " +
 		"A change that is in progress, or that waits for another problem, has the severity info.",
 	Why: "The change has no effect, even if the Kafka resource has the condition Ready.",
@@ -26,6 +27,7 @@ var strimziNotApplied = finding.Register(finding.Rule{
 var strimziWaiting = finding.Register(finding.Rule{
 	Slug:     "strimzi-waiting",
 	Severity: finding.Error,
+	Impact:   finding.Degraded,
 	What: "The Strimzi operator is waiting for an object other than a Kafka pod, such as a Service without an " +
 		"address, or Kubernetes has refused one of the operator's requests.",
 	Why: "The operator stops at this step, so it does not create or update the remaining objects.",

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -30,10 +29,7 @@ func (d *Diagnosis) suggestTimeline(clusters []*collect.Cluster) finding.Command
 // isIncident reports whether f is about something that has happened to a cluster, as opposed to a
 // mistake in a node's files.
 func isIncident(f finding.Finding) bool {
-	isObserved := isBrokerFault(f) || check.HasRule(f, quorumRules...) || check.HasRule(f,
-		brokerUnregistered, repeatedElections, repeatedFencing, repeatedDeletion, internalTopicChanged,
-		uncleanElection, partitionRecreated, brokersLockedOut, everyoneDenied, blockingValue, tooManyCordons)
-	return f.Severity > finding.Info && isObserved
+	return f.IsFault() && (f.Impact == finding.Degraded || f.Impact == finding.Outage)
 }
 
 // timelineCommand returns the command that lists the last day of a cluster's metadata log, without

@@ -20,6 +20,7 @@ import (
 var internalTopicChanged = finding.Register(finding.Rule{
 	Slug:     "internal-topic-changed",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "The topic __consumer_offsets or __transaction_state was deleted or given more partitions in the last " +
 		"hour, or its cleanup.policy includes delete.",
 	Why: "The coordinators lose committed offsets or the state of transactions.",
@@ -29,6 +30,7 @@ var internalTopicChanged = finding.Register(finding.Rule{
 var repeatedDeletion = finding.Register(finding.Rule{
 	Slug:     "repeated-topic-deletion",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "A topic was deleted at least 3 times in the last hour, most recently in the last 15 minutes. For files, " +
 		"the times are measured from the end of the metadata log.",
 	Why: "Each deletion discards the topic's records and committed offsets. Usually one tool deletes the topic, " +
@@ -40,6 +42,7 @@ var repeatedDeletion = finding.Register(finding.Rule{
 var uncleanElection = finding.Register(finding.Rule{
 	Slug:     "out-of-sync-replica-elected",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "In the last hour, Kafka elected a partition leader that may have lacked records. Either " +
 		"unclean.leader.election.enable is true for the topic in the running cluster, or Kafka elected the last " +
 		"known leader of a replicated partition after an unclean shutdown.",

@@ -21,6 +21,7 @@ import (
 var HangingTransaction = finding.Register(finding.Rule{
 	Slug:     "hanging-transaction",
 	Severity: finding.Error,
+	Impact:   finding.Degraded,
 	What:     "A partition has an open transaction that no transaction coordinator will commit or abort (KIP-664).",
 	Why: "Consumers with isolation.level=read_committed cannot read past the start of the transaction, and the " +
 		"transaction will never time out.",

@@ -12,7 +12,7 @@
 //	brokers        authentication, registration, loading the logs            the broker waits or exits
 //	partitions     who becomes leader, and which records it lacks            records are deleted
 //
-// Only a [check.Hazard] makes [DecideStart] block a node.
+// lists.go has that order. Only a [check.Hazard] makes [DecideStart] block a node.
 //
 // The predicted behavior was observed on released Kafka versions, or read in the Kafka
 // class that a comment names.

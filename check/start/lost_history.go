@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
@@ -14,12 +15,21 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // MetadataLost is the rule for a running quorum that lacks metadata which the cluster once had.
 var MetadataLost = finding.Register(finding.Rule{
 	Slug:     "metadata-lost",
 	Severity: finding.Error,
+	Impact:   finding.MetadataLoss,
+	Causes:   finding.Causes{InCluster: []*finding.Rule{loading.VotersChanged}},
+	Effects: finding.Effects{
+		InCluster: append([]*finding.Rule{
+			&validate.ConsumerGroupsCannotWork.Rule, &validate.ReplicationFactorExceedsBrokers.Rule,
+		}, quorum.Rules...),
+	},
 	What: "The controllers have started a new metadata history, or have lost topics that a node still has. This " +
 		"happens if a majority of the voters starts with empty disks, or is restored from an old backup. " +
 		"For Strimzi, the finding is a warning if only the ages of the claims suggest the loss.",

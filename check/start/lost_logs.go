@@ -46,6 +46,7 @@ func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
 		f.Message = first.Title() + " is the only controller and has lost its metadata log"
 	}
 	f.NodeID = new(first.NodeID)
+	f.Impact = finding.MetadataLoss
 	f.Why = "The metadata log had the voters, so no leader can be elected. New voters would start an empty " +
 		"cluster, and brokers would mark their replicas as stray."
 

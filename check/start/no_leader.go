@@ -19,6 +19,7 @@ import (
 var NoLeader = finding.Register(finding.Rule{
 	Slug:     "quorum-cannot-elect-leader",
 	Severity: finding.Error,
+	Impact:   finding.Outage,
 	What:     "The controllers that are being started cannot elect a leader.",
 	Why:      "Without an active controller, brokers cannot start and cluster metadata cannot change.",
 	Fix:      "Start a majority of the voters and make sure that they can connect to each other.",
@@ -28,6 +29,7 @@ var NoLeader = finding.Register(finding.Rule{
 var NoVoters = finding.Register(finding.Rule{
 	Slug:     "quorum-without-voters",
 	Severity: finding.Error,
+	Impact:   finding.Outage,
 	What: "A static quorum has no voters, because controller.quorum.voters is not set. " +
 		"controller.quorum.bootstrap.servers only lists addresses to contact; it does not define voters.",
 	Why: "No leader will be elected and brokers will not open their ports, but Kafka will not log an error.",
@@ -195,6 +197,7 @@ func replacedDisksFinding(p *check.Pass, replaced []*check.Node, reference *chec
 	case reference.HasMetadataRecords():
 		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
 		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
+		f.Impact = finding.MetadataLoss
 		recovery := NewQuorumRecovery(p.Cluster, reference.EffectiveVoterIDs(), ids)
 		f.Fix = finding.Casef(ifDisksAreLost).Then(recovery.Advice())
 	default:
@@ -247,6 +250,7 @@ func reportMissingDisks(p *check.Pass) bool {
 
 	f := NoLeader.At(finding.Place{}, "no leader can be elected: the metadata log is missing on %s",
 		text.Nodes("controller", missing))
+	f.Impact = finding.MetadataLoss
 	f.Fix = finding.Forbidf(finding.Format(missing...),
 		"Do not format new disks, because that would bootstrap an empty cluster.").
 		Thenf("Mount the controllers' original disks.").

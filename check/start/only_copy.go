@@ -110,11 +110,13 @@ func describeLoss(n *check.Node) finding.Finding {
 	if others := forgottenVoters(n); len(others) > 0 {
 		f := StaleLeader.At(place, "%s would forget the other voters and elect itself because of a corrupt segment",
 			n.Title())
+		f.IsIndependent = true // a damaged segment is a fault of its own
 		f.Why = "The node would lead a second quorum that lacks those records, and brokers could follow it."
 		return f.WithEvidence(evidence, "those records add "+text.Nodes("voter", others))
 	}
 
 	f := StaleLeader.At(place, "%s is the only voter and would %s", n.Title(), harm)
+	f.IsIndependent = true
 	f.Why = "The cluster would lose the topics, users and ACLs that those records create, and brokers would mark " +
 		"the replicas of those topics as stray."
 	return f.WithEvidence(evidence)

@@ -14,6 +14,8 @@ import (
 var QuorumStateContradicts = finding.Register(finding.Rule{
 	Slug:     "quorum-state-inconsistent",
 	Severity: finding.Error,
+	// The usual fix is a start, which would destroy the last copy of the metadata.
+	Causes: finding.Causes{InCluster: []*finding.Rule{MetadataLost}},
 	What: "A controller's quorum-state file disagrees with the other controllers about the leader of an epoch. " +
 		"The file was deleted, edited or restored from an older copy.",
 	Why: "The controller will exit as soon as it contacts the other controllers.",

@@ -23,6 +23,7 @@ import (
 var NodeReplaced = finding.Register(finding.Rule{
 	Slug:     "node-replaced",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
 	What: "Another process uses the node's ID, or has taken it over with other disks or another address after a " +
 		"recovery. The finding is a warning if the metadata only suggests a replacement, or if the old machine " +
 		"has registered again and its replacement is not running.",

@@ -24,6 +24,7 @@ import (
 var SnapshotDiverged = finding.Register(finding.Rule{
 	Slug:     "snapshot-diverged",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
 	What: "A node's metadata snapshot contains records that its own log or the quorum leader does not have. This " +
 		"happens if a node returns after the quorum was recovered or restored from an older copy.",
 	Why: "Kafka truncates the log, but keeps the snapshot and loads it. The node then has other partition leaders " +

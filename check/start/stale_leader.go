@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -17,6 +18,8 @@ import (
 var StaleLeader = finding.Register(finding.Rule{
 	Slug:     "leader-lacks-metadata",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
+	Causes:   finding.Causes{InCluster: []*finding.Rule{loading.VotersChanged}},
 	What: "A controller with an empty, corrupt or stale metadata log could be elected leader. This can happen " +
 		"after you restore a VM snapshot.",
 	Why: "The cluster would lose the missing metadata records, and brokers would mark the replicas of the " +

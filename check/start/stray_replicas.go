@@ -18,6 +18,11 @@ import (
 var StrayReplica = finding.Register(finding.Rule{
 	Slug:     "stray-replica",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{MetadataLost},
+		OnNode:    []*finding.Rule{StaleLeader},
+	},
 	What: "A broker's log directory contains a replica that does not match the cluster metadata, and the metadata " +
 		"does not show that the topic was deleted or that the replica was reassigned.",
 	Why: "At startup, the broker renames the replica's directory to *-stray (Kafka 3.6 and earlier deletes it). " +

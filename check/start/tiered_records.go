@@ -16,6 +16,7 @@ import (
 var TieredReplicaLost = finding.Register(finding.Rule{
 	Slug:     "tiered-replica-lost",
 	Severity: finding.Error,
+	Impact:   finding.Danger,
 	What:     "A broker has lost the only replica of a partition that has records in remote storage.",
 	Why: "If the partition starts again at offset 0, Kafka deletes all of its segments in remote storage, " +
 		"regardless of retention.",

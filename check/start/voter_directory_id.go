@@ -18,6 +18,7 @@ import (
 var VoterDirectoryIDDiffers = finding.Register(finding.Rule{
 	Slug:     "voter-directory-id-differs",
 	Severity: finding.Warning,
+	Impact:   finding.Degraded,
 	What: "The directory.id of a controller's metadata log directory is missing, or is not the one in the voter " +
 		"set. This happens after the disk was replaced, __cluster_metadata-0 was moved to another directory, or " +
 		"meta.properties was written by hand.",
@@ -80,6 +81,9 @@ func checkVoterDirectoryID(p *check.Pass, n *check.Node) {
 	// The vote that a running controller cannot cast is then the likely reason.
 	if p.Census.IsQueried && p.Census.LacksLeader && n.Facts.Readiness.Value.Listening {
 		f.Severity = finding.Error
+	}
+	if f.Severity == finding.Error {
+		f.Impact = finding.Latent // the node needs a repair before the quorum can work
 	}
 	p.Report(f)
 }

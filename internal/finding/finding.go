@@ -105,6 +105,9 @@ func (s Subject) MayBeSameNode(other Subject) bool {
 type Related struct {
 	Place
 	Message string `json:"message"`
+
+	// Headline replaces Message in a short report. It is empty if all of Message matters.
+	Headline string `json:"-"`
 }
 
 // Finding is one violation of a rule at one place. Its JSON form is stable: fields may
@@ -112,6 +115,12 @@ type Related struct {
 type Finding struct {
 	Rule     string   `json:"rule"` // the rule's slug, as accepted by "kraftctl explain"
 	Severity Severity `json:"severity"`
+
+	Impact    Impact `json:"-"`
+	IsSymptom bool   `json:"-"` // see [Rule]
+
+	// IsIndependent is true if the check knows that the rule's usual causes do not apply.
+	IsIndependent bool `json:"-"`
 
 	// Message is the headline: one claim of at most 100 characters. It never contains the
 	// value of a secret key.

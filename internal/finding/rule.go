@@ -23,6 +23,12 @@ type Rule struct {
 	// Risky is the procedure that Fix recommends, if following Fix can lose data. The rule's page
 	// and "kraftctl explain" then list the facts on which the procedure relies.
 	Risky *risky.Procedure `json:"riskyProcedure,omitempty"`
+
+	// These fields decide how doctor groups and sorts the findings. Most rules need none of them.
+	Impact    Impact  `json:"-"`
+	IsSymptom bool    `json:"-"` // a finding shows that something is wrong, but not what to repair
+	Causes    Causes  `json:"-"`
+	Effects   Effects `json:"-"`
 }
 
 // FixGiven returns the general fix of the rule. If that fix is risky, it is withheld unless all
@@ -35,17 +41,19 @@ func (r *Rule) FixGiven(observed risky.Observed) Fix {
 	return fix.Risky(r.Risky, observed)
 }
 
-// At returns a finding of the rule at place, with a formatted message. Severity, Why and
-// Fix are copied from the rule; callers that know more can overwrite them. A risky fix is
-// withheld; see [Rule.FixGiven].
+// At returns a finding of the rule at place, with a formatted message. Severity, Impact,
+// IsSymptom, Why and Fix are copied from the rule; callers that know more can overwrite them. A
+// risky fix is withheld; see [Rule.FixGiven].
 func (r *Rule) At(place Place, format string, args ...any) Finding {
 	return Finding{
-		Rule:     r.Slug,
-		Severity: r.Severity,
-		Place:    place,
-		Message:  fmt.Sprintf(format, args...),
-		Why:      r.Why,
-		Fix:      r.FixGiven(nil),
+		Rule:      r.Slug,
+		Severity:  r.Severity,
+		Impact:    r.Impact,
+		IsSymptom: r.IsSymptom,
+		Place:     place,
+		Message:   fmt.Sprintf(format, args...),
+		Why:       r.Why,
+		Fix:       r.FixGiven(nil),
 	}
 }
 

@@ -26,6 +26,8 @@ var (
 	OtherDisk = finding.Register(finding.Rule{
 		Slug:     "voter-rejoined-with-new-disk",
 		Severity: finding.Warning,
+		Impact:   finding.Degraded,
+		Causes:   finding.Causes{AnyError: finding.OfController},
 		What: "In a dynamic quorum, a controller is running with a different directory ID than the one that the " +
 			"quorum has recorded for that voter. This happens when the controller's disk is replaced or " +
 			"reformatted.",
@@ -37,6 +39,7 @@ var (
 	ruleNeverVotes = finding.Register(finding.Rule{
 		Slug:     "controller-is-observer",
 		Severity: finding.Warning,
+		Causes:   finding.Causes{AnyError: finding.OfController},
 		What: "In a dynamic quorum, a controller is running but has not been added as a voter. It only replicates " +
 			"the metadata log, as an observer.",
 		Why: "An observer adds no fault tolerance. If the quorum has a single voter and its disk is lost, no " +
@@ -46,8 +49,14 @@ var (
 	})
 
 	ruleLagging = finding.Register(finding.Rule{
-		Slug:     "voter-behind",
-		Severity: finding.Warning,
+		Slug:      "voter-behind",
+		Severity:  finding.Warning,
+		Impact:    finding.Degraded,
+		IsSymptom: true,
+		Causes: finding.Causes{
+			OnNode:   []*finding.Rule{OtherDisk},
+			AnyError: finding.OfController,
+		},
 		What: "A controller that is a voter has fallen behind the quorum leader in replicating the metadata log, " +
 			"or has not contacted the current leader at all.",
 		Why: "A lagging voter cannot take over as leader and does not count toward the majority that commits " +
@@ -59,6 +68,8 @@ var (
 	ruleLoading = finding.Register(finding.Rule{
 		Slug:     "leader-loading",
 		Severity: finding.Warning,
+		Impact:   finding.Degraded,
+		Causes:   finding.Causes{AnyError: finding.OfController},
 		What: "A controller has been elected quorum leader, but is still loading the metadata log and does not " +
 			"serve requests yet.",
 		Why: "Brokers cannot register and metadata cannot change until loading finishes. Loading a million " +
@@ -67,8 +78,14 @@ var (
 	})
 
 	ruleNoSpare = finding.Register(finding.Rule{
-		Slug:     "no-spare-voter",
-		Severity: finding.Warning,
+		Slug:      "no-spare-voter",
+		Severity:  finding.Warning,
+		Impact:    finding.Degraded,
+		IsSymptom: true,
+		Causes: finding.Causes{
+			InCluster: []*finding.Rule{OtherDisk, ruleLagging},
+			AnyError:  finding.OfController,
+		},
 		What: "So many voters are down or lagging that the remaining voters are only just a majority of the " +
 			"controller quorum, for example 2 of 3.",
 		Why: "If one more voter fails, the quorum will lose its majority and become unavailable.",
@@ -76,8 +93,14 @@ var (
 	})
 
 	ruleUnreachable = finding.Register(finding.Rule{
-		Slug:     "controller-unreachable",
-		Severity: finding.Warning,
+		Slug:      "controller-unreachable",
+		Severity:  finding.Warning,
+		Impact:    finding.Degraded,
+		IsSymptom: true,
+		Causes: finding.Causes{
+			InCluster: []*finding.Rule{OtherDisk, ruleLagging},
+			AnyError:  finding.OfController,
+		},
 		What: "kraftctl cannot connect to a controller at the address that the other nodes use for that " +
 			"controller.",
 		Why: "Other nodes use the same address, so they cannot reach the controller either.",
@@ -89,6 +112,7 @@ var (
 	SecondCluster = finding.Register(finding.Rule{
 		Slug:     "second-cluster",
 		Severity: finding.Warning,
+		Causes:   finding.Causes{AnyError: finding.OfController},
 		What: "One of the cluster's controller addresses leads to a controller that belongs to a separate quorum " +
 			"with its own leader. It is an error if the addresses that you pass, or those in a node's " +
 			"configuration, lead to different clusters.",
@@ -100,6 +124,12 @@ var (
 	TwoLeaders = finding.Register(finding.Rule{
 		Slug:     "two-leaders",
 		Severity: finding.Error,
+		Impact:   finding.MetadataLoss,
+		// Correcting the voters on one side without this rule's advice could lose the wrong side's metadata.
+		Effects: finding.Effects{
+			InCluster: []*finding.Rule{SecondCluster},
+			Keys:      []string{"controller.quorum.voters"},
+		},
 		What: "Two controllers of one cluster are both quorum leaders, each with its own voters (split brain). " +
 			"This can happen after you change controller.quorum.voters or format a controller with --standalone. " +
 			"The rule also reports addresses of two deployments that have the same cluster ID and node IDs.",
