@@ -28,10 +28,10 @@ var brokerDown = finding.Register(finding.Rule{
 	// A broker that cannot reach the quorum leader is fenced, although it is running.
 	Causes: finding.Causes{
 		InCluster: []*finding.Rule{
-			advertisedAddress, start.StaleLeader, start.MetadataLost, quorum.TwoLeaders, brokersLockedOut,
+			start.StaleLeader, start.MetadataLost, quorum.TwoLeaders, brokersLockedOut,
 			controllerAddressUnusable,
 		},
-		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, advertisedAddress},
 		AnyError: finding.OfSameNode,
 	},
 	What: "A broker is down, starting, shutting down or fenced, so its replicas are unavailable.",

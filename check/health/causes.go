@@ -1,4 +1,4 @@
-// This file groups findings by their causes, and sorts them. It has no list of rules: each rule
+// This file groups findings by their causes, and sorts them. Each rule
 // declares its [finding.Impact] and its [finding.Causes].
 
 package health
@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -41,8 +42,17 @@ func ruleOf(f finding.Finding) *finding.Rule {
 
 // impactRank orders findings that are equally urgent. An error in a node's files precedes an outage,
 // which it usually causes.
-var impactRank = map[finding.Impact]int{
-	finding.MetadataLoss: 0, finding.Danger: 1, finding.Latent: 1, finding.Outage: 2, finding.Degraded: 3,
+func impactRank(f finding.Finding) int {
+	switch {
+	case f.Impact == finding.MetadataLoss:
+		return 0
+	case f.Impact == finding.Danger || f.Impact == finding.Latent:
+		return 1
+	case isOutage(f):
+		return 2
+	default:
+		return 3
+	}
 }
 
 // compare is the order of a report. The first finding is the most likely cause.
@@ -55,7 +65,7 @@ func (a causeAnalysis) compare(x, y finding.Finding) int {
 		cmp.Compare(urgency(y), urgency(x)),
 		sliceutil.CompareTrueFirst(x.IsFault(), y.IsFault()),
 		sliceutil.CompareTrueFirst(x.IsCause(), y.IsCause()),
-		cmp.Compare(impactRank[x.Impact], impactRank[y.Impact]),
+		cmp.Compare(impactRank(x), impactRank(y)),
 		sliceutil.CompareTrueFirst(!hasCauses(x), !hasCauses(y)),
 		sliceutil.CompareTrueFirst(x.Impact == finding.Danger, y.Impact == finding.Danger),
 		sliceutil.CompareTrueFirst(a.isRejectedConfig(x), a.isRejectedConfig(y)),
@@ -140,7 +150,9 @@ func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
 
 			// A finding with a fix of its own is hidden only by its direct cause. Two stopped
 			// controllers both need a start, although the missing leader explains each of them.
-			if found := rootOf(j); found == j || found != visiting && f.IsSymptom {
+			found := rootOf(j)
+			canHide := found == j || found != visiting && f.IsSymptom
+			if canHide && (isRepeated || !contradicts(f, findings[found])) {
 				root = found
 				break
 			}
@@ -153,6 +165,14 @@ func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
 		rootOf(i)
 	}
 	return roots
+}
+
+// contradicts reports whether effect is an error that prohibits a step of cause. Both must then be
+// printed, because no fix overrules itself. A cause that prohibits a start has its own order of starts.
+func contradicts(effect, cause finding.Finding) bool {
+	isProhibited := func(step finding.Step) bool { return effect.Overrules(cause, step.Action) }
+	return effect.Severity == finding.Error && !cause.Prohibits(finding.Start()) &&
+		slices.ContainsFunc(cause.Steps(), isProhibited)
 }
 
 // withEffect returns cause with effect in its Related list.
@@ -203,7 +223,9 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 
 // isErrorOf reports whether cause is an error in the files of a node that scope selects for f.
 func (a causeAnalysis) isErrorOf(scope finding.ErrorScope, cause, f finding.Finding) bool {
-	if scope == finding.OfNoNode || cause.Severity < finding.Error || cause.IsSymptom {
+	// A fault that only degrades the cluster does not stop a node, wherever it was found.
+	canStopNode := cause.Severity == finding.Error && !cause.IsSymptom && cause.Impact != finding.Degraded
+	if scope == finding.OfNoNode || !canStopNode {
 		return false
 	}
 	isReversed := f.Severity == finding.Error && canFollow(ruleOf(cause), ruleOf(f))
@@ -252,8 +274,12 @@ func (a causeAnalysis) repeats(x, y finding.Finding) bool {
 	// One mistake in a configuration is often copied to every node, and every node finds the
 	// same problems of the quorum.
 	isSameKey := x.Key != "" && x.Key == y.Key
-	isSameQuorum := ruleOf(x).Causes.AnyError == finding.OfController && x.Cluster == y.Cluster
+	isSameQuorum := isAboutQuorum(x) && x.Cluster == y.Cluster
 	return x.File == y.File || a.areOnSameNode(x, y) || isSameKey || isSameQuorum
+}
+
+func isAboutQuorum(f finding.Finding) bool {
+	return check.HasRule(f, controllersUnavailable) || check.HasRule(f, quorum.Rules...)
 }
 
 // isLessPreciseCopy reports whether a check has reported f, and the linter has reported the
@@ -307,8 +333,7 @@ func (a causeAnalysis) postponeRepairs(findings []finding.Finding, inPods bool) 
 	for i, f := range findings {
 		loss, isAffected := sliceutil.Find(losses, func(loss finding.Finding) bool { return a.areOnSameNode(loss, f) })
 		// The loss may only be resolvable once the quorum is back.
-		isAboutQuorum := ruleOf(f).Causes.AnyError == finding.OfController
-		if !isAffected || f.Severity < finding.Error || isLoss(f) || isAboutQuorum {
+		if !isAffected || f.Severity < finding.Error || isLoss(f) || isAboutQuorum(f) {
 			continue
 		}
 

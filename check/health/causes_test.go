@@ -85,10 +85,10 @@ func TestGroupByCause(t *testing.T) {
 		{
 			name: "the problems of different controllers",
 			findings: []finding.Finding{
-				with(newFinding(quorum.Rules[1], finding.Warning, "a"), onNode(1)),
-				with(newFinding(quorum.Rules[2], finding.Warning, "a"), onNode(2)),
+				with(newFinding(quorum.VoterRules[1], finding.Warning, "a"), onNode(1)),
+				with(newFinding(quorum.VoterRules[2], finding.Warning, "a"), onNode(2)),
 			},
-			want: []string{quorum.Rules[2].Slug + " in a", quorum.Rules[1].Slug + " in a"},
+			want: []string{quorum.VoterRules[2].Slug + " in a", quorum.VoterRules[1].Slug + " in a"},
 		},
 		{
 			name: "the linter's finding replaces only a finding about the same key",
@@ -116,6 +116,14 @@ func TestGroupByCause(t *testing.T) {
 			},
 		},
 		{
+			name: "the address of one broker does not explain why another is down",
+			findings: []finding.Finding{
+				with(newFinding(brokerDown, finding.Error, "a"), onNode(1)),
+				with(newFinding(advertisedAddress, finding.Error, "b"), onNode(3)),
+			},
+			want: []string{"broker-down in a", "advertised-address-unreachable in b"},
+		},
+		{
 			name: "a warning explains no error",
 			findings: []finding.Finding{
 				newFinding(notReady, finding.Error, "a"),
@@ -127,8 +135,8 @@ func TestGroupByCause(t *testing.T) {
 			name: "a symptom follows its cause into a group, but a finding with its own fix does not",
 			findings: []finding.Finding{
 				newFinding(partitionUnavailable, finding.Error, "a"),
-				newFinding(brokerDown, finding.Error, "b"),
-				newFinding(advertisedAddress, finding.Error, "c"),
+				with(newFinding(brokerDown, finding.Error, "b"), onNode(1)),
+				with(newFinding(advertisedAddress, finding.Error, "c"), onNode(1)),
 				newFinding(loggedFault, finding.Error, "d"),
 				newFinding(controllersUnavailable, finding.Error, "e"),
 				newFinding(strimziClusterID, finding.Error, "f"),
@@ -155,6 +163,52 @@ func TestGroupByCause(t *testing.T) {
 				t.Errorf("groupByCause() = %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+// The usual fixes of these effects start a node or change the voters, which would make the loss permanent.
+func TestLossHidesHarmfulFixes(t *testing.T) {
+	stoppedNodes := []*finding.Rule{nodeDown, brokerDown, notReady}
+	effectsByCause := map[*finding.Rule][]*finding.Rule{
+		start.MetadataLost: slices.Concat(stoppedNodes, quorum.VoterRules, tooFewBrokersRules, []*finding.Rule{
+			nodeStopped, controllersUnavailable, podNotReady, start.StrayReplica, start.QuorumStateContradicts,
+		}),
+		quorum.TwoLeaders:     append([]*finding.Rule{quorum.SecondCluster, loading.VotersChanged}, stoppedNodes...),
+		start.StaleLeader:     append([]*finding.Rule{start.StrayReplica}, stoppedNodes...),
+		loading.VotersChanged: {start.MetadataLost, start.StaleLeader},
+	}
+	errorOf := func(rule *finding.Rule) finding.Finding {
+		f := rule.At(finding.Place{File: rule.Slug}, "%s", rule.Slug)
+		f.Severity = finding.Error
+		f.NodeID = new(int32(1))
+		if rule == loading.VotersChanged {
+			f.Key = start.VotersKey
+		}
+		return f
+	}
+
+	for cause, effects := range effectsByCause {
+		for _, effect := range effects {
+			got := causeAnalysis{}.group([]finding.Finding{errorOf(effect), errorOf(cause)})
+			if len(got) != 1 || got[0].Rule != cause.Slug {
+				t.Errorf("%s and %s are grouped as %v, want only the first", cause.Slug, effect.Slug, got)
+			}
+		}
+	}
+}
+
+// A warning about data loss keeps its fix in a short report, and is named as the greatest danger.
+func TestWarningsAboutLossProtectData(t *testing.T) {
+	for _, rule := range []*finding.Rule{
+		quorum.TwoLeaders, start.MetadataLost, start.StaleLeader, start.NodeReplaced, start.SnapshotDiverged,
+		start.StrayReplica, start.TieredReplicaLost, disks.LastReplica, disks.UntrimmedIndex, NodeRunsTwice,
+	} {
+		f := rule.At(finding.Place{}, "suspected")
+		f.Severity = finding.Warning
+		f.Fix = finding.Advice("Check.")
+		if !new(Diagnosis).threatensData(f) {
+			t.Errorf("a warning of %s does not count as a danger", rule.Slug)
+		}
 	}
 }
 

@@ -21,6 +21,8 @@ var blockingValue = finding.Register(finding.Rule{
 	Slug:     "value-blocks-clients",
 	Severity: finding.Error,
 	Impact:   finding.Outage,
+	// A missing leader must remain a finding of its own, although a connection limit can cause it.
+	Effects: finding.Effects{NotOfItsNode: true},
 	What: "A config or a quota of a running cluster is so low that clients cannot work normally, such as " +
 		"message.max.bytes=10. If some clients may still work, the finding is a warning instead of an error.",
 	Why: "Kafka accepts the value and the cluster looks healthy, but clients fail, stall or lose records.",

@@ -200,7 +200,8 @@ func describeSuspects(census check.VoterCensus) string {
 func forbidNewDisks(census check.VoterCensus) finding.Fix {
 	suspects := census.Suspects()
 	return finding.Forbidf(finding.Format(suspects...),
-		"Do not format new disks for %s, because the cluster could lose its metadata.", text.Nodes("controller", suspects))
+		"Do not format new disks for %s, because the cluster could lose its metadata.",
+		text.Nodes("controller", suspects))
 }
 
 // suspectedLossFix returns the option that plans a recovery without the suspects of a census.

@@ -20,10 +20,10 @@ var notReady = finding.Register(finding.Rule{
 			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
 			quorum.TwoLeaders, brokersLockedOut, controllerAddressUnusable,
 		},
-		OnNode:   []*finding.Rule{nodeStopped, nodeLog},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, blockingValue},
 		AnyError: finding.OfSameNode,
 	},
-	Effects: finding.Effects{OnNode: quorum.Rules},
+	Effects: finding.Effects{OnNode: quorum.VoterRules},
 	What:    "A node is unreachable, or is running but not ready to serve requests.",
 	Why:     "The node cannot serve clients or other nodes until it is ready.",
 	Fix: "If the node is stopped, start it. Otherwise, look for errors in its server log.\nRun " +

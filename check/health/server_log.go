@@ -36,7 +36,7 @@ var nodeLog = finding.Register(finding.Rule{
 			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
 			quorum.TwoLeaders, brokersLockedOut,
 		},
-		OnNode:   []*finding.Rule{nodeStopped},
+		OnNode:   []*finding.Rule{nodeStopped, blockingValue},
 		AnyError: finding.OfSameNode,
 	},
 	What: "A server log contains an error. 'kraftctl doctor' reads the logs that you pass to it, and the " +
@@ -53,6 +53,7 @@ var repeatedLogMessage = finding.Register(finding.Rule{
 		InCluster: []*finding.Rule{
 			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
 		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog},
 		AnyError: finding.OfSameNode,
 	},
 	What: "A running node keeps logging the same error, warning or failed authentication, even if the node is " +
@@ -69,6 +70,7 @@ var loggedFault = finding.Register(finding.Rule{
 		InCluster: []*finding.Rule{
 			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader,
 		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog},
 		AnyError: finding.OfSameNode,
 	},
 	What: "A running node has logged a fault whose effect remains: it ran out of memory, its log cleaner failed, " +

@@ -11,7 +11,9 @@ import (
 // the main symptom, if the report names no cause. Restarts also cause such warnings, so they are
 // not findings. findings must be in their final order.
 func quoteUnexplainedWarning(findings []finding.Finding, clusters []*collect.Cluster) {
-	symptom := slices.IndexFunc(findings, func(f finding.Finding) bool { return f.IsSymptom && f.Severity > finding.Info })
+	symptom := slices.IndexFunc(findings, func(f finding.Finding) bool {
+		return f.IsSymptom && f.Severity > finding.Info
+	})
 	if symptom < 0 || findings[0].IsCause() {
 		return
 	}

@@ -28,7 +28,7 @@ var MetadataLost = finding.Register(finding.Rule{
 	Effects: finding.Effects{
 		InCluster: append([]*finding.Rule{
 			&validate.ConsumerGroupsCannotWork.Rule, &validate.ReplicationFactorExceedsBrokers.Rule,
-		}, quorum.Rules...),
+		}, quorum.VoterRules...),
 	},
 	What: "The controllers have started a new metadata history, or have lost topics that a node still has. This " +
 		"happens if a majority of the voters starts with empty disks, or is restored from an old backup. " +

@@ -23,7 +23,8 @@ func TestAddOlderShutdowns(t *testing.T) {
 		}
 		got, _ := recent.ShutdownOf(state.Brokers[broker])
 		if got.Offset != wantOffset || got.IsUpperBound != wantUpperBound || got.Time <= 0 {
-			t.Errorf("ShutdownOf(%d) = %+v, want offset %d and IsUpperBound=%t", broker, got, wantOffset, wantUpperBound)
+			t.Errorf("ShutdownOf(%d) = %+v, want offset %d and IsUpperBound=%t",
+				broker, got, wantOffset, wantUpperBound)
 		}
 	}
 	check(2, 1704, false)

@@ -59,7 +59,7 @@ func (s *Stretch) untilLoss(records iter.Seq2[*Record, error], span Span) iter.S
 				continue // the offset is repeated, and each stretch must begin later than the previous one
 			default:
 				s.IsInterrupted = true
-				s.NextOffset = max(r.Offset-int64(r.SkippedNoOps), lastOffset+1)
+				s.NextOffset = max(r.Offset-r.SkippedNoOps, lastOffset+1)
 				s.NextTime = r.Timestamp
 				return
 			}

@@ -112,7 +112,6 @@ var (
 	SecondCluster = finding.Register(finding.Rule{
 		Slug:     "second-cluster",
 		Severity: finding.Warning,
-		Causes:   finding.Causes{AnyError: finding.OfController},
 		What: "One of the cluster's controller addresses leads to a controller that belongs to a separate quorum " +
 			"with its own leader. It is an error if the addresses that you pass, or those in a node's " +
 			"configuration, lead to different clusters.",
@@ -141,10 +140,11 @@ var (
 )
 
 // Rules lists the rules whose findings [Assess] returns.
-var Rules = []*finding.Rule{
-	OtherDisk, ruleNeverVotes, ruleLagging, ruleLoading, ruleNoSpare,
-	ruleUnreachable, SecondCluster, TwoLeaders,
-}
+var Rules = append([]*finding.Rule{SecondCluster, TwoLeaders}, VoterRules...)
+
+// VoterRules are the rules about the members of one quorum. A second quorum never follows from them,
+// or from what explains them.
+var VoterRules = []*finding.Rule{OtherDisk, ruleNeverVotes, ruleLagging, ruleLoading, ruleNoSpare, ruleUnreachable}
 
 // IsAboutLaggingVoter reports whether f describes a voter that is not caught up.
 func IsAboutLaggingVoter(f Finding) bool { return f.Rule == ruleLagging.Slug }
