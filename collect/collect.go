@@ -290,7 +290,7 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 		c.nodes = append(c.nodes, node)
 	}
 
-	logs := c.set.ServerLogs
+	logs := source.JoinRotatedLogs(c.set.ServerLogs)
 	if len(c.nodes) == 1 && len(logs) == 1 {
 		// A single log is taken to be that of the single node, whatever ID it contains.
 		c.nodes[0].log = logs[0]

@@ -28,8 +28,8 @@ type ServerLog struct {
 	// and those whose effect lasts.
 	Recurring Fact[[]LogError] `json:"recurring,omitzero"`
 
-	// ReplicationWarning is the most frequent recent warning of the Raft and replica fetcher threads.
-	ReplicationWarning *LogError `json:"replicationWarning,omitempty"`
+	// ShutDownAt is the time, as logged, of the requested shutdown with which the log ends, if any.
+	ShutDownAt string `json:"shutDownAt,omitempty"`
 
 	// Companions are the node's other log files, such as kafka-authorizer.log. They have no Errors.
 	Companions []*ServerLog `json:"companions,omitempty"`
@@ -46,6 +46,8 @@ type LogError struct {
 	Source string `json:"source,omitempty"`
 	// Message is the logged line and its exception. Secrets are redacted.
 	Message string `json:"message"`
+	// Time is the timestamp of the message as logged, if it has one.
+	Time string `json:"time,omitempty"`
 	// Exit is the error with which the node exited, if Message is a warning that explains it.
 	Exit string `json:"exit,omitempty"`
 
@@ -69,6 +71,10 @@ type LogError struct {
 	NonFatal bool `json:"nonFatal,omitempty"`
 	// IsAboutPeer is true if the message is about a failed connection to another node.
 	IsAboutPeer bool `json:"isAboutPeer,omitempty"`
+	// PeerID is the ID of that node, if the message names it.
+	PeerID *int32 `json:"peerId,omitempty"`
+	// IsSymptom is true for a warning that a node logged after it had started and lost the quorum leader.
+	IsSymptom bool `json:"isSymptom,omitempty"`
 	// Storage is set if the message reports an I/O error.
 	Storage *StorageFault `json:"storage,omitempty"`
 }
@@ -127,6 +133,10 @@ func attributeLogs(logs []*source.ServerLog, nodes []*configuredNode) []*source.
 		id := strconv.Itoa(int(node.settings().NodeID))
 		nodesByID[id] = append(nodesByID[id], node)
 	}
+
+	// A file such as controller.log has the node's ID too, but shows neither its start nor its end.
+	isMain := (*source.ServerLog).IsMainLog
+	logs = slices.Concat(sliceutil.Filter(logs, isMain), sliceutil.Reject(logs, isMain))
 
 	var remaining []*source.ServerLog
 	for _, log := range logs {
@@ -202,12 +212,13 @@ func (c *collector) findRecurring(log *source.ServerLog, idle time.Duration) Fac
 // newServerLog returns the facts about a log, except its errors. idle is as for findRecurring.
 func (c *collector) newServerLog(log *source.ServerLog, idle time.Duration) *ServerLog {
 	tail, _ := log.Tail() // Recurring has the error
+	newest, _ := log.FileTail()
 	return &ServerLog{
-		Path:               log.Path,
-		Recurring:          c.findRecurring(log, idle),
-		ReplicationWarning: findReplicationWarning(tail, idle, c.allSettings()),
-		LastEntries:        findLastEntries(tail, c.allSettings()),
-		NeighborErrors:     findNeighborErrors(log, c.allSettings()),
+		Path:           log.Path,
+		Recurring:      c.findRecurring(log, idle),
+		ShutDownAt:     explain.ShutdownTime(tail),
+		LastEntries:    findLastEntries(newest, c.allSettings()),
+		NeighborErrors: findNeighborErrors(log, c.allSettings()),
 	}
 }
 
@@ -228,15 +239,6 @@ func findNeighborErrors(log *source.ServerLog, nodes []*config.Node) map[string]
 		}
 	}
 	return lastErrors
-}
-
-// findReplicationWarning returns [ServerLog.ReplicationWarning], without the secrets of nodes.
-func findReplicationWarning(log string, idle time.Duration, nodes []*config.Node) *LogError {
-	warning, found := explain.ReadReplicationWarning(log, idle)
-	if !found {
-		return nil
-	}
-	return new(newRecurringError(warning, nodes))
 }
 
 func newRecurringError(recurrence explain.Recurrence, nodes []*config.Node) LogError {
@@ -263,10 +265,13 @@ func newLogError(logged explain.Blame, nodes []*config.Node) LogError {
 		Source:   logged.Source,
 		Message:  redact(logged.Quote, nodes),
 		Exit:     redact(logged.Exit, nodes),
+		Time:     logged.Time(),
 		Harmless: logged.Harmless,
 		NonFatal: !logged.Fatal,
 
 		IsAboutPeer: logged.IsAboutPeer(),
+		PeerID:      logged.PeerID(),
+		IsSymptom:   logged.IsSymptom,
 		Storage:     (*StorageFault)(logged.StorageFault()),
 	}
 	if logged.Known != nil {

@@ -3,6 +3,7 @@ package explain
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // This file quotes a log without interpreting it. It runs for healthy nodes too, so it parses
@@ -16,17 +17,54 @@ func LastEntries(log string, count int, ignoredClientIDs ...string) []string {
 		_, log, _ = strings.Cut(log[len(log)-maxBytes:], "\n")
 	}
 
-	runs := slices.DeleteFunc(splitByNode(log), func(run *nodeRun) bool { return len(run.entries) == 0 })
-	if len(runs) != 1 {
-		return nil
-	}
-	entries := runs[0].entriesWithout(ignoredClientIDs)
+	entries := entriesOfOnlyNode(log, ignoredClientIDs)
 
 	var quotes []string
 	for _, e := range entries[max(0, len(entries)-count):] {
 		quotes = append(quotes, e.quoteWithCause())
 	}
 	return quotes
+}
+
+// ShutdownTime returns the time, as logged, at which a node completed the shutdown that a signal
+// requested. It returns "" if the log does not end with such a shutdown, or combines several nodes.
+func ShutdownTime(log string) string {
+	// KafkaRaftServer logs this message after it has stopped all roles, also after a fatal error.
+	const serverStopped = "App info kafka.server for "
+	if !strings.Contains(log, shutdownRequested) {
+		return ""
+	}
+
+	entries := entriesOfOnlyNode(log, nil)
+	signal := slices.IndexFunc(entries, lineContains(shutdownRequested))
+	if signal < 0 || findFatalEntry(entries[:signal+1]) >= 0 {
+		return ""
+	}
+	last := entries[len(entries)-1]
+	if !strings.Contains(last.line, serverStopped) {
+		return ""
+	}
+	return last.loggedTime()
+}
+
+// entriesOfOnlyNode returns the entries since the last start, or nil if the log combines several nodes.
+func entriesOfOnlyNode(log string, ignoredClientIDs []string) []entry {
+	runs := slices.DeleteFunc(splitByNode(log), func(run *nodeRun) bool { return len(run.entries) == 0 })
+	if len(runs) != 1 {
+		return nil
+	}
+	return runs[0].entriesWithout(ignoredClientIDs)
+}
+
+// EndTime returns the date and time of the last dated entry in a log, or the zero time. Logs have
+// no time zone, so the result is only good for ordering the files of one log.
+func EndTime(log string) time.Time {
+	for _, line := range slices.Backward(strings.Split(log, "\n")) {
+		if e, beginsEntry := parseEntry(line); beginsEntry && !e.date.IsZero() {
+			return e.date.Add(time.Duration(e.second) * time.Second)
+		}
+	}
+	return time.Time{}
 }
 
 // LastError returns a quote of the last entry with the level ERROR, or "" if there is none.

@@ -24,6 +24,9 @@ type Blame struct {
 	// Harmless is true if the entry may not be a problem at all. It did not stop the node, and
 	// it is either a warning with a lasting effect, or an unknown error without an exception.
 	Harmless bool
+	// IsSymptom is true if the entry is only a warning of a node that has lost its quorum leader
+	// after it started. The fault is then usually on another node.
+	IsSymptom bool
 
 	entry entry // the entry that Quote is taken from
 }
@@ -133,6 +136,7 @@ func blameRun(entries []entry) (Blame, bool) {
 		return blame, true
 	}
 	if blame, ok := blameMissingLeader(entries); ok {
+		blame.IsSymptom = !isStarting
 		return blame, true
 	}
 	if !isStarting {

@@ -67,6 +67,11 @@ func (e entry) secondsUntil(later entry) int {
 	return seconds
 }
 
+// loggedTime returns the entry's timestamp without fractions of a second, or "" if it has none.
+func (e entry) loggedTime() string {
+	return strings.TrimPrefix(timestamp().FindString(e.line), "T")
+}
+
 // matches reports whether the line or one of the exceptions matches a pattern.
 func (e entry) matches(pattern *regexp.Regexp) bool {
 	return pattern.MatchString(e.line) || slices.ContainsFunc(e.exceptions, pattern.MatchString)

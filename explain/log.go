@@ -32,7 +32,9 @@ var (
 func ReadLog(log string, ignoredClientIDs ...string) (blames []Blame, isLog bool) {
 	for _, run := range splitByNode(log) {
 		isLog = isLog || run.isLog
-		if blame, ok := blameRun(run.entriesWithout(ignoredClientIDs)); ok {
+		entries := run.entriesWithout(ignoredClientIDs)
+		if blame, ok := blameRun(entries); ok {
+			blame = withLastingDuplicate(blame, entries)
 			blame.Source = run.source
 			blames = append(blames, blame)
 		}
@@ -47,6 +49,9 @@ func (b Blame) Explanation() *Message {
 	}
 	return explainUnknownCause(b.entry)
 }
+
+// Time returns the timestamp of the entry as logged, or "" if it has none.
+func (b Blame) Time() string { return b.entry.loggedTime() }
 
 // IsExcerpt reports whether text is a selection of messages, such as a stack trace or the output of
 // grep. Unlike a log, it lacks the INFO entries that would show whether a problem has ended.

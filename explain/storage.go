@@ -3,6 +3,7 @@ package explain
 // This file finds what a log shows about a node's storage, for callers that cannot read the disks.
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -46,4 +47,22 @@ func ReadStrayReplica(log string) (Blame, bool) {
 		}
 	}
 	return Blame{}, false
+}
+
+// peerID captures the ID of the other node in a message about a failed connection. The negative
+// IDs of bootstrap servers do not match.
+var peerID = text.LazyRegexp(`(?:Connection to node |Error connecting to node \S+ \(id: |` +
+	`ReplicaFetcher replicaId=\d+, leaderId=)(\d+)`)
+
+// PeerID returns the ID of the node to which a connection failed, or nil if the entry names none.
+func (b Blame) PeerID() *int32 {
+	groups := peerID().FindStringSubmatch(b.entry.line)
+	if groups == nil || !b.IsAboutPeer() {
+		return nil
+	}
+	id, err := strconv.ParseInt(groups[1], 10, 32)
+	if err != nil {
+		return nil
+	}
+	return new(int32(id))
 }

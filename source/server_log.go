@@ -29,6 +29,8 @@ type ServerLog struct {
 	isRead bool   // whether tail and err are set
 	tail   string
 	err    error
+
+	rotated []*ServerLog // the earlier files of the same log, newest first
 }
 
 // NewServerLog returns a log whose whole content has already been read.
@@ -42,15 +44,24 @@ func ReadMessages(args []string) ([]string, error) {
 	if len(sliceutil.Reject(args, mayBeServerLog)) > 0 {
 		return []string{strings.Join(args, " ")}, nil
 	}
-	var logs []string
+	var files []*ServerLog
 	for _, path := range args {
-		log, err := readServerLog(path)
+		file, err := openServerLog(path)
 		if err != nil {
 			return nil, err
 		}
-		logs = append(logs, log)
+		files = append(files, file)
 	}
-	return logs, nil
+
+	var tails []string
+	for _, log := range JoinRotatedLogs(files) {
+		tail, err := log.Tail()
+		if err != nil {
+			return nil, err
+		}
+		tails = append(tails, tail)
+	}
+	return tails, nil
 }
 
 // mayBeServerLog reports whether an argument is meant as a file rather than as a keyword or a message.
@@ -64,26 +75,50 @@ func mayBeServerLog(argument string) bool {
 // logPath matches one word that is clearly a path, such as ./x, logs/ or server.log.2026-01-02.
 var logPath = text.LazyRegexp(`^(\.*/\S*|\S+/|\S+\.(log|out|txt)(\.\d[\d-]*)?)$`)
 
-// readServerLog returns the [ServerLog.Tail] of a file. It accepts any text but a node's
+// openServerLog returns a file as a log. It accepts any text but a node's
 // configuration, because a message that was saved alone is not recognizable as a log.
-func readServerLog(path string) (string, error) {
+func openServerLog(path string) (*ServerLog, error) {
 	const hint = "pass an uncompressed server log, or run 'kraftctl doctor' for other files and directories"
 
 	log := &ServerLog{disk: fsx.OS{}, Path: path}
 	switch kind := ClassifyPath(path); {
 	case kind == Missing:
 		_, err := os.Stat(path)
-		return "", fault.AsUsage(err, hint)
+		return nil, fault.AsUsage(err, hint)
 	case kind == Stream:
-		return "", fault.New(fault.Usage, "pass - to read standard input", "%w", notRegularError(path))
+		return nil, fault.New(fault.Usage, "pass - to read standard input", "%w", notRegularError(path))
 	case kind != Text && !log.isServerLog():
-		return "", unusableArgumentError(path, "a server log", hint)
+		return nil, unusableArgumentError(path, "a server log", hint)
 	}
-	return log.Tail()
+	return log, nil
 }
 
-// Tail returns the last mebibyte of the log.
+// Tail returns the last mebibyte of the log, which may begin in its rotated files.
 func (l *ServerLog) Tail() (string, error) {
+	tail, err := l.FileTail()
+	if err != nil {
+		return tail, err
+	}
+
+	for _, file := range l.rotated {
+		room := logTailBytes - len(tail)
+		if room <= 0 {
+			break
+		}
+		earlier, err := file.FileTail()
+		if err != nil {
+			return "", err
+		}
+		if !strings.HasSuffix(earlier, "\n") {
+			earlier += "\n"
+		}
+		tail = earlier[max(0, len(earlier)-room):] + tail
+	}
+	return tail, nil
+}
+
+// FileTail returns the last mebibyte of the log's newest file.
+func (l *ServerLog) FileTail() (string, error) {
 	if !l.isRead {
 		l.isRead = true
 		l.tail, l.err = readTail(l.disk, l.Path)
@@ -138,6 +173,9 @@ func (l *ServerLog) Head() (string, error) {
 func (l *ServerLog) IsSameFile(other *ServerLog) bool {
 	return l.disk != nil && other.disk != nil && fsx.Same(other.disk, l.Path, other.Path)
 }
+
+// IsMainLog reports whether the log is a server.log, or a rotated file of it.
+func (l *ServerLog) IsMainLog() bool { return filepath.Base(l.currentPath()) == serverLogName }
 
 // Companions returns the files next to a node's log in which Kafka's default Log4j configuration
 // records denied requests and the work of the log cleaner.

@@ -104,7 +104,6 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		guard.apply(diagnosis.Findings)
 	}
 	start.StopFirst(diagnosis.Findings, toStop, pods)
-	quoteUnexplainedWarning(diagnosis.Findings, clusters)
 	quoteNodeActivity(diagnosis.Findings, clusters)
 
 	diagnosis.sortAndDeduplicate()

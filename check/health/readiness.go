@@ -31,9 +31,10 @@ var notReady = finding.Register(finding.Rule{
 })
 
 var readinessCheck = &check.Check{
-	Subject:  "the readiness",
-	Needs:    collect.KindReadiness,
-	Optional: nodestate.Kinds&^collect.KindReadiness | collect.KindRecentChanges | collect.KindMetadataLog,
+	Subject: "the readiness",
+	Needs:   collect.KindReadiness,
+	Optional: nodestate.Kinds&^collect.KindReadiness | collect.KindRecentChanges | collect.KindMetadataLog |
+		collect.KindServerLogs,
 	EachNode: checkReadiness,
 }
 
@@ -56,14 +57,14 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 		f.IsSymptom = false
 		f.Fix = finding.Fixf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
 			"They must belong to a user that the listener of %s accepts.", n.Title())
-	case !readiness.Listening && !n.Facts.HasProcess:
+	case isStopped(n):
 		f = notReady.At(n.Place(), "%s is not running", n.Title())
 		f.IsSymptom = false
 		f.Why = "A stopped node cannot serve clients or other nodes."
 		f.Fix = startFix("node", n.NodeID)
-		if metadata, _ := lastKnownMetadata(p); metadata != nil && wasShutDown(metadata.Brokers[n.NodeID]) {
+		if shutdown := describeNodeShutdown(p, n); shutdown != "" {
 			f.Message += afterShutdown
-			f = f.WithEvidence(describeShutdown(p, metadata.Brokers[n.NodeID]))
+			f = f.WithEvidence(shutdown)
 			f.Fix = withShutdownAdvice(f.Fix)
 		}
 	default:
@@ -80,4 +81,10 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 		f = f.WithEvidence(role.Role + " role: " + role.Reason)
 	}
 	p.Report(f)
+}
+
+// isStopped reports whether a node was queried, and has neither a process nor an open port.
+func isStopped(n *check.Node) bool {
+	readiness := n.Facts.Readiness
+	return readiness.Known() && !n.Facts.Ready && !readiness.Value.Listening && !n.Facts.HasProcess
 }

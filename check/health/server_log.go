@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -105,15 +107,16 @@ const unknownMessage = "kraftctl does not recognize this message."
 var serverLogCheck = &check.Check{
 	Subject:  "the server log",
 	Needs:    collect.KindServerLogs,
-	Optional: collect.KindReadiness,
+	Optional: collect.KindReadiness | nodestate.Kinds,
 	EachNode: checkServerLog,
 }
 
 var unattributedLogsCheck = &check.Check{
-	Subject: "the server logs",
-	Rules:   []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
-	Needs:   collect.KindServerLogs,
-	Cluster: checkUnattributedLogs,
+	Subject:  "the server logs",
+	Rules:    []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
+	Needs:    collect.KindServerLogs,
+	Optional: collect.KindReadiness | nodestate.Kinds,
+	Cluster:  checkUnattributedLogs,
 }
 
 // checkServerLog reports the errors in the server log of a node that is not ready, and the
@@ -159,6 +162,10 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 	}
 
 	for _, logged := range log.Errors.Value {
+		if isEffect(p, logged, owner) {
+			continue
+		}
+
 		var f finding.Finding
 		switch {
 		case rule == nodeLog && logged.NonFatal && logged.LacksReplicas:
@@ -172,6 +179,9 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 			f = loggedFinding(rule, log, logged, owner)
 		}
 		switch {
+		case logged.IsSymptom:
+			f.Severity = finding.Warning
+			f.IsSymptom = true
 		case logged.Harmless:
 			f.Severity = finding.Warning
 		case owner == "" && f.Severity == finding.Error:
@@ -182,6 +192,21 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 		}
 		p.Report(f)
 	}
+}
+
+// isEffect reports whether a logged message merely follows from a fault that has its own finding:
+// a known node has lost its quorum leader, or the message is about a node that is down.
+func isEffect(p *check.Pass, logged collect.LogError, owner string) bool {
+	if logged.IsSymptom && owner != "" {
+		return true
+	}
+	if logged.PeerID == nil || !logged.NonFatal {
+		return false
+	}
+	if peer := p.LocalNode(*logged.PeerID); peer != nil && isStopped(peer) {
+		return true
+	}
+	return nodeStates(p).Node(*logged.PeerID).State == nodestate.Down
 }
 
 // reportRecurringMessages reports the messages that recur in a log, except those among the
@@ -195,8 +220,9 @@ func reportRecurringMessages(p *check.Pass, log *collect.ServerLog, owner string
 	}
 	p.MarkChecked(check.AreaLogs)
 
+	reported = sliceutil.Reject(reported, func(logged collect.LogError) bool { return isEffect(p, logged, owner) })
 	for _, recurring := range log.Recurring.Value {
-		if slices.ContainsFunc(reported, recurring.IsSameMessage) {
+		if slices.ContainsFunc(reported, recurring.IsSameMessage) || isEffect(p, recurring, owner) {
 			continue
 		}
 
@@ -283,6 +309,9 @@ func explainLogged(f finding.Finding, logged collect.LogError) finding.Finding {
 	}
 	f.Fix = logged.Fix.Or(finding.Advice("Read the lines that precede this message in the server log."))
 	f = f.WithEvidence(logged.Message)
+	if !strings.Contains(logged.Message, logged.Time) {
+		f = f.WithEvidence("logged at " + logged.Time)
+	}
 	if logged.Exit != "" {
 		f = f.WithEvidence("the node then exited with: " + logged.Exit)
 	}

@@ -45,6 +45,18 @@ func describeShutdown(p *check.Pass, broker *image.Broker) string {
 	return event + "; 'kraftctl inspect timeline' shows when, if the metadata log still has the record"
 }
 
+// describeNodeShutdown returns a line of evidence that a stopped node was shut down, or "" if there
+// is none. The metadata has no record of the shutdown of a controller, or of a broker that leads nothing.
+func describeNodeShutdown(p *check.Pass, n *check.Node) string {
+	if metadata, _ := lastKnownMetadata(p); metadata != nil && wasShutDown(metadata.Brokers[n.NodeID]) {
+		return describeShutdown(p, metadata.Brokers[n.NodeID])
+	}
+	if log := n.Facts.ServerLog; log != nil && log.ShutDownAt != "" {
+		return fmt.Sprintf("%s was shut down at %s, according to %s", n.Title(), log.ShutDownAt, log.Path)
+	}
+	return ""
+}
+
 // withShutdownAdvice extends the advice to start a node that was shut down. It names no node, so that
 // the advice for several nodes can be merged.
 func withShutdownAdvice(start finding.Fix) finding.Fix {
