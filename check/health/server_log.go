@@ -107,7 +107,8 @@ const unknownMessage = "kraftctl does not recognize this message."
 var serverLogCheck = &check.Check{
 	Subject:  "the server log",
 	Needs:    collect.KindServerLogs,
-	Optional: collect.KindReadiness | nodestate.Kinds,
+	Wants:    collect.KindReadiness,
+	Optional: nodestate.Kinds &^ collect.KindReadiness,
 	EachNode: checkServerLog,
 }
 
