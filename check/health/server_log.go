@@ -107,8 +107,7 @@ const unknownMessage = "kraftctl does not recognize this message."
 var serverLogCheck = &check.Check{
 	Subject:  "the server log",
 	Needs:    collect.KindServerLogs,
-	Wants:    collect.KindReadiness,
-	Optional: nodestate.Kinds &^ collect.KindReadiness,
+	Optional: collect.KindReadiness | nodestate.Kinds,
 	EachNode: checkServerLog,
 }
 
@@ -196,7 +195,8 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 }
 
 // isEffect reports whether a logged message merely follows from a fault that has its own finding:
-// a known node has lost its quorum leader, or the message is about a node that is down.
+// a known node has lost its quorum leader, or the message is about a node that is down. If that
+// node could not be queried, it is listed as not checked.
 func isEffect(p *check.Pass, logged collect.LogError, owner string) bool {
 	if logged.IsSymptom && owner != "" {
 		return true
@@ -204,10 +204,15 @@ func isEffect(p *check.Pass, logged collect.LogError, owner string) bool {
 	if logged.PeerID == nil || !logged.NonFatal {
 		return false
 	}
-	if peer := p.LocalNode(*logged.PeerID); peer != nil && isStopped(peer) {
+
+	peer := p.LocalNode(*logged.PeerID)
+	if peer != nil && isStopped(peer) || nodeStates(p).Node(*logged.PeerID).State == nodestate.Down {
 		return true
 	}
-	return nodeStates(p).Node(*logged.PeerID).State == nodestate.Down
+	if peer != nil && !peer.Facts.Readiness.Known() && peer.Facts.Readiness.Reason.Cause != collect.NotCollected {
+		p.SkipUnknown("whether "+peer.Title()+" is running", peer.Facts.Readiness.Reason)
+	}
+	return false
 }
 
 // reportRecurringMessages reports the messages that recur in a log, except those among the
