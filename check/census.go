@@ -19,6 +19,7 @@ type VoterCensus struct {
 
 	Voters  []int32 // according to the newest metadata log
 	Running []int32 // were running with their metadata logs
+	Stopped []int32 // have their metadata logs, but no process and no open listener
 	Unread  []int32 // have answered, but their disks were not passed
 	Empty   []int32 // were passed, and have no metadata records
 	Unseen  []int32 // were not passed, and have not answered

@@ -142,6 +142,9 @@ func (n *Node) DataDirectories() []*collect.Directory {
 
 // WasShutDownUncleanly reports whether a used directory in log.dirs lacks the marker of a clean shutdown.
 func (n *Node) WasShutDownUncleanly() bool {
+	if n.Facts.BrokerResponds {
+		return false // every broker deletes its clean shutdown marker when it starts
+	}
 	return slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
 		return dir.UsedByBroker && !dir.CleanShutdown
 	})

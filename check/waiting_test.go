@@ -67,6 +67,64 @@ func TestWaitingNodeIsStoppedFirst(t *testing.T) {
 	}
 }
 
+// TestOnlyWaitingBrokerIsKilled passes one node, without a clean shutdown marker, of a cluster without a leader.
+func TestOnlyWaitingBrokerIsKilled(t *testing.T) {
+	tests := []struct {
+		name                         string
+		responds, isSilent           bool
+		controllerResponds, wantKill bool
+	}{
+		{name: "serving", responds: true, controllerResponds: true},
+		{name: "hung", isSilent: true},
+		{name: "port closed", controllerResponds: true, wantKill: true},
+		{name: "port bound before the start completes", isSilent: true, controllerResponds: true, wantKill: true},
+	}
+	for _, test := range tests {
+		cluster := doctorFacts(t, "doctor-survivor-keeps-running")
+		n := cluster.Nodes[0]
+		n.BrokerResponds = test.responds
+		n.Readiness.Value.ControllerResponds = test.controllerResponds
+		n.Readiness.Value.UnreadyRoles[0].IsSilent = test.isSilent
+
+		kills := false
+		for _, f := range health.Diagnose([]*collect.Cluster{cluster}).Findings {
+			kills = kills || f.HasCommand("fuser -k -KILL /data/1/.lock")
+		}
+		if kills != test.wantKill {
+			t.Errorf("%s: kills = %t, want %t", test.name, kills, test.wantKill)
+		}
+	}
+}
+
+// TestStoppedNodeIsNotAlsoUnreachable adds the view of a local broker, which still lists a killed node.
+func TestStoppedNodeIsNotAlsoUnreachable(t *testing.T) {
+	files := doctorFacts(t, "doctor-majority-stopped")
+	query := &collect.QuorumQuery{
+		Address: "kafka://kafka1:9092", IsViaLocalBroker: true, Status: files.Quorums[0].Status,
+	}
+	files.Quorums = append(files.Quorums, query)
+
+	view := &collect.Cluster{LiveMetadata: doctorFacts(t, "doctor-healthy").LiveMetadata}
+	view.BrokerView = &collect.BrokerView{Server: "kafka1:9092"}
+	view.Quorums = []*collect.QuorumQuery{query}
+	view.LiveMetadata.Value.Brokers[2].Fenced = true
+	view.Contacts = []*collect.Contact{
+		{NodeID: 1, Address: "kafka1:9092"},
+		{NodeID: 3, Address: "kafka3:9092", Failure: &collect.Reason{Cause: collect.NoAnswer, Message: "refused"}},
+	}
+	for _, f := range health.Diagnose([]*collect.Cluster{files, view}).Findings {
+		if f.Rule == "advertised-address-unreachable" || f.Rule == "broker-down" {
+			t.Errorf("a stopped node is reported again: %s", f.Message)
+		}
+	}
+
+	for _, f := range health.Diagnose([]*collect.Cluster{view}).Findings {
+		if strings.Contains(f.Fix.Text, "kafka://CONTROLLER") {
+			t.Errorf("the fix of %s needs a quorum leader: %s", f.Rule, f.Fix)
+		}
+	}
+}
+
 func TestReplicaIsSetAsideUnderUnusedName(t *testing.T) {
 	cluster := doctorFacts(t, "crash-majority-behind")
 	for _, n := range cluster.Nodes {

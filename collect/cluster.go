@@ -146,6 +146,10 @@ type Node struct {
 	// are treated as about to start.
 	Ready bool `json:"ready,omitempty"`
 
+	// BrokerResponds is true if the broker listener has answered, even if the node is not ready.
+	// The process has then completed its start.
+	BrokerResponds bool `json:"brokerResponds,omitempty"`
+
 	// UsesJAASFile is true if Kafka is started with java.security.auth.login.config.
 	// That file can contain credentials that the configuration file does not show.
 	UsesJAASFile Fact[bool] `json:"usesJaasFile,omitzero"`

@@ -425,6 +425,7 @@ func (n *configuredNode) read(needs Needs) (*Node, *metalog.Log) {
 	node := &Node{Config: Observe(n.config), UsesJAASFile: needs.UsesJAASFile, Ready: n.ready}
 	node.ImageClusterID = n.imageClusterID
 	node.IsLocked = n.IsLocked
+	node.BrokerResponds = n.brokerResponds
 	if needs.ConfigAssumption != "" {
 		node.Config = Assume(n.config, needs.ConfigAssumption)
 	}

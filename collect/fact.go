@@ -76,6 +76,9 @@ type Reason struct {
 	// Rejection is set if a handshake failed although it used a node's own settings.
 	Rejection *remote.Rejection `json:"rejection,omitempty"`
 
+	// IsSilent is true if a server accepted the connection, but never responded.
+	IsSilent bool `json:"isSilent,omitempty"`
+
 	// HasUnusableSettings is true if kraftctl cannot use the configured security settings.
 	// It is set only for the cause [Unreachable].
 	HasUnusableSettings bool `json:"hasUnusableSettings,omitempty"`
@@ -151,6 +154,7 @@ func (r Reason) Skipped(what string) finding.Skipped {
 // ReasonOf returns a reason with the text, details and hint of err.
 func ReasonOf(cause Cause, err error) Reason {
 	reason := Reason{Cause: cause, Message: err.Error(), Rejection: remote.RejectionOf(err)}
+	reason.IsSilent = remote.IsSilent(err)
 	if explained, ok := errors.AsType[*fault.Error](err); ok {
 		reason.Details = explained.Details
 		reason.Hint = explained.Hint

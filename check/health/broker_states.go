@@ -26,6 +26,9 @@ var brokerBehind = finding.Register(finding.Rule{
 	Fix: "Look for errors in the broker's server log.\nIf the broker does not catch up, restart it.",
 })
 
+// isSilent continues a headline such as "broker 1".
+const isSilent = "accepts connections but does not respond"
+
 // nodeStates returns the table of node states. The check must declare [nodestate.Kinds].
 func nodeStates(p *check.Pass) nodestate.Table {
 	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
@@ -84,6 +87,10 @@ func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Findin
 		node.ID, node.State.Phrase(), node.Address)
 	f.NodeID = &node.ID
 	f = f.WithEvidence(node.Evidence...)
+	if !node.Fetches && node.IsSilent {
+		f.Fix = hungNodeFix(node.ID)
+		return f
+	}
 	if !node.Fetches { // without a quorum leader, a stopped broker is never fenced
 		f.Fix = finding.Casef("If the broker is running").Thenf("Check its advertised.listeners and any firewall.").
 			Casef("Otherwise").Then(startFix("broker", node.ID))
@@ -145,6 +152,12 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 			Casef("If the broker is recovering its logs or shutting down").Thenf("Wait for it to finish.")
 	case node.Fetches || node.State == nodestate.ReplacedDisk:
 		f.Fix = finding.Fixf("Broker %d is running. Look for heartbeat errors in its server log.", id)
+	case node.IsSilent:
+		f.Message = fmt.Sprintf("broker %d %s", id, isSilent)
+		f.Fix = hungNodeFix(id)
+		if !metadata.Brokers[id].Fenced { // it still leads its partitions
+			f.Severity = finding.Error
+		}
 	case node.WasShutDown:
 		f.Message = fmt.Sprintf("broker %d is down%s", id, afterShutdown)
 		f.Fix = withShutdownAdvice(startFix("broker", id))

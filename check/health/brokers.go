@@ -83,7 +83,8 @@ type brokerHealth struct {
 
 	view *collect.BrokerView // nil unless metadata comes from a broker
 
-	states nodestate.Table
+	states      nodestate.Table
+	lacksLeader bool // the quorum was queried, and no leader responded
 
 	// affected are the partitions that are offline or at risk, the worst first.
 	affected []impact.Partition
@@ -116,6 +117,7 @@ func newBrokerHealth(p *check.Pass, state *image.Image, source finding.Place) *b
 		advice:              p.AdviceBasis(state, !p.Cluster.StoredMetadata.Known()),
 		view:                p.Cluster.BrokerView,
 		states:              nodeStates(p),
+		lacksLeader:         p.Cluster.LeaderQuery() == nil && hasLeaderlessQuery(p.Cluster),
 		affected:            affectedPartitions(model),
 		listed:              map[metadata.TopicPartition]bool{},
 		unavailableReplicas: partitionsOnUnavailableBrokers(state),
@@ -265,7 +267,7 @@ func unusedBrokerFinding(id int32, place finding.Place, health *brokerHealth) fi
 // adviceForLostBroker returns the steps that remove a broker that is permanently lost.
 func adviceForLostBroker(id int32, health *brokerHealth) finding.Fix {
 	if health.view != nil {
-		return askControllerFix()
+		return askControllerFix(health)
 	}
 	return health.advice.LostBrokerAdvice(id).
 		Or(finding.Advice("Reassign its partitions, then run 'kraftctl doctor' again."))

@@ -206,7 +206,7 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 	// A setting that is known to be wrong is a more likely cause than lost disks.
 	f.IsSymptom = f.Key == ""
 	if f.IsSymptom {
-		f = withSuspectedLoss(p, f)
+		f = withSuspectedLoss(p, withStoppedMajority(p.Census, f))
 	}
 
 	// With the disks of a node, withSuspectedLoss has added the whole command.

@@ -55,8 +55,10 @@ func guardStarts(cluster *collect.Cluster, crashed []int32) (guard startGuard, f
 
 	// The start of any other node can complete the start of a broker that is waiting for a quorum.
 	for _, n := range suspects {
-		if start.IsWaiting(n.Facts) {
+		if start.HasProcess(n.Facts) {
 			guard.guards = anyStart
+		}
+		if start.IsWaiting(n.Facts) {
 			guard.fix = guard.fix.Then(start.KillFix(n.NodeID, n.MetadataLogDir, unlessSafe)).
 				Thenf("Keep the service of %s from restarting it.", n.Title())
 		}
@@ -68,13 +70,16 @@ func guardStarts(cluster *collect.Cluster, crashed []int32) (guard startGuard, f
 	return guard, true
 }
 
-// apply inserts the guard's steps before the first guarded start in each fix.
+// apply inserts the guard's steps before the first guarded start in a fix. Later fixes get only the
+// first step, which asks for the comparison.
 func (g startGuard) apply(findings []finding.Finding) {
 	isGuarded := func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart && g.guards(step.Action) }
+	steps := g.fix.Steps()
 	for i, f := range findings {
 		// A fix that prohibits a start has its own order of starts.
-		if !f.Prohibits(finding.Start()) {
-			findings[i].Fix = f.InsertBefore(isGuarded, g.fix.Steps()...)
+		if !f.Prohibits(finding.Start()) && slices.ContainsFunc(f.Steps(), isGuarded) {
+			findings[i].Fix = f.InsertBefore(isGuarded, steps...)
+			steps = steps[:1]
 		}
 	}
 }

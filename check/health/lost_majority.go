@@ -93,15 +93,21 @@ func takeCensus(p *check.Pass) check.VoterCensus {
 	census := countVoters(p)
 	census.IsQueried = len(cluster.Quorums) > 0
 
-	isLeaderless := func(query *collect.QuorumQuery) bool { return query.Status.Reason.Cause == collect.NoLeader }
 	switch {
 	case cluster.LeaderQuery() != nil || cluster.LiveMetadata.Known():
 	case census.IsQueried:
-		census.LacksLeader = slices.ContainsFunc(cluster.Quorums, isLeaderless)
+		census.LacksLeader = hasLeaderlessQuery(cluster)
 	default:
 		census.LacksLeader = !census.HasRun || !majority.Reached(len(census.Running), len(census.Voters))
 	}
 	return census
+}
+
+// hasLeaderlessQuery reports whether a query of the quorum has found no leader.
+func hasLeaderlessQuery(cluster *collect.Cluster) bool {
+	return slices.ContainsFunc(cluster.Quorums, func(query *collect.QuorumQuery) bool {
+		return query.Status.Reason.Cause == collect.NoLeader
+	})
 }
 
 // countVoters sorts the voters in the newest metadata log. A node whose directories could not be
@@ -129,6 +135,8 @@ func countVoters(p *check.Pass) check.VoterCensus {
 			census.Empty = append(census.Empty, id)
 		case n.Facts.Running:
 			census.Running = append(census.Running, id)
+		case n.Facts.IsDown() && !start.HasProcess(n.Facts):
+			census.Stopped = append(census.Stopped, id)
 		}
 	}
 	return census
@@ -187,6 +195,28 @@ func withSuspectedLoss(p *check.Pass, f finding.Finding) finding.Finding {
 	}
 	f.Message += ", and " + describeSuspects(p.Census)
 	f.Fix = forbidNewDisks(p.Census).Then(f.Fix).Then(suspectedLossFix(p.Cluster, p.Census))
+	return f
+}
+
+// withStoppedMajority makes a finding about a missing leader a cause, if the voters that are known to
+// be stopped leave no majority.
+func withStoppedMajority(census check.VoterCensus, f finding.Finding) finding.Finding {
+	stopped := census.Stopped
+	if len(stopped) == 0 || len(stopped) <= census.Spare() {
+		return f
+	}
+	f.IsSymptom = false
+	if len(census.Voters) == 1 {
+		f.Message += fmt.Sprintf(", because the only voter, controller %d, is not running", stopped[0])
+		return f
+	}
+
+	verb := "are"
+	if len(stopped) == 1 {
+		verb = "is"
+	}
+	f.Message += fmt.Sprintf(", because %s (%d of %d voters) %s not running",
+		text.Nodes("controller", stopped), len(stopped), len(census.Voters), verb)
 	return f
 }
 

@@ -167,7 +167,7 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 		Does(finding.Start(candidates...))
 	switch {
 	case health.view != nil:
-		f.Fix = repair.Casef("If that is not possible").Then(askControllerFix())
+		f.Fix = repair.Casef("If that is not possible").Then(askControllerFix(health))
 	case election.IsEmpty():
 		f.Fix = repair
 	case len(withCandidates) > 0:

@@ -24,8 +24,18 @@ func restartFix(noun string, id int32) finding.Fix {
 	return finding.Fixf("Restart %s %d.", noun, id).Does(finding.Restart(id))
 }
 
+// hungNodeFix is the advice for a node that accepts connections, but does not respond.
+func hungNodeFix(id int32) finding.Fix {
+	return finding.Fixf("Check whether the process of node %d is suspended, or is stalled by garbage collection "+
+		"or a disk.", id).
+		Casef("If the node does not recover").Then(restartFix("node", id))
+}
+
 // askControllerFix replaces advice that a broker's view of the metadata cannot justify.
-func askControllerFix() finding.Fix {
+func askControllerFix(health *brokerHealth) finding.Fix {
+	if health.lacksLeader { // only the leader serves the metadata log
+		return finding.Advice("Run this check again when the quorum has a leader.")
+	}
 	return finding.Advice("Get the next step from the metadata log.").
 		Run(finding.NewCommand("kraftctl", "doctor", "kafka://CONTROLLER:PORT"))
 }

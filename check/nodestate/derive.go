@@ -151,6 +151,8 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 		isLocallyDown: node.IsLocallyDown,
 	})
 
+	// A port-forward accepts connections for a node that is stopped.
+	node.IsSilent = contact.Failure != nil && contact.Failure.IsSilent && !contact.IsForwarded
 	node.WasShutDown = broker != nil && broker.InControlledShutdown
 	node.RunsWithoutServing = (node.State == Starting || node.State == Fenced) && node.Fetches && !contact.HasAnswered()
 
@@ -261,7 +263,24 @@ func (f facts) contact(id int32) collect.Contact {
 }
 
 func (f facts) isLocallyDown(id int32) bool {
-	return slices.ContainsFunc(f.Nodes, func(n *collect.Node) bool { return n.Settings().NodeID == id && n.IsDown() })
+	isDown := func(n *collect.Node) bool { return n.Settings().NodeID == id && n.IsDown() }
+	return slices.ContainsFunc(f.localNodes(), isDown)
+}
+
+// localNodes returns the nodes whose files were passed. The view of a local broker is a cluster
+// without nodes, and shares its query with the cluster that has the files.
+func (f facts) localNodes() []*collect.Node {
+	isShared := func(query *collect.QuorumQuery) bool {
+		return query.IsViaLocalBroker && slices.ContainsFunc(f.Quorums, func(own *collect.QuorumQuery) bool {
+			return own.IsViaLocalBroker && own.Address == query.Address
+		})
+	}
+	for _, other := range f.Premises.OtherClusters {
+		if f.BrokerView != nil && slices.ContainsFunc(other.Quorums, isShared) {
+			return other.Nodes
+		}
+	}
+	return f.Nodes
 }
 
 // markUnusedBrokers clears IsNeeded for the stopped brokers that have no replicas. They stay

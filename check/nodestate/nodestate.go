@@ -92,6 +92,8 @@ type Node struct {
 	// RunsWithoutServing is true for a fenced broker that fetches the metadata log, but has not answered.
 	// It may be starting, finishing a shutdown, hanging, or failing to register.
 	RunsWithoutServing bool `json:"-"`
+	// IsSilent is true if the node accepted a connection, but never responded. It is therefore not stopped.
+	IsSilent bool `json:"-"`
 	// WasShutDown is true if the metadata records a controlled shutdown of the registered broker process.
 	// False proves nothing: Kafka does not record the shutdown of a broker that leads no partitions.
 	WasShutDown bool `json:"-"`

@@ -17,21 +17,32 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-func hasProcess(n *collect.Node) bool {
-	return n.Ready || n.Running || n.HasProcess || n.IsLocked || n.Readiness.Value.ControllerResponds
+// HasProcess reports whether anything shows that a node's process is running.
+func HasProcess(n *collect.Node) bool {
+	responds := n.Ready || n.BrokerResponds || n.Readiness.Value.ControllerResponds
+	return responds || n.Running || n.HasProcess || n.IsLocked
 }
 
-// IsWaiting reports whether a broker has a process, and is known not to serve clients.
+// hasStarted reports whether a broker is known to have completed its start. Kafka answers on a broker
+// listener only after the first unfencing, and keeps answering if it later loses the quorum.
+func hasStarted(n *collect.Node) bool { return n.Ready || n.BrokerResponds }
+
+// IsWaiting reports whether a broker has a process that is known not to have completed its start.
 func IsWaiting(n *collect.Node) bool {
-	isBrokerDown := func(c quorum.Check) bool { return c.Role == "broker" && c.State == quorum.NotReady }
-	return hasProcess(n) && slices.ContainsFunc(n.Readiness.Value.UnreadyRoles, isBrokerDown)
+	readiness := n.Readiness.Value
+	isClosed := func(c quorum.Check) bool {
+		// A process that hangs after its start accepts connections, and answers on no listener.
+		mayHang := c.IsSilent && !readiness.ControllerResponds
+		return c.Role == "broker" && c.State == quorum.NotReady && !mayHang
+	}
+	return HasProcess(n) && !hasStarted(n) && slices.ContainsFunc(readiness.UnreadyRoles, isClosed)
 }
 
 // MayLackDisk reports whether a broker that does not serve clients may have lost a disk with replicas.
 // The broker of a new cluster looks the same.
 func MayLackDisk(n *check.Node) bool {
 	isRead := n.Facts.MetadataLog.Known() && !n.Facts.MayHaveOtherDirectories
-	return n.IsBroker() && !n.Facts.Ready && isRead && !hasAllData(n)
+	return n.IsBroker() && !hasStarted(n.Facts) && isRead && !hasAllData(n)
 }
 
 // HasUnseenNodes reports whether the cluster may have a controller or a broker that was not passed.
@@ -52,7 +63,7 @@ func isQuorumStopped(p *check.Pass) bool {
 	voters := newest.EffectiveVoterIDs()
 	mayRun := sliceutil.Filter(voters, func(id int32) bool {
 		n, isPassed := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
-		return !isPassed || hasProcess(n.Facts)
+		return !isPassed || HasProcess(n.Facts)
 	})
 	return len(voters) > 0 && !majority.Reached(len(mayRun), len(voters))
 }
@@ -90,7 +101,7 @@ func CompareLockedReplicas(cluster *collect.Cluster, checks check.Suite, report 
 // NodesToStop returns the brokers that have a process, although one of the findings prohibits their start.
 // It omits a node that serves clients, or whose process may hold the last copy of the metadata.
 func NodesToStop(cluster *collect.Cluster, findings []finding.Finding) []*check.Node {
-	if !slices.ContainsFunc(cluster.Nodes, hasProcess) {
+	if !slices.ContainsFunc(cluster.Nodes, HasProcess) {
 		return nil
 	}
 	p := check.NewPass(cluster)
@@ -100,10 +111,10 @@ func NodesToStop(cluster *collect.Cluster, findings []finding.Finding) []*check.
 			return f.Prohibits(finding.Stop(n.NodeID))
 		})
 		switch {
-		case len(reasons) == 0 || mustRun:
+		case len(reasons) == 0 || mustRun || hasStarted(n.Facts):
 			return false
 		case slices.ContainsFunc(reasons, isAboutLostRecords):
-			return IsWaiting(n.Facts) || hasProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
+			return IsWaiting(n.Facts) || HasProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
 		default:
 			// With a quorum, any other harm has already been done.
 			isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0

@@ -39,6 +39,8 @@ type Check struct {
 
 	// IsLate is true if the state is NotReady only because kraftctl ran out of time.
 	IsLate bool `json:"-"`
+	// IsSilent is true if the listener accepted the connection, but never responded.
+	IsSilent bool `json:"-"`
 	// LacksLeader is true if the state is NotReady only because the quorum leader did not answer a
 	// request that the broker forwarded.
 	LacksLeader bool `json:"-"`
@@ -76,6 +78,7 @@ func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Mem
 		IsLate: remote.IsLate(err),
 
 		HintFlag:           explained.HintFlag,
+		IsSilent:           remote.IsSilent(err),
 		ControllerResponds: c.RoleOf(c.Servers()[0]) == remote.Controller,
 		BrokerResponds:     check.BrokerResponds,
 	}, nil

@@ -137,6 +137,9 @@ func RefusingBroker(err error) string {
 // response proves nothing about the server.
 func IsLate(err error) bool { return errors.Is(err, errLate) }
 
+// IsSilent reports whether a server accepted the connection, but did not answer the first request.
+func IsSilent(err error) bool { return errors.Is(err, errSilent) }
+
 // IsUnknownHost reports whether the host name of a server cannot be resolved on this machine.
 func IsUnknownHost(err error) bool {
 	lookup, ok := errors.AsType[*net.DNSError](err)

@@ -58,6 +58,9 @@ func (e *describedError) Unwrap() error { return e.cause }
 // errLate marks an error for [IsLate]. Its text follows the name of the server.
 var errLate = errors.New("could not be queried before the timeout expired")
 
+// errSilent marks an error for [IsSilent]. Its text follows the name of the server.
+var errSilent = errors.New("accepted the connection but did not respond")
+
 // refusedLoginError reports that a server rejected the SASL mechanism or the credentials.
 type refusedLoginError struct {
 	message  string

@@ -120,7 +120,7 @@ func explainTimeout(server string, failedStage stage, err error, timeout time.Du
 	if failedStage != stageOpen {
 		return serverFailure(server,
 			"check that this is the port of a Kafka listener, and whether the listener requires TLS",
-			"accepted the connection but did not respond within %s", timeout)
+			"%w within %s", errSilent, timeout)
 	}
 	if partial, ok := errors.AsType[*partialResponseError](err); ok {
 		return partial.explain(server)
