@@ -37,7 +37,11 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 	explained := c.describeFailure(server, err, timeIsUp)
 
 	// Keep err in the chain, so that IsUnreachable and related functions can classify it.
-	explained.Err = &describedError{message: explained.Error(), cause: c.securityFor(server).markRejection(server, err)}
+	marked := c.securityFor(server).markRejection(server, err)
+	if IsSilent(explained) {
+		marked = errors.Join(marked, errSilent)
+	}
+	explained.Err = &describedError{message: explained.Error(), cause: marked}
 	return explained
 }
 

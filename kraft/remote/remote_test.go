@@ -131,6 +131,9 @@ func TestConnectionErrors(t *testing.T) {
 			if err != nil && !strings.HasPrefix(err.Error(), test.server) {
 				t.Errorf("got error %q, want it to start with %s", err, test.server)
 			}
+			if want := test.name == "silent"; remote.IsSilent(err) != want {
+				t.Errorf("IsSilent(%q) = %t, want %t", err, !want, want)
+			}
 		})
 	}
 }
