@@ -37,7 +37,11 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 	explained := c.describeFailure(server, err, timeIsUp)
 
 	// Keep err in the chain, so that IsUnreachable and related functions can classify it.
-	explained.Err = &describedError{message: explained.Error(), cause: c.securityFor(server).markRejection(server, err)}
+	marked := c.securityFor(server).markRejection(server, err)
+	if IsSilent(explained) {
+		marked = errors.Join(marked, errSilent)
+	}
+	explained.Err = &describedError{message: explained.Error(), cause: marked}
 	return explained
 }
 
@@ -120,7 +124,7 @@ func explainTimeout(server string, failedStage stage, err error, timeout time.Du
 	if failedStage != stageOpen {
 		return serverFailure(server,
 			"check that this is the port of a Kafka listener, and whether the listener requires TLS",
-			"accepted the connection but did not respond within %s", timeout)
+			"%w within %s", errSilent, timeout)
 	}
 	if partial, ok := errors.AsType[*partialResponseError](err); ok {
 		return partial.explain(server)
