@@ -214,7 +214,7 @@ func TestLiveLarge(t *testing.T) {
 				{command: "inspect dump --only-at " + middle, maxBytes: smallFetch},
 				{command: "inspect dump --limit 20 --from " + middle, maxBytes: smallFetch},
 				{command: "inspect dump --limit 20 --to " + middle + " --reverse", maxBytes: smallFetch},
-				{command: "inspect dump --to 2h", maxBytes: smallFetch},
+				{command: "inspect dump --to 2h", maxBytes: size + size/8}, // a time can occur anywhere in a log
 				{command: "inspect dump", maxBytes: size + size/8},
 				{command: "backup --all --out " + filepath.Join(t.TempDir(), "all.tar.zst"), maxBytes: 2 * size},
 			}
