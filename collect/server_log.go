@@ -213,10 +213,16 @@ func (c *collector) findRecurring(log *source.ServerLog, idle time.Duration) Fac
 func (c *collector) newServerLog(log *source.ServerLog, idle time.Duration) *ServerLog {
 	tail, _ := log.Tail() // Recurring has the error
 	newest, _ := log.FileTail()
+
+	// The node may have run again since a rotated file ended.
+	shutDownAt := ""
+	if !log.IsRotated() {
+		shutDownAt = explain.ShutdownTime(tail)
+	}
 	return &ServerLog{
 		Path:           log.Path,
 		Recurring:      c.findRecurring(log, idle),
-		ShutDownAt:     explain.ShutdownTime(tail),
+		ShutDownAt:     shutDownAt,
 		LastEntries:    findLastEntries(newest, c.allSettings()),
 		NeighborErrors: findNeighborErrors(log, c.allSettings()),
 	}

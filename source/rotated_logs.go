@@ -51,9 +51,9 @@ func joinFiles(files []*ServerLog) *ServerLog {
 	}
 	slices.SortFunc(files, func(a, b *ServerLog) int {
 		switch {
-		case a.isRotated() == b.isRotated():
+		case a.IsRotated() == b.IsRotated():
 			return cmp.Or(endTimes[b].Compare(endTimes[a]), cmp.Compare(b.Path, a.Path))
-		case a.isRotated():
+		case a.IsRotated():
 			return 1
 		default:
 			return -1
@@ -65,7 +65,8 @@ func joinFiles(files []*ServerLog) *ServerLog {
 	return &log
 }
 
-func (l *ServerLog) isRotated() bool { return rotatedName().MatchString(l.Path) }
+// IsRotated reports whether the newest file of the log is one that Kafka no longer writes to.
+func (l *ServerLog) IsRotated() bool { return rotatedName().MatchString(l.Path) }
 
 // currentPath returns the path that the file had while it was written.
 func (l *ServerLog) currentPath() string {

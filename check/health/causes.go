@@ -48,7 +48,7 @@ func impactRank(f finding.Finding) int {
 		return 0
 	case f.Impact == finding.Danger || f.Impact == finding.Latent:
 		return 1
-	case isOutage(f):
+	case isOutage(f), f.Severity == finding.Error && needsStart(f):
 		return 2
 	default:
 		return 3
@@ -57,22 +57,14 @@ func impactRank(f finding.Finding) int {
 
 // compare is the order of a report. The first finding is the most likely cause.
 func (a causeAnalysis) compare(x, y finding.Finding) int {
-	hasCauses := func(f finding.Finding) bool {
-		causes := ruleOf(f).Causes
-		return len(causes.InCluster)+len(causes.OnNode) > 0 || causes.AnyError != finding.OfNoNode
-	}
 	return cmp.Or(
 		cmp.Compare(urgency(y), urgency(x)),
 		sliceutil.CompareTrueFirst(x.IsFault(), y.IsFault()),
 		sliceutil.CompareTrueFirst(x.IsCause(), y.IsCause()),
 		cmp.Compare(impactRank(x), impactRank(y)),
-		sliceutil.CompareTrueFirst(!hasCauses(x), !hasCauses(y)),
+		cmp.Compare(dependence(x), dependence(y)),
 		sliceutil.CompareTrueFirst(x.Impact == finding.Danger, y.Impact == finding.Danger),
 		sliceutil.CompareTrueFirst(a.isRejectedConfig(x), a.isRejectedConfig(y)),
-
-		// The log of a running node mostly reports failed connections to the nodes that are stopped.
-		sliceutil.CompareTrueFirst(needsStart(x), needsStart(y)),
-
 		cmp.Compare(x.File, y.File),
 		cmp.Compare(x.Rule, y.Rule),
 
@@ -80,6 +72,18 @@ func (a causeAnalysis) compare(x, y finding.Finding) int {
 		sliceutil.CompareTrueFirst(x.Line > 0, y.Line > 0),
 		sliceutil.CompareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
 	)
+}
+
+// dependence grows with the number of faults that could explain f, although the report has none of them.
+func dependence(f finding.Finding) int {
+	switch causes := ruleOf(f).Causes; {
+	case causes.AnyError != finding.OfNoNode:
+		return 2
+	case len(causes.InCluster)+len(causes.OnNode) > 0:
+		return 1
+	default:
+		return 0
+	}
 }
 
 // urgency returns the severity by which f is sorted. A repaired pod or service starts by itself, so

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/start"
@@ -122,6 +121,14 @@ func TestGroupByCause(t *testing.T) {
 				with(newFinding(advertisedAddress, finding.Error, "b"), onNode(3)),
 			},
 			want: []string{"broker-down in a", "advertised-address-unreachable in b"},
+		},
+		{
+			name: "an error in a server log precedes a broker that is down",
+			findings: []finding.Finding{
+				newFinding(brokerDown, finding.Error, "a"),
+				newFinding(nodeLog, finding.Error, "b"),
+			},
+			want: []string{"server-log-error in b", "broker-down in a"},
 		},
 		{
 			name: "a warning explains no error",
@@ -357,34 +364,6 @@ func TestRepairWaitsForLastReplica(t *testing.T) {
 		analysis.postponeRepairs(findings, test.inPods)
 		if got := finding.ApplyProhibitions(findings)[1].Fix.Text; got != test.want {
 			t.Errorf("%s: fix = %q, want %q", test.name, got, test.want)
-		}
-	}
-}
-
-func TestStoppedControllerPrecedesLogsOfOtherNodes(t *testing.T) {
-	newNode := func(file, settings string) *collect.Node {
-		return &collect.Node{Config: collect.Observe(collect.ParseConfig([]byte(settings), config.Options{File: file}))}
-	}
-	broker := newNode("broker", "node.id=4\nprocess.roles=broker\n")
-	broker.ServerLog = &collect.ServerLog{Path: "broker.log"}
-	controller := newNode("controller", "node.id=1\nprocess.roles=controller\n")
-	analysis := causeAnalysis{nodes: []*collect.Node{broker, controller}}
-
-	stopped := notReady.At(finding.Place{File: "controller"}, "stopped")
-	stopped.IsSymptom = false
-	stopped.Fix = finding.Advice("Start node 1.").Does(finding.Start(1))
-
-	for owner, want := range map[string]string{"node 4": "stopped", "": "logged"} {
-		log := &collect.ServerLog{Path: "unknown.log"}
-		if owner != "" {
-			log = broker.ServerLog
-		}
-		log.Errors = collect.Observe([]collect.LogError{{Headline: "logged", Cause: "A cause."}})
-		logCheck := &check.Check{Cluster: func(p *check.Pass) { reportLogErrors(p, nodeLog, log, owner) }}
-		logged := check.Run(&collect.Cluster{}, check.Suite{Health: check.List{logCheck}}).Findings[0]
-
-		if got := analysis.group([]finding.Finding{logged, stopped})[0].Message; got != want {
-			t.Errorf("with %s, the first finding is %q, want %q", log.Path, got, want)
 		}
 	}
 }

@@ -61,9 +61,9 @@ func (d *Diagnosis) ProtectsData(f finding.Finding) bool {
 }
 
 // CanWait reports whether the advice of f would only distract from an error in the same report.
-// That is never true of a prohibition or a warning about data loss.
+// That is never true of an outage, a prohibition or a warning about data loss.
 func (d *Diagnosis) CanWait(f finding.Finding) bool {
-	if d.ProtectsData(f) || !d.Reaches(finding.Error) || f.Duplicates(d.Findings[0]) {
+	if d.ProtectsData(f) || isOutage(f) || !d.Reaches(finding.Error) || f.Duplicates(d.Findings[0]) {
 		return false
 	}
 	if f.IsSymptom && f.Severity > finding.Info {

@@ -85,6 +85,7 @@ func checkInternalTopics(p *check.Pass) {
 		f := topic.rule.Finding(factor.place,
 			"%s is %d, but the cluster has only %s", topic.factorKey, factor.value, text.Count(brokerCount, "broker"))
 		f.Severity = finding.Error // unlike the linter, this check knows all brokers
+		f.Impact = finding.Degraded
 		f.Key = topic.factorKey
 		f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
 		f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",

@@ -31,6 +31,9 @@ var advertisingRules = []*finding.Rule{
 	&validate.AdvertisedUnroutable.Rule,
 }
 
+// internalTopicRules break consumer groups or transactions, but never keep a node from running.
+var internalTopicRules = append([]*finding.Rule{&validate.InternalTopicSegmentTooSmall.Rule}, tooFewBrokersRules...)
+
 // checkLint reports the errors and warnings of the linter.
 func checkLint(p *check.Pass) {
 	lint := p.Cluster.Lint.Value
@@ -56,6 +59,9 @@ func checkLint(p *check.Pass) {
 		}
 		if cannotExplainOutage(p, f) {
 			f.Severity = min(f.Severity, finding.Warning)
+		}
+		if f.Severity == finding.Error && check.HasRule(f, internalTopicRules...) {
+			f.Impact = finding.Degraded
 		}
 		if f.Severity > finding.Info {
 			p.Report(attributeLintFinding(p, f))

@@ -16,7 +16,6 @@ import (
 var leaderUnreachable = finding.Register(finding.Rule{
 	Slug:     "partition-leader-unreachable",
 	Severity: finding.Error,
-	Impact:   finding.Outage,
 	Causes: finding.Causes{
 		InCluster: []*finding.Rule{
 			&validate.SecurityProtocolDiffers.Rule, &validate.InterBrokerListenerDiffers.Rule,

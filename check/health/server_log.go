@@ -32,7 +32,6 @@ var nodeStopped = finding.Register(finding.Rule{
 var nodeLog = finding.Register(finding.Rule{
 	Slug:     "server-log-error",
 	Severity: finding.Error,
-	Impact:   finding.Degraded,
 	Causes: finding.Causes{
 		InCluster: []*finding.Rule{
 			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
@@ -184,8 +183,6 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 			f.IsSymptom = true
 		case logged.Harmless:
 			f.Severity = finding.Warning
-		case owner == "" && f.Severity == finding.Error:
-			f.Impact = finding.Latent // like an error in a node's files, it may be why a node has stopped
 		}
 		if recurring, found := sliceutil.Find(log.Recurring.Value, logged.IsSameMessage); found && recurring.Count > 0 {
 			f = f.WithEvidence("the message appears " + describeRepetition(recurring))
