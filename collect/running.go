@@ -155,6 +155,7 @@ func (c *collector) examineNode(node *configuredNode) {
 	// A node that has recovered may log nothing afterwards, so only the age of the file shows
 	// that a message has stopped.
 	node.ServerLog = c.newServerLog(node.log, node.log.IdleTime(c.needs.now()))
+	node.ServerLog.PredatesConfig = node.wasEditedAfterLog(c.needs.now())
 	for _, log := range node.log.Companions() {
 		companion := &ServerLog{Path: log.Path, Recurring: c.findRecurring(log, log.IdleTime(c.needs.now()))}
 		node.ServerLog.Companions = append(node.ServerLog.Companions, companion)
@@ -165,6 +166,17 @@ func (c *collector) examineNode(node *configuredNode) {
 	if !node.ready {
 		node.ServerLog.Errors = c.findErrors(node.log)
 	}
+}
+
+// wasEditedAfterLog reports whether the node's configuration file is newer than its server log. It is
+// false if either time is unknown.
+func (n *configuredNode) wasEditedAfterLog(now time.Time) bool {
+	// Files that were copied or unpacked together differ by a moment.
+	const margin = time.Second
+
+	info, err := n.settings().Disk.Stat(n.settings().File)
+	idle := n.log.IdleTime(now)
+	return err == nil && idle > 0 && now.Sub(info.ModTime())+margin < idle
 }
 
 // originOf describes the quorum that has answered a query.

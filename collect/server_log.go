@@ -31,6 +31,9 @@ type ServerLog struct {
 	// ShutDownAt is the time, as logged, of the requested shutdown with which the log ends, if any.
 	ShutDownAt string `json:"shutDownAt,omitempty"`
 
+	// PredatesConfig is true if the node's configuration file was changed after the log's last entry.
+	PredatesConfig bool `json:"predatesConfig,omitempty"`
+
 	// Companions are the node's other log files, such as kafka-authorizer.log. They have no Errors.
 	Companions []*ServerLog `json:"companions,omitempty"`
 

@@ -210,6 +210,13 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 		return false
 	}
 
+	// A stopped broker needs a start of its own once an outage is over.
+	owner := a.nodeOf(f)
+	isStoppedBroker := owner != nil && !owner.Settings().IsController() && check.HasRule(f, notReady) && needsStart(f)
+	if isStoppedBroker && isAboutQuorum(cause) && cause.Impact == finding.Outage && !cause.Prohibits(finding.Start()) {
+		return false
+	}
+
 	causes := ruleOf(f).Causes
 	effects := ruleOf(cause).Effects
 	switch {

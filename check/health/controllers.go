@@ -27,7 +27,8 @@ var controllersUnavailable = finding.Register(finding.Rule{
 		InCluster: []*finding.Rule{start.MetadataLost, strimziClusterID, controllerAddressUnusable},
 		AnyError:  finding.OfController,
 	},
-	Effects: finding.Effects{InCluster: quorum.VoterRules},
+	// The file of a finding is that of the node whose settings were used for the query.
+	Effects: finding.Effects{InCluster: quorum.VoterRules, NotOfItsNode: true},
 	What:    "The controller quorum has no leader, or some controllers are unreachable or lagging.",
 	Why:     "Without a leader, metadata cannot change and brokers cannot start.",
 	Fix:     "Start the controllers that are down.\nRun 'kraftctl quorum status' to see the state of each controller.",

@@ -45,7 +45,7 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 			f.IsIndependent = true
 			f.Fix = finding.Advice("Remove the replication throttle.").Run(removeThrottle)
 		case local != nil && local.Facts.ServerLog != nil:
-			reportLogErrors(p, nodeLog, local.Facts.ServerLog, local.Title())
+			reportLogErrors(p, local.Facts.ServerLog, local.Title())
 		}
 		p.Report(f)
 	}

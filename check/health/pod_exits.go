@@ -90,7 +90,10 @@ func problemFromLog(pod *collect.Pod) podProblem {
 	}
 	if logged != nil {
 		problem.evidence = []string{logged.Message}
-		problem.why = whyNoFatalError(*logged)
+		problem.why = whyNoFatalError
+		if logged.Cause != "" {
+			problem.why += " Possible cause: " + logged.Cause
+		}
 	}
 	return problem
 }

@@ -135,11 +135,31 @@ func checkServerLog(p *check.Pass, n *check.Node) {
 		p.Skip("the server log of "+n.Title(),
 			"the log file was not found; pass its path as an argument, for example /var/log/kafka/server.log")
 	case n.Facts.HasProcess:
-		reportLogErrors(p, nodeLog, log, n.Title())
+		reportLogErrors(p, log, n.Title())
 		reportRecurringMessages(p, log, n.Title(), log.Errors.Value)
 	default:
-		reportLogErrors(p, nodeStopped, log, n.Title())
+		for _, f := range logErrorFindings(p, nodeStopped, log, n.Title()) {
+			p.Report(withStartIfOutdated(f, n))
+		}
 	}
+}
+
+// withStartIfOutdated advises a start before the fix of a logged error, unless that error has stopped
+// the node with its present configuration. The fix could otherwise be applied to a fault that is gone,
+// such as by stopping the process on a port that the node no longer uses.
+func withStartIfOutdated(f finding.Finding, n *check.Node) finding.Finding {
+	log := n.Facts.ServerLog
+	isFatal := slices.ContainsFunc(log.Errors.Value, func(logged collect.LogError) bool { return !logged.NonFatal })
+	if isFatal && !log.PredatesConfig || f.Prohibits(finding.Start(n.NodeID)) {
+		return f
+	}
+
+	if log.PredatesConfig {
+		f = f.WithEvidence("the configuration file was changed after this message, and the node has not started since")
+	}
+	f.Fix = check.WithProhibitions(startFix("node", n.NodeID), f.Forbids).
+		Casef("If the node stops again").Thenf("Run this check again.")
+	return f
 }
 
 // checkUnattributedLogs reports the errors in the server logs that belong to no known
@@ -149,17 +169,25 @@ func checkUnattributedLogs(p *check.Pass) {
 		if log.Errors.Known() {
 			p.MarkChecked(check.AreaLogs)
 		}
-		reportLogErrors(p, nodeLog, log, "")
+		reportLogErrors(p, log, "")
 		reportRecurringMessages(p, log, "", log.Errors.Value)
 	}
 }
 
 // reportLogErrors reports the errors in a log. owner is empty if the node is unknown.
-func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, owner string) {
+func reportLogErrors(p *check.Pass, log *collect.ServerLog, owner string) {
+	for _, f := range logErrorFindings(p, nodeLog, log, owner) {
+		p.Report(f)
+	}
+}
+
+// logErrorFindings returns a finding of rule for each error in a log that is not a mere effect.
+func logErrorFindings(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, owner string) []finding.Finding {
 	if !log.Errors.Known() && log.Errors.Reason.Cause != collect.NotCollected {
 		p.SkipUnknown(log.Path, log.Errors.Reason)
 	}
 
+	var findings []finding.Finding
 	for _, logged := range log.Errors.Value {
 		if isEffect(p, logged, owner) {
 			continue
@@ -172,7 +200,7 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 		case rule == nodeStopped && logged.NonFatal:
 			f = rule.At(finding.Place{File: log.Path}, "%s has stopped without logging a fatal error", owner)
 			f = explainLogged(f, logged)
-			f.Why = whyNoFatalError(logged)
+			f.Why = whyNoFatalError
 			f.IsSymptom = false
 		default:
 			f = loggedFinding(rule, log, logged, owner)
@@ -187,8 +215,9 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 		if recurring, found := sliceutil.Find(log.Recurring.Value, logged.IsSameMessage); found && recurring.Count > 0 {
 			f = f.WithEvidence("the message appears " + describeRepetition(recurring))
 		}
-		p.Report(f)
+		findings = append(findings, f)
 	}
+	return findings
 }
 
 // isEffect reports whether a logged message merely follows from a fault that has its own finding:
@@ -335,10 +364,5 @@ func describeRepetition(recurring collect.LogError) string {
 }
 
 // whyNoFatalError explains the last error of a node that stopped without a fatal error.
-func whyNoFatalError(logged collect.LogError) string {
-	why := "The log does not show that this error stopped the node. The process may have been stopped or killed."
-	if logged.Cause != "" {
-		why += " Possible cause: " + logged.Cause
-	}
-	return why
-}
+const whyNoFatalError = "The log does not show that this error stopped the node. The process may have been " +
+	"stopped or killed."
