@@ -39,6 +39,7 @@ var maySearchMessages = map[string]string{
 
 	// These files search for a value that they would print, so any wording works.
 	"cmd/internal/command/cli/usage_errors.go": "the errors of cobra, and a flag's value in an error",
+	"check/health/server_log.go":               "does not repeat the time in Kafka's message",
 	"internal/finding/fix.go":                  "does not repeat a warning",
 	"source/pods.go":                           "does not repeat the name of a pod",
 	"validate/refusal.go":                      "does not repeat a key",
