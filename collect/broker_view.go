@@ -83,9 +83,9 @@ func QueryBroker(
 	options.Servers = []string{failure.Server}
 	if failure.QuorumErr != nil { // a second attempt could wait for another timeout
 		return readBrokerState(connector, options, NotKnown[*quorum.Status](quorumErrorReason(failure.QuorumErr)),
-			withConfigs, now)
+			nil, withConfigs, now)
 	}
-	return readBrokerState(connector, options, describeQuorum(connector, options), withConfigs, now)
+	return readBrokerState(connector, options, describeQuorum(connector, options), nil, withConfigs, now)
 }
 
 // viewDetail selects how much of the state is requested. Each level includes the previous one.
@@ -98,9 +98,10 @@ const (
 )
 
 // readBrokerState queries the broker in options, or another broker if that one is stale. status is
-// the result of describing the quorum through options.
+// the result of describing the quorum through options. awaitProgress may be nil.
 func readBrokerState(
-	connector Connector, options remote.Options, status Fact[*quorum.Status], detail viewDetail, now time.Time,
+	connector Connector, options remote.Options, status Fact[*quorum.Status], awaitProgress func() quorum.Progress,
+	detail viewDetail, now time.Time,
 ) (*BrokerState, error) {
 	conn, err := connector.Connect(options)
 	if err != nil {
@@ -130,7 +131,8 @@ func readBrokerState(
 		return nil, err
 	}
 
-	state.Stale = whyStale(chosen, unfencedServers(state.Image), status.Value)
+	isIdle := chosen.isFrozen() && awaitProgress != nil && awaitProgress().State == quorum.Idle
+	state.Stale = whyStale(chosen, unfencedServers(state.Image), status.Value, isIdle)
 	if state.Filtered == nil {
 		state.Filtered = state.findHiddenTopics(ctx, conn)
 	}
@@ -169,13 +171,15 @@ func (c *collector) addBrokerViews() {
 		opener := c.needs.Opener
 		options := r.options
 		options.Servers = []string{r.broker}
-		state, err := readBrokerState(opener.WithoutDeadline(), options, r.Status, detail, c.needs.now())
+		state, err := readBrokerState(opener.WithoutDeadline(), options, r.Status, r.awaitProgress, detail,
+			c.needs.now())
 		if err != nil {
 			r.MetadataFailure = new(queryErrorReason(err))
 			continue
 		}
 		r.Status = state.Quorum
 		r.broker = state.Server
+		r.isUnanswered = false // the broker answers other requests, so its silence is about the quorum
 		r.options.Servers = slices.Insert(
 			sliceutil.Reject(r.options.Servers, func(s string) bool { return s == state.Server }), 0, state.Server)
 
@@ -257,20 +261,28 @@ func addDynamicConfigs(state *image.Image, running BrokerConfigs) {
 	}
 }
 
-// discountSilentAddresses keeps a mistyped port or a closed tunnel from looking like a quorum without
-// a leader. Silence is evidence only if a node's files or Kubernetes show that a cluster exists.
+// discountSilentAddresses keeps a mistyped port, a closed tunnel or a server that hangs from looking
+// like a quorum without a leader. An unreachable address is evidence only if a node's files or
+// Kubernetes show that a cluster exists.
 func (c *collector) discountSilentAddresses() {
-	if len(c.set.Nodes) > 0 {
-		return
-	}
 	for _, cluster := range c.clusters {
 		for _, r := range cluster.routes {
-			if reason := &r.Status.Reason; reason.Cause == NoLeader && r.isOutOfReach && !r.IsForwarded {
+			reason := &r.Status.Reason
+			switch {
+			case reason.Cause != NoLeader || r.IsForwarded:
+				continue
+			case r.isOutOfReach && len(c.set.Nodes) == 0:
 				reason.Cause = Unreachable
-				if len(reason.Details) > 0 {
-					reason.Message = strings.Join(reason.Details, "; ")
-					reason.Details = nil
-				}
+			case r.isUnanswered && !r.isOutOfReach && r.Address != "":
+				reason.Cause = NoAnswer
+				reason.Hint = "check that server's log, or pass the address of another broker or controller"
+			default:
+				continue
+			}
+
+			if len(reason.Details) > 0 {
+				reason.Message = strings.Join(reason.Details, "; ")
+				reason.Details = nil
 			}
 		}
 	}

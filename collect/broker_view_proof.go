@@ -44,7 +44,7 @@ func chooseBroker(
 	}
 
 	// The other brokers are optional, so those that do not answer get little time.
-	ctx, cancel := context.WithTimeout(ctx, frozenAfter+time.Second)
+	ctx, cancel := context.WithTimeout(ctx, quorum.StallTime+time.Second)
 	defer cancel()
 
 	chosen = first
@@ -84,8 +84,9 @@ func unfencedServers(state *image.Image) map[int32]string {
 }
 
 // whyStale returns why the metadata of a broker may be stale, or nil if it is current. servers is
-// the result of [unfencedServers], and status is nil if the quorum is unknown.
-func whyStale(watch offsetWatch, servers map[int32]string, status *quorum.Status) *Reason {
+// the result of [unfencedServers], and status is nil if the quorum is unknown. isIdle is true if the
+// quorum is known to work without writing records.
+func whyStale(watch offsetWatch, servers map[int32]string, status *quorum.Status, isIdle bool) *Reason {
 	stale := func(evidence, hint string) *Reason {
 		message := "the metadata of the broker at " + watch.server + " may be stale, because " + evidence
 		return &Reason{Cause: NotAvailable, Message: message, Hint: hint}
@@ -99,8 +100,10 @@ func whyStale(watch offsetWatch, servers map[int32]string, status *quorum.Status
 	isBehind := func(id int32) bool { return status.Follower(id) == nil }
 
 	switch {
+	case isIdle && watch.offset >= status.HighWatermark-1:
+		return nil
 	case watch.isFrozen():
-		return stale(fmt.Sprintf("it did not advance from offset %d within %s", watch.offset, frozenAfter),
+		return stale(fmt.Sprintf("it did not advance from offset %d within %s", watch.offset, quorum.StallTime),
 			"check that the brokers can reach an active controller, and that metadata.max.idle.interval.ms "+
 				"has its default value")
 	case status == nil && watch.advances:

@@ -175,9 +175,6 @@ func isOwnAddress(status *quorum.Status, voter quorum.Replica, server string) bo
 	return !isShared && server != status.Answered
 }
 
-// An idle active controller commits a record every 500 ms (metadata.max.idle.interval.ms).
-const frozenAfter = 2 * time.Second
-
 // offsetWatch is the result of watching the metadata offset of one broker.
 type offsetWatch struct {
 	server   string
@@ -187,23 +184,16 @@ type offsetWatch struct {
 
 func (w offsetWatch) isFrozen() bool { return w.offset >= 0 && !w.advances }
 
-// watchOffset polls a broker until its metadata offset grows or reaches enough, for up to frozenAfter.
+// watchOffset polls a broker until its metadata offset grows or reaches enough, for up to
+// [quorum.StallTime].
 func watchOffset(ctx context.Context, conn *remote.Cluster, server string, enough int64) (offsetWatch, error) {
-	const (
-		shortPause = 50 * time.Millisecond
-		longPause  = 500 * time.Millisecond
-	)
-
 	first, err := conn.MetadataOffset(ctx, server)
 	watch := offsetWatch{server: server, offset: first, advances: first >= enough}
 
 	// Only the pauses count. If the broker stops for a garbage collection, its first answer afterward
 	// has the old offset.
-	for waited := time.Duration(0); err == nil && watch.isFrozen() && waited < frozenAfter; {
-		pause := shortPause
-		if waited >= longPause+shortPause {
-			pause = longPause
-		}
+	for waited := time.Duration(0); err == nil && watch.isFrozen() && waited < quorum.StallTime; {
+		pause := quorum.NextPause(waited)
 		if !sleep(ctx, pause) {
 			return watch, ctx.Err()
 		}

@@ -43,6 +43,7 @@ func (c *collector) addLocalBrokerRoute(cluster *clusterInputs) {
 	switch {
 	case leader != nil:
 		r.Status = leader.Status
+		r.awaitProgress = leader.awaitProgress
 		r.MetadataFailure = leader.MetadataFailure
 	case isLeaderless && node.brokerLacksLeader:
 		r.Status = leaderless.Status

@@ -24,6 +24,9 @@ type QuorumQuery struct {
 
 	Status Fact[*quorum.Status] `json:"status,omitzero"`
 
+	// Progress says whether the quorum works. It is set if Status is known.
+	Progress quorum.Progress `json:"progress,omitzero"`
+
 	// ClockOffsetMillis is how far the leader's clock is ahead of this machine's, at least.
 	// It is negative if the leader's clock is behind.
 	ClockOffsetMillis int64 `json:"clockOffsetMs,omitempty"`
@@ -61,6 +64,10 @@ type route struct {
 	// These fields are set together with Status.
 	broker       string // a server in options that has answered as a KRaft broker, or ""
 	isOutOfReach bool   // no server has answered, or the leader cannot be reached from here
+	isUnanswered bool   // see [quorum.IsUnanswered]
+
+	// awaitProgress is set by watchProgress, and returns its result.
+	awaitProgress func() quorum.Progress
 
 	// earlierDeadline is set if the deadline was extended for a broker view. It has the time that is
 	// left for the controllers, which must not delay the answer a second time.
@@ -117,6 +124,7 @@ func (r *route) describeQuorum(connector Connector) Fact[*quorum.Status] {
 		r.SilentServers = sliceutil.Reject(options.Servers, hasAnswered)
 		r.isOutOfReach = !slices.ContainsFunc(options.Servers, hasAnswered) || remote.IsUnknownHost(err) ||
 			quorum.IsLeaderOutOfReach(err)
+		r.isUnanswered = quorum.IsUnanswered(err)
 		r.broker, _ = sliceutil.Find(options.Servers, conn.IsKRaftBroker)
 		return NotKnown[*quorum.Status](quorumErrorReason(err))
 	}

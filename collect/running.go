@@ -40,7 +40,12 @@ func (c *collector) addAddresses() {
 func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRound Connector) {
 	start := c.needs.now()
 	var group sync.WaitGroup
-	group.Go(func() { forEachQuery(cluster.routes, func(r *route) { r.queryStatus(firstRound, c.needs.now) }) })
+	group.Go(func() {
+		forEachQuery(cluster.routes, func(r *route) {
+			r.queryStatus(firstRound, c.needs.now)
+			r.watchProgress(c.prober)
+		})
+	})
 	if c.queriesNodes() {
 		forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, firstRound, c.needs.now) })
 	}
@@ -105,6 +110,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	}
 	group.Wait()
 
+	cluster.addProgress(c.prober)
 	cluster.facts.SplitBrain = cluster.compareLeaders(connector)
 	cluster.facts.Advertised = advertised
 	cluster.facts.AdvertisedHosts = advertisedHosts

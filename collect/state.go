@@ -21,6 +21,7 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	if cluster.metadata.Known() {
 		facts.Contacts, facts.AdvertisedHosts = c.contactNodes(cluster)
 	}
+	cluster.addProgress(c.prober)
 	if len(cluster.disks) > 0 && !cluster.metadata.Known() {
 		facts.StoredMetadata = loadNewestState(cluster.disks)
 	}

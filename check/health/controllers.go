@@ -340,8 +340,8 @@ func checkQuorumHealth(p *check.Pass) {
 
 	usedNodeSettings := len(leader.ConfigFiles) > 0
 	place := placeOfQuery(p, leader)
-	assessment := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings,
-		nodeStates(p).VoterState)
+	assessment := quorum.Assess(leader.Status.Value, leader.Probes, leader.Progress, leader.Origin, place,
+		usedNodeSettings, nodeStates(p).VoterState)
 
 	if leader.IsForwarded && !p.Cluster.Advertised.Known() {
 		p.Skip("the advertised addresses", "kraftctl is connected through a port-forward, which bypasses the DNS "+

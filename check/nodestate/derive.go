@@ -144,7 +144,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 		hasQuorum:     f.leader != nil && !isUnlistedByNewLeader,
 		fetches:       node.Fetches,
 		isBehind:      f.fetches(replica) && !replica.IsCaughtUp(),
-		hasOtherDisk:  isVoter && f.leader != nil && !node.Fetches && !f.leader.IsSilent(id),
+		hasOtherDisk:  isVoter && f.leader != nil && !node.Fetches && !f.leader.IsSilent(id) && !f.hasJustStopped(id),
 		answers:       contact.HasAnswered(),
 		progress:      contact.Progress,
 		isUnreachable: isUnreachable,
@@ -246,12 +246,23 @@ func (f facts) isInTransition(node Node) bool {
 
 // fetches reports whether the quorum leader hears from a replica, which may be nil.
 func (f facts) fetches(replica *quorum.Replica) bool {
-	if replica == nil || replica.HasStopped() {
+	if replica == nil || replica.HasStopped() || f.hasJustStopped(replica.ID) {
 		return false
 	}
 
 	// A node that stopped just before the first look has been silent for the whole pause.
 	return !f.isSecondLook || replica.FetchedAgo < collect.SettlingTime.Milliseconds()
+}
+
+// hasJustStopped reports whether a voter stopped fetching after the answer in f.leader, in which its
+// last fetch is still recent.
+func (f facts) hasJustStopped(id int32) bool {
+	query := f.LeaderQuery()
+	if query == nil || f.leader != query.Status.Value || !slices.Contains(query.Progress.SilentVoters, id) {
+		return false
+	}
+	voter := f.leader.Voter(id)
+	return voter != nil && !voter.HasStopped()
 }
 
 // contact returns the result of contacting a node. It is the zero value if there was no attempt.

@@ -222,7 +222,7 @@ func oldQuorumFinding(n *check.Node) finding.Finding {
 
 	// The old quorum still lists the recovered controllers as voters, but they have never fetched from it.
 	voters := sliceutil.Filter(leader.VoterIDs(), func(id int32) bool {
-		return id == leader.LeaderID || leader.Voter(id).FetchedAgo >= 0
+		return id == leader.LeaderID || leader.Voter(id).HasFetched()
 	})
 	f.Fix = finding.Casef("To continue the recovery").
 		Thenf("Stop the old quorum's %s.", text.Nodes("voter", voters)).Does(finding.Stop(voters...)).

@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // Verdict is the overall result of a [Summary].
@@ -290,6 +291,12 @@ func (s *Summary) addFailures(cluster *collect.Cluster, hasLeader bool) {
 	for _, query := range cluster.Quorums {
 		reason := query.Status.Reason
 		switch {
+		case query.Progress.IsRefuted():
+			if !slices.Contains(s.Problems, query.Progress.Reason) {
+				s.Problems = append(s.Problems, query.Progress.Reason)
+			}
+		case query.Progress.State == quorum.Unproved:
+			s.addUnknown("whether the quorum commits records", collect.Reason{Message: query.Progress.Reason})
 		case query.Status.Known():
 		case reason.Cause == collect.NoLeader && !hasLeader:
 			s.Problems = []string{noLeaderProblem}

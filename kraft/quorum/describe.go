@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -40,7 +41,25 @@ func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Statu
 			serverErrs = append(serverErrs, answer.Err)
 		}
 	}
-	return nil, noLeaderError(serverErrs)
+
+	err := noLeaderError(serverErrs)
+	explained, isExplained := errors.AsType[*fault.Error](err)
+	if isExplained && explained.Code == fault.Findings && !shared.hasAnswer.Load() {
+		explained.Err = &unansweredError{explained.Err}
+	}
+	return nil, err
+}
+
+// unansweredError marks an error for [IsUnanswered].
+type unansweredError struct{ error }
+
+func (e *unansweredError) Unwrap() error { return e.error }
+
+// IsUnanswered reports whether [Describe] failed without any server having reported that it is not
+// the leader or knows none. Such a failure alone says nothing about the quorum.
+func IsUnanswered(err error) bool {
+	_, ok := errors.AsType[*unansweredError](err)
+	return ok
 }
 
 // sharedQueries sends at most one DescribeQuorum request to each server. All followers refer
@@ -49,6 +68,8 @@ func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Statu
 type sharedQueries struct {
 	cluster *remote.Cluster
 	results sync.Map // a func() (*Status, error) for each HOST:PORT
+
+	hasAnswer atomic.Bool // a server has described its own role in the quorum
 }
 
 // status returns the result of [queryStatus] for server.
@@ -62,7 +83,11 @@ func (q *sharedQueries) status(ctx context.Context, server string) (*Status, err
 // If ctx ends first, the error is ctx.Err().
 func describeVia(ctx context.Context, shared *sharedQueries, server string) (*Status, error) {
 	status, err := shared.status(ctx, server)
-	if _, isFollower := errors.AsType[*notLeaderError](err); isFollower {
+	_, isFollower := errors.AsType[*notLeaderError](err)
+	if err == nil || isFollower {
+		shared.hasAnswer.Store(true)
+	}
+	if isFollower {
 		status, err = queryLeaderOf(ctx, shared, server)
 	}
 	if err != nil && ctx.Err() != nil {

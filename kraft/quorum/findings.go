@@ -12,8 +12,8 @@ import (
 )
 
 // Assess returns the problems of a quorum, and the checks that were inconclusive. probes is
-// the result of [Probe], origin determines the advice, and place is the location of every
-// finding. Assess performs no I/O.
+// the result of [Probe] and progress that of [WatchProgress]. origin determines the advice, and
+// place is the location of every finding. Assess performs no I/O.
 //
 // asNode is true if Probe ran with a node's own settings, so that every failure also affects
 // that node. If it is false, an endpoint may be unreachable from this machine only, or may
@@ -21,7 +21,9 @@ import (
 //
 // stateOf returns the state of a voter that is not caught up, such as "down". The leader alone
 // cannot tell why a voter is behind.
-func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool, stateOf func(id int32) string) Report {
+func Assess(
+	s *Status, probes Probes, progress Progress, origin Origin, place Place, asNode bool, stateOf func(id int32) string,
+) Report {
 	// With two leaders, the advice for lagging or unreachable voters could do harm.
 	if rival := probes.Rival(s); rival != nil {
 		return finding.NewReport([]Finding{twoLeadersFinding(s, rival, place)}, nil)
@@ -31,19 +33,24 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool, s
 	findings = append(findings, assessNonVoters(s, probes.NonVoters, place)...)
 
 	// A quorum of one or two voters never has a spare voter.
-	if len(s.Voters) > 2 && s.SpareVoters() <= 0 {
+	if len(s.Voters) > 2 && s.SpareVoters() <= 0 && progress.State != Stalled {
 		findings = append(findings, noSpareVoterFinding(s, place))
 	}
 
 	endpointFindings, skipped := assessEndpoints(s, probes.Endpoints, place, asNode)
 	findings = append(findings, endpointFindings...)
 
-	if probes.LeaderIsLoading {
-		f := ruleLoading.At(place,
-			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet", s.LeaderID)
+	switch progress.State {
+	case Stalled:
+		findings = append(findings, stalledFinding(s, progress, place))
+	case Unproved:
+		skipped = append(skipped, Skipped{What: "whether the quorum commits records", Because: progress.Reason})
+	case Loading:
+		f := ruleLoading.At(place, "%s", progress.Reason)
 		f.Fix = finding.Forbidf(finding.Stop(), "Do not stop any node yet.").
 			Thenf("Wait for the leader to finish loading.")
 		findings = append(findings, aboutNode(s.LeaderID, f))
+	default:
 	}
 	return finding.NewReport(findings, skipped)
 }
@@ -188,6 +195,8 @@ func laggingVoterFinding(s *Status, voter Replica, place Place, state string) Fi
 	if voter.CaughtUpAgo >= 0 {
 		evidence = fmt.Sprintf("voter %d is %d records behind and last caught up %s ago",
 			voter.ID, voter.Lag, voter.timeBehind())
+	} else if voter.OffsetState == OffsetBehind {
+		evidence = fmt.Sprintf("voter %d is %d records behind", voter.ID, voter.Lag)
 	}
 	f := ruleLagging.At(place, "voter %d is %s", voter.ID, state).WithEvidence(evidence)
 	f.Fix = finding.Casef("If the controller is down").Thenf("Start it.").Does(finding.Start(voter.ID)).

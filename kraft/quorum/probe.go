@@ -16,9 +16,6 @@ type Probes struct {
 	// NonVoters are the registered controllers of a dynamic quorum that are not voters.
 	NonVoters []int32 `json:"nonVoters,omitempty"`
 
-	// LeaderIsLoading is true if the leader does not serve requests yet; see [LeaderIsServing].
-	LeaderIsLoading bool `json:"leaderIsLoading,omitempty"`
-
 	// Endpoints has the endpoints of the voters, followed by the bootstrap servers and
 	// by any other address at which a second leader has answered.
 	Endpoints []EndpointProbe `json:"endpoints,omitempty"`
@@ -49,8 +46,8 @@ const maxProbedEndpoints = 100
 const rivalTimeout = 2 * time.Second
 
 // Probe collects what [Assess] needs in addition to s. It connects to the endpoints of the
-// voters and to the servers of c, and checks whether the leader serves requests. It also
-// looks for a second leader at otherServers, which need not be reachable.
+// voters and to the servers of c. It also looks for a second leader at otherServers,
+// which need not be reachable.
 func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...string) Probes {
 	listed := slices.Clone(otherServers)
 
@@ -84,11 +81,6 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 		func(server string) bool { return slices.Contains(servers, server) })
 
 	var group sync.WaitGroup
-	group.Go(func() {
-		// A leader that does not answer at all is not loading.
-		serves, err := LeaderIsServing(ctx, c, s)
-		probes.LeaderIsLoading = err == nil && !serves
-	})
 	probes.Endpoints = make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
 	for i := range probes.Endpoints {
 		isListed := slices.Contains(c.Servers(), servers[i]) || slices.Contains(listed, servers[i])

@@ -157,7 +157,8 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	}
 
 	// A broker is an observer, unless it is also a controller.
-	return checkReplication(status, slices.Concat(status.Observers, status.Voters), self), nil
+	check := checkReplication(status, slices.Concat(status.Observers, status.Voters), self)
+	return confirmProgress(ctx, c, status, check)
 }
 
 // possiblyFenced returns the nodes that replicate the metadata log and may be fenced brokers.
@@ -259,21 +260,16 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 			"controller %d is an observer; run 'kraftctl quorum add-controller' to make it a voter", self.ID), nil
 	}
 
-	check := checkReplication(status, status.Voters, self)
+	return confirmProgress(ctx, c, status, checkReplication(status, status.Voters, self))
+}
+
+// confirmProgress returns check, unless it is Ready although the quorum is not known to work.
+func confirmProgress(ctx context.Context, c *remote.Cluster, status *Status, check Check) (Check, error) {
 	if check.State != Ready {
 		return check, nil
 	}
-
-	serves, err := LeaderIsServing(ctx, c, status)
-	if _, hasResigned := errors.AsType[*notLeaderError](err); hasResigned {
-		return newCheck(NotReady, "the quorum leader (node %d) has just resigned", status.LeaderID), nil
-	}
-
-	// A leader that cannot be tested is not known to serve requests either.
-	if err != nil || !serves {
-		return newCheck(NotReady,
-			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet",
-			status.LeaderID), err
+	if progress := WatchProgress(ctx, c, status); !progress.Works() {
+		return newCheck(NotReady, "%s", progress.Reason), progress.Err
 	}
 	return check, nil
 }
@@ -290,7 +286,7 @@ func checkReplication(status *Status, replicas []Replica, self Member) Check {
 			"the quorum leader (node %d) has not been acknowledged by a majority of the voters yet", leaderID)
 	case replica == nil:
 		return newCheck(NotReady, "the quorum leader (node %d) has not heard from node %d", leaderID, self.ID)
-	case replica.CaughtUpAgo < 0:
+	case replica.CaughtUpAgo < 0 && !replica.IsCaughtUp():
 		return newCheck(NotReady, "node %d has not caught up with the quorum leader (node %d) yet", self.ID, leaderID)
 	case !replica.IsCaughtUp():
 		return newCheck(NotReady, "node %d is %s behind and last caught up %s ago",

@@ -77,6 +77,19 @@ var (
 		Fix: "Wait for the leader to finish loading, and do not stop any other node in the meantime.",
 	})
 
+	ruleStalled = finding.Register(finding.Rule{
+		Slug:      "quorum-stalled",
+		Severity:  finding.Error,
+		Impact:    finding.Outage,
+		IsSymptom: true,
+		Causes:    finding.Causes{AnyError: finding.OfController},
+		What: "The quorum leader answers, but does not commit records. Either a majority of the voters has just " +
+			"stopped following the leader, or the active controller hangs.",
+		Why: "Metadata cannot change, so brokers cannot start and partitions cannot get new leaders.",
+		Fix: "Start the controllers that are down.\nIf all controllers are running, look for errors in the server " +
+			"log of the quorum leader.",
+	})
+
 	ruleNoSpare = finding.Register(finding.Rule{
 		Slug:      "no-spare-voter",
 		Severity:  finding.Warning,
@@ -144,7 +157,9 @@ var Rules = append([]*finding.Rule{SecondCluster, TwoLeaders}, VoterRules...)
 
 // VoterRules are the rules about the members of one quorum. A second quorum never follows from them,
 // or from what explains them.
-var VoterRules = []*finding.Rule{OtherDisk, ruleNeverVotes, ruleLagging, ruleLoading, ruleNoSpare, ruleUnreachable}
+var VoterRules = []*finding.Rule{
+	OtherDisk, ruleNeverVotes, ruleLagging, ruleLoading, ruleStalled, ruleNoSpare, ruleUnreachable,
+}
 
 // IsAboutLaggingVoter reports whether f describes a voter that is not caught up.
 func IsAboutLaggingVoter(f Finding) bool { return f.Rule == ruleLagging.Slug }

@@ -39,13 +39,27 @@ type Replica struct {
 	Lag          int64 `json:"lag"` // the number of records behind the leader
 
 	// FetchedAgo and CaughtUpAgo are the milliseconds since the replica last fetched, and
-	// since it last had the whole log. They are -1 if the leader does not know.
+	// since it last had the whole log. They are -1 if the leader does not know, or reports a
+	// time that is later than its own.
 	FetchedAgo  int64 `json:"lastFetchMsAgo"`
 	CaughtUpAgo int64 `json:"lastCaughtUpMsAgo"`
+
+	// OffsetState is set only if the leader reports a time that is later than its own. Such a time
+	// shows neither that the replica runs nor that it has stopped.
+	OffsetState OffsetState `json:"offsetState,omitempty"`
 
 	// Endpoints are a voter's listeners, as NAME://HOST:PORT. Kafka reports them since 3.9.
 	Endpoints []string `json:"endpoints,omitempty"`
 }
+
+// OffsetState compares the log end offset of a replica with the high watermark.
+type OffsetState string
+
+// The values of [Replica.OffsetState].
+const (
+	OffsetCurrent OffsetState = "current"
+	OffsetBehind  OffsetState = "behind"
+)
 
 // An idle leader writes a record twice a second, and a running replica fetches as often, so
 // both limits allow for several missed fetches.
@@ -53,6 +67,9 @@ const (
 	// maxLagMillis is the time after which a replica no longer counts as caught up, and
 	// after which one that has not fetched counts as stopped.
 	maxLagMillis = 3000
+
+	// maxLagRecords is the number of records that an idle leader writes within maxLagMillis.
+	maxLagRecords = 6
 
 	// maxSilenceMillis is the shorter limit with which [Status.IsSilent] detects a node that
 	// has stopped fetching while it still counts as caught up.
@@ -64,12 +81,20 @@ const unknownAge = -1
 
 // IsCaughtUp reports whether the replica was caught up within the last few seconds.
 func (r *Replica) IsCaughtUp() bool {
-	return r.CaughtUpAgo >= 0 && r.CaughtUpAgo <= maxLagMillis
+	if r.CaughtUpAgo < 0 {
+		return r.OffsetState == OffsetCurrent
+	}
+	return r.CaughtUpAgo <= maxLagMillis
+}
+
+// HasFetched reports whether the replica has ever fetched from the current leader.
+func (r *Replica) HasFetched() bool {
+	return r.FetchedAgo >= 0 || r.OffsetState != ""
 }
 
 // HasStopped reports whether the replica no longer fetches from the leader, or never did.
 func (r *Replica) HasStopped() bool {
-	return r.FetchedAgo < 0 || r.FetchedAgo > maxLagMillis
+	return !r.HasFetched() || r.FetchedAgo > maxLagMillis
 }
 
 // timeBehind returns CaughtUpAgo, rounded to seconds for use in messages.
@@ -107,7 +132,7 @@ func (s *Status) Follower(id int32) *Replica {
 // IsSilent reports whether a node is not caught up or has stopped fetching from the leader.
 func (s *Status) IsSilent(id int32) bool {
 	replica := s.Follower(id)
-	return replica == nil || replica.FetchedAgo < 0 || replica.FetchedAgo > maxSilenceMillis
+	return replica == nil || !replica.HasFetched() || replica.FetchedAgo > maxSilenceMillis
 }
 
 // BootstrapServers formats the voters as a value for controller.quorum.bootstrap.servers.
@@ -166,11 +191,16 @@ func findReplica(replicas []Replica, id int32, directoryID string) *Replica {
 func newStatus(
 	server string, partition *kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.DescribeQuorumResponseNode,
 ) *Status {
-	// The leader's own entry has its current time and the end of its log. No other entry
-	// can have greater values.
-	var now, logEnd int64
-	for _, state := range slices.Concat(partition.CurrentVoters, partition.Observers) {
-		now = max(now, state.LastFetchTimestamp)
+	// Only the leader's own entry has its current time. After the leader's clock was set back, the
+	// other entries keep their later times.
+	states := slices.Concat(partition.CurrentVoters, partition.Observers)
+	leader, _ := sliceutil.Find(states, func(state kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+		return state.ReplicaID == partition.LeaderID
+	})
+	now := max(0, leader.LastFetchTimestamp)
+
+	var logEnd int64
+	for _, state := range states {
 		logEnd = max(logEnd, state.LogEndOffset)
 	}
 
@@ -178,8 +208,8 @@ func newStatus(
 		LeaderID:      partition.LeaderID,
 		LeaderEpoch:   partition.LeaderEpoch,
 		HighWatermark: partition.HighWatermark,
-		Voters:        newReplicas(partition.CurrentVoters, partition.LeaderID, now, logEnd),
-		Observers:     newReplicas(partition.Observers, partition.LeaderID, now, logEnd),
+		Voters:        newReplicas(partition.CurrentVoters, partition, now, logEnd),
+		Observers:     newReplicas(partition.Observers, partition, now, logEnd),
 		Answered:      server,
 		Now:           now,
 	}
@@ -197,13 +227,23 @@ func newStatus(
 	return status
 }
 
+// offsetStateOf allows for a few records, because the leader learns the offset of a replica only
+// with the next fetch.
+func offsetStateOf(logEndOffset, highWatermark int64) OffsetState {
+	if logEndOffset >= 0 && highWatermark-logEndOffset <= maxLagRecords {
+		return OffsetCurrent
+	}
+	return OffsetBehind
+}
+
 // newReplicas converts replica states and sorts them by ID. now is the leader's time in
 // milliseconds since 1970, and logEnd is the leader's log end offset.
 func newReplicas(
-	states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState, leaderID int32, now, logEnd int64,
+	states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState,
+	partition *kmsg.DescribeQuorumResponseTopicPartition, now, logEnd int64,
 ) []Replica {
 	millisSince := func(timestamp int64) int64 {
-		if timestamp < 0 {
+		if timestamp < 0 || timestamp > now {
 			return unknownAge
 		}
 		return now - timestamp
@@ -217,9 +257,12 @@ func newReplicas(
 			Lag:          logEnd - max(0, state.LogEndOffset), // the offset is negative if unknown
 		}
 		// The leader does not fetch and is always caught up, so both of its values stay 0.
-		if replica.ID != leaderID {
+		if replica.ID != partition.LeaderID {
 			replica.FetchedAgo = millisSince(state.LastFetchTimestamp)
 			replica.CaughtUpAgo = millisSince(state.LastCaughtUpTimestamp)
+			if max(state.LastFetchTimestamp, state.LastCaughtUpTimestamp) > now {
+				replica.OffsetState = offsetStateOf(state.LogEndOffset, partition.HighWatermark)
+			}
 		}
 		if id := clusterid.ID(state.ReplicaDirectoryID); id != clusterid.Zero {
 			replica.DirectoryID = id.String()

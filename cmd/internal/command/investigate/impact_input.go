@@ -122,8 +122,8 @@ func addBrokerState(app *cli.App, address string, cluster *impact.Cluster, state
 
 // LiveStatus is the state of a running cluster's quorum.
 type LiveStatus struct {
-	Quorum    *quorum.Status
-	IsServing bool // false while the leader is loading metadata
+	Quorum   *quorum.Status
+	Progress quorum.Progress
 }
 
 // AddLiveStatus queries the quorum at address, and updates cluster with [applyQuorumStatus].
@@ -141,11 +141,8 @@ func AddLiveStatus(app *cli.App, address string, cluster *impact.Cluster) (LiveS
 	}
 	applyQuorumStatus(cluster, status)
 
-	isServing, err := quorum.LeaderIsServing(ctx, conn, status)
-	if err != nil {
-		return LiveStatus{}, err
-	}
-	return LiveStatus{Quorum: status, IsServing: isServing}, nil
+	progress := quorum.WatchProgress(ctx, conn, status)
+	return LiveStatus{Quorum: status, Progress: progress}, progress.Err
 }
 
 // applyQuorumStatus records in cluster the current leader, the nodes that are not keeping up

@@ -124,16 +124,22 @@ func runStatus(app *cli.App, t *target) error {
 	origin := app.Opener.OriginOf(t.File, status)
 	place := t.findingPlace(cluster)
 	var probes quorum.Probes
+	var progress quorum.Progress
 	var group sync.WaitGroup
 	group.Go(func() { probes = quorum.Probe(ctx, cluster, status) })
-	states := t.nodeStates(ctx, app, node, status)
+	group.Go(func() { progress = quorum.WatchProgress(ctx, cluster, status) })
+	facts := t.collectState(ctx, app, node)
 	group.Wait()
+
+	// The table must describe the same answer of the leader as the rest of the report.
+	facts.Quorums = []*collect.QuorumQuery{{Status: collect.Observe(status), Progress: progress}}
+	states := nodestate.Of(facts)
 
 	report := statusJSON{
 		Version:        1,
 		Status:         status,
 		FaultTolerance: max(0, status.SpareVoters()),
-		Report:         quorum.Assess(status, probes, origin, place, asNode, states.VoterState),
+		Report:         quorum.Assess(status, probes, progress, origin, place, asNode, states.VoterState),
 		Nodes:          states.Nodes,
 	}
 	if app.Output == outputOpenMetrics {
@@ -144,10 +150,8 @@ func runStatus(app *cli.App, t *target) error {
 	return cli.Verdict(err, len(report.Findings) == 0)
 }
 
-// nodeStates returns the states of the nodes in status. node is nil if the target is an address.
-func (t *target) nodeStates(
-	ctx context.Context, app *cli.App, node *config.Node, status *quorum.Status,
-) nodestate.Table {
+// collectState returns the facts for the states of the nodes. node is nil if the target is an address.
+func (t *target) collectState(ctx context.Context, app *cli.App, node *config.Node) *collect.Cluster {
 	facts := &collect.Cluster{}
 
 	// The metrics have no states, and a scrape must not download the metadata.
@@ -161,10 +165,7 @@ func (t *target) nodeStates(
 		}
 		facts = collect.Collect(ctx, &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
 	}
-
-	// The table must describe the same answer of the leader as the rest of the report.
-	facts.Quorums = []*collect.QuorumQuery{{Status: collect.Observe(status)}}
-	return nodestate.Of(facts)
+	return facts
 }
 
 // findingPlace returns the location that the findings name: the argument if it is a k8s://

@@ -49,7 +49,7 @@ output, and the reason for the choice goes to standard error.
 With --next, each run checks the running cluster, and prints no node while any of these is true:
   - A node is down.
   - A replica is out of sync, or a reassignment is still copying a replica.
-  - The active controller is still loading metadata.
+  - The active controller is still loading metadata, or does not commit records.
 
 Otherwise, the command prints the safest node to restart, and leaves the active controller for last.
 

@@ -226,8 +226,8 @@ func (r *rollingRestart) evaluate(loader *investigate.StateLoader, img *image.Im
 		next = r.selectNext(cluster)
 	}
 	r.adviseOnVoters(next, live.Quorum)
-	if !live.IsServing {
-		next = impact.Wait(fmt.Sprintf("the active controller (node %d) is still loading metadata", img.Leader.ID))
+	if !live.Progress.Works() {
+		next = impact.Wait(live.Progress.Reason)
 	}
 	return next, nil
 }

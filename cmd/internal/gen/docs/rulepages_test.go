@@ -60,7 +60,7 @@ var reporters = []struct {
 		commands: "`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
 		rules: []string{
 			"controller-is-observer", "controller-unreachable", "leader-loading", "no-spare-voter",
-			"second-cluster", "two-leaders", "voter-behind", "voter-rejoined-with-new-disk",
+			"quorum-stalled", "second-cluster", "two-leaders", "voter-behind", "voter-rejoined-with-new-disk",
 		},
 	},
 	{
