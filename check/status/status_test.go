@@ -53,6 +53,10 @@ func failQuery(cause collect.Cause) func(facts) {
 	}
 }
 
+func withProgress(state quorum.ProgressState) func(facts) {
+	return func(f facts) { f.Quorums[0].Progress = quorum.Progress{State: state, Reason: "no commits"} }
+}
+
 func withPartition(p image.Partition) func(facts) {
 	return func(f facts) { f.state.Topics.Put(metadata.UUID{1}, "orders", []image.Partition{p}) }
 }
@@ -67,6 +71,13 @@ func TestSummarize(t *testing.T) {
 		{"healthy", unchanged, status.Healthy, ""},
 		{"stopped voter", stopVoter, status.Unhealthy, "node 2 is down"},
 		{"no leader", failQuery(collect.NoLeader), status.Unhealthy, "no active controller responded"},
+		{"idle quorum", withProgress(quorum.Idle), status.Healthy, ""},
+		{"unproved progress", withProgress(quorum.Unproved), status.Unknown, ""},
+		{"stalled quorum", withProgress(quorum.Stalled), status.Unhealthy, "no commits"},
+		{
+			"voter that has just stopped", func(f facts) { f.Quorums[0].Progress.SilentVoters = []int32{2} },
+			status.Unhealthy, "node 2 is down",
+		},
 		{
 			"lagging voter", func(f facts) { f.leader.Voters[1].CaughtUpAgo = longAgo },
 			status.Unhealthy, "node 2 is lagging",

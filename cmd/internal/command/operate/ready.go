@@ -39,6 +39,7 @@ func NewReady(app *cli.App) *cobra.Command {
 		Long: `Check whether a running broker or controller is ready. The check does not start a JVM.
   - A broker is ready when it is unfenced and has caught up with the quorum leader.
   - A controller is ready when it is a voter and has caught up with the quorum leader.
+  - No node is ready while the quorum does not commit records.
 
 Select the node in one of these ways:
   -c FILE            the node on this machine, using the addresses and security settings in FILE

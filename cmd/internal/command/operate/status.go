@@ -45,6 +45,7 @@ run 'kraftctl doctor'.
 
 A cluster is unhealthy if:
   - no active controller responds, or the addresses lead to different quorums
+  - the quorum has a leader, but does not commit records
   - a voter or a registered broker is not up, except for a stopped broker that has no replicas
   - a pod of a k8s:// address is not ready, unless a scale-down has removed it
   - a partition is offline or under-replicated
