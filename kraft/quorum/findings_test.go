@@ -82,7 +82,8 @@ func TestAssessControllerThatIsNotAVoter(t *testing.T) {
 			probes := quorum.Probes{NonVoters: []int32{2}}
 
 			const asNode = false
-			findings := quorum.Assess(status, probes, advancing, quorum.Origin{}, quorum.Place{}, asNode, alwaysDown).Findings
+			report := quorum.Assess(status, probes, advancing, quorum.Origin{}, quorum.Place{}, asNode, alwaysDown)
+			findings := report.Findings
 			if len(findings) != test.wantFindings {
 				t.Errorf("Assess findings = %v, want %d findings", findings, test.wantFindings)
 			}
@@ -112,7 +113,8 @@ func TestAssessTwoLeaders(t *testing.T) {
 
 		const asNode = false
 		probes := quorum.Probe(t.Context(), cluster, status, servers[1])
-		findings := quorum.Assess(status, probes, advancing, quorum.Origin{}, quorum.Place{}, asNode, alwaysDown).Findings
+		report := quorum.Assess(status, probes, advancing, quorum.Origin{}, quorum.Place{}, asNode, alwaysDown)
+		findings := report.Findings
 		if len(findings) != 1 || findings[0].Rule != quorum.TwoLeaders.Slug {
 			t.Errorf("with leader %d: findings = %v, want only %s", status.LeaderID, findings, quorum.TwoLeaders.Slug)
 		}

@@ -452,6 +452,7 @@ var Table = []Key{
 	{"shortPartitions", Objects, "partitions that end at a lower offset than they did on a surviving disk"},
 	{"shortened", Bool, "whether --end-offset has discarded the last records of the chosen metadata log"},
 	{"sides", Objects, "both sides of a difference"},
+	{"silentVoters", Numbers, "the IDs of the voters of a stalled quorum that have stopped fetching"},
 	{"since", Text, "the first Kafka version that a rule applies to"},
 	{"size", Number, "a size in bytes"},
 	{"skipped", Bool, "whether a node skips the record"},

@@ -142,6 +142,9 @@ func runStatus(app *cli.App, t *target) error {
 		Report:         quorum.Assess(status, probes, progress, origin, place, asNode, states.VoterState),
 		Nodes:          states.Nodes,
 	}
+	if progress.State == quorum.Stalled {
+		report.FaultTolerance = 0 // the fetches in status predate the stall
+	}
 	if app.Output == outputOpenMetrics {
 		err = writeMetrics(app.Out, report)
 	} else {
