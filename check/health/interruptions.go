@@ -24,7 +24,8 @@ var repeatedElections = finding.Register(finding.Rule{
 	IsSymptom: true,
 	What: "The controllers held at least 4 elections in the last hour, and the latest was in the last 15 minutes. " +
 		"An election that a restart of the active controller caused does not count. For files, the times are " +
-		"measured from the end of the metadata log.",
+		"measured from the end of the metadata log. The rule also reports a disk that has reached epoch 4 without " +
+		"a leader or a metadata record.",
 	Why: "Metadata cannot change during an election. The voters replace an active controller that does not " +
 		"respond within controller.quorum.fetch.timeout.ms.",
 	Fix: "Check the controllers for long garbage collection pauses, CPU throttling, a slow metadata disk and " +

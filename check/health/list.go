@@ -29,6 +29,7 @@ var checks = check.List{
 	controllersRegisteredCheck,
 	abandonedReplicasCheck,
 	sharedHistoryCheck,
+	failedElectionsCheck,
 	internalTopicsCheck,
 	interruptionsCheck,
 	limitsCheck,
