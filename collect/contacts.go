@@ -29,6 +29,9 @@ type Contact struct {
 
 	Failure *Reason `json:"failure,omitempty"` // nil if the node has answered
 
+	// Entry is set only if no broker has answered.
+	Entry Entry `json:"entry,omitzero"`
+
 	// Progress is empty for a controller, and for a broker that reports no metadata offset.
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
@@ -59,6 +62,7 @@ func (c *collector) contactNodes(cluster *clusterInputs) (contacts []*Contact, h
 	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(c.prober) })
 	group.Go(func() { voters = cluster.contactSilentVoters(c.prober) })
 	contacts = c.contactBrokers(cluster, c.prober)
+	c.addEntry(cluster, contacts)
 	group.Wait()
 	return append(contacts, voters...), hosts
 }

@@ -57,7 +57,7 @@ func advertisedPlace(p *check.Pass, broker *collect.AdvertisedBroker) finding.Pl
 // explainsFailure reports whether checkNodeStates covers a failed connection to a broker.
 func explainsFailure(states nodestate.Table, id int32) bool {
 	node := states.Node(id)
-	return states.NoContact != "" || node.State == nodestate.Unreachable || node.HasProblem()
+	return states.NoContact != nil || node.State == nodestate.Unreachable || node.HasProblem()
 }
 
 // addressFault is the reason why an advertised address has failed.

@@ -36,9 +36,9 @@ func nodeStates(p *check.Pass) nodestate.Table {
 
 // reportBrokerStates reports each broker that is not up.
 func reportBrokerStates(p *check.Pass, health *brokerHealth) {
-	if because := health.states.NoContact; because != "" {
-		p.SkipWithFix("the brokers at their advertised addresses", because, finding.Advice(
-			"This is expected behind Docker or a port-forward. Otherwise, check advertised.listeners."))
+	if noContact := health.states.NoContact; noContact != nil {
+		skipped := noContact.Skipped()
+		p.SkipWithFix(skipped.What, skipped.Because, skipped.Fix)
 	}
 	for _, listener := range health.states.SilentListeners {
 		p.SkipWithFix("listener "+listener.Name+", on which no broker is reachable from here", listener.Error,

@@ -33,9 +33,12 @@ type Diagnosis struct {
 	// healthy. It is zero if no metadata log was read. The caller adds the connection flags.
 	Timeline finding.Command `json:"timelineCommand,omitzero"`
 
-	// Unqueried is true if a cluster was given by a configuration or an address, and its quorum or
-	// its current partitions could not be queried. The absence of findings then proves nothing.
+	// Unqueried is true if a cluster was given by a configuration or an address, and its quorum, its
+	// brokers or its current partitions could not be queried. The absence of findings then proves nothing.
 	Unqueried bool `json:"unqueried,omitempty"`
+
+	// Caveat is a lowercase clause that limits a report without problems. It may be empty.
+	Caveat string `json:"-"`
 
 	// Verdict is empty if only files were examined.
 	Verdict status.Verdict `json:"verdict,omitempty"`
@@ -70,7 +73,9 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 			removeStoredSymptoms(report)
 		}
 		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
-		if table := nodestate.Of(cluster); len(table.Pods) > 0 {
+		table := nodestate.Of(cluster)
+		diagnosis.addNoContact(table.NoContact)
+		if len(table.Pods) > 0 {
 			var replaced []string
 			report.Findings, replaced = applyPodIntents(report.Findings, table)
 			replacedPods = append(replacedPods, replaced...)
@@ -178,6 +183,16 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 	for _, skipped := range notChecked {
 		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
 		d.NotChecked = finding.AppendSkipped(d.NotChecked, skipped)
+	}
+}
+
+// addNoContact limits the verdict if no broker of a cluster has answered. noContact may be nil.
+func (d *Diagnosis) addNoContact(noContact *nodestate.NoContact) {
+	switch {
+	case noContact.PreventsVerdict():
+		d.Unqueried = true
+	case noContact != nil:
+		d.Caveat = nodestate.NoContactCaveat
 	}
 }
 

@@ -61,7 +61,7 @@ func (f facts) table() Table {
 	for _, id := range slices.Compact(ids) {
 		table.Nodes = append(table.Nodes, f.node(id, slices.Contains(voters, id), replicas[id]))
 	}
-	table.NoContact = f.whyNoContact(table.Nodes)
+	table.NoContact = f.noContact(table.Nodes)
 	if len(f.answeringBrokers()) > 0 {
 		table.SilentListeners = f.silentListeners()
 	}

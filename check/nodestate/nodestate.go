@@ -16,6 +16,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
@@ -124,9 +125,9 @@ type Table struct {
 	// Pods are the pods of the nodes, and those whose nodes have not joined the cluster.
 	Pods []podstatus.NodePod
 
-	// NoContact is set if no broker has answered at its advertised address, as happens behind Docker
-	// or a port-forward. It has one of the errors. The states then rest on the metadata alone.
-	NoContact string
+	// NoContact is nil unless no broker has answered at its advertised address. The states then rest
+	// on the metadata alone.
+	NoContact *NoContact
 
 	// SilentListeners are the listeners on which no broker accepts connections from this machine,
 	// although the brokers answer on another listener. They may be meant for another network.
@@ -135,6 +136,41 @@ type Table struct {
 	// IsInTransition is true if the state of a broker may be different after [collect.SettlingTime].
 	// For example, a broker that has just crashed is unreachable before it is down.
 	IsInTransition bool
+}
+
+// NoContact describes a cluster in which no broker has answered at its advertised address.
+type NoContact struct {
+	// These fields describe the failure of one of the brokers.
+	NodeID  int32
+	Address string
+	Error   string
+
+	// IsExpected is true if kraftctl has not reached the cluster in the way that clients do. The
+	// cluster can then be healthy, and the verdict must state [NoContactCaveat].
+	IsExpected bool
+}
+
+// NoContactCaveat limits a good verdict if [NoContact.IsExpected] is true.
+const NoContactCaveat = "no broker could be checked at its advertised address"
+
+// PreventsVerdict reports whether the cluster must not be called healthy. n may be nil.
+func (n *NoContact) PreventsVerdict() bool { return n != nil && !n.IsExpected }
+
+// Skipped returns the entry for the list of what was not checked.
+func (n *NoContact) Skipped() finding.Skipped {
+	skipped := finding.Skipped{What: "the brokers at their advertised addresses", Because: n.Error}
+	if n.IsExpected {
+		skipped.Fix = finding.Advice(
+			"This is expected behind Docker or a port-forward. Otherwise, check advertised.listeners.")
+		return skipped
+	}
+
+	skipped.Because = "no broker answers at its advertised address (" + n.Error + ")"
+	skipped.Fix = finding.Fixf("Check advertised.listeners and any firewall. Broker %d advertises %s.",
+		n.NodeID, n.Address).
+		Casef("If only clients on another network use these addresses").
+		Thenf("Run kraftctl on that network, or map the addresses with --resolve.")
+	return skipped
 }
 
 // SilentListener names a listener, and has the error of one attempt to connect to it.

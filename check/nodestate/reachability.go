@@ -6,10 +6,12 @@ package nodestate
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // route is an advertised address that does not work from this machine.
@@ -129,17 +131,43 @@ func (f facts) silentListeners() []SilentListener {
 	return silent
 }
 
-// whyNoContact returns [Table.NoContact].
-func (f facts) whyNoContact(nodes []Node) string {
+// noContact returns [Table.NoContact].
+func (f facts) noContact(nodes []Node) *NoContact {
 	if len(f.answeringBrokers()) > 0 {
-		return ""
+		return nil
 	}
 	for _, node := range nodes {
 		contact := f.contact(node.ID)
 		shouldAnswer := node.IsBroker() && !contact.WasFenced && (node.State == Up || node.State == Unfenced)
 		if shouldAnswer && contact.Failure != nil {
-			return contact.Failure.Message
+			return &NoContact{
+				NodeID:     node.ID,
+				Address:    contact.Address,
+				Error:      contact.Failure.Message,
+				IsExpected: f.bypassesClientPath(contact),
+			}
 		}
 	}
-	return ""
+	return nil
+}
+
+// bypassesClientPath reports whether kraftctl has reached the cluster in a way that clients do not
+// use, so that a failed contact says nothing about them.
+func (f facts) bypassesClientPath(contact collect.Contact) bool {
+	entry := contact.Entry
+	isTunnel := entry.Loopback != "" && !f.isAdvertised(entry.Loopback)
+	return contact.IsForwarded || entry.UsesResolve || entry.IsController || isTunnel
+}
+
+// isAdvertised reports whether a broker advertises a loopback HOST:PORT, under any of its names.
+func (f facts) isAdvertised(loopback string) bool {
+	normalize := strings.NewReplacer("localhost:", "127.0.0.1:", "[::1]:", "127.0.0.1:").Replace
+	isSame := func(address string) bool { return normalize(address) == normalize(loopback) }
+	isSameEndpoint := func(endpoint image.Endpoint) bool { return isSame(endpoint.Address()) }
+	for id, broker := range f.metadata.Brokers {
+		if slices.ContainsFunc(broker.Endpoints, isSameEndpoint) || isSame(f.contact(id).Address) {
+			return true
+		}
+	}
+	return false
 }

@@ -74,6 +74,9 @@ func (s *Summary) node(id int32) (nodestate.Node, bool) {
 func (s *Summary) Conclusion() string {
 	switch s.Verdict {
 	case Healthy:
+		if s.caveat != "" {
+			return "the cluster is healthy, but " + s.caveat
+		}
 		return "the cluster is healthy"
 	case NoStoredProblems:
 		return "the stored metadata shows no problems, but the present state is unknown"

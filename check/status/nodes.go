@@ -14,9 +14,13 @@ func (s *Summary) addNodes(table nodestate.Table) {
 	s.Nodes = table.Nodes
 	s.NeedsSecondLook = table.IsInTransition && s.Directory == ""
 	s.addNodePods(table.Pods)
-	if table.NoContact != "" {
+	switch noContact := table.NoContact; {
+	case noContact.PreventsVerdict():
+		s.NotChecked = append(s.NotChecked, noContact.Skipped())
+	case noContact != nil:
+		s.caveat = nodestate.NoContactCaveat
 		s.Notes = append(s.Notes, "the verdict rests on the metadata, because no broker could be queried at its "+
-			"advertised address ("+table.NoContact+")")
+			"advertised address ("+noContact.Error+")")
 	}
 	for _, listener := range table.SilentListeners {
 		s.Notes = append(s.Notes, fmt.Sprintf("no broker is reachable from here on listener %s (%s)",

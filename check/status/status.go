@@ -83,6 +83,7 @@ type Summary struct {
 	NeedsOtherSettings bool `json:"-"`
 
 	podProblems []string
+	caveat      string // a lowercase clause that limits the verdict [Healthy]
 }
 
 // Partitions counts the topics and partitions in the cluster metadata.

@@ -26,8 +26,8 @@ func TestStatusFollowsRecovery(t *testing.T) {
 		flag string
 		want string // matches standard output
 	}{
-		{flag: "--watch=false", want: `\ACluster (.*\n)+12 +broker +up +0\n\nnote: .*\n\nThe cluster is healthy\.\n\z`},
-		{flag: "--watch", want: `12 is down\n.*\n\S+Z node 12 is up \(was down\)\n\S+Z the cluster is healthy\n\z`},
+		{flag: "--watch=false", want: `\ACluster (.*\n)+12 +broker +up +0\n\nnote: .*\n\nThe cluster is healthy.*\n\z`},
+		{flag: "--watch", want: `12 is down\n.*\n\S+Z node 12 is up \(was down\)\n\S+Z the cluster is healthy.*\n\z`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.flag, func(t *testing.T) {

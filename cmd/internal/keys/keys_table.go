@@ -512,7 +512,7 @@ var Table = []Key{
 	{"unflushedPartitionCount", Number, "the number of partitions that lose records only if brokers lost power"},
 	{"unflushedPartitions", Texts, "partitions that lose records only if brokers lost power"},
 	{"unknownFrom", Numbers, "the IDs of voters whose metadata logs were not provided"},
-	{"unqueried", Bool, "true if the quorum or some partitions of a cluster could not be checked on current data"},
+	{"unqueried", Bool, "true if the quorum, the brokers or some partitions could not be checked on current data"},
 	{"unreadGroups", Bool, "whether a recovery plan could not read the offsets of some groups"},
 	{"unreadable", Texts, "replicas that cannot be read"},
 	{"unreadableRanges", Objects, "the ranges of records that are missing or corrupt"},

@@ -154,9 +154,7 @@ func (r Renderer) formatNotes(s *status.Summary) string {
 func formatVerdict(s *status.Summary, doctor finding.Command) string {
 	nextStep := "To find the cause, run: " + text.Escape(doctor.String()) + "\n"
 	switch s.Verdict {
-	case status.Healthy:
-		return "The cluster is healthy.\n"
-	case status.NoStoredProblems:
+	case status.Healthy, status.NoStoredProblems:
 		return text.Sentence(s.Conclusion()) + "\n"
 	case status.Unknown:
 		return "Cannot tell whether the cluster is healthy.\n" + nextStep

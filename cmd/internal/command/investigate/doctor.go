@@ -20,7 +20,7 @@ import (
 // pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
 const helperStartTimeout = 15 * time.Second
 
-var errUnqueried = errors.New("the current state of the quorum and of all partitions could not be checked")
+var errUnqueried = errors.New("the current state of the quorum, the brokers or the partitions could not be checked")
 
 // doctorOptions holds the flags of the doctor command.
 type doctorOptions struct {
@@ -88,7 +88,7 @@ Secrets are masked.
 Exit codes:
   0  no problems were found
   1  problems were found
-  2  invalid arguments, or the current state of the quorum and all partitions could not be checked`,
+  2  invalid arguments, or the current state of the quorum, the brokers or the partitions could not be checked`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092

@@ -1,0 +1,41 @@
+package nodestate
+
+import (
+	"testing"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+func TestNoContactIsExpectedOnlyOutsideTheClientsPath(t *testing.T) {
+	tests := []struct {
+		name        string
+		entry       collect.Entry
+		isForwarded bool
+		want        bool
+	}{
+		{name: "a broker's remote address"},
+		{name: "Kubernetes", isForwarded: true, want: true},
+		{name: "--resolve", entry: collect.Entry{UsesResolve: true}, want: true},
+		{name: "a controller's address", entry: collect.Entry{IsController: true}, want: true},
+		{name: "a tunnel", entry: collect.Entry{Loopback: "127.0.0.1:19092"}, want: true},
+		{name: "an advertised loopback address", entry: collect.Entry{Loopback: "localhost:9092"}},
+		{name: "another name for that address", entry: collect.Entry{Loopback: "127.0.0.1:9092"}},
+	}
+	for _, test := range tests {
+		metadata := image.New()
+		metadata.Brokers[4] = &image.Broker{ID: 4}
+		cluster := &collect.Cluster{LiveMetadata: collect.Observe(&collect.Metadata{Image: metadata})}
+		cluster.Contacts = []*collect.Contact{{
+			NodeID:      4,
+			Address:     "localhost:9092",
+			IsForwarded: test.isForwarded,
+			Entry:       test.entry,
+			Failure:     &collect.Reason{Message: "connection refused"},
+		}}
+
+		if got := Of(cluster).NoContact; got == nil || got.IsExpected != test.want {
+			t.Errorf("%s: NoContact = %+v, want IsExpected %t", test.name, got, test.want)
+		}
+	}
+}
