@@ -126,6 +126,9 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	disks := c.findDisks()
 	c.unattributed.DiskOwners = diskOwners(disks)
 	c.clusters = addDisks(c.clusters, sliceutil.Reject(disks, (*nodeDisks).isEmptyVolume))
+	if c.queriesQuorum() {
+		c.contactHosts(ctx)
+	}
 	c.discountSilentAddresses()
 	c.addBrokerViews()
 	c.examineClusters(logs)

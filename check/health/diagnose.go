@@ -33,8 +33,8 @@ type Diagnosis struct {
 	// healthy. It is zero if no metadata log was read. The caller adds the connection flags.
 	Timeline finding.Command `json:"timelineCommand,omitzero"`
 
-	// Unqueried is true if a cluster was given by a configuration or an address, and its quorum, its
-	// brokers or its current partitions could not be queried. The absence of findings then proves nothing.
+	// Unqueried is true if a cluster was given by a configuration, an address or a running host, and its
+	// quorum, brokers or current partitions could not be queried. The absence of findings then proves nothing.
 	Unqueried bool `json:"unqueried,omitempty"`
 
 	// Caveat is a lowercase clause that limits a report without problems. It may be empty.
@@ -113,7 +113,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 
 	diagnosis.sortAndDeduplicate()
 	switch {
-	case !slices.ContainsFunc(clusters, func(c *collect.Cluster) bool { return len(c.Quorums) > 0 }):
+	case !slices.ContainsFunc(clusters, needsQuery):
 	case slices.ContainsFunc(diagnosis.Findings, provesUnhealthy):
 		diagnosis.Verdict = status.Unhealthy
 	case diagnosis.Unqueried || diagnosis.Problems() > 0 || isUpdating:
@@ -196,12 +196,17 @@ func (d *Diagnosis) addNoContact(noContact *nodestate.NoContact) {
 	}
 }
 
-// isUnqueried reports whether a cluster has addresses, but its quorum or some of its partitions could
+// needsQuery reports whether the user has asked about a running cluster, and not only about files.
+func needsQuery(cluster *collect.Cluster) bool {
+	return len(cluster.Quorums) > 0 || slices.ContainsFunc(cluster.Nodes, (*collect.Node).RunsOnHost)
+}
+
+// isUnqueried reports whether a cluster needs a query, but its quorum or some of its partitions could
 // not be checked on current data.
 func isUnqueried(cluster *collect.Cluster) bool {
 	leader := cluster.LeaderQuery()
 	if leader == nil {
-		return len(cluster.Quorums) > 0
+		return needsQuery(cluster)
 	}
 	lacksMetadata := leader.MetadataFailure != nil && !cluster.LiveMetadata.Known()
 	return lacksMetadata || len(cluster.BrokerView.Doubts()) > 0

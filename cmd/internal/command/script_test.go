@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -67,6 +68,9 @@ func TestScripts(t *testing.T) {
 	controllers := serveHealthyQuorum(t)
 	scaledDown := serveScaledDownQuorum(t)
 
+	// $NO_LEADER is a controller that knows no leader.
+	noLeader := new(simulate.Controllers).Serve(t)
+
 	testscript.Run(t, testscript.Params{
 		Dir:                repoPath("testdata/scripts"),
 		UpdateScripts:      *update,
@@ -78,11 +82,13 @@ func TestScripts(t *testing.T) {
 			env.Setenv("COLUMNS", "10000")            // patterns match whole sentences, which doctor would wrap
 			env.Setenv("CONTROLLERS", controllers)
 			env.Setenv("SCALED_DOWN", scaledDown)
+			env.Setenv("NO_LEADER", noLeader)
 			return setExamplesDir(env)
 		},
 		Condition: evaluateCondition,
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"exitcode":         checkExitCode,
+			"lock":             lockDirectory,
 			"mask":             maskFile,
 			"cmpnorm":          compareMasked,
 			"cluster":          serveCluster,
@@ -192,6 +198,18 @@ func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 	go quorum.ServeController(quorum.Leader, listener)
 	ts.Setenv("SERVER", listener.Addr().String())
 	ts.Setenv("CLUSTER", remote.Scheme+listener.Addr().String())
+}
+
+// lockDirectory implements "lock DIR", which holds the lock of a log directory as a running node does.
+func lockDirectory(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: lock DIR")
+	}
+	dir := ts.MkAbs(args[0])
+	ts.Check(os.WriteFile(filepath.Join(dir, fsx.NodeLockName), nil, 0o600))
+	lock, err := fsx.OS{}.LockNode(dir)
+	ts.Check(err)
+	ts.Defer(func() { _ = lock.Close() })
 }
 
 // checkExitCode implements "exitcode N PROGRAM [ARG...]", which fails unless the program

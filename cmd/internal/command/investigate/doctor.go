@@ -44,7 +44,8 @@ Pass any combination of these arguments. The more you pass, the more doctor can 
   PATH               a directory of configuration files, a log directory, an archive of a log
                      directory, or a server log such as server.log
   ssh://HOST/PATH    the disks of a node on another host (see 'kraftctl help ssh'); you can also
-                     pass an archive from 'kraftctl backup'
+                     pass an archive from 'kraftctl backup'. If the node is running, doctor also
+                     queries its controllers from this machine.
   kafka://HOST:PORT  a broker or a controller of a running cluster. If doctor cannot read the
                      metadata log, it uses the broker's metadata and lists what that lacks.
   k8s://NAMESPACE/NAME
