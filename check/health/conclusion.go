@@ -90,7 +90,7 @@ func (d *Diagnosis) BriefFindings() []finding.Finding {
 // DecisiveSkips returns the entries of NotChecked that change the verdict or the next step.
 func (d *Diagnosis) DecisiveSkips() []finding.Skipped {
 	// An unrelated warning must not hide why the cluster could not be queried.
-	if d.Unqueried && !d.HasFault() {
+	if (d.Unqueried || d.lacksAccess) && !d.HasFault() {
 		return d.NotChecked
 	}
 	return sliceutil.Filter(d.NotChecked, func(skipped finding.Skipped) bool {

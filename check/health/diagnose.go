@@ -40,7 +40,10 @@ type Diagnosis struct {
 	// Caveat is a lowercase clause that limits a report without problems. It may be empty.
 	Caveat string `json:"-"`
 
-	// Verdict is empty if only files were examined.
+	// IsAboutFiles is true if neither a running cluster nor a pod was examined.
+	IsAboutFiles bool `json:"-"`
+
+	// Verdict is empty if only files or pods were examined.
 	Verdict status.Verdict `json:"verdict,omitempty"`
 
 	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
@@ -48,6 +51,7 @@ type Diagnosis struct {
 	NeedsSecondLook bool `json:"-"`
 
 	hazardRules []string // the rules of the findings that predict irreversible harm
+	lacksAccess bool     // see isLimitedToPods
 }
 
 // Diagnose runs the checks of doctor on each cluster, and combines the results.
@@ -112,8 +116,11 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	quoteNodeActivity(diagnosis.Findings, clusters)
 
 	diagnosis.sortAndDeduplicate()
-	switch {
-	case !slices.ContainsFunc(clusters, needsQuery):
+	switch isAboutKafka := slices.ContainsFunc(clusters, needsQuery); {
+	case !isAboutKafka && len(pods) > 0:
+		diagnosis.Caveat = "Kafka itself was not queried"
+	case !isAboutKafka:
+		diagnosis.IsAboutFiles = true
 	case slices.ContainsFunc(diagnosis.Findings, provesUnhealthy):
 		diagnosis.Verdict = status.Unhealthy
 	case diagnosis.Unqueried || diagnosis.Problems() > 0 || isUpdating:
@@ -162,6 +169,7 @@ func (d *Diagnosis) sortAndDeduplicate() {
 func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
 	d.Unqueried = d.Unqueried || isUnqueried(cluster)
+	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, isLimitedToPods)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
 	for _, hazard := range report.Hazards {
 		d.hazardRules = append(d.hazardRules, hazard.Rule)
@@ -196,9 +204,18 @@ func (d *Diagnosis) addNoContact(noContact *nodestate.NoContact) {
 	}
 }
 
-// needsQuery reports whether the user has asked about a running cluster, and not only about files.
+// needsQuery reports whether the user has asked about a running cluster, and not only about files
+// or pods.
 func needsQuery(cluster *collect.Cluster) bool {
-	return len(cluster.Quorums) > 0 || slices.ContainsFunc(cluster.Nodes, (*collect.Node).RunsOnHost)
+	return len(sliceutil.Reject(cluster.Quorums, isLimitedToPods)) > 0 ||
+		slices.ContainsFunc(cluster.Nodes, (*collect.Node).RunsOnHost)
+}
+
+// isLimitedToPods reports whether a query of a k8s:// address has failed because kraftctl lacks the
+// credentials or the permission for Kafka. Many users have access only to Kubernetes.
+func isLimitedToPods(query *collect.QuorumQuery) bool {
+	cause := query.Status.Reason.Cause
+	return query.IsForwarded && (cause == collect.ClientSettings || cause == collect.LoginRefused)
 }
 
 // isUnqueried reports whether a cluster needs a query, but its quorum or some of its partitions could

@@ -131,6 +131,8 @@ func formatSummary(diagnosis *health.Diagnosis) string {
 		return "Found " + text.Count(problems, "problem")
 	case diagnosis.Unqueried:
 		return "Cannot tell whether the cluster is healthy"
+	case diagnosis.IsAboutFiles:
+		return "No problems found in these files"
 	case diagnosis.Caveat != "":
 		return "No problems found, but " + diagnosis.Caveat
 	default:
