@@ -33,11 +33,17 @@ type Diagnosis struct {
 	// healthy. It is zero if no metadata log was read. The caller adds the connection flags.
 	Timeline finding.Command `json:"timelineCommand,omitzero"`
 
-	// Unqueried is true if a cluster was given by a configuration or an address, and its quorum or
-	// its current partitions could not be queried. The absence of findings then proves nothing.
+	// Unqueried is true if a cluster was given by a configuration, an address or a running host, and its
+	// quorum, brokers or current partitions could not be queried. The absence of findings then proves nothing.
 	Unqueried bool `json:"unqueried,omitempty"`
 
-	// Verdict is empty if only files were examined.
+	// Caveat is a lowercase clause that limits a report without problems. It may be empty.
+	Caveat string `json:"-"`
+
+	// IsAboutFiles is true if neither a running cluster nor a pod was examined.
+	IsAboutFiles bool `json:"-"`
+
+	// Verdict is empty if only files or pods were examined.
 	Verdict status.Verdict `json:"verdict,omitempty"`
 
 	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
@@ -45,6 +51,7 @@ type Diagnosis struct {
 	NeedsSecondLook bool `json:"-"`
 
 	hazardRules []string // the rules of the findings that predict irreversible harm
+	lacksAccess bool     // see isLimitedToPods
 }
 
 // Diagnose runs the checks of doctor on each cluster, and combines the results.
@@ -70,7 +77,9 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 			removeStoredSymptoms(report)
 		}
 		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
-		if table := nodestate.Of(cluster); len(table.Pods) > 0 {
+		table := nodestate.Of(cluster)
+		diagnosis.addNoContact(table.NoContact)
+		if len(table.Pods) > 0 {
 			var replaced []string
 			report.Findings, replaced = applyPodIntents(report.Findings, table)
 			replacedPods = append(replacedPods, replaced...)
@@ -107,8 +116,11 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	quoteNodeActivity(diagnosis.Findings, clusters)
 
 	diagnosis.sortAndDeduplicate()
-	switch {
-	case !slices.ContainsFunc(clusters, func(c *collect.Cluster) bool { return len(c.Quorums) > 0 }):
+	switch isAboutKafka := slices.ContainsFunc(clusters, needsQuery); {
+	case !isAboutKafka && len(pods) > 0:
+		diagnosis.Caveat = "Kafka itself was not queried"
+	case !isAboutKafka:
+		diagnosis.IsAboutFiles = true
 	case slices.ContainsFunc(diagnosis.Findings, provesUnhealthy):
 		diagnosis.Verdict = status.Unhealthy
 	case diagnosis.Unqueried || diagnosis.Problems() > 0 || isUpdating:
@@ -157,6 +169,7 @@ func (d *Diagnosis) sortAndDeduplicate() {
 func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
 	d.Unqueried = d.Unqueried || isUnqueried(cluster)
+	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, isLimitedToPods)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
 	for _, hazard := range report.Hazards {
 		d.hazardRules = append(d.hazardRules, hazard.Rule)
@@ -181,12 +194,36 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 	}
 }
 
-// isUnqueried reports whether a cluster has addresses, but its quorum or some of its partitions could
+// addNoContact limits the verdict if no broker of a cluster has answered. noContact may be nil.
+func (d *Diagnosis) addNoContact(noContact *nodestate.NoContact) {
+	switch {
+	case noContact.PreventsVerdict():
+		d.Unqueried = true
+	case noContact != nil:
+		d.Caveat = nodestate.NoContactCaveat
+	}
+}
+
+// needsQuery reports whether the user has asked about a running cluster, and not only about files
+// or pods.
+func needsQuery(cluster *collect.Cluster) bool {
+	return len(sliceutil.Reject(cluster.Quorums, isLimitedToPods)) > 0 ||
+		slices.ContainsFunc(cluster.Nodes, (*collect.Node).RunsOnHost)
+}
+
+// isLimitedToPods reports whether a query of a k8s:// address has failed because kraftctl lacks the
+// credentials or the permission for Kafka. Many users have access only to Kubernetes.
+func isLimitedToPods(query *collect.QuorumQuery) bool {
+	cause := query.Status.Reason.Cause
+	return query.IsForwarded && (cause == collect.ClientSettings || cause == collect.LoginRefused)
+}
+
+// isUnqueried reports whether a cluster needs a query, but its quorum or some of its partitions could
 // not be checked on current data.
 func isUnqueried(cluster *collect.Cluster) bool {
 	leader := cluster.LeaderQuery()
 	if leader == nil {
-		return len(cluster.Quorums) > 0
+		return needsQuery(cluster)
 	}
 	lacksMetadata := leader.MetadataFailure != nil && !cluster.LiveMetadata.Known()
 	return lacksMetadata || len(cluster.BrokerView.Doubts()) > 0

@@ -20,7 +20,7 @@ import (
 // pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
 const helperStartTimeout = 15 * time.Second
 
-var errUnqueried = errors.New("the current state of the quorum and of all partitions could not be checked")
+var errUnqueried = errors.New("the current state of the quorum, the brokers or the partitions could not be checked")
 
 // doctorOptions holds the flags of the doctor command.
 type doctorOptions struct {
@@ -44,7 +44,8 @@ Pass any combination of these arguments. The more you pass, the more doctor can 
   PATH               a directory of configuration files, a log directory, an archive of a log
                      directory, or a server log such as server.log
   ssh://HOST/PATH    the disks of a node on another host (see 'kraftctl help ssh'); you can also
-                     pass an archive from 'kraftctl backup'
+                     pass an archive from 'kraftctl backup'. If the node is running, doctor also
+                     queries its controllers from this machine.
   kafka://HOST:PORT  a broker or a controller of a running cluster. If doctor cannot read the
                      metadata log, it uses the broker's metadata and lists what that lacks.
   k8s://NAMESPACE/NAME
@@ -88,7 +89,7 @@ Secrets are masked.
 Exit codes:
   0  no problems were found
   1  problems were found
-  2  invalid arguments, or the current state of the quorum and all partitions could not be checked`,
+  2  invalid arguments, or the current state of the quorum, the brokers or the partitions could not be checked`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
