@@ -44,6 +44,11 @@ type Replica struct {
 	FetchedAgo  int64 `json:"lastFetchMsAgo"`
 	CaughtUpAgo int64 `json:"lastCaughtUpMsAgo"`
 
+	// FetchTime and CaughtUpTime are those times as the leader reports them, in milliseconds since
+	// 1970, or -1. They are only for display.
+	FetchTime    int64 `json:"-"`
+	CaughtUpTime int64 `json:"-"`
+
 	// OffsetState is set only if the leader reports a time that is later than its own. Such a time
 	// shows neither that the replica runs nor that it has stopped.
 	OffsetState OffsetState `json:"offsetState,omitempty"`
@@ -254,6 +259,8 @@ func newReplicas(
 		replica := Replica{
 			ID:           state.ReplicaID,
 			LogEndOffset: state.LogEndOffset,
+			FetchTime:    state.LastFetchTimestamp,
+			CaughtUpTime: state.LastCaughtUpTimestamp,
 			Lag:          logEnd - max(0, state.LogEndOffset), // the offset is negative if unknown
 		}
 		// The leader does not fetch and is always caught up, so both of its values stay 0.

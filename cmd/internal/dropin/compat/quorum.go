@@ -79,7 +79,10 @@ func QuorumStatus(status *quorum.Status, version release.Release) string {
 	for _, voter := range status.Voters {
 		if voter.Lag > maxLag {
 			maxLag = voter.Lag
-			maxLagTimeMs = voter.CaughtUpAgo
+			maxLagTimeMs = -1
+			if voter.CaughtUpTime >= 0 {
+				maxLagTimeMs = status.Now - voter.CaughtUpTime
+			}
 		}
 	}
 
@@ -109,7 +112,7 @@ func replicaListText(replicas []quorum.Replica, version release.Release) string 
 // QuorumReplication returns the output of describe --replication. If humanReadable is set,
 // timestamps are printed relative to now.
 func QuorumReplication(status *quorum.Status, humanReadable bool, now time.Time) string {
-	clock := replicationClock{leaderNowMs: status.Now, localNow: now, humanReadable: humanReadable}
+	clock := replicationClock{localNow: now, humanReadable: humanReadable}
 	rows := [][]string{
 		{"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"},
 	}
@@ -138,26 +141,23 @@ func replicationRow(replica quorum.Replica, role string, clock replicationClock)
 		directoryID,
 		strconv.FormatInt(replica.LogEndOffset, 10),
 		strconv.FormatInt(replica.Lag, 10),
-		clock.format(replica.FetchedAgo),
-		clock.format(replica.CaughtUpAgo),
+		clock.format(replica.FetchTime),
+		clock.format(replica.CaughtUpTime),
 		role,
 	}
 }
 
 // A replicationClock formats the times in describe --replication.
 type replicationClock struct {
-	leaderNowMs   int64 // the leader's time when it responded, in Unix milliseconds
 	localNow      time.Time
 	humanReadable bool // print the time that has elapsed until localNow, not a timestamp
 }
 
-// format formats the time that lies ageMs before the leader's response. A negative age means
-// that the time is unknown.
-func (c replicationClock) format(ageMs int64) string {
-	if ageMs < 0 {
+// format formats a time in Unix milliseconds. A negative value means that the time is unknown.
+func (c replicationClock) format(timestamp int64) string {
+	if timestamp < 0 {
 		return "-1"
 	}
-	timestamp := c.leaderNowMs - ageMs
 	if c.humanReadable {
 		return fmt.Sprintf("%d ms ago", c.localNow.UnixMilli()-timestamp)
 	}
