@@ -8,23 +8,36 @@ import (
 )
 
 func TestSilentAddressIsNoLostQuorum(t *testing.T) {
-	for isUnanswered, want := range map[bool]Cause{true: NoAnswer, false: NoLeader} {
+	tests := []struct {
+		isUnanswered bool
+		want         Cause
+	}{
+		{isUnanswered: true, want: NoAnswer},
+		{isUnanswered: false, want: NoLeader},
+	}
+	for _, test := range tests {
 		query := &QuorumQuery{Address: "kafka://broker:9092", Status: NotKnown[*quorum.Status](Reason{Cause: NoLeader})}
-		cluster := &clusterInputs{routes: []*route{{QuorumQuery: query, isUnanswered: isUnanswered}}}
+		cluster := &clusterInputs{routes: []*route{{QuorumQuery: query, isUnanswered: test.isUnanswered}}}
 		c := &collector{set: &source.Set{}, clusters: []*clusterInputs{cluster}}
 		c.discountSilentAddresses()
-		if got := query.Status.Reason.Cause; got != want {
-			t.Errorf("unanswered = %t: got cause %q, want %q", isUnanswered, got, want)
+		if got := query.Status.Reason.Cause; got != test.want {
+			t.Errorf("unanswered = %t: got cause %q, want %q", test.isUnanswered, got, test.want)
 		}
 	}
 }
 
 func TestFrozenOffsetIsCurrentOnlyIfQuorumIsIdle(t *testing.T) {
 	status := &quorum.Status{HighWatermark: 100}
-	for _, test := range []struct {
-		offset            int64
-		isIdle, wantStale bool
-	}{{99, true, false}, {99, false, true}, {98, true, true}} {
+	tests := []struct {
+		offset    int64
+		isIdle    bool
+		wantStale bool
+	}{
+		{offset: 99, isIdle: true, wantStale: false},
+		{offset: 99, isIdle: false, wantStale: true},
+		{offset: 98, isIdle: true, wantStale: true},
+	}
+	for _, test := range tests {
 		reason := whyStale(offsetWatch{offset: test.offset}, nil, status, test.isIdle)
 		if (reason != nil) != test.wantStale {
 			t.Errorf("%+v: got %v", test, reason)

@@ -131,6 +131,18 @@ func TestGroupByCause(t *testing.T) {
 			want: []string{"server-log-error in b", "broker-down in a"},
 		},
 		{
+			name: "an effect that prohibits a step of its cause is not hidden",
+			findings: []finding.Finding{
+				with(newFinding(brokerDown, finding.Error, "a"), func(f *finding.Finding) {
+					f.Fix = startFix("broker", 1)
+				}),
+				with(newFinding(partitionUnavailable, finding.Error, "b"), func(f *finding.Finding) {
+					f.Fix = finding.Forbidf(finding.Start(1), "Do not start broker 1.")
+				}),
+			},
+			want: []string{"broker-down in a", "partition-unavailable in b"},
+		},
+		{
 			name: "a warning explains no error",
 			findings: []finding.Finding{
 				newFinding(notReady, finding.Error, "a"),

@@ -155,7 +155,7 @@ func withStartIfOutdated(f finding.Finding, n *check.Node) finding.Finding {
 	}
 
 	if log.PredatesConfig {
-		f = f.WithEvidence("the configuration file was changed after this message, and the node has not started since")
+		f = f.WithEvidence("the configuration file was changed after this message was logged")
 	}
 	f.Fix = check.WithProhibitions(startFix("node", n.NodeID), f.Forbids).
 		Casef("If the node stops again").Thenf("Run this check again.")

@@ -3,7 +3,7 @@ package finding
 // This file has the declarations from which a report is grouped and sorted. A rule states its impact
 // and its causes once, next to its name.
 
-// Impact is what a fault does to a cluster. The severity of a finding says how certain and how
+// Impact is what a fault does to a cluster. The severity of a finding reflects how certain and
 // widespread that is.
 type Impact int8
 

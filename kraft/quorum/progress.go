@@ -68,7 +68,7 @@ const (
 type Progress struct {
 	State ProgressState `json:"state"`
 
-	// Reason is a clause that says what was observed. It is empty if the quorum works.
+	// Reason is a clause that describes the observation. It is empty if the quorum works.
 	Reason string `json:"reason,omitempty"`
 
 	// SilentVoters are the voters of a stalled quorum that have stopped fetching.
