@@ -21,8 +21,8 @@ func TestIncidentPageInBrowser(t *testing.T) {
 	checkPageText(t, page.Text("#overview table"), "NODE\tROLE\tSTATE\tLAG", "11\tbroker\tunfenced")
 	checkPageText(t, page.Text("#comparison"), "reference", "behind", "identical up to offset 485", "\t…/broker12")
 
-	// The table opens at the change that the first finding names.
-	checkPageText(t, page.Text("#rows .picked"), "broker 12 was unregistered")
+	// The table opens at the start of the latest incident.
+	checkPageText(t, page.Text("#rows .picked"), "broker 12 began a controlled shutdown")
 
 	page.Do(chromedp.Click(chromedp.CSS("#findings summary")))
 	checkPageText(t, page.Text("#findings details"), "not checked: ")
