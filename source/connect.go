@@ -59,6 +59,7 @@ func (o *Opener) WithHalfDeadline() *Opener {
 func (o *Opener) Connect(opts remote.Options) (*remote.Cluster, error) {
 	opts.Timeout = o.Connection.Timeout
 	opts.Until = o.until
+	opts.Network = o.env.Network
 	opts.OnDial = o.env.Console.LogDial
 	opts.OnQuery = func(server string) func() { return o.env.Console.BeginStep("Querying " + server) }
 

@@ -19,6 +19,9 @@ type Env struct {
 	Now       func() time.Time
 	Rand      io.Reader // for the names of helper containers
 
+	// Network is nil except in tests; see [remote.Options.Network].
+	Network remote.DialFunc
+
 	// Console may be nil, in which case nothing is reported, and no helper container is allowed.
 	Console Console
 

@@ -22,6 +22,10 @@ const (
 // openAs opens a file, and returns the file system whose permissions were used. If root meets
 // another user's link, it continues as that user, unless flag has O_WRONLY or O_CREATE.
 func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error) {
+	if err := injectedFault("open", name); err != nil {
+		return nil, o, err
+	}
+
 	// Most paths have no links, and need not be walked.
 	if o.isProtectedRoot() {
 		if fd, ok := openDirect(name, flag, perm); ok {

@@ -13,6 +13,9 @@ func (o OS) TryReadSmall(name string, buffer []byte) (content []byte, ok bool) {
 	if o.worker != nil {
 		return nil, false // only Open can switch to another user's permissions
 	}
+	if injectedFault("open", name) != nil {
+		return nil, false
+	}
 	fd, ok := openDirect(name, unix.O_RDONLY|noWait, 0)
 	if !ok {
 		return nil, false

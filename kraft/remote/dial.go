@@ -21,9 +21,12 @@ func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
 	var raw net.Conn
 	var err error
 	isMapped := c.options.Resolve[server] != ""
-	if c.options.Dial != nil && !isMapped {
+	switch {
+	case c.options.Dial != nil && !isMapped:
 		raw, err = c.options.Dial(ctx, server)
-	} else {
+	case c.options.Network != nil:
+		raw, err = c.options.Network(ctx, address)
+	default:
 		raw, err = new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
 	if c.options.OnDial != nil {

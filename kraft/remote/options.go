@@ -53,6 +53,10 @@ type Options struct {
 	// TLS still verifies the name of the server.
 	Dial DialFunc
 
+	// Network, if it is not nil, replaces TCP for the connections that Dial does not open. It
+	// lets a test simulate servers.
+	Network DialFunc
+
 	// Timeout limits the time to connect and authenticate, and then the time for which a
 	// response may stall. Zero means DefaultTimeout.
 	Timeout time.Duration

@@ -17,4 +17,5 @@
 // [Server] speaks the Kafka protocol and passes each request to a handler. Two fakes
 // build on it: [Quorum] serves a metadata log and its snapshots, and [Controllers]
 // describes and changes the voter set. [Lies] and [Garbled] corrupt the responses.
+// A [Network] connects a client to servers in memory, and can make any request fail.
 package simulate

@@ -68,10 +68,25 @@ func NewQuorum(fsys fs.FS, dir string) (*Quorum, error) {
 		}
 	}
 
-	for position := 0; position < len(q.log); {
+	if err := q.commitFrom(0); err != nil {
+		return nil, err
+	}
+	return q, nil
+}
+
+// Append adds committed batches to the log.
+func (q *Quorum) Append(batches []byte) error {
+	position := len(q.log)
+	q.log = append(q.log, batches...)
+	return q.commitFrom(position)
+}
+
+// commitFrom updates the offsets and epochs of q for the batches from a position in q.log onward.
+func (q *Quorum) commitFrom(position int) error {
+	for position < len(q.log) {
 		batch, err := record.ParseHeader(q.log[position:])
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if position == 0 && batch.BaseOffset > 0 {
 			// The start of the log was deleted, so it is available only as a snapshot.
@@ -86,7 +101,7 @@ func NewQuorum(fsys fs.FS, dir string) (*Quorum, error) {
 		q.Epoch = batch.LeaderEpoch
 		position += batch.Size()
 	}
-	return q, nil
+	return nil
 }
 
 // loadFile adds a segment or a snapshot to q, and ignores other files. It must be called
@@ -133,16 +148,20 @@ func (q *Quorum) Restart(segmentStart int64) { q.startOffset = segmentStart }
 // ServeController serves requests as the controller with the given node ID until the listener
 // is closed.
 func (q *Quorum) ServeController(id int32, listener net.Listener) {
-	Do(func() { q.addresses[id] = listener.Addr().(*net.TCPAddr) })
+	q.Controller(id, listener.Addr().(*net.TCPAddr)).Serve(listener)
+}
+
+// Controller returns the handlers of the controller with the given node ID and address.
+func (q *Quorum) Controller(id int32, address *net.TCPAddr) Server {
+	Do(func() { q.addresses[id] = address })
 
 	handler := func(req kmsg.Request) kmsg.Response { return q.handle(id, req) }
-	server := Server{
+	return Server{
 		int16(kmsg.Fetch):           handler,
 		int16(kmsg.FetchSnapshot):   handler,
 		int16(kmsg.DescribeCluster): handler,
 		int16(kmsg.DescribeQuorum):  handler,
 	}
-	server.Serve(listener)
 }
 
 // handle returns the response of controller id to req.

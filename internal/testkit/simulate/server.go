@@ -52,14 +52,7 @@ func (s Server) serveConn(conn net.Conn) {
 			return
 		}
 
-		// Encoding sets the version of the response, and a handler may return the same
-		// response to every connection, so the lock is held until the response is encoded.
-		var encoded []byte
-		Do(func() {
-			if resp := s.handle(req); resp != nil {
-				encoded = encodeResponse(req, correlationID, resp)
-			}
-		})
+		encoded := s.respond(req, correlationID)
 		if encoded == nil {
 			return
 		}
@@ -68,6 +61,18 @@ func (s Server) serveConn(conn net.Conn) {
 			return
 		}
 	}
+}
+
+// respond returns the encoded response to req, or nil if the connection is to be closed.
+func (s Server) respond(req kmsg.Request, correlationID int32) (encoded []byte) {
+	// Encoding sets the version of the response, and a handler may return the same
+	// response to every connection, so the lock is held until the response is encoded.
+	Do(func() {
+		if resp := s.handle(req); resp != nil {
+			encoded = encodeResponse(req, correlationID, resp)
+		}
+	})
+	return encoded
 }
 
 // readFrame reads a size and returns that many following bytes. ok is false if r has ended

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -22,6 +23,7 @@ type App struct {
 	Environ   func() []string
 	Now       func() time.Time
 	Rand      io.Reader
+	Network   remote.DialFunc // connects to Kafka; nil for TCP
 
 	// Executable is the path with which the process was started. For a drop-in, it is the
 	// path of the replaced script, and locates the jars of that Kafka installation.

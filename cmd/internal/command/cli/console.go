@@ -21,6 +21,7 @@ func (app *App) sourceEnv() source.Env {
 		Environ:       app.Environ,
 		Now:           app.Now,
 		Rand:          app.Rand,
+		Network:       app.Network,
 		Console:       console{app.Notes()},
 		Interruptible: withInterrupt,
 		CloseOnSignal: closeOnSignal,

@@ -1,0 +1,264 @@
+//go:build linux
+
+package evidence
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A view is a command line, and the situation in which it runs.
+type view struct {
+	name    string
+	command string // see [world.expand] for its variables
+	faults  []fault
+
+	hasFirewall bool  // connections to the controllers time out
+	isDown      bool  // no node is running
+	stopped     int32 // this node is not running
+	isRecovered bool  // the cluster has started from $seed
+}
+
+// A fault must keep a command from passing.
+type fault struct {
+	name string
+
+	// symptom is a regular expression for the output of a command that has all evidence.
+	symptom string
+
+	// isRemainingWork lets recover verify exit with 0, provided that it reports the symptom.
+	isRemainingWork bool
+
+	beforeRecovery func(*live.Cluster)
+	inject         func(*live.Cluster)
+	damage         func(*world)
+}
+
+var (
+	offsetsTopicImpossible = fault{
+		name:    "offsets topic cannot be created",
+		symptom: "offsets.topic.replication.factor",
+		inject:  func(c *live.Cluster) { c.Settings["offsets.topic.replication.factor"] = "5" },
+	}
+	brokerConfigBlocks = fault{
+		name:    "blocking broker config",
+		symptom: "message.max.bytes",
+		inject: func(c *live.Cluster) {
+			c.SetDynamicConfig(image.Resource{Type: image.BrokerConfig}, "message.max.bytes", "10")
+		},
+	}
+	topicConfigBlocks = fault{
+		name:    "blocking topic config",
+		symptom: "max.message.bytes",
+		inject: func(c *live.Cluster) {
+			c.SetDynamicConfig(image.Resource{Type: image.TopicConfig, Name: live.Topic}, "max.message.bytes", "10")
+		},
+	}
+	brokerFrozen = fault{
+		name:    "frozen broker",
+		symptom: "(broker|node) 5",
+		inject:  func(c *live.Cluster) { c.Frozen = []int32{5} },
+	}
+	brokerHung = fault{
+		name:    "hung broker",
+		symptom: "(broker|node) 5",
+		inject:  func(c *live.Cluster) { c.Hung = []int32{5} },
+	}
+	brokerStopped = fault{
+		name:    "stopped broker",
+		symptom: "(broker|node) 5",
+		inject:  func(c *live.Cluster) { c.Stop(5) },
+	}
+	partitionOffline = fault{
+		name:    "offline partition",
+		symptom: "offline|no leader",
+		inject:  func(c *live.Cluster) { c.SetISR() },
+	}
+	quorumStalled = fault{
+		name:    "stalled quorum",
+		symptom: "quorum|voters",
+		inject: func(c *live.Cluster) {
+			c.Stop(2)
+			c.Stop(3)
+		},
+	}
+	leaderHung = fault{
+		name:    "hung active controller",
+		symptom: "quorum|controller",
+		inject:  func(c *live.Cluster) { c.Hung = []int32{1} },
+	}
+	directoryOffline = fault{
+		name:    "offline log directory",
+		symptom: "log director",
+		inject:  func(c *live.Cluster) { c.HasOfflineDirectory = []int32{5} },
+	}
+	transactionHangs = fault{
+		name:            "hanging transaction",
+		symptom:         "hanging",
+		isRemainingWork: true,
+		inject:          func(c *live.Cluster) { c.HasHangingTransaction = true },
+	}
+	recordsLost = fault{
+		name:    "lost topic records",
+		symptom: "RECORDS WERE LOST",
+		inject:  func(c *live.Cluster) { c.HasLostRecords = true },
+	}
+)
+
+// The faults on disks. They concern broker 5, unless their name has another node.
+var (
+	otherClusterID = fault{
+		name:    "other cluster ID",
+		symptom: "cluster ID",
+		damage:  func(w *world) { w.replaceInFile(5, "meta.properties", live.ClusterID, otherID) },
+	}
+	segmentCorrupt = fault{
+		name:    "corrupt metadata segment",
+		symptom: "corrupt|CRC",
+		damage: func(w *world) {
+			w.editFile(5, filepath.Join(metalog.PartitionDir, metalog.SegmentName(0)), func(data []byte) []byte {
+				data[len(data)/2] ^= 0xff
+				return data
+			})
+		},
+	}
+	metadataLost = fault{
+		name:    "controllers lost their metadata",
+		symptom: "metadata",
+		damage: func(w *world) {
+			for _, id := range live.Controllers {
+				w.check(os.RemoveAll(filepath.Join(live.LogDir(w.root, id), metalog.PartitionDir)))
+			}
+		},
+	}
+	otherTopicID = fault{
+		name:    "replica will become stray",
+		symptom: "stray",
+		damage: func(w *world) {
+			w.editFile(5, "orders-1/partition.metadata", func([]byte) []byte {
+				return []byte("version: 0\ntopic_id: " + otherID)
+			})
+		},
+	}
+	checkpointCorrupt = fault{
+		name:    "corrupt leader epoch checkpoint",
+		symptom: "leader-epoch-checkpoint",
+		damage: func(w *world) {
+			w.editFile(5, "orders-1/leader-epoch-checkpoint", func([]byte) []byte { return []byte("0\n2\n0 0\n") })
+		},
+	}
+	replicaStray = fault{
+		name:    "stray replica",
+		symptom: "stray",
+		damage: func(w *world) {
+			dir := live.LogDir(w.root, 5)
+			stray := filepath.Join(dir, "orders-1."+strings.Repeat("0", 32)+"-stray")
+			w.check(os.CopyFS(stray, os.DirFS(filepath.Join(dir, "orders-1"))))
+		},
+	}
+)
+
+const otherID = "4L6g3nShT-eMCtK--X86sw"
+
+var (
+	clusterFaults = []fault{
+		offsetsTopicImpossible, brokerConfigBlocks, topicConfigBlocks, brokerFrozen, brokerHung, brokerStopped,
+		partitionOffline, quorumStalled, leaderHung, directoryOffline,
+	}
+	doctorFaults     = append([]fault{transactionHangs}, clusterFaults...)
+	brokerDiskFaults = []fault{otherClusterID, segmentCorrupt, otherTopicID, checkpointCorrupt}
+	diskFaults       = append([]fault{metadataLost}, brokerDiskFaults...)
+)
+
+var views = []view{
+	{name: "status of a controller", command: "status $address1", faults: clusterFaults},
+	{name: "status of a broker", command: "status $address4", faults: clusterFaults},
+	{name: "status behind a firewall", command: "status $address4", hasFirewall: true, faults: clusterFaults},
+	{name: "doctor of a controller", command: "doctor $address1", faults: doctorFaults},
+	{name: "doctor of a broker", command: "doctor $address4", faults: doctorFaults},
+	{name: "doctor behind a firewall", command: "doctor $address4", hasFirewall: true, faults: doctorFaults},
+	{name: "doctor of a running node", command: "doctor $config5", faults: append([]fault{replicaStray}, doctorFaults...)},
+	{name: "doctor of disks", command: "doctor $dir1 $dir2 $dir3 $dir5", isDown: true, faults: diskFaults},
+	{name: "preflight of disks", command: "preflight $dir1 $dir2 $dir3 $dir5", isDown: true, faults: diskFaults},
+	{name: "preflight of a cluster", command: "preflight $config1 $config2 $config3 $config5", isDown: true, faults: diskFaults},
+	{name: "preflight of one broker", command: "preflight $config5", stopped: 5, faults: brokerDiskFaults},
+	{
+		name:        "recover verify",
+		command:     "recover verify $seed $config1 $config4 $config5 $config6",
+		isRecovered: true,
+		faults:      append([]fault{recordsLost, replicaStray}, doctorFaults...),
+	},
+}
+
+// passes reports whether a command has given a good verdict.
+func (w *world) passes(got result) bool {
+	if w.view.isRecovered && w.fault.isRemainingWork && w.showsSymptom(got) {
+		return strings.Contains(got.output, "The recovery is complete")
+	}
+	return got.code == cli.ExitOK
+}
+
+func (w *world) showsSymptom(got result) bool {
+	return regexp.MustCompile(w.fault.symptom).MatchString(got.output)
+}
+
+func TestHealthyClusterPasses(t *testing.T) {
+	for _, v := range views {
+		t.Run(v.name, func(t *testing.T) {
+			w := newWorld(t, v, fault{})
+			got := w.run(failure{})
+			t.Log(len(got.operations), got.output)
+			if !w.passes(got) {
+				t.Errorf("%s exited with %d, want 0:\n%s", v.command, got.code, got.output)
+			}
+		})
+	}
+}
+
+func TestLessEvidenceNeverPasses(t *testing.T) {
+	for _, v := range views {
+		for _, f := range v.faults {
+			t.Run(v.name+"/"+f.name, func(t *testing.T) {
+				t.Parallel()
+				newWorld(t, v, f).failEachOperation()
+			})
+		}
+	}
+}
+
+// failEachOperation runs the command with all evidence, and then with each failure.
+func (w *world) failEachOperation() {
+	full := w.run(failure{})
+	if w.passes(full) || !w.showsSymptom(full) {
+		w.t.Fatalf("with all evidence, %s exited with %d, want a bad verdict that matches %q:\n%s",
+			w.view.command, full.code, w.fault.symptom, full.output)
+	}
+	if os.Getenv("ONLYFULL") != "" {
+		w.t.Log(len(full.operations), full.output)
+		return
+	}
+
+	var passed []string
+	var firstOutput string
+	for _, op := range full.operations {
+		for _, f := range failuresOf(op) {
+			if got := w.run(f); w.passes(got) {
+				passed = append(passed, f.String())
+				firstOutput = cmp.Or(firstOutput, got.output)
+			}
+		}
+	}
+	if len(passed) > 0 {
+		w.t.Errorf("%s passed, want a bad or unknown verdict, when:\n%s\nThe first output is:\n%s",
+			w.view.command, strings.Join(passed, "\n"), firstOutput)
+	}
+}

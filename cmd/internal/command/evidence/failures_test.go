@@ -1,0 +1,155 @@
+//go:build linux
+
+package evidence
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+)
+
+// An operation is a request, a connection or an access to a file. Operations run concurrently, so
+// they have no global order.
+type operation struct {
+	target     string // a server or a path
+	kind       string // an API key, "connect", "open" or "stat"
+	occurrence int    // counts the operations with this target and kind, from 1
+	isOnFile   bool
+}
+
+func (o operation) String() string { return fmt.Sprintf("%s %s #%d", o.kind, o.target, o.occurrence) }
+
+// An extent selects the operations that fail after the first one.
+type extent string
+
+const (
+	once        extent = "once"
+	sameTarget  extent = "and then everything on that target"
+	sameKind    extent = "and then every operation of that kind"
+	allRequests extent = "and then every request"
+)
+
+// A failure makes an operation fail. Requests have a fate, and files an error.
+type failure struct {
+	first  operation
+	extent extent
+	fate   simulate.Fate
+	err    error
+}
+
+func (f failure) String() string {
+	how := fmt.Sprint(f.err)
+	switch f.fate {
+	case simulate.TimesOut:
+		how = "timeout"
+	case simulate.Breaks:
+		how = "broken connection"
+	}
+	return fmt.Sprintf("%s fails (%s) %s", f.first, how, f.extent)
+}
+
+// failuresOf returns the ways in which an operation can fail.
+func failuresOf(first operation) []failure {
+	var failures []failure
+	if first.isOnFile {
+		for _, extent := range []extent{once, sameTarget} {
+			for _, err := range []error{syscall.EIO, syscall.EACCES} {
+				failures = append(failures, failure{first: first, extent: extent, err: err})
+			}
+		}
+		return failures
+	}
+
+	for _, extent := range []extent{once, sameTarget, sameKind, allRequests} {
+		for _, fate := range []simulate.Fate{simulate.TimesOut, simulate.Breaks} {
+			failures = append(failures, failure{first: first, extent: extent, fate: fate})
+		}
+	}
+	return failures
+}
+
+// spreadsTo reports whether a later operation fails too.
+func (f failure) spreadsTo(later operation) bool {
+	switch f.extent {
+	case sameTarget:
+		return later.target == f.first.target
+	case sameKind:
+		return later.kind == f.first.kind
+	case allRequests:
+		return !later.isOnFile
+	default:
+		return false
+	}
+}
+
+// A saboteur records the operations of one run of a command, and applies a failure to them.
+type saboteur struct {
+	failure failure // nothing fails if it is zero
+
+	mu        sync.Mutex
+	counts    map[operation]int // the keys have no occurrence
+	hasFailed bool
+}
+
+// fails records an operation, and reports whether it must fail.
+func (s *saboteur) fails(op operation) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.counts == nil {
+		s.counts = map[operation]int{}
+	}
+	s.counts[op]++
+	op.occurrence = s.counts[op]
+
+	if op == s.failure.first {
+		s.hasFailed = true
+		return true
+	}
+	return s.hasFailed && s.failure.spreadsTo(op)
+}
+
+func (s *saboteur) fateOfRequest(id int32, key kmsg.Key) simulate.Fate {
+	kind := key.Name()
+	if key == simulate.Connect {
+		kind = "connect"
+	}
+	if s.fails(operation{target: fmt.Sprint("node ", id), kind: kind}) {
+		return s.failure.fate
+	}
+	return simulate.Answered
+}
+
+func (s *saboteur) errorOfFile(kind, path string) error {
+	if s.fails(operation{target: path, kind: kind, isOnFile: true}) {
+		return s.failure.err
+	}
+	return nil
+}
+
+// operations returns the recorded operations in a fixed order. Of a request that is repeated while a
+// command polls, it returns only the first and the last occurrences.
+func (s *saboteur) operations() []operation {
+	const firstCount, lastCount = 4, 2
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var operations []operation
+	for op, count := range s.counts {
+		for op.occurrence = 1; op.occurrence <= count; op.occurrence++ {
+			if op.isOnFile || op.occurrence <= firstCount || op.occurrence > count-lastCount {
+				operations = append(operations, op)
+			}
+		}
+	}
+	slices.SortFunc(operations, func(a, b operation) int {
+		return cmp.Or(strings.Compare(a.target, b.target), strings.Compare(a.kind, b.kind), a.occurrence-b.occurrence)
+	})
+	return operations
+}
