@@ -126,6 +126,7 @@ func (c *clusterInputs) tryRegisteredListeners(
 	// A controller's own settings may not fit any listener of the broker, but a listener
 	// without security needs none.
 	unsecured := remote.Options{Servers: options.Servers, Role: remote.Broker, Dial: options.Dial}
+	unsecured.Tunnel = options.Tunnel
 	for _, candidate := range []remote.Options{options, unsecured} {
 		// Connect does not use the network. It only determines the protocol here.
 		conn, err := connector.Connect(candidate)

@@ -167,12 +167,9 @@ func (c *collector) addBrokerViews() {
 			continue
 		}
 
-		// Unreachable controllers may have used up the time until the deadline.
-		opener := c.needs.Opener
 		options := r.options
 		options.Servers = []string{r.broker}
-		state, err := readBrokerState(opener.WithoutDeadline(), options, r.Status, r.awaitProgress, detail,
-			c.needs.now())
+		state, err := readBrokerState(c.connector, options, r.Status, r.awaitProgress, detail, c.needs.now())
 		if err != nil {
 			r.MetadataFailure = new(queryErrorReason(err))
 			continue
@@ -182,11 +179,6 @@ func (c *collector) addBrokerViews() {
 		r.isUnanswered = false // the broker answers other requests, so its silence is about the quorum
 		r.options.Servers = slices.Insert(
 			sliceutil.Reject(r.options.Servers, func(s string) bool { return s == state.Server }), 0, state.Server)
-
-		if !c.needs.OnlyState {
-			r.earlierDeadline = new(*opener)
-			opener.StartDeadline()
-		}
 
 		// The checks of disks would mistake a hidden topic for a deleted one. A view therefore
 		// never shares a Cluster with the files of a node.

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -29,7 +28,7 @@ func chooseBroker(
 	ctx context.Context, conn *remote.Cluster, server string, status *quorum.Status,
 ) (chosen offsetWatch, listedEarlier []kmsg.DescribeClusterResponseBroker, err error) {
 	// A record that was committed after the leader's answer proves as much as a second poll.
-	fresh := int64(math.MaxInt64)
+	fresh := int64(unknownCommit)
 	if status != nil && status.HighWatermark > 0 {
 		fresh = status.HighWatermark + 1
 	}

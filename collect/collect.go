@@ -28,8 +28,8 @@ type Needs struct {
 	Now             func() time.Time // if it is nil, [Cluster.Time] is zero
 
 	// Opener reaches running clusters. If it is nil, no server is queried. With [RunningKinds],
-	// every node and address is queried, until the opener's deadline. Otherwise, only the
-	// controllers that are not among the nodes are.
+	// every node and address is queried, in one session. Otherwise, only the controllers that
+	// are not among the nodes are.
 	Opener *source.Opener
 
 	// Overrides apply to every configuration, after those of its process.
@@ -47,13 +47,8 @@ type Needs struct {
 
 	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] with the probes of the
 	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
-	// then have no nodes, at most one metadata log of each is replayed, and the opener needs no deadline.
+	// then have no nodes, and at most one metadata log of each is replayed.
 	OnlyState bool
-
-	// SkipSilentControllers uses the metadata of a broker if the controllers do not accept a
-	// connection within a moment. If the result is not a healthy cluster, the caller should check
-	// [Result.HasSkippedReachableControllers], and collect the facts again without this option.
-	SkipSilentControllers bool
 
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
 	// checks or loads at startup is read, unless that turns out to be corrupt.
@@ -158,14 +153,7 @@ type collector struct {
 	needs  Needs
 	access Access
 
-	// connector is nil if no server may be queried. halfTime returns a connector that uses at
-	// most half of the remaining time. A server that hangs then leaves time for the other queries.
-	connector Connector
-	halfTime  func() Connector
-
-	// prober has no deadline, and a short timeout. The state of a node rests on its answers, so they
-	// must not depend on how much time other queries have used.
-	prober Connector
+	connector Connector // nil if no server may be queried
 
 	nodes        []*configuredNode
 	clusters     []*clusterInputs
@@ -182,15 +170,11 @@ func newCollector(set *source.Set, needs Needs) *collector {
 		access:       accessOf(set, needs.Opener),
 		unattributed: &Cluster{Time: needs.now(), Version: needs.Version, Partial: true},
 	}
-	if opener := needs.Opener; opener != nil {
-		c.connector = opener
-		c.prober = opener.WithHalfTimeout()
-		c.halfTime = func() Connector {
-			if needs.OnlyState {
-				return opener
-			}
-			return opener.WithHalfDeadline()
+	if needs.Opener != nil {
+		if needs.OnlyState || needs.Kinds.Has(RunningKinds) {
+			c.needs.Opener = needs.Opener.WithSession()
 		}
+		c.connector = c.needs.Opener
 	}
 	for _, input := range set.Unusable {
 		c.unattributed.addUnusable(input.Name, unusableReason(input))

@@ -4,6 +4,7 @@ package collect
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -59,12 +60,32 @@ func (c Contact) IsConclusiveFailure() bool {
 func (c *collector) contactNodes(cluster *clusterInputs) (contacts []*Contact, hosts []*AdvertisedHost) {
 	var voters []*Contact
 	var group sync.WaitGroup
-	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(c.prober) })
-	group.Go(func() { voters = cluster.contactSilentVoters(c.prober) })
-	contacts = c.contactBrokers(cluster, c.prober)
+	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(c.connector) })
+	group.Go(func() { voters = cluster.contactSilentVoters(c.connector) })
+	contacts = c.contactBrokers(cluster, c.connector)
 	c.addEntry(cluster, contacts)
 	group.Wait()
 	return append(contacts, voters...), hosts
+}
+
+// greetBrokers sends, in the background, the first requests of the later queries to the brokers.
+// The session keeps the connections and the responses. The handshakes, and the timeout of a silent
+// broker, then overlap with the wait for the cluster metadata.
+func (c *collector) greetBrokers(cluster *clusterInputs, r *route) {
+	if r.broker == "" || r.Address == "" || r.IsForwarded || r.Status.Value.Answered != r.broker {
+		return
+	}
+	access := c.findBrokerAccess(cluster, c.connector)
+	ids, _ := splitAtLimit(sliceutil.SortedKeys(access.addresses), maxProbedBrokers)
+	identity := &clusterInputs{routes: []*route{{QuorumQuery: &QuorumQuery{Status: r.Status}}}}
+
+	go forEachQuery(ids, func(id int32) {
+		target := &brokerTarget{BrokerProbe: &BrokerProbe{NodeID: id}}
+		if identity.tryServers(c.connector, target, access.options, []string{access.addresses[id]}) == nil {
+			defer target.conn.Close()
+			queryBrokerConfig(target.conn, target.Address, id)
+		}
+	})
 }
 
 // contactBrokers queries all brokers at once, so that silent ones cost only one timeout.
@@ -188,11 +209,24 @@ type offsetWatch struct {
 
 func (w offsetWatch) isFrozen() bool { return w.offset >= 0 && !w.advances }
 
+// unknownCommit stands for a committed offset if the quorum leader has not answered.
+const unknownCommit = math.MaxInt64
+
 // watchOffset polls a broker until its metadata offset grows or reaches enough, for up to
 // [quorum.StallTime].
 func watchOffset(ctx context.Context, conn *remote.Cluster, server string, enough int64) (offsetWatch, error) {
-	first, err := conn.MetadataOffset(ctx, server)
+	// The offset from the handshake saves a request. Without the leader's answer, however, any
+	// progress since then may have preceded the loss of the quorum.
+	readFirst := conn.LastMetadataOffset
+	if enough == unknownCommit {
+		readFirst = conn.MetadataOffset
+	}
+	first, err := readFirst(ctx, server)
 	watch := offsetWatch{server: server, offset: first, advances: first >= enough}
+	if err == nil && watch.isFrozen() {
+		watch.offset, err = conn.MetadataOffset(ctx, server)
+		watch.advances = watch.offset > first
+	}
 
 	// Only the pauses count. If the broker stops for a garbage collection, its first answer afterward
 	// has the old offset.

@@ -109,6 +109,8 @@ func queryErrorReason(err error) Reason {
 // classifyQueryError returns the cause of a failed request to a cluster.
 func classifyQueryError(err error) Cause {
 	switch {
+	case remote.IsLate(err):
+		return TimedOut
 	case remote.IsLocal(err):
 		return LocalError
 	case fault.KindOf(err) == fault.Usage:

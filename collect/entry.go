@@ -31,7 +31,7 @@ func (c *collector) addEntry(cluster *clusterInputs, brokers []*Contact) {
 			continue
 		}
 		entry.IsController = false
-		if entry.Loopback == "" && !r.IsForwarded && isLoopback(r.broker) && r.brokerStillAnswers(c.prober) {
+		if entry.Loopback == "" && !r.IsForwarded && isLoopback(r.broker) && r.brokerStillAnswers(c.connector) {
 			entry.Loopback = r.broker
 		}
 	}
@@ -43,7 +43,9 @@ func (c *collector) addEntry(cluster *clusterInputs, brokers []*Contact) {
 // brokerStillAnswers queries r.broker again. ApiVersions would not suffice, because a broker whose
 // request threads hang can still answer it.
 func (r *route) brokerStillAnswers(connector Connector) bool {
-	conn, err := connector.Connect(r.options)
+	options := r.options
+	options.Fresh = true
+	conn, err := connector.Connect(options)
 	if err != nil {
 		return false
 	}

@@ -49,7 +49,7 @@ func (c *collector) contactRecordedControllers(ctx context.Context, cluster *clu
 	query := &QuorumQuery{Address: remote.Scheme + strings.Join(servers, ",")}
 	r := &route{QuorumQuery: query, options: remote.Options{Servers: servers, Role: remote.Controller}}
 	contacted := &clusterInputs{routes: []*route{r}}
-	c.contact(ctx, contacted, c.prober)
+	c.contact(ctx, contacted)
 
 	reason := r.Status.Reason
 	switch {

@@ -48,10 +48,10 @@ func (c *collector) addLocalBrokerRoute(cluster *clusterInputs) {
 	case isLeaderless && node.brokerLacksLeader:
 		r.Status = leaderless.Status
 	default:
-		r.queryStatus(c.halfTime(), c.needs.now)
+		r.queryStatus(c.connector, c.needs.now)
 		r.broker = server
 		if r.Status.Known() {
-			cluster.fetchMetadataVia(c.halfTime(), r)
+			cluster.fetchMetadataVia(c.connector, r)
 		}
 	}
 	if cluster.metadata.Known() || r.canUseBrokerView() {
@@ -61,6 +61,7 @@ func (c *collector) addLocalBrokerRoute(cluster *clusterInputs) {
 
 // fetchMetadataVia sets the cluster's metadata, or else the route's MetadataFailure.
 func (c *clusterInputs) fetchMetadataVia(connector Connector, r *route) {
+	r.skipSilentControllers(connector)
 	if metadata := fetchMetadata(connector, r.options); metadata.Known() {
 		c.metadata = metadata
 	} else {

@@ -68,13 +68,6 @@ type route struct {
 
 	// awaitProgress is set by watchProgress, and returns its result.
 	awaitProgress func() quorum.Progress
-
-	// earlierDeadline is set if the deadline was extended for a broker view. It has the time that is
-	// left for the controllers, which must not delay the answer a second time.
-	earlierDeadline Connector
-
-	// lateAnswer is set by skipSilentControllers. It delivers whether the leader has accepted a connection.
-	lateAnswer <-chan bool
 }
 
 // addRoute adds the controllers in a node's configuration, as a route. Nodes that list the
@@ -156,6 +149,21 @@ func (r *route) nameSilentControllers(connector Connector) {
 	}
 }
 
+// skipSilentControllers keeps the route from connecting to controllers that are behind a firewall.
+func (r *route) skipSilentControllers(connector Connector) {
+	status := r.Status.Value
+	if status.Answered != r.broker || r.Address == "" || r.IsForwarded {
+		return
+	}
+	conn, err := connector.Connect(r.options)
+	if err != nil {
+		return // cannot happen, because the same options have led to the broker
+	}
+	defer conn.Close()
+
+	r.options.Skipped = quorum.FirewalledControllers(conn, status)
+}
+
 // quorumErrorReason classifies an error of describeQuorum.
 func quorumErrorReason(err error) Reason {
 	explained, isExplained := errors.AsType[*fault.Error](err)
@@ -191,9 +199,6 @@ func (r *route) probe(connector Connector, cluster *clusterInputs) {
 	if !r.Status.Known() {
 		return
 	}
-	if r.earlierDeadline != nil {
-		connector = r.earlierDeadline
-	}
 	conn, err := connector.Connect(r.options)
 	if err != nil {
 		failed := quorum.EndpointProbe{Server: r.options.Servers[0], Error: err.Error(), Inconclusive: true}
@@ -210,11 +215,6 @@ func (r *route) probe(connector Connector, cluster *clusterInputs) {
 			otherServers = append(otherServers, other.options.Servers...)
 		}
 		r.Probes = quorum.Probe(ctx, conn, r.Status.Value, otherServers...)
-		if r.earlierDeadline != nil { // the brokers are queried separately, with enough time
-			r.Probes.Endpoints = slices.DeleteFunc(r.Probes.Endpoints, func(probe quorum.EndpointProbe) bool {
-				return probe.Inconclusive && slices.Contains(r.options.Servers, probe.Server)
-			})
-		}
 	}
 	if len(r.ConfigFiles) > 0 {
 		r.BrokerListeners = findBrokerListeners(ctx, conn, r.options.Servers)
@@ -224,7 +224,7 @@ func (r *route) probe(connector Connector, cluster *clusterInputs) {
 // findBrokerListeners returns the servers that answer as brokers. A broker forwards
 // DescribeQuorum to the leader, so the state of the quorum does not reveal them.
 func findBrokerListeners(ctx context.Context, conn *remote.Cluster, servers []string) []string {
-	// A silent server can take all the remaining time, so the servers are queried at once.
+	// Each silent server takes a timeout, so the servers are queried at once.
 	// For a server that has already answered on conn, IsBroker needs no further request.
 	isBroker := make([]bool, len(servers))
 	var group sync.WaitGroup

@@ -88,8 +88,9 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 
 	const pollInterval = SettlingTime / 4
 	deadline := now().Add(SettlingTime)
+	listeners := slices.Clone(n.listeners)
 	for {
-		checks, err := CheckListeners(connector, n.listeners)
+		checks, err := CheckListeners(connector, listeners)
 		if n.settings().IsBroker() && err == nil && checks[0].BrokerResponds { // the broker's listener is first
 			n.brokerResponds = true
 			n.brokerLacksLeader = checks[0].LacksLeader || checks[0].IsLate
@@ -109,6 +110,9 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 		n.ready = len(readiness.UnreadyRoles) == 0
 		if n.ready || now().After(deadline) || !sleep(ctx, pollInterval) {
 			return
+		}
+		for i := range listeners {
+			listeners[i].Fresh = true
 		}
 	}
 }

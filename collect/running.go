@@ -19,8 +19,7 @@ const SettlingTime = 2 * time.Second
 // contactClusters adds the addresses that the user passed to c.clusters, and contacts each cluster.
 func (c *collector) contactClusters(ctx context.Context) {
 	c.addAddresses()
-	firstRound := c.halfTime()
-	forEachQuery(c.clusters, func(cluster *clusterInputs) { c.contact(ctx, cluster, firstRound) })
+	forEachQuery(c.clusters, func(cluster *clusterInputs) { c.contact(ctx, cluster) })
 	c.clusters = mergeAddresses(c.clusters)
 	forEachQuery(c.clusters, c.addLocalBrokerRoute)
 }
@@ -35,34 +34,30 @@ func (c *collector) addAddresses() {
 }
 
 // contact determines which nodes are ready and which controller is the leader, and
-// fetches the cluster metadata. firstRound serves all queries but the last, and must leave
-// time for it.
-func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRound Connector) {
-	start := c.needs.now()
+// fetches the cluster metadata.
+func (c *collector) contact(ctx context.Context, cluster *clusterInputs) {
 	var group sync.WaitGroup
 	group.Go(func() {
 		forEachQuery(cluster.routes, func(r *route) {
-			r.queryStatus(firstRound, c.needs.now)
-			r.watchProgress(c.prober)
+			r.queryStatus(c.connector, c.needs.now)
+			r.watchProgress(c.connector)
 		})
 	})
 	if c.queriesNodes() {
-		forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, firstRound, c.needs.now) })
+		forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, c.connector, c.needs.now) })
 	}
 	group.Wait()
 	cluster.discountSlowLeader()
 
 	leader := cluster.leaderRoute()
 	if leader == nil {
-		forEachQuery(cluster.routes, func(r *route) { r.nameSilentControllers(c.prober) })
+		forEachQuery(cluster.routes, func(r *route) { r.nameSilentControllers(c.connector) })
 		return
 	}
 	for _, node := range cluster.nodes {
 		node.noteObserver(leader.Status.Value)
 	}
-	if c.needs.SkipSilentControllers {
-		leader.skipSilentControllers(c.connector, c.needs.now().Sub(start))
-	}
+	c.greetBrokers(cluster, leader)
 	cluster.fetchMetadataVia(c.connector, leader)
 }
 
@@ -94,9 +89,9 @@ func (c *collector) examine(cluster *clusterInputs) {
 	if cluster.metadata.Known() {
 		group.Go(func() { advertised = cluster.probeAdvertised(connector) })
 		group.Go(func() { contacts, advertisedHosts = c.contactNodes(cluster) })
-		group.Go(func() { brokerProbes = c.probeBrokers(cluster, c.halfTime(), allBrokers) })
+		group.Go(func() { brokerProbes = c.probeBrokers(cluster, c.connector, allBrokers) })
 	}
-	group.Go(func() { tlsListeners = cluster.probeCertificates(c.halfTime()) })
+	group.Go(func() { tlsListeners = cluster.probeCertificates(c.connector) })
 
 	// The queries above may wait for a silent server until the timeout expires, so the
 	// files and the recent changes are read without waiting for them.
@@ -110,7 +105,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	}
 	group.Wait()
 
-	cluster.addProgress(c.prober)
+	cluster.addProgress(c.connector)
 	cluster.facts.SplitBrain = cluster.compareLeaders(connector)
 	cluster.facts.Advertised = advertised
 	cluster.facts.AdvertisedHosts = advertisedHosts
@@ -198,17 +193,17 @@ func (c *collector) originOf(query *QuorumQuery) quorum.Origin {
 func (r *Result) LookAgain(ctx context.Context) {
 	c := r.collector
 
-	// A long wait for an unreachable server has already served as a pause, and has used up
-	// much of the timeout.
+	// A long wait for an unreachable server has already served as a pause.
 	const shortPause = SettlingTime / 4
 	pause := SettlingTime
 	if c.examineTime > SettlingTime {
 		pause = shortPause
 	}
-	if !sleep(ctx, pause) {
+	if !c.queriesQuorum() || !sleep(ctx, pause) {
 		return
 	}
 
+	c.needs.Opener.RefreshSession()
 	forEachQuery(c.clusters, func(cluster *clusterInputs) {
 		if leader := cluster.metadataRoute(); leader != nil {
 			cluster.facts.SecondLook = c.takeSecondLook(cluster, leader)
@@ -221,8 +216,7 @@ func (r *Result) LookAgain(ctx context.Context) {
 func (c *collector) takeSecondLook(cluster *clusterInputs, leader *route) *SecondLook {
 	look := &SecondLook{}
 	if leader.Status.Known() { // otherwise, the query could wait for another timeout
-		// A silent broker uses up the deadline, and only this query shows whether it has stopped.
-		look.Quorum = describeQuorum(c.prober, leader.options)
+		look.Quorum = describeQuorum(c.connector, leader.options)
 	}
 	switch {
 	case c.needs.OnlyState:

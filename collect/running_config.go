@@ -22,7 +22,7 @@ func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {
 
 // queryAllConfigs queries both the responding local brokers and the remote brokers.
 func (c *collector) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
-	connector := c.halfTime()
+	connector := c.connector
 	configs := BrokerConfigs{}
 	if len(cluster.facts.RemoteConfigs) > 0 {
 		isRemote := func(id int32) bool { return cluster.localNode(id) == nil }

@@ -18,21 +18,24 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// timedConnector ends all requests at the same time, as doctor does.
-type timedConnector struct {
+const testTimeout = 2 * time.Second
+
+// testConnector connects within a session, as doctor does.
+type testConnector struct {
 	Connector
-	until   time.Time         // the deadline of all requests
+	session *remote.Session
 	resolve map[string]string // replacement addresses, as with --resolve
 	onRead  func()            // called instead of reading the metadata log
 }
 
-func (c timedConnector) ReadClusterLog(remote.Options, func(*metalog.Log) error) error {
+func (c testConnector) ReadClusterLog(remote.Options, func(*metalog.Log) error) error {
 	c.onRead()
 	return io.EOF
 }
 
-func (c timedConnector) Connect(options remote.Options) (*remote.Cluster, error) {
-	options.Until = c.until
+func (c testConnector) Connect(options remote.Options) (*remote.Cluster, error) {
+	options.Session = c.session
+	options.Timeout = testTimeout
 	options.Resolve = c.resolve
 	return remote.Connect(options)
 }
@@ -80,8 +83,10 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 	healthy := listener.Addr().String()
 
 	var readAt time.Time
-	connector := timedConnector{until: time.Now().Add(2 * time.Second), onRead: func() { readAt = time.Now() }}
-	c := &collector{connector: connector, prober: connector, halfTime: func() Connector { return connector }}
+	session := remote.NewSession(testTimeout, time.Now)
+	defer session.Close()
+	firstTimeout := time.Now().Add(testTimeout)
+	c := &collector{connector: testConnector{session: session, onRead: func() { readAt = time.Now() }}}
 	query := &QuorumQuery{ConfigFiles: []string{"a.properties"}, Status: Observe(&quorum.Status{Answered: healthy})}
 	c.examine(&clusterInputs{
 		routes:   []*route{{QuorumQuery: query, options: remote.Options{Servers: []string{silent, healthy}}}},
@@ -97,14 +102,14 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 	if readAt.IsZero() {
 		t.Fatal("the recent changes were never read")
 	}
-	if !readAt.Before(connector.until) {
-		t.Errorf("the recent changes were read at %v, want before %v", readAt, connector.until)
+	if !readAt.Before(firstTimeout) {
+		t.Errorf("the recent changes were read at %v, want before %v", readAt, firstTimeout)
 	}
 }
 
 func TestLookUpAdvertisedHost(t *testing.T) {
 	// The resolver rejects a name with an empty label without asking a name server.
-	connector := timedConnector{resolve: map[string]string{"mapped..name:9092": listenSilently(t).Addr().String()}}
+	connector := testConnector{resolve: map[string]string{"mapped..name:9092": listenSilently(t).Addr().String()}}
 	tests := []struct {
 		name string
 		host string

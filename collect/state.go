@@ -21,7 +21,7 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	if cluster.metadata.Known() {
 		facts.Contacts, facts.AdvertisedHosts = c.contactNodes(cluster)
 	}
-	cluster.addProgress(c.prober)
+	cluster.addProgress(c.connector)
 	if len(cluster.disks) > 0 && !cluster.metadata.Known() {
 		facts.StoredMetadata = loadNewestState(cluster.disks)
 	}

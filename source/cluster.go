@@ -80,8 +80,7 @@ func rejectVolumeAddress(argument string) error {
 
 // ClusterOptions returns the connection options for the cluster at address. For a k8s://
 // address, the servers are the controllers, and the first call opens port-forwards to them.
-// That first call must precede [Opener.StartDeadline], and must not run concurrently with
-// another call.
+// That first call must not run concurrently with another call.
 func (o *Opener) ClusterOptions(address string) (remote.Options, error) {
 	if !IsKubernetes(address) {
 		servers, err := remote.ParseAddress(address)

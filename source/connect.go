@@ -21,44 +21,26 @@ type Connection struct {
 	Timeout time.Duration // --timeout
 }
 
-// StartDeadline sets a deadline of --timeout from now. It applies to all requests of the
-// clients that are created afterward.
-func (o *Opener) StartDeadline() {
-	o.until = o.env.Now().Add(cmp.Or(o.Connection.Timeout, remote.DefaultTimeout))
+// WithSession returns a copy of o whose clients share a [remote.Session] until the scope ends, or o
+// itself if it already has one. The result is meant only for requests that read.
+func (o *Opener) WithSession() *Opener {
+	if o.session != nil {
+		return o
+	}
+	shared := *o
+	shared.session = remote.NewSession(cmp.Or(o.Connection.Timeout, remote.DefaultTimeout), o.env.Now)
+	o.CloseWithScope(shared.session)
+	return &shared
 }
 
-// WithoutDeadline returns a copy of o in which --timeout limits only the individual requests.
-func (o *Opener) WithoutDeadline() *Opener {
-	unlimited := *o
-	unlimited.until = time.Time{}
-	return &unlimited
-}
-
-// WithHalfTimeout is like [Opener.WithoutDeadline], but gives each request half of --timeout.
-func (o *Opener) WithHalfTimeout() *Opener {
-	limited := o.WithoutDeadline()
-	limited.Connection.Timeout = cmp.Or(o.Connection.Timeout, remote.DefaultTimeout) / 2
-	return limited
-}
-
-// WithHalfDeadline returns a copy of o whose requests must complete within half of the time
-// that remains until the deadline of [Opener.StartDeadline].
-func (o *Opener) WithHalfDeadline() *Opener {
-	remaining := o.until.Sub(o.env.Now())
-	const precision = 100 * time.Millisecond
-	half := max(precision, (remaining / 2).Round(precision))
-
-	limited := *o
-	limited.until = o.env.Now().Add(min(half, remaining))
-	limited.Connection.Timeout = min(half, o.Connection.Timeout)
-	return &limited
-}
+// RefreshSession calls [remote.Session.Refresh]. o must be a result of [Opener.WithSession].
+func (o *Opener) RefreshSession() { o.session.Refresh() }
 
 // Connect returns a client for the cluster that opts describes. The flags take precedence
 // over opts. The client does not use the network until its first request.
 func (o *Opener) Connect(opts remote.Options) (*remote.Cluster, error) {
 	opts.Timeout = o.Connection.Timeout
-	opts.Until = o.until
+	opts.Session = o.session
 	opts.OnDial = o.env.Console.LogDial
 	opts.OnQuery = func(server string) func() { return o.env.Console.BeginStep("Querying " + server) }
 

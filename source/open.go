@@ -50,8 +50,7 @@ type Args struct {
 // and if they contain nothing to examine. A host that is down, or an archive that is corrupt,
 // is listed in [Set.Unusable] instead, so that the other arguments can still be examined.
 //
-// Open fetches the hosts and pods, and opens the port-forwards. Call [Opener.StartDeadline]
-// afterward, so that this does not count toward the timeout.
+// Open fetches the hosts and pods, and opens the port-forwards.
 func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	b := &setBuilder{
 		opener:         opener,

@@ -94,8 +94,8 @@ type Opener struct {
 	Hosts      Hosts
 	Kubernetes *Kubernetes
 
-	env   Env
-	until time.Time // the deadline for all requests; zero until StartDeadline is called
+	env     Env
+	session *remote.Session // nil except in the result of WithSession
 
 	downloads        *remote.Downloads        // nil until KeepDownloads is called
 	missingSnapshots *remote.MissingSnapshots // shared by all scopes

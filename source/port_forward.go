@@ -45,6 +45,7 @@ func (o *Opener) ForwardTo(workload *kube.Workload, role remote.Role, servers []
 		o.noteAssumedPort(workload)
 	}
 	options.Dial = workload.Dialer(state.forwarder)
+	options.Tunnel = workload.Address.String()
 	return options, nil
 }
 

@@ -55,39 +55,6 @@ func TestDescribeWithUnreachableLeader(t *testing.T) {
 	}
 }
 
-// Options.Until limits all requests together, even if a server never responds.
-func TestRequestsEndAtDeadline(t *testing.T) {
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer silent.Close()
-
-	start := time.Now()
-	cluster, err := remote.Connect(remote.Options{
-		Servers: []string{silent.Addr().String()},
-		Timeout: time.Minute,
-		Until:   start.Add(100 * time.Millisecond),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer cluster.Close()
-
-	// Without the deadline, each of these calls would wait for the timeout of one minute.
-	for range 3 {
-		if _, err := quorum.Describe(t.Context(), cluster, cluster.Servers()...); err == nil {
-			t.Error("Describe succeeded, want an error")
-		}
-	}
-	if _, err := remote.OpenView(cluster, remote.ViewOptions{Now: start}); err == nil {
-		t.Error("OpenView succeeded, want an error")
-	}
-	if elapsed := time.Since(start); elapsed > 10*time.Second {
-		t.Errorf("the requests took %v, want at most 10s", elapsed)
-	}
-}
-
 // A leader that hangs is a missing leader, however many followers refer to it.
 func TestDescribeWithFrozenLeader(t *testing.T) {
 	frozen, err := net.Listen("tcp", "127.0.0.1:0")
@@ -101,11 +68,9 @@ func TestDescribeWithFrozenLeader(t *testing.T) {
 	leader.Port = uint16(frozen.Addr().(*net.TCPAddr).Port)
 	followers := &simulate.Controllers{Voters: []simulate.Replica{leader}}
 
-	// Only a request that starts in the last 500 ms is late.
 	cluster, err := remote.Connect(remote.Options{
 		Servers: []string{frozen.Addr().String(), followers.Serve(t), followers.Serve(t)},
 		Timeout: time.Second,
-		Until:   time.Now().Add(2400 * time.Millisecond),
 	})
 	if err != nil {
 		t.Fatal(err)

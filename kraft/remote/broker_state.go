@@ -17,18 +17,25 @@ import (
 
 // MetadataOffset returns the offset of the last metadata record that server has applied, which
 // Kafka reports as the epoch of the finalized features. It is negative if server reports none.
-func (c *Cluster) MetadataOffset(ctx context.Context, server string) (offset int64, err error) {
-	err = c.serverConn(server).use(ctx, func(conn *conn) error {
-		if err := conn.requestVersions(); err != nil {
-			return err
-		}
-		offset = conn.versions.FinalizedFeaturesEpoch
-		if KindOf(conn.versions) != KRaftNode {
-			offset = -1 // in ZooKeeper mode, the epoch is the version of a znode
-		}
-		return nil
-	})
-	return offset, err
+func (c *Cluster) MetadataOffset(ctx context.Context, server string) (int64, error) {
+	const isFresh = true
+	return metadataOffsetOf(c.serverConn(server).versions(ctx, isFresh))
+}
+
+// LastMetadataOffset is like [Cluster.MetadataOffset], but uses an earlier response if there is one.
+func (c *Cluster) LastMetadataOffset(ctx context.Context, server string) (int64, error) {
+	return metadataOffsetOf(c.Versions(ctx, server))
+}
+
+func metadataOffsetOf(versions *kmsg.ApiVersionsResponse, err error) (int64, error) {
+	switch {
+	case err != nil:
+		return 0, err
+	case KindOf(versions) != KRaftNode:
+		return -1, nil // in ZooKeeper mode, the epoch is the version of a znode
+	default:
+		return versions.FinalizedFeaturesEpoch, nil
+	}
 }
 
 // RegisteredBrokers lists the brokers that have the listener at server. Before Kafka 4.0, the list

@@ -133,8 +133,8 @@ func RefusingBroker(err error) string {
 	return ""
 }
 
-// IsLate reports whether a request started so close to [Options.Until] that the lack of a
-// response proves nothing about the server.
+// IsLate reports whether kraftctl did not give a request the whole timeout, so that the lack of a
+// response proves nothing about the server; see [Session] and [Options.Skipped].
 func IsLate(err error) bool { return errors.Is(err, errLate) }
 
 // IsSilent reports whether a server accepted the connection, but did not answer the first request.

@@ -101,8 +101,8 @@ type overdueContext struct{ context.Context }
 
 func (overdueContext) Deadline() (time.Time, bool) { return time.Unix(1, 0), true }
 
-// A connection that fails only because the deadline has passed says nothing about the server.
-func TestDialAfterDeadlineIsLate(t *testing.T) {
+// A caller can tell that a connection has failed only because its own deadline has passed.
+func TestDialAfterDeadline(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestDialAfterDeadlineIsLate(t *testing.T) {
 	defer listener.Close()
 
 	server := listener.Addr().String()
-	cluster, err := Connect(Options{Servers: []string{server}, Timeout: time.Minute, Until: time.Now()})
+	cluster, err := Connect(Options{Servers: []string{server}, Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,11 +118,7 @@ func TestDialAfterDeadlineIsLate(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	_, err = cluster.Versions(overdueContext{ctx}, server)
-	if ctx.Err() == nil {
-		t.Error("Versions returned before its context was done, so the caller cannot detect the deadline")
-	}
-	if !IsLate(err) || IsUnreachable(err) {
-		t.Errorf("Versions after the deadline returned %v, want a late request", err)
+	if err := cluster.Probe(overdueContext{ctx}, server); err == nil || ctx.Err() == nil {
+		t.Error("Probe returned before its context was done, so the caller cannot detect the deadline")
 	}
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -12,8 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// Cluster is a client for a running cluster. It keeps one connection to each server that it
-// has used, and is safe for concurrent use.
+// Cluster is a client for a running cluster. It keeps its connections open, and is safe for
+// concurrent use.
 type Cluster struct {
 	options  Options
 	security *security // loaded from Options.Properties
@@ -23,10 +24,7 @@ type Cluster struct {
 	controllerSecurity *security
 	controllers        sync.Map
 
-	handshakes sync.Map // the ApiVersions response of each HOST:PORT that has completed a handshake
-
-	mu    sync.Mutex             // guards conns
-	conns map[string]*serverConn // by HOST:PORT
+	session *Session // Options.Session, or else a private one
 }
 
 // Connect checks the addresses and loads the security settings. It does not use the network
@@ -47,7 +45,7 @@ func Connect(options Options) (*Cluster, error) {
 		return nil, err
 	}
 
-	c := &Cluster{options: options, conns: map[string]*serverConn{}}
+	c := &Cluster{options: options, session: cmp.Or(options.Session, newPrivateSession())}
 	c.security = loadSecurity(Settings{
 		Properties: options.Properties,
 		Origins:    options.Origins,
@@ -89,27 +87,36 @@ func (c *Cluster) Split(ctx context.Context) []*Cluster {
 			options := c.options
 			options.Servers = []string{server}
 			options.Resolve = map[string]string{server: net.JoinHostPort(address, port)}
-			single := &Cluster{options: options, security: c.security, conns: map[string]*serverConn{}}
-			clusters = append(clusters, single)
+			session := cmp.Or(options.Session, newPrivateSession())
+			clusters = append(clusters, &Cluster{options: options, security: c.security, session: session})
 		}
 	}
 	return clusters
 }
 
+// Skipping returns a client with the connections of c, and with servers as [Options.Skipped].
+func (c *Cluster) Skipping(servers []string) *Cluster {
+	options := c.options
+	options.Skipped = servers
+	return &Cluster{
+		options: options, security: c.security, controllerSecurity: c.controllerSecurity, session: c.session,
+	}
+}
+
 // Connected returns those of [Cluster.Servers] to which a connection is open.
 func (c *Cluster) Connected() []string {
 	return sliceutil.Filter(c.options.Servers, func(server string) bool {
-		return c.serverConn(server).isOpen()
+		return c.serverConn(server).state.isConnected()
 	})
 }
 
 // RoleOf returns the kind of listener that has answered at server, or "" if none has so far.
 func (c *Cluster) RoleOf(server string) Role {
-	versions, hasAnswered := c.handshakes.Load(server)
+	versions, _ := c.serverConn(server).state.lastVersions()
 	switch {
-	case !hasAnswered:
+	case versions == nil:
 		return ""
-	case listsRequest(versions.(*kmsg.ApiVersionsResponse), kmsg.Metadata):
+	case listsRequest(versions, kmsg.Metadata):
 		return Broker
 	default:
 		return Controller
@@ -118,8 +125,8 @@ func (c *Cluster) RoleOf(server string) Role {
 
 // IsKRaftBroker reports whether a broker in KRaft mode has answered at server.
 func (c *Cluster) IsKRaftBroker(server string) bool {
-	versions, hasAnswered := c.handshakes.Load(server)
-	return hasAnswered && c.RoleOf(server) == Broker && KindOf(versions.(*kmsg.ApiVersionsResponse)) == KRaftNode
+	versions, _ := c.serverConn(server).state.lastVersions()
+	return versions != nil && listsRequest(versions, kmsg.Metadata) && KindOf(versions) == KRaftNode
 }
 
 // At returns a Requestor that sends requests to server and does not retry them:
@@ -127,33 +134,33 @@ func (c *Cluster) IsKRaftBroker(server string) bool {
 //	resp, err := req.RequestWith(ctx, c.At(server))
 func (c *Cluster) At(server string) kmsg.Requestor { return c.serverConn(server) }
 
-// Close closes all connections.
+// Close closes all connections, unless they belong to [Options.Session].
 func (c *Cluster) Close() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	var err error
-	for _, s := range c.conns {
-		err = errors.Join(err, s.close())
+	if !c.session.isShared {
+		c.session.disconnect()
 	}
-	return err
+	return nil
 }
 
-// serverConn returns the serverConn for server, and creates it on first use.
 func (c *Cluster) serverConn(server string) *serverConn {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	if c.conns[server] == nil {
-		c.conns[server] = &serverConn{cluster: c, server: server}
+	key := serverKey{
+		addressKey: c.options.addressKeyOf(server),
+		server:     server,
+		security:   c.securityFor(server).identity,
 	}
-	return c.conns[server]
+	return &serverConn{cluster: c, server: server, state: c.session.server(key)}
 }
 
-// withDeadline returns a context that ends at [Options.Until].
-func (c *Cluster) withDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
-	if c.options.Until.IsZero() {
-		return context.WithCancel(ctx)
+// beginQuery reports that the client waits for server, until end is called.
+func (c *Cluster) beginQuery(server string) (end func()) {
+	endWait := c.session.beginWait()
+	if c.options.OnQuery == nil {
+		return endWait
 	}
-	return context.WithDeadline(ctx, c.options.Until)
+
+	done := c.options.OnQuery(server)
+	return func() {
+		done()
+		endWait()
+	}
 }

@@ -43,7 +43,7 @@ type conn struct {
 	versions      *kmsg.ApiVersionsResponse // set by the handshake
 	correlationID int32                     // of the last request
 	format        *kmsg.RequestFormatter
-	onProgress    func() // called after each progressBytes of a large response
+	onStep        func() // called after each step of the handshake
 }
 
 // negotiateVersion sets req to the newest version that both sides support, and fails if
@@ -67,13 +67,25 @@ func (c *conn) negotiateVersion(req kmsg.Request) error {
 		"%s does not support %s requests", c.server, kmsg.NameForKey(req.Key()))
 }
 
-// roundTrip sends a request and reads its response.
+// roundTrip sends a request of the handshake and reads its response.
 func (c *conn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
-	c.correlationID++
-	if _, err := c.Write(c.format.AppendRequest(nil, req, c.correlationID)); err != nil {
+	encoded, correlationID := c.encode(req)
+	if _, err := c.Write(encoded); err != nil {
 		return nil, err
 	}
-	data, err := c.readResponse(responseLimit(req))
+	defer c.onStep()
+	return c.receive(req, correlationID, func() {})
+}
+
+// encode returns the bytes of the next request.
+func (c *conn) encode(req kmsg.Request) (encoded []byte, correlationID int32) {
+	c.correlationID++
+	return c.format.AppendRequest(nil, req, c.correlationID), c.correlationID
+}
+
+// receive reads the response to req. It calls onProgress after each progressBytes of a large response.
+func (c *conn) receive(req kmsg.Request, correlationID int32, onProgress func()) (kmsg.Response, error) {
+	data, err := c.readResponse(responseLimit(req), correlationID, onProgress)
 	if err != nil {
 		return nil, err
 	}
@@ -117,9 +129,9 @@ func responseLimit(req kmsg.Request) uint32 {
 }
 
 // readHeader reads the size and the correlation ID of a response, and returns the number of
-// bytes that follow them. If the size exceeds limit or the ID is not that of the last
-// request, the server is assumed to speak another protocol.
-func (c *conn) readHeader(limit uint32) (bodySize uint32, err error) {
+// bytes that follow them. If the size exceeds limit or the ID is not wantID,
+// the server is assumed to speak another protocol.
+func (c *conn) readHeader(limit uint32, wantID int32) (bodySize uint32, err error) {
 	const (
 		sizeBytes          = 4
 		correlationIDBytes = 4
@@ -135,7 +147,7 @@ func (c *conn) readHeader(limit uint32) (bodySize uint32, err error) {
 	size := binary.BigEndian.Uint32(head[:sizeBytes]) // includes the correlation ID
 	correlationID := binary.BigEndian.Uint32(head[sizeBytes:])
 	hasValidSize := correlationIDBytes <= size && size <= limit
-	if !hasValidSize || correlationID != uint32(c.correlationID) {
+	if !hasValidSize || correlationID != uint32(wantID) {
 		return 0, &notKafkaError{head: head}
 	}
 	return size - correlationIDBytes, nil
@@ -143,8 +155,8 @@ func (c *conn) readHeader(limit uint32) (bodySize uint32, err error) {
 
 // readResponse reads a response of at most limit bytes, and returns what follows the
 // correlation ID. It reads in chunks, so that it can report progress.
-func (c *conn) readResponse(limit uint32) ([]byte, error) {
-	bodySize, err := c.readHeader(limit)
+func (c *conn) readResponse(limit uint32, correlationID int32, onProgress func()) ([]byte, error) {
+	bodySize, err := c.readHeader(limit, correlationID)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +170,7 @@ func (c *conn) readResponse(limit uint32) ([]byte, error) {
 			return nil, &partialResponseError{have: received, want: len(data), error: err}
 		}
 		if received < len(data) {
-			c.onProgress()
+			onProgress()
 		}
 	}
 	return data, nil

@@ -3,26 +3,24 @@ package remote
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// Versions returns the ApiVersions response that server sent when the connection was opened.
-// It lists the supported requests and features.
+// Versions returns the latest ApiVersions response of server, which is usually that of the
+// handshake. It lists the supported requests and features.
 func (c *Cluster) Versions(ctx context.Context, server string) (*kmsg.ApiVersionsResponse, error) {
-	var versions *kmsg.ApiVersionsResponse
-	err := c.serverConn(server).use(ctx, func(conn *conn) error {
-		versions = conn.versions
-		return nil
-	})
-	return versions, err
+	return c.serverConn(server).versions(ctx, c.options.Fresh)
 }
 
 // Supports reports whether server supports a type of request.
 func (c *Cluster) Supports(ctx context.Context, server string, key kmsg.Key) (bool, error) {
-	versions, err := c.Versions(ctx, server)
+	const isFresh = false // the requests of a server do not change
+	versions, err := c.serverConn(server).versions(ctx, isFresh)
 	if err != nil {
 		return false, err
 	}
@@ -52,6 +50,7 @@ func (c *Cluster) DescribeCluster(ctx context.Context, server string) (*kmsg.Des
 		return nil, err
 	}
 	req := kmsg.NewPtrDescribeClusterRequest()
+	req.IncludeFencedBrokers = isBroker // so that a session sends one request for RegisteredBrokers too
 	operation := "Describe"
 	if !isBroker {
 		req.EndpointType = controllerEndpoints
@@ -62,7 +61,11 @@ func (c *Cluster) DescribeCluster(ctx context.Context, server string) (*kmsg.Des
 	if err != nil {
 		return nil, err
 	}
-	return resp, c.ResponseError(server, operation, resp.ErrorCode, resp.ErrorMessage)
+	unfenced := *resp
+	unfenced.Brokers = sliceutil.Reject(resp.Brokers, func(b kmsg.DescribeClusterResponseBroker) bool {
+		return b.IsFenced
+	})
+	return &unfenced, c.ResponseError(server, operation, resp.ErrorCode, resp.ErrorMessage)
 }
 
 // DescribeQuorum requests the state of the metadata quorum from the leader, or from a broker,
@@ -74,6 +77,17 @@ func (c *Cluster) DescribeQuorum(ctx context.Context, server string) (*kmsg.Desc
 	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = append(req.Topics, topic)
+
+	// A broker is silent both if the quorum has no leader and if the broker itself hangs. A request
+	// that it answers on its own tells these cases apart, and must not wait for a second timeout.
+	if c.session.isShared {
+		test := time.AfterFunc(c.session.patience(handshakeRoundTrips), func() {
+			if c.RoleOf(server) == Broker {
+				_, _ = c.DescribeCluster(context.Background(), server) // the session keeps the result
+			}
+		})
+		defer test.Stop()
+	}
 
 	resp, err := req.RequestWith(ctx, c.At(server))
 	if err != nil {

@@ -4,10 +4,13 @@
 // name their flags.
 //
 // [Connect] creates a [Cluster] from addresses and the settings of a Java client.properties
-// file. A Cluster opens one connection per server on first use, and sends one request at a
-// time on it. Unlike a general-purpose client, it sends each request once and to the server
-// that the caller names, so an error is evidence about that server. [IsUnreachable],
+// file. A Cluster connects to a server on first use, and pipelines concurrent requests. It opens a
+// second connection only if a request that depends on the active controller could block others.
+// Unlike a general-purpose client, it sends each request to the server that the caller names, and
+// does not retry a request that fails, so an error is evidence about that server. [IsUnreachable],
 // [IsClientError] and related functions classify the errors.
+//
+// The clients of a [Session] share their connections, and never wait twice for a silent server.
 //
 // [OpenView] presents the metadata log of the quorum leader as a file system. Package metalog
 // can then read a running cluster in the same way as a log directory on disk.

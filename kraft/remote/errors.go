@@ -56,7 +56,7 @@ func (e *describedError) Error() string { return e.message }
 func (e *describedError) Unwrap() error { return e.cause }
 
 // errLate marks an error for [IsLate]. Its text follows the name of the server.
-var errLate = errors.New("could not be queried before the timeout expired")
+var errLate = errors.New("could not be queried within the total time limit")
 
 // errSilent marks an error for [IsSilent]. Its text follows the name of the server.
 var errSilent = errors.New("accepted the connection but did not respond")

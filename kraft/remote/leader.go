@@ -35,12 +35,9 @@ const (
 // retry calls request with the leader's address until it succeeds, fails in a way that
 // waiting cannot fix, or has failed for the duration of [Options.Timeout].
 func (l *leader) retry(request func(ctx context.Context, server string) error) error {
-	ctx, cancel := l.cluster.withDeadline(context.Background())
-	defer cancel()
-
 	var giveUp <-chan time.Time // nil until the first failure starts the timer
 	for backoff := initialBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		retriable, err := l.attempt(ctx, request)
+		retriable, err := l.attempt(context.Background(), request)
 		if err == nil || !retriable {
 			return err
 		}
@@ -51,7 +48,7 @@ func (l *leader) retry(request func(ctx context.Context, server string) error) e
 		select {
 		case <-giveUp:
 			return err
-		case <-ctx.Done():
+		case <-l.cluster.session.ctx.Done():
 			return err
 		case <-time.After(backoff):
 		}

@@ -53,12 +53,18 @@ type Options struct {
 	// TLS still verifies the name of the server.
 	Dial DialFunc
 
-	// Timeout limits the time to connect and authenticate, and then the time for which a
-	// response may stall. Zero means DefaultTimeout.
+	// Tunnel names what Dial leads to, because two tunnels can have servers with the same address.
+	Tunnel string
+
+	// Timeout limits the time to connect, and the time for which each response may stall. Zero
+	// means DefaultTimeout.
 	Timeout time.Duration
 
-	// Until, if it is not zero, is the deadline for all requests.
-	Until time.Time
+	// Session, if it is not nil, provides the connections.
+	Session *Session
+
+	// Fresh sends the requests that Session would answer with an earlier response.
+	Fresh bool
 
 	// OnDial, if it is not nil, is called after every attempt to open a TCP connection,
 	// possibly concurrently. The address differs from the server if Resolve maps the server.
@@ -69,20 +75,22 @@ type Options struct {
 	OnQuery func(server string) (done func())
 }
 
-// beginQuery calls OnQuery, if it is set.
-func (o *Options) beginQuery(server string) (done func()) {
-	if o.OnQuery == nil {
-		return func() {}
-	}
-	return o.OnQuery(server)
-}
-
 // addressOf returns the address to dial for server, taking Resolve into account.
 func (o *Options) addressOf(server string) string {
 	if address := o.Resolve[server]; address != "" {
 		return address
 	}
 	return server
+}
+
+// addressKeyOf returns where a connection to server leads. An address in Resolve takes precedence
+// over the tunnel of Dial.
+func (o *Options) addressKeyOf(server string) addressKey {
+	key := addressKey{address: o.addressOf(server), isTunneled: o.Dial != nil && o.Resolve[server] == ""}
+	if key.isTunneled {
+		key.tunnel = o.Tunnel
+	}
+	return key
 }
 
 // Server formats an address as HOST:PORT.

@@ -42,18 +42,16 @@ func (c *Cluster) Protocol() int16 {
 
 // ServedCertificate returns the certificate that a TLS listener presents, without verifying
 // it. It does not complete the handshake, so it needs no credentials and sends none.
-func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.Certificate, error) {
-	ctx, cancelDeadline := c.withDeadline(ctx)
-	defer cancelDeadline()
-	ctx, cancelTimeout := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancelTimeout()
+func (c *Cluster) ServedCertificate(ctx context.Context, server string) (served *x509.Certificate, err error) {
+	err = c.withBareConnection(ctx, server, func(ctx context.Context, raw net.Conn) error {
+		served, err = readCertificate(ctx, raw, server)
+		return err
+	})
+	return served, err
+}
 
-	raw, err := c.dial(ctx, server)
-	if err != nil {
-		return nil, c.explain(ctx, server, err)
-	}
-	defer raw.Close()
-
+// readCertificate begins a TLS handshake on raw, and abandons it when the certificate has arrived.
+func readCertificate(ctx context.Context, raw net.Conn, server string) (*x509.Certificate, error) {
 	var served *x509.Certificate
 	host, _, _ := net.SplitHostPort(server) // cannot fail, because the dial has succeeded
 	config := &tls.Config{
@@ -67,7 +65,7 @@ func (c *Cluster) ServedCertificate(ctx context.Context, server string) (*x509.C
 			return errors.Join(errors.New("handshake abandoned"), raw.Close())
 		},
 	}
-	err = tls.Client(raw, config).HandshakeContext(ctx)
+	err := tls.Client(raw, config).HandshakeContext(ctx)
 	switch {
 	case served != nil:
 		// err is the result of abandoning the handshake above.

@@ -3,6 +3,7 @@ package remote
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,7 +18,8 @@ import (
 // security holds the TLS configuration and the credentials that were loaded from Settings.
 type security struct {
 	settings Settings
-	unusable error // why the settings cannot be used; if it is not nil, the fields below are incomplete
+	identity string // equal for settings with which connections and their errors are interchangeable
+	unusable error  // why the settings cannot be used; if it is not nil, the fields below are incomplete
 
 	tls         *tls.Config                       // nil without TLS
 	trust       trust                             // verifies the certificates of servers
@@ -38,6 +40,11 @@ func loadSecurity(settings Settings) *security {
 		s.unusable = settings.explainUnusable(settings.Unusable)
 	} else if err := s.configure(settings.Properties); err != nil {
 		s.unusable = settings.blamePlugin(settings.explainUnusable(err))
+	}
+
+	s.identity = fmt.Sprintf("%q %q %v", settings.Properties, settings.Origins, s.unusable)
+	if jvm := settings.JVM; jvm != nil && s.login != nil {
+		s.identity += fmt.Sprintf(" %q %d", jvm.Properties, jvm.UID) // they select the Kerberos tickets
 	}
 	return s
 }

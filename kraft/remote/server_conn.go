@@ -1,147 +1,168 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"os"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// serverConn serializes the requests to one server, and connects on demand.
+// handshakeRoundTrips is how many round trips it takes to get a response on a new TCP connection
+// with TLS 1.2 and SCRAM.
+const handshakeRoundTrips = 7
+
+// serverConn sends the requests of one client to one server, and connects on demand.
 type serverConn struct {
 	cluster *Cluster
 	server  string
-
-	mu   sync.Mutex // held for the duration of a request
-	conn *conn      // nil if not connected
-}
-
-// isOpen reports whether there is an open connection.
-func (s *serverConn) isOpen() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.conn != nil
-}
-
-// close closes the connection, if one is open. A later request opens a new connection.
-func (s *serverConn) close() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	if s.conn == nil {
-		return nil
-	}
-	err := s.conn.Close()
-	s.conn = nil
-	return err
+	state   *serverState
 }
 
 // Request implements [kmsg.Requestor]. It does not send a request that the server does not support.
 func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	done := s.cluster.options.beginQuery(s.server)
-	defer done()
-
-	var resp kmsg.Response
-	err := s.use(ctx, func(conn *conn) (err error) {
-		if err := conn.negotiateVersion(req); err != nil {
-			return err
+	key := kmsg.Key(req.Key())
+	return s.await(ctx, key, func() *call {
+		send := func(ctx context.Context) (kmsg.Response, error) {
+			return s.use(ctx, key, func(l *link) (kmsg.Response, error) {
+				if err := l.conn.negotiateVersion(req); err != nil {
+					return nil, err
+				}
+				return l.roundTrip(ctx, s.cluster, req)
+			})
 		}
-		resp, err = conn.roundTrip(req)
-		return err
+		if !s.cluster.session.isShared || !isRepeatable(req) {
+			return startCall(func() (kmsg.Response, error) { return send(ctx) })
+		}
+
+		// Other callers may wait longer than this one.
+		return s.state.callOnce(req, s.cluster.options.Fresh, func() (kmsg.Response, error) {
+			return send(context.WithoutCancel(ctx))
+		})
 	})
-	return resp, err
 }
 
-// use calls do with an open connection, enforces the time limits, and converts any error into
-// a message for the user.
-func (s *serverConn) use(ctx context.Context, do func(*conn) error) error {
-	if slices.Contains(s.cluster.options.Skipped, s.server) {
-		return fault.New(fault.Failure, "", "%s %w", s.server, errLate).Recommending(TimeoutFlag)
+// versions returns an ApiVersions response. Unless isFresh is true, it can be an earlier one.
+func (s *serverConn) versions(ctx context.Context, isFresh bool) (*kmsg.ApiVersionsResponse, error) {
+	earlier, isCurrent := s.state.lastVersions()
+	if isCurrent && !isFresh && s.cluster.session.isShared {
+		return earlier, nil
 	}
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	ctx, cancel := s.cluster.withDeadline(ctx)
-	defer cancel()
-	startedLate := s.cluster.isNearDeadline()
-
-	err := s.useLocked(ctx, do)
-	if err == nil {
-		return nil
-	}
-
-	// A request that had almost no time proves nothing about the server; see IsLate.
-	if startedLate && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fault.New(fault.Failure, TimeoutHint, "%s %w", s.server, errLate).Recommending(TimeoutFlag)
-	}
-	return err
-}
-
-// useLocked connects if necessary and calls do. It interrupts either step if that step makes
-// no progress for [Options.Timeout]. The caller must hold s.mu.
-func (s *serverConn) useLocked(ctx context.Context, do func(*conn) error) error {
-	// The timer restarts whenever a large response makes progress.
-	timeout := s.cluster.options.Timeout
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	stallTimer := time.AfterFunc(timeout, func() { cancel(os.ErrDeadlineExceeded) })
-	defer stallTimer.Stop()
-
-	if s.conn == nil {
-		opened, err := s.cluster.open(ctx, s.server)
-		if err != nil {
-			return s.cluster.explainOpen(ctx, s.server, err)
-		}
-		s.conn = opened
-		s.cluster.handshakes.Store(s.server, opened.versions)
-	}
-	s.conn.onProgress = func() { stallTimer.Reset(timeout) }
-	stallTimer.Reset(timeout)
-
-	stop := context.AfterFunc(ctx, s.conn.interrupt)
-	err := do(s.conn)
-	wasInterrupted := !stop()
-
-	if wasInterrupted || breaksConnection(err) {
-		_ = s.conn.Close() // the connection has already failed
-		s.conn = nil
-	}
+	resp, err := s.await(ctx, kmsg.ApiVersions, func() *call {
+		return startCall(func() (kmsg.Response, error) {
+			return s.use(ctx, kmsg.ApiVersions, func(l *link) (kmsg.Response, error) {
+				// The handshake of a new connection has the same request.
+				if latest, isCurrent := s.state.lastVersions(); isCurrent && (!isFresh || latest != earlier) {
+					return latest, nil
+				}
+				return l.roundTrip(ctx, s.cluster, newVersionsRequest())
+			})
+		})
+	})
 	if err != nil {
-		return s.cluster.explain(ctx, s.server, err)
+		return nil, err
 	}
-	return nil
+	return resp.(*kmsg.ApiVersionsResponse), nil
 }
 
-// breaksConnection reports whether a connection is unusable after a request has returned err.
-// After an I/O error, the position in the stream is unknown. A *fault.Error is returned only
-// when no response is pending, so it leaves the connection usable.
-func breaksConnection(err error) bool {
-	_, isFault := errors.AsType[*fault.Error](err)
-	return err != nil && !isFault
-}
-
-// isNearDeadline reports whether so little time remains until [Options.Until] that even a
-// healthy server may not respond.
-func (c *Cluster) isNearDeadline() bool {
-	if c.options.Until.IsZero() {
-		return false
+// await returns the result of the call that start returns, unless ctx or the session ends first.
+func (s *serverConn) await(ctx context.Context, key kmsg.Key, start func() *call) (kmsg.Response, error) {
+	c := s.cluster
+	if slices.Contains(c.options.Skipped, s.server) {
+		skipped := &describedError{message: s.server + " did not accept a connection promptly", cause: errLate}
+		return nil, fault.New(fault.Failure, "", "%w", skipped)
 	}
-	margin := min(time.Second, c.options.Timeout/2)
-	return hasPassed(c.options.Until.Add(-margin))
+	endQuery := c.beginQuery(s.server)
+	defer endQuery()
+
+	// A server that was silent before has had its timeout.
+	var impatience <-chan struct{}
+	earlierErr := s.state.earlierTimeout(key)
+	if earlierErr != nil {
+		limit, cancel := context.WithTimeout(context.Background(), c.session.patience(handshakeRoundTrips))
+		defer cancel()
+		impatience = limit.Done()
+	}
+
+	pending := start()
+	select {
+	case <-pending.done:
+	case <-ctx.Done():
+	case <-c.session.ctx.Done():
+	case <-impatience:
+		return nil, earlierErr
+	}
+
+	switch isDone := hasHappened(pending.done); {
+	case isDone && pending.err == nil:
+		return pending.resp, nil
+	case c.session.ctx.Err() != nil:
+		return nil, c.sessionEndedError(s.server)
+	case ctx.Err() == nil:
+		return nil, pending.err
+	}
+
+	err := &stageError{stage: s.state.pendingStage(key), error: context.Cause(ctx)}
+	return nil, c.explain(ctx, s.server, err)
 }
 
-// hasPassed reports whether the clock has reached deadline.
-func hasPassed(deadline time.Time) bool {
-	// The library packages of this module must not call time.Now. A context whose deadline
-	// has passed is done from the start, which gives the same answer.
-	ctx, cancel := context.WithDeadline(context.Background(), deadline)
-	defer cancel()
-	return ctx.Err() != nil
+// use calls do with an open connection for a type of request, unless ctx has ended by then. It starts
+// over if another request makes the connection fail.
+func (s *serverConn) use(
+	ctx context.Context, key kmsg.Key, do func(*link) (kmsg.Response, error),
+) (kmsg.Response, error) {
+	attempt := func() (kmsg.Response, error) {
+		l, err := s.acquire(key)
+		if err != nil {
+			return nil, err
+		}
+		defer s.state.release(l)
+
+		<-l.opened
+		if err := cmp.Or(l.openErr, ctx.Err()); err != nil {
+			return nil, err
+		}
+		return do(l)
+	}
+
+	for {
+		if err := cmp.Or(ctx.Err(), s.cluster.session.ctx.Err()); err != nil {
+			return nil, err
+		}
+		if resp, err := attempt(); !errors.Is(err, errDisconnected) {
+			return resp, err
+		}
+	}
+}
+
+// awaitDial waits until the server has accepted a connection, which later requests can use.
+func (s *serverConn) awaitDial(ctx context.Context) error {
+	l, err := s.acquire(kmsg.ApiVersions)
+	if err != nil {
+		return err
+	}
+	defer s.state.release(l)
+
+	select {
+	case <-l.dialed:
+		return nil
+	case <-l.opened:
+		return l.openErr
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (s *serverConn) acquire(key kmsg.Key) (*link, error) {
+	return s.state.acquire(key, func() *link { return s.cluster.openLink(s.state, s.server) })
+}
+
+// sessionEndedError returns the error for a request that the time limit of the session has ended.
+func (c *Cluster) sessionEndedError(server string) error {
+	return fault.New(fault.Failure, TimeoutHint, "%s %w of %s", server, errLate, SessionTimeouts*c.options.Timeout).
+		Recommending(TimeoutFlag)
 }

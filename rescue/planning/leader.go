@@ -1,7 +1,6 @@
 package planning
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -84,14 +83,13 @@ func (r *Request) controllerOptions(plan *recovery.Plan) remote.Options {
 
 // describePromptly returns the state of the quorum, and waits for at most leaderTimeout.
 func describePromptly(env *Env, options remote.Options) (*quorum.Status, error) {
-	opener := env.Opener.WithoutDeadline()
-	opener.Connection.Timeout = min(cmp.Or(opener.Connection.Timeout, leaderTimeout), leaderTimeout)
-	opener.StartDeadline()
+	ctx, cancel := context.WithTimeout(context.Background(), leaderTimeout)
+	defer cancel()
 
-	cluster, err := opener.Connect(options)
+	cluster, err := env.Opener.Connect(options)
 	if err != nil {
 		return nil, err
 	}
 	defer cluster.Close()
-	return quorum.Describe(context.Background(), cluster, options.Servers...)
+	return quorum.Describe(ctx, cluster, options.Servers...)
 }

@@ -90,7 +90,6 @@ func (o *Observer) examine(ctx context.Context, route collect.BrokerQuery, seen 
 		set.Clusters = []*source.Cluster{{Address: address, Options: route.Controllers, Brokers: route.Forwarded}}
 	}
 	opener.KeepDownloads()
-	opener.StartDeadline()
 	needs := collect.Needs{Kinds: healthChecks().Needs(), Version: o.Version(set), Now: o.Now, Opener: opener}
 	facts := collect.Collect(ctx, set, needs)
 	seen.diagnose(facts.Clusters)

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/source"
@@ -136,12 +135,7 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 
 	// The state, the recent changes, the second look and the page all read the leader's log.
 	app.Opener.KeepDownloads()
-	needs.SkipSilentControllers = true
 	facts, diagnosis := diagnose(ctx, app, set, needs)
-	if diagnosis.Verdict != status.Healthy && facts.HasSkippedReachableControllers() {
-		needs.SkipSilentControllers = false
-		facts, diagnosis = diagnose(ctx, app, set, needs)
-	}
 	if !diagnosis.Timeline.IsZero() {
 		diagnosis.Timeline = diagnosis.Timeline.With(connectionFlags(app)...)
 	}
@@ -164,7 +158,6 @@ func connectionFlags(app *cli.App) []string {
 func diagnose(
 	ctx context.Context, app *cli.App, set *source.Set, needs collect.Needs,
 ) (*collect.Result, *health.Diagnosis) {
-	app.Opener.StartDeadline()
 	endCollecting := app.Progress.Begin("Examining the nodes")
 	facts := collect.Collect(ctx, set, needs)
 	endCollecting()

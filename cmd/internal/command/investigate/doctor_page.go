@@ -52,7 +52,6 @@ func newPage(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) (
 		return err == nil
 	}
 
-	app.Opener.StartDeadline() // the diagnosis may have used up the first one
 	hasLeader, err := facts.ReadLeaderLog(cluster, func(leader *metalog.Log) error {
 		logs := slices.Concat([]*metalog.Log{leader}, stored)
 		if len(logs) > 1 && succeeded("cannot compare the metadata logs", read(logs)) {

@@ -94,13 +94,12 @@ func namesControllers(node *config.Node) bool {
 
 // runStatus queries the quorum, checks it for problems, and prints the report.
 func runStatus(app *cli.App, t *target) error {
-	// Opening the port-forwards must not count toward --timeout.
-	if err := t.open(app); err != nil {
+	node, options, err := t.quorumOptions(app)
+	if err != nil {
 		return err
 	}
-
-	app.Opener.StartDeadline()
-	cluster, node, err := t.connect(app)
+	opener := app.Opener.WithSession()
+	cluster, err := opener.Connect(options)
 	if err != nil {
 		return err
 	}
@@ -126,9 +125,15 @@ func runStatus(app *cli.App, t *target) error {
 	var probes quorum.Probes
 	var progress quorum.Progress
 	var group sync.WaitGroup
-	group.Go(func() { probes = quorum.Probe(ctx, cluster, status) })
+	group.Go(func() {
+		prober := cluster
+		if !asNode && options.Dial == nil {
+			prober = cluster.Skipping(quorum.FirewalledControllers(cluster, status))
+		}
+		probes = quorum.Probe(ctx, prober, status)
+	})
 	group.Go(func() { progress = quorum.WatchProgress(ctx, cluster, status) })
-	facts := t.collectState(ctx, app, node)
+	facts := t.collectState(ctx, app, opener, node)
 	group.Wait()
 
 	// The table must describe the same answer of the leader as the rest of the report.
@@ -154,7 +159,9 @@ func runStatus(app *cli.App, t *target) error {
 }
 
 // collectState returns the facts for the states of the nodes. node is nil if the target is an address.
-func (t *target) collectState(ctx context.Context, app *cli.App, node *config.Node) *collect.Cluster {
+func (t *target) collectState(
+	ctx context.Context, app *cli.App, opener *source.Opener, node *config.Node,
+) *collect.Cluster {
 	facts := &collect.Cluster{}
 
 	// The metrics have no states, and a scrape must not download the metadata.
@@ -163,9 +170,7 @@ func (t *target) collectState(ctx context.Context, app *cli.App, node *config.No
 		if node != nil {
 			cluster = &source.Cluster{Address: t.File, Options: quorum.ControllerOptions(node)}
 		}
-		needs := collect.Needs{
-			OnlyState: true, SkipSilentControllers: true, Now: app.Now, Opener: app.Opener.WithoutDeadline(),
-		}
+		needs := collect.Needs{OnlyState: true, Now: app.Now, Opener: opener}
 		facts = collect.Collect(ctx, &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
 	}
 	return facts

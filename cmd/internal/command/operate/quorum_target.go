@@ -77,15 +77,21 @@ func (t *target) readConfig(app *cli.App) (*config.Node, error) {
 	return t.Node(app, version)
 }
 
-// connect returns a client for the address, or for the controllers in the configuration file.
-// The node is nil for an address.
-func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
+// quorumOptions returns the options for the address, or for the controllers in the configuration
+// file. The node is nil for an address.
+func (t *target) quorumOptions(app *cli.App) (*config.Node, remote.Options, error) {
 	node, options, err := t.read(app)
+	if err == nil && node != nil {
+		options = quorum.ControllerOptions(node)
+	}
+	return node, options, err
+}
+
+// connect returns a client for [target.quorumOptions].
+func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
+	node, options, err := t.quorumOptions(app)
 	if err != nil {
 		return nil, nil, err
-	}
-	if node != nil {
-		options = quorum.ControllerOptions(node)
 	}
 
 	cluster, err := app.Opener.Connect(options)

@@ -132,8 +132,9 @@ func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Opti
 		return readyJSON{}, err
 	}
 
-	app.Opener.StartDeadline()
-	checks, err := collect.CheckListeners(app.Opener, listeners)
+	scope, end := app.Scope()
+	defer end()
+	checks, err := collect.CheckListeners(scope.Opener.WithSession(), listeners)
 	if err != nil {
 		return readyJSON{}, err
 	}

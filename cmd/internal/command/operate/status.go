@@ -187,14 +187,8 @@ func (o *statusOptions) summarize(
 		return nil, err
 	}
 	needs.OnlyState = true
-	needs.SkipSilentControllers = true
 	facts := collect.Collect(ctx, set, needs)
 	summary := status.Summarize(facts.Clusters)
-	if summary.Verdict != status.Healthy && facts.HasSkippedReachableControllers() {
-		needs.SkipSilentControllers = false
-		facts = collect.Collect(ctx, set, needs)
-		summary = status.Summarize(facts.Clusters)
-	}
 
 	// --watch and --wait query the cluster again anyway.
 	if summary.NeedsSecondLook && !o.watch && o.wait == 0 {
