@@ -142,7 +142,7 @@ func (b *Brokers) GroupOffsets(limit int) ([]remote.GroupOffset, *Reason) {
 		mutex.Lock()
 		defer mutex.Unlock()
 		committed = append(committed, offsets...)
-		return cmp.Or(err, listErr)
+		return remote.WorstError(err, listErr)
 	})
 
 	// The ends are read last. Otherwise, a group that keeps up with its producers would seem to be ahead.
@@ -158,11 +158,10 @@ func (b *Brokers) GroupOffsets(limit int) ([]remote.GroupOffset, *Reason) {
 		}
 	}
 	slices.SortFunc(compared, remote.GroupOffset.Compare)
-	return compared, cmp.Or(groupsFailure, endsFailure)
+	return compared, worstReason(groupsFailure, endsFailure)
 }
 
-// queryEach calls query concurrently for the connected targets, and returns the first target's failure
-// among those that have one.
+// queryEach calls query concurrently for the connected targets, and returns the worst failure.
 func queryEach(targets []*brokerTarget, query func(*brokerTarget) error) *Reason {
 	failures := make([]*Reason, len(targets))
 	forEachProbe(targets, func(target *brokerTarget) {
@@ -173,7 +172,15 @@ func queryEach(targets []*brokerTarget, query func(*brokerTarget) error) *Reason
 			failures[i] = new(queryErrorReason(err))
 		}
 	})
-	return cmp.Or(failures...)
+	return worstReason(failures...)
+}
+
+// worstReason is like [remote.WorstError].
+func worstReason(reasons ...*Reason) *Reason {
+	unanswered, _ := sliceutil.Find(reasons, func(r *Reason) bool {
+		return r != nil && (r.Cause == NoAnswer || r.Cause == TimedOut)
+	})
+	return cmp.Or(unanswered, cmp.Or(reasons...))
 }
 
 // queryGroupsAhead sets [BrokerProbe.GroupsAhead] and [BrokerProbe.GroupsFailure].

@@ -103,15 +103,19 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 		if cluster.localNode(target.NodeID) == nil {
 			target.config = new(queryBrokerConfig(target.conn, target.Address, target.NodeID))
 		}
-		target.queryLogDirs(cluster.metadata.Value.Image)
-		target.queryOpenTransactions(maxProbedPartitions/len(targets), c.needs.now())
+		queryTogether(
+			func() { target.queryLogDirs(cluster.metadata.Value.Image) },
+			func() { target.queryOpenTransactions(maxProbedPartitions/len(targets), c.needs.now()) },
+		)
 	})
 
-	queryReplicaEnds(targets, replicatedPartitionsByBroker(cluster.metadata.Value.Image, (*image.Partition).Offline))
-
-	// Any broker can coordinate a transaction, so this round needs the results of all brokers.
-	queryCoordinators(targets)
-	queryGroupsAhead(targets, cluster.metadata.Value.Image)
+	// Any broker can coordinate a transaction or a group, so this round needs all brokers.
+	state := cluster.metadata.Value.Image
+	queryTogether(
+		func() { queryReplicaEnds(targets, replicatedPartitionsByBroker(state, (*image.Partition).Offline)) },
+		func() { queryCoordinators(targets) },
+		func() { queryGroupsAhead(targets, state) },
+	)
 
 	for _, target := range targets {
 		if target.conn != nil {

@@ -83,11 +83,12 @@ func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
 	})
 	if len(unstable) > maxUnstablePartitions {
 		unstable = unstable[:maxUnstablePartitions]
-		t.TransactionsFailure = limitReason(maxUnstablePartitions, "partitions with open transactions on each broker")
+		t.TransactionsFailure = worstReason(t.TransactionsFailure,
+			limitReason(maxUnstablePartitions, "partitions with open transactions on each broker"))
 	}
 	open, err := t.conn.OpenTransactions(ctx, t.Address, unstable)
 	if err != nil {
-		t.TransactionsFailure = new(queryErrorReason(err))
+		t.TransactionsFailure = worstReason(new(queryErrorReason(err)), t.TransactionsFailure)
 	}
 
 	t.OpenTransactions = slices.DeleteFunc(open, func(transaction remote.OpenTransaction) bool {

@@ -4,7 +4,6 @@
 package collect
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -123,7 +122,10 @@ func whyStale(watch offsetWatch, servers map[int32]string, status *quorum.Status
 func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster) *Reason {
 	state := s.Image
 	isVisible := func(topic string) bool { return state.Topics.ByName(topic) != nil }
-	access := conn.TopicAccess(ctx, s.Server, isVisible)
+	access, err := conn.TopicAccess(ctx, s.Server, isVisible)
+	if remote.IsUnanswered(err) {
+		return new(queryErrorReason(err))
+	}
 	if access == remote.AccessComplete {
 		return nil
 	}
@@ -159,12 +161,16 @@ func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster
 		Message: text.CountWithVerb("topic", state.Topics.Len()) + " visible, and ACLs ",
 		Hint:    finding.FirstACLWarning + "; then ask an administrator for the Describe permission on all topics",
 	}
-	switch err := cmp.Or(sliceutil.Map(ids, func(id int32) error { return errs[id] })...); {
+	switch err := remote.WorstError(sliceutil.Map(ids, func(id int32) error { return errs[id] })...); {
 	case len(hidden) > 0:
 		reason.Message += fmt.Sprintf("hide %s (%s)",
 			text.Count(len(hidden), "other topic"), text.JoinFirstTen(sliceutil.SortedKeys(hidden)))
 	case err != nil:
 		reason.Message += fmt.Sprintf("may hide others (%v)", err)
+		if remote.IsUnanswered(err) {
+			reason.Cause = classifyQueryError(err)
+			reason.Hint = "" // no permission would help
+		}
 	case len(skipped) > 0 || len(ids) == 0:
 		reason.Message += "may hide others"
 	case access == remote.AccessRestricted && !s.listsFenced:

@@ -18,6 +18,12 @@ func forEachQuery[T any](items []T, query func(T)) {
 	group.Wait()
 }
 
+// queryTogether calls all queries at once, and waits for them to return. Their requests to one server
+// then share a round trip.
+func queryTogether(queries ...func()) {
+	forEachQuery(queries, func(query func()) { query() })
+}
+
 // forEachProbe is like [forEachQuery], but runs at most maxConcurrentProbes calls at once.
 // It is for items whose number grows with the size of the cluster.
 func forEachProbe[T any](items []T, probe func(T)) {

@@ -113,7 +113,7 @@ func classifyQueryError(err error) Cause {
 		return TimedOut
 	case remote.IsLocal(err):
 		return LocalError
-	case fault.KindOf(err) == fault.Usage:
+	case fault.KindOf(err) == fault.Usage || remote.IsDeclined(err):
 		return ClientSettings
 	default:
 		return NoAnswer

@@ -105,7 +105,7 @@ const (
 	// NoAnswer means that a server accepted the connection but gave no usable answer.
 	NoAnswer Cause = "no-answer"
 	// ClientSettings means that kraftctl could not connect with the security settings
-	// that it has. For example, authentication failed.
+	// that it has. For example, authentication failed, or Kafka denies or does not support a request.
 	ClientSettings Cause = "client-settings"
 	// LoginRefused means that a server rejected the credentials.
 	LoginRefused Cause = "login-refused"

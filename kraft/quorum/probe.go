@@ -25,8 +25,9 @@ type Probes struct {
 type EndpointProbe struct {
 	Server string `json:"server"`
 
-	// Error is why the server did not answer. Inconclusive is true if the cause is on
-	// this machine: a time limit, a lack of resources or unusable security settings.
+	// Error is why the server did not answer. Inconclusive is true if the server has
+	// accepted the handshake, or if the cause is on this machine: a time limit, a lack of resources or
+	// unusable security settings.
 	Error        string `json:"error,omitempty"`
 	Inconclusive bool   `json:"inconclusive,omitempty"`
 
@@ -182,6 +183,10 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, s *Sta
 
 	// A follower returns no status. Only for a listed address is it worth asking for its leader.
 	other, err := queryStatus(ctx, c, server)
+	if remote.IsUnanswered(err) {
+		probe.Error = err.Error()
+		probe.Inconclusive = true // the server runs, but it may follow another leader
+	}
 	if _, isFollower := errors.AsType[*notLeaderError](err); isFollower && isListed {
 		ctx, cancel := context.WithTimeout(ctx, rivalTimeout)
 		defer cancel()
@@ -198,7 +203,7 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, s *Sta
 		if other.ClusterID == "" {
 			other.ClusterID = clusterIDOf(ctx, c, other.Answered)
 		}
-		probe.Other = other
+		probe = EndpointProbe{Server: server, IsListed: isListed, Other: other}
 	}
 	return probe
 }

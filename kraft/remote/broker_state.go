@@ -141,7 +141,7 @@ type TopicConfigs struct {
 // the result has the topics that could be described.
 func (c *Cluster) TopicConfigs(ctx context.Context, server string, topics, keys []string) (TopicConfigs, error) {
 	configs := TopicConfigs{Own: map[string]map[string]string{}, Inherited: map[string]string{}}
-	var lastErr error
+	var requests []*kmsg.DescribeConfigsRequest
 	for batch := range slices.Chunk(topics, topicsPerRequest) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range batch {
@@ -149,12 +149,16 @@ func (c *Cluster) TopicConfigs(ctx context.Context, server string, topics, keys 
 				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: keys,
 			})
 		}
-		resp, err := req.RequestWith(ctx, c.At(server))
+		requests = append(requests, req)
+	}
+
+	var lastErr error
+	for resp, err := range pipeline(ctx, c.At(server), requests) {
 		if err != nil {
 			return configs, err
 		}
 
-		for _, topic := range resp.Resources {
+		for _, topic := range resp.(*kmsg.DescribeConfigsResponse).Resources {
 			switch topic.ErrorCode {
 			case 0:
 				configs.add(topic.ResourceName, topic.Configs)

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -9,8 +10,11 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // This file decides what the error of a request proves about the server. Callers must not
@@ -136,6 +140,31 @@ func RefusingBroker(err error) string {
 // IsLate reports whether kraftctl did not give a request the whole timeout, so that the lack of a
 // response proves nothing about the server; see [Session] and [Options.Skipped].
 func IsLate(err error) bool { return errors.Is(err, errLate) }
+
+// IsUnanswered reports whether a request got no complete response for a reason other than the
+// client's settings: it timed out, or the connection could not be opened or broke.
+func IsUnanswered(err error) bool {
+	_, isConnectionError := errors.AsType[*describedError](err)
+	return IsLate(err) || isConnectionError && !IsClientError(err)
+}
+
+// WorstError returns the first of errs that satisfies [IsUnanswered], or else the first that is not
+// nil. A denied request must not conceal that another one got no response.
+func WorstError(errs ...error) error {
+	unanswered, _ := sliceutil.Find(errs, IsUnanswered)
+	return cmp.Or(unanswered, cmp.Or(errs...))
+}
+
+// IsDeclined reports whether a server has answered that it does not allow or support a request.
+// Most such errors also satisfy [IsClientError].
+func IsDeclined(err error) bool {
+	return slices.ContainsFunc(declinedErrors, func(declined error) bool { return errors.Is(err, declined) })
+}
+
+var declinedErrors = []error{
+	errDenied, kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed,
+	kerr.TransactionalIDAuthorizationFailed, kerr.UnsupportedVersion, kerr.SecurityDisabled, kerr.PolicyViolation,
+}
 
 // IsSilent reports whether a server accepted the connection, but did not answer the first request.
 func IsSilent(err error) bool { return errors.Is(err, errSilent) }

@@ -58,6 +58,9 @@ func (e *describedError) Unwrap() error { return e.cause }
 // errLate marks an error for [IsLate]. Its text follows the name of the server.
 var errLate = errors.New("could not be queried within the total time limit")
 
+// errDenied marks an error for [IsDeclined]. Its text follows the name of the server.
+var errDenied = errors.New("denied")
+
 // errSilent marks an error for [IsSilent]. Its text follows the name of the server.
 var errSilent = errors.New("accepted the connection but did not respond")
 

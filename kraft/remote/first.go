@@ -2,6 +2,10 @@ package remote
 
 import (
 	"context"
+	"iter"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // An Answer holds the result of querying one server.
@@ -35,4 +39,31 @@ func First[T any](
 		}
 	}
 	return answers
+}
+
+// pipelineDepth is how many requests [pipeline] has in flight.
+const pipelineDepth = 16
+
+// pipeline sends independent requests to one server without waiting for each response, and yields the
+// results in order.
+func pipeline[R kmsg.Request](
+	ctx context.Context, server kmsg.Requestor, requests []R,
+) iter.Seq2[kmsg.Response, error] {
+	return func(yield func(kmsg.Response, error) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+
+		for window := range slices.Chunk(requests, pipelineDepth) {
+			var calls []*call
+			for _, req := range window {
+				calls = append(calls, startCall(func() (kmsg.Response, error) { return server.Request(ctx, req) }))
+			}
+			for _, pending := range calls {
+				<-pending.done
+				if !yield(pending.resp, pending.err) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -34,10 +34,12 @@ const (
 // Kafka refuses to describe a forbidden name even if no such topic exists. The decision depends
 // only on the ACLs that match the name, so it is enough to try one name for each pattern and one
 // that matches none. That also covers Deny ACLs and allow.everyone.if.no.acl.found.
-func (c *Cluster) TopicAccess(ctx context.Context, server string, isVisible func(topic string) bool) TopicAccess {
+func (c *Cluster) TopicAccess(
+	ctx context.Context, server string, isVisible func(topic string) bool,
+) (TopicAccess, error) {
 	versions, err := c.Versions(ctx, server)
 	if err != nil {
-		return AccessUnknown
+		return AccessUnknown, err
 	}
 	if !listsRequest(versions, kmsg.DescribeACLs) {
 		// One name is weak evidence, so it is accepted only if StoredTopics cannot work either.
@@ -52,9 +54,9 @@ func (c *Cluster) TopicAccess(ctx context.Context, server string, isVisible func
 	resp, err := req.RequestWith(ctx, c.At(server))
 	switch {
 	case err != nil:
-		return AccessUnknown
+		return AccessUnknown, err
 	case resp.ErrorCode == kerr.SecurityDisabled.Code:
-		return AccessComplete // there is no authorizer
+		return AccessComplete, nil // there is no authorizer
 	case resp.ErrorCode != 0 || len(resp.Resources) == 0:
 		return c.tryTopics(ctx, server, []string{probeTopic}, false) // a custom authorizer may have other rules
 	}
@@ -98,7 +100,9 @@ func probeNames(
 }
 
 // tryTopics tests the Describe permission on topics. isExhaustive tells whether they stand for all names.
-func (c *Cluster) tryTopics(ctx context.Context, server string, topics []string, isExhaustive bool) TopicAccess {
+func (c *Cluster) tryTopics(
+	ctx context.Context, server string, topics []string, isExhaustive bool,
+) (TopicAccess, error) {
 	isRefused := func(topic kmsg.MetadataResponseTopic) bool {
 		return topic.ErrorCode == kerr.TopicAuthorizationFailed.Code
 	}
@@ -112,16 +116,16 @@ func (c *Cluster) tryTopics(ctx context.Context, server string, topics []string,
 		}
 		resp, err := req.RequestWith(ctx, c.At(server))
 		if err != nil {
-			return AccessUnknown
+			return AccessUnknown, err
 		}
 		if slices.ContainsFunc(resp.Topics, isRefused) {
-			return AccessRestricted
+			return AccessRestricted, nil
 		}
 	}
 	if !isExhaustive {
-		return AccessUnknown
+		return AccessUnknown, nil
 	}
-	return AccessComplete
+	return AccessComplete, nil
 }
 
 // StoredTopics returns the topics of which the broker at server has a replica, regardless of the
@@ -135,7 +139,7 @@ func (c *Cluster) StoredTopics(ctx context.Context, server string) ([]string, er
 		return nil, err
 	}
 	if len(resp.Dirs) == 0 {
-		return nil, fmt.Errorf("%s did not report any log directory", server)
+		return nil, noLogDirsError(server)
 	}
 
 	var topics []string

@@ -31,6 +31,10 @@ type link struct {
 
 	users int // the number of unreleased results of serverState.acquire; guarded by state.mu
 
+	// isRetired is set by close. A connection that has timed out is not replaced until then, so that
+	// no request starts to wait again before the timeout has been recorded.
+	isRetired atomic.Bool
+
 	// mayBeDead is true from [Session.Refresh] until the next response. The server may have restarted.
 	mayBeDead atomic.Bool
 
@@ -109,7 +113,11 @@ func (l *link) hasTimedOut() bool { return errors.Is(context.Cause(l.ctx), os.Er
 // isOpen reports whether the connection can carry a request now.
 func (l *link) isOpen() bool { return hasHappened(l.opened) && l.ctx.Err() == nil }
 
-func (l *link) close() { l.cancel(errDisconnected) }
+// close closes the connection, and lets another one replace it.
+func (l *link) close() {
+	l.cancel(errDisconnected)
+	l.isRetired.Store(true)
+}
 
 // roundTrip sends req and returns its response. The timeout starts when the response to the previous
 // request has arrived. ctx matters only in a private session.
@@ -128,6 +136,7 @@ func (l *link) roundTrip(ctx context.Context, c *Cluster, req kmsg.Request) (kms
 	if !c.session.isShared {
 		<-previous.received
 		if ctx.Err() != nil || l.ctx.Err() != nil {
+			l.close()
 			close(own.sent)
 			return nil, errDisconnected
 		}
@@ -142,6 +151,7 @@ func (l *link) roundTrip(ctx context.Context, c *Cluster, req kmsg.Request) (kms
 
 	<-previous.received
 	if c.session.isShared && l.ctx.Err() != nil {
+		l.close()
 		return nil, errDisconnected
 	}
 	restartTimer, stopTimer := l.startTimer(c.options.Timeout)

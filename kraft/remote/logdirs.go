@@ -51,9 +51,15 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []metad
 		dirs = append(dirs, newLogDir(described))
 	}
 	if len(dirs) == 0 {
-		return nil, fmt.Errorf("%s did not report any log directory", server)
+		return nil, noLogDirsError(server)
 	}
 	return dirs, nil
+}
+
+// noLogDirsError returns the error for an empty DescribeLogDirs response, which is how a broker denies
+// the request if the response has no error code (before version 3).
+func noLogDirsError(server string) error {
+	return fmt.Errorf("%s did not report any log directory, so it has probably %w the request", server, errDenied)
 }
 
 // newLogDir converts one directory of a DescribeLogDirs response.

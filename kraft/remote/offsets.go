@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -46,7 +45,7 @@ func (c *Cluster) listOffsets(
 	var firstErr error
 	for chunk := range slices.Chunk(partitions, partitionsPerRequest) {
 		reported, err := c.requestOffsets(ctx, server, replicaID, chunk, timestamp)
-		firstErr = cmp.Or(firstErr, err)
+		firstErr = WorstError(firstErr, err)
 		if reported == nil {
 			break
 		}

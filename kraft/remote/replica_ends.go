@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -47,7 +46,7 @@ func (c *Cluster) ReplicaEnds(
 		for len(pending) > 0 {
 			response, err := newEpochProbe(pending).RequestWith(ctx, c.At(server))
 			if err != nil {
-				return ends, cmp.Or(listErr, err)
+				return ends, WorstError(listErr, err)
 			}
 			pending = narrowSearches(pending, response, ends)
 		}

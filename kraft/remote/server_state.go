@@ -98,7 +98,7 @@ func (s *serverState) acquire(key kmsg.Key, open func() *link) (*link, error) {
 		return nil, err
 	}
 	for i, l := range s.links {
-		if l != nil && l.ctx.Err() != nil {
+		if l != nil && l.isRetired.Load() {
 			s.links[i] = nil
 		}
 	}

@@ -96,7 +96,7 @@ func partitionError(server, operation, topic string, code int16) error {
 		kerr.OffsetNotAvailable.Code:
 		return nil
 	case kerr.TopicAuthorizationFailed.Code:
-		return fmt.Errorf("%s denied the %s permission on topic %s", server, operation, truncate(topic))
+		return fmt.Errorf("%s %w the %s permission on topic %s", server, errDenied, operation, truncate(topic))
 	default:
 		return fmt.Errorf("%s: topic %s: %w", server, truncate(topic), kerr.ErrorForCode(code))
 	}

@@ -47,6 +47,7 @@ Running cluster:
                                     'recover' do not have these two overrides.
   --resolve HOST:PORT=ADDRESS:PORT  Map an advertised address to a reachable one (repeatable).
   --timeout DURATION                Maximum time to wait for a connection or a response (default 5s).
+                                    'status' and 'doctor' wait at most 24 times as long in total.
 
 Other hosts:
   --remote-command COMMAND          Command that starts kraftctl on ssh:// hosts (default: kraftctl).
