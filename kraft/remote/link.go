@@ -158,7 +158,11 @@ func (l *link) roundTrip(ctx context.Context, c *Cluster, req kmsg.Request) (kms
 	defer stopTimer()
 	if !c.session.isShared {
 		stop := context.AfterFunc(ctx, l.close) // nobody else needs the response
-		defer stop()
+		defer func() {
+			if !stop() {
+				l.close() // before the next request takes its turn
+			}
+		}()
 	}
 
 	resp, err := l.conn.receive(req, correlationID, restartTimer)
