@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
+	"github.com/kraftctl/kraftctl/internal/once"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -94,7 +94,7 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 	}
 
 	// Finding the settings for remote brokers takes requests, so it is done only on demand.
-	access := sync.OnceValue(func() brokerAccess { return c.findBrokerAccess(cluster, connector) })
+	access := once.Value(func() brokerAccess { return c.findBrokerAccess(cluster, connector) })
 	forEachProbe(targets, func(target *brokerTarget) {
 		if err := cluster.connectToBroker(connector, target, access); err != nil {
 			target.Failure = new(ReasonOf(classifyConnectionError(err), err))
@@ -103,15 +103,19 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 		if cluster.localNode(target.NodeID) == nil {
 			target.config = new(queryBrokerConfig(target.conn, target.Address, target.NodeID))
 		}
-		target.queryLogDirs(cluster.metadata.Value.Image)
-		target.queryOpenTransactions(maxProbedPartitions/len(targets), c.needs.now())
+		queryTogether(
+			func() { target.queryLogDirs(cluster.metadata.Value.Image) },
+			func() { target.queryOpenTransactions(maxProbedPartitions/len(targets), c.needs.now()) },
+		)
 	})
 
-	queryReplicaEnds(targets, replicatedPartitionsByBroker(cluster.metadata.Value.Image, (*image.Partition).Offline))
-
-	// Any broker can coordinate a transaction, so this round needs the results of all brokers.
-	queryCoordinators(targets)
-	queryGroupsAhead(targets, cluster.metadata.Value.Image)
+	// Any broker can coordinate a transaction or a group, so this round needs all brokers.
+	state := cluster.metadata.Value.Image
+	queryTogether(
+		func() { queryReplicaEnds(targets, replicatedPartitionsByBroker(state, (*image.Partition).Offline)) },
+		func() { queryCoordinators(targets) },
+		func() { queryGroupsAhead(targets, state) },
+	)
 
 	for _, target := range targets {
 		if target.conn != nil {

@@ -4,10 +4,8 @@
 package collect
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -29,7 +27,7 @@ func chooseBroker(
 	ctx context.Context, conn *remote.Cluster, server string, status *quorum.Status,
 ) (chosen offsetWatch, listedEarlier []kmsg.DescribeClusterResponseBroker, err error) {
 	// A record that was committed after the leader's answer proves as much as a second poll.
-	fresh := int64(math.MaxInt64)
+	fresh := int64(unknownCommit)
 	if status != nil && status.HighWatermark > 0 {
 		fresh = status.HighWatermark + 1
 	}
@@ -124,7 +122,10 @@ func whyStale(watch offsetWatch, servers map[int32]string, status *quorum.Status
 func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster) *Reason {
 	state := s.Image
 	isVisible := func(topic string) bool { return state.Topics.ByName(topic) != nil }
-	access := conn.TopicAccess(ctx, s.Server, isVisible)
+	access, err := conn.TopicAccess(ctx, s.Server, isVisible)
+	if remote.IsUnanswered(err) {
+		return new(queryErrorReason(err))
+	}
 	if access == remote.AccessComplete {
 		return nil
 	}
@@ -160,12 +161,16 @@ func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster
 		Message: text.CountWithVerb("topic", state.Topics.Len()) + " visible, and ACLs ",
 		Hint:    finding.FirstACLWarning + "; then ask an administrator for the Describe permission on all topics",
 	}
-	switch err := cmp.Or(sliceutil.Map(ids, func(id int32) error { return errs[id] })...); {
+	switch err := remote.WorstError(sliceutil.Map(ids, func(id int32) error { return errs[id] })...); {
 	case len(hidden) > 0:
 		reason.Message += fmt.Sprintf("hide %s (%s)",
 			text.Count(len(hidden), "other topic"), text.JoinFirstTen(sliceutil.SortedKeys(hidden)))
 	case err != nil:
 		reason.Message += fmt.Sprintf("may hide others (%v)", err)
+		if remote.IsUnanswered(err) {
+			reason.Cause = classifyQueryError(err)
+			reason.Hint = "" // no permission would help
+		}
 	case len(skipped) > 0 || len(ids) == 0:
 		reason.Message += "may hide others"
 	case access == remote.AccessRestricted && !s.listsFenced:

@@ -109,9 +109,11 @@ func queryErrorReason(err error) Reason {
 // classifyQueryError returns the cause of a failed request to a cluster.
 func classifyQueryError(err error) Cause {
 	switch {
+	case remote.IsLate(err):
+		return TimedOut
 	case remote.IsLocal(err):
 		return LocalError
-	case fault.KindOf(err) == fault.Usage:
+	case fault.KindOf(err) == fault.Usage || remote.IsDeclined(err):
 		return ClientSettings
 	default:
 		return NoAnswer

@@ -3,8 +3,8 @@ package collect
 import (
 	"context"
 	"slices"
-	"sync"
 
+	"github.com/kraftctl/kraftctl/internal/once"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -18,7 +18,7 @@ func (r *route) watchProgress(connector Connector) {
 
 	options := r.options
 	status := r.Status.Value
-	r.awaitProgress = sync.OnceValue(func() (progress quorum.Progress) {
+	r.awaitProgress = once.Value(func() (progress quorum.Progress) {
 		defer func() {
 			if problem := recover(); problem != nil {
 				progress = quorum.Progress{State: quorum.Unproved, Reason: PanicReason(problem).Message}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/once"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -67,16 +68,24 @@ func IsUnanswered(err error) bool {
 // a second request would wait for the timeout again, or start too late to prove anything.
 type sharedQueries struct {
 	cluster *remote.Cluster
-	results sync.Map // a func() (*Status, error) for each HOST:PORT
+	results sync.Map // a func() statusResult for each HOST:PORT
 
 	hasAnswer atomic.Bool // a server has described its own role in the quorum
 }
 
+type statusResult struct {
+	status *Status
+	err    error
+}
+
 // status returns the result of [queryStatus] for server.
 func (q *sharedQueries) status(ctx context.Context, server string) (*Status, error) {
-	query := sync.OnceValues(func() (*Status, error) { return queryStatus(ctx, q.cluster, server) })
-	result, _ := q.results.LoadOrStore(server, query)
-	return result.(func() (*Status, error))()
+	query, _ := q.results.LoadOrStore(server, once.Value(func() (result statusResult) {
+		result.status, result.err = queryStatus(ctx, q.cluster, server)
+		return result
+	}))
+	result := query.(func() statusResult)()
+	return result.status, result.err
 }
 
 // describeVia obtains the status from server or, if server is a follower, from its leader.

@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -177,6 +178,12 @@ func (w *world) run(f failure) (got result) {
 
 // inBubble calls f with a fake clock, which advances only while all goroutines wait.
 func inBubble(t *testing.T, now time.Time, f func()) {
+	watchdog := time.AfterFunc(time.Minute, func() {
+		debug.SetTraceback("all")
+		panic(t.Name() + ": the fake clock stands still; find the goroutine that waits for a mutex, and see once.Value")
+	})
+	defer watchdog.Stop()
+
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(now))
 		f()
