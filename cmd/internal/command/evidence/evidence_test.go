@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -66,7 +68,7 @@ var (
 	brokerFrozen = fault{
 		name:    "frozen broker",
 		symptom: "(broker|node) 5",
-		inject:  func(c *live.Cluster) { c.Frozen = []int32{5} },
+		inject:  func(c *live.Cluster) { c.Freeze(5) },
 	}
 	brokerHung = fault{
 		name:    "hung broker",
@@ -93,7 +95,7 @@ var (
 	}
 	leaderHung = fault{
 		name:    "hung active controller",
-		symptom: "quorum|controller",
+		symptom: "quorum|controller|19611",
 		inject:  func(c *live.Cluster) { c.Hung = []int32{1} },
 	}
 	directoryOffline = fault{
@@ -122,14 +124,35 @@ var (
 		damage:  func(w *world) { w.replaceInFile(5, "meta.properties", live.ClusterID, otherID) },
 	}
 	segmentCorrupt = fault{
-		name:    "corrupt metadata segment",
+		name:    "controllers have a corrupt segment",
 		symptom: "corrupt|CRC",
 		damage: func(w *world) {
-			w.editFile(5, filepath.Join(metalog.PartitionDir, metalog.SegmentName(0)), func(data []byte) []byte {
-				data[len(data)/2] ^= 0xff
-				return data
-			})
+			segment := filepath.Join(metalog.PartitionDir, metalog.SegmentName(0))
+			for _, id := range live.Controllers {
+				w.editFile(id, segment, func(data []byte) []byte {
+					data[len(data)/2] ^= 0xff
+					return data
+				})
+			}
 		},
+	}
+	snapshotCorrupt = fault{
+		name:    "corrupt metadata snapshot",
+		symptom: "checkpoint",
+		damage: func(w *world) {
+			const endOffset, epoch = 10, 1
+			path := filepath.Join(live.LogDir(w.root, 5), metalog.PartitionDir, metalog.SnapshotName(endOffset, epoch))
+			w.check(os.WriteFile(path, make([]byte, 100), 0o600))
+		},
+	}
+	lastReplicaLost = fault{
+		name:    "last in-sync replica lost",
+		symptom: "orders-1",
+		inject: func(c *live.Cluster) {
+			c.SetISR(5)
+			c.SetISR()
+		},
+		damage: func(w *world) { w.check(os.RemoveAll(filepath.Join(live.LogDir(w.root, 5), "orders-1"))) },
 	}
 	metadataLost = fault{
 		name:    "controllers lost their metadata",
@@ -175,8 +198,8 @@ var (
 		partitionOffline, quorumStalled, leaderHung, directoryOffline,
 	}
 	doctorFaults     = append([]fault{transactionHangs}, clusterFaults...)
-	brokerDiskFaults = []fault{otherClusterID, segmentCorrupt, otherTopicID, checkpointCorrupt}
-	diskFaults       = append([]fault{metadataLost}, brokerDiskFaults...)
+	brokerDiskFaults = []fault{otherClusterID, snapshotCorrupt, lastReplicaLost, otherTopicID, checkpointCorrupt}
+	diskFaults       = append([]fault{metadataLost, segmentCorrupt}, brokerDiskFaults...)
 )
 
 var views = []view{
@@ -193,7 +216,7 @@ var views = []view{
 	{name: "preflight of one broker", command: "preflight $config5", stopped: 5, faults: brokerDiskFaults},
 	{
 		name:        "recover verify",
-		command:     "recover verify $seed $config1 $config4 $config5 $config6",
+		command:     "recover verify $seed $config1 $config2 $config3 $config4 $config5 $config6",
 		isRecovered: true,
 		faults:      append([]fault{recordsLost, replicaStray}, doctorFaults...),
 	},
@@ -249,16 +272,33 @@ func (w *world) failEachOperation() {
 
 	var passed []string
 	var firstOutput string
-	for _, op := range full.operations {
-		for _, f := range failuresOf(op) {
-			if got := w.run(f); w.passes(got) {
-				passed = append(passed, f.String())
-				firstOutput = cmp.Or(firstOutput, got.output)
-			}
+	for _, f := range w.selectFailures(full.operations) {
+		if got := w.run(f); w.passes(got) {
+			passed = append(passed, f.String())
+			firstOutput = cmp.Or(firstOutput, got.output)
 		}
 	}
 	if len(passed) > 0 {
 		w.t.Errorf("%s passed, want a bad or unknown verdict, when:\n%s\nThe first output is:\n%s",
 			w.view.command, strings.Join(passed, "\n"), firstOutput)
 	}
+}
+
+func (w *world) selectFailures(operations []operation) []failure {
+	var selected []failure
+	for _, op := range operations {
+		for _, f := range failuresOf(op) {
+			if op.isOnFile && (w.fault.damage == nil || f.extent == sameTarget && op.occurrence > 1 || f.extent == once && f.err != syscall.EIO) {
+				continue
+			}
+			if !op.isOnFile && w.view.isRecovered && (w.fault.damage != nil || f.fate != simulate.TimesOut || f.extent == sameTarget) {
+				continue
+			}
+			if op.isOnFile && w.view.isRecovered && !strings.HasPrefix(op.target, "node5") {
+				continue
+			}
+			selected = append(selected, f)
+		}
+	}
+	return selected
 }

@@ -59,9 +59,8 @@ type Cluster struct {
 	// Settings are added to the configuration file of each broker.
 	Settings map[string]string
 
-	// Frozen brokers fetch the metadata log, but do not apply it. Hung nodes accept connections, but
-	// answer no request. See also [Cluster.Stop].
-	Frozen, Hung []int32
+	// Hung nodes accept connections, but answer no request.
+	Hung []int32
 
 	// HasOfflineDirectory lists the brokers that report a second log directory, which has failed.
 	HasOfflineDirectory []int32
@@ -73,7 +72,8 @@ type Cluster struct {
 	// HasLostRecords makes the brokers report that partition 1 of [Topic] is empty.
 	HasLostRecords bool
 
-	stopped []int32
+	stopped map[int32]int64 // the end of each stopped node's metadata log
+	frozen  map[int32]int64 // the last offset that each frozen broker has applied
 
 	log       metalog.BatchBuilder // the only segment of the metadata log
 	epochs    []metalog.EpochStart
@@ -81,8 +81,7 @@ type Cluster struct {
 	builder   *image.Builder
 	quorum    *simulate.Quorum
 
-	now          time.Time // the time of the latest record
-	frozenOffset int64     // the last offset that a frozen broker has applied
+	now time.Time // the time of the latest record
 }
 
 // New returns a healthy cluster, which was bootstrapped an hour before the given time.
@@ -131,6 +130,8 @@ func Restart(dir fs.FS, now time.Time) *Cluster {
 func newCluster(dir fs.FS, now time.Time) *Cluster {
 	c := &Cluster{
 		Settings:  map[string]string{},
+		stopped:   map[int32]int64{},
+		frozen:    map[int32]int64{},
 		snapshots: map[string][]byte{},
 		builder:   image.NewBuilder(image.Options{}),
 		now:       now,
@@ -276,7 +277,7 @@ func (c *Cluster) SetDynamicConfig(resource image.Resource, key, value string) {
 
 // Stop stops a node other than the quorum leader. A broker is fenced and leaves the ISRs.
 func (c *Cluster) Stop(id int32) {
-	c.stopped = append(c.stopped, id)
+	c.stopped[id] = c.log.Next
 	if !slices.Contains(Brokers, id) {
 		return
 	}
@@ -288,7 +289,18 @@ func (c *Cluster) Stop(id int32) {
 }
 
 // IsRunning reports whether a node has not been stopped.
-func (c *Cluster) IsRunning(id int32) bool { return !slices.Contains(c.stopped, id) }
+func (c *Cluster) IsRunning(id int32) bool {
+	_, isStopped := c.stopped[id]
+	return !isStopped
+}
+
+// Freeze makes a broker stop applying the metadata log, which it continues to fetch. A minute passes.
+func (c *Cluster) Freeze(id int32) {
+	c.frozen[id] = c.log.Next - 1
+	for range time.Minute / noOpInterval {
+		c.Advance(c.now.Add(noOpInterval))
+	}
+}
 
 // commits reports whether the leader can commit records.
 func (c *Cluster) commits() bool {

@@ -40,10 +40,10 @@ func (c *Cluster) fileSettings(id int32) map[string]string {
 }
 
 // WriteNodes replaces the configuration file and the log directory of each node in [Cluster.Root].
-// The brokers have not shut down cleanly, and the caller must lock the directories of running nodes.
+// The caller must lock the directories of the running nodes; see also [Cluster.MarkCleanShutdown].
 func (c *Cluster) WriteNodes() {
 	for _, id := range slices.Concat(Controllers, Brokers) {
-		var properties []byte
+		properties := []byte("# kraftctl:ignore log-dir-in-tmp this is a test\n")
 		settings := c.fileSettings(id)
 		for _, key := range sliceutil.SortedKeys(settings) {
 			properties = fmt.Appendf(properties, "%s=%s\n", key, settings[key])
@@ -61,6 +61,14 @@ func (c *Cluster) WriteNodes() {
 		if slices.Contains(Brokers, id) {
 			c.writeReplicas(dir)
 		}
+	}
+}
+
+// MarkCleanShutdown writes the file that a broker writes last when it shuts down cleanly.
+func (c *Cluster) MarkCleanShutdown(id int32) {
+	if broker := c.state().Brokers[id]; broker != nil {
+		marker := fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, broker.Epoch)
+		c.writeFiles(LogDir(c.Root, id), map[string][]byte{".kafka_cleanshutdown": marker})
 	}
 }
 

@@ -17,7 +17,6 @@ import (
 
 // Network returns a network with the running nodes. fateOf decides about each request first.
 func (c *Cluster) Network(fateOf func(id int32, key kmsg.Key) simulate.Fate) *simulate.Network {
-	c.frozenOffset = c.log.Next - 1
 	servers := map[string]simulate.Server{}
 	ids := map[string]int32{}
 	for _, id := range sliceutil.Filter(slices.Concat(Controllers, Brokers), c.IsRunning) {
@@ -89,8 +88,8 @@ func (n node) apiVersions(server simulate.Server) kmsg.Response {
 		},
 		FinalizedFeaturesEpoch: n.log.Next - 1,
 	}
-	if slices.Contains(n.Frozen, n.id) {
-		resp.FinalizedFeaturesEpoch = n.frozenOffset
+	if offset, isFrozen := n.frozen[n.id]; isFrozen {
+		resp.FinalizedFeaturesEpoch = offset
 	}
 	for key := range server {
 		api := kmsg.ApiVersionsResponseApiKey{ApiKey: key, MaxVersion: kmsg.RequestForKey(key).MaxVersion()}
@@ -151,7 +150,7 @@ func (c *Cluster) replicaState(id int32) kmsg.DescribeQuorumResponseTopicPartiti
 	end := c.log.Next
 	if !c.IsRunning(id) {
 		lastFetch = lastFetch.Add(-time.Minute)
-		end = c.frozenOffset + 1
+		end = c.stopped[id]
 	}
 	return kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
 		ReplicaID:             id,
