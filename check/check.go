@@ -55,6 +55,10 @@ type Check struct {
 	Provisional   []*finding.Rule         // the active controller could change findings of these rules
 	NeedsLeaderIf func(*Pass, *Node) bool // true for a node whose own files cannot settle the check
 
+	// IsBestEffort is true if the check contacts addresses that need not be reachable from here, such
+	// as the listeners for other networks. What it skips is never a [finding.Skipped.IsFailure].
+	IsBestEffort bool
+
 	// Linted is true if the linter reports the same problem. A list that includes the linter
 	// does not need the check.
 	Linted bool

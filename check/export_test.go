@@ -37,3 +37,12 @@ func (p *Pass) UseFactsOf(other *Pass) {
 func (p *Pass) Reported() []finding.Finding {
 	return p.reported
 }
+
+// DoubtCount returns how many problems and gaps the conditions have so far.
+func (p *Pass) DoubtCount() int {
+	count := 0
+	for _, condition := range p.conditions {
+		count += len(condition.Problems) + len(condition.Gaps)
+	}
+	return count
+}

@@ -212,6 +212,7 @@ type observation struct {
 
 	findings  map[*check.Check][]finding.Finding
 	skipCount map[*check.Check]int
+	doubts    map[*check.Check]bool // the check has kept a condition from being true
 	stopsNode map[*check.Check]bool
 	effects   map[*check.Check]string // the state of the simulation after the check
 }
@@ -223,6 +224,7 @@ func observe(
 	o := observation{
 		findings:  map[*check.Check][]finding.Finding{},
 		skipCount: map[*check.Check]int{},
+		doubts:    map[*check.Check]bool{},
 		stopsNode: map[*check.Check]bool{},
 		effects:   map[*check.Check]string{},
 	}
@@ -232,6 +234,7 @@ func observe(
 	call := func(p *check.Pass, c *check.Check, run func()) {
 		o.order = append(o.order, c)
 		findingsBefore := len(p.Reported())
+		doubtsBefore := p.DoubtCount()
 		skipsBefore := p.SkipCount()
 		exitingBefore := sliceutil.Filter(p.AllNodes, (*check.Node).Exits)
 		around(p, c, run)
@@ -239,6 +242,7 @@ func observe(
 		if reported := p.Reported()[findingsBefore:]; len(reported) > 0 {
 			o.findings[c] = append(o.findings[c], reported...)
 		}
+		o.doubts[c] = o.doubts[c] || p.DoubtCount() > doubtsBefore
 		o.skipCount[c] += p.SkipCount() - skipsBefore
 		if len(sliceutil.Filter(p.AllNodes, (*check.Node).Exits)) > len(exitingBefore) {
 			o.stopsNode[c] = true

@@ -32,8 +32,14 @@ func (p *Pass) SkipUnknown(what string, reason collect.Reason) { p.SkipItem(reas
 
 // SkipItem is the general form of [Pass.Skip].
 func (p *Pass) SkipItem(skipped finding.Skipped) {
-	skipped.Rules = p.currentRules
-	p.notChecked = finding.AppendSkipped(p.notChecked, skipped)
+	p.notChecked = finding.AppendSkipped(p.notChecked, p.currentCheck.claim(skipped))
+}
+
+// claim returns skipped as an item that c has skipped.
+func (c *Check) claim(skipped finding.Skipped) finding.Skipped {
+	skipped.Rules = c.Rules
+	skipped.IsFailure = skipped.IsFailure && !c.IsBestEffort
+	return skipped
 }
 
 // recordSkip lists a check in [Report.NotChecked], unless the command deliberately did not
@@ -56,8 +62,7 @@ func (p *Pass) recordSkip(s scope, reason collect.Reason) {
 // listScope adds a check to [Report.NotChecked], unless one with the same subject is listed.
 func (p *Pass) listScope(s scope, reason collect.Reason) {
 	// With a subject, one entry stands for all checks with this reason.
-	skipped := reason.Skipped(cmp.Or(reason.Subject, s.String()))
-	skipped.Rules = s.check.Rules
+	skipped := s.check.claim(reason.Skipped(cmp.Or(reason.Subject, s.String())))
 
 	index := len(p.notChecked)
 	p.notChecked = finding.AppendSkipped(p.notChecked, skipped)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -49,8 +50,8 @@ type Pass struct {
 	// current is the node for which a check is running. It is nil for a check of the cluster.
 	current *Node
 
-	// currentRules are the rules of the check that is running.
-	currentRules []*finding.Rule
+	// currentCheck is the check that is running.
+	currentCheck *Check
 
 	// remote is the evidence for MayHaveRemoteData, which sets it.
 	remote *collect.RemoteStorage
@@ -77,6 +78,7 @@ type Pass struct {
 	needsControllers  bool
 	needsSecondLook   bool
 	checked           []finding.Area
+	conditions        []verdict.Condition
 }
 
 // MetadataSource identifies where Pass.Metadata comes from.
@@ -92,10 +94,11 @@ const (
 // NewPass returns the state before the first check, in which every node is expected to start.
 func NewPass(cluster *collect.Cluster) *Pass {
 	p := &Pass{
-		Cluster:   cluster,
-		Version:   cluster.Version.Value,
-		IsPartial: cluster.Partial,
-		cache:     map[reflect.Type]any{},
+		Cluster:      cluster,
+		currentCheck: &Check{},
+		Version:      cluster.Version.Value,
+		IsPartial:    cluster.Partial,
+		cache:        map[reflect.Type]any{},
 
 		skippedScopes: map[int]scope{},
 	}
@@ -295,6 +298,11 @@ func (p *Pass) VersionFlag() []string {
 // MarkChecked records that a check of an area had the facts that it needs.
 func (p *Pass) MarkChecked(area finding.Area) {
 	p.checked = append(p.checked, area)
+}
+
+// Conclude records evidence about a condition of the cluster's health.
+func (p *Pass) Conclude(condition verdict.Condition) {
+	p.conditions = append(p.conditions, condition)
 }
 
 // OwnCopyIsCurrent is the assumption behind findings that rest on a node's own metadata log.

@@ -195,7 +195,7 @@ func (p *Pass) runProtected(s scope, run func()) {
 	}()
 
 	p.current = s.node
-	p.currentRules = s.check.Rules
+	p.currentCheck = s.check
 	run()
 }
 
@@ -293,6 +293,7 @@ func (p *Pass) buildReport() *Report {
 		KafkaVersion:      p.Version,
 		Nodes:             []NodeOutcome{},
 		Report:            finding.NewReport(p.allFindings(), p.listNotChecked()),
+		Conditions:        p.conditions,
 		Hazards:           p.Hazards,
 		UncomparedBrokers: p.UncomparedBrokers,
 		FailedGuards:      p.failedGuards,

@@ -126,13 +126,17 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// TestEveryCheckHasAScenario fails if a listed check reports no finding in any scenario.
+// TestEveryCheckHasAScenario fails if a listed check reports no finding in any scenario, and
+// always proves its conditions.
 func TestEveryCheckHasAScenario(t *testing.T) {
 	hasReported := map[*check.Check]bool{}
 	run := func(cluster *collect.Cluster, checks check.Suite) *check.Report {
 		o := observe(cluster, checks, nil)
 		for c := range o.findings {
 			hasReported[c] = true
+		}
+		for c, hasDoubts := range o.doubts {
+			hasReported[c] = hasReported[c] || hasDoubts
 		}
 		return o.report
 	}

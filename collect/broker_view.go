@@ -88,13 +88,14 @@ func QueryBroker(
 	return readBrokerState(connector, options, describeQuorum(connector, options), nil, withConfigs, now)
 }
 
-// viewDetail selects how much of the state is requested. Each level includes the previous one.
+// viewDetail selects how much of the state is requested in addition to the partitions.
 type viewDetail int
 
 const (
-	onlyPartitions viewDetail = iota
+	onlyPartitions   viewDetail = iota
+	withAvailability            // the topic configs in availabilityKeys
 	withELR
-	withConfigs
+	withConfigs // the ELR and all topic configs
 )
 
 // readBrokerState queries the broker in options, or another broker if that one is stale. status is
@@ -157,7 +158,10 @@ func (s *BrokerState) metadata() Fact[*Metadata] {
 // addBrokerViews queries a broker of each cluster whose metadata log could not be read.
 func (c *collector) addBrokerViews() {
 	detail := withConfigs
-	if c.needs.OnlyState {
+	switch {
+	case c.needs.OnlyState && c.needs.Kinds.Has(KindRemoteConfigs):
+		detail = withAvailability
+	case c.needs.OnlyState:
 		detail = onlyPartitions
 	}
 

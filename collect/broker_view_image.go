@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -25,8 +26,8 @@ const (
 	maxFullyDescribedTopics = 2000
 )
 
-// availabilityKeys are the topic configs that are requested regardless of the number of topics.
-var availabilityKeys = []string{"min.insync.replicas", "unclean.leader.election.enable"}
+// availabilityKeys are the topic configs that decide whether clients can write.
+var availabilityKeys = []string{"min.insync.replicas", "unclean.leader.election.enable", "max.message.bytes"}
 
 // readImage fills s.Image with the answers of s.Server, and records the requests that have failed.
 func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detail viewDetail) error {
@@ -76,8 +77,8 @@ func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detai
 	}
 
 	s.addTopics(listed.Topics, moves, eligible)
-	if detail >= withConfigs {
-		s.readTopicConfigs(ctx, conn)
+	if detail == withAvailability || detail == withConfigs {
+		s.readTopicConfigs(ctx, conn, detail, topicsWithShrunkISR(listed.Topics))
 	}
 	return nil
 }
@@ -175,16 +176,25 @@ func (s *BrokerState) addTopics(
 	}
 }
 
-// readTopicConfigs adds the configurations of the topics in s.Image.
-func (s *BrokerState) readTopicConfigs(ctx context.Context, conn *remote.Cluster) {
-	var keys []string
-	if s.Image.Topics.Len() > maxFullyDescribedTopics {
-		keys = availabilityKeys
-		s.TopicConfigsFailure = &Reason{Cause: NotAvailable, Message: fmt.Sprintf(
-			"with more than %d topics, kraftctl requests only %s and %s", maxFullyDescribedTopics, keys[0], keys[1])}
+// readTopicConfigs adds the configurations of the topics in s.Image. atRisk are the topics with a shrunk ISR.
+func (s *BrokerState) readTopicConfigs(ctx context.Context, conn *remote.Cluster, detail viewDetail, atRisk []string) {
+	topics := s.Image.Topics.Names()
+	keys := availabilityKeys
+	limit := func(scope string) *Reason {
+		message := fmt.Sprintf("with more than %d topics, kraftctl requests only %s", maxFullyDescribedTopics, scope)
+		return &Reason{Cause: NotAvailable, Message: message}
+	}
+	switch isLarge := len(topics) > maxFullyDescribedTopics; {
+	case isLarge && detail == withAvailability: // the answer could be larger than that for the partitions
+		topics = atRisk
+		s.TopicConfigsFailure = limit("those of under-replicated topics")
+	case isLarge:
+		s.TopicConfigsFailure = limit(text.And(keys))
+	case detail == withConfigs:
+		keys = nil
 	}
 
-	configs, err := conn.TopicConfigs(ctx, s.Server, s.Image.Topics.Names(), keys)
+	configs, err := conn.TopicConfigs(ctx, s.Server, topics, keys)
 	for name, values := range configs.Own {
 		s.Image.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = values
 	}

@@ -45,9 +45,10 @@ type Needs struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
-	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] with the probes of the
-	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
-	// then have no nodes, at most one metadata log of each is replayed, and the opener needs no deadline.
+	// OnlyState collects only [ClusterSurvey.Quorums] with the probes of the listed addresses, the
+	// metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters then have no
+	// nodes, at most one metadata log of each is replayed, and the opener needs no deadline. Kinds must
+	// be empty or [KindRemoteConfigs], which adds the settings of the brokers and topics.
 	OnlyState bool
 
 	// SkipSilentControllers uses the metadata of a broker if the controllers do not accept a

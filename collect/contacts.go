@@ -35,6 +35,17 @@ type Contact struct {
 	// Progress is empty for a controller, and for a broker that reports no metadata offset.
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
+
+	// config is what the broker reports. It is requested only with [Needs.OnlyState].
+	config Fact[map[string]remote.BrokerConfig]
+}
+
+// Contact returns the result of contacting a node. It is the zero value if there was no attempt.
+func (c *Cluster) Contact(id int32) Contact {
+	if contact, found := sliceutil.Find(c.Contacts, func(other *Contact) bool { return other.NodeID == id }); found {
+		return *contact
+	}
+	return Contact{}
 }
 
 // Progress states whether a broker applies the records of the metadata log.
@@ -104,6 +115,9 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 			defer target.conn.Close()
 			contact.Address = target.Address
 			err = contact.watchProgress(target.conn, committed)
+		}
+		if err == nil && c.needs.OnlyState && c.needs.Kinds.Has(KindRemoteConfigs) {
+			contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID)
 		}
 		if err != nil {
 			contact.Failure = new(ReasonOf(classifyConnectionError(err), err))

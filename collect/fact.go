@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/inspect/distribution"
@@ -148,7 +149,18 @@ func (r Reason) String() string {
 
 // Skipped returns the entry for an item that could not be checked for this reason.
 func (r Reason) Skipped(what string) finding.Skipped {
-	return finding.Skipped{What: what, Because: r.String(), NeedsMoreTime: r.HintFlag == remote.TimeoutFlag}
+	return finding.Skipped{
+		What:          what,
+		Because:       r.String(),
+		IsFailure:     r.IsFailure(),
+		NeedsMoreTime: r.HintFlag == remote.TimeoutFlag,
+	}
+}
+
+// IsFailure reports whether a request or a read has failed, as opposed to being denied, unsupported
+// or impossible from here.
+func (r Reason) IsFailure() bool {
+	return slices.Contains([]Cause{NoAnswer, ConnectionClosed, TimedOut, LocalError, InternalError}, r.Cause)
 }
 
 // ReasonOf returns a reason with the text, details and hint of err.

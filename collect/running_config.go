@@ -2,12 +2,32 @@ package collect
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // BrokerConfigs holds the configuration that each running broker reports, by broker ID.
 type BrokerConfigs map[int32]Fact[map[string]remote.BrokerConfig]
+
+// RunningConfigOf returns the configuration that a local or remote broker has reported.
+func (c *Cluster) RunningConfigOf(id int32) Fact[map[string]remote.BrokerConfig] {
+	if config, isQueried := c.RemoteConfigs[id]; isQueried {
+		return config
+	}
+	for _, node := range c.Nodes {
+		isQueried := node.RunningConfig.Known() || node.RunningConfig.Reason.Cause != NotCollected
+		if isQueried && node.Settings().NodeID == id {
+			return node.RunningConfig
+		}
+	}
+	for _, probe := range c.BrokerProbes {
+		if probe.NodeID == id && probe.Failure != nil {
+			return NotKnown[map[string]remote.BrokerConfig](*probe.Failure)
+		}
+	}
+	return NotKnown[map[string]remote.BrokerConfig](Reason{Message: fmt.Sprintf("broker %d was not queried", id)})
+}
 
 // remoteConfigsOf returns the configurations that the probed brokers have reported.
 func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {

@@ -20,6 +20,15 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	}
 	if cluster.metadata.Known() {
 		facts.Contacts, facts.AdvertisedHosts = c.contactNodes(cluster)
+		facts.RemoteConfigs = BrokerConfigs{}
+		for _, contact := range facts.Contacts {
+			if contact.config.Known() || contact.config.Reason.Cause != NotCollected {
+				facts.RemoteConfigs[contact.NodeID] = contact.config
+			}
+		}
+	}
+	if cluster.view != nil {
+		addDynamicConfigs(cluster.metadata.Value.Image, facts.RemoteConfigs)
 	}
 	cluster.addProgress(c.prober)
 	if len(cluster.disks) > 0 && !cluster.metadata.Known() {

@@ -45,7 +45,7 @@ func mustFollowCrashInStatus(t *testing.T, survivor, victim *node) {
 			return fmt.Errorf("%w: %v", err, got)
 		}
 		hasCounts := report.UnderReplicatedCount == 3 && report.OfflineCount == 0
-		if got.code != 1 || report.Verdict != "unhealthy" || !hasCounts || !slices.Equal(report.Problems, want) {
+		if got.code != 1 || report.Verdict != "degraded" || !hasCounts || !slices.Equal(report.Problems, want) {
 			return fmt.Errorf("got %v\nwant exit code 1 and the problems %q", got, want)
 		}
 		return nil

@@ -34,6 +34,8 @@ var advertisedAddressesCheck = &check.Check{
 	Needs:    collect.KindAdvertised,
 	Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | nodestate.Kinds,
 	Cluster:  checkAdvertisedAddresses,
+
+	IsBestEffort: true,
 }
 
 // isWrongAddress reports whether a failed connection shows a mistake in advertised.listeners, even

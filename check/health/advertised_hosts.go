@@ -29,6 +29,8 @@ var hostsResolveCheck = &check.Check{
 	Needs:    collect.KindAdvertisedHosts,
 	Optional: collect.KindAdvertised | collect.KindConfig,
 	Cluster:  checkHostsResolve,
+
+	IsBestEffort: true,
 }
 
 // isUnknownHost reports whether an advertised host name does not resolve, although the names of most

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -75,7 +76,7 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 		diagnosis := health.Diagnose(clusters)
 
 		clientsFail := o.hasReplicas && (o.isFenced || o.refuses || o.isFrozen)
-		if clientsFail && summary.Verdict == status.Healthy {
+		if clientsFail && summary.Verdict == verdict.Healthy {
 			t.Errorf("%+v: the verdict is healthy, although clients cannot use the leader", o)
 		}
 		if node.State == nodestate.Unreachable && !o.hasReplicas {
@@ -84,7 +85,7 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 		if diagnosis.Verdict != summary.Verdict {
 			t.Errorf("%+v: status has the verdict %s, but doctor has %s", o, summary.Verdict, diagnosis.Verdict)
 		}
-		if summary.Verdict == status.Healthy || len(diagnosis.Findings) == 0 {
+		if summary.Verdict == verdict.Healthy || len(diagnosis.Findings) == 0 {
 			continue
 		}
 

@@ -69,7 +69,8 @@ var brokersCheck = &check.Check{
 	Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
 	Optional: nodestate.Kinds | collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
 		collect.KindRecentChanges | collect.KindServerLogs | collect.KindDirectories | collect.KindReplicas |
-		collect.KindMetadataLog | collect.KindAdvertisedHosts | collect.KindStores,
+		collect.KindMetadataLog | collect.KindAdvertisedHosts | collect.KindStores |
+		collect.KindRemoteConfigs | collect.KindRunningConfig,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkBrokers,
 }
@@ -101,16 +102,43 @@ type brokerHealth struct {
 	throttled map[int32]bool
 }
 
-// newBrokerHealth finds the affected partitions.
-func newBrokerHealth(p *check.Pass, state *image.Image, source finding.Place) *brokerHealth {
-	model := impact.Cluster{State: state, Defaults: map[string]string{}}
-	if view := p.Cluster.BrokerView; view != nil {
-		maps.Copy(model.Defaults, view.TopicDefaults)
+// latestMetadata returns [check.Pass.ObservedMetadata], or the metadata of the second look if there was one.
+func latestMetadata(p *check.Pass) *image.Image {
+	metadata, _ := p.ObservedMetadata()
+	if metadata == nil || p.Cluster.SecondLook == nil {
+		return metadata
 	}
-	for _, n := range check.Configured(p.GivenNodes) {
-		model.Configure(n.Node)
-	}
+	return p.SettledMetadata(metadata)
+}
 
+// riskList is the type under which the result of partitionsAtRisk is cached.
+type riskList []impact.Partition
+
+// partitionsAtRisk returns the partitions in [latestMetadata] that are offline or at risk, the worst
+// first. That metadata must be known.
+func partitionsAtRisk(p *check.Pass) []impact.Partition {
+	return check.Cached(p, func() riskList {
+		model := impact.Cluster{State: latestMetadata(p), Defaults: map[string]string{}}
+
+		// The metadata log lacks the values in the brokers' files.
+		running := runningConfigs(p)
+		for _, id := range sliceutil.SortedKeys(running) {
+			if value := running[id].Value[impact.MinISR].File; value != nil {
+				model.Defaults[impact.MinISR] = *value
+			}
+		}
+		if view := p.Cluster.BrokerView; view != nil {
+			maps.Copy(model.Defaults, view.TopicDefaults)
+		}
+		for _, n := range check.Configured(p.GivenNodes) {
+			model.Configure(n.Node)
+		}
+		return affectedPartitions(model)
+	})
+}
+
+// newBrokerHealth finds the affected partitions. state must be [latestMetadata].
+func newBrokerHealth(p *check.Pass, state *image.Image, source finding.Place) *brokerHealth {
 	return &brokerHealth{
 		metadata:            state,
 		source:              source,
@@ -118,7 +146,7 @@ func newBrokerHealth(p *check.Pass, state *image.Image, source finding.Place) *b
 		view:                p.Cluster.BrokerView,
 		states:              nodeStates(p),
 		lacksLeader:         p.Cluster.LeaderQuery() == nil && hasLeaderlessQuery(p.Cluster),
-		affected:            affectedPartitions(model),
+		affected:            partitionsAtRisk(p),
 		listed:              map[metadata.TopicPartition]bool{},
 		unavailableReplicas: partitionsOnUnavailableBrokers(state),
 	}

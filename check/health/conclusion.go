@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -90,7 +91,7 @@ func (d *Diagnosis) BriefFindings() []finding.Finding {
 // DecisiveSkips returns the entries of NotChecked that change the verdict or the next step.
 func (d *Diagnosis) DecisiveSkips() []finding.Skipped {
 	// An unrelated warning must not hide why the cluster could not be queried.
-	if (d.Unqueried || d.lacksAccess) && !d.HasFault() {
+	if (d.Verdict == verdict.Unknown || d.lacksAccess) && !d.HasFault() {
 		return d.NotChecked
 	}
 	return sliceutil.Filter(d.NotChecked, func(skipped finding.Skipped) bool {

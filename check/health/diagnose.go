@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -33,18 +33,12 @@ type Diagnosis struct {
 	// healthy. It is zero if no metadata log was read. The caller adds the connection flags.
 	Timeline finding.Command `json:"timelineCommand,omitzero"`
 
-	// Unqueried is true if a cluster was given by a configuration, an address or a running host, and its
-	// quorum, brokers or current partitions could not be queried. The absence of findings then proves nothing.
-	Unqueried bool `json:"unqueried,omitempty"`
+	// The verdict is about the running cluster. If only files or pods were examined, it is empty, or
+	// unknown after a failed read.
+	verdict.Assessment
 
-	// Caveat is a lowercase clause that limits a report without problems. It may be empty.
-	Caveat string `json:"-"`
-
-	// IsAboutFiles is true if neither a running cluster nor a pod was examined.
-	IsAboutFiles bool `json:"-"`
-
-	// Verdict is empty if only files or pods were examined.
-	Verdict status.Verdict `json:"verdict,omitempty"`
+	// Scope is what the diagnosis is about.
+	Scope Scope `json:"-"`
 
 	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
 	// call [collect.Result.LookAgain], and then [Diagnose] again.
@@ -53,6 +47,16 @@ type Diagnosis struct {
 	hazardRules []string // the rules of the findings that predict irreversible harm
 	lacksAccess bool     // see isLimitedToPods
 }
+
+// Scope is the widest kind of subject that a [Diagnosis] has examined.
+type Scope int8
+
+// The scopes.
+const (
+	OfFiles Scope = iota
+	OfPods        // pods, their configurations and their logs, without a query of Kafka
+	OfRunningCluster
+)
 
 // Diagnose runs the checks of doctor on each cluster, and combines the results.
 func Diagnose(clusters []*collect.Cluster) *Diagnosis {
@@ -68,6 +72,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	var replacedPods []string
 	var guards []startGuard
 	var toStop []*check.Node
+	var conditions []verdict.Condition
 	for _, cluster := range clusters {
 		report := runChecks(cluster, clusters)
 		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
@@ -78,7 +83,6 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		}
 		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
 		table := nodestate.Of(cluster)
-		diagnosis.addNoContact(table.NoContact)
 		if len(table.Pods) > 0 {
 			var replaced []string
 			report.Findings, replaced = applyPodIntents(report.Findings, table)
@@ -89,6 +93,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 			referToHosts(report.Findings, cluster)
 		}
 		diagnosis.add(cluster, report)
+		conditions = append(conditions, report.Conditions...)
 
 		// Kubernetes chooses the order in which pods start.
 		if guard, found := guardStarts(cluster, report.UncomparedBrokers); found && len(pods) == 0 {
@@ -96,8 +101,9 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		}
 	}
 
-	update, isUpdating := rollingUpdateFinding(replacedPods, pods)
-	if isUpdating {
+	diagnosis.assess(clusters, conditions, len(pods) > 0)
+
+	if update, isUpdating := rollingUpdateFinding(replacedPods, pods); isUpdating {
 		diagnosis.Findings = append(diagnosis.Findings, update)
 	}
 
@@ -116,40 +122,63 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	quoteNodeActivity(diagnosis.Findings, clusters)
 
 	diagnosis.sortAndDeduplicate()
-	switch isAboutKafka := slices.ContainsFunc(clusters, needsQuery); {
-	case !isAboutKafka && len(pods) > 0:
-		diagnosis.Caveat = "Kafka itself was not queried"
-	case !isAboutKafka:
-		diagnosis.IsAboutFiles = true
-	case slices.ContainsFunc(diagnosis.Findings, provesUnhealthy):
-		diagnosis.Verdict = status.Unhealthy
-	case diagnosis.Unqueried || diagnosis.Problems() > 0 || isUpdating:
-		diagnosis.Verdict = status.Unknown
-	default:
-		diagnosis.Verdict = status.Healthy
-	}
 	diagnosis.Timeline = diagnosis.suggestTimeline(clusters)
 	return diagnosis
 }
 
+// assess sets the scope and the verdict. The findings must not be grouped yet, because a cause in a
+// configuration file would hide its effects on the cluster.
+func (d *Diagnosis) assess(clusters []*collect.Cluster, conditions []verdict.Condition, hasPods bool) {
+	otherFaults := OtherFaults(d.Report)
+	if slices.ContainsFunc(clusters, needsQuery) {
+		d.Scope = OfRunningCluster
+		required := append(slices.Clone(RunningConditions), verdict.NoOtherFault)
+		d.Assessment = verdict.Decide(required, append(conditions, otherFaults))
+		d.listGaps()
+		return
+	}
+
+	if hasPods {
+		d.Scope = OfPods
+	}
+	if otherFaults.Status() == verdict.Undecided {
+		d.Assessment = verdict.Decide([]verdict.Type{verdict.NoOtherFault}, []verdict.Condition{otherFaults})
+	}
+}
+
+// listGaps adds the causes of an unknown verdict to NotChecked, unless a finding or another check
+// has already explained them.
+func (d *Diagnosis) listGaps() {
+	if d.Verdict != verdict.Unknown || d.HasFault() {
+		return
+	}
+	for _, gap := range d.Reasons.Gaps {
+		hasSameReason := func(listed finding.Skipped) bool {
+			return listed.Because == gap.Because || listed.Because == oneLine(gap.Reason.String())
+		}
+		if !slices.ContainsFunc(d.NotChecked, hasSameReason) {
+			d.NotChecked = append(d.NotChecked, gap.Skipped)
+		}
+	}
+}
+
+func oneLine(message string) string { return strings.ReplaceAll(message, "\n", "; ") }
+
 // runChecks returns the report for cluster, which is one of clusters.
 func runChecks(cluster *collect.Cluster, clusters []*collect.Cluster) *check.Report {
-	diagnosed := *cluster
-	diagnosed.Premises.MayBeCopies = true
-	isDiagnosed := func(c *collect.Cluster) bool { return c == cluster }
-	diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, isDiagnosed)
-
-	report := check.Run(&diagnosed, Checks())
-	start.CompareLockedReplicas(&diagnosed, Checks(), report)
+	diagnosed := amongOthers(cluster, clusters)
+	report := check.Run(diagnosed, Checks())
+	start.CompareLockedReplicas(diagnosed, Checks(), report)
 	start.OmitAdviceForReplaced(report, NodeRunsTwice, quorum.TwoLeaders)
 	return report
 }
 
-// provesUnhealthy reports whether f is a problem of the cluster. An address that fails from here may
-// work for the clients.
-func provesUnhealthy(f finding.Finding) bool {
-	isOnlyFromHere := check.HasRule(f, advertisedAddress, advertisedHostUnknown) && len(f.Related) == 0
-	return f.Severity >= finding.Warning && !isOnlyFromHere
+// amongOthers returns a copy of cluster whose premises name the rest of clusters.
+func amongOthers(cluster *collect.Cluster, clusters []*collect.Cluster) *collect.Cluster {
+	diagnosed := *cluster
+	diagnosed.Premises.MayBeCopies = true
+	diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, func(c *collect.Cluster) bool { return c == cluster })
+	return &diagnosed
 }
 
 // sortAndDeduplicate orders Checked and NotChecked, and removes the areas that several
@@ -168,7 +197,6 @@ func (d *Diagnosis) sortAndDeduplicate() {
 // add merges the report about one cluster into d.
 func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
-	d.Unqueried = d.Unqueried || isUnqueried(cluster)
 	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, isLimitedToPods)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
 	for _, hazard := range report.Hazards {
@@ -189,18 +217,8 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 		notChecked = append(notChecked, skipped)
 	}
 	for _, skipped := range notChecked {
-		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
+		skipped.Because = oneLine(skipped.Because)
 		d.NotChecked = finding.AppendSkipped(d.NotChecked, skipped)
-	}
-}
-
-// addNoContact limits the verdict if no broker of a cluster has answered. noContact may be nil.
-func (d *Diagnosis) addNoContact(noContact *nodestate.NoContact) {
-	switch {
-	case noContact.PreventsVerdict():
-		d.Unqueried = true
-	case noContact != nil:
-		d.Caveat = nodestate.NoContactCaveat
 	}
 }
 
@@ -216,15 +234,4 @@ func needsQuery(cluster *collect.Cluster) bool {
 func isLimitedToPods(query *collect.QuorumQuery) bool {
 	cause := query.Status.Reason.Cause
 	return query.IsForwarded && (cause == collect.ClientSettings || cause == collect.LoginRefused)
-}
-
-// isUnqueried reports whether a cluster needs a query, but its quorum or some of its partitions could
-// not be checked on current data.
-func isUnqueried(cluster *collect.Cluster) bool {
-	leader := cluster.LeaderQuery()
-	if leader == nil {
-		return needsQuery(cluster)
-	}
-	lacksMetadata := leader.MetadataFailure != nil && !cluster.LiveMetadata.Known()
-	return lacksMetadata || len(cluster.BrokerView.Doubts()) > 0
 }

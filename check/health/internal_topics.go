@@ -26,8 +26,8 @@ var internalTopicsCheck = &check.Check{
 	Cluster:  checkInternalTopics,
 }
 
-// internalTopics are created when a client first uses their feature.
-var internalTopics = []struct {
+// internalTopic is a topic that Kafka creates when a client first uses its feature.
+type internalTopic struct {
 	name      string
 	factorKey string // the broker setting for the topic's replication factor
 	feature   string // what fails without the topic
@@ -36,14 +36,18 @@ var internalTopics = []struct {
 
 	// isOptional is true if many clusters never use the feature, and keep a default that is too high.
 	isOptional bool
-}{
-	{
-		name:      "__consumer_offsets",
-		factorKey: "offsets.topic.replication.factor",
-		feature:   "Consumer groups",
-		content:   "committed offsets",
-		rule:      validate.ConsumerGroupsCannotWork,
-	},
+}
+
+var offsetsTopic = internalTopic{
+	name:      "__consumer_offsets",
+	factorKey: "offsets.topic.replication.factor",
+	feature:   "Consumer groups",
+	content:   "committed offsets",
+	rule:      validate.ConsumerGroupsCannotWork,
+}
+
+var internalTopics = []internalTopic{
+	offsetsTopic,
 	{
 		name:      "__transaction_state",
 		factorKey: "transaction.state.log.replication.factor",
@@ -55,43 +59,44 @@ var internalTopics = []struct {
 	},
 }
 
-// checkInternalTopics reports an internal topic that does not exist yet and cannot be
-// created, because its replication factor exceeds the number of brokers.
 func checkInternalTopics(p *check.Pass) {
-	if hasTwoLeaders(p) {
-		return // each leader knows only some of the brokers
-	}
-
-	metadata, _ := p.ObservedMetadata()
-	if metadata == nil || len(metadata.Brokers) == 0 {
-		return
-	}
-	brokerCount := len(metadata.Brokers)
-	exceedsBrokers := func(s brokerSetting) bool { return s.value > int64(brokerCount) }
-
 	for _, topic := range internalTopics {
-		if !lacksTopic(p, topic.name) {
-			continue
+		if f := findUncreatableTopic(p, topic); f != nil {
+			p.Report(*f)
 		}
-		settings := settingsInFiles(p, topic.factorKey)
-		if !topic.isOptional {
-			settings = append(settings, reportedSettings(p, topic.factorKey)...)
-		}
-		factor, isTooHigh := sliceutil.Find(settings, exceedsBrokers)
-		if !isTooHigh {
-			continue
-		}
-
-		f := topic.rule.Finding(factor.place,
-			"%s is %d, but the cluster has only %s", topic.factorKey, factor.value, text.Count(brokerCount, "broker"))
-		f.Severity = finding.Error // unlike the linter, this check knows all brokers
-		f.Impact = finding.Degraded
-		f.Key = topic.factorKey
-		f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
-		f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
-			topic.factorKey, brokerCount).Does(finding.Restart())
-		p.Report(f)
 	}
+}
+
+// findUncreatableTopic returns a finding if an internal topic does not exist yet and cannot be
+// created, because its replication factor exceeds the number of brokers. Otherwise, it returns nil.
+func findUncreatableTopic(p *check.Pass, topic internalTopic) *finding.Finding {
+	if hasTwoLeaders(p) {
+		return nil // each leader knows only some of the brokers
+	}
+	metadata, _ := p.ObservedMetadata()
+	if !lacksTopic(p, topic.name) || len(metadata.Brokers) == 0 {
+		return nil
+	}
+
+	brokerCount := len(metadata.Brokers)
+	settings := settingsInFiles(p, topic.factorKey)
+	if !topic.isOptional {
+		settings = append(settings, reportedSettings(p, topic.factorKey)...)
+	}
+	factor, isTooHigh := sliceutil.Find(settings, func(s brokerSetting) bool { return s.value > int64(brokerCount) })
+	if !isTooHigh {
+		return nil
+	}
+
+	f := topic.rule.Finding(factor.place,
+		"%s is %d, but the cluster has only %s", topic.factorKey, factor.value, text.Count(brokerCount, "broker"))
+	f.Severity = finding.Error // unlike the linter, this check knows all brokers
+	f.Impact = finding.Degraded
+	f.Key = topic.factorKey
+	f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
+	f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
+		topic.factorKey, brokerCount).Does(finding.Restart())
+	return &f
 }
 
 // brokerSetting is the value of a numeric key on one broker.

@@ -59,7 +59,7 @@ var checks = check.List{
 // Checks returns the checks of what is wrong now. They follow the simulated start of the
 // nodes that are not ready, which often shows why.
 func Checks() check.Suite {
-	return check.Suite{Start: simulatedStart().Start, Health: slices.Clone(checks)}
+	return check.Suite{Start: simulatedStart().Start, Health: slices.Concat(checks, conditionChecks)}
 }
 
 // simulatedStart returns the part of [Checks] that predicts what the nodes do when they start.

@@ -27,14 +27,19 @@ var reportedSettingsCheck = &check.Check{
 	Cluster: checkReportedSettings,
 }
 
-// checkReportedSettings runs the linter on the settings of the brokers whose files were not passed.
-// Those brokers are running, so a finding counts only if the cluster shows its effect.
 func checkReportedSettings(p *check.Pass) {
 	listRequestPlugins(p)
+	for _, f := range findReportedFaults(p) {
+		p.Report(f)
+	}
+}
 
+// findReportedFaults runs the linter on the settings of the brokers whose files were not passed.
+// Those brokers are running, so a finding counts only if the cluster shows its effect.
+func findReportedFaults(p *check.Pass) []finding.Finding {
 	metadata, place := p.ObservedMetadata()
 	if metadata == nil {
-		return
+		return nil
 	}
 
 	var sources []validate.Source
@@ -49,7 +54,7 @@ func checkReportedSettings(p *check.Pass) {
 		}
 	}
 	if len(sources) == 0 {
-		return
+		return nil
 	}
 
 	report := validate.Check(sources, validate.Options{
@@ -68,7 +73,7 @@ func checkReportedSettings(p *check.Pass) {
 		})
 		return showsEffect(p, f, idByPath[f.File]) && !p.Predicts(&rule.Rule) && !isRegistered
 	})
-	for _, linted := range confirmed {
+	return sliceutil.Map(confirmed, func(linted finding.Finding) finding.Finding {
 		id := idByPath[linted.File]
 		rule, _ := validate.Lookup(linted.Rule)
 		f := rule.Finding(place, "broker %d: %s", id, linted.Message) // without the lines of the generated file
@@ -77,8 +82,8 @@ func checkReportedSettings(p *check.Pass) {
 		f.Key = linted.Key
 		f.Why = linted.Why
 		f.Fix = linted.Fix.Then(restartFix("broker", id))
-		p.Report(f)
-	}
+		return f
+	})
 }
 
 // showsEffect reports whether the cluster has the symptom that a finding of the linter about a broker predicts.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -21,7 +22,7 @@ import (
 var reportedLogDirsCheck = &check.Check{
 	Subject:  "the disks of the brokers",
 	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-	Optional: collect.KindStoredMetadata | collect.KindLeader,
+	Optional: nodestate.Kinds &^ collect.KindLiveMetadata,
 	Cluster:  checkReportedLogDirs,
 }
 
@@ -45,7 +46,9 @@ func (s brokerSkips) record(p *check.Pass, subject string) {
 	case slices.ContainsFunc(ids, func(id int32) bool { return s[id].Message != first.Message }):
 		reason.Message = "for example, " + first.Message
 	}
-	p.SkipUnknown(subject+" of "+text.Nodes("broker", ids), reason)
+	skipped := reason.Skipped(subject + " of " + text.Nodes("broker", ids))
+	skipped.IsFailure = slices.ContainsFunc(ids, func(id int32) bool { return s[id].IsFailure() })
+	p.SkipItem(skipped)
 }
 
 // placeOfProbe returns where a finding about a queried broker belongs: the broker's
@@ -87,6 +90,11 @@ func checkReportedLogDirs(p *check.Pass) {
 			case collect.IsNearlyFull(dir):
 				reportFullLogDir(p, probe, dir)
 			}
+		}
+	}
+	if noContact := nodeStates(p).NoContact; noContact != nil && noContact.IsExpected {
+		for id, failure := range unreached {
+			unreached[id] = &collect.Reason{Cause: collect.Unreachable, Message: failure.Message, Hint: failure.Hint}
 		}
 	}
 	unreached.record(p, "the disks, transactions and reassignments")

@@ -23,6 +23,8 @@ var servedCertificatesCheck = &check.Check{
 	Optional: collect.KindLiveMetadata | collect.KindRunningConfig | collect.KindStores |
 		collect.KindRemoteConfigs,
 	Cluster: checkServedCertificates,
+
+	IsBestEffort: true,
 }
 
 // checkServedCertificates checks the certificates that running listeners present to clients.

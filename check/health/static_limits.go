@@ -19,9 +19,16 @@ var staticLimitsCheck = &check.Check{
 	Cluster:  checkStaticLimits,
 }
 
-// checkStaticLimits reports the values in the brokers' files that checkLimits would report
-// as dynamic configs. It reports each key once.
 func checkStaticLimits(p *check.Pass) {
+	for _, f := range findStaticLimits(p) {
+		p.Report(f)
+	}
+}
+
+// findStaticLimits returns the values in the brokers' files that checkLimits would report
+// as dynamic configs. It has one finding for each key.
+func findStaticLimits(p *check.Pass) []finding.Finding {
+	var findings []finding.Finding
 	configs := runningConfigs(p)
 	_, clusterPlace := p.ObservedMetadata()
 
@@ -42,8 +49,9 @@ func checkStaticLimits(p *check.Pass) {
 			f.Key = key
 			f.Fix = finding.Fixf("Increase %s in the configuration files of the brokers, and restart them.", key).
 				Does(finding.Restart())
-			p.Report(*f)
+			findings = append(findings, *f)
 			reported[key] = true
 		}
 	}
+	return findings
 }

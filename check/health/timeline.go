@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -19,7 +19,7 @@ func (d *Diagnosis) suggestTimeline(clusters []*collect.Cluster) finding.Command
 			return f.Cluster == cluster.Name && isIncident(f)
 		})
 		command := timelineCommand(cluster)
-		if !command.IsZero() && (hasIncident || d.Verdict == status.Healthy) {
+		if !command.IsZero() && (hasIncident || d.Verdict == verdict.Healthy) {
 			return command
 		}
 	}

@@ -67,7 +67,6 @@ func (f facts) table() Table {
 	}
 	table.IsInTransition = slices.ContainsFunc(table.Nodes, f.isInTransition)
 	f.markUnusedBrokers(table.Nodes)
-	f.markLeaders(table.Nodes)
 	return table
 }
 
@@ -123,7 +122,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 		node.Pod = &f.NodePods[i]
 	}
 
-	contact := f.contact(id)
+	contact := f.Contact(id)
 
 	// A new leader does not list an observer until its first fetch, but current metadata proves
 	// that the observer has fetched.
@@ -265,14 +264,6 @@ func (f facts) hasJustStopped(id int32) bool {
 	return voter != nil && !voter.HasStopped()
 }
 
-// contact returns the result of contacting a node. It is the zero value if there was no attempt.
-func (f facts) contact(id int32) collect.Contact {
-	if contact, found := sliceutil.Find(f.Contacts, func(c *collect.Contact) bool { return c.NodeID == id }); found {
-		return *contact
-	}
-	return collect.Contact{}
-}
-
 func (f facts) isLocallyDown(id int32) bool {
 	isDown := func(n *collect.Node) bool { return n.Settings().NodeID == id && n.IsDown() }
 	return slices.ContainsFunc(f.localNodes(), isDown)
@@ -310,20 +301,5 @@ func (f facts) markUnusedBrokers(nodes []Node) {
 		if isFenced && isStopped(node) && !node.IsVoter && !f.metadata.Topics.HasReplicaOn(node.ID) {
 			nodes[i].IsNeeded = false
 		}
-	}
-}
-
-// markLeaders sets LeadsPartitions for the unreachable brokers.
-func (f facts) markLeaders(nodes []Node) {
-	if !slices.ContainsFunc(nodes, func(n Node) bool { return n.State == Unreachable }) {
-		return
-	}
-
-	isLeader := map[int32]bool{}
-	for _, partition := range f.metadata.Topics.All() {
-		isLeader[partition.Leader] = true
-	}
-	for i, node := range nodes {
-		nodes[i].LeadsPartitions = node.State == Unreachable && isLeader[node.ID]
 	}
 }

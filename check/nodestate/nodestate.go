@@ -39,7 +39,7 @@ const (
 	NotRecorded  State = "unknown"       // a controller in a stored log, which does not show whether it ran
 )
 
-// Faults are the states of a needed node that make a cluster unhealthy, the most serious first.
+// Faults are the states of a needed node that keep a cluster from being healthy, the most serious first.
 // [Unreachable] is not among them, because the cause may be on this machine.
 var Faults = []State{Down, CutOff, Stalled, Fenced, Starting, ShuttingDown, ReplacedDisk, Lagging}
 
@@ -104,9 +104,6 @@ type Node struct {
 	// IsNeeded is false if neither the quorum nor a partition depends on the node. That applies to
 	// an observer, and to a broker that was stopped after all of its replicas were moved.
 	IsNeeded bool `json:"-"`
-	// LeadsPartitions is true if clients must connect to the node. It is determined only in the
-	// state [Unreachable].
-	LeadsPartitions bool `json:"-"`
 }
 
 // IsBroker reports whether the node is a registered broker.
@@ -115,7 +112,7 @@ func (n Node) IsBroker() bool { return slices.Contains(n.Roles, BrokerRole) }
 // Has reports whether the node has a pod with an intended state.
 func (n Node) Has(intent podstatus.Intent) bool { return n.Pod != nil && n.Pod.Intent == intent }
 
-// HasProblem reports whether the node makes the cluster unhealthy.
+// HasProblem reports whether the node keeps the cluster from being healthy.
 func (n Node) HasProblem() bool { return n.IsNeeded && slices.Contains(Faults, n.State) }
 
 // Table has the state of each node.
@@ -146,12 +143,9 @@ type NoContact struct {
 	Error   string
 
 	// IsExpected is true if kraftctl has not reached the cluster in the way that clients do. The
-	// cluster can then be healthy, and the verdict must state [NoContactCaveat].
+	// cluster can then be healthy, and the verdict must say so.
 	IsExpected bool
 }
-
-// NoContactCaveat limits a good verdict if [NoContact.IsExpected] is true.
-const NoContactCaveat = "no broker could be checked at its advertised address"
 
 // PreventsVerdict reports whether the cluster must not be called healthy. n may be nil.
 func (n *NoContact) PreventsVerdict() bool { return n != nil && !n.IsExpected }

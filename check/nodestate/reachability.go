@@ -23,7 +23,7 @@ type route struct {
 
 // failedRoute returns an advertised address of a broker that fails, unlike those of its peers.
 func (f facts) failedRoute(id int32) (route, bool) {
-	contact := f.contact(id)
+	contact := f.Contact(id)
 	if contact.WasFenced {
 		return route{}, false // the broker may have finished starting since the attempt
 	}
@@ -55,7 +55,7 @@ func (f facts) failedRoute(id int32) (route, bool) {
 // address cannot lead to two brokers, wherever the client runs.
 func (f facts) rivalFor(host *collect.AdvertisedHost) *collect.AdvertisedHost {
 	// A listener on localhost is often meant only for the tools on each broker's own machine.
-	contact := f.contact(host.NodeID)
+	contact := f.Contact(host.NodeID)
 	isUsedFromHere := contact.IsForClients && contact.Address == host.Address()
 	isOneMachine := !slices.ContainsFunc(f.AdvertisedHosts, func(h *collect.AdvertisedHost) bool {
 		return !h.IsLoopback()
@@ -137,7 +137,7 @@ func (f facts) noContact(nodes []Node) *NoContact {
 		return nil
 	}
 	for _, node := range nodes {
-		contact := f.contact(node.ID)
+		contact := f.Contact(node.ID)
 		shouldAnswer := node.IsBroker() && !contact.WasFenced && (node.State == Up || node.State == Unfenced)
 		if shouldAnswer && contact.Failure != nil {
 			return &NoContact{
@@ -165,7 +165,7 @@ func (f facts) isAdvertised(loopback string) bool {
 	isSame := func(address string) bool { return normalize(address) == normalize(loopback) }
 	isSameEndpoint := func(endpoint image.Endpoint) bool { return isSame(endpoint.Address()) }
 	for id, broker := range f.metadata.Brokers {
-		if slices.ContainsFunc(broker.Endpoints, isSameEndpoint) || isSame(f.contact(id).Address) {
+		if slices.ContainsFunc(broker.Endpoints, isSameEndpoint) || isSame(f.Contact(id).Address) {
 			return true
 		}
 	}

@@ -3,7 +3,6 @@ package status
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check/nodestate"
 )
@@ -21,8 +20,8 @@ func Changes(before, after *Summary) []string {
 	// Without the metadata, a node that is not listed may still be registered.
 	if after.Partitions != nil {
 		changes = append(changes, nodeChanges(before, after)...)
-		if before.Partitions == nil || before.Conditions() != after.Conditions() {
-			changes = append(changes, "partitions: "+after.Conditions())
+		if before.Partitions == nil || before.Abnormal() != after.Abnormal() {
+			changes = append(changes, "partitions: "+after.Abnormal())
 		}
 	}
 
@@ -68,21 +67,4 @@ func (s *Summary) node(id int32) (nodestate.Node, bool) {
 		return nodestate.Node{}, false
 	}
 	return s.Nodes[index], true
-}
-
-// Conclusion returns the verdict and its reasons as one lowercase clause.
-func (s *Summary) Conclusion() string {
-	switch s.Verdict {
-	case Healthy:
-		if s.caveat != "" {
-			return "the cluster is healthy, but " + s.caveat
-		}
-		return "the cluster is healthy"
-	case NoStoredProblems:
-		return "the stored metadata shows no problems, but the present state is unknown"
-	case Unknown:
-		return "cannot tell whether the cluster is healthy: " + s.NotChecked[0].Because
-	default:
-		return "the cluster is unhealthy: " + strings.Join(s.Problems, "; ")
-	}
 }

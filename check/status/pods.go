@@ -3,7 +3,6 @@ package status
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
@@ -14,33 +13,14 @@ type Pod struct {
 	Reason string          `json:"reason,omitempty"` // such as OOMKilled
 }
 
-// Condition is the stable JSON form of a [podstatus.Condition].
-type Condition struct {
+// ResourceCondition is the stable JSON form of a [podstatus.Condition].
+type ResourceCondition struct {
 	Kind    string `json:"kind"`
 	Name    string `json:"name"`
 	Type    string `json:"type"`
 	Reason  string `json:"reason,omitempty"`
 	Message string `json:"message,omitempty"`
 	IsStale bool   `json:"isStale,omitempty"`
-}
-
-// addNodePods adds the pods that are not ready. Kafka can look healthy without them, for example
-// if their nodes have never registered. Clients may also reach only the pods that are ready.
-func (s *Summary) addNodePods(pods []podstatus.NodePod) {
-	var unready []string
-	for _, pod := range pods {
-		if pod.State != podstatus.Ready && pod.Intent != podstatus.Removed {
-			unready = append(unready, pod.Name)
-		}
-		s.addIntent(pod.Name, pod.State, pod.Intent)
-	}
-
-	switch {
-	case len(unready) == 1:
-		s.podProblems = []string{"pod " + unready[0] + " is not ready"}
-	case len(unready) > 1:
-		s.podProblems = []string{"pods " + text.JoinFirstTen(unready) + " are not ready"}
-	}
 }
 
 // addIntent adds a note if a pod is meant not to be ready.
@@ -63,8 +43,8 @@ func (s *Summary) AddPods(pods []podstatus.Status) {
 			continue
 		}
 		for _, condition := range pod.Strimzi.Conditions {
-			if !slices.Contains(s.ResourceConditions, Condition(condition)) {
-				s.ResourceConditions = append(s.ResourceConditions, Condition(condition))
+			if !slices.Contains(s.ResourceConditions, ResourceCondition(condition)) {
+				s.ResourceConditions = append(s.ResourceConditions, ResourceCondition(condition))
 			}
 		}
 	}

@@ -1,41 +1,23 @@
-// Package status summarizes the state of a cluster, and decides whether the cluster is healthy.
+// Package status summarizes the state of a cluster for the command of the same name.
 //
-// It has no checks and no rules, and does not look for causes; that is the job of package health.
-// [Summarize] is a pure function of the facts that [collect.Needs.OnlyState] selects.
+// The verdict comes from the checks of package health, which also looks for causes. [Summarize] is
+// a pure function of the facts that [collect.Needs.OnlyState] selects.
 package status
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/nodestate"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-)
-
-// Verdict is the overall result of a [Summary].
-type Verdict string
-
-// The verdicts.
-const (
-	// Healthy means that the quorum and all partitions were checked on current data, and that
-	// neither shows a problem.
-	Healthy Verdict = "healthy"
-	// Unhealthy means that there is at least one problem, even if other facts are unknown.
-	Unhealthy Verdict = "unhealthy"
-	// Unknown means that no problem was seen, but a fact is missing.
-	Unknown Verdict = "unknown"
-	// NoStoredProblems means that only files were read, and that they show no problem. Files do
-	// not show which controllers are running, or what has happened since the last record.
-	NoStoredProblems Verdict = "no-stored-problems"
 )
 
 // NoLeader is the value of [Summary.LeaderID] if no active controller is known.
@@ -43,8 +25,8 @@ const NoLeader = -1
 
 // Summary is the state of one cluster. Its JSON form is stable.
 type Summary struct {
-	Version    int               `json:"version"`
-	Verdict    Verdict           `json:"verdict"`
+	Version int `json:"version"`
+	verdict.Assessment
 	Problems   []string          `json:"problems"` // lowercase clauses, the most serious first
 	NotChecked []finding.Skipped `json:"notChecked"`
 
@@ -72,8 +54,8 @@ type Summary struct {
 	*Partitions
 
 	// Pods and ResourceConditions are set only if a cluster on Kubernetes could not be queried.
-	Pods               []Pod       `json:"pods,omitempty"`
-	ResourceConditions []Condition `json:"conditions,omitempty"`
+	Pods               []Pod               `json:"pods,omitempty"`
+	ResourceConditions []ResourceCondition `json:"resourceConditions,omitempty"`
 
 	// NeedsSecondLook is true if the state of a broker may be changing. The caller can call
 	// [collect.Result.LookAgain], and then [Summarize] again.
@@ -82,9 +64,6 @@ type Summary struct {
 	// NeedsOtherSettings is true if kraftctl cannot connect with the settings that it has, so that
 	// waiting will not help.
 	NeedsOtherSettings bool `json:"-"`
-
-	podProblems []string
-	caveat      string // a lowercase clause that limits the verdict [Healthy]
 }
 
 // Partitions counts the topics and partitions in the cluster metadata.
@@ -97,25 +76,15 @@ type Partitions struct {
 // Summarize returns the state of the cluster that the clusters of a [collect.Result] describe.
 // There can be several of them, because an address that does not answer cannot be attributed.
 //
-// The verdict is [Healthy] only if every input was usable, and every query was answered.
+// The verdict is healthy only if every input was usable, and every query was answered.
 func Summarize(clusters []*collect.Cluster) *Summary {
-	s := &Summary{
-		Version:     1,
-		Problems:    []string{},
-		NotChecked:  []finding.Skipped{},
-		LeaderID:    NoLeader,
-		LeaderEpoch: -1,
-		Nodes:       []nodestate.Node{},
-	}
-
-	hasConflicts := s.addConflicts(clusters)
-	if ids := clusterIDs(clusters); len(ids) > 1 && !hasConflicts {
-		s.addUnknown("the state of the cluster", collect.Reason{
+	s := &Summary{Version: 1, LeaderID: NoLeader, LeaderEpoch: -1, Nodes: []nodestate.Node{}}
+	if ids := clusterIDs(clusters); len(ids) > 1 && !slices.ContainsFunc(clusters, hasConflicts) {
+		s.decide(health.RunningConditions, doubt("the state of the cluster", collect.Reason{
 			Cause:   collect.ClientSettings,
 			Message: "the arguments belong to different clusters (" + text.And(ids) + ")",
 			Hint:    "pass the address or the files of only one cluster",
-		})
-		s.Verdict = Unknown
+		}))
 		return s
 	}
 
@@ -132,35 +101,66 @@ func Summarize(clusters []*collect.Cluster) *Summary {
 	case hasStored:
 		s.addStored(stored)
 	}
+
+	unusable := unusableInputs(clusters, hasLeader || hasStored)
+	switch {
+	case slices.ContainsFunc(clusters, func(c *collect.Cluster) bool { return len(c.Quorums) > 0 }):
+		s.decide(health.RunningConditions, append(unusable, health.Conditions(clusters)...)...)
+	case hasStored:
+		s.decide(health.StoredConditions, append(unusable, health.Conditions([]*collect.Cluster{stored})...)...)
+		if s.Verdict == verdict.Healthy {
+			s.Verdict = verdict.NoStoredProblems
+		}
+	case len(unusable) > 0:
+		s.decide(health.RunningConditions, unusable...)
+	default:
+		s.decide(health.RunningConditions, doubt("the state of the cluster",
+			collect.Reason{Message: "the arguments have neither a running cluster nor a metadata log"}))
+	}
+	return s
+}
+
+// decide sets the verdict and its reasons.
+func (s *Summary) decide(required []verdict.Type, observed ...verdict.Condition) {
+	s.Assessment = verdict.Decide(required, observed)
+	s.Problems = append([]string{}, s.Reasons.Problems...)
+	s.Evidence = s.Reasons.Evidence
+	s.NotChecked = []finding.Skipped{}
+	for _, gap := range s.Reasons.Gaps {
+		s.NotChecked = append(s.NotChecked, gap.Skipped)
+		s.NeedsOtherSettings = s.NeedsOtherSettings || gap.Reason.Cause == collect.ClientSettings
+	}
+}
+
+// doubt returns the evidence that an argument may have newer or other metadata than was assessed.
+func doubt(what string, reason collect.Reason) verdict.Condition {
+	return verdict.Condition{Type: verdict.MetadataCurrent, Gaps: []verdict.Gap{verdict.GapFor(what, reason)}}
+}
+
+// unusableInputs returns a doubt for each argument that could not be read. hasState is true if some
+// argument has provided the state of the cluster.
+func unusableInputs(clusters []*collect.Cluster, hasState bool) []verdict.Condition {
+	var doubts []verdict.Condition
 	for _, cluster := range clusters {
-		s.addFailures(cluster, hasLeader)
+		for _, input := range cluster.UnusableInputs {
+			doubts = append(doubts, doubt(input.Name, input.Reason))
+		}
 
 		// A disk without records takes nothing away from the state that another input has provided.
 		fact := cluster.StoredMetadata
-		isIrrelevant := fact.Reason.Cause == collect.NotAvailable && (hasLeader || hasStored)
+		isIrrelevant := fact.Reason.Cause == collect.NotAvailable && hasState
 		if !fact.Known() && fact.Reason.Cause != collect.NotCollected && !isIrrelevant {
-			s.addUnknown("the stored metadata", fact.Reason)
+			doubts = append(doubts, doubt("the stored metadata", fact.Reason))
 		}
 	}
-	if !hasLeader && !hasStored && len(s.Problems)+len(s.NotChecked) == 0 {
-		s.addUnknown("the state of the cluster",
-			collect.Reason{Message: "the arguments have neither a running cluster nor a metadata log"})
-	}
-	s.Problems = append(s.Problems, nodeProblems(s.Nodes)...)
-	s.Problems = append(s.Problems, s.podProblems...)
-	s.Problems = append(s.Problems, partitionProblems(s.Partitions)...)
+	return doubts
+}
 
-	switch {
-	case len(s.Problems) > 0:
-		s.Verdict = Unhealthy
-	case len(s.NotChecked) > 0:
-		s.Verdict = Unknown
-	case hasLeader:
-		s.Verdict = Healthy
-	default:
-		s.Verdict = NoStoredProblems
-	}
-	return s
+// hasConflicts reports whether the addresses of a cluster lead to different quorums. The overview then
+// describes only one of them.
+func hasConflicts(cluster *collect.Cluster) bool {
+	query := cluster.LeaderQuery()
+	return query != nil && len(quorum.Conflicts(query.Status.Value, query.Probes, finding.Place{})) > 0
 }
 
 // clusterIDs returns the distinct IDs that the leaders and the stored logs have, in sorted order.
@@ -197,27 +197,19 @@ func newestStored(clusters []*collect.Cluster) (stored *collect.Cluster, found b
 
 // addRunning adds what the active controller of cluster has reported.
 func (s *Summary) addRunning(cluster *collect.Cluster) {
-	query := cluster.LeaderQuery()
-	leader := query.Status.Value
+	leader := cluster.LeaderQuery().Status.Value
 	s.Time = cluster.Time.UTC().Truncate(time.Millisecond)
 	s.ClusterID = leader.ClusterID
 	s.LeaderID = leader.LeaderID
 	s.LeaderEpoch = leader.LeaderEpoch
 
-	const what = "the brokers and partitions"
-	switch {
-	case !cluster.LiveMetadata.Known():
-		notFetched := &collect.Reason{Message: "the cluster metadata was not fetched"}
-		s.addUnknown(what, *cmp.Or(query.MetadataFailure, notFetched))
-	case cluster.LiveMetadata.Value.Provenance.Offset < 0:
-		s.addUnknown(what, collect.Reason{Message: "the active controller has not committed any records yet"})
-	default:
-		s.addMetadata(cluster.LiveMetadata.Value.Image)
+	if live := cluster.LiveMetadata; live.Known() && live.Value.Provenance.Offset >= 0 {
+		s.addMetadata(live.Value.Image)
 	}
 	s.addNodes(nodestate.Of(cluster))
 }
 
-// addBrokerView adds what a broker has reported, and the reasons to doubt it.
+// addBrokerView adds what a broker has reported.
 func (s *Summary) addBrokerView(cluster *collect.Cluster) {
 	view := cluster.BrokerView
 	metadata := cluster.LiveMetadata.Value.Image
@@ -231,16 +223,6 @@ func (s *Summary) addBrokerView(cluster *collect.Cluster) {
 		s.LeaderEpoch = query.Status.Value.LeaderEpoch
 	}
 	s.addNodes(nodestate.Of(cluster))
-
-	for _, gap := range view.Doubts() {
-		s.addUnknown(gap.What, gap.Reason)
-	}
-	if view.ReassignmentsFailure != nil && s.UnderReplicated > 0 {
-		s.NotChecked = append(s.NotChecked, finding.Skipped{
-			What:    "whether the under-replicated partitions are being reassigned",
-			Because: view.ReassignmentsFailure.Message,
-		})
-	}
 }
 
 // addStored adds the state at the end of a stored log.
@@ -274,78 +256,13 @@ func (s *Summary) addMetadata(metadata *image.Image) {
 	}
 	s.Partitions = counts
 	s.MetadataVersion = metadata.MetadataVersionName()
-
-	// Of all extensions, only these can hide a change to a broker or partition.
-	if skipped := metadata.Extensions.Only(metalog.UnknownVersion); len(skipped) > 0 {
-		s.addUnknown("some metadata changes", collect.Reason{Message: distribution.SkipNote(skipped)})
-	}
 }
 
-// addFailures adds the inputs of cluster that could not be used, and its unanswered queries.
-// hasLeader is true if an active controller has answered any query.
-func (s *Summary) addFailures(cluster *collect.Cluster, hasLeader bool) {
-	for _, input := range cluster.UnusableInputs {
-		s.addUnknown(input.Name, input.Reason)
-	}
-
-	const noLeaderProblem = "no active controller responded"
-	for _, query := range cluster.Quorums {
-		reason := query.Status.Reason
-		switch {
-		case query.Progress.IsRefuted():
-			if !slices.Contains(s.Problems, query.Progress.Reason) {
-				s.Problems = append(s.Problems, query.Progress.Reason)
-			}
-		case query.Progress.State == quorum.Unproved:
-			s.addUnknown("whether the quorum commits records", collect.Reason{Message: query.Progress.Reason})
-		case query.Status.Known():
-		case reason.Cause == collect.NoLeader && !hasLeader:
-			s.Problems = []string{noLeaderProblem}
-			s.Evidence = append(s.Evidence, reason.Details...)
-			if len(reason.Details) == 0 {
-				s.Evidence = append(s.Evidence, reason.Message)
-			}
-		case query.Address != "" && cluster.BrokerView != nil:
-			s.addUnknown("the controller quorum", reason)
-		case query.Address != "":
-			s.addUnknown(query.Address, reason)
-		default:
-			s.addUnknown("the controllers in "+text.And(query.ConfigFiles), reason)
-		}
-	}
-}
-
-func (s *Summary) addUnknown(what string, reason collect.Reason) {
-	skipped := finding.Skipped{What: what, Because: reason.Message}
-	if len(reason.Details) > 0 {
-		skipped.Because += " (" + reason.Details[0] + ")"
-	}
-	if reason.Hint != "" {
-		skipped.Fix = finding.Advice(text.Sentence(reason.Hint))
-	}
-	s.NotChecked = append(s.NotChecked, skipped)
-	if reason.Cause == collect.ClientSettings {
-		s.NeedsOtherSettings = true
-	}
-}
-
-// partitionProblems describes the offline and the under-replicated partitions. c may be nil.
-func partitionProblems(c *Partitions) []string {
-	var problems []string
-	if c != nil && c.Offline > 0 {
-		problems = append(problems, text.CountWithVerb("partition", c.Offline)+" offline")
-	}
-	if c != nil && c.UnderReplicated > 0 {
-		problems = append(problems, text.CountWithVerb("partition", c.UnderReplicated)+" under-replicated")
-	}
-	return problems
-}
-
-// Conditions formats the counts of the abnormal conditions, as in "0 offline, 6 under-replicated".
-func (c *Partitions) Conditions() string {
-	conditions := fmt.Sprintf("%d offline, %d under-replicated", c.Offline, c.UnderReplicated)
+// Abnormal formats the counts of the abnormal partitions, as in "0 offline, 6 under-replicated".
+func (c *Partitions) Abnormal() string {
+	counts := fmt.Sprintf("%d offline, %d under-replicated", c.Offline, c.UnderReplicated)
 	if c.Reassigning > 0 {
-		conditions += fmt.Sprintf(", %d reassigning", c.Reassigning)
+		counts += fmt.Sprintf(", %d reassigning", c.Reassigning)
 	}
-	return conditions
+	return counts
 }

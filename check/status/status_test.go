@@ -2,13 +2,16 @@ package status_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // longAgo is an age in milliseconds at which a replica no longer counts as running.
@@ -35,9 +38,44 @@ func summarize(change func(facts)) *status.Summary {
 	state.Brokers[4] = &image.Broker{ID: 4}
 	cluster := &collect.Cluster{LiveMetadata: collect.Observe(&collect.Metadata{Image: state})}
 	cluster.Quorums = []*collect.QuorumQuery{{Address: "kafka://a:9093", Status: collect.Observe(leader)}}
+	cluster.Quorums[0].Progress.State = quorum.Advancing
+	cluster.Contacts = []*collect.Contact{{NodeID: 3, Address: "c:9092"}, {NodeID: 4, Address: "d:9092"}}
+	cluster.RemoteConfigs = collect.BrokerConfigs{3: fileSettings(), 4: fileSettings()}
 
 	change(facts{Cluster: cluster, leader: leader, state: state})
 	return status.Summarize([]*collect.Cluster{cluster})
+}
+
+// fileSettings returns what a broker reports whose file has the given keys and values.
+func fileSettings(keysAndValues ...string) collect.Fact[map[string]remote.BrokerConfig] {
+	settings := map[string]remote.BrokerConfig{}
+	for pair := range slices.Chunk(keysAndValues, 2) {
+		settings[pair[0]] = remote.BrokerConfig{Value: &pair[1], File: &pair[1]}
+	}
+	return collect.Observe(settings)
+}
+
+func withSetting(key, value string) func(facts) {
+	return func(f facts) { f.RemoteConfigs[3] = fileSettings(key, value) }
+}
+
+func failSettings(cause collect.Cause) func(facts) {
+	return func(f facts) {
+		f.RemoteConfigs[4] = collect.NotKnown[map[string]remote.BrokerConfig](collect.Reason{Cause: cause})
+	}
+}
+
+func stopBroker(f facts) {
+	f.leader.Observers[0].FetchedAgo = longAgo
+	f.Contacts[1].Failure = &collect.Reason{Cause: collect.NoAnswer}
+}
+
+func all(changes ...func(facts)) func(facts) {
+	return func(f facts) {
+		for _, change := range changes {
+			change(f)
+		}
+	}
 }
 
 func unchanged(facts) {}
@@ -49,6 +87,7 @@ func forgetMetadata(f facts) { f.LiveMetadata = collect.Fact[*collect.Metadata]{
 func failQuery(cause collect.Cause) func(facts) {
 	return func(f facts) {
 		forgetMetadata(f)
+		f.Quorums[0].Progress = quorum.Progress{}
 		f.Quorums[0].Status = collect.NotKnown[*quorum.Status](collect.Reason{Cause: cause, Message: "failed"})
 	}
 }
@@ -65,22 +104,22 @@ func TestSummarize(t *testing.T) {
 	tests := []struct {
 		name    string
 		change  func(facts)
-		want    status.Verdict
+		want    verdict.Verdict
 		problem string
 	}{
-		{"healthy", unchanged, status.Healthy, ""},
-		{"stopped voter", stopVoter, status.Unhealthy, "node 2 is down"},
-		{"no leader", failQuery(collect.NoLeader), status.Unhealthy, "no active controller responded"},
-		{"idle quorum", withProgress(quorum.Idle), status.Healthy, ""},
-		{"unproved progress", withProgress(quorum.Unproved), status.Unknown, ""},
-		{"stalled quorum", withProgress(quorum.Stalled), status.Unhealthy, "no commits"},
+		{"healthy", unchanged, verdict.Healthy, ""},
+		{"stopped voter", stopVoter, verdict.Degraded, "node 2 is down"},
+		{"no leader", failQuery(collect.NoLeader), verdict.Unhealthy, "no active controller responded"},
+		{"idle quorum", withProgress(quorum.Idle), verdict.Healthy, ""},
+		{"unproved progress", withProgress(quorum.Unproved), verdict.Unknown, ""},
+		{"stalled quorum", withProgress(quorum.Stalled), verdict.Unhealthy, "no commits"},
 		{
 			"voter that has just stopped", func(f facts) { f.Quorums[0].Progress.SilentVoters = []int32{2} },
-			status.Unhealthy, "node 2 is down",
+			verdict.Degraded, "node 2 is down",
 		},
 		{
 			"lagging voter", func(f facts) { f.leader.Voters[1].CaughtUpAgo = longAgo },
-			status.Unhealthy, "node 2 is lagging",
+			verdict.Degraded, "node 2 is lagging",
 		},
 		{
 			"voter with a new disk",
@@ -88,7 +127,7 @@ func TestSummarize(t *testing.T) {
 				stopVoter(f)
 				f.leader.Observers = append(f.leader.Observers, quorum.Replica{ID: 2})
 			},
-			status.Unhealthy, "node 2 is down",
+			verdict.Degraded, "node 2 is down",
 		},
 		{
 			"broker with a new disk",
@@ -96,7 +135,7 @@ func TestSummarize(t *testing.T) {
 				oldDisk := quorum.Replica{ID: 4, FetchedAgo: longAgo}
 				f.leader.Observers = []quorum.Replica{oldDisk, {ID: 4}, oldDisk}
 			},
-			status.Healthy, "",
+			verdict.Healthy, "",
 		},
 		{
 			"removed node that the leader still lists",
@@ -104,49 +143,80 @@ func TestSummarize(t *testing.T) {
 				f.state.Controllers[9] = &image.Controller{ID: 9}
 				f.leader.Observers = append(f.leader.Observers, quorum.Replica{ID: 9, FetchedAgo: longAgo})
 			},
-			status.Healthy, "",
+			verdict.Healthy, "",
 		},
-		{"broker without contact", func(f facts) { f.leader.Observers[0].ID = 5 }, status.Unhealthy, "node 4 is down"},
-		{"new leader without observers", func(f facts) { f.leader.Observers = nil }, status.Healthy, ""},
-		{"fenced", func(f facts) { f.state.Brokers[3].Fenced = true }, status.Unhealthy, "node 3 is fenced"},
+		{"stopped broker", stopBroker, verdict.Degraded, "node 4 is down"},
+		{"new leader without observers", func(f facts) { f.leader.Observers = nil }, verdict.Healthy, ""},
+		{"fenced", func(f facts) { f.state.Brokers[3].Fenced = true }, verdict.Degraded, "node 3 is fenced"},
 		{
-			"newly registered", func(f facts) { f.state.Brokers[3] = &image.Broker{ID: 3, Fenced: true, IsNew: true} },
-			status.Unhealthy, "node 3 is starting",
+			"newly registered",
+			func(f facts) {
+				f.state.Brokers[3] = &image.Broker{ID: 3, Fenced: true, IsNew: true}
+				f.Contacts = f.Contacts[1:]
+			},
+			verdict.Degraded, "node 3 is starting",
 		},
 		{
 			"controlled shutdown", func(f facts) { f.state.Brokers[4].InControlledShutdown = true },
-			status.Unhealthy, "node 4 is shutting down",
+			verdict.Degraded, "node 4 is shutting down",
 		},
 		{
 			"offline partition", withPartition(image.Partition{Leader: -1, Replicas: []int32{3}, ISR: []int32{3}}),
-			status.Unhealthy, "1 partition is offline",
+			verdict.Unhealthy, "1 partition is offline",
 		},
 		{
 			"small ISR", withPartition(image.Partition{Leader: 3, Replicas: []int32{3, 4}, ISR: []int32{3}}),
-			status.Unhealthy, "1 partition is under-replicated",
+			verdict.Degraded, "1 partition is under-replicated",
 		},
 		{
 			"reassignment",
 			withPartition(image.Partition{Leader: 3, Replicas: []int32{3, 4}, ISR: []int32{3}, Adding: []int32{4}}),
-			status.Healthy, "",
+			verdict.Healthy, "",
 		},
 		{
-			"a problem outweighs an unknown fact",
-			func(f facts) {
-				stopVoter(f)
-				forgetMetadata(f)
-			},
-			status.Unhealthy, "node 2 is down",
+			"small ISR with a minimum in a file",
+			all(withPartition(image.Partition{Leader: 3, Replicas: []int32{3, 4}, ISR: []int32{3}}),
+				withSetting("min.insync.replicas", "2")),
+			verdict.Unhealthy, "1 partition is below min.insync.replicas; 1 partition is under-replicated",
 		},
+		{
+			"leader that has just crashed",
+			all(stopBroker, withPartition(image.Partition{Leader: 4, Replicas: []int32{4}, ISR: []int32{4}})),
+			verdict.Unhealthy, "1 partition is led by a broker that is down; node 4 is down",
+		},
+		{
+			"stalled broker", func(f facts) { f.Contacts[1].Progress = collect.NotApplying },
+			verdict.Unhealthy, "node 4 is stalled (not applying metadata)",
+		},
+		{
+			"no offsets topic", withSetting("offsets.topic.replication.factor", "3"), verdict.Unhealthy,
+			"consumer groups cannot work, because offsets.topic.replication.factor is 3, but the cluster has only " +
+				"2 brokers",
+		},
+		{
+			"no record fits", withSetting("message.max.bytes", "10"),
+			verdict.Unhealthy, "message.max.bytes is 10 for broker 3, which is too low",
+		},
+		{"few records fit", withSetting("message.max.bytes", "500"), verdict.Healthy, ""},
+		{"unused transactions", withSetting("transaction.state.log.replication.factor", "3"), verdict.Healthy, ""},
+		{"denied settings", failSettings(collect.ClientSettings), verdict.Healthy, ""},
 
-		{"unknown metadata", forgetMetadata, status.Unknown, ""},
-		{"empty metadata", func(f facts) { f.state.Provenance.Offset = -1 }, status.Unknown, ""},
-		{"refused login", failQuery(collect.LoginRefused), status.Unknown, ""},
-		{"timeout", failQuery(collect.TimedOut), status.Unknown, ""},
-		{"no query", func(f facts) { f.Quorums = nil }, status.Unknown, ""},
+		{"degraded requires proof", all(stopVoter, forgetMetadata), verdict.Unknown, "node 2 is down"},
+		{"late settings", failSettings(collect.TimedOut), verdict.Unknown, ""},
+		{"settings that were not requested", func(f facts) { f.RemoteConfigs = nil }, verdict.Unknown, ""},
+		{"unwatched quorum", withProgress(""), verdict.Unknown, ""},
+		{
+			"late broker", func(f facts) { f.Contacts[1].Failure = &collect.Reason{Cause: collect.TimedOut} },
+			verdict.Unknown, "",
+		},
+		{"unknown metadata", forgetMetadata, verdict.Unknown, ""},
+		{"empty metadata", func(f facts) { f.state.Provenance.Offset = -1 }, verdict.Unknown, ""},
+		{"refused login", failQuery(collect.LoginRefused), verdict.Unknown, ""},
+		{"timeout", failQuery(collect.TimedOut), verdict.Unknown, ""},
+		{"no query", func(f facts) { f.Quorums = nil }, verdict.Unknown, ""},
 		{
 			"unusable input", func(f facts) { f.UnusableInputs = []collect.UnusableInput{{Name: "ssh://b/data"}} },
-			status.Unknown, "",
+			verdict.Unknown, "",
 		},
 		{
 			"only files",
@@ -155,17 +225,14 @@ func TestSummarize(t *testing.T) {
 				f.Quorums = nil
 				forgetMetadata(f)
 			},
-			status.NoStoredProblems, "",
+			verdict.NoStoredProblems, "",
 		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			var wantProblems []string
-			if tt.problem != "" {
-				wantProblems = []string{tt.problem}
-			}
-			if got := summarize(tt.change); got.Verdict != tt.want || !slices.Equal(got.Problems, wantProblems) {
-				t.Errorf("got %s with problems %q, want %s with %q", got.Verdict, got.Problems, tt.want, wantProblems)
+			got := summarize(tt.change)
+			if got.Verdict != tt.want || strings.Join(got.Problems, "; ") != tt.problem {
+				t.Errorf("got %s with problems %q, want %s with %q", got.Verdict, got.Problems, tt.want, tt.problem)
 			}
 		})
 	}
@@ -180,7 +247,7 @@ func TestChanges(t *testing.T) {
 		{"only the lag", unchanged, func(f facts) { f.leader.Voters[1].Lag = 5 }, nil},
 		{
 			"crash", unchanged, stopVoter,
-			[]string{"node 2 is down (was up)", "the cluster is unhealthy: node 2 is down"},
+			[]string{"node 2 is down (was up)", "the cluster is degraded: node 2 is down"},
 		},
 		{
 			"election", unchanged, func(f facts) { f.leader.LeaderEpoch = 8 },

@@ -195,6 +195,10 @@ type Skipped struct {
 	// IsInput is true if the item is an argument of the command that could not be read.
 	IsInput bool `json:"-"`
 
+	// IsFailure is true if a request or a read has failed, for example by a timeout. The item may
+	// hide any fault, and another attempt may succeed. It is false if access was denied.
+	IsFailure bool `json:"-"`
+
 	// NeedsMoreTime is true if the remedy is a longer --timeout.
 	NeedsMoreTime bool `json:"-"`
 
@@ -213,6 +217,7 @@ func (s *Skipped) Absorb(other Skipped) {
 		}
 	}
 	s.IsInput = s.IsInput || other.IsInput
+	s.IsFailure = s.IsFailure || other.IsFailure
 	s.NeedsMoreTime = s.NeedsMoreTime || other.NeedsMoreTime
 }
 

@@ -6,11 +6,19 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
+
+// recoveredConditions omits the conditions about redundancy and min.insync.replicas, because a lost
+// node may not have been replaced yet. For the other nodes, [verifier.findProblems] covers them.
+var recoveredConditions = []verdict.Type{
+	verdict.QuorumAdvances, verdict.MetadataCurrent, verdict.BrokersServe, verdict.PartitionsOnline,
+	verdict.SettingsAllowClients, verdict.NoOtherFault,
+}
 
 // healthChecks returns the checks of doctor, except the linter's. A recovery does not change the
 // configuration files.
@@ -101,14 +109,19 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 		return CheckPending.resultf("%s", others[0].Message)
 	}
 
-	if !slices.Contains(v.Health.Checked, check.AreaPartitions) {
-		return CheckPending.resultf("the partitions were NOT checked")
+	// The errors that remain are excused, or are listed as remaining work.
+	finished := health.OtherFaults(finding.Report{NotChecked: v.Health.NotChecked})
+	assessment := verdict.Decide(recoveredConditions, append(slices.Clone(v.Health.Conditions), finished))
+	if assessment.Verdict != verdict.Healthy {
+		return CheckPending.resultf("%s", assessment.Conclusion())
 	}
+
+	// Even a denied request must not hide this expected result of lost records.
 	if v.plan.TopicData.MayLoseTransactions {
 		mayHideHang := func(skipped finding.Skipped) bool { return skipped.MayHide(health.HangingTransaction) }
 		if skipped, isSkipped := sliceutil.Find(v.Health.NotChecked, mayHideHang); isSkipped {
 			return CheckPending.resultf("the open transactions were NOT checked: %s", skipped.Because)
 		}
 	}
-	return CheckPassed.resultf("every partition is online, and in sync on all running brokers")
+	return CheckPassed.resultf("every partition is online, and in sync on all running brokers%s", assessment.Caveats())
 }

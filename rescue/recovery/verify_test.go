@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -69,7 +70,10 @@ func runVerifyScenario(t *testing.T, facts string) string {
 	s.seen.Nodes = map[int32]PassedNode{}
 	s.seen.Cluster = &Cluster{State: s.state.Image(), Offsets: &ReportedOffsets{}}
 	s.seen.Disks = map[int32][]*collect.Directory{}
-	s.seen.Health = &check.Report{Report: finding.Report{Checked: []finding.Area{check.AreaPartitions}}}
+	s.seen.Health = &check.Report{}
+	for _, t := range health.RunningConditions {
+		s.seen.Health.Conditions = append(s.seen.Health.Conditions, verdict.Condition{Type: t, IsProved: true})
+	}
 	for line := range strings.Lines(facts) {
 		if words := strings.Fields(line); len(words) > 0 {
 			s.addFact(words[0], words[1:])
@@ -117,6 +121,11 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		s.seen.Health.NotChecked = []finding.Skipped{
 			{What: "the open transactions", Because: "timed out", Rules: []*finding.Rule{health.HangingTransaction}},
 		}
+	case "late-broker":
+		s.seen.Health.NotChecked = []finding.Skipped{{What: "the disks", Because: "timed out", IsFailure: true}}
+	case "refuted":
+		refuted := verdict.Condition{Type: verdict.Type(args[0]), Problems: []string{strings.Join(args[1:], " ")}}
+		s.seen.Health.Conditions = append(s.seen.Health.Conditions, refuted)
 	case "no-doctor":
 		s.seen.Health = nil
 	case "broker":

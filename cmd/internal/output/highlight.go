@@ -17,7 +17,7 @@ import (
 // These are the words with which reports describe a problem.
 var (
 	errorWords   = []string{"damaged", "offline", "down", "unhealthy", "DAMAGED"}
-	warningWords = []string{"under-replicated", "fenced", "behind", "unformatted"}
+	warningWords = []string{"degraded", "under-replicated", "fenced", "behind", "unformatted"}
 )
 
 // problemWord matches one of errorWords or warningWords. Its first alternatives consume

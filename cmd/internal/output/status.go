@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
@@ -58,7 +59,7 @@ func ClusterOverview(s *status.Summary, now time.Time) string {
 	}
 	partitions := "unknown"
 	if s.Partitions != nil {
-		partitions = fmt.Sprintf("%d in %s (%s)", s.All, text.Count(s.Topics, "topic"), s.Conditions())
+		partitions = fmt.Sprintf("%d in %s (%s)", s.All, text.Count(s.Topics, "topic"), s.Abnormal())
 	}
 	overview.Add("Cluster", cluster)
 	overview.Add("Active controller", leader)
@@ -153,22 +154,27 @@ func (r Renderer) formatNotes(s *status.Summary) string {
 // formatVerdict returns the last lines of the overview.
 func formatVerdict(s *status.Summary, doctor finding.Command) string {
 	nextStep := "To find the cause, run: " + text.Escape(doctor.String()) + "\n"
-	switch s.Verdict {
-	case status.Healthy, status.NoStoredProblems:
-		return text.Sentence(s.Conclusion()) + "\n"
-	case status.Unknown:
+	var heading string
+	switch {
+	case s.Verdict == verdict.Unknown && len(s.Problems) == 0:
 		return "Cannot tell whether the cluster is healthy.\n" + nextStep
+	case s.Verdict == verdict.Unknown:
+		heading = "Cannot tell whether clients can work. The cluster has these problems:"
+	case !s.HasProblems():
+		return text.Sentence(s.Conclusion()) + "\n"
+	case s.Directory != "" && len(s.Evidence) == 0:
+		heading = "The cluster was " + string(s.Verdict) + " when the last record was written:"
+	case s.Verdict == verdict.Degraded:
+		heading = "The cluster is degraded (clients work, with less redundancy)" + s.Caveats() + ":"
+	default:
+		heading = "The cluster is unhealthy:"
 	}
 
 	var b strings.Builder
-	if s.Directory != "" && len(s.Evidence) == 0 {
-		b.WriteString("The cluster was unhealthy when the last record was written:\n")
-	} else {
-		b.WriteString("The cluster is unhealthy:\n")
-	}
+	b.WriteString(heading + "\n")
 	for i, problem := range s.Problems {
 		b.WriteString("  " + problem + "\n")
-		if i == 0 { // the evidence is about the missing leader, which is listed first
+		if i == 0 { // the evidence is about the quorum, which is listed first
 			for _, line := range s.Evidence {
 				b.WriteString("    " + line + "\n")
 			}

@@ -7,12 +7,13 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 func TestStatusOfLargeClusterFitsOneScreen(t *testing.T) {
 	summary := &status.Summary{
-		Verdict:    status.Unhealthy,
+		Assessment: verdict.Assessment{Verdict: verdict.Unhealthy},
 		Problems:   []string{"node 59 is down", "1 partition is offline", "6 partitions are under-replicated"},
 		Partitions: &status.Partitions{},
 	}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // Files holds the input files of a scenario by name: facts.yaml, all.properties,
@@ -85,7 +86,14 @@ func (files Files) Cluster(t testing.TB) *collect.Cluster {
 		list = append(list, files.expandNode(t, id, given, defaults))
 	}
 	cluster["nodes"] = list
-	return decodeCluster(t, cluster)
+
+	facts := decodeCluster(t, cluster)
+	for _, query := range facts.Quorums {
+		if query.Status.Known() && query.Progress.State == "" {
+			query.Progress.State = quorum.Advancing
+		}
+	}
+	return facts
 }
 
 // nodeDefaults holds the values in facts.yaml that apply to every node.

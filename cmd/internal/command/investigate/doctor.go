@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/source"
@@ -19,8 +19,6 @@ import (
 // helperStartTimeout limits the wait for the helper container in which kraftctl reads a
 // pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
 const helperStartTimeout = 15 * time.Second
-
-var errUnqueried = errors.New("the current state of the quorum, the brokers or the partitions could not be checked")
 
 // doctorOptions holds the flags of the doctor command.
 type doctorOptions struct {
@@ -88,8 +86,8 @@ Secrets are masked.
 
 Exit codes:
   0  no problems were found
-  1  problems were found
-  2  invalid arguments, or the current state of the quorum, the brokers or the partitions could not be checked`,
+  1  problems were found, or the cluster is degraded
+  2  invalid arguments, or the verdict is unknown because a request or a read failed`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
@@ -138,7 +136,7 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 	app.Opener.KeepDownloads()
 	needs.SkipSilentControllers = true
 	facts, diagnosis := diagnose(ctx, app, set, needs)
-	if diagnosis.Verdict != status.Healthy && facts.HasSkippedReachableControllers() {
+	if diagnosis.Verdict != verdict.Healthy && facts.HasSkippedReachableControllers() {
 		needs.SkipSilentControllers = false
 		facts, diagnosis = diagnose(ctx, app, set, needs)
 	}
@@ -185,7 +183,7 @@ func diagnose(
 // report prints the diagnosis, writes the page if --html asks for one, and returns an error that
 // carries the exit code.
 func (o *doctorOptions) report(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) error {
-	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 && !diagnosis.Unqueried {
+	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 && diagnosis.Scope != health.OfRunningCluster {
 		return nothingCheckedError(diagnosis)
 	}
 
@@ -207,12 +205,12 @@ func (o *doctorOptions) report(app *cli.App, facts *collect.Result, diagnosis *h
 	}
 
 	switch {
-	case diagnosis.Problems() > 0:
+	case diagnosis.Problems() > 0 || diagnosis.HasProblems():
 		return &cli.ExitError{Code: cli.ExitFindings}
-	case diagnosis.Unqueried:
+	case diagnosis.Verdict == verdict.Unknown:
 		return &cli.ExitError{
 			Code: cli.ExitUsage,
-			Err:  errUnqueried,
+			Err:  errors.New("some required checks could not run"),
 			Hint: `fix the causes that the report lists under "not checked", then run the command again`,
 		}
 	default:

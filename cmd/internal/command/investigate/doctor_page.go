@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
@@ -126,9 +127,8 @@ func verdictBlock(diagnosis *health.Diagnosis) timeline.Block {
 	switch {
 	case diagnosis.Problems() > 0:
 		block.Level = levelBySeverity[diagnosis.Findings[0].Severity]
-	case diagnosis.Unqueried:
+	case diagnosis.HasProblems() || diagnosis.Verdict == verdict.Unknown:
 		block.Level = timeline.Warn
-		block.Lines = append(block.Lines, text.Sentence(errUnqueried.Error()))
 	case len(diagnosis.NotChecked) > 0:
 		block.Level = timeline.Info
 	}
@@ -172,7 +172,7 @@ func nodeSection(summary *status.Summary, now time.Time) timeline.Section {
 	}
 
 	overview := output.ClusterOverview(text.Escaped(summary), now)
-	if summary.LeaderID == status.NoLeader || summary.Verdict == status.Unknown {
+	if summary.LeaderID == status.NoLeader || summary.Verdict == verdict.Unknown {
 		overview += text.Sentence(summary.Conclusion())
 	}
 	section.Blocks = []timeline.Block{{Lines: splitLines(overview)}}

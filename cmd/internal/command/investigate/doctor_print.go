@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -61,7 +62,7 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 		lines = slices.Insert(lines, 0, summary+formatChecked(diagnosis))
 	case len(renderer.Detailed(diagnosis.Findings)) < len(diagnosis.Findings):
 		lines = slices.Insert(lines, 0, summary+" (--verbose shows every fix)")
-	case len(lines) == 0:
+	case len(lines) == 0 || diagnosis.Scope == health.OfRunningCluster:
 		lines = slices.Insert(lines, 0, summary)
 	}
 	for _, line := range lines {
@@ -124,19 +125,31 @@ func mergeByReason(notChecked []finding.Skipped) []finding.Skipped {
 	return merged
 }
 
-// formatSummary returns the line with the number of problems.
+// formatSummary returns the line with the number of problems and the verdict.
 func formatSummary(diagnosis *health.Diagnosis) string {
+	isRunning := diagnosis.Scope == health.OfRunningCluster
+	found := "Found " + text.Count(diagnosis.Problems(), "problem")
 	switch problems := diagnosis.Problems(); {
+	case problems > 0 && diagnosis.Verdict == verdict.Healthy:
+		return found + "; the cluster is otherwise healthy" + diagnosis.Caveats()
+	case problems > 0 && isRunning && diagnosis.Verdict == verdict.Unknown:
+		return found + "; cannot tell whether clients can work"
+	case problems > 0 && isRunning:
+		return found + "; the cluster is " + string(diagnosis.Verdict)
 	case problems > 0:
-		return "Found " + text.Count(problems, "problem")
-	case diagnosis.Unqueried:
+		return found
+	case diagnosis.HasProblems():
+		return "Found no fault to repair, but " + diagnosis.Assessment.Conclusion()
+	case diagnosis.Verdict == verdict.Unknown && isRunning:
 		return "Cannot tell whether the cluster is healthy"
-	case diagnosis.IsAboutFiles:
-		return "No problems found in these files"
-	case diagnosis.Caveat != "":
-		return "No problems found, but " + diagnosis.Caveat
+	case diagnosis.Verdict == verdict.Unknown:
+		return "Cannot tell whether there are problems"
+	case isRunning:
+		return "No problems found" + diagnosis.Caveats()
+	case diagnosis.Scope == health.OfPods:
+		return "No problems found, but Kafka itself was not queried"
 	default:
-		return "No problems found"
+		return "No problems found in these files"
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -43,16 +44,18 @@ func NewStatus(app *cli.App) *cobra.Command {
 each node, and the number of offline and under-replicated partitions. To find the cause of a problem,
 run 'kraftctl doctor'.
 
-A cluster is unhealthy if:
-  - no active controller responds, or the addresses lead to different quorums
-  - the quorum has a leader, but does not commit records
-  - a voter or a registered broker is not up, except for a stopped broker that has no replicas
-  - a pod of a k8s:// address is not ready, unless a scale-down has removed it
-  - a partition is offline or under-replicated
+The verdict is one of these:
+  healthy    the quorum commits records, every broker answers and applies metadata, every partition
+             is fully replicated, and no setting stops clients
+  degraded   clients work, but a voter, a broker with replicas or a pod is not up, or a partition is
+             under-replicated. A routine restart looks like this.
+  unhealthy  some clients cannot work: the quorum has no leader or does not commit records, a broker
+             serves stale metadata, a partition is offline or below min.insync.replicas, or a setting
+             stops clients
+  unknown    no outage was seen, but a request failed or a broker is unreachable from here
 
-The command also connects to every broker, as a client does. A broker that no longer applies metadata
-is "stalled". If a partition leader is unreachable from here while other brokers answer, the verdict
-is "unknown". If no advertised address works, as behind a port-forward, the metadata decides.
+The command connects to every broker, as a client does. If no advertised address works behind a
+port-forward, or if Kafka denies a supplementary request, the verdict says what was not checked.
 
 If kraftctl cannot read the metadata log, it uses the metadata of the broker that you pass. That
 requires the Describe permission on the cluster and on all topics. The verdict is "unknown" if no
@@ -75,7 +78,7 @@ With both flags, the command prints the changes until the cluster is healthy.
 
 Exit codes:
   0  the cluster is healthy, or the stored metadata shows no problems
-  1  the cluster is unhealthy, or was unhealthy according to the stored metadata
+  1  the cluster is degraded or unhealthy, or was so according to the stored metadata
   2  invalid arguments, or the state could not be determined completely`,
 		Example: `  kraftctl status kafka://controller1:9093
   kraftctl status -c /etc/kafka/server.properties --wait 5m
@@ -131,13 +134,13 @@ func (o *statusOptions) run(ctx context.Context, app *cli.App, args []string, do
 	}
 }
 
-// nextPause returns the pause after a query that took the given time and led to verdict.
-func nextPause(lastPause, took time.Duration, verdict status.Verdict) time.Duration {
+// nextPause returns the pause after a query that took the given time and found state.
+func nextPause(lastPause, took time.Duration, state verdict.Verdict) time.Duration {
 	pause := max(minPollPause, pauseFactor*took)
 
 	// The usual reason for an unknown state is that a server rejects the client settings. The
 	// server logs a warning for each attempt, so frequent attempts would flood its log.
-	if verdict == status.Unknown {
+	if state == verdict.Unknown {
 		pause = max(pause, pauseFactor*lastPause)
 	}
 	return min(pause, maxPollPause)
@@ -149,7 +152,7 @@ func (o *statusOptions) isFinished(summary *status.Summary, isFirst, hasTime boo
 	case summary.NeedsOtherSettings && isFirst: // later, a restarting node is the more likely cause
 		return true
 	case o.wait > 0:
-		return summary.Verdict == status.Healthy || !hasTime
+		return summary.Verdict == verdict.Healthy || !hasTime
 	default:
 		return !o.watch
 	}
@@ -181,8 +184,7 @@ func (o *statusOptions) summarize(
 			"pass kafka://HOST:PORT, k8s://NAMESPACE/NAME, or the server.properties of a node")
 	}
 
-	const noKinds = 0 // OnlyState selects the facts
-	needs, err := o.Needs(scope, set, noKinds)
+	needs, err := o.Needs(scope, set, collect.KindRemoteConfigs)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +192,7 @@ func (o *statusOptions) summarize(
 	needs.SkipSilentControllers = true
 	facts := collect.Collect(ctx, set, needs)
 	summary := status.Summarize(facts.Clusters)
-	if summary.Verdict != status.Healthy && facts.HasSkippedReachableControllers() {
+	if summary.Verdict != verdict.Healthy && facts.HasSkippedReachableControllers() {
 		needs.SkipSilentControllers = false
 		facts = collect.Collect(ctx, set, needs)
 		summary = status.Summarize(facts.Clusters)
@@ -241,9 +243,9 @@ func (o *statusOptions) print(
 // exitError returns the error that carries the exit code for a summary that has been printed.
 func exitError(summary *status.Summary) error {
 	switch summary.Verdict {
-	case status.Healthy, status.NoStoredProblems:
+	case verdict.Healthy, verdict.NoStoredProblems:
 		return nil
-	case status.Unhealthy:
+	case verdict.Degraded, verdict.Unhealthy:
 		return &cli.ExitError{Code: cli.ExitFindings}
 	default:
 		return &cli.ExitError{Code: cli.ExitUsage}

@@ -4,20 +4,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/check/verdict"
 )
 
 func TestNextPause(t *testing.T) {
 	tests := []struct {
 		lastPause, took time.Duration
-		verdict         status.Verdict
+		verdict         verdict.Verdict
 		want            time.Duration
 	}{
-		{verdict: status.Unknown, want: time.Second},
-		{lastPause: 2 * time.Second, verdict: status.Unknown, want: 4 * time.Second},
-		{lastPause: 8 * time.Second, verdict: status.Unknown, want: 10 * time.Second},
-		{lastPause: 8 * time.Second, verdict: status.Unhealthy, want: time.Second},
-		{took: 3 * time.Second, verdict: status.Healthy, want: 6 * time.Second},
+		{verdict: verdict.Unknown, want: time.Second},
+		{lastPause: 2 * time.Second, verdict: verdict.Unknown, want: 4 * time.Second},
+		{lastPause: 8 * time.Second, verdict: verdict.Unknown, want: 10 * time.Second},
+		{lastPause: 8 * time.Second, verdict: verdict.Unhealthy, want: time.Second},
+		{took: 3 * time.Second, verdict: verdict.Healthy, want: 6 * time.Second},
 	}
 	for _, tt := range tests {
 		if got := nextPause(tt.lastPause, tt.took, tt.verdict); got != tt.want {

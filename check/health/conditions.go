@@ -1,0 +1,410 @@
+// This file has the checks that decide the verdict. They report no findings. They read the same node
+// states, partitions and settings as the checks that explain a fault, and need no disk or server log.
+
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/check/nodestate"
+	"github.com/kraftctl/kraftctl/check/verdict"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/source/podstatus"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// RunningConditions are required for calling a running cluster healthy.
+var RunningConditions = []verdict.Type{
+	verdict.QuorumAdvances, verdict.MetadataCurrent, verdict.BrokersServe, verdict.PartitionsOnline,
+	verdict.PartitionsWritable, verdict.SettingsAllowClients, verdict.NodesUp, verdict.ReplicasInSync,
+}
+
+// StoredConditions are those that a metadata log on a disk can show, as of its last record.
+var StoredConditions = []verdict.Type{
+	verdict.MetadataCurrent, verdict.PartitionsOnline, verdict.PartitionsWritable, verdict.NodesUp,
+	verdict.ReplicasInSync,
+}
+
+// conditionFacts are the facts that the checks of the conditions share.
+const conditionFacts = nodestate.Kinds&^collect.KindQuorum | collect.KindConfig | collect.KindRemoteConfigs |
+	collect.KindRunningConfig | collect.KindBrokerProbes
+
+var conditionChecks = check.List{
+	conditionCheck("whether the quorum commits records", examineQuorum),
+	conditionCheck("whether the metadata is current", examineMetadata),
+	conditionCheck("whether the brokers serve clients", examineBrokers),
+	conditionCheck("whether the nodes are up", examineNodes),
+	conditionCheck("whether the partitions are available", examinePartitions),
+	conditionCheck("whether the settings allow clients to work", examineSettings),
+}
+
+func conditionCheck(subject string, examine func(*check.Pass)) *check.Check {
+	return &check.Check{Subject: subject, Needs: collect.KindQuorum, Optional: conditionFacts, Cluster: examine}
+}
+
+// Conditions runs only the checks that decide the verdict, and returns their evidence.
+func Conditions(clusters []*collect.Cluster) []verdict.Condition {
+	var conditions []verdict.Condition
+	for _, cluster := range clusters {
+		report := check.Run(amongOthers(cluster, clusters), check.Suite{Health: conditionChecks})
+		conditions = append(conditions, report.Conditions...)
+	}
+	return conditions
+}
+
+// examineQuorum concludes [verdict.QuorumAdvances].
+func examineQuorum(p *check.Pass) {
+	c := verdict.Condition{Type: verdict.QuorumAdvances}
+	refute := func(problem string, evidence ...string) {
+		if len(c.Problems) == 0 || c.Problems[0] == problem {
+			c.Evidence = append(c.Evidence, evidence...)
+		}
+		c.Problems = append(c.Problems, problem)
+	}
+
+	leader := p.Cluster.LeaderQuery()
+	if leader != nil {
+		for _, conflict := range quorum.Conflicts(leader.Status.Value, leader.Probes, finding.Place{}) {
+			refute(conflict.Message, conflict.Evidence...)
+		}
+	}
+	if len(p.Cluster.Quorums) == 0 && needsQuery(p.Cluster) {
+		c.Gaps = append(c.Gaps, verdict.GapFor("the controller quorum", collect.Reason{Message: "no controller was queried"}))
+	}
+
+	for _, query := range p.Cluster.Quorums {
+		reason := query.Status.Reason
+		switch {
+		case query.Progress.IsRefuted():
+			refute(query.Progress.Reason)
+		case query.Status.Known() && query.Progress.Works():
+			c.IsProved = true
+		case query.Status.Known():
+			reason = collect.Reason{Message: cmp.Or(query.Progress.Reason, "the quorum was not watched")}
+			c.Gaps = append(c.Gaps, verdict.GapFor("whether the quorum commits records", reason))
+		case reason.Cause == collect.NoLeader && !mayHaveLeader(p.Cluster):
+			if len(reason.Details) == 0 {
+				reason.Details = []string{reason.Message}
+			}
+			refute("no active controller responded", reason.Details...)
+		case leader != nil && (leader.IsViaLocalBroker || query.IsViaLocalBroker):
+			// A local broker is only a substitute for the controllers in the configuration files.
+		case query.Address == "":
+			c.Gaps = append(c.Gaps, verdict.GapFor("the controllers in "+text.And(query.ConfigFiles), reason))
+		case p.Cluster.BrokerView != nil:
+			c.Gaps = append(c.Gaps, verdict.GapFor("the controller quorum", reason))
+		default:
+			c.Gaps = append(c.Gaps, verdict.GapFor(query.Address, reason))
+		}
+	}
+	p.Conclude(c)
+}
+
+// mayHaveLeader reports whether an active controller has answered that may be that of cluster. An
+// address without a leader cannot be attributed, and so forms a cluster without a name.
+func mayHaveLeader(cluster *collect.Cluster) bool {
+	hasLeader := func(c *collect.Cluster) bool { return c.LeaderQuery() != nil }
+	return hasLeader(cluster) || cluster.Name == "" && slices.ContainsFunc(cluster.Premises.OtherClusters, hasLeader)
+}
+
+// assessedMetadata returns the metadata on which the conditions rest, or nil. A log on a disk says
+// nothing about the present, so it counts only if no running cluster was queried.
+func assessedMetadata(p *check.Pass) *image.Image {
+	isQueried := needsQuery(p.Cluster) || slices.ContainsFunc(p.Cluster.Premises.OtherClusters, needsQuery)
+	if p.Cluster.StoredMetadata.Known() && isQueried {
+		return nil
+	}
+	return latestMetadata(p)
+}
+
+// examineMetadata concludes [verdict.MetadataCurrent].
+func examineMetadata(p *check.Pass) {
+	const what = "the brokers and partitions"
+	c := verdict.Condition{Type: verdict.MetadataCurrent}
+	doubt := func(what string, reason collect.Reason) { c.Gaps = append(c.Gaps, verdict.GapFor(what, reason)) }
+
+	metadata := assessedMetadata(p)
+	switch leader := p.Cluster.LeaderQuery(); {
+	case metadata == nil && leader != nil && leader.MetadataFailure != nil:
+		doubt(what, *leader.MetadataFailure)
+	case metadata == nil:
+	case metadata.Provenance.Offset < 0 && p.Cluster.BrokerView == nil:
+		doubt(what, collect.Reason{Message: "the active controller has not committed any records yet"})
+	default:
+		c.IsProved = true
+		// Of all extensions, only these can hide a change to a broker or partition.
+		if skipped := metadata.Extensions.Only(metalog.UnknownVersion); len(skipped) > 0 {
+			doubt("some metadata changes", collect.Reason{Message: distribution.SkipNote(skipped)})
+		}
+	}
+	for _, gap := range p.Cluster.BrokerView.Doubts() {
+		doubt(gap.What, gap.Reason)
+	}
+	p.Conclude(c)
+}
+
+// examineBrokers concludes [verdict.BrokersServe].
+func examineBrokers(p *check.Pass) {
+	metadata := assessedMetadata(p)
+	if metadata == nil || p.Cluster.StoredMetadata.Known() {
+		return
+	}
+	table := nodeStates(p)
+	brokers := sliceutil.Filter(table.Nodes, nodestate.Node.IsBroker)
+	unfenced := sliceutil.Reject(brokers, func(n nodestate.Node) bool { return metadata.Brokers[n.ID].Fenced })
+
+	// A broker with stale metadata keeps sending its clients to the wrong leaders.
+	c := verdict.Condition{Type: verdict.BrokersServe, IsProved: true}
+	c.Problems = nodeProblems(brokers, nodestate.CutOff, nodestate.Stalled)
+	switch {
+	case len(brokers) == 0:
+		c.Caveats = []string{"it has no brokers"}
+	case len(unfenced) == 0:
+		c.Problems = append(c.Problems, "no broker is available")
+	case table.NoContact.PreventsVerdict():
+		c.Gaps = []verdict.Gap{{Skipped: table.NoContact.Skipped()}}
+	case table.NoContact != nil:
+		c.Caveats = []string{"no broker could be checked at its advertised address"}
+	default:
+		requireAnswers(p, &c, unfenced)
+	}
+	p.Conclude(c)
+}
+
+// requireAnswers adds a gap to c for each of the unfenced brokers that should have answered, and has not.
+func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Node) {
+	var uncontacted []int32
+	for _, node := range brokers {
+		contact := p.Cluster.Contact(node.ID)
+		gap := verdict.Gap{}
+		gap.What = fmt.Sprintf("whether clients can use broker %d", node.ID)
+		gap.Fix = finding.Fixf("Check advertised.listeners on broker %d, and any firewall.", node.ID)
+
+		switch {
+		case node.State == nodestate.Down, node.State == nodestate.ShuttingDown:
+			continue // see examinePartitions
+		case node.State == nodestate.Unreachable:
+			gap.Because = fmt.Sprintf("broker %d is %s at %s (%s)",
+				node.ID, node.State.Phrase(), node.Address, node.Evidence[0])
+		case contact.HasAnswered():
+			continue
+		case contact.Failure == nil:
+			uncontacted = append(uncontacted, node.ID)
+			continue
+		default:
+			gap = verdict.GapFor(gap.What, *contact.Failure)
+			gap.Because = fmt.Sprintf("broker %d has not answered: %s", node.ID, gap.Because)
+		}
+		c.Gaps = append(c.Gaps, gap)
+	}
+
+	// The numbers of connections and of port-forwards are limited.
+	if len(uncontacted) > 0 {
+		c.Caveats = append(c.Caveats, "kraftctl did not contact "+text.Count(len(uncontacted), "broker"))
+	}
+}
+
+// examineNodes concludes [verdict.NodesUp].
+func examineNodes(p *check.Pass) {
+	hasMetadata := assessedMetadata(p) != nil
+	if !hasMetadata && p.Cluster.LeaderQuery() == nil {
+		return
+	}
+	table := nodeStates(p)
+	c := verdict.Condition{Type: verdict.NodesUp, IsProved: hasMetadata}
+	c.Problems = nodeProblems(table.Nodes, nodestate.Faults...)
+
+	// Kafka can look healthy without a pod, for example if its node has never registered. Clients
+	// may also reach only the pods that are ready.
+	var unready []string
+	for _, pod := range table.Pods {
+		if pod.State != podstatus.Ready && pod.Intent != podstatus.Removed {
+			unready = append(unready, pod.Name)
+		}
+	}
+	switch {
+	case len(unready) == 1:
+		c.Problems = append(c.Problems, "pod "+unready[0]+" is not ready")
+	case len(unready) > 1:
+		c.Problems = append(c.Problems, "pods "+text.JoinFirstTen(unready)+" are not ready")
+	}
+	p.Conclude(c)
+}
+
+// nodeProblems returns one clause for each of the states that a needed node is in.
+func nodeProblems(nodes []nodestate.Node, states ...nodestate.State) []string {
+	var problems []string
+	for _, state := range states {
+		affected := sliceutil.Filter(nodes, func(n nodestate.Node) bool { return n.HasProblem() && n.State == state })
+		ids := sliceutil.Map(affected, func(n nodestate.Node) int32 { return n.ID })
+
+		const maxListed = 8
+		switch {
+		case len(ids) == 1:
+			problems = append(problems, fmt.Sprintf("node %d is %s", ids[0], state.Phrase()))
+		case len(ids) > maxListed:
+			problems = append(problems, fmt.Sprintf("%d nodes are %s", len(ids), state.Phrase()))
+		case len(ids) > 1:
+			problems = append(problems, text.Nodes("node", ids)+" are "+state.Phrase())
+		}
+	}
+	return problems
+}
+
+// examinePartitions concludes [verdict.PartitionsOnline], [verdict.PartitionsWritable] and
+// [verdict.ReplicasInSync].
+func examinePartitions(p *check.Pass) {
+	metadata := assessedMetadata(p)
+	if metadata == nil {
+		return
+	}
+	describe := func(count int, state string) []string {
+		if count == 0 {
+			return nil
+		}
+		return []string{text.CountWithVerb("partition", count) + " " + state}
+	}
+
+	var counts image.PartitionCounts
+	for _, partition := range metadata.Topics.Unsettled() {
+		counts.Add(&partition)
+	}
+	offline := slices.Concat(describe(counts.Offline, "offline"),
+		describe(countWithDownLeader(metadata, nodeStates(p)), "led by a broker that is down"))
+	p.Conclude(verdict.Condition{Type: verdict.PartitionsOnline, IsProved: true, Problems: offline})
+
+	refusing := sliceutil.Filter(partitionsAtRisk(p), func(partition impact.Partition) bool {
+		return partition.Effect == impact.RefusesWrites
+	})
+	belowMinISR := describe(len(refusing), "below "+impact.MinISR)
+	p.Conclude(verdict.Condition{Type: verdict.PartitionsWritable, IsProved: true, Problems: belowMinISR})
+
+	inSync := verdict.Condition{Type: verdict.ReplicasInSync, IsProved: true}
+	inSync.Problems = describe(counts.UnderReplicated, "under-replicated")
+	if view := p.Cluster.BrokerView; view != nil && view.ReassignmentsFailure != nil && counts.UnderReplicated > 0 {
+		inSync.Gaps = []verdict.Gap{
+			verdict.GapFor("whether the under-replicated partitions are being reassigned", *view.ReassignmentsFailure),
+		}
+	}
+	p.Conclude(inSync)
+}
+
+// countWithDownLeader counts the partitions whose leader has stopped, and was not fenced yet.
+func countWithDownLeader(metadata *image.Image, table nodestate.Table) int {
+	isDown := map[int32]bool{}
+	for _, node := range table.Nodes {
+		if node.State == nodestate.Down && node.IsBroker() && !metadata.Brokers[node.ID].Fenced {
+			isDown[node.ID] = true
+		}
+	}
+	if len(isDown) == 0 {
+		return 0
+	}
+
+	count := 0
+	for _, partition := range metadata.Topics.All() {
+		if isDown[partition.Leader] {
+			count++
+		}
+	}
+	return count
+}
+
+// examineSettings concludes [verdict.SettingsAllowClients]. A value that only some clients can
+// work with is a warning, and does not count.
+func examineSettings(p *check.Pass) {
+	metadata := assessedMetadata(p)
+	if metadata == nil || p.Cluster.StoredMetadata.Known() {
+		return
+	}
+	c := verdict.Condition{Type: verdict.SettingsAllowClients, IsProved: true}
+
+	if f := findUncreatableTopic(p, offsetsTopic); f != nil {
+		c.Problems = append(c.Problems, "consumer groups cannot work, because "+f.Message)
+	}
+	blocking := findStaticLimits(p)
+	if lacksTopic(p, offsetsTopic.name) {
+		blocking = append(blocking, sliceutil.Filter(findReportedFaults(p), func(f finding.Finding) bool {
+			return check.HasRule(f, &validate.InternalTopicSegmentTooSmall.Rule)
+		})...)
+	}
+	for _, problem := range assessConfigs(metadata) {
+		blocking = append(blocking, problem.Finding)
+	}
+	for _, acl := range sliceutil.Filter(denyRules(metadata), blocksEveryone) {
+		blocking = append(blocking, denyAllFinding(acl, finding.Place{}, metadata))
+	}
+	blocking = sliceutil.Filter(blocking, func(f finding.Finding) bool { return f.Severity == finding.Error })
+	if len(blocking) > 0 {
+		problem := slices.Min(sliceutil.Map(blocking, func(f finding.Finding) string { return f.Message }))
+		if others := len(blocking) - 1; others > 0 {
+			problem += " (and " + text.Count(others, "similar problem") + ")"
+		}
+		c.Problems = append(c.Problems, problem)
+	}
+
+	requireSettings(p, &c)
+	p.Conclude(c)
+}
+
+// requireSettings adds the settings that could not be read to c. Reading them takes a permission
+// that many users lack, so only a failed request is a gap.
+func requireSettings(p *check.Pass, c *verdict.Condition) {
+	var unchecked []string
+	add := func(what string, reason collect.Reason) {
+		if reason.IsFailure() || reason.Cause == collect.NotCollected {
+			c.Gaps = append(c.Gaps, verdict.GapFor(what, reason))
+		} else if !slices.Contains(unchecked, what) {
+			unchecked = append(unchecked, what)
+		}
+	}
+
+	// A broker that has not answered at all is a matter for examineBrokers.
+	for _, node := range nodeStates(p).Nodes {
+		if contact := p.Cluster.Contact(node.ID); node.IsBroker() && contact.HasAnswered() && !contact.WasFenced {
+			if config := p.Cluster.RunningConfigOf(node.ID); !config.Known() {
+				add("the broker settings", config.Reason)
+			}
+		}
+	}
+	if view := p.Cluster.BrokerView; view != nil {
+		if view.TopicConfigsFailure != nil {
+			add("some topic settings", *view.TopicConfigsFailure)
+		}
+		if slices.ContainsFunc(runningValues(p, "authorizer.class.name"), func(v string) bool { return v != "" }) {
+			unchecked = append(unchecked, "the ACLs")
+		}
+	}
+	if len(unchecked) > 0 {
+		c.Caveats = append(c.Caveats, text.And(unchecked)+" were not checked")
+	}
+}
+
+// OtherFaults returns [verdict.NoOtherFault] for a report of [Checks].
+func OtherFaults(report finding.Report) verdict.Condition {
+	c := verdict.Condition{Type: verdict.NoOtherFault, IsProved: true}
+	isRunningFault := func(f finding.Finding) bool {
+		_, isLinted := validate.Lookup(f.Rule) // a mistake in a file matters only at the next start
+		return f.Severity == finding.Error && (!isLinted || f.Impact != finding.Latent)
+	}
+	if f, isFound := sliceutil.Find(report.Findings, isRunningFault); isFound {
+		c.Problems = []string{f.Message}
+	}
+	for _, skipped := range report.NotChecked {
+		if skipped.IsFailure {
+			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: skipped})
+		}
+	}
+	return c
+}
