@@ -19,8 +19,6 @@ import (
 // pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
 const helperStartTimeout = 15 * time.Second
 
-var errUnqueried = errors.New("the current state of the quorum, the brokers or the partitions could not be checked")
-
 // doctorOptions holds the flags of the doctor command.
 type doctorOptions struct {
 	cli.ClusterFlags
@@ -87,8 +85,8 @@ Secrets are masked.
 
 Exit codes:
   0  no problems were found
-  1  problems were found
-  2  invalid arguments, or the current state of the quorum, the brokers or the partitions could not be checked`,
+  1  problems were found, or the cluster is degraded
+  2  invalid arguments, or the verdict is unknown because a request or a read failed`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
@@ -178,7 +176,7 @@ func diagnose(
 // report prints the diagnosis, writes the page if --html asks for one, and returns an error that
 // carries the exit code.
 func (o *doctorOptions) report(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) error {
-	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 && !diagnosis.Unqueried {
+	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 && diagnosis.Scope != health.OfRunningCluster {
 		return nothingCheckedError(diagnosis)
 	}
 
@@ -200,12 +198,12 @@ func (o *doctorOptions) report(app *cli.App, facts *collect.Result, diagnosis *h
 	}
 
 	switch {
-	case diagnosis.Problems() > 0:
+	case diagnosis.Problems() > 0 || diagnosis.HasProblems():
 		return &cli.ExitError{Code: cli.ExitFindings}
-	case diagnosis.Unqueried:
+	case diagnosis.Verdict == verdict.Unknown:
 		return &cli.ExitError{
 			Code: cli.ExitUsage,
-			Err:  errUnqueried,
+			Err:  errors.New("some required checks could not run"),
 			Hint: `fix the causes that the report lists under "not checked", then run the command again`,
 		}
 	default:
