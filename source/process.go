@@ -59,8 +59,12 @@ func findProcessesIn(procDir string) []*Process {
 // one argument, which may be empty.
 func commandLines(procDir string) iter.Seq2[string, []string] {
 	return func(yield func(string, []string) bool) {
-		dirs, _ := filepath.Glob(procDir + "/[0-9]*") // the pattern is valid
-		for _, dir := range dirs {
+		entries, _ := fsx.OS{}.ReadDir(procDir) // it exists only on Linux
+		for _, entry := range entries {
+			if _, err := strconv.Atoi(entry.Name()); err != nil {
+				continue // not a process ID
+			}
+			dir := filepath.Join(procDir, entry.Name())
 			commandLine, err := fsx.OS{}.ReadFile(filepath.Join(dir, "cmdline"))
 			if err != nil {
 				continue // the process has exited

@@ -288,7 +288,7 @@ func (w *world) selectFailures(operations []operation) []failure {
 	var selected []failure
 	for _, op := range operations {
 		for _, f := range failuresOf(op) {
-			if op.isOnFile && (w.fault.damage == nil || f.extent == sameTarget && op.occurrence > 1 || f.extent == once && f.err != syscall.EIO) {
+			if op.isOnFile && (w.fault.damage == nil || f.extent == sameTarget && op.occurrence > 1 || f.err != syscall.EIO) {
 				continue
 			}
 			if !op.isOnFile && w.view.isRecovered && (w.fault.damage != nil || f.fate != simulate.TimesOut || f.extent == sameTarget) {

@@ -50,7 +50,7 @@ func TestMain(m *testing.M) {
 // errorOfFile passes an operation to the saboteur of the file's world. It hides the real machine's
 // processes and name service, so that the results do not depend on them.
 func errorOfFile(kind, path string) (err error) {
-	if strings.HasPrefix(path, "/proc/") || strings.HasPrefix(path, "/etc/") {
+	if strings.HasPrefix(path, "/proc") || strings.HasPrefix(path, "/etc/") {
 		return fs.ErrNotExist
 	}
 	for root, s := range saboteurs.Range {
