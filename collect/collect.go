@@ -45,9 +45,10 @@ type Needs struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
-	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] with the probes of the
-	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
-	// then have no nodes, and at most one metadata log of each is replayed.
+	// OnlyState collects only [ClusterSurvey.Quorums] with the probes of the listed addresses, the
+	// metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters then have no
+	// nodes, and at most one metadata log of each is replayed. Kinds must be empty or
+	// [KindRemoteConfigs], which adds the settings of the brokers and topics.
 	OnlyState bool
 
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
