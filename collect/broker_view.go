@@ -73,7 +73,8 @@ type BrokerState struct {
 	Image  *image.Image
 	Quorum Fact[*quorum.Status]
 
-	listsFenced bool // the broker also lists the fenced brokers
+	listsFenced  bool     // the broker also lists the fenced brokers
+	shrunkTopics []string // see topicsWithShrunkISR
 }
 
 // QueryBroker returns the state of a cluster whose metadata log could not be opened with options.
@@ -134,9 +135,14 @@ func readBrokerState(
 
 	isIdle := chosen.isFrozen() && awaitProgress != nil && awaitProgress().State == quorum.Idle
 	state.Stale = whyStale(chosen, unfencedServers(state.Image), status.Value, isIdle)
-	if state.Filtered == nil {
-		state.Filtered = state.findHiddenTopics(ctx, conn)
-	}
+	queryTogether(
+		func() { state.readTopicConfigs(ctx, conn, detail) },
+		func() {
+			if state.Filtered == nil {
+				state.Filtered = state.findHiddenTopics(ctx, conn)
+			}
+		},
+	)
 
 	// Before Kafka 4.0, only a stale broker still has the address of a fenced one.
 	for _, b := range listedEarlier {

@@ -29,7 +29,8 @@ const (
 // availabilityKeys are the topic configs that decide whether clients can write.
 var availabilityKeys = []string{"min.insync.replicas", "unclean.leader.election.enable", "max.message.bytes"}
 
-// readImage fills s.Image with the answers of s.Server, and records the requests that have failed.
+// readImage fills s.Image with the answers of s.Server, except for the topic configs. It records the
+// requests that have failed.
 func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detail viewDetail) error {
 	versions, err := conn.Versions(ctx, s.Server)
 	if err != nil {
@@ -44,7 +45,13 @@ func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detai
 		return err
 	}
 	s.listsFenced = hasFenced
-	listed, err := conn.Metadata(ctx, s.Server)
+
+	var listed *kmsg.MetadataResponse
+	var moves map[metadata.TopicPartition]remote.Reassignment
+	queryTogether(
+		func() { listed, err = conn.Metadata(ctx, s.Server) },
+		func() { moves, s.ReassignmentsFailure = s.queryReassignments(ctx, conn) },
+	)
 	if err != nil {
 		return err
 	}
@@ -61,26 +68,31 @@ func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detai
 		s.Image.Brokers[b.NodeID] = newViewBroker(b.NodeID, b.Host, b.Port, b.Rack, conn.Protocol())
 	}
 
-	// Like DescribeQuorum, this request needs an active controller and Describe on the cluster.
-	var moves map[metadata.TopicPartition]remote.Reassignment
-	s.ReassignmentsFailure = &Reason{Cause: s.Quorum.Reason.Cause, Message: noControllerQueried}
 	if s.Quorum.Known() {
 		s.addQuorum()
-		moves, err = conn.Reassignments(ctx, s.Server)
-		s.ReassignmentsFailure = failureOf(err)
 	}
 
+	s.shrunkTopics = topicsWithShrunkISR(listed.Topics)
 	var eligible map[metadata.TopicPartition]remote.EligibleLeaders
 	if detail >= withELR && s.Image.Features[elrFeature] > 0 {
-		eligible, err = conn.EligibleLeaders(ctx, s.Server, topicsWithShrunkISR(listed.Topics))
+		eligible, err = conn.EligibleLeaders(ctx, s.Server, s.shrunkTopics)
 		s.ELRFailure = failureOf(err)
 	}
 
 	s.addTopics(listed.Topics, moves, eligible)
-	if detail == withAvailability || detail == withConfigs {
-		s.readTopicConfigs(ctx, conn, detail, topicsWithShrunkISR(listed.Topics))
-	}
 	return nil
+}
+
+// queryReassignments returns the reassignments in progress. Like DescribeQuorum, the request needs an
+// active controller and Describe on the cluster.
+func (s *BrokerState) queryReassignments(
+	ctx context.Context, conn *remote.Cluster,
+) (map[metadata.TopicPartition]remote.Reassignment, *Reason) {
+	if !s.Quorum.Known() {
+		return nil, &Reason{Cause: s.Quorum.Reason.Cause, Message: noControllerQueried}
+	}
+	moves, err := conn.Reassignments(ctx, s.Server)
+	return moves, failureOf(err)
 }
 
 // failureOf returns the reason for a failed request, or nil if err is nil.
@@ -176,8 +188,12 @@ func (s *BrokerState) addTopics(
 	}
 }
 
-// readTopicConfigs adds the configurations of the topics in s.Image. atRisk are the topics with a shrunk ISR.
-func (s *BrokerState) readTopicConfigs(ctx context.Context, conn *remote.Cluster, detail viewDetail, atRisk []string) {
+// readTopicConfigs adds the configurations of the topics in s.Image.
+func (s *BrokerState) readTopicConfigs(ctx context.Context, conn *remote.Cluster, detail viewDetail) {
+	if detail != withAvailability && detail != withConfigs {
+		return
+	}
+
 	topics := s.Image.Topics.Names()
 	keys := availabilityKeys
 	limit := func(scope string) *Reason {
@@ -186,7 +202,7 @@ func (s *BrokerState) readTopicConfigs(ctx context.Context, conn *remote.Cluster
 	}
 	switch isLarge := len(topics) > maxFullyDescribedTopics; {
 	case isLarge && detail == withAvailability: // the answer could be larger than that for the partitions
-		topics = atRisk
+		topics = s.shrunkTopics
 		s.TopicConfigsFailure = limit("those of under-replicated topics")
 	case isLarge:
 		s.TopicConfigsFailure = limit(text.And(keys))

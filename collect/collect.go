@@ -290,10 +290,12 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 // examineClusters sets the facts of each cluster. It assigns logs to their nodes, and records
 // the logs that belong to none as unattributed.
 func (c *collector) examineClusters(logs []*source.ServerLog) {
+	start := c.needs.now()
 	if c.needs.OnlyState {
 		for _, cluster := range c.clusters {
 			cluster.facts = c.stateFacts(cluster)
 		}
+		c.examineTime = c.needs.now().Sub(start)
 		return
 	}
 
@@ -310,7 +312,6 @@ func (c *collector) examineClusters(logs []*source.ServerLog) {
 	defer group.Wait()
 
 	if c.queriesNodes() {
-		start := c.needs.now()
 		forEachQuery(c.clusters, c.examine)
 		c.examineTime = c.needs.now().Sub(start)
 		return

@@ -92,8 +92,11 @@ func (c *collector) greetBrokers(cluster *clusterInputs, r *route) {
 
 	go forEachQuery(ids, func(id int32) {
 		target := &brokerTarget{BrokerProbe: &BrokerProbe{NodeID: id}}
-		if identity.tryServers(c.connector, target, access.options, []string{access.addresses[id]}) == nil {
-			defer target.conn.Close()
+		if identity.tryServers(c.connector, target, access.options, []string{access.addresses[id]}) != nil {
+			return // the later queries get the same error, or try again
+		}
+		defer target.conn.Close()
+		if c.needs.Kinds.Has(KindRemoteConfigs) {
 			queryBrokerConfig(target.conn, target.Address, id)
 		}
 	})

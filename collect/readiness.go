@@ -117,6 +117,13 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 	}
 }
 
+// isFrozen reports whether each listener that was checked has accepted a connection and never
+// responded. The node's other listeners would take another timeout to show the same.
+func (n *configuredNode) isFrozen() bool {
+	silent := sliceutil.Filter(n.Readiness.Value.UnreadyRoles, func(check quorum.Check) bool { return check.IsSilent })
+	return len(silent) > 0 && len(silent) == len(n.listeners)
+}
+
 // readinessOf interprets the results of [CheckListeners].
 func readinessOf(connector Connector, listeners []quorum.Listener, checks []quorum.Check, err error) Fact[Readiness] {
 	if remote.IsAuthenticationFailure(err) {

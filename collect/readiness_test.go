@@ -3,6 +3,7 @@ package collect
 import (
 	"testing"
 
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -30,6 +31,20 @@ func TestMissingLeaderOnBusyMachine(t *testing.T) {
 		cluster.discountSlowLeader()
 		if got := node.Readiness.Known(); got != test.wantKnown {
 			t.Errorf("%s: Readiness.Known() = %t, want %t", test.name, got, test.wantKnown)
+		}
+	}
+}
+
+func TestFrozenNodeIsNotAskedForCertificates(t *testing.T) {
+	for _, isSilent := range []bool{false, true} {
+		settings := &config.Node{Listeners: []config.Endpoint{{Protocol: "SSL"}}}
+		node := &configuredNode{config: &Config{Verdict: &config.Verdict{Node: settings}}}
+		node.listeners = make([]quorum.Listener, 1)
+		node.Readiness = Observe(Readiness{Listening: true, UnreadyRoles: []quorum.Check{{IsSilent: isSilent}}})
+
+		listeners := (&clusterInputs{nodes: []*configuredNode{node}}).localTLSListeners()
+		if isSkipped := len(listeners) == 0; isSkipped != isSilent {
+			t.Errorf("silent: %t, got %d listeners to probe", isSilent, len(listeners))
 		}
 	}
 }

@@ -101,7 +101,7 @@ func (c *clusterInputs) probeFailedAddresses(connector Connector) []*TLSListener
 func (c *clusterInputs) localTLSListeners() []*TLSListener {
 	var listeners []*TLSListener
 	for _, node := range c.nodes {
-		if node.Readiness.Known() && !node.Readiness.Value.Listening {
+		if node.Readiness.Known() && !node.Readiness.Value.Listening || node.isFrozen() {
 			continue
 		}
 		for _, endpoint := range node.settings().Listeners {
