@@ -535,7 +535,7 @@ func unusableReason(input source.Unusable) Reason {
 	case source.Unavailable:
 		return ReasonOf(NotAvailable, input.Err)
 	case source.CannotConnect:
-		return ReasonOf(ClientSettings, input.Err)
+		return queryErrorReason(input.Err)
 	default:
 		return fileErrorReason(input.Err)
 	}

@@ -121,10 +121,10 @@ func partitionsAtRisk(p *check.Pass) []impact.Partition {
 		model := impact.Cluster{State: latestMetadata(p), Defaults: map[string]string{}}
 
 		// The metadata log lacks the values in the brokers' files.
-		running := runningConfigs(p)
-		for _, id := range sliceutil.SortedKeys(running) {
-			if value := running[id].Value[impact.MinISR].File; value != nil {
-				model.Defaults[impact.MinISR] = *value
+		model.BrokerValues = map[int32]map[string]string{}
+		for id, running := range runningConfigs(p) {
+			if value := running.Value[impact.MinISR].File; value != nil {
+				model.BrokerValues[id] = map[string]string{impact.MinISR: *value}
 			}
 		}
 		if view := p.Cluster.BrokerView; view != nil {
