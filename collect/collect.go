@@ -45,9 +45,10 @@ type Needs struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
-	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] with the probes of the
-	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
-	// then have no nodes, and at most one metadata log of each is replayed.
+	// OnlyState collects only [ClusterSurvey.Quorums] with the probes of the listed addresses, the
+	// metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters then have no
+	// nodes, and at most one metadata log of each is replayed. Kinds must be empty or
+	// [KindRemoteConfigs], which adds the settings of the brokers and topics.
 	OnlyState bool
 
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
@@ -289,10 +290,12 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 // examineClusters sets the facts of each cluster. It assigns logs to their nodes, and records
 // the logs that belong to none as unattributed.
 func (c *collector) examineClusters(logs []*source.ServerLog) {
+	start := c.needs.now()
 	if c.needs.OnlyState {
 		for _, cluster := range c.clusters {
 			cluster.facts = c.stateFacts(cluster)
 		}
+		c.examineTime = c.needs.now().Sub(start)
 		return
 	}
 
@@ -309,7 +312,6 @@ func (c *collector) examineClusters(logs []*source.ServerLog) {
 	defer group.Wait()
 
 	if c.queriesNodes() {
-		start := c.needs.now()
 		forEachQuery(c.clusters, c.examine)
 		c.examineTime = c.needs.now().Sub(start)
 		return
@@ -518,7 +520,7 @@ func unusableReason(input source.Unusable) Reason {
 	case source.Unavailable:
 		return ReasonOf(NotAvailable, input.Err)
 	case source.CannotConnect:
-		return ReasonOf(ClientSettings, input.Err)
+		return queryErrorReason(input.Err)
 	default:
 		return fileErrorReason(input.Err)
 	}
