@@ -144,7 +144,12 @@ func QueryClusterIDs(connector Connector, settings *config.Node) Fact[[]Reported
 
 	var ids []ReportedClusterID
 	reason := Reason{Cause: Unreachable, Message: "no controller reported a cluster ID"}
-	for _, peer := range quorum.Peers(ctx, cluster) {
+	peers := quorum.Peers(ctx, cluster)
+	hasAnswered := func(peer quorum.Peer) bool { return peer.Unanswered == nil }
+	if len(peers) > 0 && !slices.ContainsFunc(peers, hasAnswered) {
+		reason.Cause = NoAnswer
+	}
+	for _, peer := range peers {
 		if remote.IsClientError(peer.Err) {
 			reason = queryErrorReason(peer.Err)
 		}
@@ -180,7 +185,8 @@ func (c *Cluster) queryOtherControllers(connector Connector, logs map[*Node]*met
 
 	c.LiveMetadata = live
 	if live.Known() {
-		if ids := QueryClusterIDs(connector, node.Settings()); ids.Known() {
+		// The controllers have just answered, so their silence is a failure. Old versions report no ID.
+		if ids := QueryClusterIDs(connector, node.Settings()); ids.Known() || ids.Reason.IsFailure() {
 			c.ReportedClusterIDs = ids
 		}
 		c.probeAddedListeners()

@@ -30,6 +30,9 @@ type nodeDisks struct {
 	clusterID string
 	nodeID    int32
 
+	// identityErr is the I/O error that has kept the identity from being read, if any.
+	identityErr error
+
 	// log is the node's metadata log. Its value is nil if the node has none.
 	log Fact[*metalog.Log]
 
@@ -90,6 +93,8 @@ func bareDisks(dirs []source.Dir) *nodeDisks {
 		if !properties.NoNodeID {
 			disks.nodeID = properties.NodeID
 		}
+	} else if fsx.IsIOError(err) {
+		disks.identityErr = err
 	}
 	return disks
 }
@@ -215,6 +220,12 @@ func (d *nodeDisks) readDirectories(version release.Release, needs Needs) *Node 
 	})
 
 	node := NodeOfDirectories(dirs, version, needs.Overrides)
+	for _, dir := range dirs {
+		// Even if this read has succeeded, the node may have been grouped with the wrong cluster.
+		if d.identityErr != nil && dir.Meta.Value.State == Formatted {
+			dir.Meta = NotKnown[Meta](fileErrorReason(d.identityErr))
+		}
+	}
 	node.Running = slices.ContainsFunc(d.dirs, func(dir source.Dir) bool {
 		if !dir.IsLocal {
 			return false

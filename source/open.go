@@ -171,7 +171,11 @@ func (b *setBuilder) addStdin() error {
 
 // addNodePath adds a path on this machine for [Args.OnlyNodes].
 func (b *setBuilder) addNodePath(path string) error {
-	if isTextFile(path) {
+	kind, err := classifyPath(path)
+	if err != nil {
+		return fault.AsUsage(err, "")
+	}
+	if kind == Config || kind == Text {
 		if isComposeFile(path) {
 			b.lintPaths = append(b.lintPaths, path)
 		} else {
@@ -189,17 +193,25 @@ func (b *setBuilder) addNodePath(path string) error {
 
 // addPath adds a file or directory on this machine.
 func (b *setBuilder) addPath(path string) error {
-	switch ClassifyPath(path) {
+	kind, err := classifyPath(path)
+	if err != nil {
+		b.addUnusable(path, Unreadable, err)
+		return nil
+	}
+
+	switch kind {
 	case Missing:
 		return b.addPartOfPath(path)
 	case Stream:
 		return fault.New(fault.Usage, "save the input to a regular file and pass that file",
 			"%w", notRegularError(path))
 	case Directory:
-		// A directory can contain both configuration files and log directories. If it cannot
-		// be read, the linter reports that.
+		// A directory can contain both configuration files and log directories. The linter
+		// reports a lack of permission, but does not read the log directories.
 		if target, err := b.opener.OpenTarget(path, pathHint); err == nil {
 			b.addTarget(path, target)
+		} else if fsx.IsIOError(err) {
+			b.addUnusable(path, Unreadable, err)
 		}
 		b.lintPaths = append(b.lintPaths, path)
 	case Config:

@@ -46,25 +46,36 @@ const (
 
 // ClassifyPath returns what a path contains. It reads only the beginning of a regular file.
 func ClassifyPath(path string) PathKind {
+	kind, _ := classifyPath(path) // opening the path reports the error
+	return kind
+}
+
+// classifyPath is like [ClassifyPath], but also returns an I/O error. After such an error, the path
+// must not be opened: that might succeed, and the file would be used as the wrong kind.
+func classifyPath(path string) (PathKind, error) {
 	if IsEnvironment(path) {
-		return Config
+		return Config, nil
 	}
 
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return Missing
+		return Missing, nil
 	case info.IsDir():
-		return Directory
+		return Directory, nil
 	case !info.Mode().IsRegular():
-		return Stream
+		return Stream, nil
 	}
 
 	head, err := readHead(path)
-	if err != nil {
-		return Binary
+	switch {
+	case fsx.IsIOError(err):
+		return Binary, err
+	case err != nil:
+		return Binary, nil
+	default:
+		return classifyContent(filepath.Base(path), head), nil
 	}
-	return classifyContent(filepath.Base(path), head)
 }
 
 // isTextFile reports whether a path is of the kind [Config] or [Text]. A command that accepts no

@@ -148,6 +148,9 @@ type File struct {
 
 	Notes   []string         `json:"notes"` // observations that are not faults
 	Summary *listing.Summary `json:"-"`     // nil unless the file is a readable segment or snapshot
+
+	// ReadErr is set if a file without records could not be read, as opposed to parsed.
+	ReadErr error `json:"-"`
 }
 
 // Contents summarizes the records of a file.

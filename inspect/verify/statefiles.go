@@ -32,6 +32,7 @@ func (v *verifier) checkStateFile(base string, kind metalog.Kind) {
 	}
 
 	f := v.addFile(newFile(v.log.Path(base), kind, int64(len(data))))
+	f.ReadErr = err
 	if err == nil {
 		err = stateFileChecks[kind](v, f, data)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
+	"syscall"
 )
 
 // MaxRead is the size limit of [OS.ReadFile] and [ReadAll] in bytes. It is far above the size
@@ -50,4 +52,15 @@ func ReadAll(in io.Reader, name string) ([]byte, error) {
 		err = &fs.PathError{Op: "read", Path: name, Err: cause}
 	}
 	return data, err
+}
+
+// IsIOError reports whether the operating system has failed to read something, as it does for a
+// failing disk. It is false if the path is wrong or access is denied. Such an error must not be
+// mistaken for a missing file, and another attempt may succeed.
+func IsIOError(err error) bool {
+	errno, ok := errors.AsType[syscall.Errno](err)
+	isAboutPath := slices.Contains([]syscall.Errno{
+		syscall.ENOTDIR, syscall.EISDIR, syscall.ELOOP, syscall.ENAMETOOLONG, syscall.EINVAL, syscall.ENXIO,
+	}, errno)
+	return ok && !isAboutPath && !errno.Is(fs.ErrNotExist) && !errno.Is(fs.ErrPermission)
 }

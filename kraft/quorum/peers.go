@@ -14,7 +14,7 @@ import (
 )
 
 // Peer is the result of asking one controller whether a cluster already exists. For a
-// controller that is unreachable, only Server is set.
+// controller that is unreachable, only Server and Unanswered are set.
 type Peer struct {
 	Server string // HOST:PORT
 
@@ -25,6 +25,9 @@ type Peer struct {
 
 	ClusterID string // empty if the controller does not report it
 	Err       error  // why the controller could not be queried; nil if it answered or is unreachable
+
+	// Unanswered is the error of a request that got no response, even if that does not matter for Member.
+	Unanswered error
 }
 
 // Peers queries all controllers of c concurrently, including those that share a host name.
@@ -35,33 +38,38 @@ func Peers(ctx context.Context, c *remote.Cluster) []Peer {
 	for i, controller := range controllers {
 		group.Go(func() {
 			defer controller.Close()
-			peers[i] = queryPeer(ctx, controller, controller.Servers()[0])
+			peer, err := queryPeer(ctx, controller, controller.Servers()[0])
+			if remote.IsUnanswered(err) {
+				peer.Unanswered = err
+			}
+			peers[i] = peer
 		})
 	}
 	group.Wait()
 	return peers
 }
 
-// queryPeer asks one controller whether it belongs to a cluster.
-func queryPeer(ctx context.Context, c *remote.Cluster, server string) Peer {
+// queryPeer asks one controller whether it belongs to a cluster. The result is valid even
+// along with the error of a request.
+func queryPeer(ctx context.Context, c *remote.Cluster, server string) (Peer, error) {
 	versions, err := c.Versions(ctx, server)
 	if remote.IsUnreachable(err) {
-		return Peer{Server: server}
+		return Peer{Server: server}, err
 	}
 	if err != nil {
-		return Peer{Server: server, Err: explainPeerError(err)}
+		return Peer{Server: server, Err: explainPeerError(err)}, err
 	}
 
 	hasMetadata := hasLoadedMetadata(versions)
 	clusterID, err := queryClusterID(ctx, c, server)
 	if err != nil {
 		if hasMetadata {
-			return Peer{Server: server, Member: true} // The metadata is sufficient proof.
+			return Peer{Server: server, Member: true}, err // The metadata is sufficient proof.
 		}
-		return Peer{Server: server, Err: explainPeerError(err)}
+		return Peer{Server: server, Err: explainPeerError(err)}, err
 	}
 	isMember := hasMetadata || clusterID != ""
-	return Peer{Server: server, Member: isMember, ClusterID: clusterID}
+	return Peer{Server: server, Member: isMember, ClusterID: clusterID}, nil
 }
 
 // explainPeerError adds the advice to wait to err, unless waiting cannot help.

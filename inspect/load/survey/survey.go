@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -58,6 +59,14 @@ func Take(log *metalog.Log, opts Options) (*Result, *load.Prediction, error) {
 		return nil, nil, err
 	}
 	c.prediction = prediction
+	if opts.LogFilesOnly && verified != nil {
+		// The prediction ends at this error, and the caller's own read of the file may succeed.
+		for _, file := range verified.Files {
+			if file.Kind == metalog.MetaProperties && fsx.IsIOError(file.ReadErr) {
+				return nil, nil, file.ReadErr
+			}
+		}
+	}
 
 	result, err := c.run(opts)
 	if err != nil {

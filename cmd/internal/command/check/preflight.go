@@ -65,7 +65,7 @@ version that accepts the files.
 
 Exit codes:
   0  no error was found; corruption that Kafka recovers from at startup is a warning
-  1  a node will not start, or would lose or ignore data
+  1  a node will not start, or would lose or ignore data; or a request or a read failed
   2  invalid arguments or input`,
 		Example: `  kraftctl preflight -c server.properties
   kraftctl preflight -c controller1.properties -c controller2.properties -c controller3.properties
@@ -295,11 +295,11 @@ func checkStarts(facts *collect.Result, checks check.Suite, pods []*collect.Pod)
 
 		if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
 			skipped := finding.Skipped{What: "the other controllers", Because: live.Reason.Message}
+			skipped.IsFailure = live.Reason.IsFailure()
 			report.NotChecked = append(report.NotChecked, skipped)
 		}
 		for _, input := range cluster.UnusableInputs {
-			skipped := finding.Skipped{What: input.Name, Because: input.Reason.String()}
-			report.NotChecked = append(report.NotChecked, skipped)
+			report.NotChecked = append(report.NotChecked, input.Reason.Skipped(input.Name))
 		}
 	}
 	for _, log := range facts.LeaderLogs {

@@ -31,7 +31,9 @@ var outcomeLabels = map[check.Outcome]string{
 func preflightText(app *cli.App, report *check.Report) string {
 	// An unknown outcome needs its reason.
 	renderer := app.Renderer()
-	if slices.ContainsFunc(report.Nodes, func(n check.NodeOutcome) bool { return n.Outcome == check.OutcomeUnknown }) {
+	isUnknown := func(n check.NodeOutcome) bool { return n.Outcome == check.OutcomeUnknown }
+	isUndecided := report.HasFailure() && !report.Reaches(finding.Error)
+	if isUndecided || slices.ContainsFunc(report.Nodes, isUnknown) {
 		renderer.Verbose = true
 	}
 	findings := report.Findings
@@ -47,6 +49,9 @@ func preflightText(app *cli.App, report *check.Report) string {
 		fmt.Fprintf(&b, "Found no errors (checked against Kafka %s).\n", report.KafkaVersion)
 	}
 	b.WriteString(renderer.NotChecked(report.NotChecked))
+	if isUndecided {
+		b.WriteString("Cannot tell whether the start is safe, because a request or a read failed.\n")
+	}
 
 	danger, found := report.GreatestDanger()
 	if found && (danger.Severity == finding.Error || danger.Prohibits(finding.Start())) {

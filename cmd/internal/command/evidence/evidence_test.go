@@ -85,6 +85,11 @@ var (
 		symptom: "offline|no leader",
 		inject:  func(c *live.Cluster) { c.SetISR() },
 	}
+	replicaBehind = fault{
+		name:    "replica out of sync",
+		symptom: "under-replicated|in sync|out of sync",
+		inject:  func(c *live.Cluster) { c.SetISR(5, 6) },
+	}
 	quorumStalled = fault{
 		name:    "stalled quorum",
 		symptom: "quorum|voters",
@@ -195,9 +200,9 @@ const otherID = "4L6g3nShT-eMCtK--X86sw"
 var (
 	clusterFaults = []fault{
 		offsetsTopicImpossible, brokerConfigBlocks, topicConfigBlocks, brokerFrozen, brokerHung, brokerStopped,
-		partitionOffline, quorumStalled, leaderHung, directoryOffline,
+		partitionOffline, replicaBehind, quorumStalled, leaderHung,
 	}
-	doctorFaults     = append([]fault{transactionHangs}, clusterFaults...)
+	doctorFaults     = append([]fault{directoryOffline, transactionHangs}, clusterFaults...)
 	brokerDiskFaults = []fault{otherClusterID, snapshotCorrupt, lastReplicaLost, otherTopicID, checkpointCorrupt}
 	diskFaults       = append([]fault{metadataLost, segmentCorrupt}, brokerDiskFaults...)
 )
@@ -226,6 +231,12 @@ var views = []view{
 func (w *world) passes(got result) bool {
 	if w.view.isRecovered && w.fault.isRemainingWork && w.showsSymptom(got) {
 		return strings.Contains(got.output, "The recovery is complete")
+	}
+
+	// A controller's address is one of the exceptions for which the brokers may be out of reach.
+	isExcused := strings.Contains(got.output, "but no broker could be checked")
+	if isExcused && strings.HasSuffix(w.view.command, "$address1") {
+		return false
 	}
 	return got.code == cli.ExitOK
 }
@@ -273,6 +284,9 @@ func (w *world) failEachOperation() {
 	var passed []string
 	var firstOutput string
 	for _, f := range w.selectFailures(full.operations) {
+		if !regexp.MustCompile(os.Getenv("ONLY")).MatchString(f.String()) {
+			continue
+		}
 		if got := w.run(f); w.passes(got) {
 			passed = append(passed, f.String())
 			firstOutput = cmp.Or(firstOutput, got.output)

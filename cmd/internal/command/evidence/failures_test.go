@@ -5,6 +5,8 @@ package evidence
 import (
 	"cmp"
 	"fmt"
+	"os"
+"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -110,6 +112,9 @@ func (s *saboteur) fails(op operation) bool {
 
 	if op == s.failure.first {
 		s.hasFailed = true
+		if os.Getenv("STACK") != "" {
+ debug.PrintStack()
+}
 		return true
 	}
 	return s.hasFailed && s.failure.spreadsTo(op)

@@ -43,6 +43,7 @@ func TestMain(m *testing.M) {
 	signal.Stop(signals)
 	_, _ = net.DefaultResolver.LookupHost(context.Background(), "localhost")
 
+	debug.SetGCPercent(1000) // the heap is small, and each command allocates several megabytes
 	fsx.InjectFaults(errorOfFile)
 	os.Exit(m.Run())
 }
@@ -207,6 +208,7 @@ func (w *world) runCommand(line string, network *simulate.Network) result {
 	app.Environ = func() []string { return nil }
 	app.Network = network.Dial
 
+	line += os.Getenv("EXTRA")
 	args := []string{"kraftctl"}
 	for word := range strings.FieldsSeq(line) {
 		args = append(args, os.Expand(word, w.expand))
