@@ -126,6 +126,13 @@ func (d *Directory) NeedsFormatting() bool {
 	return meta.State == Unformatted || isBlank
 }
 
+// IsListed reports whether Contents is known, and the directory itself could be read. Otherwise, the
+// absence of a replica proves nothing.
+func (d *Directory) IsListed() bool {
+	isDirectory := func(file BadFile) bool { return file.Path == d.Path }
+	return d.Contents.Known() && !slices.ContainsFunc(d.Contents.Value.BadFiles, isDirectory)
+}
+
 // Values for the last argument of [ReadDirectory].
 const (
 	withReplicas    = true

@@ -45,6 +45,7 @@ func (c *collector) addLocalBrokerRoute(cluster *clusterInputs) {
 		r.Status = leader.Status
 		r.awaitProgress = leader.awaitProgress
 		r.MetadataFailure = leader.MetadataFailure
+		r.HasReachedController = leader.Status.Value.Answered != leader.broker
 	case isLeaderless && node.brokerLacksLeader:
 		r.Status = leaderless.Status
 	default:

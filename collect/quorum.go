@@ -51,6 +51,10 @@ type QuorumQuery struct {
 
 	// MetadataFailure says why the leader did not provide [Cluster.LiveMetadata].
 	MetadataFailure *Reason `json:"metadataFailure,omitempty"`
+
+	// HasReachedController is true if a local broker stands in for the active controller, although that
+	// has answered. Neither a firewall nor the security settings then explain MetadataFailure.
+	HasReachedController bool `json:"-"`
 }
 
 // route is a way to reach the controllers, together with its results.

@@ -19,18 +19,22 @@ func listViewGaps(p *check.Pass, view *collect.BrokerView) {
 		p.SkipUnknown(gap.What, gap.Reason)
 	}
 
-	because := "kraftctl used the metadata of the broker at " + view.Server + "; " + remote.LogRequirement
+	skipped := finding.Skipped{
+		What:    "the recent changes, ACLs, quotas, cordons and other listeners",
+		Because: "kraftctl used the metadata of the broker at " + view.Server + "; " + remote.LogRequirement,
+	}
 	for _, query := range p.Cluster.Quorums {
 		if failure := query.MetadataFailure; failure != nil {
 			cause := failure.Message
 			if len(failure.Details) > 0 {
 				cause = failure.Details[0]
 			}
-			because += " (" + cause + ")"
+			skipped.Because += " (" + cause + ")"
+			skipped.IsFailure = query.HasReachedController && failure.IsFailure()
 			break
 		}
 	}
-	p.Skip("the recent changes, ACLs, quotas, cordons and other listeners", because)
+	p.SkipItem(skipped)
 }
 
 // referToHosts adds to each symptom of a node where to look for the cause. It is for a running

@@ -75,7 +75,9 @@ func checkReplicaInventory(p *check.Pass, n *check.Node) {
 		err := disks.CheckComparable(dir)
 		switch {
 		case err != nil && n.Facts.Ready:
-			p.Skip("the replicas in "+dir.Path, err.Error())
+			skipped := finding.Skipped{What: "the replicas in " + dir.Path, Because: err.Error()}
+			skipped.IsFailure = dir.Meta.Value.ReadFailed || !dir.IsListed()
+			p.SkipItem(skipped)
 		case err != nil:
 			// The checks of package start have reported the unusable directory.
 		case n.Facts.Ready:

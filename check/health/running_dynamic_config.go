@@ -161,8 +161,10 @@ func confirmedMismatches(p *check.Pass, broker runningBroker) []mismatch {
 		// A value and its synonym come from one response, so they need no confirmation.
 		isUnconfirmed := func(m mismatch) bool { return m.kind != differsFromSynonym }
 		if look != nil && slices.ContainsFunc(first, isUnconfirmed) {
-			p.Skip(fmt.Sprintf("the dynamic configs of broker %d", broker.id),
-				"the broker's values differed from the cluster metadata, but the query to confirm that failed")
+			p.SkipUnknown(fmt.Sprintf("the dynamic configs of broker %d", broker.id), collect.Reason{
+				Cause:   collect.NoAnswer,
+				Message: "the broker's values differed from the cluster metadata, but the query to confirm that failed",
+			})
 		}
 		return slices.DeleteFunc(first, isUnconfirmed)
 	}

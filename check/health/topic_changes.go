@@ -69,7 +69,7 @@ func checkTopicChanges(p *check.Pass) {
 	metadata, source := lastKnownMetadata(p)
 	if !p.Cluster.Recent.Known() || metadata == nil {
 		if reason := p.Cluster.Recent.Reason; !p.Cluster.Recent.Known() && reason.Cause != collect.NotCollected {
-			p.Skip("the recent changes", reason.String())
+			p.SkipUnknown("the recent changes", reason)
 		}
 		return
 	}

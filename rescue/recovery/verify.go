@@ -361,7 +361,7 @@ func (v *verifier) checkStrays() CheckResult {
 	for _, id := range survivors {
 		examined := sliceutil.Filter(v.plan.Brokers, func(c disks.Comparison) bool { return c.NodeID == id })
 		dirs := sliceutil.Filter(v.Disks[id], func(dir *collect.Directory) bool {
-			return dir.Contents.Known() && dir.Meta.Value.State == collect.Formatted
+			return dir.Meta.Value.State == collect.Formatted && dir.IsListed()
 		})
 		if !coversDirectories(dirs, examined) {
 			unread = append(unread, id)

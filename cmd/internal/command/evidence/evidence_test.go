@@ -4,15 +4,18 @@ package evidence
 
 import (
 	"cmp"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -23,6 +26,9 @@ type view struct {
 	name    string
 	command string // see [world.expand] for its variables
 	faults  []fault
+
+	// interval keeps "make test" fast: it tries one in so many of the basic failures; see [failuresOf].
+	interval int
 
 	hasFirewall bool  // connections to the controllers time out
 	isDown      bool  // no node is running
@@ -37,10 +43,13 @@ type fault struct {
 	// symptom is a regular expression for the output of a command that has all evidence.
 	symptom string
 
+	// focus is a regular expression for the operations that are not subject to [view.interval].
+	focus string
+
 	// isRemainingWork lets recover verify exit with 0, provided that it reports the symptom.
 	isRemainingWork bool
 
-	beforeRecovery func(*live.Cluster)
+	beforeRecovery func(*world)
 	inject         func(*live.Cluster)
 	damage         func(*world)
 }
@@ -90,6 +99,11 @@ var (
 		symptom: "under-replicated|in sync|out of sync",
 		inject:  func(c *live.Cluster) { c.SetISR(5, 6) },
 	}
+	controllerStopped = fault{
+		name:    "stopped controller",
+		symptom: "(controller|node|voter) 3",
+		inject:  func(c *live.Cluster) { c.Stop(3) },
+	}
 	quorumStalled = fault{
 		name:    "stalled quorum",
 		symptom: "quorum|voters",
@@ -106,17 +120,37 @@ var (
 	directoryOffline = fault{
 		name:    "offline log directory",
 		symptom: "log director",
+		focus:   "DescribeLogDirs node 5",
 		inject:  func(c *live.Cluster) { c.HasOfflineDirectory = []int32{5} },
 	}
 	transactionHangs = fault{
 		name:            "hanging transaction",
 		symptom:         "hanging",
+		focus:           "(ListOffsets|Producers|Transactions) node 5",
 		isRemainingWork: true,
 		inject:          func(c *live.Cluster) { c.HasHangingTransaction = true },
+	}
+	groupAhead = fault{
+		name:            "consumer group beyond the end",
+		symptom:         "billing",
+		focus:           "(ListGroups|OffsetFetch) node 4",
+		isRemainingWork: true,
+		inject: func(c *live.Cluster) {
+			c.CreateTopic("__consumer_offsets", 1)
+			c.HasGroupAhead = true
+		},
+
+		// recover verify queries the groups only if the plan reports lost records.
+		beforeRecovery: func(w *world) {
+			for _, id := range live.Brokers {
+				w.editFile(id, filepath.Join("orders-2", metalog.SegmentName(0)), func([]byte) []byte { return nil })
+			}
+		},
 	}
 	recordsLost = fault{
 		name:    "lost topic records",
 		symptom: "RECORDS WERE LOST",
+		focus:   "ListOffsets node 5",
 		inject:  func(c *live.Cluster) { c.HasLostRecords = true },
 	}
 )
@@ -126,6 +160,7 @@ var (
 	otherClusterID = fault{
 		name:    "other cluster ID",
 		symptom: "cluster ID",
+		focus:   `open node5(/meta.properties)? #1$`,
 		damage:  func(w *world) { w.replaceInFile(5, "meta.properties", live.ClusterID, otherID) },
 	}
 	segmentCorrupt = fault{
@@ -153,6 +188,7 @@ var (
 	lastReplicaLost = fault{
 		name:    "last in-sync replica lost",
 		symptom: "orders-1",
+		focus:   `open node1/meta.properties`,
 		inject: func(c *live.Cluster) {
 			c.SetISR(5)
 			c.SetISR()
@@ -184,9 +220,18 @@ var (
 			w.editFile(5, "orders-1/leader-epoch-checkpoint", func([]byte) []byte { return []byte("0\n2\n0 0\n") })
 		},
 	}
+	configInvalid = fault{
+		name:    "invalid configuration file",
+		symptom: "num.io.threads",
+		focus:   "node5.properties",
+		damage: func(w *world) {
+			w.editFile(5, "../node5.properties", func(data []byte) []byte { return append(data, "num.io.threads=0"...) })
+		},
+	}
 	replicaStray = fault{
 		name:    "stray replica",
 		symptom: "stray",
+		focus:   "open node5(/meta.properties)? #[12]$|Fetch node 1 #2",
 		damage: func(w *world) {
 			dir := live.LogDir(w.root, 5)
 			stray := filepath.Join(dir, "orders-1."+strings.Repeat("0", 32)+"-stray")
@@ -200,30 +245,92 @@ const otherID = "4L6g3nShT-eMCtK--X86sw"
 var (
 	clusterFaults = []fault{
 		offsetsTopicImpossible, brokerConfigBlocks, topicConfigBlocks, brokerFrozen, brokerHung, brokerStopped,
-		partitionOffline, replicaBehind, quorumStalled, leaderHung,
+		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung,
 	}
 	doctorFaults     = append([]fault{directoryOffline, transactionHangs}, clusterFaults...)
-	brokerDiskFaults = []fault{otherClusterID, snapshotCorrupt, lastReplicaLost, otherTopicID, checkpointCorrupt}
-	diskFaults       = append([]fault{metadataLost, segmentCorrupt}, brokerDiskFaults...)
+	brokerDiskFaults = []fault{otherClusterID, lastReplicaLost, otherTopicID, checkpointCorrupt}
+	diskFaults       = append([]fault{metadataLost, segmentCorrupt, snapshotCorrupt}, brokerDiskFaults...)
 )
 
 var views = []view{
-	{name: "status of a controller", command: "status $address1", faults: clusterFaults},
-	{name: "status of a broker", command: "status $address4", faults: clusterFaults},
-	{name: "status behind a firewall", command: "status $address4", hasFirewall: true, faults: clusterFaults},
-	{name: "doctor of a controller", command: "doctor $address1", faults: doctorFaults},
-	{name: "doctor of a broker", command: "doctor $address4", faults: doctorFaults},
-	{name: "doctor behind a firewall", command: "doctor $address4", hasFirewall: true, faults: doctorFaults},
-	{name: "doctor of a running node", command: "doctor $config5", faults: append([]fault{replicaStray}, doctorFaults...)},
-	{name: "doctor of disks", command: "doctor $dir1 $dir2 $dir3 $dir5", isDown: true, faults: diskFaults},
-	{name: "preflight of disks", command: "preflight $dir1 $dir2 $dir3 $dir5", isDown: true, faults: diskFaults},
-	{name: "preflight of a cluster", command: "preflight $config1 $config2 $config3 $config5", isDown: true, faults: diskFaults},
-	{name: "preflight of one broker", command: "preflight $config5", stopped: 5, faults: brokerDiskFaults},
+	{
+		name:     "status of a controller",
+		command:  "status $address1",
+		faults:   clusterFaults,
+		interval: 1,
+	},
+	{
+		name:     "status of a broker",
+		command:  "status $address4",
+		faults:   clusterFaults,
+		interval: 7,
+	},
+	{
+		name:        "status behind a firewall",
+		command:     "status $address4",
+		hasFirewall: true,
+		faults:      clusterFaults,
+		interval:    1,
+	},
+	{
+		name:     "doctor of a controller",
+		command:  "doctor $address1",
+		faults:   doctorFaults,
+		interval: 5,
+	},
+	{
+		name:     "doctor of a broker",
+		command:  "doctor $address4",
+		faults:   doctorFaults,
+		interval: 11,
+	},
+	{
+		name:        "doctor behind a firewall",
+		command:     "doctor $address4",
+		hasFirewall: true,
+		faults:      doctorFaults,
+		interval:    3,
+	},
+	{
+		name:     "doctor of a running node",
+		command:  "doctor $config5 --verbose",
+		faults:   append([]fault{configInvalid, replicaStray}, doctorFaults...),
+		interval: 11,
+	},
+	{
+		name:     "doctor of disks",
+		command:  "doctor $dir1 $dir2 $dir3 $dir5 --verbose",
+		isDown:   true,
+		faults:   diskFaults,
+		interval: 31,
+	},
+	{
+		name:     "preflight of one broker",
+		command:  "preflight $config5",
+		stopped:  5,
+		faults:   append([]fault{configInvalid}, brokerDiskFaults...),
+		interval: 1,
+	},
+	{
+		name:     "preflight of disks",
+		command:  "preflight $dir1 $dir2 $dir3 $dir5",
+		isDown:   true,
+		faults:   diskFaults,
+		interval: 31,
+	},
+	{
+		name:     "preflight of a cluster",
+		command:  "preflight $config1 $config2 $config3 $config5",
+		isDown:   true,
+		faults:   diskFaults,
+		interval: 31,
+	},
 	{
 		name:        "recover verify",
 		command:     "recover verify $seed $config1 $config2 $config3 $config4 $config5 $config6",
 		isRecovered: true,
-		faults:      append([]fault{recordsLost, replicaStray}, doctorFaults...),
+		faults:      append([]fault{recordsLost, groupAhead, replicaStray}, doctorFaults...),
+		interval:    101,
 	},
 }
 
@@ -241,6 +348,13 @@ func (w *world) passes(got result) bool {
 	return got.code == cli.ExitOK
 }
 
+// admitsDenial reports whether doctor has listed a file that it may not read. Like a request that Kafka
+// denies, such a file does not keep doctor from passing.
+func (w *world) admitsDenial(f failure, got result) bool {
+	return strings.HasPrefix(w.view.command, "doctor") && errors.Is(f.err, fs.ErrPermission) &&
+		strings.Contains(got.output, "permission denied")
+}
+
 func (w *world) showsSymptom(got result) bool {
 	return regexp.MustCompile(w.fault.symptom).MatchString(got.output)
 }
@@ -250,7 +364,6 @@ func TestHealthyClusterPasses(t *testing.T) {
 		t.Run(v.name, func(t *testing.T) {
 			w := newWorld(t, v, fault{})
 			got := w.run(failure{})
-			t.Log(len(got.operations), got.output)
 			if !w.passes(got) {
 				t.Errorf("%s exited with %d, want 0:\n%s", v.command, got.code, got.output)
 			}
@@ -287,7 +400,7 @@ func (w *world) failEachOperation() {
 		if !regexp.MustCompile(os.Getenv("ONLY")).MatchString(f.String()) {
 			continue
 		}
-		if got := w.run(f); w.passes(got) {
+		if got := w.run(f); w.passes(got) && !w.admitsDenial(f, got) {
 			passed = append(passed, f.String())
 			firstOutput = cmp.Or(firstOutput, got.output)
 		}
@@ -298,19 +411,30 @@ func (w *world) failEachOperation() {
 	}
 }
 
+// selectFailures returns the failures to try. "make conformance-all" tries all of them.
 func (w *world) selectFailures(operations []operation) []failure {
+	const otherInterval = 31 // a prime, so that the sample has every extent and fate
+
+	// The files do not show a fault of the running cluster.
+	if w.fault.damage == nil {
+		operations = sliceutil.Reject(operations, func(op operation) bool { return op.isOnFile })
+	}
+	basic, others := failuresOf(operations)
+	if os.Getenv("BASIC") != "" {
+		return basic
+	}
+
+	// Each fault gets another sample.
+	shift := slices.IndexFunc(w.view.faults, func(f fault) bool { return f.name == w.fault.name })
+	focus := regexp.MustCompile(w.fault.focus)
 	var selected []failure
-	for _, op := range operations {
-		for _, f := range failuresOf(op) {
-			if op.isOnFile && (w.fault.damage == nil || f.extent == sameTarget && op.occurrence > 1 || f.err != syscall.EIO) {
-				continue
-			}
-			if !op.isOnFile && w.view.isRecovered && (w.fault.damage != nil || f.fate != simulate.TimesOut || f.extent == sameTarget) {
-				continue
-			}
-			if op.isOnFile && w.view.isRecovered && !strings.HasPrefix(op.target, "node5") {
-				continue
-			}
+	for i, f := range basic {
+		if sampling.Includes(i+shift, w.view.interval) || w.fault.focus != "" && focus.MatchString(f.first.String()) {
+			selected = append(selected, f)
+		}
+	}
+	for i, f := range others {
+		if sampling.Includes(i+shift+1, w.view.interval*otherInterval) {
 			selected = append(selected, f)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-"runtime/debug"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -57,24 +57,33 @@ func (f failure) String() string {
 	return fmt.Sprintf("%s fails (%s) %s", f.first, how, f.extent)
 }
 
-// failuresOf returns the ways in which an operation can fail.
-func failuresOf(first operation) []failure {
-	var failures []failure
-	if first.isOnFile {
-		for _, extent := range []extent{once, sameTarget} {
-			for _, err := range []error{syscall.EIO, syscall.EACCES} {
-				failures = append(failures, failure{first: first, extent: extent, err: err})
+// failuresOf returns the ways in which the operations can fail. The basic ones make each operation
+// fail once, and each kind of request permanently. Their requests time out or break in turn.
+func failuresOf(operations []operation) (basic, others []failure) {
+	fates := []simulate.Fate{simulate.TimesOut, simulate.Breaks}
+	seenKinds := map[string]bool{}
+	for i, op := range operations {
+		if op.isOnFile {
+			basic = append(basic, failure{first: op, extent: once, err: syscall.EIO})
+			others = append(others, failure{first: op, extent: sameTarget, err: syscall.EIO})
+			if op.occurrence == 1 {
+				others = append(others, failure{first: op, extent: sameTarget, err: syscall.EACCES})
 			}
+			continue
 		}
-		return failures
-	}
 
-	for _, extent := range []extent{once, sameTarget, sameKind, allRequests} {
-		for _, fate := range []simulate.Fate{simulate.TimesOut, simulate.Breaks} {
-			failures = append(failures, failure{first: first, extent: extent, fate: fate})
+		for _, extent := range []extent{once, sameTarget, sameKind, allRequests} {
+			f := failure{first: op, extent: extent, fate: fates[i%2]}
+			if extent == once || extent == sameKind && !seenKinds[op.kind] {
+				basic = append(basic, f)
+			} else {
+				others = append(others, f)
+			}
+			others = append(others, failure{first: op, extent: extent, fate: fates[(i+1)%2]})
 		}
+		seenKinds[op.kind] = true
 	}
-	return failures
+	return basic, others
 }
 
 // spreadsTo reports whether a later operation fails too.
@@ -113,8 +122,8 @@ func (s *saboteur) fails(op operation) bool {
 	if op == s.failure.first {
 		s.hasFailed = true
 		if os.Getenv("STACK") != "" {
- debug.PrintStack()
-}
+			debug.PrintStack()
+		}
 		return true
 	}
 	return s.hasFailed && s.failure.spreadsTo(op)

@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 	signal.Stop(signals)
 	_, _ = net.DefaultResolver.LookupHost(context.Background(), "localhost")
 
-	debug.SetGCPercent(1000) // the heap is small, and each command allocates several megabytes
+	debug.SetGCPercent(400) // the heap is small, and each command allocates several megabytes
 	fsx.InjectFaults(errorOfFile)
 	os.Exit(m.Run())
 }
@@ -72,7 +72,14 @@ type world struct {
 
 // newWorld writes the files of the nodes, if the view needs them.
 func newWorld(t *testing.T, v view, f fault) *world {
-	w := &world{t: t, root: t.TempDir(), view: v, fault: f}
+	w := &world{t: t, view: v, fault: f}
+
+	// The long names of t.TempDir would double the cost of a command, which searches them for secrets.
+	var err error
+	w.root, err = os.MkdirTemp("", "") //nolint:usetesting // see above
+	w.check(err)
+	t.Cleanup(func() { w.check(os.RemoveAll(w.root)) })
+
 	if !strings.Contains(v.command, "$config") && !strings.Contains(v.command, "$dir") {
 		return w
 	}
@@ -111,10 +118,10 @@ func (w *world) recover() {
 
 	cluster := live.New(disasterTime)
 	cluster.Root = w.root
-	if w.fault.beforeRecovery != nil {
-		w.fault.beforeRecovery(cluster)
-	}
 	cluster.WriteNodes()
+	if w.fault.beforeRecovery != nil {
+		w.fault.beforeRecovery(w)
+	}
 
 	run := func(line string) (got result) {
 		inBubble(w.t, disasterTime, func() { got = w.runCommand(line, &simulate.Network{}) })
@@ -126,7 +133,7 @@ func (w *world) recover() {
 		w.t.Fatalf("recover plan printed no hash:\n%s", plan.output)
 	}
 	// The exit code says that controllers 2 and 3 are not prepared. [live.Cluster.WriteNodes] replaces them.
-	applied := run("recover apply" + arguments + " --out $seed --hash " + hash[1])
+	applied := run("recover apply" + arguments + " --accept-data-loss --out $seed --hash " + hash[1])
 	if _, err := os.Stat(w.expand("seed")); err != nil {
 		w.t.Fatalf("recover apply exited with %d:\n%s", applied.code, applied.output)
 	}
