@@ -107,7 +107,7 @@ func (n *Network) serve(address string, conn net.Conn) {
 			continue
 		}
 
-		time.Sleep(time.Until(req.due))
+		time.Sleep(time.Until(req.due)) //nolint:forbidigo // a simulated server has no caller to pass a clock
 		var response []byte
 		if fate == Answered {
 			response = n.Servers[address].respond(req.Request, req.correlationID)

@@ -155,7 +155,7 @@ var (
 	}
 )
 
-// The faults on disks. They concern broker 5, unless their name has another node.
+// The faults in files. They concern broker 5, unless their names mention the controllers.
 var (
 	otherClusterID = fault{
 		name:    "other cluster ID",
@@ -247,7 +247,10 @@ var (
 		offsetsTopicImpossible, brokerConfigBlocks, topicConfigBlocks, brokerFrozen, brokerHung, brokerStopped,
 		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung,
 	}
-	doctorFaults     = append([]fault{directoryOffline, transactionHangs}, clusterFaults...)
+
+	// status does not query the log directories or the transactions.
+	doctorFaults = append([]fault{directoryOffline, transactionHangs}, clusterFaults...)
+
 	brokerDiskFaults = []fault{otherClusterID, lastReplicaLost, otherTopicID, checkpointCorrupt}
 	diskFaults       = append([]fault{metadataLost, segmentCorrupt, snapshotCorrupt}, brokerDiskFaults...)
 )
@@ -334,10 +337,13 @@ var views = []view{
 	},
 }
 
+// complete is the best verdict of recover verify.
+const complete = "The recovery is complete"
+
 // passes reports whether a command has given a good verdict.
 func (w *world) passes(got result) bool {
 	if w.view.isRecovered && w.fault.isRemainingWork && w.showsSymptom(got) {
-		return strings.Contains(got.output, "The recovery is complete")
+		return strings.Contains(got.output, complete)
 	}
 
 	// A controller's address is one of the exceptions for which the brokers may be out of reach.
@@ -364,8 +370,8 @@ func TestHealthyClusterPasses(t *testing.T) {
 		t.Run(v.name, func(t *testing.T) {
 			w := newWorld(t, v, fault{})
 			got := w.run(failure{})
-			if !w.passes(got) {
-				t.Errorf("%s exited with %d, want 0:\n%s", v.command, got.code, got.output)
+			if !w.passes(got) || v.isRecovered && !strings.Contains(got.output, complete) {
+				t.Errorf("%s exited with %d, want a good verdict:\n%s", v.command, got.code, got.output)
 			}
 		})
 	}
@@ -389,17 +395,10 @@ func (w *world) failEachOperation() {
 		w.t.Fatalf("with all evidence, %s exited with %d, want a bad verdict that matches %q:\n%s",
 			w.view.command, full.code, w.fault.symptom, full.output)
 	}
-	if os.Getenv("ONLYFULL") != "" {
-		w.t.Log(len(full.operations), full.output)
-		return
-	}
 
 	var passed []string
 	var firstOutput string
 	for _, f := range w.selectFailures(full.operations) {
-		if !regexp.MustCompile(os.Getenv("ONLY")).MatchString(f.String()) {
-			continue
-		}
 		if got := w.run(f); w.passes(got) && !w.admitsDenial(f, got) {
 			passed = append(passed, f.String())
 			firstOutput = cmp.Or(firstOutput, got.output)
@@ -420,9 +419,6 @@ func (w *world) selectFailures(operations []operation) []failure {
 		operations = sliceutil.Reject(operations, func(op operation) bool { return op.isOnFile })
 	}
 	basic, others := failuresOf(operations)
-	if os.Getenv("BASIC") != "" {
-		return basic
-	}
 
 	// Each fault gets another sample.
 	shift := slices.IndexFunc(w.view.faults, func(f fault) bool { return f.name == w.fault.name })

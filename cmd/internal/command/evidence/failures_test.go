@@ -5,8 +5,6 @@ package evidence
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -121,9 +119,6 @@ func (s *saboteur) fails(op operation) bool {
 
 	if op == s.failure.first {
 		s.hasFailed = true
-		if os.Getenv("STACK") != "" {
-			debug.PrintStack()
-		}
 		return true
 	}
 	return s.hasFailed && s.failure.spreadsTo(op)

@@ -215,7 +215,6 @@ func (w *world) runCommand(line string, network *simulate.Network) result {
 	app.Environ = func() []string { return nil }
 	app.Network = network.Dial
 
-	line += os.Getenv("EXTRA")
 	args := []string{"kraftctl"}
 	for word := range strings.FieldsSeq(line) {
 		args = append(args, os.Expand(word, w.expand))
