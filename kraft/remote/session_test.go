@@ -258,7 +258,8 @@ func TestSessionWaitsOnceForSilentServer(t *testing.T) {
 				silence(n)
 				start := time.Now()
 				_, quorumErr := n.connect(t).DescribeQuorum(t.Context(), distantBroker)
-				for _, err := range []error{quorumErr, describeCluster(t, n), listBrokers(t, n), describeCluster(t, n)} {
+				errs := []error{quorumErr, describeCluster(t, n), listBrokers(t, n), describeCluster(t, n)}
+				for _, err := range errs {
 					if !remote.IsUnanswered(err) {
 						t.Errorf("got error %v, want an unanswered request", err)
 					}
