@@ -50,6 +50,9 @@ type BrokerProbe struct {
 	GroupsAhead   []remote.GroupOffset `json:"groupsAhead,omitempty"`
 	GroupsFailure *Reason              `json:"groupsFailure,omitempty"`
 
+	// ReplicaEndsFailure is set if the broker's part of [Cluster.ReplicaEnds] may be incomplete.
+	ReplicaEndsFailure *Reason `json:"replicaEndsFailure,omitempty"`
+
 	// config is the configuration that the broker reports. It is nil for a local node, and
 	// for a broker that has not answered.
 	config *Fact[map[string]remote.BrokerConfig]

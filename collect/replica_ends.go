@@ -82,8 +82,9 @@ func queryReplicaEnds(targets []*brokerTarget, partitions map[int32][]remote.Rep
 		if t.conn == nil {
 			return
 		}
-		//nolint:errcheck // the checks name the brokers whose replicas remain unknown
-		t.replicaEnds, _ = t.conn.ReplicaEnds(context.Background(), t.Address, partitions[t.NodeID])
+		var err error
+		t.replicaEnds, err = t.conn.ReplicaEnds(context.Background(), t.Address, partitions[t.NodeID])
+		t.ReplicaEndsFailure = failureOf(err)
 	})
 }
 

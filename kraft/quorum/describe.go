@@ -264,20 +264,20 @@ func clusterIDOf(ctx context.Context, c *remote.Cluster, server string) string {
 
 // queryNonVoters returns the nodes with the given role that are not voters in s. It asks the
 // server that s came from. A server lists only nodes of its own role, so the result is nil if
-// that server has the other role. It is also nil if a request fails.
+// that server has the other role.
 func queryNonVoters(
 	ctx context.Context, c *remote.Cluster, s *Status, role remote.Role,
-) []kmsg.DescribeClusterResponseBroker {
+) ([]kmsg.DescribeClusterResponseBroker, error) {
 	isBroker, err := c.IsBroker(ctx, s.Answered)
 	wantsBrokers := role == remote.Broker
 	if err != nil || isBroker != wantsBrokers {
-		return nil
+		return nil, err
 	}
 	cluster, err := c.DescribeCluster(ctx, s.Answered)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	return sliceutil.Filter(cluster.Brokers, func(node kmsg.DescribeClusterResponseBroker) bool {
 		return s.Voter(node.NodeID) == nil
-	})
+	}), nil
 }

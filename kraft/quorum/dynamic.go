@@ -126,7 +126,8 @@ func nodesToRestart(ctx context.Context, c *remote.Cluster, s *Status) []int32 {
 			outdated = append(outdated, voter.ID)
 		}
 	}
-	for _, broker := range queryNonVoters(ctx, c, s, remote.Broker) {
+	brokers, _ := queryNonVoters(ctx, c, s, remote.Broker) // nil after an error
+	for _, broker := range brokers {
 		if mayHaveStaticVoters(ctx, c, remote.Server(broker.Host, broker.Port), broker.NodeID) {
 			outdated = append(outdated, broker.NodeID)
 		}

@@ -65,7 +65,8 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 	}
 
 	var probes Probes
-	for _, node := range queryNonVoters(ctx, c, s, remote.Controller) {
+	nonVoters, listErr := queryNonVoters(ctx, c, s, remote.Controller)
+	for _, node := range nonVoters {
 		if s.IsDynamic() {
 			probes.NonVoters = append(probes.NonVoters, node.NodeID)
 		}
@@ -89,6 +90,14 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 	}
 	rivals := probeBriefly(ctx, c, s, otherServers, listed)
 	group.Wait()
+
+	// Without the list of the controllers, a second leader may have been missed.
+	for i, probe := range probes.Endpoints {
+		if probe.Server == s.Answered && probe.Error == "" && remote.IsUnanswered(listErr) {
+			probes.Endpoints[i].Error = listErr.Error()
+			probes.Endpoints[i].Inconclusive = true
+		}
+	}
 
 	probes.Endpoints = append(probes.Endpoints, sliceutil.Filter(rivals, s.hasRivalAt)...)
 	return probes
@@ -128,13 +137,15 @@ func SilentControllers(ctx context.Context, c *remote.Cluster, follower string) 
 	return silent
 }
 
-// ProbeListed is the part of [Probe] that [Conflicts] needs. It contacts only the given servers,
-// and returns only the probes that have reached another quorum than that of s.
+// ProbeListed is the part of [Probe] that [Conflicts] needs. It contacts only the given servers.
 func ProbeListed(ctx context.Context, c *remote.Cluster, s *Status, servers []string) Probes {
 	servers = sliceutil.Reject(slices.Compact(slices.Sorted(slices.Values(servers))),
 		func(server string) bool { return server == s.Answered })
 	probes := probeBriefly(ctx, c, s, servers, servers)
-	return Probes{Endpoints: sliceutil.Filter(probes, func(probe EndpointProbe) bool { return probe.Other != nil })}
+	for i := range probes {
+		probes[i].Inconclusive = probes[i].Error != "" // the server did not get the whole timeout
+	}
+	return Probes{Endpoints: probes}
 }
 
 // probeBriefly probes servers that need not be reachable. listed are those that the user passed.
