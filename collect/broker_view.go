@@ -165,7 +165,7 @@ func (s *BrokerState) metadata() Fact[*Metadata] {
 func (c *collector) addBrokerViews() {
 	detail := withConfigs
 	switch {
-	case c.needs.OnlyState && c.needs.Kinds.Has(KindRemoteConfigs):
+	case len(c.needs.BrokerKeys) > 0:
 		detail = withAvailability
 	case c.needs.OnlyState:
 		detail = onlyPartitions

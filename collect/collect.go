@@ -45,11 +45,13 @@ type Needs struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
-	// OnlyState collects only [ClusterSurvey.Quorums] with the probes of the listed addresses, the
-	// metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters then have no
-	// nodes, and at most one metadata log of each is replayed. Kinds must be empty or
-	// [KindRemoteConfigs], which adds the settings of the brokers and topics.
+	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] with the probes of the
+	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
+	// then have no nodes, and at most one metadata log of each is replayed.
 	OnlyState bool
+	// BrokerKeys adds these settings of each broker to OnlyState, and the topic configs that decide
+	// whether clients can write. All settings would take about 30 kB for each broker.
+	BrokerKeys []string
 
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
 	// checks or loads at startup is read, unless that turns out to be corrupt.

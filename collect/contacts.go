@@ -37,7 +37,7 @@ type Contact struct {
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
 
-	// config is what the broker reports. It is requested only with [Needs.OnlyState].
+	// config is what the broker reports. It is requested only with [Needs.BrokerKeys].
 	config Fact[map[string]remote.BrokerConfig]
 }
 
@@ -96,8 +96,8 @@ func (c *collector) greetBrokers(cluster *clusterInputs, r *route) {
 			return // the later queries get the same error, or try again
 		}
 		defer target.conn.Close()
-		if c.needs.Kinds.Has(KindRemoteConfigs) {
-			queryBrokerConfig(target.conn, target.Address, id)
+		if c.needs.Kinds.Has(KindRemoteConfigs) || len(c.needs.BrokerKeys) > 0 {
+			queryBrokerConfig(target.conn, target.Address, id, c.needs.BrokerKeys...)
 		}
 	})
 }
@@ -140,8 +140,8 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 			contact.Address = target.Address
 			err = contact.watchProgress(target.conn, committed)
 		}
-		if err == nil && c.needs.OnlyState && c.needs.Kinds.Has(KindRemoteConfigs) {
-			contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID)
+		if err == nil && len(c.needs.BrokerKeys) > 0 {
+			contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID, c.needs.BrokerKeys...)
 		}
 		if err != nil {
 			contact.Failure = new(ReasonOf(classifyConnectionError(err), err))

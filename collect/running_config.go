@@ -58,8 +58,11 @@ func (c *collector) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
 }
 
 // queryBrokerConfig returns the configuration that the broker at address reports.
-func queryBrokerConfig(conn *remote.Cluster, address string, brokerID int32) Fact[map[string]remote.BrokerConfig] {
-	running, err := conn.BrokerConfigs(context.Background(), address, []int32{brokerID})
+// Without keys, it requests all settings.
+func queryBrokerConfig(
+	conn *remote.Cluster, address string, brokerID int32, keys ...string,
+) Fact[map[string]remote.BrokerConfig] {
+	running, err := conn.BrokerConfigs(context.Background(), address, []int32{brokerID}, keys...)
 	if err != nil {
 		return NotKnown[map[string]remote.BrokerConfig](queryErrorReason(err))
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -51,6 +52,22 @@ var conditionChecks = check.List{
 
 func conditionCheck(subject string, examine func(*check.Pass)) *check.Check {
 	return &check.Check{Subject: subject, Needs: collect.KindQuorum, Optional: conditionFacts, Cluster: examine}
+}
+
+const (
+	offsetsSegmentKey = "offsets.topic.segment.bytes"
+	authorizerKey     = "authorizer.class.name"
+)
+
+// ConditionKeys returns the settings of a running broker that [Conditions] reads.
+func ConditionKeys() []string {
+	keys := []string{offsetsTopic.factorKey, offsetsSegmentKey, impact.MinISR, authorizerKey}
+	for _, limit := range limits {
+		if limit.errorBelow > 0 {
+			keys = append(keys, limit.keys...)
+		}
+	}
+	return keys
 }
 
 // Conditions runs only the checks that decide the verdict, and returns their evidence.
@@ -330,15 +347,10 @@ func examineSettings(p *check.Pass) {
 	}
 	c := verdict.Condition{Type: verdict.SettingsAllowClients, IsProved: true}
 
-	if f := findUncreatableTopic(p, offsetsTopic); f != nil {
-		c.Problems = append(c.Problems, "consumer groups cannot work, because "+f.Message)
+	if cause := whyGroupsCannotWork(p, metadata); cause != "" {
+		c.Problems = append(c.Problems, "consumer groups cannot work, because "+cause)
 	}
 	blocking := findStaticLimits(p)
-	if lacksTopic(p, offsetsTopic.name) {
-		blocking = append(blocking, sliceutil.Filter(findReportedFaults(p), func(f finding.Finding) bool {
-			return check.HasRule(f, &validate.InternalTopicSegmentTooSmall.Rule)
-		})...)
-	}
 	for _, problem := range assessConfigs(metadata) {
 		blocking = append(blocking, problem.Finding)
 	}
@@ -356,6 +368,23 @@ func examineSettings(p *check.Pass) {
 
 	requireSettings(p, &c)
 	p.Conclude(c)
+}
+
+// whyGroupsCannotWork returns the setting that keeps Kafka from creating the offsets topic, as a
+// clause. It is empty if there is none.
+func whyGroupsCannotWork(p *check.Pass, metadata *image.Image) string {
+	if f := findUncreatableTopic(p, offsetsTopic); f != nil {
+		return f.Message
+	}
+	if !lacksTopic(p, offsetsTopic.name) {
+		return ""
+	}
+	for _, size := range slices.Sorted(slices.Values(runningValues(p, offsetsSegmentKey))) {
+		if minimum, isBelow := release.TopicMinimum(oldestReleaseFor(metadata), "segment.bytes", size); isBelow {
+			return fmt.Sprintf("%s is %s, but the minimum is %d", offsetsSegmentKey, size, minimum)
+		}
+	}
+	return ""
 }
 
 // requireSettings adds the settings that could not be read to c. Reading them takes a permission
@@ -382,7 +411,7 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 		if view.TopicConfigsFailure != nil {
 			add("some topic settings", *view.TopicConfigsFailure)
 		}
-		if slices.ContainsFunc(runningValues(p, "authorizer.class.name"), func(v string) bool { return v != "" }) {
+		if slices.ContainsFunc(runningValues(p, authorizerKey), func(v string) bool { return v != "" }) {
 			unchecked = append(unchecked, "the ACLs")
 		}
 	}

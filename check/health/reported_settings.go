@@ -27,19 +27,14 @@ var reportedSettingsCheck = &check.Check{
 	Cluster: checkReportedSettings,
 }
 
+// checkReportedSettings runs the linter on the settings of the brokers whose files were not passed.
+// Those brokers are running, so a finding counts only if the cluster shows its effect.
 func checkReportedSettings(p *check.Pass) {
 	listRequestPlugins(p)
-	for _, f := range findReportedFaults(p) {
-		p.Report(f)
-	}
-}
 
-// findReportedFaults runs the linter on the settings of the brokers whose files were not passed.
-// Those brokers are running, so a finding counts only if the cluster shows its effect.
-func findReportedFaults(p *check.Pass) []finding.Finding {
 	metadata, place := p.ObservedMetadata()
 	if metadata == nil {
-		return nil
+		return
 	}
 
 	var sources []validate.Source
@@ -54,7 +49,7 @@ func findReportedFaults(p *check.Pass) []finding.Finding {
 		}
 	}
 	if len(sources) == 0 {
-		return nil
+		return
 	}
 
 	report := validate.Check(sources, validate.Options{
@@ -73,7 +68,7 @@ func findReportedFaults(p *check.Pass) []finding.Finding {
 		})
 		return showsEffect(p, f, idByPath[f.File]) && !p.Predicts(&rule.Rule) && !isRegistered
 	})
-	return sliceutil.Map(confirmed, func(linted finding.Finding) finding.Finding {
+	for _, linted := range confirmed {
 		id := idByPath[linted.File]
 		rule, _ := validate.Lookup(linted.Rule)
 		f := rule.Finding(place, "broker %d: %s", id, linted.Message) // without the lines of the generated file
@@ -82,8 +77,8 @@ func findReportedFaults(p *check.Pass) []finding.Finding {
 		f.Key = linted.Key
 		f.Why = linted.Why
 		f.Fix = linted.Fix.Then(restartFix("broker", id))
-		return f
-	})
+		p.Report(f)
+	}
 }
 
 // showsEffect reports whether the cluster has the symptom that a finding of the linter about a broker predicts.
@@ -93,7 +88,7 @@ func showsEffect(p *check.Pass, f finding.Finding, broker int32) bool {
 		&validate.SASLMechanismDiffers.Rule):
 		return f.Severity == finding.Error && hasLaggingReplica(p, broker)
 	case check.HasRule(f, &validate.InternalTopicSegmentTooSmall.Rule):
-		return f.Key == "offsets.topic.segment.bytes" && lacksTopic(p, coordinator.OffsetsTopic)
+		return f.Key == offsetsSegmentKey && lacksTopic(p, coordinator.OffsetsTopic)
 	default:
 		return false
 	}
@@ -124,7 +119,7 @@ var requestPlugins = []struct {
 	builtIn           []string
 }{
 	{
-		key: "authorizer.class.name", noun: "authorizer", effect: "denies",
+		key: authorizerKey, noun: "authorizer", effect: "denies",
 		builtIn: []string{zkmigration.KRaftAuthorizer, zkmigration.ZooKeeperAuthorizer},
 	},
 	{key: "client.quota.callback.class", noun: "quota callback", effect: "throttles"},

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
@@ -56,7 +57,11 @@ func fileSettings(keysAndValues ...string) collect.Fact[map[string]remote.Broker
 }
 
 func withSetting(key, value string) func(facts) {
-	return func(f facts) { f.RemoteConfigs[3] = fileSettings(key, value) }
+	return func(f facts) {
+		if slices.Contains(health.ConditionKeys(), key) { // the command requests no other keys
+			f.RemoteConfigs[3] = fileSettings(key, value)
+		}
+	}
 }
 
 func failSettings(cause collect.Cause) func(facts) {
@@ -198,7 +203,10 @@ func TestSummarize(t *testing.T) {
 			verdict.Unhealthy, "message.max.bytes is 10 for broker 3, which is too low",
 		},
 		{"few records fit", withSetting("message.max.bytes", "500"), verdict.Healthy, ""},
-		{"unused transactions", withSetting("transaction.state.log.replication.factor", "3"), verdict.Healthy, ""},
+		{
+			"tiny segments", withSetting("offsets.topic.segment.bytes", "10"), verdict.Unhealthy,
+			"consumer groups cannot work, because offsets.topic.segment.bytes is 10, but the minimum is 14",
+		},
 		{"denied settings", failSettings(collect.ClientSettings), verdict.Healthy, ""},
 
 		{"degraded requires proof", all(stopVoter, forgetMetadata), verdict.Unknown, "node 2 is down"},

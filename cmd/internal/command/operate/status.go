@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -184,11 +185,13 @@ func (o *statusOptions) summarize(
 			"pass kafka://HOST:PORT, k8s://NAMESPACE/NAME, or the server.properties of a node")
 	}
 
-	needs, err := o.Needs(scope, set, collect.KindRemoteConfigs)
+	const noKinds = 0 // OnlyState selects the facts
+	needs, err := o.Needs(scope, set, noKinds)
 	if err != nil {
 		return nil, err
 	}
 	needs.OnlyState = true
+	needs.BrokerKeys = health.ConditionKeys()
 	facts := collect.Collect(ctx, set, needs)
 	summary := status.Summarize(facts.Clusters)
 
