@@ -23,6 +23,9 @@ type AdvertisedHost struct {
 	// IsLocalNode is true if the broker's configuration file is on this machine.
 	IsLocalNode bool `json:"localNode,omitempty"`
 
+	// IsOnThisMachine is true for a local node whose Host resolves to a network interface of this machine.
+	IsOnThisMachine bool `json:"onThisMachine,omitempty"`
+
 	// Resolves is true if Host is an IP address or a name that resolves. It is unknown if
 	// the lookup had no clear result.
 	Resolves Fact[bool] `json:"resolves,omitzero"`
@@ -90,11 +93,12 @@ func (h *AdvertisedHost) connect(connector Connector) {
 	}
 }
 
-// lookUp reports whether the host resolves. The fact is unknown if the lookup fails for
+// lookUp reports whether the host resolves, and sets IsOnThisMachine. The fact is unknown if the lookup fails for
 // another reason than an unknown name, or if the user has mapped the name.
 func (h *AdvertisedHost) lookUp(ctx context.Context, connector Connector) Fact[bool] {
-	_, err := net.DefaultResolver.LookupHost(ctx, h.Host)
+	addresses, err := net.DefaultResolver.LookupIPAddr(ctx, h.Host)
 	if err == nil {
+		h.IsOnThisMachine = h.IsLocalNode && slices.ContainsFunc(addresses, isInterfaceAddress)
 		return Observe(true)
 	}
 	if !isHostNotFound(err) {
@@ -113,4 +117,13 @@ func (h *AdvertisedHost) lookUp(ctx context.Context, connector Connector) Fact[b
 		return Observe(false)
 	}
 	return Fact[bool]{} // the mapping says nothing about whether other clients can resolve the name
+}
+
+// isInterfaceAddress reports whether a network interface of this machine has the address.
+func isInterfaceAddress(address net.IPAddr) bool {
+	own, _ := net.InterfaceAddrs() // only evidence counts
+	return slices.ContainsFunc(own, func(candidate net.Addr) bool {
+		network, isIP := candidate.(*net.IPNet)
+		return isIP && network.IP.Equal(address.IP)
+	})
 }

@@ -6,12 +6,16 @@ package collect
 import (
 	"context"
 	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // Entry describes the connection through which kraftctl has reached a cluster.
 type Entry struct {
-	// IsController is true if the addresses that were passed or configured lead only to controllers.
+	// IsController is true if addresses were passed, and lead only to controllers.
 	IsController bool `json:"controller,omitempty"`
+	// IsConfigFile is true if no address was passed, so that all come from the files of nodes.
+	IsConfigFile bool `json:"configFile,omitempty"`
 	// UsesResolve is true if the user has redirected addresses with --resolve.
 	UsesResolve bool `json:"resolve,omitempty"`
 	// Loopback is the loopback HOST:PORT of a broker that the user has passed. It is set only if that
@@ -25,9 +29,12 @@ func (c *collector) addEntry(cluster *clusterInputs, brokers []*Contact) {
 		return
 	}
 
-	entry := Entry{IsController: true, UsesResolve: len(c.needs.Opener.Connection.Resolve) > 0}
-	for _, r := range cluster.routes {
-		if r.Address == "" || r.broker == "" {
+	passed := sliceutil.Filter(cluster.routes, func(r *route) bool { return r.Address != "" && !r.IsViaLocalBroker })
+	entry := Entry{UsesResolve: len(c.needs.Opener.Connection.Resolve) > 0}
+	entry.IsConfigFile = len(passed) == 0
+	entry.IsController = len(passed) > 0
+	for _, r := range passed {
+		if r.broker == "" {
 			continue
 		}
 		entry.IsController = false

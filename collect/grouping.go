@@ -89,7 +89,7 @@ func (c *clusterInputs) clusterID() string {
 // localNode returns the configured node that has the given ID, or nil.
 func (c *clusterInputs) localNode(id int32) *configuredNode {
 	for _, node := range c.nodes {
-		if node.member.ID == id {
+		if node.settings().NodeID == id {
 			return node
 		}
 	}

@@ -87,11 +87,15 @@ func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Findin
 		node.ID, node.State.Phrase(), node.Address)
 	f.NodeID = &node.ID
 	f = f.WithEvidence(node.Evidence...)
-	if !node.Fetches && node.IsSilent {
+
+	// The last fetch of a node that has just stopped is still recent. It counts only if the quorum works.
+	leader := p.Cluster.LeaderQuery()
+	isRunning := node.Fetches && leader != nil && leader.Progress.Works()
+	if !isRunning && node.IsSilent {
 		f.Fix = hungNodeFix(node.ID)
 		return f
 	}
-	if !node.Fetches { // without a quorum leader, a stopped broker is never fenced
+	if !isRunning { // without a quorum leader, a stopped broker is never fenced
 		f.Fix = finding.Casef("If the broker is running").Thenf("Check its advertised.listeners and any firewall.").
 			Casef("Otherwise").Then(startFix("broker", node.ID))
 		return f

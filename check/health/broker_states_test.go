@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // observed describes broker 5 of a cluster in which controller 1 and broker 4 are healthy.
@@ -60,6 +61,9 @@ func (o observed) cluster() *collect.Cluster {
 		LiveMetadata: collect.Observe(&collect.Metadata{Image: state}),
 	}
 	cluster.Quorums = []*collect.QuorumQuery{{Address: "kafka://kafka1:9093", Status: collect.Observe(leader)}}
+	cluster.Quorums[0].Progress.State = quorum.Advancing
+	noSettings := collect.Observe(map[string]remote.BrokerConfig{})
+	cluster.RemoteConfigs = collect.BrokerConfigs{4: noSettings, 5: noSettings}
 	cluster.Contacts = []*collect.Contact{{NodeID: 4, Address: "kafka4:9092", Progress: collect.Applying}, contact}
 	return cluster
 }
@@ -67,6 +71,7 @@ func (o observed) cluster() *collect.Cluster {
 // TestStatusAndDoctorAgree tries every combination of observations about one broker.
 func TestStatusAndDoctorAgree(t *testing.T) {
 	const signs = 9
+	seen := map[verdict.Verdict]bool{}
 	for bits := range 1 << signs {
 		has := func(bit int) bool { return bits&(1<<bit) != 0 }
 		o := observed{has(0), has(1), has(2), has(3), has(4), has(5), has(6), has(7), has(8)}
@@ -79,9 +84,7 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 		if clientsFail && summary.Verdict == verdict.Healthy {
 			t.Errorf("%+v: the verdict is healthy, although clients cannot use the leader", o)
 		}
-		if node.State == nodestate.Unreachable && !o.hasReplicas {
-			continue // doctor also reports an address that no client needs yet
-		}
+		seen[summary.Verdict] = true
 		if diagnosis.Verdict != summary.Verdict {
 			t.Errorf("%+v: status has the verdict %s, but doctor has %s", o, summary.Verdict, diagnosis.Verdict)
 		}
@@ -100,5 +103,8 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 		if isRunning && strings.Contains(first.Fix.Text, "Start broker") {
 			t.Errorf("%+v: the broker is running, but the fix is %q", o, first.Fix.Text)
 		}
+	}
+	if len(seen) != 4 {
+		t.Errorf("the verdicts were %v, want all four", seen)
 	}
 }

@@ -39,7 +39,7 @@ var StoredConditions = []verdict.Type{
 
 // conditionFacts are the facts that the checks of the conditions share.
 const conditionFacts = nodestate.Kinds&^collect.KindQuorum | collect.KindConfig | collect.KindRemoteConfigs |
-	collect.KindRunningConfig | collect.KindBrokerProbes
+	collect.KindRunningConfig | collect.KindBrokerProbes | collect.KindAdvertised
 
 var conditionChecks = check.List{
 	conditionCheck("whether the quorum commits records", examineQuorum),
@@ -63,9 +63,7 @@ const (
 func ConditionKeys() []string {
 	keys := []string{offsetsTopic.factorKey, offsetsSegmentKey, impact.MinISR, authorizerKey}
 	for _, limit := range limits {
-		if limit.errorBelow > 0 {
-			keys = append(keys, limit.keys...)
-		}
+		keys = append(keys, limit.keys...)
 	}
 	return keys
 }
@@ -201,6 +199,7 @@ func examineBrokers(p *check.Pass) {
 
 // requireAnswers adds a gap to c for each of the unfenced brokers that should have answered, and has not.
 func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Node) {
+	faults := addressFaults(p)
 	var uncontacted []int32
 	for _, node := range brokers {
 		contact := p.Cluster.Contact(node.ID)
@@ -211,9 +210,14 @@ func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Nod
 		switch {
 		case node.State == nodestate.Down, node.State == nodestate.ShuttingDown:
 			continue // see examinePartitions
+		case node.IsSilent:
+			gap.Because = fmt.Sprintf("broker %d %s", node.ID, isSilent)
+			gap.Fix = finding.Fixf("Check whether the process of broker %d is paused or overloaded.", node.ID)
 		case node.State == nodestate.Unreachable:
 			gap.Because = fmt.Sprintf("broker %d is %s at %s (%s)",
 				node.ID, node.State.Phrase(), node.Address, node.Evidence[0])
+		case faults[node.ID] == wrongAddress: // a local broker was contacted where it listens
+			gap.Because = fmt.Sprintf("broker %d does not answer at its advertised address", node.ID)
 		case contact.HasAnswered():
 			continue
 		case contact.Failure == nil:
@@ -339,7 +343,7 @@ func countWithDownLeader(metadata *image.Image, table nodestate.Table) int {
 }
 
 // examineSettings concludes [verdict.SettingsAllowClients]. A value that only some clients can
-// work with is a warning, and does not count.
+// work with is a caveat.
 func examineSettings(p *check.Pass) {
 	metadata := assessedMetadata(p)
 	if metadata == nil || p.Cluster.StoredMetadata.Known() {
@@ -352,22 +356,37 @@ func examineSettings(p *check.Pass) {
 	}
 	blocking := findStaticLimits(p)
 	for _, problem := range assessConfigs(metadata) {
+		problem.Key = problem.stored.key
 		blocking = append(blocking, problem.Finding)
 	}
 	for _, acl := range sliceutil.Filter(denyRules(metadata), blocksEveryone) {
 		blocking = append(blocking, denyAllFinding(acl, finding.Place{}, metadata))
 	}
-	blocking = sliceutil.Filter(blocking, func(f finding.Finding) bool { return f.Severity == finding.Error })
-	if len(blocking) > 0 {
-		problem := slices.Min(sliceutil.Map(blocking, func(f finding.Finding) string { return f.Message }))
-		if others := len(blocking) - 1; others > 0 {
-			problem += " (and " + text.Count(others, "similar problem") + ")"
-		}
+	if problem := summarizeFindings(blocking, finding.Error); problem != "" {
 		c.Problems = append(c.Problems, problem)
+	}
+
+	// A short retention is often intended, and stops no client.
+	blocking = sliceutil.Reject(blocking, func(f finding.Finding) bool { return isRetentionLimit(f.Key) })
+	if doubt := summarizeFindings(blocking, finding.Warning); doubt != "" {
+		c.Caveats = append(c.Caveats, doubt)
 	}
 
 	requireSettings(p, &c)
 	p.Conclude(c)
+}
+
+// summarizeFindings returns one clause for the findings that have a severity, or "" if there are none.
+func summarizeFindings(findings []finding.Finding, severity finding.Severity) string {
+	findings = sliceutil.Filter(findings, func(f finding.Finding) bool { return f.Severity == severity })
+	if len(findings) == 0 {
+		return ""
+	}
+	summary := slices.Min(sliceutil.Map(findings, func(f finding.Finding) string { return f.Message }))
+	if others := len(findings) - 1; others > 0 {
+		summary += " (and " + text.Count(others, "similar problem") + ")"
+	}
+	return summary
 }
 
 // whyGroupsCannotWork returns the setting that keeps Kafka from creating the offsets topic, as a
@@ -424,8 +443,8 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 func OtherFaults(report finding.Report) verdict.Condition {
 	c := verdict.Condition{Type: verdict.NoOtherFault, IsProved: true}
 	isRunningFault := func(f finding.Finding) bool {
-		_, isLinted := validate.Lookup(f.Rule) // a mistake in a file matters only at the next start
-		return f.Severity == finding.Error && (!isLinted || f.Impact != finding.Latent)
+		_, isAboutSetting := validate.Lookup(f.Rule) // examineSettings has those that stop clients
+		return f.Severity == finding.Error && !isAboutSetting
 	}
 	if f, isFound := sliceutil.Find(report.Findings, isRunningFault); isFound {
 		c.Problems = []string{f.Message}

@@ -85,7 +85,7 @@ func (f facts) reachablePeers(failed *collect.AdvertisedHost) []int32 {
 	}
 
 	// Behind NAT, a machine often cannot reach its own public address, although it reaches others.
-	mayLackHairpin := failed.IsLocalNode && !failed.IsLoopback()
+	mayLackHairpin := failed.IsLocalNode && !failed.IsLoopback() && !failed.IsOnThisMachine
 	peers := sliceutil.Filter(f.AdvertisedHosts, func(other *collect.AdvertisedHost) bool {
 		return other.Listener == failed.Listener && other.AcceptsConnections && (other.IsLocalNode || !mayLackHairpin)
 	})
@@ -156,7 +156,15 @@ func (f facts) noContact(nodes []Node) *NoContact {
 func (f facts) bypassesClientPath(contact collect.Contact) bool {
 	entry := contact.Entry
 	isTunnel := entry.Loopback != "" && !f.isAdvertised(entry.Loopback)
-	return contact.IsForwarded || entry.UsesResolve || entry.IsController || isTunnel
+
+	// A firewall refuses or ignores a connection. Only the broker itself accepts one and then hangs.
+	hangs := contact.Failure.IsSilent
+
+	// The settings for the controller listener in a node's file often suit no listener of the brokers.
+	lacksSettings := entry.IsConfigFile && slices.ContainsFunc(f.AdvertisedHosts, func(h *collect.AdvertisedHost) bool {
+		return h.NodeID == contact.NodeID && h.AcceptsConnections
+	})
+	return contact.IsForwarded || entry.UsesResolve || isTunnel || (entry.IsController || lacksSettings) && !hangs
 }
 
 // isAdvertised reports whether a broker advertises a loopback HOST:PORT, under any of its names.

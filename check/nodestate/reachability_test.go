@@ -12,12 +12,18 @@ func TestNoContactIsExpectedOnlyOutsideTheClientsPath(t *testing.T) {
 		name        string
 		entry       collect.Entry
 		isForwarded bool
+		accepts     bool // the advertised address accepts a TCP connection
+		isSilent    bool
 		want        bool
 	}{
 		{name: "a broker's remote address"},
 		{name: "Kubernetes", isForwarded: true, want: true},
 		{name: "--resolve", entry: collect.Entry{UsesResolve: true}, want: true},
 		{name: "a controller's address", entry: collect.Entry{IsController: true}, want: true},
+		{name: "a controller's address and a hung broker", entry: collect.Entry{IsController: true}, isSilent: true},
+		{name: "a file", entry: collect.Entry{IsConfigFile: true}},
+		{name: "a file without credentials", entry: collect.Entry{IsConfigFile: true}, accepts: true, want: true},
+		{name: "a file and a hung broker", entry: collect.Entry{IsConfigFile: true}, accepts: true, isSilent: true},
 		{name: "a tunnel", entry: collect.Entry{Loopback: "127.0.0.1:19092"}, want: true},
 		{name: "an advertised loopback address", entry: collect.Entry{Loopback: "localhost:9092"}},
 		{name: "another name for that address", entry: collect.Entry{Loopback: "127.0.0.1:9092"}},
@@ -31,11 +37,28 @@ func TestNoContactIsExpectedOnlyOutsideTheClientsPath(t *testing.T) {
 			Address:     "localhost:9092",
 			IsForwarded: test.isForwarded,
 			Entry:       test.entry,
-			Failure:     &collect.Reason{Message: "connection refused"},
+			Failure:     &collect.Reason{Message: "failed", IsSilent: test.isSilent},
 		}}
+		cluster.AdvertisedHosts = []*collect.AdvertisedHost{{NodeID: 4, AcceptsConnections: test.accepts}}
 
 		if got := Of(cluster).NoContact; got == nil || got.IsExpected != test.want {
 			t.Errorf("%s: NoContact = %+v, want IsExpected %t", test.name, got, test.want)
+		}
+	}
+}
+
+func TestOwnAddressMustWorkUnlessItIsBehindNAT(t *testing.T) {
+	for isOnThisMachine, want := range map[bool]State{false: Unfenced, true: Unreachable} {
+		metadata := image.New()
+		metadata.Brokers[4] = &image.Broker{ID: 4}
+		cluster := &collect.Cluster{LiveMetadata: collect.Observe(&collect.Metadata{Image: metadata})}
+		cluster.AdvertisedHosts = []*collect.AdvertisedHost{
+			{NodeID: 4, Host: "kafka4", IsLocalNode: true, IsOnThisMachine: isOnThisMachine, Unreachable: "refused"},
+			{NodeID: 5, Host: "kafka5", AcceptsConnections: true},
+		}
+
+		if got := Of(cluster).Node(4).State; got != want {
+			t.Errorf("on this machine: %t; the state is %s, want %s", isOnThisMachine, got, want)
 		}
 	}
 }

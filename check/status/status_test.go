@@ -285,3 +285,14 @@ func TestChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestConclusionNamesALowLimit(t *testing.T) {
+	for key, want := range map[string]string{
+		"message.max.bytes": "the cluster is healthy, but message.max.bytes is 500 for broker 3, which is too low",
+		"log.retention.ms":  "the cluster is healthy",
+	} {
+		if got := summarize(withSetting(key, "500")).Conclusion(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

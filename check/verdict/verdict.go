@@ -239,7 +239,7 @@ func (a Assessment) Caveats() string {
 	if len(a.Reasons.Caveats) == 0 {
 		return ""
 	}
-	return ", but " + text.And(a.Reasons.Caveats)
+	return ", but " + strings.Join(a.Reasons.Caveats, ", and ")
 }
 
 // HasProblems reports whether the verdict is [Degraded] or [Unhealthy].

@@ -164,8 +164,10 @@ func formatVerdict(s *status.Summary, doctor finding.Command) string {
 		return text.Sentence(s.Conclusion()) + "\n"
 	case s.Directory != "" && len(s.Evidence) == 0:
 		heading = "The cluster was " + string(s.Verdict) + " when the last record was written:"
+	case s.Verdict == verdict.Degraded && s.Caveats() != "":
+		heading = "The cluster is degraded. No outage was seen" + s.Caveats() + ":"
 	case s.Verdict == verdict.Degraded:
-		heading = "The cluster is degraded (clients work, with less redundancy)" + s.Caveats() + ":"
+		heading = "The cluster is degraded. Clients can work, but redundancy is reduced:"
 	default:
 		heading = "The cluster is unhealthy:"
 	}
