@@ -225,7 +225,9 @@ var (
 		symptom: "num.io.threads",
 		focus:   "node5.properties",
 		damage: func(w *world) {
-			w.editFile(5, "../node5.properties", func(data []byte) []byte { return append(data, "num.io.threads=0"...) })
+			w.editFile(5, "../node5.properties", func(data []byte) []byte {
+				return append(data, "num.io.threads=0"...)
+			})
 		},
 	}
 	replicaStray = fault{
