@@ -29,13 +29,13 @@ type clientTraffic struct {
 const commitActivity = "commit offsets"
 
 // startTraffic starts clients in a namespace. They are idle until [clientTraffic.use] adds a topic.
-func startTraffic(t *testing.T, ns *networkNamespace, brokers []*node) *clientTraffic {
+func startTraffic(t *testing.T, ns *networkNamespace, seeds []string, login []kgo.Opt) *clientTraffic {
 	t.Helper()
 	c := &clientTraffic{lastSuccess: map[string]time.Time{commitActivity: {}}}
 	c.ctx, c.stop = context.WithCancel(t.Context())
-	options := append(quickRetries(),
+	options := append(slices.Concat(quickRetries(), login),
 		kgo.WithContext(c.ctx),
-		kgo.SeedBrokers(sliceutil.Map(brokers, (*node).address)...),
+		kgo.SeedBrokers(seeds...),
 		kgo.Dialer(ns.dial),
 		kgo.DisableClientMetrics(),
 		kgo.RequestTimeoutOverhead(2*time.Second),
@@ -51,6 +51,8 @@ func startTraffic(t *testing.T, ns *networkNamespace, brokers []*node) *clientTr
 		kgo.ConsumeTopics(mainTopic),
 		kgo.FetchMaxWait(500 * time.Millisecond),
 		kgo.HeartbeatInterval(time.Second),
+		kgo.SessionTimeout(6 * time.Second),
+		kgo.RebalanceTimeout(6 * time.Second), // also limits the wait for a hung coordinator
 		kgo.AutoCommitInterval(time.Second),
 		kgo.AutoCommitCallback(c.recordCommit),
 	})...)

@@ -17,84 +17,73 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// This file judges status and doctor by their verdict, exit codes, severities and node IDs. It does not
-// depend on the names of rules or node states.
+// This file judges status and doctor by their verdicts, exit codes, severities and node IDs. It does
+// not depend on the names of rules or node states.
 
-// failureWindow is how long before a command an activity of the clients must already have been failing.
-const failureWindow = 5 * time.Second
-
-// expectation is the truth about an event.
-type expectation struct {
-	isRoutine   bool
-	faultyIDs   []int
-	isLatent    bool // the cluster works as before, so the fault may go unreported
-	hasNoQuorum bool
+// A commandReport is the result of status or doctor with --output json.
+type commandReport struct {
+	commandResult
+	Verdict  string
+	Findings []doctorFinding
 }
 
-// A viewpoint is a network and an address from which kraftctl examines the cluster.
-type viewpoint struct {
-	name    string
-	ns      *networkNamespace
-	address string
-
-	// seesVoters is false if no port of any voter can be reached.
-	seesVoters bool
-}
-
-// observation is what the commands and the clients showed at one time from one viewpoint.
+// observation is what the commands and the clients showed at one time.
 type observation struct {
-	viewpoint
-	verdict                string
-	statusCode, doctorCode int
-	problems               []doctorFinding // the warnings and errors of doctor
-	failing                []string        // the activities of the clients that failed throughout
+	moment         clusterMoment
+	failing        []string // the activities of the clients that kept failing
+	status, doctor commandReport
 }
 
-// The results of an invariant.
-const (
-	invariantHolds  = "ok"
-	invariantBroken = "BROKEN"
-	notApplicable   = "-"
-)
+// findViolations returns a line for each invariant that an observation breaks. lintRules are the
+// rules that the configuration files of the test violate.
+func findViolations(p *faultPlan, got observation, lintRules []string) []string {
+	var violations []string
+	violate := func(format string, args ...any) { violations = append(violations, fmt.Sprintf(format, args...)) }
+	problems := sliceutil.Reject(got.doctor.Findings, func(f doctorFinding) bool { return f.Severity == "info" })
 
-// invariantResults has the result of each invariant.
-type invariantResults struct{ clients, routine, agreement, naming string }
-
-func (r invariantResults) anyBroken() bool {
-	return slices.Contains([]string{r.clients, r.routine, r.agreement, r.naming}, invariantBroken)
-}
-
-func judgeObservation(want expectation, got observation) invariantResults {
-	result := func(applies, holds bool) string {
-		switch {
-		case !applies:
-			return notApplicable
-		case holds:
-			return invariantHolds
+	want := expectedVerdicts(p, got.moment)
+	checkCommand := func(name string, report commandReport, wantCode int) {
+		if !slices.Contains(want, report.Verdict) {
+			violate("verdict: %s reports %q, want %s", name, report.Verdict, strings.Join(want, " or "))
+		} else if report.code != wantCode {
+			violate("exit code: %s exits with %d, want %d", name, report.code, wantCode)
 		}
-		return invariantBroken
 	}
-	isHealthy := got.verdict == "healthy"
-	doctorIsContent := got.doctorCode == exitOK && len(got.problems) == 0
-	exitCodeMatches := isHealthy == (got.statusCode == exitOK)
-	mustName := !want.isRoutine && (!want.isLatent || len(got.problems) > 0)
-	return invariantResults{
-		clients:   result(len(got.failing) > 0, !isHealthy),
-		routine:   result(want.isRoutine, isHealthy),
-		agreement: result(true, isHealthy == doctorIsContent && exitCodeMatches),
-		naming:    result(mustName, len(got.problems) > 0 && leadsToFault(want, got.viewpoint, got.problems[0])),
+	checkCommand("status", got.status, expectedStatusCode(got.status.Verdict))
+	checkCommand("doctor", got.doctor, expectedDoctorCode(got.doctor.Verdict, len(problems) > 0))
+	if !got.moment.isSettled || len(violations) > 0 {
+		return violations
 	}
+
+	if got.status.Verdict != got.doctor.Verdict {
+		violate("agreement: status reports %q, but doctor reports %q", got.status.Verdict, got.doctor.Verdict)
+	}
+
+	// A wrong setting has its own findings, which may come first.
+	if p.setting != soundSettings {
+		return violations
+	}
+	problems = sliceutil.Reject(problems, func(f doctorFinding) bool { return slices.Contains(lintRules, f.Rule) })
+	isRoutine := p.event.effect == hasNoEffect || p.event.effect == retiresBroker
+	isBad := got.doctor.Verdict == verdictDegraded || got.doctor.Verdict == verdictUnhealthy
+	switch {
+	case isRoutine && got.doctor.Verdict == verdictHealthy && len(problems) > 0:
+		violate("routine: doctor reports %q without a fault", problems[0].Message)
+	case !isRoutine && isBad && (len(problems) == 0 || !leadsToFault(p, problems[0])):
+		violate("naming: the first finding of doctor names none of the nodes %v", p.targetIDs)
+	}
+	return violations
 }
 
 // nodeMention matches phrases such as "broker 5", "voters [1,2]" and "nodes 1, 2 and 3".
 var nodeMention = regexp.MustCompile(`(?i)\b(?:node|broker|controller|voter)s? \[?(\d+(?:(?:, ?| and | or )\d+)*)\b`)
 
 // leadsToFault reports whether a finding names a faulty node.
-func leadsToFault(want expectation, from viewpoint, f doctorFinding) bool {
+func leadsToFault(p *faultPlan, f doctorFinding) bool {
 	text := f.Message
-	if want.hasNoQuorum {
+	if p.losesQuorum() {
 		// Only the leader can report which voters are missing, unless their ports can be probed.
-		if !from.seesVoters {
+		if !p.passesController {
 			return true
 		}
 		// The headline may be about the quorum as a whole.
@@ -112,101 +101,122 @@ func leadsToFault(want expectation, from viewpoint, f doctorFinding) bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(want.faultyIDs, func(id int) bool { return slices.Contains(named, id) })
+	return slices.ContainsFunc(named, p.isTarget)
 }
 
-// judgeReports checks the invariants from both viewpoints, and returns their part of the result line.
-func (c *faultCluster) judgeReports(t *testing.T) string {
+// judgeEarly judges the commands before Kafka has detected a sudden fault.
+func (c *faultCluster) judgeEarly(t *testing.T) {
 	t.Helper()
-	c.ignoreLint(t)
-	responsive := c.nodesExcept(c.unresponsive...)
-	broker := pickOne(c.random, sliceutil.Filter(responsive, (*node).isBroker))
-	controller := pickOne(c.random, sliceutil.Filter(responsive, (*node).isController))
-	viewpoints := []viewpoint{
-		{fmt.Sprint("through broker ", broker.id), c.clientNet, broker.address(), c.shape.combined},
-		{fmt.Sprint("with controller ", controller.id), c.adminNet, controller.controllerAddress(), true},
-	}
-
-	parts := make([]string, len(viewpoints))
-	var group sync.WaitGroup
-	for i, from := range viewpoints {
-		group.Go(func() { parts[i] = c.judgeFrom(t, from) })
-	}
-	group.Wait()
-	return strings.Join(parts, " | ")
+	time.Sleep(time.Second) // the records that were already committed reach every node
+	c.record(t, c.observe(t, observation{}))
 }
 
-func (c *faultCluster) judgeFrom(t *testing.T, from viewpoint) string {
+// judgeSettled judges the commands once the clients have shown whether they work.
+func (c *faultCluster) judgeSettled(t *testing.T) {
 	t.Helper()
-	got := c.observe(t, from)
-	results := judgeObservation(c.expected, got)
-
-	// On a busy machine, the cluster may not have settled yet. That never excuses a healthy
-	// verdict while the clients fail.
-	if results.anyBroken() && results.clients != invariantBroken {
-		t.Log("first attempt", describeJudgment(got, results))
-		from.name += " (second attempt)"
-		time.Sleep(settlingTime)
-		got = c.observe(t, from)
-		results = judgeObservation(c.expected, got)
+	attempt := func() (got observation, state string) {
+		failing := c.failingActivities()
+		got = observation{moment: clusterMoment{isSettled: true, clientsFail: len(failing) > 0}, failing: failing}
+		state = fmt.Sprint(c.describe(t))
+		return c.observe(t, got), state
 	}
+	got, stateBefore := attempt()
 
-	summary := describeJudgment(got, results)
-	if results.anyBroken() {
-		status, doctor := c.runStatusAndDoctor(t, from, "text")
-		t.Errorf("%s\nfailing clients: %q\n$ kraftctl status\n%v\n$ kraftctl doctor\n%v",
-			summary, got.failing, status, doctor)
+	// On a busy machine, the cluster may not have settled yet. Only a change that Kafka or the clients
+	// show earns a second attempt, so that an occasional wrong verdict is not excused.
+	if violations := findViolations(c.plan, got, c.lintRules); len(violations) > 0 {
+		clientsChanged := got.moment.clientsFail != (len(c.failingActivities()) > 0)
+		if clientsChanged || fmt.Sprint(c.describe(t)) != stateBefore {
+			c.notef("the cluster changed during the first attempt (%s)", strings.Join(violations, "; "))
+			time.Sleep(settlingTime)
+			got, _ = attempt()
+		}
 	}
-	return summary
+	c.record(t, got)
 }
 
-func describeJudgment(got observation, results invariantResults) string {
-	firstRule := "no finding"
-	if len(got.problems) > 0 {
-		firstRule = got.problems[0].Rule
+// failingActivities returns what the clients cannot do, however often they retry.
+func (c *faultCluster) failingActivities() []string {
+	// The clients may need time to find new leaders. No failover helps against the other causes.
+	patience := 15 * time.Second
+	if c.plan.losesQuorum() || c.plan.blocksClients() || c.plan.setting == tooManyOffsetReplicas {
+		patience = 4 * time.Second
 	}
-	return fmt.Sprintf("%s: %s, %s; clients %s, routine %s, agreement %s, naming %s",
-		got.name, cmp.Or(got.verdict, "no verdict"), firstRule,
-		results.clients, results.routine, results.agreement, results.naming)
-}
 
-func (c *faultCluster) observe(t *testing.T, from viewpoint) observation {
-	t.Helper()
 	began := time.Now()
-	status, doctor := c.runStatusAndDoctor(t, from, "json")
-	var summary statusReport
-	if err := json.Unmarshal([]byte(status.stdout), &summary); err != nil {
-		t.Errorf("%s: cannot parse the output of status: %v\n%v", from.name, err, status)
+	for len(c.traffic.failingSince(began)) > 0 && time.Since(began) < patience {
+		time.Sleep(200 * time.Millisecond)
 	}
-	var report doctorReport
-	if err := json.Unmarshal([]byte(doctor.stdout), &report); err != nil {
-		t.Errorf("%s: cannot parse the output of doctor: %v\n%v", from.name, err, doctor)
+	return c.traffic.failingSince(began)
+}
+
+// record adds an observation to the result line, and fails the test if it breaks an invariant.
+func (c *faultCluster) record(t *testing.T, got observation) {
+	t.Helper()
+	c.observations = append(c.observations, got)
+	violations := findViolations(c.plan, got, c.lintRules)
+	if len(violations) == 0 {
+		return
 	}
-	return observation{
-		viewpoint:  from,
-		verdict:    summary.Verdict,
-		statusCode: status.code,
-		doctorCode: doctor.code,
-		problems:   sliceutil.Reject(report.Findings, func(f doctorFinding) bool { return f.Severity == "info" }),
-		failing:    c.traffic.failingSince(began.Add(-failureWindow)),
+
+	t.Errorf("%s\n%s\nfailing clients: %q\n$ kraftctl status\n%v\n$ kraftctl doctor\n%v",
+		describeObservation(c.plan, got), strings.Join(violations, "\n"), got.failing,
+		got.status.commandResult, got.doctor.commandResult)
+	if got.moment.isSettled {
+		status, doctor := c.runStatusAndDoctor(t, "text")
+		t.Logf("once more, as text:\n$ kraftctl status\n%v\n$ kraftctl doctor\n%v", status, doctor)
 	}
+}
+
+func describeObservation(p *faultPlan, got observation) string {
+	moment := "clients work"
+	switch {
+	case !got.moment.isSettled:
+		moment = "at once"
+	case got.moment.clientsFail:
+		moment = "clients fail"
+	}
+	describe := func(report commandReport) string {
+		return fmt.Sprintf("%s (exit %d)", cmp.Or(report.Verdict, "no verdict"), report.code)
+	}
+	return fmt.Sprintf("%s: want %s, status %s, doctor %s",
+		moment, strings.Join(expectedVerdicts(p, got.moment), " or "), describe(got.status), describe(got.doctor))
+}
+
+// observe adds the reports of both commands to an observation.
+func (c *faultCluster) observe(t *testing.T, got observation) observation {
+	t.Helper()
+	parse := func(result commandResult) commandReport {
+		report := commandReport{commandResult: result}
+		_ = json.Unmarshal([]byte(result.stdout), &report) // the missing verdict is a violation
+		return report
+	}
+	status, doctor := c.runStatusAndDoctor(t, "json")
+	got.status = parse(status)
+	got.doctor = parse(doctor)
+	return got
 }
 
 // runStatusAndDoctor runs both commands at the same time, so that they see the same state.
-func (c *faultCluster) runStatusAndDoctor(t *testing.T, from viewpoint, format string) (status, doctor commandResult) {
+func (c *faultCluster) runStatusAndDoctor(t *testing.T, format string) (status, doctor commandResult) {
 	t.Helper()
+	args := []string{"kafka://" + c.passedAddress(), "--output", format}
+	if c.plan.hasSASL {
+		args = append(args, "--command-config", loginFile)
+	}
+
 	var group sync.WaitGroup
 	for command, result := range map[string]*commandResult{"status": &status, "doctor": &doctor} {
 		group.Go(func() {
-			from.ns.do(func() { *result = c.run(t, command, "kafka://"+from.address, "--output", format) })
+			c.network.do(func() { *result = c.run(t, append([]string{command}, args...)...) })
 		})
 	}
 	group.Wait()
 	return status, doctor
 }
 
-// ignoreLint makes doctor ignore the rules that the configuration files of the test violate.
-func (c *faultCluster) ignoreLint(t *testing.T) {
+// findLintRules returns the rules that the configuration files of the test violate.
+func (c *faultCluster) findLintRules(t *testing.T) []string {
 	t.Helper()
 	files := sliceutil.Map(c.nodes, func(n *node) string { return n.conf })
 	got := c.run(t, append([]string{"validate", "--kafka-version", c.shape.version, "--output", "json"}, files...)...)
@@ -214,12 +224,32 @@ func (c *faultCluster) ignoreLint(t *testing.T) {
 	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
 		t.Fatalf("cannot parse the output of validate: %v\n%v", err, got)
 	}
+	return sliceutil.Map(report.Findings, func(f doctorFinding) string { return f.Rule })
+}
 
-	settings := "ignore:\n"
-	for _, f := range report.Findings {
-		if line := "  - {rule: " + f.Rule + ", reason: a test}\n"; !strings.Contains(settings, line) {
-			settings += line
+// verdictTally counts the verdicts of all numbers.
+type verdictTally struct {
+	mutex          sync.Mutex
+	settled, early map[string]int
+}
+
+func (v *verdictTally) add(observations []observation) {
+	v.mutex.Lock()
+	defer v.mutex.Unlock()
+	for _, got := range observations {
+		counts := v.early
+		if got.moment.isSettled {
+			counts = v.settled
 		}
+		counts[got.status.Verdict]++
+		counts[got.doctor.Verdict]++
 	}
-	mustWriteFile(t, c.path(operatorDir, ".kraftctl.yaml"), settings, 0o600)
+}
+
+func (v *verdictTally) print() {
+	describe := func(counts map[string]int) string {
+		return fmt.Sprintf("%d healthy, %d degraded, %d unhealthy, %d unknown, %d missing", counts[verdictHealthy],
+			counts[verdictDegraded], counts[verdictUnhealthy], counts[verdictUnknown], counts[""])
+	}
+	fmt.Printf("VERDICTS | settled: %s | at once: %s\n", describe(v.settled), describe(v.early))
 }

@@ -6,81 +6,30 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// The files faults_*_test.go generate one fault or routine operation from a number, and judge what
-// status and doctor report about it. docs/contributing/recovery-proof.md lists the invariants.
+// The files faults_*_test.go draw a cluster, a network and a fault from a number, and judge what
+// status and doctor report. docs/contributing/recovery-proof.md lists the invariants.
 
 var faultRanges = flag.String("faults", "1,4,6", "the numbers for TestRandomFaults, such as 7,21-24")
 
 // settlingTime exceeds the session, fetch and replica lag timeouts of randomClusterSettings.
 const settlingTime = 15 * time.Second
 
-// A clusterEvent is a fault or a routine operation.
-type clusterEvent struct {
-	name      string
-	isRoutine bool
-	run       func(*faultCluster, *testing.T)
-
-	// What the event requires of the cluster.
-	targetsBroker bool // otherwise, the target is any node
-	ownJVM        bool // the target does not run in the shared JVM
-	guards        bool // the nodes reach the controllers through gates
-	twoDisks      bool
-	spareBroker   bool
-}
-
-// clusterEvents are the events in the order of their numbers.
-var clusterEvents = []clusterEvent{
-	{name: "killed node", run: (*faultCluster).killTarget},
-	{name: "frozen node", run: (*faultCluster).freezeTarget, ownJVM: true},
-	{name: "cut-off node", run: (*faultCluster).cutOffTarget, guards: true},
-	{name: "client port drops packets", run: (*faultCluster).dropClientPort, targetsBroker: true},
-	{name: "blocked controller port", run: (*faultCluster).blockControllerPort, guards: true},
-	{name: "decommissioned broker", run: (*faultCluster).decommission, isRoutine: true, spareBroker: true},
-	{name: "offline disk", run: (*faultCluster).failDisk, targetsBroker: true, twoDisks: true},
-	{name: "lost majority", run: (*faultCluster).loseMajority},
-	{name: "stalled metadata loader", run: (*faultCluster).stallLoader, targetsBroker: true},
-	{name: "reassignment", run: (*faultCluster).reassign, isRoutine: true, spareBroker: true},
-	{name: "restarted node", run: (*faultCluster).restartTarget, isRoutine: true},
-	{name: "unregistered broker", run: (*faultCluster).unregister, isRoutine: true, spareBroker: true},
-	{name: "client port refuses connections", run: (*faultCluster).refuseClientPort, targetsBroker: true},
-	{name: "new topic", run: (*faultCluster).addTopic, isRoutine: true},
-}
-
-// planFault rotates through the events. In eight rounds, each event meets every combination of
-// version, roles and quorum kind.
-func planFault(number int) (clusterEvent, clusterTopology) {
-	round := (number - 1) / len(clusterEvents)
-	position := (number - 1) % len(clusterEvents)
-	event := clusterEvents[position]
-	variant := round + position
-	shape := clusterTopology{
-		version:     []string{"4.3.1", "3.9.2"}[variant%2],
-		voters:      3,
-		combined:    variant/2%2 == 1,
-		dynamic:     variant/4%2 == 1,
-		logDirs:     1,
-		spareBroker: event.spareBroker,
-	}
-	if event.twoDisks {
-		// A broker exits if the disk with its metadata log fails.
-		shape.logDirs = 2
-		shape.metadataDisk = true
-	}
-	return event, shape
-}
+const (
+	remoteIP  = "192.0.2.1" // exists only in the namespace of the clients
+	loginFile = "client.properties"
+)
 
 func TestRandomFaults(t *testing.T) {
 	beginParallel(t)
@@ -89,161 +38,262 @@ func TestRandomFaults(t *testing.T) {
 	numbers := parseNumberRanges(t, *faultRanges)
 	hosts := map[string]*sharedHost{}
 	for _, number := range numbers {
-		if _, shape := planFault(number); hosts[shape.version] == nil {
-			hosts[shape.version] = newSharedHost(t, shape.version)
+		if version := planFault(number).shape.version; hosts[version] == nil {
+			hosts[version] = newSharedHost(t, version)
 		}
 	}
 
+	tally := &verdictTally{settled: map[string]int{}, early: map[string]int{}}
 	var group errgroup.Group
 	group.SetLimit(*parallelClusters)
 	for _, number := range numbers {
 		group.Go(func() error {
-			t.Run(fmt.Sprint(number), func(t *testing.T) { runRandomFault(t, hosts, number) })
+			t.Run(fmt.Sprint(number), func(t *testing.T) { runRandomFault(t, hosts, number, tally) })
 			return nil
 		})
 	}
 	_ = group.Wait() // the subtests report their own failures
+	tally.print()
 }
 
 // faultCluster is the cluster of one number.
 type faultCluster struct {
 	*randomCluster
-	event  clusterEvent
-	random *rand.Rand
-	target *node
+	plan      *faultPlan
+	target    *node // the first of the plan's targets
+	lintRules []string
 
-	// The clients run in clientNet, which admits only the brokers' ports. adminNet also admits the
-	// controllers' ports. kraftctl runs in both.
-	clientNet, adminNet *networkNamespace
-	gates               map[int][]*gate             // by port
-	guards              map[*node]*networkNamespace // decides which nodes reach a controller
-	traffic             *clientTraffic
+	// The clients and kraftctl run in network, and reach the nodes only through gates.
+	network   *networkNamespace
+	gates     map[int][]*gate             // by the node's port; a broker's first gate is its advertised address
+	entrances map[int]string              // by broker ID, the address on the plan's route
+	guards    map[*node]*networkNamespace // decides which nodes reach a controller
+	traffic   *clientTraffic
 
-	// The event sets these fields.
-	expected     expectation
-	unresponsive []*node // the nodes whose addresses are not passed to kraftctl
+	observations []observation
 }
 
-func runRandomFault(t *testing.T, hosts map[string]*sharedHost, number int) {
-	event, shape := planFault(number)
+func runRandomFault(t *testing.T, hosts map[string]*sharedHost, number int, tally *verdictTally) {
+	plan := planFault(number)
 	c := &faultCluster{
-		randomCluster: newRandomCluster(t, hosts[shape.version], shape),
-		event:         event,
-		random:        randomStream(number, damageStream),
+		randomCluster: newRandomCluster(t, hosts[plan.shape.version], plan.shape),
+		plan:          &plan,
 		gates:         map[int][]*gate{},
+		entrances:     map[int]string{},
 		guards:        map[*node]*networkNamespace{},
-		expected:      expectation{isRoutine: event.isRoutine},
 	}
-	began := time.Now()
-	judgment := "not judged"
-	defer func() {
-		verdict := "pass"
-		if t.Failed() {
-			verdict = "FAIL"
-		}
-		description := event.name
-		for _, id := range c.expected.faultyIDs {
-			description += fmt.Sprintf(", node %d (%s)", id, c.nodes[id-1].roles)
-		}
-		fmt.Printf("FAULT %d | %s | %s | %v | %s | %s | notes: %s | %v\n",
-			number, verdict, shape.version, shape, description, judgment,
-			cmp.Or(strings.Join(c.result.notes, "; "), "none"), time.Since(began).Round(time.Second))
-	}()
+	c.target = c.nodes[plan.targetIDs[0]-1]
+	defer c.printResult(t, number, time.Now())
+	defer func() { tally.add(c.observations) }()
 	defer func() { c.stop(t, "abort", sliceutil.Filter(c.nodes, c.isRunning)...) }()
 
-	c.target = pickOne(c.random, c.nodes)
-	if event.targetsBroker {
-		c.target = pickOne(c.random, c.brokers)
-	}
 	c.configure(t)
+	c.lintRules = c.findLintRules(t)
 	c.format(t)
-	if event.ownJVM {
-		defer c.target.launch(t).kill()
-		c.bootstrap(t, c.nodesExcept(c.target)...)
-		c.target.waitUntilReady(t)
-	} else {
-		c.bootstrap(t, c.nodes...)
-	}
-	c.connectNetworks(t)
+	c.startNodes(t)
+	c.connectNetwork(t)
 	c.startClients(t)
 	defer c.traffic.stop()
 
-	event.run(c, t)
-	for _, n := range c.unresponsive {
-		if !c.isRunning(n) && n.proc == nil {
-			c.refuse(n.brokerPort, n.controllerPort) // a gate would accept connections for a stopped node
-		}
+	plan.event.run(c, t)
+	settledAt := time.Now().Add(settlingTime)
+	if plan.event.isSudden {
+		c.judgeEarly(t)
 	}
-	if event.isRoutine {
+	switch {
+	case plan.event.effect == hasNoEffect:
 		c.awaitSteadyState(t)
+	case !plan.blocksClients(): // Kafka does not react to a port that only clients use
+		time.Sleep(time.Until(settledAt))
 	}
-	time.Sleep(settlingTime)
 	c.mustNotHaveCrashed(t)
-	judgment = c.judgeReports(t)
+	c.judgeSettled(t)
+}
+
+func (c *faultCluster) printResult(t *testing.T, number int, began time.Time) {
+	result := "pass"
+	if t.Failed() {
+		result = "FAIL"
+	}
+	judgments := sliceutil.Map(c.observations, func(got observation) string { return describeObservation(c.plan, got) })
+	fmt.Printf("FAULT %d | %s | %v | %s | notes: %s | %v\n",
+		number, result, c.plan, cmp.Or(strings.Join(judgments, " | "), "not judged"),
+		cmp.Or(strings.Join(c.result.notes, "; "), "none"), time.Since(began).Round(time.Second))
 }
 
 func (c *faultCluster) nodesExcept(excluded ...*node) []*node {
 	return sliceutil.Reject(c.nodes, func(n *node) bool { return slices.Contains(excluded, n) })
 }
 
+// minISR returns the value of min.insync.replicas that tolerates the loss of a broker, if any value does.
+func minISR(replicas int) int { return max(replicas-1, 1) }
+
 func (c *faultCluster) configure(t *testing.T) {
 	t.Helper()
+	settings := map[string]string{
+		"replica.high.watermark.checkpoint.interval.ms": "1000", // detects a failed disk
+		"offsets.topic.replication.factor":              fmt.Sprint(c.plan.replicas),
+		"transaction.state.log.replication.factor":      fmt.Sprint(c.plan.replicas),
+		"transaction.state.log.min.isr":                 fmt.Sprint(minISR(c.plan.replicas)),
+		"min.insync.replicas":                           fmt.Sprint(minISR(c.plan.replicas)),
+	}
+	switch c.plan.setting {
+	case tooManyOffsetReplicas:
+		settings["offsets.topic.replication.factor"] = fmt.Sprint(len(c.brokers) + 1)
+	case everyReplicaISR:
+		settings["min.insync.replicas"] = fmt.Sprint(c.plan.replicas)
+	case uncleanElections:
+		settings["unclean.leader.election.enable"] = "true"
+	}
+
+	needsGuards := c.plan.event.effect == isolatesNode || c.plan.event.effect == blocksVoterPort
 	for _, n := range c.nodes {
-		n.set("replica.high.watermark.checkpoint.interval.ms", "1000") // detects a failed disk
-		if !c.event.guards || !n.isController() {
-			continue
+		for _, key := range sliceutil.SortedKeys(settings) {
+			n.set(key, settings[key])
 		}
-		c.guards[n] = new(networkNamespace)
-		guard := c.guards[n].guard(t, n.controllerPort)
-		c.gates[guard.port] = []*gate{guard}
-		n.set("advertised.listeners", strings.Replace(n.property("listeners"),
-			n.controllerAddress(), loopback(guard.port), 1))
-		n.controllerPort = guard.port
+		if c.plan.hasSASL {
+			requireSASL(n)
+		}
+		if needsGuards && n.isController() {
+			c.addGuard(t, n)
+		}
 	}
+
+	// The planned leader stands for election before the other voters do.
+	leader := c.nodes[c.plan.leaderID-1]
+	leader.set("controller.quorum.election.timeout.ms", "500")
+	leader.set("controller.quorum.election.backoff.max.ms", "200")
 	c.writeConfigs(t)
+
+	if c.plan.hasSASL {
+		c.login = []kgo.Opt{kgo.SASL(plain.Auth{User: "admin", Pass: "secret"}.AsMechanism())}
+		mustWriteFile(t, c.path(operatorDir, loginFile),
+			"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config="+adminLoginModule+";\n", 0o600)
+	}
 }
 
-func (c *faultCluster) connectNetworks(t *testing.T) {
+const adminLoginModule = `org.apache.kafka.common.security.plain.PlainLoginModule required ` +
+	`username="admin" password="secret"`
+
+// requireSASL makes every listener of a node require the login of the user admin.
+func requireSASL(n *node) {
+	n.set("listeners", strings.Replace(n.property("listeners"), "PLAINTEXT://", "BROKER://", 1))
+	n.set("listener.security.protocol.map", "BROKER:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT")
+	n.set("sasl.enabled.mechanisms", "PLAIN")
+	n.set("sasl.mechanism.controller.protocol", "PLAIN")
+	n.set("listener.name.controller.plain.sasl.jaas.config", adminLoginModule+` user_admin="secret";`)
+	n.set("super.users", "User:admin")
+	if n.isBroker() {
+		n.set("inter.broker.listener.name", "BROKER")
+		n.set("sasl.mechanism.inter.broker.protocol", "PLAIN")
+		n.set("listener.name.broker.plain.sasl.jaas.config", adminLoginModule+` user_admin="secret";`)
+	}
+}
+
+// addGuard makes the other nodes reach a controller through a gate.
+func (c *faultCluster) addGuard(t *testing.T, n *node) {
 	t.Helper()
-	c.clientNet = newNetworkNamespace(t)
-	c.adminNet = newNetworkNamespace(t)
+	c.guards[n] = new(networkNamespace)
+	guard := c.guards[n].guard(t, n.controllerPort)
+	c.gates[guard.port] = []*gate{guard}
+	n.set("advertised.listeners", strings.Replace(n.property("listeners"),
+		n.controllerAddress(), loopback(guard.port), 1))
+	n.controllerPort = guard.port
+}
+
+// startNodes starts the cluster with the planned leader.
+func (c *faultCluster) startNodes(t *testing.T) {
+	t.Helper()
+	const joinedQuorum = "Completed transition to"
+	leader := c.nodes[c.plan.leaderID-1]
+	if c.plan.event.ownJVM {
+		t.Cleanup(c.target.launch(t).kill)
+		c.running[c.target.id] = true
+		c.target.waitForLog(t, joinedQuorum)
+	}
+	if !c.isRunning(leader) {
+		c.launchUntil(t, joinedQuorum, leader)
+	}
+	c.launch(t, sliceutil.Reject(c.nodes, c.isRunning)...)
+	c.awaitStartup(t, sliceutil.Filter(c.nodes, func(n *node) bool { return n.proc == nil })...)
+	if c.plan.event.ownJVM {
+		c.target.waitForLog(t, "Kafka Server started")
+	}
+
+	// On a busy machine, another voter can win. That matters only if the target depends on the leader.
+	if kind := c.plan.event.target; kind != activeController && kind != followingController {
+		return
+	}
+	_, client := c.client(t)
+	defer client.Close()
+	c.await(t, "the planned leader is elected", func() error {
+		quorum, err := describeQuorum(t, client)
+		if err != nil || int(quorum.leader) == leader.id {
+			return err
+		}
+		c.notef("controller %d was restarted to move the leadership", quorum.leader)
+		c.restartNode(t, c.nodes[quorum.leader-1])
+		return fmt.Errorf("the leader was controller %d", quorum.leader)
+	})
+}
+
+// restartNode is like [randomCluster.restart] without ensure, which may object to a wrong setting.
+func (c *faultCluster) restartNode(t *testing.T, n *node) {
+	t.Helper()
+	c.stop(t, "shutdown", n)
+	c.launch(t, n)
+	c.awaitStartup(t, n)
+}
+
+func (c *faultCluster) connectNetwork(t *testing.T) {
+	t.Helper()
+	c.network = newNetworkNamespace(t)
+	c.network.addAddress(t, remoteIP)
+	admit := func(address string, port int) {
+		c.gates[port] = append(c.gates[port], c.network.admit(t, address, port, c.plan.roundTrip))
+	}
+
 	for _, n := range c.brokers {
-		c.gates[n.brokerPort] = []*gate{c.clientNet.admit(t, n.brokerPort), c.adminNet.admit(t, n.brokerPort)}
+		admit(n.address(), n.brokerPort)
+		entrance := n.address()
+		switch c.plan.route {
+		case remoteRoute:
+			entrance = fmt.Sprintf("%s:%d", remoteIP, n.brokerPort)
+		case forwardedRoute:
+			entrance = loopback(freePort(t))
+		}
+		if entrance != n.address() {
+			admit(entrance, n.brokerPort)
+		}
+		c.entrances[n.id] = entrance
 	}
 
-	hasFirewall := happens(c.random, 50)
 	for _, n := range c.controllers {
-		c.gates[n.controllerPort] = append(c.gates[n.controllerPort], c.adminNet.admit(t, n.controllerPort))
-		if hasFirewall {
-			c.clientNet.listen(t, n.controllerPort).drop(t)
-			c.notef("a firewall hides the controllers")
+		switch c.plan.access {
+		case controllersAccept:
+			admit(n.controllerAddress(), n.controllerPort)
+		case controllersDrop:
+			c.network.listen(t, n.controllerPort).drop(t)
 		}
 	}
 }
 
-func (c *faultCluster) refuse(ports ...int) {
-	for _, port := range ports {
-		for _, g := range c.gates[port] {
-			g.refuse()
-		}
+// passedAddress returns the address that kraftctl gets.
+func (c *faultCluster) passedAddress() string {
+	if c.plan.passesController {
+		return c.nodes[c.plan.passedID-1].controllerAddress()
 	}
-}
-
-func (c *faultCluster) drop(t *testing.T, port int) {
-	t.Helper()
-	for _, g := range c.gates[port] {
-		g.drop(t)
-	}
+	return c.entrances[c.plan.passedID]
 }
 
 // startClients creates the topics, and waits until the clients use all partitions.
 func (c *faultCluster) startClients(t *testing.T) {
 	t.Helper()
-	c.traffic = startTraffic(t, c.clientNet, c.brokers)
-	c.addUsedTopic(t, mainTopic, replicationFactor)
-	if !c.event.isRoutine && happens(c.random, 50) {
+	seeds := sliceutil.Map(c.brokers, func(n *node) string { return c.entrances[n.id] })
+	c.traffic = startTraffic(t, c.network, seeds, c.login)
+	c.addUsedTopic(t, mainTopic, c.plan.replicas)
+	if c.plan.setting == soleReplica {
 		c.addUsedTopic(t, soleTopic, 1)
-		c.notef("a topic has only 1 replica")
 	}
 	c.awaitSteadyState(t)
 }
@@ -256,204 +306,36 @@ func (c *faultCluster) addUsedTopic(t *testing.T, name string, factor int) {
 	for i := range c.brokers {
 		replicas = append(replicas, ring[i:i+factor])
 	}
+	configs := map[string]string{}
+	if factor == 1 {
+		configs["min.insync.replicas"] = "1"
+	}
+
 	_, client := c.client(t)
 	defer client.Close()
-	configs := map[string]string{"min.insync.replicas": fmt.Sprint(min(factor, 2))}
 	createAssignedTopic(t, client, name, configs, replicas...)
 	c.traffic.use(name, len(replicas))
 }
 
 // awaitSteadyState waits until every replica is in sync, no reassignment is in progress, and the
-// clients succeed.
+// clients succeed as far as the settings allow.
 func (c *faultCluster) awaitSteadyState(t *testing.T) {
 	t.Helper()
 	began := time.Now()
 	c.await(t, "the cluster is in a steady state", func() error {
-		if failing := c.traffic.failingSince(began); len(failing) > 0 {
+		failing := c.traffic.failingSince(began)
+		if c.plan.setting == tooManyOffsetReplicas {
+			failing = sliceutil.Filter(failing, func(activity string) bool { return strings.HasPrefix(activity, "write") })
+		}
+		if len(failing) > 0 {
 			return fmt.Errorf("the clients cannot %s", strings.Join(failing, ", "))
 		}
 		views, err := c.describe(t)
 		for _, p := range views {
-			if len(p.isr) != len(p.replicas) || len(p.replicas) > replicationFactor {
+			if len(p.isr) != len(p.replicas) || len(p.replicas) > c.plan.replicas {
 				return fmt.Errorf("%v has the replicas %v and the ISR %v", p, p.replicas, p.isr)
 			}
 		}
 		return err
 	})
-}
-
-// blame records the nodes that the first finding must name.
-func (c *faultCluster) blame(nodes ...*node) {
-	c.expected.faultyIDs = sliceutil.Map(nodes, func(n *node) int { return n.id })
-}
-
-// blameUnresponsive is like blame, for nodes that do not answer on one of their ports.
-func (c *faultCluster) blameUnresponsive(nodes ...*node) {
-	c.blame(nodes...)
-	c.unresponsive = nodes
-}
-
-func (c *faultCluster) killTarget(t *testing.T) {
-	c.blameUnresponsive(c.target)
-	c.kill(t, c.target)
-}
-
-func (c *faultCluster) freezeTarget(t *testing.T) {
-	c.blameUnresponsive(c.target)
-	if err := c.target.proc.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// cutOffTarget separates a node from the quorum in both directions. Clients still reach the node.
-func (c *faultCluster) cutOffTarget(*testing.T) {
-	c.blame(c.target)
-	id := func(n *node) string { return fmt.Sprint(n.id) }
-	for controller, guard := range c.guards {
-		if controller == c.target {
-			guard.cut(sliceutil.Map(c.nodesExcept(c.target), id)...)
-		} else {
-			guard.cut(id(c.target))
-		}
-	}
-}
-
-// dropClientPort blocks a broker for the clients and kraftctl, but not for the other brokers.
-func (c *faultCluster) dropClientPort(t *testing.T) {
-	c.blameUnresponsive(c.target)
-	c.drop(t, c.target.brokerPort)
-}
-
-func (c *faultCluster) refuseClientPort(*testing.T) {
-	c.blameUnresponsive(c.target)
-	c.refuse(c.target.brokerPort)
-}
-
-// blockControllerPort blocks the port of a follower for everyone. The follower keeps fetching, so
-// the fault has no effect until the next election.
-func (c *faultCluster) blockControllerPort(t *testing.T) {
-	_, client := c.client(t)
-	defer client.Close()
-	quorum, err := describeQuorum(t, client)
-	if err != nil {
-		t.Fatal(err)
-	}
-	followers := sliceutil.Reject(c.controllers, func(n *node) bool { return n.id == int(quorum.leader) })
-	follower := pickOne(c.random, followers)
-
-	c.blameUnresponsive(follower)
-	c.expected.isLatent = true
-	if happens(c.random, 50) {
-		c.drop(t, follower.controllerPort)
-	} else {
-		c.refuse(follower.controllerPort)
-	}
-}
-
-func (c *faultCluster) failDisk(t *testing.T) {
-	c.blame(c.target)
-	led := partitionName{mainTopic, int32(slices.Index(c.brokers, c.target))}
-	failDiskWith(t, c.target, led.String())
-}
-
-func (c *faultCluster) loseMajority(t *testing.T) {
-	lost := shuffled(c.random, c.controllers)[1:]
-	c.blameUnresponsive(lost...)
-	c.expected.hasNoQuorum = true
-	c.kill(t, lost...)
-}
-
-// stallLoader leaves a broker that fetches metadata and sends heartbeats, but applies no records.
-func (c *faultCluster) stallLoader(t *testing.T) {
-	c.blame(c.target)
-	if got := c.host.send(t, "stall "+c.target.conf); got != "done" {
-		t.Fatalf("stall node %d: got %q, want \"done\"", c.target.id, got)
-	}
-
-	// An idle quorum appends two records per second, and ApiVersions reports the applied offset.
-	broker := connect(t, c.target.address()).SeedBrokers()[0]
-	offsetAfterPause := func() int64 {
-		time.Sleep(2 * time.Second)
-		request := kmsg.NewPtrApiVersionsRequest()
-		request.ClientSoftwareName = "conformance"
-		request.ClientSoftwareVersion = "1"
-		response, err := request.RequestWith(requestContext(t), broker)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return response.FinalizedFeaturesEpoch
-	}
-	if first, second := offsetAfterPause(), offsetAfterPause(); first <= 0 || first != second {
-		t.Fatalf("node %d reports the offsets %d and %d, want the same positive offset", c.target.id, first, second)
-	}
-}
-
-func (c *faultCluster) addTopic(t *testing.T) {
-	c.addUsedTopic(t, "added", replicationFactor)
-}
-
-func (c *faultCluster) restartTarget(t *testing.T) {
-	c.notef("node %d restarted", c.target.id)
-	c.restart(t, c.target)
-}
-
-// reassign moves one replica of every partition.
-func (c *faultCluster) reassign(t *testing.T) {
-	c.moveReplicas(t, func(p partitionView) int32 { return pickOne(c.random, p.replicas) })
-}
-
-// moveReplicas moves the replica that choose returns, if the partition has it, to the only broker
-// without a replica. It waits until the reassignments have finished.
-func (c *faultCluster) moveReplicas(t *testing.T, choose func(partitionView) int32) {
-	t.Helper()
-	views, err := c.describe(t)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, client := c.client(t)
-	defer client.Close()
-	wanted := map[partitionName][]int32{}
-	for _, p := range views {
-		hasReplica := func(id int32) bool { return slices.Contains(p.replicas, id) }
-		unused := sliceutil.Reject(brokerNodeIDs(c.brokers), hasReplica)
-		if i := slices.Index(p.replicas, choose(p)); i >= 0 {
-			p.replicas[i] = unused[0]
-			reassignPartition(t, client, p.topic, p.index, p.replicas...)
-		}
-		wanted[p.partitionName] = p.replicas
-	}
-
-	c.await(t, "the reassignments have finished", func() error {
-		views, err := c.describe(t)
-		for _, p := range views {
-			if !slices.Equal(p.replicas, wanted[p.partitionName]) {
-				return fmt.Errorf("%v has the replicas %v, want %v", p, p.replicas, wanted[p.partitionName])
-			}
-		}
-		return err
-	})
-}
-
-// decommission drains and stops a dedicated broker, which remains registered.
-func (c *faultCluster) decommission(t *testing.T) {
-	c.target = pickOne(c.random, sliceutil.Reject(c.brokers, (*node).isController))
-	c.notef("broker %d left", c.target.id)
-	c.moveReplicas(t, func(partitionView) int32 { return int32(c.target.id) })
-	c.stop(t, "shutdown", c.target)
-	c.unresponsive = []*node{c.target}
-}
-
-func (c *faultCluster) unregister(t *testing.T) {
-	c.decommission(t)
-	ctx, client := c.client(t)
-	defer client.Close()
-	request := kmsg.NewPtrUnregisterBrokerRequest()
-	request.BrokerID = int32(c.target.id)
-	response, err := request.RequestWith(ctx, client.SeedBrokers()[0])
-	if err == nil {
-		err = responseError(response.ErrorCode, response.ErrorMessage)
-	}
-	if err != nil {
-		t.Fatalf("unregister broker %d: %v", c.target.id, err)
-	}
 }

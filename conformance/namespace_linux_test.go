@@ -112,12 +112,18 @@ func (ns *networkNamespace) publish(t *testing.T, port int) {
 	new(networkNamespace).listen(t, port).forward(ns, port, copyBytes)
 }
 
-// admit makes a port outside reachable from the namespace.
-func (ns *networkNamespace) admit(t *testing.T, port int) *gate {
+// admit makes a port outside reachable at an address in the namespace, over a link with a round trip.
+func (ns *networkNamespace) admit(t *testing.T, address string, port int, roundTrip time.Duration) *gate {
 	t.Helper()
-	g := ns.listen(t, port)
-	g.forward(new(networkNamespace), port, copyBytes)
+	g := ns.listenAt(t, address)
+	g.forward(new(networkNamespace), port, func(to, from net.Conn) { copyDelayed(to, from, roundTrip) })
 	return g
+}
+
+// addAddress gives the loopback interface of the namespace another IP address.
+func (ns *networkNamespace) addAddress(t *testing.T, ip string) {
+	t.Helper()
+	ns.do(func() { runCommand(t, "", "ip", "address", "add", ip, "dev", "lo").mustSucceed(t, "ip") })
 }
 
 // guard opens a new port in the namespace that leads to a controller's port, except for the nodes
@@ -130,6 +136,34 @@ func (ns *networkNamespace) guard(t *testing.T, port int) *gate {
 }
 
 func copyBytes(to, from net.Conn) { _, _ = io.Copy(to, from) }
+
+// copyDelayed delivers all bytes one round trip late. As on a real link, requests that are sent
+// together arrive together, and the TCP handshake costs another round trip.
+func copyDelayed(to, from net.Conn, roundTrip time.Duration) {
+	type chunk struct {
+		data []byte
+		due  time.Time
+	}
+	inFlight := make(chan chunk, 1024)
+	handshakeEnd := time.Now().Add(roundTrip)
+	go func() {
+		defer close(inFlight)
+		buffer := make([]byte, 32<<10)
+		for {
+			size, err := from.Read(buffer)
+			if err != nil {
+				return
+			}
+			delay := max(time.Until(handshakeEnd), 0) + roundTrip
+			inFlight <- chunk{slices.Clone(buffer[:size]), time.Now().Add(delay)}
+		}
+	}()
+
+	for next := range inFlight {
+		time.Sleep(time.Until(next.due))
+		_, _ = to.Write(next.data) // if the server is gone, the gate closes the client's connection
+	}
+}
 
 // copyRequests copies requests until one comes from a node that is cut off. The client ID of node 6
 // is "6" or "raft-client-6".
@@ -161,20 +195,26 @@ type gate struct {
 	sockets  sync.Map // the keys are the listener and the accepted connections
 }
 
-// listen opens a gate in the namespace until the test ends.
+// listen opens a gate at a loopback port in the namespace until the test ends.
 func (ns *networkNamespace) listen(t *testing.T, port int) *gate {
 	t.Helper()
-	g := &gate{port: port}
+	return ns.listenAt(t, loopback(port))
+}
+
+func (ns *networkNamespace) listenAt(t *testing.T, address string) *gate {
+	t.Helper()
+	g := &gate{}
 	err := net.ErrClosed
 	ns.do(func() {
 		// Multipath TCP, which Go enables for listeners, does not support socket filters.
 		var config net.ListenConfig
 		config.SetMultipathTCP(false)
-		g.listener, err = config.Listen(t.Context(), "tcp", loopback(port))
+		g.listener, err = config.Listen(t.Context(), "tcp", address)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	g.port = g.listener.Addr().(*net.TCPAddr).Port
 	g.sockets.Store(g.listener, nil)
 	t.Cleanup(g.refuse)
 	return g

@@ -120,7 +120,7 @@ func (c *randomCluster) client(t *testing.T, options ...kgo.Opt) (context.Contex
 		kgo.ProducerBatchMaxBytes(512),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), // the judge searches the segments for values
 	}
-	return ctx, connect(t, "", slices.Concat(quickRetries(), defaults, options)...)
+	return ctx, connect(t, "", slices.Concat(quickRetries(), defaults, c.login, options)...)
 }
 
 // partitionView is a partition as the brokers describe it.

@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -77,7 +79,8 @@ var randomClusterSettings = map[string]string{
 type clusterTopology struct {
 	version      string
 	voters       int
-	combined     bool // otherwise, there are three dedicated brokers
+	brokers      int  // without the spare broker; 0 means every voter if combined, and otherwise three
+	combined     bool // the first voters are also brokers
 	dynamic      bool
 	logDirs      int  // per broker
 	metadataDisk bool // brokers have a separate metadata.log.dir
@@ -102,6 +105,24 @@ func randomTopology(history int) clusterTopology {
 
 func happens(random *rand.Rand, percent int) bool {
 	return random.IntN(100) < percent
+}
+
+// roles returns process.roles for each node, in the order of the IDs. The voters come first.
+func (s clusterTopology) roles() []string {
+	brokers := cmp.Or(s.brokers, 3)
+	combined := 0
+	if s.combined {
+		brokers = cmp.Or(s.brokers, s.voters)
+		combined = min(brokers, s.voters)
+	}
+	if s.spareBroker {
+		brokers++
+	}
+	return slices.Concat(
+		slices.Repeat([]string{combinedRoles}, combined),
+		slices.Repeat([]string{"controller"}, s.voters-combined),
+		slices.Repeat([]string{"broker"}, brokers-combined),
+	)
 }
 
 func (s clusterTopology) String() string {
@@ -157,6 +178,7 @@ type randomCluster struct {
 
 	nodes, controllers, brokers []*node
 	running                     map[int]bool // by node ID
+	login                       []kgo.Opt    // empty unless the brokers require SASL
 
 	// toleratesExits is true while dead nodes return, because a node exits when it meets another history.
 	toleratesExits bool
@@ -173,14 +195,7 @@ func newRandomCluster(t *testing.T, host *sharedHost, shape clusterTopology) *ra
 	t.Helper()
 	c := &randomCluster{host: host, shape: shape, dir: t.TempDir(), running: map[int]bool{}, ledger: newClientLedger()}
 	c.binary = kraftctl(t)
-	roles := slices.Repeat([]string{combinedRoles}, shape.voters)
-	if !shape.combined {
-		roles = append(slices.Repeat([]string{"controller"}, shape.voters), "broker", "broker", "broker")
-	}
-	if shape.spareBroker {
-		roles = append(roles, "broker")
-	}
-	for i, role := range roles {
+	for i, role := range shape.roles() {
 		c.nodes = append(c.nodes, c.newNode(t, i+1, role))
 	}
 	c.controllers = sliceutil.Filter(c.nodes, (*node).isController)
@@ -343,7 +358,8 @@ func (c *randomCluster) await(t *testing.T, description string, condition func()
 func (c *randomCluster) mustNotHaveCrashed(t *testing.T) {
 	t.Helper()
 	for _, n := range sliceutil.Filter(c.nodes, c.isRunning) {
-		if c.host.send(t, "state "+n.conf) != "ended" {
+		hasOwnJVM := n.proc != nil
+		if hasOwnJVM || c.host.send(t, "state "+n.conf) != "ended" {
 			continue
 		}
 		if !c.toleratesExits {
