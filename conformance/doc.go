@@ -33,7 +33,7 @@
 // checks that they can fail. See "make disasters" and "make protections" in
 // docs/contributing/recovery-proof.md.
 //
-// TestRandomFaults judges status and doctor after random faults and routine operations. See
+// TestRandomFaults judges status and doctor under random faults, settings and networks. See
 // "make faults" on the same page.
 //
 // KRAFTCTL_CONFORMANCE_BINARY is the absolute path of a binary to test instead of building one.

@@ -178,7 +178,8 @@ func (ns *networkNamespace) copyRequests(to, from net.Conn) {
 		if _, err := io.ReadFull(from, request); err != nil {
 			return
 		}
-		clientID := string(request[clientIDAt:][:binary.BigEndian.Uint16(request[clientIDAt-2:])])
+		length := int16(binary.BigEndian.Uint16(request[clientIDAt-2:])) // -1 during a SASL login
+		clientID := string(request[clientIDAt:][:max(length, 0)])
 		if ids := ns.cutOff.Load(); ids != nil && slices.Contains(*ids, strings.TrimPrefix(clientID, "raft-client-")) {
 			return
 		}
