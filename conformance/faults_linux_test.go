@@ -21,7 +21,7 @@ import (
 // The files faults_*_test.go draw a cluster, a network and a fault from a number, and judge what
 // status and doctor report. docs/contributing/recovery-proof.md lists the invariants.
 
-var faultRanges = flag.String("faults", "1,4,6", "the numbers for TestRandomFaults, such as 7,21-24")
+var faultRanges = flag.String("faults", "2,37,45", "the numbers for TestRandomFaults, such as 7,21-24")
 
 // settlingTime exceeds the session, fetch and replica lag timeouts of randomClusterSettings.
 const settlingTime = 15 * time.Second
