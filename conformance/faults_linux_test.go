@@ -325,7 +325,8 @@ func (c *faultCluster) awaitSteadyState(t *testing.T) {
 	c.await(t, "the cluster is in a steady state", func() error {
 		failing := c.traffic.failingSince(began)
 		if c.plan.setting == tooManyOffsetReplicas {
-			failing = sliceutil.Filter(failing, func(activity string) bool { return strings.HasPrefix(activity, "write") })
+			isWrite := func(activity string) bool { return strings.HasPrefix(activity, "write") }
+			failing = sliceutil.Filter(failing, isWrite)
 		}
 		if len(failing) > 0 {
 			return fmt.Errorf("the clients cannot %s", strings.Join(failing, ", "))
