@@ -73,7 +73,8 @@ type BrokerState struct {
 	Image  *image.Image
 	Quorum Fact[*quorum.Status]
 
-	listsFenced bool // the broker also lists the fenced brokers
+	listsFenced  bool     // the broker also lists the fenced brokers
+	shrunkTopics []string // see topicsWithShrunkISR
 }
 
 // QueryBroker returns the state of a cluster whose metadata log could not be opened with options.
@@ -134,9 +135,14 @@ func readBrokerState(
 
 	isIdle := chosen.isFrozen() && awaitProgress != nil && awaitProgress().State == quorum.Idle
 	state.Stale = whyStale(chosen, unfencedServers(state.Image), status.Value, isIdle)
-	if state.Filtered == nil {
-		state.Filtered = state.findHiddenTopics(ctx, conn)
-	}
+	queryTogether(
+		func() { state.readTopicConfigs(ctx, conn, detail) },
+		func() {
+			if state.Filtered == nil {
+				state.Filtered = state.findHiddenTopics(ctx, conn)
+			}
+		},
+	)
 
 	// Before Kafka 4.0, only a stale broker still has the address of a fenced one.
 	for _, b := range listedEarlier {
@@ -159,7 +165,7 @@ func (s *BrokerState) metadata() Fact[*Metadata] {
 func (c *collector) addBrokerViews() {
 	detail := withConfigs
 	switch {
-	case c.needs.OnlyState && c.needs.Kinds.Has(KindRemoteConfigs):
+	case len(c.needs.BrokerKeys) > 0:
 		detail = withAvailability
 	case c.needs.OnlyState:
 		detail = onlyPartitions
@@ -171,12 +177,9 @@ func (c *collector) addBrokerViews() {
 			continue
 		}
 
-		// Unreachable controllers may have used up the time until the deadline.
-		opener := c.needs.Opener
 		options := r.options
 		options.Servers = []string{r.broker}
-		state, err := readBrokerState(opener.WithoutDeadline(), options, r.Status, r.awaitProgress, detail,
-			c.needs.now())
+		state, err := readBrokerState(c.connector, options, r.Status, r.awaitProgress, detail, c.needs.now())
 		if err != nil {
 			r.MetadataFailure = new(queryErrorReason(err))
 			continue
@@ -186,11 +189,6 @@ func (c *collector) addBrokerViews() {
 		r.isUnanswered = false // the broker answers other requests, so its silence is about the quorum
 		r.options.Servers = slices.Insert(
 			sliceutil.Reject(r.options.Servers, func(s string) bool { return s == state.Server }), 0, state.Server)
-
-		if !c.needs.OnlyState {
-			r.earlierDeadline = new(*opener)
-			opener.StartDeadline()
-		}
 
 		// The checks of disks would mistake a hidden topic for a deleted one. A view therefore
 		// never shares a Cluster with the files of a node.

@@ -4,6 +4,7 @@ package collect
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -36,7 +37,7 @@ type Contact struct {
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
 
-	// config is what the broker reports. It is requested only with [Needs.OnlyState].
+	// config is what the broker reports. It is requested only with [Needs.BrokerKeys].
 	config Fact[map[string]remote.BrokerConfig]
 }
 
@@ -70,12 +71,35 @@ func (c Contact) IsConclusiveFailure() bool {
 func (c *collector) contactNodes(cluster *clusterInputs) (contacts []*Contact, hosts []*AdvertisedHost) {
 	var voters []*Contact
 	var group sync.WaitGroup
-	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(c.prober) })
-	group.Go(func() { voters = cluster.contactSilentVoters(c.prober) })
-	contacts = c.contactBrokers(cluster, c.prober)
+	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(c.connector) })
+	group.Go(func() { voters = cluster.contactSilentVoters(c.connector) })
+	contacts = c.contactBrokers(cluster, c.connector)
 	c.addEntry(cluster, contacts)
 	group.Wait()
 	return append(contacts, voters...), hosts
+}
+
+// greetBrokers sends, in the background, the first requests of the later queries to the brokers.
+// The session keeps the connections and the responses. The handshakes, and the timeout of a silent
+// broker, then overlap with the wait for the cluster metadata.
+func (c *collector) greetBrokers(cluster *clusterInputs, r *route) {
+	if r.broker == "" || r.Address == "" || r.IsForwarded || r.Status.Value.Answered != r.broker {
+		return
+	}
+	access := c.findBrokerAccess(cluster, c.connector)
+	ids, _ := splitAtLimit(sliceutil.SortedKeys(access.addresses), maxProbedBrokers)
+	identity := &clusterInputs{routes: []*route{{QuorumQuery: &QuorumQuery{Status: r.Status}}}}
+
+	go forEachQuery(ids, func(id int32) {
+		target := &brokerTarget{BrokerProbe: &BrokerProbe{NodeID: id}}
+		if identity.tryServers(c.connector, target, access.options, []string{access.addresses[id]}) != nil {
+			return // the later queries get the same error, or try again
+		}
+		defer target.conn.Close()
+		if c.needs.Kinds.Has(KindRemoteConfigs) || len(c.needs.BrokerKeys) > 0 {
+			queryBrokerConfig(target.conn, target.Address, id, c.needs.BrokerKeys...)
+		}
+	})
 }
 
 // contactBrokers queries all brokers at once, so that silent ones cost only one timeout.
@@ -116,8 +140,8 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 			contact.Address = target.Address
 			err = contact.watchProgress(target.conn, committed)
 		}
-		if err == nil && c.needs.OnlyState && c.needs.Kinds.Has(KindRemoteConfigs) {
-			contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID)
+		if err == nil && len(c.needs.BrokerKeys) > 0 {
+			contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID, c.needs.BrokerKeys...)
 		}
 		if err != nil {
 			contact.Failure = new(ReasonOf(classifyConnectionError(err), err))
@@ -202,11 +226,24 @@ type offsetWatch struct {
 
 func (w offsetWatch) isFrozen() bool { return w.offset >= 0 && !w.advances }
 
+// unknownCommit stands for a committed offset if the quorum leader has not answered.
+const unknownCommit = math.MaxInt64
+
 // watchOffset polls a broker until its metadata offset grows or reaches enough, for up to
 // [quorum.StallTime].
 func watchOffset(ctx context.Context, conn *remote.Cluster, server string, enough int64) (offsetWatch, error) {
-	first, err := conn.MetadataOffset(ctx, server)
+	// The offset from the handshake saves a request. Without the leader's answer, however, any
+	// progress since then may have preceded the loss of the quorum.
+	readFirst := conn.LastMetadataOffset
+	if enough == unknownCommit {
+		readFirst = conn.MetadataOffset
+	}
+	first, err := readFirst(ctx, server)
 	watch := offsetWatch{server: server, offset: first, advances: first >= enough}
+	if err == nil && watch.isFrozen() {
+		watch.offset, err = conn.MetadataOffset(ctx, server)
+		watch.advances = watch.offset > first
+	}
 
 	// Only the pauses count. If the broker stops for a garbage collection, its first answer afterward
 	// has the old offset.

@@ -88,8 +88,9 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 
 	const pollInterval = SettlingTime / 4
 	deadline := now().Add(SettlingTime)
+	listeners := slices.Clone(n.listeners)
 	for {
-		checks, err := CheckListeners(connector, n.listeners)
+		checks, err := CheckListeners(connector, listeners)
 		if n.settings().IsBroker() && err == nil && checks[0].BrokerResponds { // the broker's listener is first
 			n.brokerResponds = true
 			n.brokerLacksLeader = checks[0].LacksLeader || checks[0].IsLate
@@ -110,7 +111,17 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 		if n.ready || now().After(deadline) || !sleep(ctx, pollInterval) {
 			return
 		}
+		for i := range listeners {
+			listeners[i].Fresh = true
+		}
 	}
+}
+
+// isFrozen reports whether each listener that was checked has accepted a connection and never
+// responded. The node's other listeners would take another timeout to show the same.
+func (n *configuredNode) isFrozen() bool {
+	silent := sliceutil.Filter(n.Readiness.Value.UnreadyRoles, func(check quorum.Check) bool { return check.IsSilent })
+	return len(silent) > 0 && len(silent) == len(n.listeners)
 }
 
 // readinessOf interprets the results of [CheckListeners].

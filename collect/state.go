@@ -30,7 +30,7 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	if cluster.view != nil {
 		addDynamicConfigs(cluster.metadata.Value.Image, facts.RemoteConfigs)
 	}
-	cluster.addProgress(c.prober)
+	cluster.addProgress(c.connector)
 	if len(cluster.disks) > 0 && !cluster.metadata.Known() {
 		facts.StoredMetadata = loadNewestState(cluster.disks)
 	}

@@ -134,12 +134,7 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 
 	// The state, the recent changes, the second look and the page all read the leader's log.
 	app.Opener.KeepDownloads()
-	needs.SkipSilentControllers = true
 	facts, diagnosis := diagnose(ctx, app, set, needs)
-	if diagnosis.Verdict != verdict.Healthy && facts.HasSkippedReachableControllers() {
-		needs.SkipSilentControllers = false
-		facts, diagnosis = diagnose(ctx, app, set, needs)
-	}
 	if !diagnosis.Timeline.IsZero() {
 		diagnosis.Timeline = diagnosis.Timeline.With(connectionFlags(app)...)
 	}
@@ -162,7 +157,6 @@ func connectionFlags(app *cli.App) []string {
 func diagnose(
 	ctx context.Context, app *cli.App, set *source.Set, needs collect.Needs,
 ) (*collect.Result, *health.Diagnosis) {
-	app.Opener.StartDeadline()
 	endCollecting := app.Progress.Begin("Examining the nodes")
 	facts := collect.Collect(ctx, set, needs)
 	endCollecting()
