@@ -179,20 +179,24 @@ func examineBrokers(p *check.Pass) {
 	brokers := sliceutil.Filter(table.Nodes, nodestate.Node.IsBroker)
 	unfenced := sliceutil.Reject(brokers, func(n nodestate.Node) bool { return metadata.Brokers[n.ID].Fenced })
 
-	// A broker with stale metadata keeps sending its clients to the wrong leaders.
 	c := verdict.Condition{Type: verdict.BrokersServe, IsProved: true}
-	c.Problems = nodeProblems(brokers, nodestate.CutOff, nodestate.Stalled)
 	switch {
 	case len(brokers) == 0:
 		c.Caveats = []string{"it has no brokers"}
 	case len(unfenced) == 0:
-		c.Problems = append(c.Problems, "no broker is available")
+		c.Problems = []string{"no broker is available"}
 	case table.NoContact.PreventsVerdict():
 		c.Gaps = []verdict.Gap{{Skipped: table.NoContact.Skipped()}}
 	case table.NoContact != nil:
 		c.Caveats = []string{"no broker could be checked at its advertised address"}
 	default:
 		requireAnswers(p, &c, unfenced)
+	}
+
+	// Clients keep working with such a broker until a topic or a leader changes.
+	isStale := func(n nodestate.Node) bool { return n.State == nodestate.CutOff || n.State == nodestate.Stalled }
+	if slices.ContainsFunc(brokers, isStale) {
+		c.Caveats = append(c.Caveats, "some clients may get stale metadata")
 	}
 	p.Conclude(c)
 }
@@ -244,7 +248,7 @@ func examineNodes(p *check.Pass) {
 	}
 	table := nodeStates(p)
 	c := verdict.Condition{Type: verdict.NodesUp, IsProved: hasMetadata}
-	c.Problems = nodeProblems(table.Nodes, nodestate.Faults...)
+	c.Problems = nodeProblems(table.Nodes)
 
 	// Kafka can look healthy without a pod, for example if its node has never registered. Clients
 	// may also reach only the pods that are ready.
@@ -263,10 +267,10 @@ func examineNodes(p *check.Pass) {
 	p.Conclude(c)
 }
 
-// nodeProblems returns one clause for each of the states that a needed node is in.
-func nodeProblems(nodes []nodestate.Node, states ...nodestate.State) []string {
+// nodeProblems returns one clause for each fault that a needed node has.
+func nodeProblems(nodes []nodestate.Node) []string {
 	var problems []string
-	for _, state := range states {
+	for _, state := range nodestate.Faults {
 		affected := sliceutil.Filter(nodes, func(n nodestate.Node) bool { return n.HasProblem() && n.State == state })
 		ids := sliceutil.Map(affected, func(n nodestate.Node) int32 { return n.ID })
 

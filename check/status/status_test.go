@@ -191,7 +191,7 @@ func TestSummarize(t *testing.T) {
 		},
 		{
 			"stalled broker", func(f facts) { f.Contacts[1].Progress = collect.NotApplying },
-			verdict.Unhealthy, "node 4 is stalled (not applying metadata)",
+			verdict.Degraded, "node 4 is stalled (not applying metadata)",
 		},
 		{
 			"no offsets topic", withSetting("offsets.topic.replication.factor", "3"), verdict.Unhealthy,

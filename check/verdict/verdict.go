@@ -44,7 +44,7 @@ const (
 	QuorumAdvances Type = "QuorumAdvances"
 	// MetadataCurrent means that the metadata on which the other conditions rest is current and complete.
 	MetadataCurrent Type = "MetadataCurrent"
-	// BrokersServe means that every unfenced broker answers, and applies the metadata.
+	// BrokersServe means that a broker is available, and that every unfenced broker answers.
 	BrokersServe Type = "BrokersServe"
 	// PartitionsOnline means that every partition has a leader that is running.
 	PartitionsOnline Type = "PartitionsOnline"
@@ -56,7 +56,8 @@ const (
 
 // The conditions without which clients still work.
 const (
-	// NodesUp means that every voter, every broker that is in use and every pod is up.
+	// NodesUp means that every voter, every broker that is in use and every pod is up. That
+	// includes applying the metadata.
 	NodesUp Type = "NodesUp"
 	// ReplicasInSync means that no partition is under-replicated.
 	ReplicasInSync Type = "ReplicasInSync"

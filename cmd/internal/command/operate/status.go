@@ -50,9 +50,8 @@ The verdict is one of these:
              is fully replicated, and no setting stops clients
   degraded   clients work, but a voter, a broker with replicas or a pod is not up, or a partition is
              under-replicated. A routine restart looks like this.
-  unhealthy  some clients cannot work: the quorum has no leader or does not commit records, a broker
-             serves stale metadata, a partition is offline or below min.insync.replicas, or a setting
-             stops clients
+  unhealthy  some clients cannot work: the quorum has no leader or does not commit records, a
+             partition is offline or below min.insync.replicas, or a setting stops clients
   unknown    no outage was seen, but a request failed or a broker is unreachable from here
 
 The command connects to every broker, as a client does. If no advertised address works behind a
