@@ -60,7 +60,7 @@ func classifyPath(path string) (PathKind, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return Missing, nil
+		return Missing, nil //nolint:nilerr // the caller reports the error when it opens the path
 	case info.IsDir():
 		return Directory, nil
 	case !info.Mode().IsRegular():
@@ -72,7 +72,7 @@ func classifyPath(path string) (PathKind, error) {
 	case fsx.IsIOError(err):
 		return Binary, err
 	case err != nil:
-		return Binary, nil
+		return Binary, nil //nolint:nilerr // as above
 	default:
 		return classifyContent(filepath.Base(path), head), nil
 	}

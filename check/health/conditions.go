@@ -95,7 +95,8 @@ func examineQuorum(p *check.Pass) {
 		}
 	}
 	if len(p.Cluster.Quorums) == 0 && needsQuery(p.Cluster) {
-		c.Gaps = append(c.Gaps, verdict.GapFor("the controller quorum", collect.Reason{Message: "no controller was queried"}))
+		reason := collect.Reason{Message: "no controller was queried"}
+		c.Gaps = append(c.Gaps, verdict.GapFor("the controller quorum", reason))
 	}
 
 	for _, query := range p.Cluster.Quorums {

@@ -24,7 +24,7 @@ func doubted(t verdict.Type) verdict.Condition {
 func TestDecide(t *testing.T) {
 	const unknown = "cannot tell whether the cluster is healthy: "
 	quorum, online, up := proved(required[0]), proved(required[1]), proved(required[2])
-	limited := verdict.Condition{Type: verdict.NodesUp, Caveats: []string{"a part was not checked"}}
+	limited := verdict.Condition{Type: verdict.NodesUp, Caveats: []string{"ACLs were hidden"}}
 
 	tests := []struct {
 		name     string
@@ -32,25 +32,29 @@ func TestDecide(t *testing.T) {
 		want     string
 	}{
 		{"all proved", []verdict.Condition{quorum, online, up}, "the cluster is healthy"},
-		{"caveat", []verdict.Condition{quorum, online, up, limited}, "the cluster is healthy, but a part was not checked"},
+		{"caveat", []verdict.Condition{quorum, online, up, limited}, "the cluster is healthy, but ACLs were hidden"},
 		{"no evidence", nil, unknown + "no check could examine it"},
 		{"one check has not run", []verdict.Condition{quorum, online}, unknown + "no check could examine it"},
 		{"a gap outweighs a proof", []verdict.Condition{quorum, online, up, doubted(up.Type)}, unknown + "timed out"},
 		{
-			"reduced redundancy", []verdict.Condition{quorum, online, refuted(up.Type)},
+			"reduced redundancy",
+			[]verdict.Condition{quorum, online, refuted(up.Type)},
 			"the cluster is degraded: not NodesUp",
 		},
 		{
-			"clients may not work", []verdict.Condition{quorum, doubted(online.Type), refuted(up.Type)},
+			"clients may not work",
+			[]verdict.Condition{quorum, doubted(online.Type), refuted(up.Type)},
 			unknown + "timed out",
 		},
 		{
-			"an outage outweighs a gap", []verdict.Condition{refuted(up.Type), refuted(online.Type)},
+			"an outage outweighs a gap",
+			[]verdict.Condition{refuted(up.Type), refuted(online.Type)},
 			"the cluster is unhealthy: not PartitionsOnline; not NodesUp",
 		},
 		{
 			"a condition that is not required",
-			[]verdict.Condition{quorum, online, up, refuted(verdict.PartitionsWritable)}, "the cluster is healthy",
+			[]verdict.Condition{quorum, online, up, refuted(verdict.PartitionsWritable)},
+			"the cluster is healthy",
 		},
 	}
 	for _, tt := range tests {

@@ -85,8 +85,9 @@ func cancellationCause(ctx context.Context, err error) error {
 // Probe reports whether a server accepts TCP connections. It sends nothing, so it does not depend
 // on the security settings.
 func (c *Cluster) Probe(ctx context.Context, server string) error {
-	if c.session.address(c.options.addressKeyOf(server)).accepted.Err() != nil {
-		return nil
+	hasAccepted := c.session.address(c.options.addressKeyOf(server)).accepted.Err() != nil
+	if hasAccepted {
+		return nil //nolint:nilerr // the context ends when the server accepts a connection
 	}
 	return c.withBareConnection(ctx, server, func(context.Context, net.Conn) error { return nil })
 }

@@ -271,7 +271,7 @@ func (c *Cluster) SetISR(isr ...int32) {
 // SetDynamicConfig sets a key of a topic or a broker. The broker with the empty name is the default.
 func (c *Cluster) SetDynamicConfig(resource image.Resource, key, value string) {
 	c.append(0, &metadata.ConfigRecord{
-		ResourceType: int8(resource.Type), ResourceName: resource.Name, Name: key, Value: metadata.Str(value),
+		ResourceType: resource.Type, ResourceName: resource.Name, Name: key, Value: metadata.Str(value),
 	})
 }
 
