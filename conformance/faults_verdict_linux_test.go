@@ -25,8 +25,32 @@ type clusterMoment struct {
 }
 
 // expectedVerdicts returns the verdicts that are correct. There is only one, except where a comment
-// below says why the evidence allows another.
+// says why the evidence allows another.
 func expectedVerdicts(p *faultPlan, moment clusterMoment) []string {
+	verdicts := verdictsFromAllAnswers(p, moment)
+	if p.withholdsAnswers() && !slices.Contains(verdicts, verdictUnknown) {
+		return append(verdicts, verdictUnknown)
+	}
+	return verdicts
+}
+
+// withholdsAnswers reports whether the fault can keep Kafka from giving an answer that a condition needs.
+func (p *faultPlan) withholdsAnswers() bool {
+	if p.passesController {
+		return false
+	}
+
+	// A broker forwards requests one at a time, and waits request.timeout.ms for a controller that hangs.
+	blocksForwarding := p.event.target == activeController && p.event.ownJVM
+
+	// The cluster has an authorizer without ACLs. Without the metadata log, only the brokers' lists of
+	// their replicas then show that no topic is hidden.
+	lacksList := p.event.effect == failsDisk || p.blocksClients()
+	return blocksForwarding || lacksList && p.access != controllersAccept
+}
+
+// verdictsFromAllAnswers is like expectedVerdicts, if every server that can be reached answers.
+func verdictsFromAllAnswers(p *faultPlan, moment clusterMoment) []string {
 	effect := p.event.effect
 	switch {
 	case p.addressIsSilent():
@@ -191,6 +215,10 @@ func TestExpectedVerdicts(t *testing.T) {
 		{"refused connections", refusesClientPort, []int{5}, nil, failing, []string{unhealthy, unknown}},
 		{"hidden brokers", hidesAllBrokers, []int{4}, useRemoteAddress, failing, []string{unknown}},
 		{"hidden brokers, port-forward", hidesAllBrokers, []int{4}, usePortForward, failing, []string{healthy}},
+		{
+			"offline disk behind a firewall", failsDisk, []int{5}, func(p *faultPlan) { p.access = controllersRefuse },
+			working, []string{degraded, unknown},
+		},
 		{"hidden brokers, controller", hidesAllBrokers, []int{4}, useController, failing, []string{healthy}},
 	}
 	for _, test := range tests {
