@@ -34,6 +34,8 @@ type AdvertisedHost struct {
 	// network or the host rejected or ignored it. Neither is set if the attempt proves nothing.
 	AcceptsConnections bool   `json:"acceptsConnections,omitempty"`
 	Unreachable        string `json:"unreachable,omitempty"`
+
+	isTLS bool
 }
 
 // Address returns the advertised HOST:PORT.
@@ -58,6 +60,7 @@ func (c *clusterInputs) lookUpAdvertisedHosts(connector Connector) []*Advertised
 		}
 		for _, endpoint := range brokers[id].Endpoints {
 			host := &AdvertisedHost{NodeID: id, Listener: endpoint.Name, Host: endpoint.Host, Port: endpoint.Port}
+			host.isTLS = remote.IsTLS(endpoint.Protocol)
 			host.IsLocalNode = c.localNode(id) != nil
 			hosts = append(hosts, host)
 		}

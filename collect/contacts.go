@@ -37,7 +37,7 @@ type Contact struct {
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
 
-	// config is what the broker reports. It is requested only with [Needs.BrokerKeys].
+	// config is what the broker reports. It is requested only with [Needs.BrokerKeys], or through a tunnel.
 	config Fact[map[string]remote.BrokerConfig]
 }
 

@@ -5,9 +5,11 @@ package collect
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // Entry describes the connection through which kraftctl has reached a cluster.
@@ -40,11 +42,41 @@ func (c *collector) addEntry(cluster *clusterInputs, brokers []*Contact) {
 		entry.IsController = false
 		if entry.Loopback == "" && !r.IsForwarded && isLoopback(r.broker) && r.brokerStillAnswers(c.connector) {
 			entry.Loopback = r.broker
+			c.queryConfigBehindTunnel(r, brokers)
 		}
 	}
 	for _, contact := range brokers {
 		contact.Entry = entry
 	}
+}
+
+// queryConfigBehindTunnel sets the config of the one among brokers that answers at r.broker.
+func (c *collector) queryConfigBehindTunnel(r *route, brokers []*Contact) {
+	const idKey = "node.id"
+	keys := c.needs.BrokerKeys
+	switch {
+	case len(keys) > 0:
+		keys = append(slices.Clip(keys), idKey)
+	case !c.needs.Kinds.Has(KindRemoteConfigs):
+		return
+	}
+
+	// The address does not show which broker it leads to. That broker answers only for its own ID.
+	var running map[string]remote.BrokerConfig
+	conn, err := c.connector.Connect(r.options)
+	if err == nil {
+		defer conn.Close()
+		ids := sliceutil.Map(brokers, func(contact *Contact) int32 { return contact.NodeID })
+		running, err = conn.BrokerConfigs(context.Background(), r.broker, ids, keys...)
+	}
+	if err != nil {
+		brokers[0].config = NotKnown[map[string]remote.BrokerConfig](queryErrorReason(err))
+		return
+	}
+
+	id := running[idKey].Value
+	index := slices.IndexFunc(brokers, func(b *Contact) bool { return id != nil && *id == fmt.Sprint(b.NodeID) })
+	brokers[max(index, 0)].config = Observe(running)
 }
 
 // brokerStillAnswers queries r.broker again. ApiVersions would not suffice, because a broker whose

@@ -112,7 +112,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	cluster.facts.Contacts = contacts
 	cluster.facts.BrokerProbes = brokerProbes
 	cluster.facts.ReplicaEnds = replicaEndsOf(brokerProbes)
-	cluster.facts.RemoteConfigs = remoteConfigsOf(brokerProbes)
+	cluster.facts.RemoteConfigs = remoteConfigsOf(brokerProbes, contacts)
 	cluster.facts.TLSListeners = tlsListeners
 	if cluster.view != nil {
 		addDynamicConfigs(cluster.metadata.Value.Image, cluster.facts.RemoteConfigs)

@@ -29,9 +29,14 @@ func (c *Cluster) RunningConfigOf(id int32) Fact[map[string]remote.BrokerConfig]
 	return NotKnown[map[string]remote.BrokerConfig](Reason{Message: fmt.Sprintf("broker %d was not queried", id)})
 }
 
-// remoteConfigsOf returns the configurations that the probed brokers have reported.
-func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {
+// remoteConfigsOf returns the configurations that the probed or contacted brokers have reported.
+func remoteConfigsOf(probes []*BrokerProbe, contacts []*Contact) BrokerConfigs {
 	configs := BrokerConfigs{}
+	for _, contact := range contacts {
+		if contact.config.Known() || contact.config.Reason.Cause != NotCollected {
+			configs[contact.NodeID] = contact.config
+		}
+	}
 	for _, probe := range probes {
 		if probe.config != nil {
 			configs[probe.NodeID] = *probe.config
@@ -46,7 +51,7 @@ func (c *collector) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
 	configs := BrokerConfigs{}
 	if len(cluster.facts.RemoteConfigs) > 0 {
 		isRemote := func(id int32) bool { return cluster.localNode(id) == nil }
-		configs = remoteConfigsOf(c.probeBrokers(cluster, connector, isRemote))
+		configs = remoteConfigsOf(c.probeBrokers(cluster, connector, isRemote), nil)
 	}
 
 	for _, node := range cluster.nodes {

@@ -71,6 +71,27 @@ func (c *clusterInputs) probeCertificates(connector Connector) []*TLSListener {
 	return append(listeners, c.probeFailedAddresses(connector)...)
 }
 
+// probeUnqueriedListeners fetches the certificates of the brokers' TLS listeners that accept connections,
+// but have not answered a request. For those that have, the handshake has verified the certificate.
+func (c *Cluster) probeUnqueriedListeners(connector Connector) []*TLSListener {
+	var listeners []*TLSListener
+	for _, host := range c.AdvertisedHosts {
+		contact := c.Contact(host.NodeID)
+		hasAnswered := contact.HasAnswered() && contact.Address == host.Address()
+
+		// On this machine, another machine's loopback address leads to a different server.
+		isForeignLoopback := host.IsLoopback() && !host.IsLocalNode && !isLoopback(contact.Address)
+		if host.isTLS && host.AcceptsConnections && !hasAnswered && !isForeignLoopback {
+			listener := &TLSListener{NodeID: host.NodeID, Name: host.Listener, Address: host.Address()}
+			listeners = append(listeners, listener)
+		}
+	}
+	forEachProbe(listeners, func(listener *TLSListener) {
+		listener.Certificate = readCertificate(connector, listener.Address, nil)
+	})
+	return listeners
+}
+
 // probeFailedAddresses fetches the certificates at the TLS addresses that the user passed,
 // but that could not be queried with the client settings. An expired certificate may be
 // the reason.

@@ -20,12 +20,10 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	}
 	if cluster.metadata.Known() {
 		facts.Contacts, facts.AdvertisedHosts = c.contactNodes(cluster)
-		facts.RemoteConfigs = BrokerConfigs{}
-		for _, contact := range facts.Contacts {
-			if contact.config.Known() || contact.config.Reason.Cause != NotCollected {
-				facts.RemoteConfigs[contact.NodeID] = contact.config
-			}
-		}
+		facts.RemoteConfigs = remoteConfigsOf(nil, facts.Contacts)
+	}
+	if len(c.needs.BrokerKeys) > 0 {
+		facts.TLSListeners = facts.probeUnqueriedListeners(c.connector)
 	}
 	if cluster.view != nil {
 		addDynamicConfigs(cluster.metadata.Value.Image, facts.RemoteConfigs)

@@ -7,10 +7,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/check/nodestate"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
@@ -39,7 +41,7 @@ var StoredConditions = []verdict.Type{
 
 // conditionFacts are the facts that the checks of the conditions share.
 const conditionFacts = nodestate.Kinds&^collect.KindQuorum | collect.KindConfig | collect.KindRemoteConfigs |
-	collect.KindRunningConfig | collect.KindBrokerProbes | collect.KindAdvertised
+	collect.KindRunningConfig | collect.KindBrokerProbes | collect.KindAdvertised | collect.KindServedCertificates
 
 var conditionChecks = check.List{
 	conditionCheck("whether the quorum commits records", examineQuorum),
@@ -61,7 +63,7 @@ const (
 
 // ConditionKeys returns the settings of a running broker that [Conditions] reads.
 func ConditionKeys() []string {
-	keys := []string{offsetsTopic.factorKey, offsetsSegmentKey, impact.MinISR, authorizerKey}
+	keys := []string{offsetsTopic.factorKey, transactionsTopic.factorKey, offsetsSegmentKey, impact.MinISR, authorizerKey}
 	for _, limit := range limits {
 		keys = append(keys, limit.keys...)
 	}
@@ -194,12 +196,31 @@ func examineBrokers(p *check.Pass) {
 		requireAnswers(p, &c, unfenced)
 	}
 
+	c.Problems = append(c.Problems, expiredListeners(p, metadata)...)
+
 	// Clients keep working with such a broker until a topic or a leader changes.
 	isStale := func(n nodestate.Node) bool { return n.State == nodestate.CutOff || n.State == nodestate.Stalled }
 	if slices.ContainsFunc(brokers, isStale) {
 		c.Caveats = append(c.Caveats, "some clients may get stale metadata")
 	}
 	p.Conclude(c)
+}
+
+// expiredListeners returns a clause if a listener of an unfenced broker serves an expired certificate.
+func expiredListeners(p *check.Pass, metadata *image.Image) []string {
+	var findings []finding.Finding
+	for _, listener := range p.Cluster.TLSListeners {
+		broker := metadata.Brokers[listener.NodeID]
+		isOfListener := func(endpoint image.Endpoint) bool { return strings.EqualFold(endpoint.Name, listener.Name) }
+		isInUse := broker != nil && !broker.Fenced && slices.ContainsFunc(broker.Endpoints, isOfListener)
+		if served := listener.Certificate; isInUse && served.Known() && p.Cluster.Time.After(served.Value.NotAfter) {
+			findings = append(findings, servedCertificateFinding(listener, start.CertificateExpired, finding.Place{}))
+		}
+	}
+	if len(findings) == 0 {
+		return nil
+	}
+	return []string{summarizeFindings(findings, finding.Error)}
 }
 
 // requireAnswers adds a gap to c for each of the unfenced brokers that should have answered, and has not.
@@ -221,6 +242,10 @@ func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Nod
 		case node.State == nodestate.Unreachable:
 			gap.Because = fmt.Sprintf("broker %d is %s at %s (%s)",
 				node.ID, node.State.Phrase(), node.Address, node.Evidence[0])
+			if failure := contact.Failure; failure != nil && failure.Rejection != nil {
+				gap.Fix = finding.Fixf("Compare the certificate and the login settings of broker %d with those "+
+					"of the other brokers.", node.ID)
+			}
 		case faults[node.ID] == wrongAddress: // a local broker was contacted where it listens
 			gap.Because = fmt.Sprintf("broker %d does not answer at its advertised address", node.ID)
 		case contact.HasAnswered():
@@ -371,6 +396,10 @@ func examineSettings(p *check.Pass) {
 		c.Problems = append(c.Problems, problem)
 	}
 
+	if lacksTransactions(p, metadata) {
+		c.Caveats = append(c.Caveats, "it has too few brokers for transactions")
+	}
+
 	// A short retention is often intended, and stops no client.
 	blocking = sliceutil.Reject(blocking, func(f finding.Finding) bool { return isRetentionLimit(f.Key) })
 	if doubt := summarizeFindings(blocking, finding.Warning); doubt != "" {
@@ -400,6 +429,9 @@ func whyGroupsCannotWork(p *check.Pass, metadata *image.Image) string {
 	if f := findUncreatableTopic(p, offsetsTopic); f != nil {
 		return f.Message
 	}
+	if limit, isKnown := offsetsMessageLimit(p, metadata); isKnown && limit < minOffsetCommitSize {
+		return fmt.Sprintf("%s accepts at most %v bytes in a batch", offsetsTopic.name, limit)
+	}
 	if !lacksTopic(p, offsetsTopic.name) {
 		return ""
 	}
@@ -409,6 +441,35 @@ func whyGroupsCannotWork(p *check.Pass, metadata *image.Image) string {
 		}
 	}
 	return ""
+}
+
+// lacksTransactions reports whether Kafka cannot create the topic for transactions. That is the default
+// with fewer than three brokers, and most such clusters never need the topic.
+func lacksTransactions(p *check.Pass, metadata *image.Image) bool {
+	exceedsBrokers := func(value string) bool {
+		factor, _ := numberOf(&value)
+		return factor > float64(len(metadata.Brokers))
+	}
+	return lacksTopic(p, transactionsTopic.name) &&
+		slices.ContainsFunc(runningValues(p, transactionsTopic.factorKey), exceedsBrokers)
+}
+
+// offsetsMessageLimit returns the largest batch, in bytes, that any broker accepts for the offsets topic.
+func offsetsMessageLimit(p *check.Pass, metadata *image.Image) (limit float64, isKnown bool) {
+	resource := image.Resource{Type: image.TopicConfig, Name: offsetsTopic.name}
+	if value, isSet := metadata.Configs[resource]["max.message.bytes"]; isSet {
+		return numberOf(&value)
+	}
+	if view := p.Cluster.BrokerView; view != nil && view.TopicConfigsFailure != nil {
+		return 0, false // the topic may have a higher value of its own
+	}
+	for _, value := range runningValues(p, "message.max.bytes") {
+		if number, isNumber := numberOf(&value); isNumber {
+			limit = max(limit, number)
+			isKnown = true
+		}
+	}
+	return limit, isKnown
 }
 
 // requireSettings adds the settings that could not be read to c. Reading them takes a permission
@@ -425,7 +486,9 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 
 	// A broker that has not answered at all is a matter for examineBrokers.
 	for _, node := range nodeStates(p).Nodes {
-		if contact := p.Cluster.Contact(node.ID); node.IsBroker() && contact.HasAnswered() && !contact.WasFenced {
+		contact := p.Cluster.Contact(node.ID)
+		_, wasAsked := p.Cluster.RemoteConfigs[node.ID]
+		if node.IsBroker() && (contact.HasAnswered() || wasAsked) && !contact.WasFenced {
 			if config := p.Cluster.RunningConfigOf(node.ID); !config.Known() {
 				add("the broker settings", config.Reason)
 			}

@@ -46,18 +46,17 @@ var offsetsTopic = internalTopic{
 	rule:      validate.ConsumerGroupsCannotWork,
 }
 
-var internalTopics = []internalTopic{
-	offsetsTopic,
-	{
-		name:      "__transaction_state",
-		factorKey: "transaction.state.log.replication.factor",
-		feature:   "Transactions",
-		content:   "transaction states",
-		rule:      validate.ReplicationFactorExceedsBrokers,
+var transactionsTopic = internalTopic{
+	name:      "__transaction_state",
+	factorKey: "transaction.state.log.replication.factor",
+	feature:   "Transactions",
+	content:   "transaction states",
+	rule:      validate.ReplicationFactorExceedsBrokers,
 
-		isOptional: true,
-	},
+	isOptional: true,
 }
+
+var internalTopics = []internalTopic{offsetsTopic, transactionsTopic}
 
 func checkInternalTopics(p *check.Pass) {
 	for _, topic := range internalTopics {

@@ -27,6 +27,9 @@ const (
 	batchHeaderSize = 61
 	emptyRecordSize = 7 // a record without a key or a value
 	minBatchSize    = batchHeaderSize + emptyRecordSize
+
+	// minOffsetCommitSize adds an OffsetCommitKey with names of one character, and an OffsetCommitValue.
+	minOffsetCommitSize = minBatchSize + 12 + 24
 )
 
 // limits lists the known limits. The keys of one entry are the broker and topic variants

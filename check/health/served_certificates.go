@@ -123,6 +123,9 @@ func listenerTitle(listener *collect.TLSListener) string {
 	if listener.NodeID < 0 {
 		return listener.Address
 	}
+	if listener.Name == collect.UnnamedListener {
+		return fmt.Sprintf("node %d", listener.NodeID)
+	}
 	return fmt.Sprintf("listener %s of node %d", listener.Name, listener.NodeID)
 }
 

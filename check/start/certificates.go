@@ -209,7 +209,7 @@ func checkValidityPeriod(p *check.Pass, n *check.Node, listener string, stores *
 		}
 
 		f := validityFinding(n, listener, certificate, validity)
-		if validity == certificateExpired && stores.Holds(certificate) {
+		if validity == CertificateExpired && stores.Holds(certificate) {
 			f.Severity = finding.Warning
 			f.Why = "Kafka still accepts the certificate, but only because the certificate " +
 				"itself is in the truststore."
@@ -225,7 +225,7 @@ const (
 	CertificateValid CertificateValidity = iota
 	CertificateNotYetValid
 	CertificateExpiresSoon
-	certificateExpired
+	CertificateExpired
 )
 
 // ValidityAt classifies a certificate that is valid from notBefore to notAfter. It expires
@@ -233,7 +233,7 @@ const (
 func ValidityAt(now, notBefore, notAfter time.Time, warningPeriod time.Duration) CertificateValidity {
 	switch {
 	case now.After(notAfter):
-		return certificateExpired
+		return CertificateExpired
 	case now.Before(notBefore):
 		return CertificateNotYetValid
 	case now.Add(warningPeriod).After(notAfter):

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/status"
@@ -73,6 +74,15 @@ func failSettings(cause collect.Cause) func(facts) {
 func stopBroker(f facts) {
 	f.leader.Observers[0].FetchedAgo = longAgo
 	f.Contacts[1].Failure = &collect.Reason{Cause: collect.NoAnswer}
+}
+
+func expireCertificate(f facts) {
+	expiry := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+	f.Time = expiry.Add(time.Hour)
+	f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT"}}
+	f.TLSListeners = []*collect.TLSListener{
+		{NodeID: 4, Name: "CLIENT", Certificate: collect.Observe(collect.ServedCertificate{NotAfter: expiry})},
+	}
 }
 
 func all(changes ...func(facts)) func(facts) {
@@ -200,7 +210,16 @@ func TestSummarize(t *testing.T) {
 		},
 		{
 			"no record fits", withSetting("message.max.bytes", "10"),
-			verdict.Unhealthy, "message.max.bytes is 10 for broker 3, which is too low",
+			verdict.Unhealthy, "consumer groups cannot work, because __consumer_offsets accepts at most 10 bytes in " +
+				"a batch; message.max.bytes is 10 for broker 3, which is too low",
+		},
+		{
+			"no offset fits", withSetting("message.max.bytes", "100"), verdict.Unhealthy,
+			"consumer groups cannot work, because __consumer_offsets accepts at most 100 bytes in a batch",
+		},
+		{
+			"expired certificate", expireCertificate,
+			verdict.Unhealthy, "listener CLIENT of node 4 serves a certificate that expired on 2026-01-01",
 		},
 		{"few records fit", withSetting("message.max.bytes", "500"), verdict.Healthy, ""},
 		{
@@ -289,7 +308,9 @@ func TestChanges(t *testing.T) {
 func TestConclusionNamesALowLimit(t *testing.T) {
 	for key, want := range map[string]string{
 		"message.max.bytes": "the cluster is healthy, but message.max.bytes is 500 for broker 3, which is too low",
-		"log.retention.ms":  "the cluster is healthy",
+		"transaction.state.log.replication.factor": "the cluster is healthy, but it has too few brokers for " +
+			"transactions",
+		"log.retention.ms": "the cluster is healthy",
 	} {
 		if got := summarize(withSetting(key, "500")).Conclusion(); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -44,7 +44,8 @@ const (
 	QuorumAdvances Type = "QuorumAdvances"
 	// MetadataCurrent means that the metadata on which the other conditions rest is current and complete.
 	MetadataCurrent Type = "MetadataCurrent"
-	// BrokersServe means that a broker is available, and that every unfenced broker answers.
+	// BrokersServe means that a broker is available, that every unfenced broker answers, and
+	// that none serves an expired certificate.
 	BrokersServe Type = "BrokersServe"
 	// PartitionsOnline means that every partition has a leader that is running.
 	PartitionsOnline Type = "PartitionsOnline"
