@@ -151,7 +151,7 @@ func (c *hiddenCluster) mustNeverPass(t *testing.T, user string, broker int, com
 
 func (c *hiddenCluster) verifyHealthy(t *testing.T) {
 	c.expect(t, "oncall", 4, "status", 0, "Reported by the broker", "3 in 3 topics", "is healthy")
-	c.expect(t, "oncall", 4, "doctor", 0, "No problems found .*controllers.*partitions")
+	c.expect(t, "oncall", 4, "doctor", 0, "No problems found, but the ACLs", "controllers,\\s+partitions")
 	c.expect(t, "oncall", 4, "quorum status", 0, "fault tolerance: 1")
 	c.expect(t, "oncall", 4, "ready", 0, "broker ready")
 	c.expect(t, "oncall", 4, "inspect topics", 0, "audit .* ledger .* orders")

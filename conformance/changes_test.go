@@ -91,7 +91,7 @@ func (c *changedCluster) waitUntilHealthy(t *testing.T) {
 	t.Helper()
 	eventually(t, "a write succeeds", func() error { return c.write(t) })
 	eventually(t, "doctor finds nothing", func() error {
-		if report := runDoctor(t, nil, c.url()); len(report.Findings) > 0 {
+		if report := runDoctor(t, nil, c.url()); report.firstFinding() != noFindings {
 			return errors.New(report.firstFinding())
 		}
 		return nil

@@ -26,17 +26,21 @@ type doctorFinding struct {
 
 // A doctorReport is the output of "kraftctl doctor --output json".
 type doctorReport struct {
+	Verdict    string
 	Findings   []doctorFinding
 	NotChecked []struct{ What, Because string }
 }
 
-// noFindings is the result of firstFinding for a report without findings.
+// noFindings is the result of firstFinding for a report without findings or a bad verdict.
 const noFindings = "nothing found"
 
 // firstFinding returns the rule, headline and evidence of the first finding, separated by
 // colons.
 func (d *doctorReport) firstFinding() string {
-	if len(d.Findings) == 0 {
+	switch {
+	case len(d.Findings) == 0 && d.Verdict != "" && d.Verdict != "healthy":
+		return "no finding, but the verdict " + d.Verdict
+	case len(d.Findings) == 0:
 		return noFindings
 	}
 	f := d.Findings[0]
@@ -70,8 +74,12 @@ func runDoctor(t *testing.T, nodes []*node, args ...string) *doctorReport {
 		t.Fatalf("cannot parse the output of doctor: %v\n%v", err, got)
 	}
 	wantCode := exitOK
-	if slices.ContainsFunc(report.Findings, func(f doctorFinding) bool { return f.Severity != "info" }) {
+	hasProblem := slices.ContainsFunc(report.Findings, func(f doctorFinding) bool { return f.Severity != "info" })
+	switch {
+	case hasProblem || report.Verdict == "degraded" || report.Verdict == "unhealthy":
 		wantCode = exitProblem
+	case report.Verdict == "unknown": // for example, a broker is unfenced just before it listens
+		wantCode = exitUsage
 	}
 	if got.code != wantCode {
 		t.Fatalf("doctor: want exit code %d, got %v", wantCode, got)
