@@ -33,13 +33,8 @@ func IsNearlyFull(dir remote.LogDir) bool {
 func (t *brokerTarget) queryLogDirs(state *image.Image) {
 	slices.SortFunc(t.moving, metadata.TopicPartition.Compare)
 	partitions := t.moving[:min(maxSizedReplicas, len(t.moving))]
-	dirs, err := t.conn.LogDirs(context.Background(), t.Address, partitions)
-	if err != nil {
-		t.LogDirs = NotKnown[[]remote.LogDir](queryErrorReason(err))
-		return
-	}
-	t.LogDirs = Observe(dirs)
-	if !slices.ContainsFunc(dirs, IsNearlyFull) {
+	t.LogDirs = t.describeLogDirs(partitions)
+	if !slices.ContainsFunc(t.LogDirs.Value, IsNearlyFull) {
 		return
 	}
 
@@ -51,9 +46,18 @@ func (t *brokerTarget) queryLogDirs(state *image.Image) {
 		}
 	}
 	partitions = partitions[:min(maxSizedReplicasWhenFull, len(partitions))]
-	if detailed, err := t.conn.LogDirs(context.Background(), t.Address, partitions); err == nil {
-		t.LogDirs = Observe(detailed)
+	if detailed := t.describeLogDirs(partitions); detailed.Known() {
+		t.LogDirs = detailed
 	}
+}
+
+// describeLogDirs returns the broker's log directories, with the sizes of only the given replicas.
+func (t *brokerTarget) describeLogDirs(partitions []metadata.TopicPartition) Fact[[]remote.LogDir] {
+	dirs, err := t.conn.LogDirs(context.Background(), t.Address, partitions)
+	if err != nil {
+		return NotKnown[[]remote.LogDir](queryErrorReason(err))
+	}
+	return Observe(dirs)
 }
 
 // queryOpenTransactions sets [BrokerProbe.OpenTransactions] for at most limit partitions.

@@ -49,8 +49,8 @@ type Needs struct {
 	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
 	// then have no nodes, and at most one metadata log of each is replayed.
 	OnlyState bool
-	// BrokerKeys adds these settings of each broker to OnlyState, and the topic configs and
-	// certificates that decide whether clients can work. All settings would take about 30 kB for each broker.
+	// BrokerKeys adds these settings of each broker to OnlyState, and the topic configs, certificates and
+	// log directories that decide the verdict. All settings would take about 30 kB for each broker.
 	BrokerKeys []string
 
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka

@@ -39,6 +39,8 @@ type Contact struct {
 
 	// config is what the broker reports. It is requested only with [Needs.BrokerKeys], or through a tunnel.
 	config Fact[map[string]remote.BrokerConfig]
+	// logDirs has no replicas. It is requested only with [Needs.BrokerKeys].
+	logDirs Fact[[]remote.LogDir]
 }
 
 // Contact returns the result of contacting a node. It is the zero value if there was no attempt.
@@ -140,8 +142,11 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 			contact.Address = target.Address
 			err = contact.watchProgress(target.conn, committed)
 		}
-		if err == nil && len(c.needs.BrokerKeys) > 0 {
-			contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID, c.needs.BrokerKeys...)
+		if keys := c.needs.BrokerKeys; err == nil && len(keys) > 0 {
+			queryTogether(
+				func() { contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID, keys...) },
+				func() { contact.logDirs = target.describeLogDirs(nil) },
+			)
 		}
 		if err != nil {
 			contact.Failure = new(ReasonOf(classifyConnectionError(err), err))

@@ -24,6 +24,10 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	}
 	if len(c.needs.BrokerKeys) > 0 {
 		facts.TLSListeners = facts.probeUnqueriedListeners(c.connector)
+		for _, contact := range facts.Contacts {
+			probe := &BrokerProbe{NodeID: contact.NodeID, Failure: contact.Failure, LogDirs: contact.logDirs}
+			facts.BrokerProbes = append(facts.BrokerProbes, probe)
+		}
 	}
 	if cluster.view != nil {
 		addDynamicConfigs(cluster.metadata.Value.Image, facts.RemoteConfigs)

@@ -23,6 +23,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -31,6 +32,7 @@ import (
 var RunningConditions = []verdict.Type{
 	verdict.QuorumAdvances, verdict.MetadataCurrent, verdict.BrokersServe, verdict.PartitionsOnline,
 	verdict.PartitionsWritable, verdict.SettingsAllowClients, verdict.NodesUp, verdict.ReplicasInSync,
+	verdict.DisksUsable,
 }
 
 // StoredConditions are those that a metadata log on a disk can show, as of its last record.
@@ -50,6 +52,7 @@ var conditionChecks = check.List{
 	conditionCheck("whether the nodes are up", examineNodes),
 	conditionCheck("whether the partitions are available", examinePartitions),
 	conditionCheck("whether the settings allow clients to work", examineSettings),
+	conditionCheck("whether the disks are usable", examineDisks),
 }
 
 func conditionCheck(subject string, examine func(*check.Pass)) *check.Check {
@@ -197,6 +200,9 @@ func examineBrokers(p *check.Pass) {
 	}
 
 	c.Problems = append(c.Problems, expiredListeners(p, metadata)...)
+	for _, listener := range table.SilentListeners {
+		c.Caveats = append(c.Caveats, "no broker is reachable from here on listener "+listener.Name)
+	}
 
 	// Clients keep working with such a broker until a topic or a leader changes.
 	isStale := func(n nodestate.Node) bool { return n.State == nodestate.CutOff || n.State == nodestate.Stalled }
@@ -385,12 +391,16 @@ func examineSettings(p *check.Pass) {
 		c.Problems = append(c.Problems, "consumer groups cannot work, because "+cause)
 	}
 	blocking := findStaticLimits(p)
-	for _, problem := range assessConfigs(metadata) {
+	for _, problem := range slices.Concat(assessConfigs(metadata), assessQuotas(metadata)) {
 		problem.Key = problem.stored.key
 		blocking = append(blocking, problem.Finding)
 	}
 	for _, acl := range sliceutil.Filter(denyRules(metadata), blocksEveryone) {
-		blocking = append(blocking, denyAllFinding(acl, finding.Place{}, metadata))
+		f := denyAllFinding(acl, finding.Place{}, metadata)
+		if acl.ResourceName == "*" { // a rule for some names may be meant to lock them
+			f.Severity = finding.Error
+		}
+		blocking = append(blocking, f)
 	}
 	if problem := summarizeFindings(blocking, finding.Error); problem != "" {
 		c.Problems = append(c.Problems, problem)
@@ -498,13 +508,49 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 		if view.TopicConfigsFailure != nil {
 			add("some topic settings", *view.TopicConfigsFailure)
 		}
-		if slices.ContainsFunc(runningValues(p, authorizerKey), func(v string) bool { return v != "" }) {
-			unchecked = append(unchecked, "the ACLs")
+		// A broker's answers have neither. A cluster without an authorizer rarely has quotas.
+		authorizers := runningValues(p, authorizerKey)
+		if slices.ContainsFunc(authorizers, func(class string) bool { return class != "" }) {
+			unchecked = append(unchecked, "the ACLs", "the quotas")
 		}
 	}
 	if len(unchecked) > 0 {
 		c.Caveats = append(c.Caveats, text.And(unchecked)+" were not checked")
 	}
+}
+
+// examineDisks concludes [verdict.DisksUsable]. A broker that has not answered at all is a matter for
+// examineBrokers.
+func examineDisks(p *check.Pass) {
+	if assessedMetadata(p) == nil || p.Cluster.StoredMetadata.Known() {
+		return
+	}
+
+	c := verdict.Condition{Type: verdict.DisksUsable, IsProved: true}
+	var offline, full []int32
+	for _, probe := range p.Cluster.BrokerProbes {
+		isOffline := func(dir remote.LogDir) bool { return dir.IsOffline }
+		isFull := func(dir remote.LogDir) bool { return dir.TotalBytes > 0 && usedPercent(dir) >= fullDiskErrorPercent }
+
+		switch dirs := probe.LogDirs; {
+		case dirs.Reason.IsFailure():
+			c.Gaps = append(c.Gaps, verdict.GapFor(fmt.Sprintf("the disks of broker %d", probe.NodeID), dirs.Reason))
+		case slices.ContainsFunc(dirs.Value, isOffline):
+			offline = append(offline, probe.NodeID)
+		case slices.ContainsFunc(dirs.Value, isFull):
+			full = append(full, probe.NodeID)
+		case !dirs.Known() && dirs.Reason.Cause != collect.NotCollected:
+			c.Caveats = []string{"the disks were not checked"}
+		}
+	}
+	if len(offline) > 0 {
+		c.Problems = append(c.Problems, "a log directory is offline on "+text.Nodes("broker", offline))
+	}
+	if len(full) > 0 {
+		c.Problems = append(c.Problems,
+			fmt.Sprintf("a disk is at least %d%% full on %s", fullDiskErrorPercent, text.Nodes("broker", full)))
+	}
+	p.Conclude(c)
 }
 
 // OtherFaults returns [verdict.NoOtherFault] for a report of [Checks].

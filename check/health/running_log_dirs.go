@@ -132,12 +132,11 @@ func reportFullLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogD
 		place = finding.Place{File: dir.Path}
 	}
 
-	usedPercent := 100 * float64(dir.TotalBytes-dir.FreeBytes) / float64(dir.TotalBytes)
-	f := start.DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent)
+	f := start.DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent(dir))
 	f.NodeID = &probe.NodeID
 	f = f.WithEvidence(fmt.Sprintf("%s has %s free of %s",
 		dir.Path, text.ByteSize(dir.FreeBytes), text.ByteSize(dir.TotalBytes)))
-	if usedPercent < fullDiskErrorPercent {
+	if usedPercent(dir) < fullDiskErrorPercent {
 		f.Severity = finding.Warning
 	}
 
@@ -209,4 +208,9 @@ func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
 		return false
 	}
 	return replica.Bytes/2 >= segmentBytes
+}
+
+// usedPercent returns how full the disk of a log directory is. Its size must be known.
+func usedPercent(dir remote.LogDir) float64 {
+	return 100 * float64(dir.TotalBytes-dir.FreeBytes) / float64(dir.TotalBytes)
 }

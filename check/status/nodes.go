@@ -1,8 +1,6 @@
 package status
 
 import (
-	"fmt"
-
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -17,10 +15,6 @@ func (s *Summary) addNodes(table nodestate.Table) {
 	if noContact := table.NoContact; noContact != nil && noContact.IsExpected {
 		s.Notes = append(s.Notes, "the verdict rests on the metadata, because no broker could be queried at its "+
 			"advertised address ("+noContact.Error+")")
-	}
-	for _, listener := range table.SilentListeners {
-		s.Notes = append(s.Notes, fmt.Sprintf("no broker is reachable from here on listener %s (%s)",
-			listener.Name, listener.Error))
 	}
 
 	var unused []int32

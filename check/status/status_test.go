@@ -85,6 +85,10 @@ func expireCertificate(f facts) {
 	}
 }
 
+func withDisk(dirs collect.Fact[[]remote.LogDir]) func(facts) {
+	return func(f facts) { f.BrokerProbes = []*collect.BrokerProbe{{NodeID: 4, LogDirs: dirs}} }
+}
+
 func all(changes ...func(facts)) func(facts) {
 	return func(f facts) {
 		for _, change := range changes {
@@ -220,6 +224,18 @@ func TestSummarize(t *testing.T) {
 		{
 			"expired certificate", expireCertificate,
 			verdict.Unhealthy, "listener CLIENT of node 4 serves a certificate that expired on 2026-01-01",
+		},
+		{
+			"full disk", withDisk(collect.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 1}})),
+			verdict.Degraded, "a disk is at least 97% full on broker 4",
+		},
+		{
+			"offline disk without replicas", withDisk(collect.Observe([]remote.LogDir{{IsOffline: true}})),
+			verdict.Degraded, "a log directory is offline on broker 4",
+		},
+		{
+			"late disks", withDisk(collect.NotKnown[[]remote.LogDir](collect.Reason{Cause: collect.TimedOut})),
+			verdict.Unknown, "",
 		},
 		{"few records fit", withSetting("message.max.bytes", "500"), verdict.Healthy, ""},
 		{

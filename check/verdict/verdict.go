@@ -62,13 +62,17 @@ const (
 	NodesUp Type = "NodesUp"
 	// ReplicasInSync means that no partition is under-replicated.
 	ReplicasInSync Type = "ReplicasInSync"
+	// DisksUsable means that no running broker has a log directory that is offline or full.
+	DisksUsable Type = "DisksUsable"
 	// NoOtherFault means that the other checks of doctor have finished, and found no error in the
 	// running cluster.
 	NoOtherFault Type = "NoOtherFault"
 )
 
 // affectsClients is true for a type that is not listed, so that a new condition errs on the safe side.
-func (t Type) affectsClients() bool { return t != NodesUp && t != ReplicasInSync && t != NoOtherFault }
+func (t Type) affectsClients() bool {
+	return !slices.Contains([]Type{NodesUp, ReplicasInSync, DisksUsable, NoOtherFault}, t)
+}
 
 // Condition is the evidence about one [Type]. It is unknown unless it is proved or has a problem.
 type Condition struct {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -50,6 +51,8 @@ type Observation struct {
 
 	// Health is the result of doctor's checks, or nil if they have not run.
 	Health *check.Report
+	// States has the nodes as those checks saw them.
+	States nodestate.Table
 	// ReadLogs are the nodes whose metadata logs those checks have examined.
 	ReadLogs []int32
 
@@ -75,7 +78,8 @@ type CheckResult struct {
 	Message  string       `json:"message"`
 	Evidence []string     `json:"evidence,omitempty"`
 
-	fix finding.Fix
+	fix     finding.Fix
+	caveats []string // lowercase clauses that limit a passed check
 }
 
 func (v CheckVerdict) resultf(format string, args ...any) CheckResult {
@@ -151,7 +155,8 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 	if slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.Dead }) {
 		report.add("returned nodes", v.checkReturnedNodes())
 	}
-	report.add(healthCheck, v.checkHealth(report.Findings))
+	health := v.checkHealth(report.Findings)
+	report.add(healthCheck, health)
 	if p.affectsTopicData() {
 		offsets := p.compareOffsets(p.OffsetQueries(seen.Cluster), seen.Cluster.Offsets)
 		report.Short = offsets.short
@@ -174,6 +179,9 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 		report.Verdict = Complete
 	}
 	report.Message = conclusions[report.Verdict]
+	if report.IsVerified() && len(health.caveats) > 0 {
+		report.Message += " " + text.Sentence("note that "+strings.Join(health.caveats, ", and that "))
+	}
 	if report.Verdict == Complete && !work.steps.IsEmpty() {
 		report.Message += " kraftctl cannot check whether you have followed the advice below."
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect"
@@ -34,6 +35,7 @@ func (o *Observation) diagnose(clusters []*collect.Cluster) {
 		return
 	}
 	o.Health = check.Run(cluster, healthChecks())
+	o.States = nodestate.Of(cluster)
 
 	read := sliceutil.Filter(cluster.Nodes, func(node *collect.Node) bool {
 		if log := node.MetadataLog; log.Known() {
@@ -109,6 +111,14 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 		return CheckPending.resultf("%s", others[0].Message)
 	}
 
+	// A node can stop after the checks of the quorum and of the brokers have seen it.
+	absent := v.absentNodes()
+	for _, planned := range v.plan.Nodes {
+		if node := v.States.Node(planned.ID); node.HasProblem() && !slices.Contains(absent, node.ID) {
+			return CheckPending.resultf("node %d is %s", node.ID, node.State.Phrase())
+		}
+	}
+
 	// The errors that remain are excused, or are listed as remaining work.
 	finished := health.OtherFaults(finding.Report{NotChecked: v.Health.NotChecked})
 	assessment := verdict.Decide(recoveredConditions, append(slices.Clone(v.Health.Conditions), finished))
@@ -123,5 +133,7 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 			return CheckPending.resultf("the open transactions were NOT checked: %s", skipped.Because)
 		}
 	}
-	return CheckPassed.resultf("every partition is online, and in sync on all running brokers%s", assessment.Caveats())
+	result := CheckPassed.resultf("every partition is online, and in sync on all running brokers")
+	result.caveats = assessment.Reasons.Caveats
+	return result
 }

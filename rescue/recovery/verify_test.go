@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
@@ -123,6 +124,12 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		}
 	case "late-broker":
 		s.seen.Health.NotChecked = []finding.Skipped{{What: "the disks", Because: "timed out", IsFailure: true}}
+	case "stops":
+		stopped := nodestate.Node{ID: s.numbers(args[0])[0], State: nodestate.Down, IsNeeded: true}
+		s.seen.States.Nodes = []nodestate.Node{stopped}
+	case "caveat":
+		limited := verdict.Condition{Type: verdict.BrokersServe, Caveats: []string{strings.Join(args, " ")}}
+		s.seen.Health.Conditions = append(s.seen.Health.Conditions, limited)
 	case "refuted":
 		refuted := verdict.Condition{Type: verdict.Type(args[0]), Problems: []string{strings.Join(args[1:], " ")}}
 		s.seen.Health.Conditions = append(s.seen.Health.Conditions, refuted)

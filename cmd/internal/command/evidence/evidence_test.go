@@ -247,11 +247,11 @@ const otherID = "4L6g3nShT-eMCtK--X86sw"
 var (
 	clusterFaults = []fault{
 		offsetsTopicImpossible, brokerConfigBlocks, topicConfigBlocks, brokerFrozen, brokerHung, brokerStopped,
-		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung,
+		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung, directoryOffline,
 	}
 
 	// status does not query the log directories or the transactions.
-	doctorFaults = append([]fault{directoryOffline, transactionHangs}, clusterFaults...)
+	doctorFaults = append([]fault{transactionHangs}, clusterFaults...)
 
 	brokerDiskFaults = []fault{otherClusterID, lastReplicaLost, otherTopicID, checkpointCorrupt}
 	diskFaults       = append([]fault{metadataLost, segmentCorrupt, snapshotCorrupt}, brokerDiskFaults...)

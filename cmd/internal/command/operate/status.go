@@ -48,8 +48,8 @@ run 'kraftctl doctor'.
 The verdict is one of these:
   healthy    the quorum commits records, every broker answers and applies metadata, every partition
              is fully replicated, and no setting stops clients
-  degraded   clients work, but a voter, a broker with replicas or a pod is not up, or a partition is
-             under-replicated. A routine restart looks like this.
+  degraded   clients work, but a voter, a broker with replicas or a pod is not up, a partition is
+             under-replicated, or a disk is offline or full. A routine restart looks like this.
   unhealthy  some clients cannot work: the quorum has no leader or does not commit records, a
              partition is offline or below min.insync.replicas, or a setting stops clients
   unknown    no outage was seen, but a request failed or a broker is unreachable from here
