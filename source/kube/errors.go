@@ -93,6 +93,8 @@ func (e *commandError) explain() (message, hint string, kind fault.Kind) {
 		return "cannot connect to the Kubernetes API server: " + reported, selectCluster, fault.Failure
 	case invalidKubeconfig().MatchString(reported):
 		return "kubectl cannot use its configuration: " + reported, selectCluster, fault.Usage
+	case e.verb == "port-forward" && strings.Contains(reported, "(Forbidden)"): // by a policy other than RBAC
+		return "Kubernetes denied the request: " + reported, "", fault.Usage
 	case e.isFromAgent():
 		return reported, "", fault.Failure
 	default:
