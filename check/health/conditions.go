@@ -79,6 +79,12 @@ func Conditions(clusters []*collect.Cluster) []verdict.Condition {
 	for _, cluster := range clusters {
 		report := check.Run(amongOthers(cluster, clusters), check.Suite{Health: conditionChecks})
 		conditions = append(conditions, report.Conditions...)
+
+		// Finding a hanging transaction takes two offsets of every partition, so only doctor does that.
+		if live := cluster.LiveMetadata; live.Known() && live.Value.Topics.ByName(transactionsTopic.name) != nil {
+			caveats := []string{"only doctor checks for hanging transactions"}
+			conditions = append(conditions, verdict.Condition{Type: verdict.PartitionsOnline, Caveats: caveats})
+		}
 	}
 	return conditions
 }
@@ -565,6 +571,21 @@ func OtherFaults(report finding.Report) verdict.Condition {
 	}
 	for _, skipped := range report.NotChecked {
 		if skipped.IsFailure {
+			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: skipped})
+		}
+	}
+	return c
+}
+
+// hangingTransactions returns [verdict.NoHangingTransaction] for a report of [Checks].
+func hangingTransactions(report finding.Report) verdict.Condition {
+	c := verdict.Condition{Type: verdict.NoHangingTransaction, IsProved: true}
+	isHanging := func(f finding.Finding) bool { return check.HasRule(f, HangingTransaction) }
+	if problem := summarizeFindings(sliceutil.Filter(report.Findings, isHanging), finding.Error); problem != "" {
+		c.Problems = []string{problem}
+	}
+	for _, skipped := range report.NotChecked {
+		if skipped.IsFailure && skipped.MayHide(HangingTransaction) {
 			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: skipped})
 		}
 	}

@@ -132,8 +132,8 @@ func (d *Diagnosis) assess(clusters []*collect.Cluster, conditions []verdict.Con
 	otherFaults := OtherFaults(d.Report)
 	if slices.ContainsFunc(clusters, needsQuery) {
 		d.Scope = OfRunningCluster
-		required := append(slices.Clone(RunningConditions), verdict.NoOtherFault)
-		d.Assessment = verdict.Decide(required, append(conditions, otherFaults))
+		required := append(slices.Clone(RunningConditions), verdict.NoHangingTransaction, verdict.NoOtherFault)
+		d.Assessment = verdict.Decide(required, append(conditions, hangingTransactions(d.Report), otherFaults))
 		d.listGaps()
 		return
 	}

@@ -333,3 +333,11 @@ func TestConclusionNamesALowLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestConclusionExcludesTransactions(t *testing.T) {
+	useTransactions := func(f facts) { f.state.Topics.Put(metadata.UUID{2}, "__transaction_state", nil) }
+	const want = "the cluster is healthy, but only doctor checks for hanging transactions"
+	if got := summarize(useTransactions).Conclusion(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -53,6 +53,8 @@ const (
 	PartitionsWritable Type = "PartitionsWritable"
 	// SettingsAllowClients means that no configuration or ACL provably stops clients.
 	SettingsAllowClients Type = "SettingsAllowClients"
+	// NoHangingTransaction means that doctor has found no transaction that blocks consumers forever.
+	NoHangingTransaction Type = "NoHangingTransaction"
 )
 
 // The conditions without which clients still work.

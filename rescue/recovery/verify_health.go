@@ -135,6 +135,9 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 	}
 	result := CheckPassed.resultf("every partition is online, and in sync on all running brokers")
 	result.caveats = assessment.Reasons.Caveats
+	if slices.ContainsFunc(problems, isHangingTransaction) {
+		result.caveats = append(result.caveats, "a hanging transaction blocks read_committed consumers")
+	}
 	writable := verdict.Decide([]verdict.Type{verdict.PartitionsWritable}, v.Health.Conditions)
 	for _, problem := range writable.Reasons.Problems {
 		result.caveats = append(result.caveats, problem+", so writes with acks=all fail there")
