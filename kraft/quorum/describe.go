@@ -163,6 +163,9 @@ func queryLeaderOf(ctx context.Context, shared *sharedQueries, follower string) 
 		return node.NodeID == cluster.ControllerID
 	})
 	if !found {
+		if status := findLeaderAmongPeers(ctx, shared, cluster); status != nil {
+			return status, nil
+		}
 		return nil, notLeader
 	}
 
@@ -179,6 +182,27 @@ func queryLeaderOf(ctx context.Context, shared *sharedQueries, follower string) 
 			"%w", &unresolvedLeaderError{cause})
 	}
 	return nil, &outOfReachError{cause}
+}
+
+// maxPeers limits the controllers that one server can make [Describe] query.
+const maxPeers = 15
+
+// findLeaderAmongPeers returns the status from one of the controllers that a controller without a
+// leader lists, or nil. That controller may only be cut off from a majority that has a leader.
+func findLeaderAmongPeers(ctx context.Context, shared *sharedQueries, cluster *kmsg.DescribeClusterResponse) *Status {
+	var servers []string
+	for _, peer := range cluster.Brokers[:min(maxPeers, len(cluster.Brokers))] {
+		servers = append(servers, remote.Server(peer.Host, peer.Port))
+	}
+	for _, answer := range remote.First(ctx, servers, shared.status) {
+		// An address such as localhost:9093 may belong to another cluster on this machine.
+		status := answer.Value
+		isLeader := answer.Err == nil && status.LeaderID >= 0
+		if isLeader && clusterIDOf(ctx, shared.cluster, status.Answered) == cluster.ClusterID {
+			return status
+		}
+	}
+	return nil
 }
 
 // outOfReachError marks an error for [IsLeaderOutOfReach].

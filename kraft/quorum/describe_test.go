@@ -3,6 +3,7 @@ package quorum_test
 import (
 	"errors"
 	"net"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +53,22 @@ func TestDescribeWithUnreachableLeader(t *testing.T) {
 	_, err := quorum.Describe(t.Context(), cluster, follower, "127.0.0.1:1")
 	if err == nil || quorum.IsLeaderOutOfReach(err) {
 		t.Errorf("Describe(follower, leader) error = %v, want a missing leader", err)
+	}
+}
+
+// One controller without a leader does not show that the majority has none.
+func TestDescribeViaCutOffController(t *testing.T) {
+	for clusterID, wantLeader := range map[string]bool{"ours": true, "another": false} {
+		voter := replica(1, 'a', 0)
+		leader := &simulate.Controllers{ClusterID: clusterID, Leader: 1, Voters: []simulate.Replica{voter}}
+		address := netip.MustParseAddrPort(leader.Serve(t))
+		voter.Host = address.Addr().String()
+		voter.Port = address.Port()
+		cutOff := (&simulate.Controllers{ClusterID: "ours", IsCutOff: true, Voters: []simulate.Replica{voter}}).Serve(t)
+
+		if _, err := quorum.Describe(t.Context(), connect(t, cutOff), cutOff); (err == nil) != wantLeader {
+			t.Errorf("the peer is in cluster %q: error = %v, want a leader: %t", clusterID, err, wantLeader)
+		}
 	}
 }
 

@@ -41,6 +41,8 @@ type Replica struct {
 type Controllers struct {
 	// Resigns makes the server a follower after its first DescribeQuorum response.
 	Resigns bool
+	// IsCutOff makes a follower list the voters without naming a leader.
+	IsCutOff bool
 
 	ClusterID string
 	// Leader is the leader's node ID, or 0 to respond as a controller that is not the leader.
@@ -240,7 +242,7 @@ func (c *Controllers) describeCluster(req kmsg.Request) kmsg.Response {
 		node.Port = int32(voter.Port)
 		resp.Brokers = append(resp.Brokers, node)
 	}
-	if len(c.Voters) > 0 {
+	if len(c.Voters) > 0 && !c.IsCutOff {
 		resp.ControllerID = c.Voters[0].ID
 	}
 	return resp
