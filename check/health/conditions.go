@@ -397,7 +397,7 @@ func examineSettings(p *check.Pass) {
 		c.Problems = append(c.Problems, "consumer groups cannot work, because "+cause)
 	}
 	blocking := findStaticLimits(p)
-	for _, problem := range slices.Concat(assessConfigs(metadata), assessQuotas(metadata)) {
+	for _, problem := range slices.Concat(assessConfigs(p, metadata), assessQuotas(metadata)) {
 		problem.Key = problem.stored.key
 		blocking = append(blocking, problem.Finding)
 	}
@@ -413,7 +413,7 @@ func examineSettings(p *check.Pass) {
 	}
 
 	if lacksTransactions(p, metadata) {
-		c.Caveats = append(c.Caveats, "it has too few brokers for transactions")
+		c.Caveats = append(c.Caveats, "there are too few brokers for transactions")
 	}
 
 	// A short retention is often intended, and stops no client.

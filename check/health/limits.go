@@ -67,7 +67,7 @@ func checkLimits(p *check.Pass) {
 		return
 	}
 
-	problems := slices.Concat(assessConfigs(metadata), assessQuotas(metadata))
+	problems := slices.Concat(assessConfigs(p, metadata), assessQuotas(metadata))
 	problems = slices.DeleteFunc(problems, func(problem valueProblem) bool {
 		// checkConnectionLimit reports these values.
 		return slices.ContainsFunc(p.Nodes, func(n *check.Node) bool {
@@ -99,7 +99,7 @@ func checkConnectionLimit(p *check.Pass, n *check.Node) {
 		p.Skip("the connection limit of "+n.Title(), "no metadata log could be read")
 		return
 	}
-	for _, problem := range assessConfigs(metadata) {
+	for _, problem := range assessConfigs(p, metadata) {
 		if isConnectionLimitOf(n, problem.stored, metadata) {
 			p.Report(connectionsUsedUp(n, withValueFix(problem.Finding, problem.stored, recentChanges(p), metadata)))
 		}
@@ -144,8 +144,8 @@ type valueProblem struct {
 }
 
 // assessConfigs returns the dynamic configs that are too restrictive, in no particular order.
-func assessConfigs(metadata *image.Image) []valueProblem {
-	hasOlderBroker := hasBrokerBeforeKafka37(metadata)
+func assessConfigs(p *check.Pass, metadata *image.Image) []valueProblem {
+	hasOlderBroker := hasBrokerBeforeKafka37(p, metadata)
 
 	var problems []valueProblem
 	for resource, configs := range metadata.Configs {
@@ -248,8 +248,11 @@ func assessLimit(stored storedValue) *finding.Finding {
 
 // hasBrokerBeforeKafka37 reports whether a registered broker runs Kafka 3.6 or earlier,
 // judging by the highest metadata.version that it supports.
-func hasBrokerBeforeKafka37(metadata *image.Image) bool {
+func hasBrokerBeforeKafka37(p *check.Pass, metadata *image.Image) bool {
 	const firstLevelOfKafka37 = 15
+	if view := p.Cluster.BrokerView; view != nil { // it has no registrations
+		return view.NewestMetadataVersion > 0 && view.NewestMetadataVersion < firstLevelOfKafka37
+	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(metadata.Brokers)), func(b *image.Broker) bool {
 		supported, isKnown := b.Features[image.MetadataVersionFeature]
 		return isKnown && supported.Max < firstLevelOfKafka37

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 var staticLimitsCheck = &check.Check{
@@ -53,5 +55,40 @@ func findStaticLimits(p *check.Pass) []finding.Finding {
 			reported[key] = true
 		}
 	}
+	if f := findMinISRAboveReplicas(p); f != nil {
+		findings = append(findings, *f)
+	}
 	return findings
+}
+
+// findMinISRAboveReplicas is like [assessMinISR], for the topics that inherit the value of the brokers.
+// It returns a finding about the first of them by name, or nil.
+func findMinISRAboveReplicas(p *check.Pass) *finding.Finding {
+	metadata, place := p.ObservedMetadata()
+	view := p.Cluster.BrokerView
+	mayHaveOwnValues := view != nil && view.TopicConfigsFailure != nil
+	if metadata == nil || mayHaveOwnValues || !hasBrokerBeforeKafka37(p, metadata) {
+		return nil
+	}
+
+	// The partition's leader applies the value, and only a value that all brokers share is certain.
+	values := slices.Compact(runningValues(p, impact.MinISR))
+	if len(values) != 1 {
+		return nil
+	}
+	for _, name := range slices.Sorted(slices.Values(metadata.Topics.Names())) {
+		_, hasOwnValue := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: name}][impact.MinISR]
+		if hasOwnValue {
+			continue
+		}
+		inherited := storedValue{owner: "topic " + name, key: impact.MinISR, value: values[0]}
+		if f := assessMinISR(inherited, metadata.Topics.ByName(name)); f != nil {
+			f.Place = place
+			f.Key = impact.MinISR
+			f.Fix = finding.Fixf("The topic inherits %s from the brokers. Lower that value, or add replicas to "+
+				"the topic.", impact.MinISR)
+			return f
+		}
+	}
+	return nil
 }

@@ -89,6 +89,15 @@ func withDisk(dirs collect.Fact[[]remote.LogDir]) func(facts) {
 	return func(f facts) { f.BrokerProbes = []*collect.BrokerProbe{{NodeID: 4, LogDirs: dirs}} }
 }
 
+// minISRAboveReplicas uses the view of a broker that supports metadata.version up to level.
+func minISRAboveReplicas(level int16) func(facts) {
+	return all(
+		withSetting("min.insync.replicas", "2"),
+		withPartition(image.Partition{Leader: 3, Replicas: []int32{3}, ISR: []int32{3}}),
+		func(f facts) { f.BrokerView = &collect.BrokerView{NewestMetadataVersion: level} },
+	)
+}
+
 func all(changes ...func(facts)) func(facts) {
 	return func(f facts) {
 		for _, change := range changes {
@@ -237,6 +246,11 @@ func TestSummarize(t *testing.T) {
 			"late disks", withDisk(collect.NotKnown[[]remote.LogDir](collect.Reason{Cause: collect.TimedOut})),
 			verdict.Unknown, "",
 		},
+		{"minimum above the replicas", minISRAboveReplicas(15), verdict.Healthy, ""},
+		{
+			"minimum above the replicas before Kafka 3.7", minISRAboveReplicas(14),
+			verdict.Unhealthy, "min.insync.replicas is 2 for topic orders, which has only 1 replica",
+		},
 		{"few records fit", withSetting("message.max.bytes", "500"), verdict.Healthy, ""},
 		{
 			"tiny segments", withSetting("offsets.topic.segment.bytes", "10"), verdict.Unhealthy,
@@ -324,7 +338,7 @@ func TestChanges(t *testing.T) {
 func TestConclusionNamesALowLimit(t *testing.T) {
 	for key, want := range map[string]string{
 		"message.max.bytes": "the cluster is healthy, but message.max.bytes is 500 for broker 3, which is too low",
-		"transaction.state.log.replication.factor": "the cluster is healthy, but it has too few brokers for " +
+		"transaction.state.log.replication.factor": "the cluster is healthy, but there are too few brokers for " +
 			"transactions",
 		"log.retention.ms": "the cluster is healthy",
 	} {
