@@ -216,8 +216,11 @@ func TestExpectedVerdicts(t *testing.T) {
 		{"hidden brokers", hidesAllBrokers, []int{4}, useRemoteAddress, failing, []string{unknown}},
 		{"hidden brokers, port-forward", hidesAllBrokers, []int{4}, usePortForward, failing, []string{healthy}},
 		{
-			"offline disk behind a firewall", failsDisk, []int{5}, func(p *faultPlan) { p.access = controllersRefuse },
-			working, []string{degraded, unknown},
+			"offline disk behind a firewall", failsDisk,
+			[]int{5},
+			func(p *faultPlan) { p.access = controllersRefuse },
+			working,
+			[]string{degraded, unknown},
 		},
 		{"hidden brokers, controller", hidesAllBrokers, []int{4}, useController, failing, []string{healthy}},
 	}

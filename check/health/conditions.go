@@ -66,7 +66,9 @@ const (
 
 // ConditionKeys returns the settings of a running broker that [Conditions] reads.
 func ConditionKeys() []string {
-	keys := []string{offsetsTopic.factorKey, transactionsTopic.factorKey, offsetsSegmentKey, impact.MinISR, authorizerKey}
+	keys := []string{
+		offsetsTopic.factorKey, transactionsTopic.factorKey, offsetsSegmentKey, impact.MinISR, authorizerKey,
+	}
 	for _, limit := range limits {
 		keys = append(keys, limit.keys...)
 	}
