@@ -173,3 +173,18 @@ func (v *verifier) checkReturnedNodes() CheckResult {
 	}
 	return CheckPassed.resultf("no dead node is running with metadata of the old quorum")
 }
+
+// hasJoinedWithNewDisk reports whether the metadata shows a replacement of a dead node. That stays
+// true if the replacement stops.
+func (v *verifier) hasJoinedWithNewDisk(node *Node) bool {
+	var ids []string
+	if voter := v.Cluster.Voter(node.ID); voter != nil && voter.DirectoryID != "" {
+		ids = append(ids, voter.DirectoryID)
+	}
+	if v.Cluster.hasRegisteredSince(node.ID, v.plan.Seed.EndOffset) {
+		for _, dir := range v.Cluster.State.Brokers[node.ID].Directories {
+			ids = append(ids, dir.String())
+		}
+	}
+	return len(node.FormerDirectories) > 0 && len(ids) > 0 && !v.includesFormerDirectory(node, ids)
+}

@@ -250,7 +250,7 @@ func (v *verifier) selectNodes(matches func(*Node) bool) []int32 {
 // A returned node has to be stopped.
 func (v *verifier) isExpected(node *Node) bool {
 	_, isPassed := v.Nodes[node.ID]
-	return (isPassed || !node.Dead) && !slices.Contains(v.returned, node.ID)
+	return (isPassed || !node.Dead || v.hasJoinedWithNewDisk(node)) && !slices.Contains(v.returned, node.ID)
 }
 
 // absentNodes returns the lost nodes that have not rejoined, and that no check waits for.

@@ -188,6 +188,9 @@ func (s *verifyScenario) setDirectory(nodeID int32, name string, options []strin
 			}
 		}
 	}
+	if broker := s.seen.Cluster.State.Brokers[nodeID]; broker != nil && broker.Fenced {
+		broker.Directories = append(broker.Directories, id)
+	}
 
 	dir := &collect.Directory{Meta: collect.Observe(collect.Meta{State: collect.Formatted, DirectoryID: &id})}
 	if len(options) > 0 {

@@ -47,7 +47,7 @@ func (v *verifier) listWork(report *Verification) *remainingWork {
 
 	lost := v.selectNodes(func(node *Node) bool {
 		isNeeded := v.plan.mustBeVoter(node) || v.assigned[node.ID]
-		return isNeeded && v.Cluster.Follower(node.ID) == nil
+		return isNeeded && v.Cluster.Follower(node.ID) == nil && !v.hasJoinedWithNewDisk(node)
 	})
 	if len(lost) > 0 {
 		work.require(finding.Fixf("Replace %s: run the same 'recover apply' command with the configuration of each "+

@@ -48,7 +48,7 @@ command cannot check.
 SEED is the --out directory of 'kraftctl recover apply', or the file SEED.report.json. A NODE is a
 server.properties file, a log directory, ssh://HOST/PATH, k8s://NAMESPACE/NAME or kafka://HOST:PORT.
 Pass every surviving broker, because only its disks show stray replicas. A lost node must be running
-only if you pass its replacement.
+only if you pass its replacement, or if the metadata shows that a replacement has joined.
 
 This machine must be able to connect to the controllers and the brokers. Credentials come from a
 local configuration file or from --command-config, and are never read from an ssh:// host.
