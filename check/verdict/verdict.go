@@ -232,12 +232,14 @@ func (a Assessment) Conclusion() string {
 	switch a.Verdict {
 	case Healthy:
 		return "the cluster is healthy" + a.Caveats()
+	case Degraded:
+		return "the cluster is degraded: " + strings.Join(a.Reasons.Problems, "; ") + a.Caveats()
 	case NoStoredProblems:
 		return "the stored metadata shows no problems, but the present state is unknown"
 	case Unknown:
 		return "cannot tell whether the cluster is healthy: " + a.Reasons.Gaps[0].Because
 	default:
-		return "the cluster is " + string(a.Verdict) + ": " + strings.Join(a.Reasons.Problems, "; ")
+		return "the cluster is unhealthy: " + strings.Join(a.Reasons.Problems, "; ")
 	}
 }
 
