@@ -561,14 +561,20 @@ func examineDisks(p *check.Pass) {
 	p.Conclude(c)
 }
 
+// IsOtherFault reports whether f refutes [verdict.NoOtherFault]. An error in a setting does not:
+// [verdict.SettingsAllowClients] covers those that stop clients.
+func IsOtherFault(f finding.Finding) bool {
+	if f.Severity != finding.Error {
+		return false
+	}
+	_, isAboutSetting := validate.Lookup(f.Rule)
+	return !isAboutSetting
+}
+
 // OtherFaults returns [verdict.NoOtherFault] for a report of [Checks].
 func OtherFaults(report finding.Report) verdict.Condition {
 	c := verdict.Condition{Type: verdict.NoOtherFault, IsProved: true}
-	isRunningFault := func(f finding.Finding) bool {
-		_, isAboutSetting := validate.Lookup(f.Rule) // examineSettings has those that stop clients
-		return f.Severity == finding.Error && !isAboutSetting
-	}
-	if f, isFound := sliceutil.Find(report.Findings, isRunningFault); isFound {
+	if f, isFound := sliceutil.Find(report.Findings, IsOtherFault); isFound {
 		c.Problems = []string{f.Message}
 	}
 	for _, skipped := range report.NotChecked {

@@ -65,7 +65,7 @@ func (v *verifier) findProblems() []finding.Finding {
 		excused = v.absentNodes()
 	}
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
-		isProblem := f.Severity == finding.Error || check.HasRule(f, health.ReplicasNotInSync)
+		isProblem := health.IsOtherFault(f) || check.HasRule(f, health.ReplicasNotInSync)
 		return isProblem && !isAboutStrays(f) && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
 	})
 }

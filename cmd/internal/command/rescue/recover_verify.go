@@ -39,7 +39,8 @@ change anything. It checks that:
   - no node that was declared dead has returned with metadata of the old quorum
   - no partition is shorter than it was on the surviving disks
   - no broker has marked a replica as stray, unless the plan predicted that
-  - the checks of 'kraftctl doctor' find no error and no replica that is out of sync
+  - the checks of 'kraftctl doctor' find no replica that is out of sync, and no error other than in
+    a setting that does not stop clients
 
 It then lists the remaining work, such as resetting consumer groups, aborting hanging transactions,
 adding voters, and restoring retention. The recovery is complete when only advice remains that the
@@ -48,7 +49,7 @@ command cannot check.
 SEED is the --out directory of 'kraftctl recover apply', or the file SEED.report.json. A NODE is a
 server.properties file, a log directory, ssh://HOST/PATH, k8s://NAMESPACE/NAME or kafka://HOST:PORT.
 Pass every surviving broker, because only its disks show stray replicas. A lost node must be running
-only if you pass its replacement, or if the metadata shows that a replacement has joined.
+only if you pass its replacement, or if a replacement has joined as a broker or a voter.
 
 This machine must be able to connect to the controllers and the brokers. Credentials come from a
 local configuration file or from --command-config, and are never read from an ssh:// host.
