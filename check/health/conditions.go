@@ -196,7 +196,7 @@ func examineBrokers(p *check.Pass) {
 	c := verdict.Condition{Type: verdict.BrokersServe, IsProved: true}
 	switch {
 	case len(brokers) == 0:
-		c.Caveats = []string{"it has no brokers"}
+		c.Caveats = []string{"no broker is registered"}
 	case len(unfenced) == 0:
 		c.Problems = []string{"no broker is available"}
 	case table.NoContact.PreventsVerdict():

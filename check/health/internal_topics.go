@@ -21,7 +21,7 @@ var tooFewBrokersRules = []*finding.Rule{
 var internalTopicsCheck = &check.Check{
 	Subject:  "the internal topics",
 	Needs:    collect.KindConfig,
-	Optional: collect.KindRemoteConfigs,
+	Optional: collect.KindRemoteConfigs | collect.KindRunningConfig,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkInternalTopics,
 }
@@ -115,12 +115,14 @@ func settingsInFiles(p *check.Pass, key string) []brokerSetting {
 	return settings
 }
 
-// reportedSettings returns the values of a key on the running brokers whose files were not passed.
+// reportedSettings returns the values of a key on the running brokers. A file may have been
+// corrected since its broker started.
 func reportedSettings(p *check.Pass, key string) []brokerSetting {
 	_, place := p.ObservedMetadata()
 	var settings []brokerSetting
-	for _, id := range sliceutil.SortedKeys(p.Cluster.RemoteConfigs) {
-		if value, ok := numberOf(p.Cluster.RemoteConfigs[id].Value[key].Value); ok {
+	running := runningConfigs(p)
+	for _, id := range sliceutil.SortedKeys(running) {
+		if value, ok := numberOf(running[id].Value[key].Value); ok {
 			settings = append(settings, brokerSetting{value: int64(value), place: place})
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // recoveredConditions omits the conditions about redundancy and min.insync.replicas, because a lost
@@ -65,7 +66,8 @@ func (v *verifier) findProblems() []finding.Finding {
 		excused = v.absentNodes()
 	}
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
-		isProblem := health.IsOtherFault(f) || check.HasRule(f, health.ReplicasNotInSync)
+		stopsGroups := f.Severity == finding.Error && check.HasRule(f, &validate.ConsumerGroupsCannotWork.Rule)
+		isProblem := health.IsOtherFault(f) || stopsGroups || check.HasRule(f, health.ReplicasNotInSync)
 		return isProblem && !isAboutStrays(f) && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
 	})
 }
