@@ -21,7 +21,8 @@ var tooFewBrokersRules = []*finding.Rule{
 var internalTopicsCheck = &check.Check{
 	Subject:  "the internal topics",
 	Needs:    collect.KindConfig,
-	Optional: collect.KindRemoteConfigs | collect.KindRunningConfig,
+	Wants:    collect.KindRunningConfig,
+	Optional: collect.KindRemoteConfigs,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkInternalTopics,
 }
