@@ -25,7 +25,7 @@ type clusterMoment struct {
 }
 
 // expectedVerdicts returns the verdicts that are correct. There is only one, except where a comment
-// says why the evidence allows another.
+// explains why the evidence allows another.
 func expectedVerdicts(p *faultPlan, moment clusterMoment) []string {
 	verdicts := verdictsFromAllAnswers(p, moment)
 	if p.withholdsAnswers() && !slices.Contains(verdicts, verdictUnknown) {

@@ -49,11 +49,6 @@ launch() {
 }
 ready() { await grep -q 'Kafka Server started' "$1.log"; }
 start() { launch "$1"; ready "$1"; }
-stop() {
-  kill "$(cat "$1.pid")"
-  wait "$(cat "$1.pid")" || true
-  rm "$1.pid"
-}
 
 # configure NAME ROLE ID LISTENER: writes a node's configuration and formats its directory.
 configure() {

@@ -48,17 +48,28 @@ func TestNoContactIsExpectedOnlyOutsideTheClientsPath(t *testing.T) {
 }
 
 func TestOwnAddressMustWorkUnlessItIsBehindNAT(t *testing.T) {
-	for isOnThisMachine, want := range map[bool]State{false: Unfenced, true: Unreachable} {
+	tests := []struct {
+		name            string
+		isOnThisMachine bool
+		want            State
+	}{
+		{name: "a public address behind NAT", want: Unfenced},
+		{name: "an address of this machine", isOnThisMachine: true, want: Unreachable},
+	}
+	for _, test := range tests {
 		metadata := image.New()
 		metadata.Brokers[4] = &image.Broker{ID: 4}
 		cluster := &collect.Cluster{LiveMetadata: collect.Observe(&collect.Metadata{Image: metadata})}
 		cluster.AdvertisedHosts = []*collect.AdvertisedHost{
-			{NodeID: 4, Host: "kafka4", IsLocalNode: true, IsOnThisMachine: isOnThisMachine, Unreachable: "refused"},
+			{
+				NodeID: 4, Host: "kafka4", Unreachable: "refused",
+				IsLocalNode: true, IsOnThisMachine: test.isOnThisMachine,
+			},
 			{NodeID: 5, Host: "kafka5", AcceptsConnections: true},
 		}
 
-		if got := Of(cluster).Node(4).State; got != want {
-			t.Errorf("on this machine: %t; the state is %s, want %s", isOnThisMachine, got, want)
+		if got := Of(cluster).Node(4).State; got != test.want {
+			t.Errorf("%s: the state is %s, want %s", test.name, got, test.want)
 		}
 	}
 }

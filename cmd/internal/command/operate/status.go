@@ -55,7 +55,7 @@ The verdict is one of these:
   unknown    no outage was seen, but a request failed or a broker is unreachable from here
 
 The command connects to every broker, as a client does. If no advertised address works behind a
-port-forward, or if Kafka denies a supplementary request, the verdict says what was not checked.
+port-forward, or if Kafka denies a supplementary request, the verdict lists the skipped checks.
 
 If kraftctl cannot read the metadata log, it uses the metadata of the broker that you pass. That
 requires the Describe permission on the cluster and on all topics. The verdict is "unknown" if no
