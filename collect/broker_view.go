@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -282,6 +283,7 @@ func (c *collector) discountSilentAddresses() {
 				reason.Cause = NoAnswer
 				reason.Hint = "check that server's log, or pass the address of another broker or controller"
 			default:
+				r.MayBeCutOff = r.isOutOfReach && !cluster.needsLocalController(r)
 				continue
 			}
 
@@ -291,4 +293,19 @@ func (c *collector) discountSilentAddresses() {
 			}
 		}
 	}
+}
+
+// needsLocalController reports whether the controllers of a route have no majority without those on
+// this machine. No firewall explains their silence.
+func (c *clusterInputs) needsLocalController(r *route) bool {
+	// A configuration file without its disks may be a copy from another machine or from a container.
+	formatted := sliceutil.Filter(c.nodes, func(n *configuredNode) bool { return n.member.ClusterID != "" })
+	if len(formatted) == 0 || r.Address != "" {
+		return false
+	}
+
+	servers := r.options.Servers
+	controllers := sliceutil.Filter(formatted, func(n *configuredNode) bool { return n.settings().IsController() })
+	localCount := max(len(controllers), len(sliceutil.Filter(servers, isLoopback)))
+	return !majority.Reached(len(servers)-localCount, len(servers))
 }

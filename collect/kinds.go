@@ -150,6 +150,8 @@ func (c *Cluster) whyNoLeaderAnswered() Reason {
 	subject := "the present state of the cluster"
 	if c.BrokerView != nil {
 		subject = "the voters and their lag"
+	} else if address := c.Quorums[0].Address; address != "" && len(c.Premises.OtherClusters) > 0 {
+		subject += " at " + address // another address may have answered
 	}
 	return Reason{Cause: c.Quorums[0].Status.Reason.Cause, Subject: subject, Message: noControllerQueried}
 }

@@ -46,6 +46,10 @@ type QuorumQuery struct {
 	// SilentServers are the servers that have not answered at all. It is set only if Status is unknown.
 	SilentServers []string `json:"silentServers,omitempty"`
 
+	// MayBeCutOff is true if no leader was found only because servers are out of this machine's reach.
+	// The quorum may then work for all other machines.
+	MayBeCutOff bool `json:"mayBeCutOff,omitempty"`
+
 	// Probes are set only for [Cluster.LeaderQuery].
 	Probes quorum.Probes `json:"probes,omitzero"`
 
@@ -147,6 +151,7 @@ func (r *route) nameSilentControllers(connector Connector) {
 
 	silent := quorum.SilentControllers(context.Background(), conn, follower)
 	for _, id := range sliceutil.SortedKeys(silent) {
+		reason.IsSilent = reason.IsSilent || remote.IsSilent(silent[id])
 		failure := silent[id].Error()
 		reason.Details = sliceutil.Reject(reason.Details, func(detail string) bool { return detail == failure })
 		reason.Details = append(reason.Details, fmt.Sprintf("controller %d does not answer: %s", id, failure))
@@ -191,6 +196,7 @@ func quorumErrorReason(err error) Reason {
 		return ReasonOf(ConnectionClosed, err)
 	default:
 		reason := ReasonOf(NoLeader, explained)
+		reason.IsSilent = quorum.HasSilentServer(err)
 		slices.Sort(reason.Details) // the servers answer in any order
 		return reason
 	}

@@ -53,6 +53,7 @@ var conditionChecks = check.List{
 	conditionCheck("whether the partitions are available", examinePartitions),
 	conditionCheck("whether the settings allow clients to work", examineSettings),
 	conditionCheck("whether the disks are usable", examineDisks),
+	conditionCheck("whether a transaction hangs", examineTransactions),
 }
 
 func conditionCheck(subject string, examine func(*check.Pass)) *check.Check {
@@ -122,7 +123,7 @@ func examineQuorum(p *check.Pass) {
 		case query.Status.Known():
 			reason = collect.Reason{Message: cmp.Or(query.Progress.Reason, "the quorum was not watched")}
 			c.Gaps = append(c.Gaps, verdict.GapFor("whether the quorum commits records", reason))
-		case reason.Cause == collect.NoLeader && !mayHaveLeader(p.Cluster):
+		case reason.Cause == collect.NoLeader && !query.MayBeCutOff && !mayHaveLeader(p.Cluster):
 			if len(reason.Details) == 0 {
 				reason.Details = []string{reason.Message}
 			}
@@ -191,20 +192,13 @@ func examineBrokers(p *check.Pass) {
 	}
 	table := nodeStates(p)
 	brokers := sliceutil.Filter(table.Nodes, nodestate.Node.IsBroker)
-	unfenced := sliceutil.Reject(brokers, func(n nodestate.Node) bool { return metadata.Brokers[n.ID].Fenced })
 
-	c := verdict.Condition{Type: verdict.BrokersServe, IsProved: true}
+	c := provedByBrokers(p, verdict.BrokersServe)
 	switch {
 	case len(brokers) == 0:
 		c.Caveats = []string{"no broker is registered"}
-	case len(unfenced) == 0:
+	case len(unfencedBrokers(p)) == 0:
 		c.Problems = []string{"no broker is available"}
-	case table.NoContact.PreventsVerdict():
-		c.Gaps = []verdict.Gap{{Skipped: table.NoContact.Skipped()}}
-	case table.NoContact != nil:
-		c.Caveats = []string{"no broker could be checked at its advertised address"}
-	default:
-		requireAnswers(p, &c, unfenced)
 	}
 
 	c.Problems = append(c.Problems, expiredListeners(p, metadata)...)
@@ -235,6 +229,29 @@ func expiredListeners(p *check.Pass, metadata *image.Image) []string {
 		return nil
 	}
 	return []string{summarizeFindings(findings, finding.Error)}
+}
+
+// unfencedBrokers returns the brokers to which clients may be sent. There must be [assessedMetadata].
+func unfencedBrokers(p *check.Pass) []nodestate.Node {
+	metadata := assessedMetadata(p)
+	return sliceutil.Filter(nodeStates(p).Nodes, func(n nodestate.Node) bool {
+		return n.IsBroker() && !metadata.Brokers[n.ID].Fenced
+	})
+}
+
+// provedByBrokers returns the basis of a condition that rests on the brokers' own answers. It has a
+// gap or a caveat for each broker that has not answered.
+func provedByBrokers(p *check.Pass, conditionType verdict.Type) verdict.Condition {
+	c := verdict.Condition{Type: conditionType, IsProved: true}
+	switch noContact := nodeStates(p).NoContact; {
+	case noContact.PreventsVerdict():
+		c.Gaps = []verdict.Gap{{Skipped: noContact.Skipped()}}
+	case noContact != nil:
+		c.Caveats = []string{"no broker could be checked at its advertised address"}
+	default:
+		requireAnswers(p, &c, unfencedBrokers(p))
+	}
+	return c
 }
 
 // requireAnswers adds a gap to c for each of the unfenced brokers that should have answered, and has not.
@@ -393,7 +410,7 @@ func examineSettings(p *check.Pass) {
 	if metadata == nil || p.Cluster.StoredMetadata.Known() {
 		return
 	}
-	c := verdict.Condition{Type: verdict.SettingsAllowClients, IsProved: true}
+	c := provedByBrokers(p, verdict.SettingsAllowClients)
 
 	if cause := whyGroupsCannotWork(p, metadata); cause != "" {
 		c.Problems = append(c.Problems, "consumer groups cannot work, because "+cause)
@@ -414,7 +431,9 @@ func examineSettings(p *check.Pass) {
 		c.Problems = append(c.Problems, problem)
 	}
 
-	if lacksTransactions(p, metadata) {
+	// This is the default with fewer than three brokers, and most such clusters never need transactions.
+	factors := reportedSettings(p, transactionsTopic.factorKey)
+	if _, isTooHigh := findExcessiveFactor(p, transactionsTopic, factors); isTooHigh {
 		c.Caveats = append(c.Caveats, "there are too few brokers for transactions")
 	}
 
@@ -444,8 +463,13 @@ func summarizeFindings(findings []finding.Finding, severity finding.Severity) st
 // whyGroupsCannotWork returns the setting that keeps Kafka from creating the offsets topic, as a
 // clause. It is empty if there is none.
 func whyGroupsCannotWork(p *check.Pass, metadata *image.Image) string {
-	if f := findUncreatableTopic(p, offsetsTopic); f != nil {
-		return f.Message
+	// A file may have been edited since its broker started, so it only stands in for the running value.
+	factors := reportedSettings(p, offsetsTopic.factorKey)
+	if len(factors) == 0 {
+		factors = settingsInFiles(p, offsetsTopic.factorKey)
+	}
+	if factor, isTooHigh := findExcessiveFactor(p, offsetsTopic, factors); isTooHigh {
+		return offsetsTopic.describeFactor(factor, metadata)
 	}
 	if limit, isKnown := offsetsMessageLimit(p, metadata); isKnown && limit < minOffsetCommitSize {
 		return fmt.Sprintf("%s accepts at most %v bytes in a batch", offsetsTopic.name, limit)
@@ -459,17 +483,6 @@ func whyGroupsCannotWork(p *check.Pass, metadata *image.Image) string {
 		}
 	}
 	return ""
-}
-
-// lacksTransactions reports whether Kafka cannot create the topic for transactions. That is the default
-// with fewer than three brokers, and most such clusters never need the topic.
-func lacksTransactions(p *check.Pass, metadata *image.Image) bool {
-	exceedsBrokers := func(value string) bool {
-		factor, _ := numberOf(&value)
-		return factor > float64(len(metadata.Brokers))
-	}
-	return lacksTopic(p, transactionsTopic.name) &&
-		slices.ContainsFunc(runningValues(p, transactionsTopic.factorKey), exceedsBrokers)
 }
 
 // offsetsMessageLimit returns the largest batch, in bytes, that any broker accepts for the offsets topic.
@@ -502,7 +515,7 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 		}
 	}
 
-	// A broker that has not answered at all is a matter for examineBrokers.
+	// A broker that has not answered at all is a matter for provedByBrokers.
 	for _, node := range nodeStates(p).Nodes {
 		contact := p.Cluster.Contact(node.ID)
 		_, wasAsked := p.Cluster.RemoteConfigs[node.ID]
@@ -527,28 +540,31 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 	}
 }
 
-// examineDisks concludes [verdict.DisksUsable]. A broker that has not answered at all is a matter for
-// examineBrokers.
+// examineDisks concludes [verdict.DisksUsable].
 func examineDisks(p *check.Pass) {
 	if assessedMetadata(p) == nil || p.Cluster.StoredMetadata.Known() {
 		return
 	}
 
-	c := verdict.Condition{Type: verdict.DisksUsable, IsProved: true}
+	c := provedByBrokers(p, verdict.DisksUsable)
 	var offline, full []int32
-	for _, probe := range p.Cluster.BrokerProbes {
-		isOffline := func(dir remote.LogDir) bool { return dir.IsOffline }
-		isFull := func(dir remote.LogDir) bool { return dir.TotalBytes > 0 && usedPercent(dir) >= fullDiskErrorPercent }
+	isOffline := func(dir remote.LogDir) bool { return dir.IsOffline }
+	isFull := func(dir remote.LogDir) bool { return dir.TotalBytes > 0 && usedPercent(dir) >= fullDiskErrorPercent }
+	for _, broker := range unfencedBrokers(p) {
+		var dirs collect.Fact[[]remote.LogDir]
+		if probe := findProbe(p.Cluster.BrokerProbes, broker.ID); probe != nil {
+			dirs = probe.LogDirs
+		}
 
-		switch dirs := probe.LogDirs; {
+		switch {
 		case dirs.Reason.IsFailure():
-			c.Gaps = append(c.Gaps, verdict.GapFor(fmt.Sprintf("the disks of broker %d", probe.NodeID), dirs.Reason))
+			c.Gaps = append(c.Gaps, verdict.GapFor(fmt.Sprintf("the disks of broker %d", broker.ID), dirs.Reason))
 		case slices.ContainsFunc(dirs.Value, isOffline):
-			offline = append(offline, probe.NodeID)
+			offline = append(offline, broker.ID)
 		case slices.ContainsFunc(dirs.Value, isFull):
-			full = append(full, probe.NodeID)
-		case !dirs.Known() && dirs.Reason.Cause != collect.NotCollected:
-			c.Caveats = []string{"the disks were not checked"}
+			full = append(full, broker.ID)
+		case !dirs.Known() && p.Cluster.Contact(broker.ID).HasAnswered():
+			c.Caveats = append(c.Caveats, "the disks were not checked")
 		}
 	}
 	if len(offline) > 0 {
@@ -585,16 +601,28 @@ func OtherFaults(report finding.Report) verdict.Condition {
 	return c
 }
 
-// hangingTransactions returns [verdict.NoHangingTransaction] for a report of [Checks].
+// examineTransactions concludes that the brokers were available for [verdict.NoHangingTransaction].
+// Their answers are in the findings; see [hangingTransactions].
+func examineTransactions(p *check.Pass) {
+	if assessedMetadata(p) != nil && !p.Cluster.StoredMetadata.Known() {
+		p.Conclude(provedByBrokers(p, verdict.NoHangingTransaction))
+	}
+}
+
+// hangingTransactions returns the evidence against [verdict.NoHangingTransaction] in a report of [Checks].
 func hangingTransactions(report finding.Report) verdict.Condition {
-	c := verdict.Condition{Type: verdict.NoHangingTransaction, IsProved: true}
+	c := verdict.Condition{Type: verdict.NoHangingTransaction}
 	isHanging := func(f finding.Finding) bool { return check.HasRule(f, HangingTransaction) }
 	if problem := summarizeFindings(sliceutil.Filter(report.Findings, isHanging), finding.Error); problem != "" {
 		c.Problems = []string{problem}
 	}
 	for _, skipped := range report.NotChecked {
-		if skipped.IsFailure && skipped.MayHide(HangingTransaction) {
+		switch {
+		case !skipped.MayHide(HangingTransaction):
+		case skipped.IsFailure:
 			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: skipped})
+		default:
+			c.Caveats = []string{"not all transactions were checked"}
 		}
 	}
 	return c

@@ -200,6 +200,10 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 		if start.HasEmptyLog(p.LocalNode(down[0])) {
 			f.Fix = start.OnlyIfClusterIsNew(f.Fix)
 		}
+	case reason.IsSilent:
+		f.Fix = finding.Advice("If a controller accepts connections but does not respond, check whether its " +
+			"process is suspended, or is stalled by garbage collection or a disk.").
+			Then(startControllersFix(down, others, ""))
 	default:
 		f.Fix = startControllersFix(down, others, reason.Hint)
 	}
@@ -340,7 +344,7 @@ func checkQuorumHealth(p *check.Pass) {
 
 	usedNodeSettings := len(leader.ConfigFiles) > 0
 	place := placeOfQuery(p, leader)
-	assessment := quorum.Assess(leader.Status.Value, leader.Probes, leader.Progress, leader.Origin, place,
+	assessment := quorum.Assess(leader.Status.Value, withNonVoters(p, leader), leader.Progress, leader.Origin, place,
 		usedNodeSettings, nodeStates(p).VoterState)
 
 	if leader.IsForwarded && !p.Cluster.Advertised.Known() {
@@ -356,8 +360,44 @@ func checkQuorumHealth(p *check.Pass) {
 			!status.SharesNodeIDs(leader.Probes.Rival(status)) {
 			f = start.WithSplitBrainAdvice(p, f)
 		}
-		p.Report(attributeToLocalNode(p, f))
+		p.Report(attributeToLocalNode(p, withHungVoterCause(p, f)))
 	}
+}
+
+// withNonVoters returns the probes of a query. A broker does not list the registered controllers, so
+// it completes them from the metadata.
+func withNonVoters(p *check.Pass, query *collect.QuorumQuery) quorum.Probes {
+	probes := query.Probes
+	if len(probes.NonVoters) > 0 || !query.Status.Value.IsDynamic() {
+		return probes
+	}
+
+	lacksRegistrations := !p.Cluster.LiveMetadata.Known() || p.Cluster.BrokerView != nil
+	for _, node := range nodeStates(p).Nodes {
+		switch {
+		case query.Status.Value.Voter(node.ID) != nil:
+		case slices.Contains(node.Roles, nodestate.ControllerRole):
+			probes.NonVoters = append(probes.NonVoters, node.ID)
+		case len(node.Roles) == 0 && lacksRegistrations:
+			p.Skip("whether an observer is a controller", "the metadata log could not be read")
+		}
+	}
+	return probes
+}
+
+// withHungVoterCause replaces the advice to start or remove a voter whose process still exists.
+func withHungVoterCause(p *check.Pass, f finding.Finding) finding.Finding {
+	if !check.HasRule(f, quorum.VoterBehind) {
+		return f
+	}
+
+	// For a node with both roles, the finding about the broker has this advice.
+	if node := nodeStates(p).Node(*f.NodeID); node.IsSilent && !node.IsBroker() {
+		f.Message = fmt.Sprintf("voter %d %s", node.ID, isSilent)
+		f.IsSymptom = false
+		f.Fix = hungNodeFix(node.ID)
+	}
+	return f
 }
 
 // attributeToLocalNode points a finding about a controller to the controller's configuration

@@ -129,7 +129,20 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 // assess sets the scope and the verdict. The findings must not be grouped yet, because a cause in a
 // configuration file would hide its effects on the cluster.
 func (d *Diagnosis) assess(clusters []*collect.Cluster, conditions []verdict.Condition, hasPods bool) {
-	otherFaults := OtherFaults(d.Report)
+	// A broker that was drained and stopped is reported if its file was passed, but the cluster does not need it.
+	relevant := d.Report
+	for _, cluster := range clusters {
+		table := nodestate.Of(cluster)
+		relevant.Findings = sliceutil.Reject(relevant.Findings, func(f finding.Finding) bool {
+			if f.NodeID == nil || f.Cluster != cluster.Name || !check.HasRule(f, notReady) {
+				return false
+			}
+			node := table.Node(*f.NodeID)
+			return node.IsBroker() && !node.IsNeeded
+		})
+	}
+
+	otherFaults := OtherFaults(relevant)
 	if slices.ContainsFunc(clusters, needsQuery) {
 		d.Scope = OfRunningCluster
 		required := append(slices.Clone(RunningConditions), verdict.NoHangingTransaction, verdict.NoOtherFault)

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -70,33 +71,42 @@ func checkInternalTopics(p *check.Pass) {
 // findUncreatableTopic returns a finding if an internal topic does not exist yet and cannot be
 // created, because its replication factor exceeds the number of brokers. Otherwise, it returns nil.
 func findUncreatableTopic(p *check.Pass, topic internalTopic) *finding.Finding {
-	if hasTwoLeaders(p) {
-		return nil // each leader knows only some of the brokers
-	}
-	metadata, _ := p.ObservedMetadata()
-	if !lacksTopic(p, topic.name) || len(metadata.Brokers) == 0 {
-		return nil
-	}
-
-	brokerCount := len(metadata.Brokers)
-	settings := settingsInFiles(p, topic.factorKey)
+	factors := settingsInFiles(p, topic.factorKey)
 	if !topic.isOptional {
-		settings = append(settings, reportedSettings(p, topic.factorKey)...)
+		factors = append(factors, reportedSettings(p, topic.factorKey)...)
 	}
-	factor, isTooHigh := sliceutil.Find(settings, func(s brokerSetting) bool { return s.value > int64(brokerCount) })
+	factor, isTooHigh := findExcessiveFactor(p, topic, factors)
 	if !isTooHigh {
 		return nil
 	}
 
-	f := topic.rule.Finding(factor.place,
-		"%s is %d, but the cluster has only %s", topic.factorKey, factor.value, text.Count(brokerCount, "broker"))
+	metadata, _ := p.ObservedMetadata()
+	f := topic.rule.Finding(factor.place, "%s", topic.describeFactor(factor, metadata))
 	f.Severity = finding.Error // unlike the linter, this check knows all brokers
 	f.Impact = finding.Degraded
 	f.Key = topic.factorKey
 	f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
 	f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
-		topic.factorKey, brokerCount).Does(finding.Restart())
+		topic.factorKey, len(metadata.Brokers)).Does(finding.Restart())
 	return &f
+}
+
+// findExcessiveFactor returns the first of the replication factors with which Kafka cannot create
+// topic. There is none if the topic may already exist.
+func findExcessiveFactor(p *check.Pass, topic internalTopic, factors []brokerSetting) (brokerSetting, bool) {
+	metadata, _ := p.ObservedMetadata()
+
+	// Of two leaders, each knows only some of the brokers.
+	if hasTwoLeaders(p) || !lacksTopic(p, topic.name) || len(metadata.Brokers) == 0 {
+		return brokerSetting{}, false
+	}
+	return sliceutil.Find(factors, func(s brokerSetting) bool { return s.value > int64(len(metadata.Brokers)) })
+}
+
+// describeFactor returns a clause about a result of [findExcessiveFactor].
+func (t internalTopic) describeFactor(factor brokerSetting, metadata *image.Image) string {
+	return fmt.Sprintf("%s is %d, but the cluster has only %s",
+		t.factorKey, factor.value, text.Count(len(metadata.Brokers), "broker"))
 }
 
 // brokerSetting is the value of a numeric key on one broker.

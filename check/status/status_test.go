@@ -43,6 +43,8 @@ func summarize(change func(facts)) *status.Summary {
 	cluster.Quorums[0].Progress.State = quorum.Advancing
 	cluster.Contacts = []*collect.Contact{{NodeID: 3, Address: "c:9092"}, {NodeID: 4, Address: "d:9092"}}
 	cluster.RemoteConfigs = collect.BrokerConfigs{3: fileSettings(), 4: fileSettings()}
+	usable := collect.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 50}})
+	cluster.BrokerProbes = []*collect.BrokerProbe{{NodeID: 3, LogDirs: usable}, {NodeID: 4, LogDirs: usable}}
 
 	change(facts{Cluster: cluster, leader: leader, state: state})
 	return status.Summarize([]*collect.Cluster{cluster})
@@ -86,7 +88,7 @@ func expireCertificate(f facts) {
 }
 
 func withDisk(dirs collect.Fact[[]remote.LogDir]) func(facts) {
-	return func(f facts) { f.BrokerProbes = []*collect.BrokerProbe{{NodeID: 4, LogDirs: dirs}} }
+	return func(f facts) { f.BrokerProbes[1].LogDirs = dirs }
 }
 
 // minISRAboveReplicas uses the view of a broker that supports metadata.version up to level.
@@ -138,6 +140,10 @@ func TestSummarize(t *testing.T) {
 		{"healthy", unchanged, verdict.Healthy, ""},
 		{"stopped voter", stopVoter, verdict.Degraded, "node 2 is down"},
 		{"no leader", failQuery(collect.NoLeader), verdict.Unhealthy, "no active controller responded"},
+		{
+			"only silence", all(failQuery(collect.NoLeader), func(f facts) { f.Quorums[0].MayBeCutOff = true }),
+			verdict.Unknown, "",
+		},
 		{"idle quorum", withProgress(quorum.Idle), verdict.Healthy, ""},
 		{"unproved progress", withProgress(quorum.Unproved), verdict.Unknown, ""},
 		{"stalled quorum", withProgress(quorum.Stalled), verdict.Unhealthy, "no commits"},
@@ -348,10 +354,51 @@ func TestConclusionNamesALowLimit(t *testing.T) {
 	}
 }
 
-func TestConclusionExcludesTransactions(t *testing.T) {
-	useTransactions := func(f facts) { f.state.Topics.Put(metadata.UUID{2}, "__transaction_state", nil) }
-	const want = "the cluster is healthy, but only doctor checks for hanging transactions"
-	if got := summarize(useTransactions).Conclusion(); got != want {
-		t.Errorf("got %q, want %q", got, want)
+func TestConclusionStatesItsLimits(t *testing.T) {
+	for limit, change := range map[string]func(facts){
+		"only doctor checks for hanging transactions": func(f facts) {
+			f.state.Topics.Put(metadata.UUID{2}, "__transaction_state", nil)
+		},
+		"the disks were not checked":        func(f facts) { f.BrokerProbes = f.BrokerProbes[:1] },
+		"kraftctl did not contact 1 broker": func(f facts) { f.Contacts = f.Contacts[:1] },
+		"no broker is reachable from here on listener PUBLIC": func(f facts) {
+			f.AdvertisedHosts = []*collect.AdvertisedHost{{NodeID: 3, Listener: "PUBLIC", Unreachable: "refused"}}
+		},
+		"producer_byte_rate is 1 for user alice, which is too low": func(f facts) {
+			f.state.Quotas["user alice"] = &image.Quota{Values: map[string]float64{"producer_byte_rate": 1}}
+		},
+	} {
+		if got, want := summarize(change).Conclusion(), "the cluster is healthy, but "+limit; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestSilentBrokerProvesNoCondition(t *testing.T) {
+	summary := summarize(func(f facts) { f.Contacts[1].Failure = &collect.Reason{Cause: collect.TimedOut} })
+
+	var got []verdict.Type
+	for _, condition := range summary.Conditions {
+		if condition.Status == verdict.Undecided {
+			got = append(got, condition.Type)
+		}
+	}
+	want := []verdict.Type{verdict.BrokersServe, verdict.SettingsAllowClients, verdict.DisksUsable}
+	if !slices.Equal(got, want) {
+		t.Errorf("got the unknown conditions %v, want %v", got, want)
+	}
+}
+
+func TestACLThatDeniesEveryone(t *testing.T) {
+	for topic, want := range map[string]verdict.Verdict{"*": verdict.Unhealthy, "archive": verdict.Healthy} {
+		got := summarize(func(f facts) {
+			f.state.ACLs[metadata.UUID{1}] = &image.ACL{
+				ResourceType: "TOPIC", PatternType: "LITERAL", ResourceName: topic,
+				Principal: "User:*", Host: "*", Operation: "ALL", Permission: "DENY",
+			}
+		})
+		if got.Verdict != want {
+			t.Errorf("with topic %s denied: got %q, want %s", topic, got.Conclusion(), want)
+		}
 	}
 }

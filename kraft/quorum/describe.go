@@ -260,6 +260,9 @@ func combineErrors(errs []error) error {
 	if len(errs) > 0 && len(sliceutil.Filter(errs, remote.IsUnreachable)) == len(errs) {
 		combined.Err = &unreachableError{combined.Err}
 	}
+	if slices.ContainsFunc(errs, remote.IsSilent) {
+		combined.Err = &silentServerError{combined.Err}
+	}
 	for _, err := range errs {
 		if explained, ok := errors.AsType[*fault.Error](err); ok && explained.Hint != "" {
 			combined.Hint = explained.Hint
@@ -276,6 +279,16 @@ func combineErrors(errs []error) error {
 		combined.HintFlag = ""
 	}
 	return combined
+}
+
+// silentServerError marks an error for [HasSilentServer].
+type silentServerError struct{ error }
+
+// HasSilentServer reports whether [Describe] failed, and a server had accepted the connection
+// without responding.
+func HasSilentServer(err error) bool {
+	_, ok := errors.AsType[*silentServerError](err)
+	return ok
 }
 
 // unreachableError marks an error for [IsUnreachable].

@@ -136,7 +136,7 @@ func assessVoters(s *Status, origin Origin, place Place, stateOf func(id int32) 
 	findings := []Finding{}
 	gone := origin.GoneVoters(s)
 	for _, id := range gone {
-		f := ruleLagging.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
+		f := VoterBehind.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
 		f.Fix = origin.LeaveAdvice(s)
 		findings = append(findings, aboutNode(id, f))
 	}
@@ -198,7 +198,7 @@ func laggingVoterFinding(s *Status, voter Replica, place Place, state string) Fi
 	} else if voter.OffsetState == OffsetBehind {
 		evidence = fmt.Sprintf("voter %d is %d records behind", voter.ID, voter.Lag)
 	}
-	f := ruleLagging.At(place, "voter %d is %s", voter.ID, state).WithEvidence(evidence)
+	f := VoterBehind.At(place, "voter %d is %s", voter.ID, state).WithEvidence(evidence)
 	f.Fix = finding.Casef("If the controller is down").Thenf("Start it.").Does(finding.Start(voter.ID)).
 		Casef("If it is running").Thenf("Look for connection or disk errors in its server log.")
 	return f

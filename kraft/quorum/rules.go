@@ -48,7 +48,8 @@ var (
 		Risky: risky.AddVoter,
 	})
 
-	ruleLagging = finding.Register(finding.Rule{
+	// VoterBehind is the rule for a voter that is down or has not caught up.
+	VoterBehind = finding.Register(finding.Rule{
 		Slug:      "voter-behind",
 		Severity:  finding.Warning,
 		Impact:    finding.Degraded,
@@ -96,7 +97,7 @@ var (
 		Impact:    finding.Degraded,
 		IsSymptom: true,
 		Causes: finding.Causes{
-			InCluster: []*finding.Rule{OtherDisk, ruleLagging},
+			InCluster: []*finding.Rule{OtherDisk, VoterBehind},
 			AnyError:  finding.OfController,
 		},
 		What: "So many voters are down or lagging that the remaining voters are only just a majority of the " +
@@ -111,7 +112,7 @@ var (
 		Impact:    finding.Degraded,
 		IsSymptom: true,
 		Causes: finding.Causes{
-			InCluster: []*finding.Rule{OtherDisk, ruleLagging},
+			InCluster: []*finding.Rule{OtherDisk, VoterBehind},
 			AnyError:  finding.OfController,
 		},
 		What: "kraftctl cannot connect to a controller at the address that the other nodes use for that " +
@@ -158,11 +159,11 @@ var Rules = append([]*finding.Rule{SecondCluster, TwoLeaders}, VoterRules...)
 // VoterRules are the rules about the members of one quorum. A second quorum never follows from them,
 // or from what explains them.
 var VoterRules = []*finding.Rule{
-	OtherDisk, ruleNeverVotes, ruleLagging, ruleLoading, ruleStalled, ruleNoSpare, ruleUnreachable,
+	OtherDisk, ruleNeverVotes, VoterBehind, ruleLoading, ruleStalled, ruleNoSpare, ruleUnreachable,
 }
 
 // IsAboutLaggingVoter reports whether f describes a voter that is not caught up.
-func IsAboutLaggingVoter(f Finding) bool { return f.Rule == ruleLagging.Slug }
+func IsAboutLaggingVoter(f Finding) bool { return f.Rule == VoterBehind.Slug }
 
 // FollowsFromStoppedVoter reports whether f is to be expected while any voter is stopped.
 func FollowsFromStoppedVoter(f Finding) bool {

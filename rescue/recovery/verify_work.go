@@ -51,7 +51,8 @@ func (v *verifier) listWork(report *Verification) *remainingWork {
 	})
 	if len(lost) > 0 {
 		work.require(finding.Fixf("Replace %s: run the same 'recover apply' command with the configuration of each "+
-			"replacement. Until then, the cluster has fewer voters or replicas.", text.Nodes("node", lost)))
+			"replacement, and pass it to 'recover verify' too. Until then, the cluster has fewer voters or replicas.",
+			text.Nodes("node", lost)))
 	}
 
 	work.advise(v.metadataWork())
