@@ -274,7 +274,7 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 
 		// The identity on disk is needed only to match the node with servers and with other disks.
 		// Without a meta.properties, the member is identified by its node ID alone.
-		if c.queriesQuorum() || c.queriesNodes() || len(c.set.Nodes) > 1 {
+		if c.queriesQuorum() || len(c.set.Nodes) > 1 {
 			node.member, _ = quorum.MemberOf(settings, "")
 		}
 		c.nodes = append(c.nodes, node)
