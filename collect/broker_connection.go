@@ -81,7 +81,7 @@ func QueryBrokerValues(connector Connector, query BrokerQuery, keys ...string) (
 // controller has answered.
 //
 // The result has no Resolve mapping, which redirects connections to a local node.
-func (c *collector) findBrokerAccess(cluster *clusterInputs, connector Connector) brokerAccess {
+func (q *querier) findBrokerAccess(cluster *clusterInputs, connector Connector) brokerAccess {
 	if bootstrap, found := cluster.findBootstrapBroker(connector); found {
 		access := brokerAccess{options: bootstrap.options, addresses: map[int32]string{}}
 		// After an error, connectToBroker falls back to the registered listeners.

@@ -80,7 +80,7 @@ func allBrokers(int32) bool { return true }
 
 // probeBrokers queries the unfenced brokers that isSelected accepts. The cluster metadata
 // must be known.
-func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, isSelected brokerFilter) []*BrokerProbe {
+func (q *querier) probeBrokers(cluster *clusterInputs, connector Connector, isSelected brokerFilter) []*BrokerProbe {
 	candidates := cluster.brokerTargets(isSelected)
 	probes := make([]*BrokerProbe, len(candidates))
 	for i, candidate := range candidates {
@@ -97,7 +97,7 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 	}
 
 	// Finding the settings for remote brokers takes requests, so it is done only on demand.
-	access := once.Value(func() brokerAccess { return c.findBrokerAccess(cluster, connector) })
+	access := once.Value(func() brokerAccess { return q.findBrokerAccess(cluster, connector) })
 	forEachProbe(targets, func(target *brokerTarget) {
 		if err := cluster.connectToBroker(connector, target, access); err != nil {
 			target.Failure = new(ReasonOf(classifyConnectionError(err), err))
@@ -108,7 +108,7 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 		}
 		queryTogether(
 			func() { target.queryLogDirs(cluster.metadata.Value.Image) },
-			func() { target.queryOpenTransactions(maxProbedPartitions/len(targets), c.needs.now()) },
+			func() { target.queryOpenTransactions(maxProbedPartitions/len(targets), q.now()) },
 		)
 	})
 
@@ -200,7 +200,7 @@ func assignPartitions(byID map[int32]*brokerTarget, state *image.Image) {
 
 // probeBrokersAgain repeats the queries to the brokers that answered the first time. It
 // returns nil if no broker reported anything that may have changed since.
-func (c *collector) probeBrokersAgain(cluster *clusterInputs) []*BrokerProbe {
+func (q *querier) probeBrokersAgain(cluster *clusterInputs) []*BrokerProbe {
 	if !slices.ContainsFunc(cluster.facts.BrokerProbes, (*BrokerProbe).hasWorkInProgress) {
 		return nil
 	}
@@ -209,7 +209,7 @@ func (c *collector) probeBrokersAgain(cluster *clusterInputs) []*BrokerProbe {
 	for _, probe := range cluster.facts.BrokerProbes {
 		answered[probe.NodeID] = probe.Failure == nil
 	}
-	return c.probeBrokers(cluster, c.connector, func(id int32) bool { return answered[id] })
+	return q.probeBrokers(cluster, q.connector, func(id int32) bool { return answered[id] })
 }
 
 // hasWorkInProgress reports whether the broker has an open transaction, or has reported

@@ -165,17 +165,18 @@ func (s *BrokerState) metadata() Fact[*Metadata] {
 	return Observe(&Metadata{Image: s.Image})
 }
 
-// addBrokerViews queries a broker of each cluster whose metadata log could not be read.
-func (c *collector) addBrokerViews() {
+// addBrokerViews queries a broker of each cluster whose metadata log could not be read. It returns
+// clusters, followed by the views that must be kept apart from the files of nodes.
+func (q *querier) addBrokerViews(clusters []*clusterInputs) []*clusterInputs {
 	detail := withConfigs
 	switch {
-	case len(c.needs.BrokerKeys) > 0:
+	case len(q.brokerKeys) > 0:
 		detail = withAvailability
-	case c.needs.OnlyState:
+	case q.isStateOnly:
 		detail = onlyPartitions
 	}
 
-	for _, cluster := range slices.Clone(c.clusters) {
+	for _, cluster := range slices.Clone(clusters) {
 		r, found := sliceutil.Find(cluster.routes, (*route).canUseBrokerView)
 		if !found || cluster.metadata.Known() {
 			continue
@@ -183,7 +184,7 @@ func (c *collector) addBrokerViews() {
 
 		options := r.options
 		options.Servers = []string{r.broker}
-		state, err := readBrokerState(c.connector, options, r.Status, r.awaitProgress, detail, c.needs.now())
+		state, err := readBrokerState(q.connector, options, r.Status, r.awaitProgress, detail, q.now())
 		if err != nil {
 			r.MetadataFailure = new(queryErrorReason(err))
 			continue
@@ -196,7 +197,7 @@ func (c *collector) addBrokerViews() {
 
 		// The checks of disks would mistake a hidden topic for a deleted one. A view therefore
 		// never shares a Cluster with the files of a node.
-		if cluster.hasNodes() && !c.needs.OnlyState {
+		if cluster.hasNodes() && !q.isStateOnly {
 			separate := *r
 			separate.QuorumQuery = new(*r.QuorumQuery)
 			for _, other := range cluster.routes {
@@ -204,12 +205,13 @@ func (c *collector) addBrokerViews() {
 			}
 			r = &separate
 			cluster = &clusterInputs{name: cluster.name, routes: []*route{r}}
-			c.clusters = append(c.clusters, cluster)
+			clusters = append(clusters, cluster)
 		}
 		cluster.view = &state.BrokerView
 		cluster.viewRoute = r
 		cluster.metadata = state.metadata()
 	}
+	return clusters
 }
 
 // canUseBrokerView reports whether a broker has answered at an address that the user passed. A view
@@ -229,8 +231,8 @@ func (c *clusterInputs) metadataRoute() *route {
 }
 
 // readViewAgain returns [SecondLook.Metadata] for a cluster with a broker view.
-func (c *collector) readViewAgain(cluster *clusterInputs) Fact[*Metadata] {
-	conn, err := c.connector.Connect(cluster.viewRoute.options)
+func (q *querier) readViewAgain(cluster *clusterInputs) Fact[*Metadata] {
+	conn, err := q.connector.Connect(cluster.viewRoute.options)
 	if err != nil {
 		return NotKnown[*Metadata](queryErrorReason(err))
 	}
@@ -270,14 +272,14 @@ func addDynamicConfigs(state *image.Image, running BrokerConfigs) {
 // discountSilentAddresses keeps a mistyped port, a closed tunnel or a server that hangs from looking
 // like a quorum without a leader. An unreachable address is evidence only if a node's files or
 // Kubernetes show that a cluster exists.
-func (c *collector) discountSilentAddresses() {
-	for _, cluster := range c.clusters {
+func discountSilentAddresses(clusters []*clusterInputs, hasFiles bool) {
+	for _, cluster := range clusters {
 		for _, r := range cluster.routes {
 			reason := &r.Status.Reason
 			switch {
 			case reason.Cause != NoLeader || r.IsForwarded:
 				continue
-			case r.isOutOfReach && len(c.set.Nodes) == 0:
+			case r.isOutOfReach && !hasFiles:
 				reason.Cause = Unreachable
 			case r.isUnanswered && !r.isOutOfReach && r.Address != "":
 				reason.Cause = NoAnswer

@@ -16,7 +16,7 @@ const maxLocalLag = 2
 //
 // A local log is preferred if it is up to date. It has more snapshots to start from than the
 // leader serves, and it is available even if a change has locked kraftctl out.
-func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Recent] {
+func (q *querier) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Recent] {
 	local := cluster.facts.NodeWithNewestLog()
 	leader := cluster.leaderRoute()
 	canFetch := cluster.metadata.Known() && cluster.view == nil && leader != nil
@@ -33,7 +33,7 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 	}
 
 	var recent *timeline.Recent
-	err := c.connector.ReadClusterLog(leader.options, func(log *metalog.Log) (err error) {
+	err := q.connector.ReadClusterLog(leader.options, func(log *metalog.Log) (err error) {
 		recent, err = timeline.ReadRecent(log.SkipNoOps(metalog.Whole()), cluster.metadata.Value.Provenance)
 		return err
 	})
@@ -59,7 +59,7 @@ func readLocalRecent(log *metalog.Log, node *Node) (recent *timeline.Recent, err
 }
 
 // A changeFinder finds the recent changes while the metadata logs of one cluster are loaded, one
-// after the other. Where that is not possible, [collector.readRecentChanges] reads a log again.
+// after the other. Where that is not possible, [querier.readRecentChanges] reads a log again.
 type changeFinder struct {
 	builder   *timeline.RecentBuilder // for the current log; nil if its changes are not tracked
 	newestEnd *metalog.OffsetAndEpoch // of the last log whose changes were found, or nil

@@ -89,7 +89,7 @@ func TestRecentChangesNeedNoSecondReplay(t *testing.T) {
 				t.Fatal(err)
 			}
 			node := NodeOfDirectories([]*Directory{{Path: dir}}, release.Newest(), nil)
-			loaded, err := readMetadataLog(node, log, &Needs{changes: new(changeFinder)})
+			loaded, err := readMetadataLog(node, log, &readOptions{changes: new(changeFinder)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -97,7 +97,7 @@ func TestRecentChangesNeedNoSecondReplay(t *testing.T) {
 			cluster := &clusterInputs{facts: &Cluster{Nodes: []*Node{node}}, logs: map[*Node]*metalog.Log{node: log}}
 
 			files.opened = 0
-			got := new(collector).readRecentChanges(cluster)
+			got := new(querier).readRecentChanges(cluster)
 			if replayed := files.opened > 0; replayed != test.wantReplay {
 				t.Errorf("got a second replay: %v, want %v", replayed, test.wantReplay)
 			}
@@ -120,7 +120,7 @@ func TestChangesAreTrackedOnlyInANewerLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	node := NodeOfDirectories([]*Directory{{Path: dir}}, release.Newest(), nil)
-	needs := &Needs{changes: new(changeFinder)}
+	needs := &readOptions{changes: new(changeFinder)}
 	hasChanges := func() bool {
 		loaded, err := readMetadataLog(node, log, needs)
 		if err != nil {

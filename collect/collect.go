@@ -45,14 +45,6 @@ type Needs struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
-	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] with the probes of the
-	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
-	// then have no nodes, and at most one metadata log of each is replayed.
-	OnlyState bool
-	// BrokerKeys adds these settings of each broker to OnlyState, and the topic configs, certificates and
-	// log directories that decide the verdict. All settings would take about 30 kB for each broker.
-	BrokerKeys []string
-
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
 	// checks or loads at startup is read, unless that turns out to be corrupt.
 	VerifyAllSegments bool
@@ -73,9 +65,6 @@ type Needs struct {
 	// only the topic ID and the end offset that the broker recorded, and can be compared only
 	// with the broker's own metadata; see [Node.ReadSkippedReplicas].
 	SkipUnchangedReplicas bool
-
-	// changes is set by [collector.readFiles] if the recent changes of the cluster are needed.
-	changes *changeFinder
 }
 
 func (n *Needs) now() time.Time {
@@ -94,9 +83,6 @@ type Result struct {
 	// LeaderLogs describes how [Needs.Version] would load each of [Needs.LeaderLogs].
 	LeaderLogs []Fact[*survey.Result]
 
-	// MigrationErr is why [Cluster.Migration] is unknown. Unlike a [Reason], it determines an exit code.
-	MigrationErr error
-
 	collector *collector
 }
 
@@ -109,36 +95,15 @@ type Result struct {
 // facts that are found through it, depend on the form.
 func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	c := newCollector(set, needs)
-	if needs.Kinds == KindMigration {
-		return c.collectMigration()
+	if needs.Kinds.Has(RunningKinds) {
+		c.startSession()
 	}
 
 	logs := c.addConfiguredNodes()
 	lint := c.runLinter(nil)
-	c.clusters = c.groupNodes(lint.Value)
-	if c.queriesQuorum() {
-		c.contactClusters(ctx)
-	}
-
-	// The disks are grouped only now, because a running cluster has to report its ID first.
-	disks := c.findDisks()
-	c.unattributed.DiskOwners = diskOwners(disks)
-	c.clusters = addDisks(c.clusters, sliceutil.Reject(disks, (*nodeDisks).isEmptyVolume))
-	if c.queriesQuorum() {
-		c.contactHosts(ctx)
-	}
-	c.addBrokerViews()
-	c.discountSilentAddresses()
+	disks := c.findClusters(ctx, lint.Value)
 	c.examineClusters(logs)
-	c.compareAddresses(ctx)
-	c.addPods(disks)
-	c.addNodePods()
-
-	result := &Result{LeaderLogs: surveyLeaderLogs(&needs), collector: c}
-	for _, cluster := range c.clusters {
-		result.Clusters = append(result.Clusters, cluster.facts)
-	}
-	result.Clusters = append(result.Clusters, c.unattributed)
+	result := c.finish(ctx, disks)
 
 	// The linter first ran to group the nodes, before their dynamic configs could be known.
 	if lint.Known() {
@@ -150,13 +115,70 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	return result
 }
 
-// collector holds the state of one call to [Collect].
+// State is like [Collect], but gathers only the state of the quorum, the metadata, and the answer of each
+// node. needs.Kinds must be empty. The clusters have no nodes, and at most one metadata log of each is replayed.
+//
+// brokerKeys adds these settings of each broker, and the topic configs, certificates and log directories
+// that decide the verdict. All settings would take about 30 kB for each broker.
+func State(ctx context.Context, set *source.Set, needs Needs, brokerKeys ...string) *Result {
+	c := newCollector(set, needs)
+	c.isStateOnly = true
+	c.brokerKeys = brokerKeys
+	c.startSession()
+
+	c.addConfiguredNodes()
+	disks := c.findClusters(ctx, nil)
+
+	start := needs.now()
+	for _, cluster := range c.clusters {
+		cluster.facts = c.queryState(cluster)
+		cluster.facts.Version = needs.Version
+	}
+	c.examineTime = needs.now().Sub(start)
+	return c.finish(ctx, disks)
+}
+
+// findClusters divides the nodes and addresses into c.clusters, and fetches the metadata of those that are
+// running. It returns the nodes that have no configuration file. lint may be nil.
+func (c *collector) findClusters(ctx context.Context, lint *validate.Report) []*nodeDisks {
+	c.clusters = c.groupNodes(lint)
+	if c.queriesQuorum() {
+		c.clusters = c.contactClusters(ctx, c.clusters, c.set.Clusters)
+	}
+
+	// The disks are grouped only now, because a running cluster has to report its ID first.
+	disks := c.findDisks()
+	c.unattributed.DiskOwners = diskOwners(disks)
+	c.clusters = addDisks(c.clusters, sliceutil.Reject(disks, (*nodeDisks).isEmptyVolume))
+	if c.queriesQuorum() {
+		c.contactHosts(ctx)
+	}
+	c.clusters = c.addBrokerViews(c.clusters)
+	discountSilentAddresses(c.clusters, len(c.set.Nodes) > 0)
+	return disks
+}
+
+// finish adds the facts that involve several clusters, and returns the result.
+func (c *collector) finish(ctx context.Context, disks []*nodeDisks) *Result {
+	c.compareAddresses(ctx, c.clusters)
+	c.addPods(disks)
+	c.addNodePods()
+
+	result := &Result{LeaderLogs: surveyLeaderLogs(&c.needs), collector: c}
+	for _, cluster := range c.clusters {
+		result.Clusters = append(result.Clusters, cluster.facts)
+	}
+	result.Clusters = append(result.Clusters, c.unattributed)
+	return result
+}
+
+// collector holds the state of one call to [Collect] or [State].
 type collector struct {
+	querier
+
 	set    *source.Set
 	needs  Needs
 	access Access
-
-	connector Connector // nil if no server may be queried
 
 	nodes        []*configuredNode
 	clusters     []*clusterInputs
@@ -173,16 +195,22 @@ func newCollector(set *source.Set, needs Needs) *collector {
 		access:       accessOf(set, needs.Opener),
 		unattributed: &Cluster{Time: needs.now(), Version: needs.Version, Partial: true},
 	}
+	c.querier = querier{opener: needs.Opener, now: needs.now, needsAllConfigs: needs.Kinds.Has(KindRemoteConfigs)}
 	if needs.Opener != nil {
-		if needs.OnlyState || needs.Kinds.Has(RunningKinds) {
-			c.needs.Opener = needs.Opener.WithSession()
-		}
-		c.connector = c.needs.Opener
+		c.connector = needs.Opener
 	}
 	for _, input := range set.Unusable {
 		c.unattributed.addUnusable(input.Name, unusableReason(input))
 	}
 	return c
+}
+
+// startSession makes all queries share one connection to each server.
+func (c *collector) startSession() {
+	if c.opener != nil {
+		c.opener = c.opener.WithSession()
+		c.connector = c.opener
+	}
 }
 
 // queriesNodes reports whether the present state of the nodes and clusters is needed.
@@ -192,7 +220,7 @@ func (c *collector) queriesNodes() bool {
 
 // queriesQuorum reports whether the active controller of each cluster must be found.
 func (c *collector) queriesQuorum() bool {
-	return c.queriesNodes() || (c.connector != nil && c.needs.OnlyState)
+	return c.queriesNodes() || (c.connector != nil && c.isStateOnly)
 }
 
 // clusterInputs holds the nodes of a cluster and the means to query it, which are not part of
@@ -202,9 +230,9 @@ type clusterInputs struct {
 	nodes    []*configuredNode // the nodes whose configuration files are on this machine
 	disks    []*nodeDisks      // the other nodes
 	routes   []*route          // the ways to reach the controllers
-	metadata Fact[*Metadata]   // from the active controller; set by collector.contact
+	metadata Fact[*Metadata]   // from the active controller; set by querier.contact
 
-	// These fields are set if metadata comes from a broker instead; see collector.addBrokerViews.
+	// These fields are set if metadata comes from a broker instead; see querier.addBrokerViews.
 	view      *BrokerView
 	viewRoute *route
 
@@ -293,13 +321,6 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 // the logs that belong to none as unattributed.
 func (c *collector) examineClusters(logs []*source.ServerLog) {
 	start := c.needs.now()
-	if c.needs.OnlyState {
-		for _, cluster := range c.clusters {
-			cluster.facts = c.stateFacts(cluster)
-		}
-		c.examineTime = c.needs.now().Sub(start)
-		return
-	}
 
 	// Logs can be assigned only now that the readiness of the nodes is known.
 	remaining := attributeLogs(logs, c.nodes)
@@ -327,7 +348,7 @@ func (c *collector) examineClusters(logs []*source.ServerLog) {
 }
 
 // readFiles sets cluster.facts to the facts from the files of its nodes, together with the
-// results of [collector.contact]. The configured nodes come first, in the order of cluster.nodes.
+// results of [querier.contact]. The configured nodes come first, in the order of cluster.nodes.
 func (c *collector) readFiles(cluster *clusterInputs) {
 	facts := &Cluster{Time: c.needs.now(), Version: c.versionOf(cluster), LiveMetadata: c.needs.LiveMetadata}
 	facts.Name = cluster.name
@@ -338,7 +359,7 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 	}
 	cluster.facts = facts
 
-	needs := c.needs
+	needs := c.needs.readOptions()
 	if c.queriesNodes() {
 		needs.changes = new(changeFinder)
 	}
@@ -356,7 +377,7 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 		if !cluster.needsLogOf(node) {
 			nodeNeeds.Kinds &^= KindMetadataLog
 		}
-		add(node.read(nodeNeeds))
+		add(c.readNode(node, nodeNeeds))
 	}
 	for _, disks := range cluster.disks {
 		add(disks.read(facts.Version.Value, needs))
@@ -410,25 +431,61 @@ func (c *collector) versionOf(cluster *clusterInputs) Fact[release.Release] {
 	return version
 }
 
-// read returns the facts from the node's files, which are read with the permissions of the
-// node's user. It also returns the node's metadata log, or nil if the log was not opened.
-func (n *configuredNode) read(needs Needs) (*Node, *metalog.Log) {
-	node := &Node{Config: Observe(n.config), UsesJAASFile: needs.UsesJAASFile, Ready: n.ready}
+// readNode returns the facts from a node's files, and its metadata log. The log is nil if it was not opened.
+func (c *collector) readNode(n *configuredNode, options readOptions) (*Node, *metalog.Log) {
+	node := &Node{Config: Observe(n.config), UsesJAASFile: c.needs.UsesJAASFile, Ready: n.ready}
 	node.ImageClusterID = n.imageClusterID
 	node.IsLocked = n.IsLocked
 	node.BrokerResponds = n.brokerResponds
-	if needs.ConfigAssumption != "" {
-		node.Config = Assume(n.config, needs.ConfigAssumption)
+	if c.needs.ConfigAssumption != "" {
+		node.Config = Assume(n.config, c.needs.ConfigAssumption)
 	}
+	return node, readConfigured(node, options)
+}
 
+// readOptions selects what is read from the disks of a node. [Needs] describes the fields.
+type readOptions struct {
+	Kinds           Kinds
+	IsVersionTarget bool
+	now             func() time.Time
+
+	Overrides      []config.Property
+	ClassPaths     map[string]Fact[[]string]
+	ConfigOfCopies *source.ConfigFile
+
+	VerifyAllSegments     bool
+	KeepRunningReplicas   bool
+	SkipUnchangedReplicas bool
+
+	// changes is nil unless the recent changes of the cluster are needed.
+	changes *changeFinder
+}
+
+func (n *Needs) readOptions() readOptions {
+	return readOptions{
+		Kinds:                 n.Kinds,
+		IsVersionTarget:       n.IsVersionTarget,
+		now:                   n.now,
+		Overrides:             n.Overrides,
+		ClassPaths:            n.ClassPaths,
+		ConfigOfCopies:        n.ConfigOfCopies,
+		VerifyAllSegments:     n.VerifyAllSegments,
+		KeepRunningReplicas:   n.KeepRunningReplicas,
+		SkipUnchangedReplicas: n.SkipUnchangedReplicas,
+	}
+}
+
+// readConfigured adds the facts from the files that a node's configuration names, which are read with the
+// permissions of the node's user. It returns the node's metadata log, or nil if the log was not opened.
+func readConfigured(node *Node, opts readOptions) *metalog.Log {
 	var log *metalog.Log
-	if needs.SkipUnchangedReplicas {
-		log = collectSkippingUnchanged(node, needs)
+	if opts.SkipUnchangedReplicas {
+		log = collectSkippingUnchanged(node, opts)
 	} else {
 		// The metadata log is read last, so that the metadata of a running node is not
 		// older than its replicas.
-		node.Directories = collectDirectories(node, needs.Kinds, withoutSkipping)
-		log = collectMetadataLog(node, needs)
+		node.Directories = collectDirectories(node, opts.Kinds, withoutSkipping)
+		log = collectMetadataLog(node, opts)
 
 		// The log of a ready node may not be open. An error leaves the strays unexplained.
 		if len(strayTopicIDs(node.Directories)) > 0 {
@@ -437,24 +494,24 @@ func (n *configuredNode) read(needs Needs) (*Node, *metalog.Log) {
 		}
 	}
 
-	if needs.Kinds.Has(KindStores) {
+	if opts.Kinds.Has(KindStores) {
 		node.Stores = openStores(node.Config)
 	}
-	if needs.Kinds.Has(KindPlugins) {
-		node.Plugins = findPlugins(node.Settings(), needs.ClassPaths[node.Settings().File])
+	if opts.Kinds.Has(KindPlugins) {
+		node.Plugins = findPlugins(node.Settings(), opts.ClassPaths[node.Settings().File])
 	}
-	return node, log
+	return log
 }
 
 // collectSkippingUnchanged sets node.MetadataLog and node.Directories as described for
 // [Needs.SkipUnchangedReplicas]. It returns the metadata log, or nil if the log was
 // not opened.
-func collectSkippingUnchanged(node *Node, needs Needs) *metalog.Log {
+func collectSkippingUnchanged(node *Node, opts readOptions) *metalog.Log {
 	// The first call of loadMetadata sets log and node.MetadataLog. Concurrent calls wait for it.
 	var log *metalog.Log
 	loadMetadata := sync.OnceValue(func() *brokerMetadata {
-		log = collectMetadataLog(node, needs)
-		return metadataForSkipping(node, needs.now())
+		log = collectMetadataLog(node, opts)
+		return metadataForSkipping(node, opts.now())
 	})
 
 	// Replaying the metadata keeps a processor busy, while reading the log directories mostly
@@ -464,7 +521,7 @@ func collectSkippingUnchanged(node *Node, needs Needs) *metalog.Log {
 	var dirs []*Directory
 	readTogether(
 		func() { loadMetadata() },
-		func() { dirs = collectDirectories(node, needs.Kinds, loadMetadata) },
+		func() { dirs = collectDirectories(node, opts.Kinds, loadMetadata) },
 	)
 	node.Directories = dirs
 	if log == nil || !node.MetadataLog.Known() {
@@ -499,8 +556,8 @@ func collectDirectories(node *Node, kinds Kinds, loadMetadata metadataLoader) []
 
 // collectMetadataLog sets node.MetadataLog. It returns the log, or nil if the log was
 // not opened.
-func collectMetadataLog(node *Node, needs Needs) *metalog.Log {
-	if !needs.Kinds.Has(KindMetadataLog) {
+func collectMetadataLog(node *Node, opts readOptions) *metalog.Log {
+	if !opts.Kinds.Has(KindMetadataLog) {
 		return nil
 	}
 
@@ -511,7 +568,7 @@ func collectMetadataLog(node *Node, needs Needs) *metalog.Log {
 			return nil, err
 		}
 		log = opened
-		return readMetadataLog(node, log, &needs)
+		return readMetadataLog(node, log, &opts)
 	})
 	return log
 }

@@ -37,9 +37,9 @@ type Contact struct {
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
 
-	// config is what the broker reports. It is requested only with [Needs.BrokerKeys], or through a tunnel.
+	// config is what the broker reports. It is requested only with the broker keys of [State], or through a tunnel.
 	config Fact[map[string]remote.BrokerConfig]
-	// logDirs has no replicas. It is requested only with [Needs.BrokerKeys].
+	// logDirs has no replicas. It is requested only with the broker keys of [State].
 	logDirs Fact[[]remote.LogDir]
 }
 
@@ -70,13 +70,13 @@ func (c Contact) IsConclusiveFailure() bool {
 
 // contactNodes returns [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The cluster
 // metadata must be known.
-func (c *collector) contactNodes(cluster *clusterInputs) (contacts []*Contact, hosts []*AdvertisedHost) {
+func (q *querier) contactNodes(cluster *clusterInputs) (contacts []*Contact, hosts []*AdvertisedHost) {
 	var voters []*Contact
 	var group sync.WaitGroup
-	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(c.connector) })
-	group.Go(func() { voters = cluster.contactSilentVoters(c.connector) })
-	contacts = c.contactBrokers(cluster, c.connector)
-	c.addEntry(cluster, contacts)
+	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(q.connector) })
+	group.Go(func() { voters = cluster.contactSilentVoters(q.connector) })
+	contacts = q.contactBrokers(cluster, q.connector)
+	q.addEntry(cluster, contacts)
 	group.Wait()
 	return append(contacts, voters...), hosts
 }
@@ -84,28 +84,28 @@ func (c *collector) contactNodes(cluster *clusterInputs) (contacts []*Contact, h
 // greetBrokers sends, in the background, the first requests of the later queries to the brokers.
 // The session keeps the connections and the responses. The handshakes, and the timeout of a silent
 // broker, then overlap with the wait for the cluster metadata.
-func (c *collector) greetBrokers(cluster *clusterInputs, r *route) {
+func (q *querier) greetBrokers(cluster *clusterInputs, r *route) {
 	if r.broker == "" || r.Address == "" || r.IsForwarded || r.Status.Value.Answered != r.broker {
 		return
 	}
-	access := c.findBrokerAccess(cluster, c.connector)
+	access := q.findBrokerAccess(cluster, q.connector)
 	ids, _ := splitAtLimit(sliceutil.SortedKeys(access.addresses), maxProbedBrokers)
 	identity := &clusterInputs{routes: []*route{{QuorumQuery: &QuorumQuery{Status: r.Status}}}}
 
 	go forEachQuery(ids, func(id int32) {
 		target := &brokerTarget{BrokerProbe: &BrokerProbe{NodeID: id}}
-		if identity.tryServers(c.connector, target, access.options, []string{access.addresses[id]}) != nil {
+		if identity.tryServers(q.connector, target, access.options, []string{access.addresses[id]}) != nil {
 			return // the later queries get the same error, or try again
 		}
 		defer target.conn.Close()
-		if c.needs.Kinds.Has(KindRemoteConfigs) || len(c.needs.BrokerKeys) > 0 {
-			queryBrokerConfig(target.conn, target.Address, id, c.needs.BrokerKeys...)
+		if q.needsAllConfigs || len(q.brokerKeys) > 0 {
+			queryBrokerConfig(target.conn, target.Address, id, q.brokerKeys...)
 		}
 	})
 }
 
 // contactBrokers queries all brokers at once, so that silent ones cost only one timeout.
-func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) []*Contact {
+func (q *querier) contactBrokers(cluster *clusterInputs, connector Connector) []*Contact {
 	r := cluster.metadataRoute()
 	metadata := cluster.metadata.Value.Image
 	ids := sliceutil.Filter(sliceutil.SortedKeys(metadata.Brokers), func(id int32) bool {
@@ -122,7 +122,7 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 		committed = max(committed, r.Status.Value.HighWatermark-1)
 	}
 
-	access := c.findBrokerAccess(cluster, connector)
+	access := q.findBrokerAccess(cluster, connector)
 	contacts := sliceutil.Map(ids, func(id int32) *Contact {
 		broker := metadata.Brokers[id]
 		contact := &Contact{NodeID: id, IsForwarded: r.IsForwarded, WasFenced: broker.Fenced}
@@ -142,7 +142,7 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 			contact.Address = target.Address
 			err = contact.watchProgress(target.conn, committed)
 		}
-		if keys := c.needs.BrokerKeys; err == nil && len(keys) > 0 {
+		if keys := q.brokerKeys; err == nil && len(keys) > 0 {
 			queryTogether(
 				func() { contact.config = queryBrokerConfig(target.conn, target.Address, target.NodeID, keys...) },
 				func() { contact.logDirs = target.describeLogDirs(nil) },

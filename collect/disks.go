@@ -164,20 +164,20 @@ func (d *nodeDisks) isEmptyVolume() bool {
 
 // read returns the facts about the node, and its metadata log. The log is nil if the node has
 // none, or if it cannot be read.
-func (d *nodeDisks) read(version release.Release, needs Needs) (*Node, *metalog.Log) {
+func (d *nodeDisks) read(version release.Release, opts readOptions) (*Node, *metalog.Log) {
 	var node *Node
 	if d.collection != nil {
-		node = d.collectedNode(version, needs.Overrides)
+		node = d.collectedNode(version, opts.Overrides)
 	} else {
-		node = d.readDirectories(version, needs)
+		node = d.readDirectories(version, opts)
 	}
 
-	if node.Running && !needs.KeepRunningReplicas {
+	if node.Running && !opts.KeepRunningReplicas {
 		// A running node is not about to start, and its replicas were changing while they were read.
 		node.RunningDirectories = node.Directories
 		node.forgetReplicas(d.whyRunningReplicasAreUnknown())
 	}
-	if !needs.Kinds.Has(KindMetadataLog) {
+	if !opts.Kinds.Has(KindMetadataLog) {
 		return node, nil
 	}
 
@@ -191,7 +191,7 @@ func (d *nodeDisks) read(version release.Release, needs Needs) (*Node, *metalog.
 		node.UnrecordedTopics = findUnrecordedTopics(log.Value, node.Directories)
 	}
 	node.MetadataLog = gather(func() (*MetadataLog, error) {
-		return readMetadataLog(node, log.Value, &needs)
+		return readMetadataLog(node, log.Value, &opts)
 	})
 	return node, log.Value
 }
@@ -213,13 +213,13 @@ func (d *nodeDisks) logOf(node *Node) Fact[*metalog.Log] {
 }
 
 // readDirectories returns the node that consists of d.dirs.
-func (d *nodeDisks) readDirectories(version release.Release, needs Needs) *Node {
+func (d *nodeDisks) readDirectories(version release.Release, opts readOptions) *Node {
 	dirs := make([]*Directory, len(d.dirs))
 	readInPool(len(dirs), maxDirectoryReaders, func(i int) {
-		dirs[i] = readBareDirectory(d.dirs[i], needs.Kinds.Has(KindReplicas))
+		dirs[i] = readBareDirectory(d.dirs[i], opts.Kinds.Has(KindReplicas))
 	})
 
-	node := NodeOfDirectories(dirs, version, needs.Overrides)
+	node := NodeOfDirectories(dirs, version, opts.Overrides)
 	for _, dir := range dirs {
 		// Even if this read has succeeded, the node may have been grouped with the wrong cluster.
 		if d.identityErr != nil && dir.Meta.Value.State == Formatted {

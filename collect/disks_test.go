@@ -18,7 +18,7 @@ func TestReplicasOfRunningBrokerAreUnknown(t *testing.T) {
 		stored.Running = isRunning
 		disks := &nodeDisks{name: "broker5.tar.zst", nodeID: 5, collection: &Collection{Node: stored}}
 
-		node, _ := disks.read(release.Newest(), Needs{Kinds: KindDirectories | KindReplicas})
+		node, _ := disks.read(release.Newest(), readOptions{Kinds: KindDirectories | KindReplicas})
 		certainty, reason := new(Cluster).Certainty(node, KindReplicas)
 		switch {
 		case !isRunning && certainty != Observed:

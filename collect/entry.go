@@ -26,13 +26,13 @@ type Entry struct {
 }
 
 // addEntry sets [Contact.Entry] for the contacts with the brokers, if none of them has answered.
-func (c *collector) addEntry(cluster *clusterInputs, brokers []*Contact) {
+func (q *querier) addEntry(cluster *clusterInputs, brokers []*Contact) {
 	if len(brokers) == 0 || slices.ContainsFunc(brokers, (*Contact).HasAnswered) {
 		return
 	}
 
 	passed := sliceutil.Filter(cluster.routes, func(r *route) bool { return r.Address != "" && !r.IsViaLocalBroker })
-	entry := Entry{UsesResolve: len(c.needs.Opener.Connection.Resolve) > 0}
+	entry := Entry{UsesResolve: len(q.opener.Connection.Resolve) > 0}
 	entry.IsConfigFile = len(passed) == 0
 	entry.IsController = len(passed) > 0
 	for _, r := range passed {
@@ -40,9 +40,9 @@ func (c *collector) addEntry(cluster *clusterInputs, brokers []*Contact) {
 			continue
 		}
 		entry.IsController = false
-		if entry.Loopback == "" && !r.IsForwarded && isLoopback(r.broker) && r.brokerStillAnswers(c.connector) {
+		if entry.Loopback == "" && !r.IsForwarded && isLoopback(r.broker) && r.brokerStillAnswers(q.connector) {
 			entry.Loopback = r.broker
-			c.queryConfigBehindTunnel(r, brokers)
+			q.queryConfigBehindTunnel(r, brokers)
 		}
 	}
 	for _, contact := range brokers {
@@ -51,19 +51,19 @@ func (c *collector) addEntry(cluster *clusterInputs, brokers []*Contact) {
 }
 
 // queryConfigBehindTunnel sets the config of the one among brokers that answers at r.broker.
-func (c *collector) queryConfigBehindTunnel(r *route, brokers []*Contact) {
+func (q *querier) queryConfigBehindTunnel(r *route, brokers []*Contact) {
 	const idKey = "node.id"
-	keys := c.needs.BrokerKeys
+	keys := q.brokerKeys
 	switch {
 	case len(keys) > 0:
 		keys = append(slices.Clip(keys), idKey)
-	case !c.needs.Kinds.Has(KindRemoteConfigs):
+	case !q.needsAllConfigs:
 		return
 	}
 
 	// The address does not show which broker it leads to. That broker answers only for its own ID.
 	var running map[string]remote.BrokerConfig
-	conn, err := c.connector.Connect(r.options)
+	conn, err := q.connector.Connect(r.options)
 	if err == nil {
 		defer conn.Close()
 		ids := sliceutil.Map(brokers, func(contact *Contact) int32 { return contact.NodeID })

@@ -40,7 +40,7 @@ func (c *collector) contactHosts(ctx context.Context) {
 
 // contactRecordedControllers adds a route to the controllers that the cluster's disks name. If
 // they do not report on that cluster's quorum, it adds nothing and returns the reason.
-func (c *collector) contactRecordedControllers(ctx context.Context, cluster *clusterInputs) *Reason {
+func (q *querier) contactRecordedControllers(ctx context.Context, cluster *clusterInputs) *Reason {
 	servers := recordedControllers(cluster.disks)
 	if len(servers) == 0 {
 		return &Reason{Cause: NotProvided, Message: "the disks do not have the addresses of the controllers"}
@@ -49,7 +49,7 @@ func (c *collector) contactRecordedControllers(ctx context.Context, cluster *clu
 	query := &QuorumQuery{Address: remote.Scheme + strings.Join(servers, ",")}
 	r := &route{QuorumQuery: query, options: remote.Options{Servers: servers, Role: remote.Controller}}
 	contacted := &clusterInputs{routes: []*route{r}}
-	c.contact(ctx, contacted)
+	q.contact(ctx, contacted)
 
 	reason := r.Status.Reason
 	switch {

@@ -71,7 +71,7 @@ const (
 	KindSecondLook
 	// KindServerLogs is [NodeSurvey.ServerLog] and the list [ClusterSurvey.ServerLogs].
 	KindServerLogs
-	// KindMigration is [Cluster.Migration]. It is collected only if no other kind is needed, from the
+	// KindMigration is [Cluster.Migration]. Only [Migration] collects it, from the
 	// result of [source.Opener.OpenMigration].
 	KindMigration
 	// KindStoredMetadata is [ClusterSurvey.StoredMetadata].

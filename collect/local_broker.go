@@ -26,7 +26,7 @@ func (c *clusterInputs) localBroker() *configuredNode {
 
 // addLocalBrokerRoute adds the address of a local broker to a cluster whose metadata the controllers
 // in the configuration files have not provided, as if the user had passed that address.
-func (c *collector) addLocalBrokerRoute(cluster *clusterInputs) {
+func (q *querier) addLocalBrokerRoute(cluster *clusterInputs) {
 	node := cluster.localBroker()
 	if node == nil || cluster.metadata.Known() || slices.ContainsFunc(cluster.routes, (*route).canUseBrokerView) {
 		return
@@ -49,10 +49,10 @@ func (c *collector) addLocalBrokerRoute(cluster *clusterInputs) {
 	case isLeaderless && node.brokerLacksLeader:
 		r.Status = leaderless.Status
 	default:
-		r.queryStatus(c.connector, c.needs.now)
+		r.queryStatus(q.connector, q.now)
 		r.broker = server
 		if r.Status.Known() {
-			cluster.fetchMetadataVia(c.connector, r)
+			cluster.fetchMetadataVia(q.connector, r)
 		}
 	}
 	if cluster.metadata.Known() || r.canUseBrokerView() {

@@ -116,20 +116,20 @@ func openMetadataLog(node *Node) (*metalog.Log, error) {
 const noEpoch = -1
 
 // readMetadataLog loads a log as the node will at startup. A nil log counts as empty.
-func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, error) {
+func readMetadataLog(node *Node, log *metalog.Log, opts *readOptions) (*MetadataLog, error) {
 	if log == nil {
 		return &MetadataLog{EndEpoch: noEpoch, State: &Metadata{image.New()}}, nil
 	}
 
 	options := survey.Options{
 		Release:             node.Settings().Release,
-		IsTarget:            needs.IsVersionTarget,
-		Config:              settingsForSurvey(node, needs),
-		VerifyOnlyIfDamaged: !needs.VerifyAllSegments,
+		IsTarget:            opts.IsVersionTarget,
+		Config:              settingsForSurvey(node, opts),
+		VerifyOnlyIfDamaged: !opts.VerifyAllSegments,
 		LogFilesOnly:        true,
 	}
-	if needs.changes != nil {
-		options.NewBuilder = needs.changes.newBuilder
+	if opts.changes != nil {
+		options.NewBuilder = opts.changes.newBuilder
 	}
 	surveyed, prediction, err := survey.Take(log, options)
 	if err != nil {
@@ -151,14 +151,14 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 	}
 	result.snapshot, _ = log.SnapshotBefore(metalog.End)
 	result.HasOnlySnapshots = prediction.EndOffset > 0 && len(log.Segments) == 0
-	if needs.changes != nil {
-		result.recent = needs.changes.finishLog(prediction)
+	if opts.changes != nil {
+		result.recent = opts.changes.finishLog(prediction)
 	}
 	if failure := prediction.Failure; failure != nil && failure.Cause == load.Inconsistent {
 		result.InconsistentOffset = failure.Offset
 	}
 	result.setSurvey(node, *surveyed)
-	if !node.HasConfigFile() && needs.ConfigOfCopies == nil {
+	if !node.HasConfigFile() && opts.ConfigOfCopies == nil {
 		result.Survey.ConfigFile = "" // the layout of the directories is not a file
 	}
 	if err := result.checkDistribution(log); err != nil {
@@ -171,9 +171,9 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 }
 
 // settingsForSurvey returns the configuration with which the log of node is loaded, or nil.
-func settingsForSurvey(node *Node, needs *Needs) *config.Verdict {
-	if !node.HasConfigFile() && needs.ConfigOfCopies != nil {
-		return needs.ConfigOfCopies.Check(node.Settings().Release, needs.Overrides...)
+func settingsForSurvey(node *Node, opts *readOptions) *config.Verdict {
+	if !node.HasConfigFile() && opts.ConfigOfCopies != nil {
+		return opts.ConfigOfCopies.Check(node.Settings().Release, opts.Overrides...)
 	}
 
 	// The directories alone do not show a node's roles reliably enough to excuse a fault.

@@ -8,38 +8,36 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
-// collectMigration is [Collect] for [KindMigration]. The only cluster has no [Node], because a broker
-// in ZooKeeper mode has no roles, and may have no ID.
-func (c *collector) collectMigration() *Result {
-	facts := c.unattributed
-	state, err := c.readMigration()
+// Migration gathers [KindMigration] for nodes that run the given version. The cluster has no [Node], because
+// a broker in ZooKeeper mode has no roles, and may have no ID. opener may be nil if set has no addresses.
+func Migration(opener *source.Opener, set *source.Set, version release.Release) (*Cluster, error) {
+	state, err := readMigration(opener, set, version)
 	if err != nil {
-		facts.Migration = NotKnown[*zkmigration.State](fileErrorReason(err))
-	} else {
-		facts.Migration = Observe(state)
+		return nil, err
 	}
-	return &Result{Clusters: []*Cluster{facts}, MigrationErr: err, collector: c}
+	return &Cluster{Version: Observe(version), Partial: true, Migration: Observe(state)}, nil
 }
 
 // readMigration reads the state of the migration. Any argument could hold the blocker of the next
 // stage, so the state is unknown unless all of them can be used.
-func (c *collector) readMigration() (*zkmigration.State, error) {
-	input := migrationInput{Release: c.needs.Version.Value, Backup: c.set.Baseline}
-	for _, node := range c.set.Nodes {
+func readMigration(connector Connector, set *source.Set, version release.Release) (*zkmigration.State, error) {
+	input := migrationInput{Release: version, Backup: set.Baseline}
+	for _, node := range set.Nodes {
 		if err := input.addNode(node); err != nil {
 			return nil, err
 		}
 	}
-	if len(c.set.Unusable) > 0 {
-		return nil, c.set.Unusable[0].Err
+	if len(set.Unusable) > 0 {
+		return nil, set.Unusable[0].Err
 	}
-	for _, cluster := range c.set.Clusters {
-		if err := input.addBrokers(c.connector, cluster); err != nil {
+	for _, cluster := range set.Clusters {
+		if err := input.addBrokers(connector, cluster); err != nil {
 			return nil, err
 		}
 	}
@@ -48,7 +46,7 @@ func (c *collector) readMigration() (*zkmigration.State, error) {
 		return nil, fault.New(fault.Usage, "also pass the log directory of a controller or broker",
 			"cannot determine the migration stage without a log directory")
 	}
-	if err := cmp.Or(input.checkDuplicateConfigs(), c.set.BaselineErr); err != nil {
+	if err := cmp.Or(input.checkDuplicateConfigs(), set.BaselineErr); err != nil {
 		return nil, err
 	}
 	return zkmigration.Read(zkmigration.Input(input))

@@ -15,7 +15,7 @@ func (c *collector) addNodePods() {
 		var pods []podstatus.NodePod
 		for _, query := range facts.Quorums {
 			if source.IsKubernetes(query.Address) {
-				pods = append(pods, c.needs.Opener.NodePods(query.Address, serversOfNodes(facts))...)
+				pods = append(pods, c.opener.NodePods(query.Address, serversOfNodes(facts))...)
 			}
 		}
 

@@ -9,10 +9,10 @@ import (
 
 // compareAddresses adds to [QuorumQuery.Probes] the listed addresses that lead to another quorum.
 // The first answer decides which quorum a route describes, so the other answers would go unnoticed.
-func (c *collector) compareAddresses(ctx context.Context) {
-	led := sliceutil.Filter(c.clusters, func(cluster *clusterInputs) bool { return cluster.leaderRoute() != nil })
-	if c.needs.OnlyState { // otherwise, route.probe has done this
-		forEachQuery(led, func(cluster *clusterInputs) { cluster.probeListed(ctx, c.connector) })
+func (q *querier) compareAddresses(ctx context.Context, clusters []*clusterInputs) {
+	led := sliceutil.Filter(clusters, func(cluster *clusterInputs) bool { return cluster.leaderRoute() != nil })
+	if q.isStateOnly { // otherwise, route.probe has done this
+		forEachQuery(led, func(cluster *clusterInputs) { cluster.probeListed(ctx, q.connector) })
 	}
 
 	// The files and the Kubernetes workloads of several clusters can be examined together, but

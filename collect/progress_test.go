@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 func TestSilentAddressIsNoLostQuorum(t *testing.T) {
@@ -18,8 +17,7 @@ func TestSilentAddressIsNoLostQuorum(t *testing.T) {
 	for _, test := range tests {
 		query := &QuorumQuery{Address: "kafka://broker:9092", Status: NotKnown[*quorum.Status](Reason{Cause: NoLeader})}
 		cluster := &clusterInputs{routes: []*route{{QuorumQuery: query, isUnanswered: test.isUnanswered}}}
-		c := &collector{set: &source.Set{}, clusters: []*clusterInputs{cluster}}
-		c.discountSilentAddresses()
+		discountSilentAddresses([]*clusterInputs{cluster}, false)
 		if got := query.Status.Reason.Cause; got != test.want {
 			t.Errorf("unanswered = %t: got cause %q, want %q", test.isUnanswered, got, test.want)
 		}

@@ -10,55 +10,69 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // SettlingTime is how long a running node may take to become ready, and how long a
 // replica may take to catch up, before that counts as a problem.
 const SettlingTime = 2 * time.Second
 
-// contactClusters adds the addresses that the user passed to c.clusters, and contacts each cluster.
-func (c *collector) contactClusters(ctx context.Context) {
-	c.addAddresses()
-	forEachQuery(c.clusters, func(cluster *clusterInputs) { c.contact(ctx, cluster) })
-	c.clusters = mergeAddresses(c.clusters)
-	forEachQuery(c.clusters, c.addLocalBrokerRoute)
+// A querier asks running nodes and clusters for their state.
+type querier struct {
+	opener    *source.Opener
+	connector Connector // nil if no server may be queried
+	now       func() time.Time
+
+	// isStateOnly omits the readiness of the nodes, and every detail that only a diagnosis needs.
+	isStateOnly bool
+	// brokerKeys are the settings to request from each broker. needsAllConfigs requests all of them.
+	brokerKeys      []string
+	needsAllConfigs bool
 }
 
-// addAddresses adds a cluster to c.clusters for each address that the user passed.
-func (c *collector) addAddresses() {
-	for _, cluster := range c.set.Clusters {
-		query := &QuorumQuery{Address: cluster.Address, IsForwarded: cluster.Options.Dial != nil}
-		addressRoute := &route{options: cluster.Options, forwardedBrokers: cluster.Brokers, QuorumQuery: query}
-		c.clusters = append(c.clusters, &clusterInputs{routes: []*route{addressRoute}})
+// contactClusters contacts each cluster, and each address that the user passed. The result has
+// another cluster for each address that leads to none of clusters.
+func (q *querier) contactClusters(
+	ctx context.Context, clusters []*clusterInputs, addresses []*source.Cluster,
+) []*clusterInputs {
+	for _, address := range addresses {
+		query := &QuorumQuery{Address: address.Address, IsForwarded: address.Options.Dial != nil}
+		addressRoute := &route{options: address.Options, forwardedBrokers: address.Brokers, QuorumQuery: query}
+		clusters = append(clusters, &clusterInputs{routes: []*route{addressRoute}})
 	}
+
+	forEachQuery(clusters, func(cluster *clusterInputs) { q.contact(ctx, cluster) })
+	clusters = mergeAddresses(clusters)
+	forEachQuery(clusters, q.addLocalBrokerRoute)
+	return clusters
 }
 
 // contact determines which nodes are ready and which controller is the leader, and
 // fetches the cluster metadata.
-func (c *collector) contact(ctx context.Context, cluster *clusterInputs) {
+func (q *querier) contact(ctx context.Context, cluster *clusterInputs) {
 	var group sync.WaitGroup
 	group.Go(func() {
 		forEachQuery(cluster.routes, func(r *route) {
-			r.queryStatus(c.connector, c.needs.now)
-			r.watchProgress(c.connector)
+			r.queryStatus(q.connector, q.now)
+			r.watchProgress(q.connector)
 		})
 	})
-	if c.queriesNodes() {
-		forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, c.connector, c.needs.now) })
+	if !q.isStateOnly {
+		forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, q.connector, q.now) })
 	}
 	group.Wait()
 	cluster.discountSlowLeader()
 
 	leader := cluster.leaderRoute()
 	if leader == nil {
-		forEachQuery(cluster.routes, func(r *route) { r.nameSilentControllers(c.connector) })
+		forEachQuery(cluster.routes, func(r *route) { r.nameSilentControllers(q.connector) })
 		return
 	}
 	for _, node := range cluster.nodes {
 		node.noteObserver(leader.Status.Value)
 	}
-	c.greetBrokers(cluster, leader)
-	cluster.fetchMetadataVia(c.connector, leader)
+	q.greetBrokers(cluster, leader)
+	cluster.fetchMetadataVia(q.connector, leader)
 }
 
 func (n *configuredNode) isReadyBroker() bool {
@@ -70,9 +84,24 @@ func (n *configuredNode) brokerOptions() remote.Options {
 	return n.listeners[0].Options
 }
 
-// examine collects the facts about a cluster that [collector.contact] has not, and sets cluster.facts.
+// examine collects the facts about a cluster that [querier.contact] has not, and sets cluster.facts.
 func (c *collector) examine(cluster *clusterInputs) {
-	connector := c.connector
+	// The queries may wait for a silent server until the timeout expires, so the files are read
+	// without waiting for them.
+	c.survey(cluster, func() {
+		var group sync.WaitGroup
+		group.Go(func() { forEachQuery(cluster.nodes, c.readServerLog) })
+		defer group.Wait()
+
+		c.readFiles(cluster)
+		cluster.completeFromFiles()
+	})
+}
+
+// survey queries all servers of a cluster, and adds their answers to cluster.facts. In the meantime, it
+// calls readFiles, which must set cluster.facts and cluster.logs.
+func (q *querier) survey(cluster *clusterInputs, readFiles func()) {
+	connector := q.connector
 	var (
 		advertised      Fact[Advertised]
 		advertisedHosts []*AdvertisedHost
@@ -85,19 +114,16 @@ func (c *collector) examine(cluster *clusterInputs) {
 	group.Go(func() {
 		forEachQuery(cluster.routes, func(r *route) { r.probe(connector, cluster) })
 	})
-	group.Go(func() { forEachQuery(cluster.nodes, c.examineNode) })
+	group.Go(func() { forEachQuery(cluster.nodes, q.addRunningConfig) })
 	if cluster.metadata.Known() {
 		group.Go(func() { advertised = cluster.probeAdvertised(connector) })
-		group.Go(func() { contacts, advertisedHosts = c.contactNodes(cluster) })
-		group.Go(func() { brokerProbes = c.probeBrokers(cluster, c.connector, allBrokers) })
+		group.Go(func() { contacts, advertisedHosts = q.contactNodes(cluster) })
+		group.Go(func() { brokerProbes = q.probeBrokers(cluster, q.connector, allBrokers) })
 	}
-	group.Go(func() { tlsListeners = cluster.probeCertificates(c.connector) })
+	group.Go(func() { tlsListeners = cluster.probeCertificates(q.connector) })
 
-	// The queries above may wait for a silent server until the timeout expires, so the
-	// files and the recent changes are read without waiting for them.
-	c.readFiles(cluster)
-	cluster.completeFromFiles()
-	cluster.facts.Recent = c.readRecentChanges(cluster)
+	readFiles()
+	cluster.facts.Recent = q.readRecentChanges(cluster)
 	cluster.facts.CompareWithLeader(connector)
 	if cluster.metadata.Known() && cluster.view == nil {
 		cluster.facts.FetchLeaderSnapshot(connector, cluster.leaderRoute().options)
@@ -105,7 +131,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	}
 	group.Wait()
 
-	cluster.addProgress(c.connector)
+	cluster.addProgress(q.connector)
 	cluster.facts.SplitBrain = cluster.compareLeaders(connector)
 	cluster.facts.Advertised = advertised
 	cluster.facts.AdvertisedHosts = advertisedHosts
@@ -122,12 +148,12 @@ func (c *collector) examine(cluster *clusterInputs) {
 	}
 	for _, r := range cluster.routes {
 		if r.Status.Known() {
-			r.Origin = c.originOf(r.QuorumQuery)
+			r.Origin = q.originOf(r.QuorumQuery)
 		}
 	}
 }
 
-// completeFromFiles sets the facts that follow from the files and from [collector.contact].
+// completeFromFiles sets the facts that follow from the files and from [querier.contact].
 func (c *clusterInputs) completeFromFiles() {
 	facts := c.facts
 	facts.Partial = !c.metadata.Known() && !facts.HasAllControllers()
@@ -144,11 +170,14 @@ func (c *clusterInputs) completeFromFiles() {
 	}
 }
 
-// examineNode collects a node's running configuration and the errors in its server log.
-func (c *collector) examineNode(node *configuredNode) {
+func (q *querier) addRunningConfig(node *configuredNode) {
 	if node.isRespondingBroker() {
-		node.RunningConfig = node.queryRunningConfig(c.connector)
+		node.RunningConfig = node.queryRunningConfig(q.connector)
 	}
+}
+
+// readServerLog collects the errors in a node's server log.
+func (c *collector) readServerLog(node *configuredNode) {
 	if node.log == nil {
 		return
 	}
@@ -181,11 +210,11 @@ func (n *configuredNode) wasEditedAfterLog(now time.Time) bool {
 }
 
 // originOf describes the quorum that has answered a query.
-func (c *collector) originOf(query *QuorumQuery) quorum.Origin {
+func (q *querier) originOf(query *QuorumQuery) quorum.Origin {
 	if query.Address == "" {
 		return quorum.Origin{Arguments: []string{"-c", query.ConfigFiles[0]}}
 	}
-	return c.needs.Opener.OriginOf(query.Address, query.Status.Value)
+	return q.opener.OriginOf(query.Address, query.Status.Value)
 }
 
 // LookAgain pauses, and then sets [ClusterSurvey.SecondLook] for each running cluster. It
@@ -203,30 +232,42 @@ func (r *Result) LookAgain(ctx context.Context) {
 		return
 	}
 
-	c.needs.Opener.RefreshSession()
+	c.opener.RefreshSession()
 	forEachQuery(c.clusters, func(cluster *clusterInputs) {
-		if leader := cluster.metadataRoute(); leader != nil {
-			cluster.facts.SecondLook = c.takeSecondLook(cluster, leader)
-		}
+		c.takeSecondLook(cluster, func(look *SecondLook) { c.readReadyBrokers(cluster, look) })
 	})
 	c.addNodePods()
 }
 
-// takeSecondLook repeats the queries whose results may have changed during the pause.
-func (c *collector) takeSecondLook(cluster *clusterInputs, leader *route) *SecondLook {
-	look := &SecondLook{}
-	if leader.Status.Known() { // otherwise, the query could wait for another timeout
-		look.Quorum = describeQuorum(c.connector, leader.options)
-	}
-	switch {
-	case c.needs.OnlyState:
-		return look
-	case cluster.view != nil:
-		look.Metadata = c.readViewAgain(cluster)
-	case cluster.metadata.Known():
-		look.Metadata = fetchMetadata(c.connector, leader.options)
+// takeSecondLook repeats the queries whose results may have changed during the pause. Unless only the
+// state is needed, it calls readFiles once it has the metadata.
+func (q *querier) takeSecondLook(cluster *clusterInputs, readFiles func(*SecondLook)) {
+	leader := cluster.metadataRoute()
+	if leader == nil {
+		return
 	}
 
+	look := &SecondLook{}
+	cluster.facts.SecondLook = look
+	if leader.Status.Known() { // otherwise, the query could wait for another timeout
+		look.Quorum = describeQuorum(q.connector, leader.options)
+	}
+	switch {
+	case q.isStateOnly:
+		return
+	case cluster.view != nil:
+		look.Metadata = q.readViewAgain(cluster)
+	case cluster.metadata.Known():
+		look.Metadata = fetchMetadata(q.connector, leader.options)
+	}
+
+	readFiles(look)
+	look.Brokers = q.probeBrokersAgain(cluster)
+	look.BrokerConfigs = q.queryAllConfigs(cluster)
+}
+
+// readReadyBrokers adds the log directories of the ready brokers to look, and searches their server logs.
+func (c *collector) readReadyBrokers(cluster *clusterInputs, look *SecondLook) {
 	for _, node := range cluster.nodes {
 		if !node.isReadyBroker() {
 			continue
@@ -238,10 +279,6 @@ func (c *collector) takeSecondLook(cluster *clusterInputs, leader *route) *Secon
 			node.ServerLog.Errors = c.findErrors(node.log)
 		}
 	}
-
-	look.Brokers = c.probeBrokersAgain(cluster)
-	look.BrokerConfigs = c.queryAllConfigs(cluster)
-	return look
 }
 
 // sleep waits until the duration has elapsed. It returns false if ctx ends first.

@@ -46,12 +46,12 @@ func remoteConfigsOf(probes []*BrokerProbe, contacts []*Contact) BrokerConfigs {
 }
 
 // queryAllConfigs queries both the responding local brokers and the remote brokers.
-func (c *collector) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
-	connector := c.connector
+func (q *querier) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
+	connector := q.connector
 	configs := BrokerConfigs{}
 	if len(cluster.facts.RemoteConfigs) > 0 {
 		isRemote := func(id int32) bool { return cluster.localNode(id) == nil }
-		configs = remoteConfigsOf(c.probeBrokers(cluster, connector, isRemote), nil)
+		configs = remoteConfigsOf(q.probeBrokers(cluster, connector, isRemote), nil)
 	}
 
 	for _, node := range cluster.nodes {

@@ -86,12 +86,13 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 	session := remote.NewSession(testTimeout, time.Now)
 	defer session.Close()
 	firstTimeout := time.Now().Add(testTimeout)
-	c := &collector{connector: testConnector{session: session, onRead: func() { readAt = time.Now() }}}
+	q := &querier{connector: testConnector{session: session, onRead: func() { readAt = time.Now() }}}
 	query := &QuorumQuery{ConfigFiles: []string{"a.properties"}, Status: Observe(&quorum.Status{Answered: healthy})}
-	c.examine(&clusterInputs{
+	cluster := &clusterInputs{
 		routes:   []*route{{QuorumQuery: query, options: remote.Options{Servers: []string{silent, healthy}}}},
 		metadata: Observe(&Metadata{&image.Image{}}),
-	})
+	}
+	q.survey(cluster, func() { cluster.facts = &Cluster{} })
 
 	if !slices.Contains(query.Probes.Endpoints, quorum.EndpointProbe{Server: healthy, IsListed: true}) {
 		t.Errorf("probes = %+v, want no error for %s", query.Probes.Endpoints, healthy)

@@ -111,7 +111,7 @@ func newFakeCluster(t *testing.T, brokers, answering int) *fakeCluster {
 	return c
 }
 
-// collect returns the facts that are found through broker 0.
+// collect returns the facts that are found through broker 0. Without kinds, it gathers only the state.
 func (c *fakeCluster) collect(t *testing.T, needs Needs) *Cluster {
 	t.Helper()
 	noVariables := func(string) (string, bool) { return "", false }
@@ -123,7 +123,11 @@ func (c *fakeCluster) collect(t *testing.T, needs Needs) *Cluster {
 
 	server := c.listeners[0].Addr().String()
 	cluster := &source.Cluster{Address: remote.Scheme + server, Options: remote.Options{Servers: []string{server}}}
-	return Collect(t.Context(), &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
+	set := &source.Set{Clusters: []*source.Cluster{cluster}}
+	if needs.Kinds == 0 {
+		return State(t.Context(), set, needs).Clusters[0]
+	}
+	return Collect(t.Context(), set, needs).Clusters[0]
 }
 
 // A silent broker with only one connection has cost only one timeout.
@@ -132,7 +136,7 @@ func TestCollectConnectsOnceToEachBroker(t *testing.T) {
 		brokers   = 100
 		answering = 3
 	)
-	for name, needs := range map[string]Needs{"status": {OnlyState: true}, "doctor": {Kinds: RunningKinds}} {
+	for name, needs := range map[string]Needs{"status": {}, "doctor": {Kinds: RunningKinds}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cluster := newFakeCluster(t, brokers, answering)
@@ -175,7 +179,7 @@ func TestBrokenTestForHiddenTopicsIsReported(t *testing.T) {
 		}
 	})
 
-	view := cluster.collect(t, Needs{OnlyState: true}).BrokerView
+	view := cluster.collect(t, Needs{}).BrokerView
 	if view == nil || view.Filtered == nil || view.Filtered.Cause != NoAnswer {
 		t.Errorf("BrokerView = %+v, want Filtered with the cause %s", view, NoAnswer)
 	}

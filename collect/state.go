@@ -1,4 +1,4 @@
-// This file collects only the state of a cluster; see [Needs.OnlyState].
+// This file collects only the state of a cluster; see [State].
 
 package collect
 
@@ -10,20 +10,20 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// stateFacts returns the results of [collector.contact] and, if no controller has provided the
+// queryState returns the results of [querier.contact] and, if no controller has provided the
 // metadata, the state in the newest log that the user passed.
-func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
-	facts := &Cluster{Time: c.needs.now(), Version: c.needs.Version, Partial: true, LiveMetadata: cluster.metadata}
+func (q *querier) queryState(cluster *clusterInputs) *Cluster {
+	facts := &Cluster{Time: q.now(), Partial: true, LiveMetadata: cluster.metadata}
 	facts.BrokerView = cluster.view
 	for _, r := range cluster.routes {
 		facts.Quorums = append(facts.Quorums, r.QuorumQuery)
 	}
 	if cluster.metadata.Known() {
-		facts.Contacts, facts.AdvertisedHosts = c.contactNodes(cluster)
+		facts.Contacts, facts.AdvertisedHosts = q.contactNodes(cluster)
 		facts.RemoteConfigs = remoteConfigsOf(nil, facts.Contacts)
 	}
-	if len(c.needs.BrokerKeys) > 0 {
-		facts.TLSListeners = facts.probeUnqueriedListeners(c.connector)
+	if len(q.brokerKeys) > 0 {
+		facts.TLSListeners = facts.probeUnqueriedListeners(q.connector)
 		for _, contact := range facts.Contacts {
 			probe := &BrokerProbe{NodeID: contact.NodeID, Failure: contact.Failure, LogDirs: contact.logDirs}
 			facts.BrokerProbes = append(facts.BrokerProbes, probe)
@@ -32,7 +32,7 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	if cluster.view != nil {
 		addDynamicConfigs(cluster.metadata.Value.Image, facts.RemoteConfigs)
 	}
-	cluster.addProgress(c.connector)
+	cluster.addProgress(q.connector)
 	if len(cluster.disks) > 0 && !cluster.metadata.Known() {
 		facts.StoredMetadata = loadNewestState(cluster.disks)
 	}

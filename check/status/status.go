@@ -1,7 +1,7 @@
 // Package status summarizes the state of a cluster for the command of the same name.
 //
 // The verdict comes from the checks of package health, which also looks for causes. [Summarize] is
-// a pure function of the facts that [collect.Needs.OnlyState] selects.
+// a pure function of the facts that [collect.State] selects.
 package status
 
 import (

@@ -1,7 +1,6 @@
 package operate
 
 import (
-	"context"
 	"errors"
 	"slices"
 
@@ -110,10 +109,9 @@ func runMigration(app *cli.App, args []string, o *migrationOptions) error {
 
 // examineMigration collects the facts about set, whose nodes run the given version, and checks them.
 func examineMigration(opener *source.Opener, set *source.Set, version release.Release) (*progress.Report, error) {
-	needs := collect.Needs{Kinds: collect.KindMigration, Version: collect.Observe(version), Opener: opener}
-	result := collect.Collect(context.Background(), set, needs)
-	if result.MigrationErr != nil {
-		return nil, result.MigrationErr
+	cluster, err := collect.Migration(opener, set, version)
+	if err != nil {
+		return nil, err
 	}
-	return progress.Examine(result.Clusters[0])
+	return progress.Examine(cluster)
 }

@@ -170,8 +170,8 @@ func (t *target) collectState(
 		if node != nil {
 			cluster = &source.Cluster{Address: t.File, Options: quorum.ControllerOptions(node)}
 		}
-		needs := collect.Needs{OnlyState: true, Now: app.Now, Opener: opener}
-		facts = collect.Collect(ctx, &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
+		needs := collect.Needs{Now: app.Now, Opener: opener}
+		facts = collect.State(ctx, &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
 	}
 	return facts
 }

@@ -184,14 +184,12 @@ func (o *statusOptions) summarize(
 			"pass kafka://HOST:PORT, k8s://NAMESPACE/NAME, or the server.properties of a node")
 	}
 
-	const noKinds = 0 // OnlyState selects the facts
+	const noKinds = 0 // collect.State selects the facts
 	needs, err := o.Needs(scope, set, noKinds)
 	if err != nil {
 		return nil, err
 	}
-	needs.OnlyState = true
-	needs.BrokerKeys = health.ConditionKeys()
-	facts := collect.Collect(ctx, set, needs)
+	facts := collect.State(ctx, set, needs, health.ConditionKeys()...)
 	summary := status.Summarize(facts.Clusters)
 
 	// --watch and --wait query the cluster again anyway.
