@@ -243,7 +243,7 @@ linters:
           files: ["${base-path}/check/**", "!${base-path}/cmd/**", "!$test"]
           allow:
             - github.com/kraftctl/kraftctl/check
-            - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/collect/facts
             - github.com/kraftctl/kraftctl/source/podstatus
             - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/inspect
@@ -364,7 +364,7 @@ linters:
         - { pattern: '^source\.(Is[A-Z].*|May[A-Z].*|Has[A-Z].*|LooksLikePath|ClassifyPath|Opener\.(Find|Refresh)Workload)$', msg: "commands declare their needs; see source.Needs and source.Requirement" }
         - { pattern: '^zkmigration\.Read(Config)?$', msg: "only collect reads the state of a migration" }
         # The checks need these packages for their types, so depguard cannot deny them.
-        - { pattern: '^(collect\.(Collect|Read(Collection|Directory|Meta)|Query.*|ParseConfigFile)|remote\.(Connect|OpenStores)|metalog\.(Open.*|Find)|survey\.Take|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
+        - { pattern: '^(remote\.(Connect|OpenStores)|metalog\.(Open.*|Find)|survey\.Take|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
     funlen:
       # Only statements count, so comments and blank lines cost nothing.
       lines: -1

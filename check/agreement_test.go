@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
@@ -48,19 +48,19 @@ func TestRefusalsAreErrors(t *testing.T) {
 }
 
 // withoutFlags returns the facts of a scenario without what only the flags of ensure provide.
-func (s *scenarioFile) withoutFlags(t *testing.T) *collect.Cluster {
+func (s *scenarioFile) withoutFlags(t *testing.T) *facts.Cluster {
 	cluster := s.files.Cluster(t)
-	cluster.Intent = collect.Intent{}
-	cluster.ReportedClusterIDs = collect.Fact[[]collect.ReportedClusterID]{}
+	cluster.Intent = facts.Intent{}
+	cluster.ReportedClusterIDs = facts.Fact[[]facts.ReportedClusterID]{}
 	return cluster
 }
 
 // undoPlannedFormatting restores the state of the disks that a refusal leaves behind.
-func undoPlannedFormatting(n *collect.Node) {
+func undoPlannedFormatting(n *facts.Node) {
 	for _, dir := range n.Directories {
 		if dir.WillBeFormatted {
 			dir.WillBeFormatted = false
-			dir.Meta = collect.Observe(collect.Meta{State: collect.Unformatted})
+			dir.Meta = facts.Observe(facts.Meta{State: facts.Unformatted})
 		}
 	}
 }
@@ -73,7 +73,7 @@ func (s *scenarioFile) refusedRules(t *testing.T, index int) []string {
 	cluster.Intent.ClusterID = cluster.Nodes[0].ClusterID()
 
 	live := cluster.LiveMetadata
-	cluster.LiveMetadata = collect.Fact[*collect.Metadata]{}
+	cluster.LiveMetadata = facts.Fact[*facts.Metadata]{}
 	report := check.Run(cluster, start.NodeChecks())
 	if report.NeedsControllers {
 		cluster.LiveMetadata = live
@@ -90,17 +90,17 @@ func (s *scenarioFile) refusedRules(t *testing.T, index int) []string {
 }
 
 // mustAgreeWithRefusal checks the reports of preflight and doctor about a refused node.
-func mustAgreeWithRefusal(t *testing.T, cluster *collect.Cluster, n *collect.Node, rule string) {
+func mustAgreeWithRefusal(t *testing.T, cluster *facts.Cluster, n *facts.Node, rule string) {
 	t.Helper()
 	refusedStart := finding.Start(n.Settings().NodeID)
 
 	// If ensure refuses only to format a disk, a start without that formatting merely fails.
 	refusesFormatting := rule != disks.LastReplica.Slug &&
-		slices.ContainsFunc(n.Directories, func(dir *collect.Directory) bool { return dir.WillBeFormatted })
+		slices.ContainsFunc(n.Directories, func(dir *facts.Directory) bool { return dir.WillBeFormatted })
 
 	for command, report := range map[string]finding.Report{
 		"preflight": check.Merge([]*check.Report{check.Run(cluster, start.ClusterChecks())}).Report,
-		"doctor":    health.Diagnose([]*collect.Cluster{cluster}).Report,
+		"doctor":    health.Diagnose([]*facts.Cluster{cluster}).Report,
 	} {
 		// doctor also accepts copies without topic data. It cannot judge those, and refers to preflight.
 		defersToPreflight := slices.ContainsFunc(report.NotChecked, func(skipped finding.Skipped) bool {

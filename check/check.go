@@ -1,7 +1,7 @@
 package check
 
 import (
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -36,15 +36,15 @@ type Check struct {
 	// of the whole cluster sees only the nodes about which these facts are known.
 	//
 	// Every check must set Needs or Metadata, and may read only the facts that it declares.
-	Needs collect.Kinds
+	Needs facts.Kinds
 
 	// Wants lists the kinds of facts without which the check can run, but may miss a problem.
 	// If one kind is unknown, the check runs, and is also listed as not checked.
-	Wants collect.Kinds
+	Wants facts.Kinds
 
 	// Optional lists the other kinds of facts that the check reads, such as those that only
 	// add evidence or refine a fix. They are collected, but the check does not depend on them.
-	Optional collect.Kinds
+	Optional facts.Kinds
 
 	// Metadata says whether the check reads Pass.Metadata, and how recent it must be.
 	Metadata MetadataNeed
@@ -81,10 +81,10 @@ type Check struct {
 }
 
 // DiskFacts are the kinds of facts that are read from a node's log directories.
-const DiskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
+const DiskFacts = facts.KindDirectories | facts.KindReplicas | facts.KindMetadataLog
 
 // Reads returns all kinds of facts that the check declares.
-func (c *Check) Reads() collect.Kinds {
+func (c *Check) Reads() facts.Kinds {
 	kinds := c.Needs | c.Wants | c.Optional
 	if c.Metadata == ObservedMetadata {
 		kinds |= observedMetadataFacts

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
@@ -22,7 +22,7 @@ func TestDiagnosisOfEveryScenario(t *testing.T) {
 	for _, s := range loadScenarios(t) {
 		t.Run(s.path, func(t *testing.T) {
 			cluster := s.facts(t, "doctor")
-			diagnosis := health.Diagnose([]*collect.Cluster{cluster})
+			diagnosis := health.Diagnose([]*facts.Cluster{cluster})
 			checkConclusion(t, diagnosis, check.Run(cluster, health.Checks()).Hazards)
 
 			allowed := finding.ApplyProhibitions(diagnosis.Findings)
@@ -114,7 +114,7 @@ func TestCrashedBrokerIsComparedBeforeItStarts(t *testing.T) {
 			cluster := s.facts(t, "doctor")
 			cluster.Partial = true
 			cluster.Nodes[0].Directories[0].CleanShutdown = isClean
-			fix := health.Diagnose([]*collect.Cluster{cluster}).Findings[0].Fix.String()
+			fix := health.Diagnose([]*facts.Cluster{cluster}).Findings[0].Fix.String()
 			before, _, starts := strings.Cut(fix, "Start node 1.")
 			if !starts || strings.Contains(before, "Compare the replicas") == isClean {
 				t.Errorf("clean shutdown: %t; the fix is %q, want a comparison only after a crash", isClean, fix)
@@ -127,32 +127,32 @@ func TestCrashedBrokerIsComparedBeforeItStarts(t *testing.T) {
 
 // TestStartWithoutLeaderNeedsAllNodes passes only one node of a cluster that has no leader.
 func TestStartWithoutLeaderNeedsAllNodes(t *testing.T) {
-	loseDisk := func(n *collect.Node) {
-		noState := &collect.Metadata{Image: image.New()}
-		n.MetadataLog = collect.Observe(&collect.MetadataLog{EndEpoch: -1, State: noState})
+	loseDisk := func(n *facts.Node) {
+		noState := &facts.Metadata{Image: image.New()}
+		n.MetadataLog = facts.Observe(&facts.MetadataLog{EndEpoch: -1, State: noState})
 		n.Directories[0].UsedByBroker = false
-		n.Directories[0].Contents = collect.Observe(&collect.Contents{})
+		n.Directories[0].Contents = facts.Observe(&facts.Contents{})
 	}
 	tests := []struct {
 		name   string
-		change func(*collect.Node)
+		change func(*facts.Node)
 		want   string
 	}{
-		{"intact", func(*collect.Node) {}, "a recovery has replaced a node, first pass all nodes"},
+		{"intact", func(*facts.Node) {}, "a recovery has replaced a node, first pass all nodes"},
 		{"empty", loseDisk, "node 1 may have lost a disk"},
-		{"empty and waiting", func(n *collect.Node) { loseDisk(n); makeWaiting(n) }, "fuser -k"},
+		{"empty and waiting", func(n *facts.Node) { loseDisk(n); makeWaiting(n) }, "fuser -k"},
 	}
 	for _, test := range tests {
 		cluster := doctorFacts(t, "crash-peers-unseen")
 		cluster.Partial = true
 		cluster.Nodes = cluster.Nodes[:1]
 		cluster.Nodes[0].Directories[0].CleanShutdown = true
-		noLeader := collect.Reason{Cause: collect.NoLeader, Message: "no quorum leader responded"}
-		cluster.Quorums = []*collect.QuorumQuery{{Status: collect.NotKnown[*quorum.Status](noLeader)}}
+		noLeader := facts.Reason{Cause: facts.NoLeader, Message: "no quorum leader responded"}
+		cluster.Quorums = []*facts.QuorumQuery{{Status: facts.NotKnown[*quorum.Status](noLeader)}}
 		test.change(cluster.Nodes[0])
 
 		starts := 0
-		for _, f := range health.Diagnose([]*collect.Cluster{cluster}).Findings {
+		for _, f := range health.Diagnose([]*facts.Cluster{cluster}).Findings {
 			before, _, isStart := strings.Cut(f.Fix.String(), "Start ")
 			if !isStart {
 				continue

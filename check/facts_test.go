@@ -11,7 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/migration"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -19,39 +19,39 @@ import (
 )
 
 // kindNames names each kind of fact in the messages of the tests.
-var kindNames = map[collect.Kinds]string{
-	collect.KindVersion:            "KindVersion",
-	collect.KindConfig:             "KindConfig",
-	collect.KindVoters:             "KindVoters",
-	collect.KindDisks:              "KindDisks",
-	collect.KindDirectories:        "KindDirectories",
-	collect.KindReplicas:           "KindReplicas",
-	collect.KindMetadataLog:        "KindMetadataLog",
-	collect.KindLogComparison:      "KindLogComparison",
-	collect.KindLeaderComparison:   "KindLeaderComparison",
-	collect.KindStores:             "KindStores",
-	collect.KindNetwork:            "KindNetwork",
-	collect.KindPlugins:            "KindPlugins",
-	collect.KindIntent:             "KindIntent",
-	collect.KindLiveMetadata:       "KindLiveMetadata",
-	collect.KindLint:               "KindLint",
-	collect.KindQuorum:             "KindQuorum",
-	collect.KindLeader:             "KindLeader",
-	collect.KindAdvertised:         "KindAdvertised",
-	collect.KindAdvertisedHosts:    "KindAdvertisedHosts",
-	collect.KindContacts:           "KindContacts",
-	collect.KindReadiness:          "KindReadiness",
-	collect.KindRunningConfig:      "KindRunningConfig",
-	collect.KindRemoteConfigs:      "KindRemoteConfigs",
-	collect.KindBrokerProbes:       "KindBrokerProbes",
-	collect.KindServedCertificates: "KindServedCertificates",
-	collect.KindRecentChanges:      "KindRecentChanges",
-	collect.KindSecondLook:         "KindSecondLook",
-	collect.KindServerLogs:         "KindServerLogs",
-	collect.KindMigration:          "KindMigration",
-	collect.KindStoredMetadata:     "KindStoredMetadata",
-	collect.KindDiskOwners:         "KindDiskOwners",
-	collect.KindPods:               "KindPods",
+var kindNames = map[facts.Kinds]string{
+	facts.KindVersion:            "KindVersion",
+	facts.KindConfig:             "KindConfig",
+	facts.KindVoters:             "KindVoters",
+	facts.KindDisks:              "KindDisks",
+	facts.KindDirectories:        "KindDirectories",
+	facts.KindReplicas:           "KindReplicas",
+	facts.KindMetadataLog:        "KindMetadataLog",
+	facts.KindLogComparison:      "KindLogComparison",
+	facts.KindLeaderComparison:   "KindLeaderComparison",
+	facts.KindStores:             "KindStores",
+	facts.KindNetwork:            "KindNetwork",
+	facts.KindPlugins:            "KindPlugins",
+	facts.KindIntent:             "KindIntent",
+	facts.KindLiveMetadata:       "KindLiveMetadata",
+	facts.KindLint:               "KindLint",
+	facts.KindQuorum:             "KindQuorum",
+	facts.KindLeader:             "KindLeader",
+	facts.KindAdvertised:         "KindAdvertised",
+	facts.KindAdvertisedHosts:    "KindAdvertisedHosts",
+	facts.KindContacts:           "KindContacts",
+	facts.KindReadiness:          "KindReadiness",
+	facts.KindRunningConfig:      "KindRunningConfig",
+	facts.KindRemoteConfigs:      "KindRemoteConfigs",
+	facts.KindBrokerProbes:       "KindBrokerProbes",
+	facts.KindServedCertificates: "KindServedCertificates",
+	facts.KindRecentChanges:      "KindRecentChanges",
+	facts.KindSecondLook:         "KindSecondLook",
+	facts.KindServerLogs:         "KindServerLogs",
+	facts.KindMigration:          "KindMigration",
+	facts.KindStoredMetadata:     "KindStoredMetadata",
+	facts.KindDiskOwners:         "KindDiskOwners",
+	facts.KindPods:               "KindPods",
 }
 
 func TestEveryCheckDeclaresFacts(t *testing.T) {
@@ -68,29 +68,29 @@ func TestEveryCheckDeclaresFacts(t *testing.T) {
 		}
 	}
 
-	var named collect.Kinds
+	var named facts.Kinds
 	for kind := range kindNames {
 		named |= kind
 	}
-	if named != collect.AllKinds {
-		t.Errorf("kindNames lacks the kinds %b; add them there and to scenario.Forgetter", collect.AllKinds&^named)
+	if named != facts.AllKinds {
+		t.Errorf("kindNames lacks the kinds %b; add them there and to scenario.Forgetter", facts.AllKinds&^named)
 	}
 }
 
 // TestChecksReadOnlyDeclaredFacts hides from each check the facts that it has not declared.
 // The check must report exactly what it reports with all facts.
 func TestChecksReadOnlyDeclaredFacts(t *testing.T) {
-	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.Suite) {
+	forEachRun(t, func(t *testing.T, cluster *facts.Cluster, checks check.Suite) {
 		forgetter := scenario.NewForgetter(cluster)
 		complete := check.NewPass(cluster)
-		runHiding := func(hidden func(*check.Check) collect.Kinds) observation {
+		runHiding := func(hidden func(*check.Check) facts.Kinds) observation {
 			return observe(cluster, checks, func(p *check.Pass, c *check.Check, run func()) {
-				p.UseFactsOf(check.NewPass(forgetter.Forget(hidden(c), collect.Reason{})))
+				p.UseFactsOf(check.NewPass(forgetter.Forget(hidden(c), facts.Reason{})))
 				defer p.UseFactsOf(complete)
 				run()
 			})
 		}
-		undeclared := func(c *check.Check) collect.Kinds { return collect.AllKinds &^ c.Reads() }
+		undeclared := func(c *check.Check) facts.Kinds { return facts.AllKinds &^ c.Reads() }
 
 		want := observe(cluster, checks, nil)
 		got := runHiding(undeclared)
@@ -102,7 +102,7 @@ func TestChecksReadOnlyDeclaredFacts(t *testing.T) {
 		}
 		var read []string
 		for kind, name := range kindNames {
-			hideKind := func(c *check.Check) collect.Kinds {
+			hideKind := func(c *check.Check) facts.Kinds {
 				if c != culprit {
 					return 0
 				}
@@ -125,9 +125,9 @@ func TestChecksReadOnlyDeclaredFacts(t *testing.T) {
 //   - If no active controller provides the metadata, a start is simulated from the disks. That
 //     is the normal case, and the absence of a controller is itself a finding.
 func TestUnknownFacts(t *testing.T) {
-	reason := collect.Reason{Cause: collect.NotAvailable, Message: "the test has hidden a fact"}
+	reason := facts.Reason{Cause: facts.NotAvailable, Message: "the test has hidden a fact"}
 
-	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.Suite) {
+	forEachRun(t, func(t *testing.T, cluster *facts.Cluster, checks check.Suite) {
 		forgetter := scenario.NewForgetter(cluster)
 		want := observe(cluster, checks, nil)
 
@@ -140,7 +140,7 @@ func TestUnknownFacts(t *testing.T) {
 			for _, c := range checks.All() {
 				isSame := slices.Equal(got.problems(c), want.problems(c))
 				hasUnknownItem := namesItem && c.Reads().Has(kind)
-				usesFallback := kind == collect.KindLiveMetadata && !slices.Contains(checks.Health, c)
+				usesFallback := kind == facts.KindLiveMetadata && !slices.Contains(checks.Health, c)
 				isListed := got.isListed(c, kind, want) || isListedInSummary(c, partial, got.report)
 				if !isSame && !isListed && !hasUnknownItem && !usesFallback {
 					t.Errorf("without %s, %s reports %q and is not listed as not checked; want %q",
@@ -160,26 +160,26 @@ func TestUnknownFacts(t *testing.T) {
 }
 
 // isListedInSummary reports whether c lacks a fact whose reason has one entry in the report
-// for all checks; see [collect.Reason.Subject].
-func isListedInSummary(c *check.Check, cluster *collect.Cluster, report *check.Report) bool {
+// for all checks; see [facts.Reason.Subject].
+func isListedInSummary(c *check.Check, cluster *facts.Cluster, report *check.Report) bool {
 	kinds := c.Needs | c.Wants
 	if c.Metadata == check.ObservedMetadata {
-		kinds |= collect.KindLeader
+		kinds |= facts.KindLeader
 	}
-	return slices.ContainsFunc(kinds.Each(), func(kind collect.Kinds) bool {
+	return slices.ContainsFunc(kinds.Each(), func(kind facts.Kinds) bool {
 		certainty, reason := cluster.Certainty(nil, kind)
 		isSummary := func(skipped finding.Skipped) bool { return skipped.What == reason.Subject }
-		return certainty == collect.Unknown && slices.ContainsFunc(report.NotChecked, isSummary)
+		return certainty == facts.Unknown && slices.ContainsFunc(report.NotChecked, isSummary)
 	})
 }
 
 // listKinds are the lists whose items several checks read.
-const listKinds = collect.KindStores | collect.KindBrokerProbes | collect.KindRemoteConfigs
+const listKinds = facts.KindStores | facts.KindBrokerProbes | facts.KindRemoteConfigs
 
 // withRelated adds to a kind the one of which it is a part, or that is a part of it.
-func withRelated(kind collect.Kinds) collect.Kinds {
-	for _, pair := range []collect.Kinds{
-		collect.KindConfig | collect.KindVoters, collect.KindQuorum | collect.KindLeader,
+func withRelated(kind facts.Kinds) facts.Kinds {
+	for _, pair := range []facts.Kinds{
+		facts.KindConfig | facts.KindVoters, facts.KindQuorum | facts.KindLeader,
 	} {
 		if pair.Has(kind) {
 			return pair
@@ -189,7 +189,7 @@ func withRelated(kind collect.Kinds) collect.Kinds {
 }
 
 // forEachRun calls test with the facts and the checks of each command in each scenario.
-func forEachRun(t *testing.T, test func(*testing.T, *collect.Cluster, check.Suite)) {
+func forEachRun(t *testing.T, test func(*testing.T, *facts.Cluster, check.Suite)) {
 	for _, s := range loadScenarios(t) {
 		for command, checks := range scenarioCommands {
 			hasSection := slices.ContainsFunc(s.archive.Files, func(section txtar.File) bool {
@@ -219,7 +219,7 @@ type observation struct {
 
 // observe runs checks. If around is not nil, it is called in place of each check's function.
 func observe(
-	cluster *collect.Cluster, checks check.Suite, around func(p *check.Pass, c *check.Check, run func()),
+	cluster *facts.Cluster, checks check.Suite, around func(p *check.Pass, c *check.Check, run func()),
 ) observation {
 	o := observation{
 		findings:  map[*check.Check][]finding.Finding{},
@@ -303,11 +303,11 @@ func (o observation) problems(c *check.Check) []string {
 // isListed reports whether a check, or an item that it examines, is listed as not checked for
 // lack of a kind of fact. Many checks share a subject, so the entry counts only if the framework
 // can have listed it for this check. complete is the observation with all facts.
-func (o observation) isListed(c *check.Check, kind collect.Kinds, complete observation) bool {
+func (o observation) isListed(c *check.Check, kind facts.Kinds, complete observation) bool {
 	namesCheck := func(skipped finding.Skipped) bool { return strings.Contains(skipped.What, c.Subject) }
 
 	// Without the voters, no election is predicted, and a node's own log replaces the leader's.
-	lacksLeader := withRelated(kind).Has(collect.KindVoters)
+	lacksLeader := withRelated(kind).Has(facts.KindVoters)
 	lacksMetadata := c.Metadata != check.NoMetadata && (lacksLeader || o.callCount(c) < complete.callCount(c))
 	requiresKind := (c.Needs|c.Wants)&withRelated(kind) != 0 || lacksMetadata
 	return o.skipCount[c] > 0 || requiresKind && slices.ContainsFunc(o.report.NotChecked, namesCheck)

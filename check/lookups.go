@@ -5,7 +5,7 @@ package check
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -14,7 +14,7 @@ import (
 
 // SecondLook returns the facts that were collected again after a pause. If there are none
 // yet, it returns nil and, for a running cluster, sets [Report.NeedsSecondLook].
-func (p *Pass) SecondLook() *collect.SecondLook {
+func (p *Pass) SecondLook() *facts.SecondLook {
 	if p.Cluster.SecondLook == nil && p.Cluster.LiveMetadata.Known() {
 		p.needsSecondLook = true
 	}
@@ -31,7 +31,7 @@ func (p *Pass) SettledMetadata(first *image.Image) *image.Image {
 }
 
 // observedMetadataFacts are the kinds of facts that [Pass.ObservedMetadata] reads.
-const observedMetadataFacts = collect.KindLiveMetadata | collect.KindLeader | collect.KindStoredMetadata
+const observedMetadataFacts = facts.KindLiveMetadata | facts.KindLeader | facts.KindStoredMetadata
 
 // ObservedMetadata returns the metadata of the running cluster, or of the log directories
 // that the user has passed, and where it comes from. Unlike

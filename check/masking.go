@@ -3,7 +3,7 @@ package check
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/redact"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -12,8 +12,8 @@ import (
 
 // maskResolvedValues replaces the values that the nodes get from config providers with their
 // references; see [config.Verdict.Confidential].
-func (r *Report) maskResolvedValues(cluster *collect.Cluster) {
-	var files []*collect.Config
+func (r *Report) maskResolvedValues(cluster *facts.Cluster) {
+	var files []*facts.Config
 	var confidential []map[string]string
 	for _, node := range cluster.Nodes {
 		if file := node.Config.Value; file != nil && len(file.Resolved) > 0 {
@@ -33,7 +33,7 @@ func (r *Report) maskResolvedValues(cluster *collect.Cluster) {
 
 		// The fix for any other finding has such a value only by coincidence. The user name
 		// "kafka" must not corrupt a command that has a path in /var/lib/kafka.
-		isAboutResolvedKey := slices.ContainsFunc(files, func(file *collect.Config) bool {
+		isAboutResolvedKey := slices.ContainsFunc(files, func(file *facts.Config) bool {
 			_, isResolved := file.Node.AsWritten(f.Key)
 			return isResolved && !config.IsAddressKey(f.Key)
 		})

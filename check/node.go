@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -21,19 +21,19 @@ import (
 // Checks must not use the Disk or ReadFile of the embedded settings.
 type Node struct {
 	*config.Node
-	Facts   *collect.Node
+	Facts   *facts.Node
 	Version release.Release
 	Now     time.Time // when the facts were collected
 
 	// Log is the node's metadata log. It is empty, not nil, if the log is unknown.
-	Log *collect.MetadataLog
+	Log *facts.MetadataLog
 
 	// Effective adds the dynamic configs in the newest known metadata to the embedded settings,
 	// which are those in the file.
 	Effective *config.Effective
 
 	// ReplacedStores are the stores that dynamic configs put into effect, by listener.
-	ReplacedStores map[string]collect.Fact[collect.Stores]
+	ReplacedStores map[string]facts.Fact[facts.Stores]
 
 	Outcome      Outcome
 	kafkaMessage string // the error that the node logs if it exits; may be empty
@@ -45,12 +45,12 @@ type Node struct {
 	// Offline maps the log directories that Kafka will treat as failed to the cause.
 	Offline map[string]finding.Finding
 
-	faulty collect.Kinds  // see MarkFaulty
+	faulty facts.Kinds    // see MarkFaulty
 	exits  map[string]int // the number of calls of [Pass.Exit], by rule
 
-	replicaIndex     *collect.ReplicaIndex // see indexOfReplicas
-	runningIndex     *collect.ReplicaIndex // see findRunningReplica
-	reportedReplicas map[string]bool       // see MarkReplicasReported
+	replicaIndex     *facts.ReplicaIndex // see indexOfReplicas
+	runningIndex     *facts.ReplicaIndex // see findRunningReplica
+	reportedReplicas map[string]bool     // see MarkReplicasReported
 }
 
 // Place returns the node's configuration file, and the position of the value of the first of keys
@@ -62,30 +62,30 @@ func (n *Node) Place(keys ...string) finding.Place {
 
 // StoredReplica is a replica together with its log directory.
 type StoredReplica struct {
-	collect.Replica
-	Dir *collect.Directory
+	facts.Replica
+	Dir *facts.Directory
 }
 
 // newNode returns a node that is assumed to start until a check predicts otherwise.
-func newNode(facts *collect.Node, version release.Release) *Node {
+func newNode(collected *facts.Node, version release.Release) *Node {
 	n := &Node{
-		Node:    facts.Settings(),
-		Facts:   facts,
+		Node:    collected.Settings(),
+		Facts:   collected,
 		Version: version,
-		Log:     facts.MetadataLog.Value,
+		Log:     collected.MetadataLog.Value,
 		Outcome: Starts,
 		Offline: map[string]finding.Finding{},
 		exits:   map[string]int{},
 	}
-	if !facts.MetadataLog.Known() {
+	if !collected.MetadataLog.Known() {
 		const noEpoch = -1
-		n.Log = &collect.MetadataLog{EndEpoch: noEpoch, State: &collect.Metadata{Image: image.New()}}
+		n.Log = &facts.MetadataLog{EndEpoch: noEpoch, State: &facts.Metadata{Image: image.New()}}
 	}
 	return n
 }
 
 // facts returns n.Facts, or nil if n is nil.
-func (n *Node) facts() *collect.Node {
+func (n *Node) facts() *facts.Node {
 	if n == nil {
 		return nil
 	}
@@ -100,12 +100,12 @@ func (n *Node) Exits() bool {
 // MarkFaulty records that the fault which makes the node exit distorts some kinds of facts.
 // For example, the replicas on another node's disk do not match the metadata. The checks that
 // need such facts would only report consequences, so they no longer apply to the node.
-func (n *Node) MarkFaulty(kinds collect.Kinds) {
+func (n *Node) MarkFaulty(kinds facts.Kinds) {
 	n.faulty |= kinds
 }
 
 // IsFaulty reports whether [Node.MarkFaulty] was called with any of the given kinds.
-func (n *Node) IsFaulty(kinds collect.Kinds) bool {
+func (n *Node) IsFaulty(kinds facts.Kinds) bool {
 	return n.faulty&kinds != 0
 }
 
@@ -122,16 +122,16 @@ func (n *Node) HasMetadataRecords() bool {
 
 // MetadataDirectory returns the facts about metadata.log.dir. They are all unknown if the
 // directory was not examined.
-func (n *Node) MetadataDirectory() *collect.Directory {
+func (n *Node) MetadataDirectory() *facts.Directory {
 	if dir := n.Facts.Directory(n.MetadataLogDir); dir != nil {
 		return dir
 	}
-	return &collect.Directory{Path: n.MetadataLogDir}
+	return &facts.Directory{Path: n.MetadataLogDir}
 }
 
 // DataDirectories returns the directories in log.dirs.
-func (n *Node) DataDirectories() []*collect.Directory {
-	var dirs []*collect.Directory
+func (n *Node) DataDirectories() []*facts.Directory {
+	var dirs []*facts.Directory
 	for _, dir := range n.Facts.Directories {
 		if slices.Contains(n.LogDirs, dir.Path) {
 			dirs = append(dirs, dir)
@@ -145,14 +145,14 @@ func (n *Node) WasShutDownUncleanly() bool {
 	if n.Facts.BrokerResponds {
 		return false // every broker deletes its clean shutdown marker when it starts
 	}
-	return slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
+	return slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
 		return dir.UsedByBroker && !dir.CleanShutdown
 	})
 }
 
 // LoadedDirectories returns the directories from which a broker will load replicas.
-func (n *Node) LoadedDirectories() []*collect.Directory {
-	return slices.DeleteFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
+func (n *Node) LoadedDirectories() []*facts.Directory {
+	return slices.DeleteFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
 		return !dir.Contents.Known() || n.IsOffline(dir.Path)
 	})
 }
@@ -164,7 +164,7 @@ func (n *Node) IsOffline(path string) bool {
 }
 
 // DirectoryWithID returns the node's directory that has the given ID, or nil.
-func (n *Node) DirectoryWithID(id clusterid.ID) *collect.Directory {
+func (n *Node) DirectoryWithID(id clusterid.ID) *facts.Directory {
 	for _, dir := range n.Facts.Directories {
 		if own := dir.Meta.Value.DirectoryID; own != nil && *own == id {
 			return dir
@@ -182,16 +182,16 @@ func (n *Node) FindReplica(name string) (StoredReplica, bool) {
 }
 
 // indexOfReplicas returns the index of the replicas in all of the node's log directories.
-func (n *Node) indexOfReplicas() *collect.ReplicaIndex {
+func (n *Node) indexOfReplicas() *facts.ReplicaIndex {
 	if n.replicaIndex == nil {
-		n.replicaIndex = collect.NewReplicaIndex(n.Facts.Directories)
+		n.replicaIndex = facts.NewReplicaIndex(n.Facts.Directories)
 	}
 	return n.replicaIndex
 }
 
 // MayHaveDuplicateReplicas is false if no partition has two directories on the node.
 func (n *Node) MayHaveDuplicateReplicas() bool {
-	hasNonstandardName := func(dir *collect.Directory) bool {
+	hasNonstandardName := func(dir *facts.Directory) bool {
 		return dir.Contents.Known() && dir.Contents.Value.Summary().HasNonstandardName
 	}
 	return len(n.indexOfReplicas().Duplicates()) > 0 || slices.ContainsFunc(n.Facts.Directories, hasNonstandardName)
@@ -300,7 +300,7 @@ func PartitionName(topic *image.Topic, partition *image.Partition) string {
 
 // replacedStores returns the keystores and truststores that dynamic configs make a broker
 // use instead of those in its configuration file, by listener.
-func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]collect.Fact[collect.Stores] {
+func replacedStores(cluster *facts.Cluster, broker *facts.Node) map[string]facts.Fact[facts.Stores] {
 	if len(broker.DynamicStores) == 0 {
 		return nil
 	}
@@ -314,7 +314,7 @@ func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]c
 		return broker.DynamicStores
 	}
 
-	replaced := map[string]collect.Fact[collect.Stores]{}
+	replaced := map[string]facts.Fact[facts.Stores]{}
 	for key := range broker.ConfigAtStartup(metadata).Applied {
 		listener := config.TLSListenerOf(key)
 		if stores, ok := broker.DynamicStores[listener]; ok {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -28,7 +28,7 @@ func (s scope) String() string {
 }
 
 // SkipUnknown is like [Pass.Skip], for an item that depends on an unknown fact.
-func (p *Pass) SkipUnknown(what string, reason collect.Reason) { p.SkipItem(reason.Skipped(what)) }
+func (p *Pass) SkipUnknown(what string, reason facts.Reason) { p.SkipItem(reason.Skipped(what)) }
 
 // SkipItem is the general form of [Pass.Skip].
 func (p *Pass) SkipItem(skipped finding.Skipped) {
@@ -45,14 +45,14 @@ func (c *Check) claim(skipped finding.Skipped) finding.Skipped {
 // recordSkip lists a check in [Report.NotChecked], unless the command deliberately did not
 // collect the check's facts. If a problem on this machine stopped a check for hazards, the
 // check is also listed in [Report.FailedGuards].
-func (p *Pass) recordSkip(s scope, reason collect.Reason) {
-	if reason.Cause == collect.NotCollected {
+func (p *Pass) recordSkip(s scope, reason facts.Reason) {
+	if reason.Cause == facts.NotCollected {
 		return
 	}
 	p.listScope(s, reason)
 
 	switch reason.Cause {
-	case collect.InternalError, collect.LocalError, collect.PermissionDenied:
+	case facts.InternalError, facts.LocalError, facts.PermissionDenied:
 		if s.check.FindsHazards && !p.reportsOnly {
 			p.failedGuards = append(p.failedGuards, FailedGuard{Subject: s.String(), Reason: reason})
 		}
@@ -60,7 +60,7 @@ func (p *Pass) recordSkip(s scope, reason collect.Reason) {
 }
 
 // listScope adds a check to [Report.NotChecked], unless one with the same subject is listed.
-func (p *Pass) listScope(s scope, reason collect.Reason) {
+func (p *Pass) listScope(s scope, reason facts.Reason) {
 	// With a subject, one entry stands for all checks with this reason.
 	skipped := s.check.claim(reason.Skipped(cmp.Or(reason.Subject, s.String())))
 
@@ -84,16 +84,16 @@ func (p *Pass) listMissingWants(s scope) {
 
 // findUnknown returns the reason for the first of the given kinds of facts that was requested
 // but could not be determined. A nil node stands for the whole cluster.
-func (p *Pass) findUnknown(nodes []*Node, kinds collect.Kinds) (reason collect.Reason, found bool) {
+func (p *Pass) findUnknown(nodes []*Node, kinds facts.Kinds) (reason facts.Reason, found bool) {
 	for _, kind := range kinds.Each() {
 		for _, n := range nodes {
 			certainty, reason := p.Cluster.Certainty(n.facts(), kind)
-			if certainty == collect.Unknown && reason.Cause != collect.NotCollected {
+			if certainty == facts.Unknown && reason.Cause != facts.NotCollected {
 				return reason, true
 			}
 		}
 	}
-	return collect.Reason{}, false
+	return facts.Reason{}, false
 }
 
 // maxSeparateSkips is the number of checks with the same reason that are listed one by one.

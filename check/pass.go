@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -16,7 +16,7 @@ import (
 // Pass is the state of one call of [Run]. A check reads the facts from it, and reports
 // its results through the methods in this file.
 type Pass struct {
-	Cluster *collect.Cluster
+	Cluster *facts.Cluster
 	Version release.Release
 
 	// Each of these lists includes the previous one.
@@ -54,7 +54,7 @@ type Pass struct {
 	currentCheck *Check
 
 	// remote is the evidence for MayHaveRemoteData, which sets it.
-	remote *collect.RemoteStorage
+	remote *facts.RemoteStorage
 
 	// cache holds the results of [Cached], by their type.
 	cache map[reflect.Type]any
@@ -92,7 +92,7 @@ const (
 )
 
 // NewPass returns the state before the first check, in which every node is expected to start.
-func NewPass(cluster *collect.Cluster) *Pass {
+func NewPass(cluster *facts.Cluster) *Pass {
 	p := &Pass{
 		Cluster:      cluster,
 		currentCheck: &Check{},
@@ -102,28 +102,28 @@ func NewPass(cluster *collect.Cluster) *Pass {
 
 		skippedScopes: map[int]scope{},
 	}
-	for _, facts := range cluster.Nodes {
-		n := newNode(facts, p.Version)
+	for _, collected := range cluster.Nodes {
+		n := newNode(collected, p.Version)
 		n.Now = cluster.Time
-		n.Effective = facts.ConfigInEffect(cluster.NewestMetadata())
-		n.ReplacedStores = replacedStores(cluster, facts)
+		n.Effective = collected.ConfigInEffect(cluster.NewestMetadata())
+		n.ReplacedStores = replacedStores(cluster, collected)
 		p.AllNodes = append(p.AllNodes, n)
 		p.GivenNodes = append(p.GivenNodes, n)
-		if facts.Ready {
+		if collected.Ready {
 			continue
 		}
 
 		// A running node takes no part in the simulated election, although its disks are
 		// checked for its next start.
-		if facts.Running {
+		if collected.Running {
 			p.IsPartial = true
 			continue
 		}
 		p.Nodes = append(p.Nodes, n)
 
 		// An election cannot be predicted without the log of every voter, and its view of the quorum.
-		certainty, _ := cluster.Certainty(facts, collect.KindMetadataLog|collect.KindVoters)
-		if n.IsController() && certainty == collect.Unknown {
+		certainty, _ := cluster.Certainty(collected, facts.KindMetadataLog|facts.KindVoters)
+		if n.IsController() && certainty == facts.Unknown {
 			p.IsPartial = true
 		}
 	}
@@ -289,7 +289,7 @@ func (p *Pass) SkipWithFix(what, because string, fix finding.Fix) {
 // VersionFlag returns the arguments that pass the Kafka version to a printed command. There are none
 // if the version is a guess, because that command would treat it as a fact.
 func (p *Pass) VersionFlag() []string {
-	if p.Cluster.Version.Certainty != collect.Observed && !p.Cluster.Intent.HasVersion {
+	if p.Cluster.Version.Certainty != facts.Observed && !p.Cluster.Intent.HasVersion {
 		return nil
 	}
 	return []string{"--kafka-version", p.Version.String()}

@@ -5,7 +5,7 @@ package check
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -13,7 +13,7 @@ import (
 // mayQueryControllers reports whether a query could give the current check better metadata.
 func (p *Pass) mayQueryControllers() bool {
 	live := p.Cluster.LiveMetadata
-	wasQueried := live.Known() || live.Reason.Cause != collect.NotCollected
+	wasQueried := live.Known() || live.Reason.Cause != facts.NotCollected
 	return !wasQueried && p.MetadataSource != FromElectedLeader && !p.reportsOnly
 }
 
@@ -36,7 +36,7 @@ func (p *Pass) lacksMetadata(s scope) bool {
 // has just reported the given findings and hazards.
 func (p *Pass) dependsOnLeader(s scope, findings []finding.Finding, hazards []Hazard) bool {
 	c := s.check
-	if !c.Reads().Has(collect.KindLiveMetadata) {
+	if !c.Reads().Has(facts.KindLiveMetadata) {
 		return false
 	}
 

@@ -1,14 +1,11 @@
 package check
 
-// This file connects the checks to collect.RemoteStorage. Advice that is harmless for an
-// ordinary partition must not be given for one that may have records in remote storage.
-
 import (
 	"cmp"
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -23,11 +20,11 @@ func (p *Pass) BestMetadata() *image.Image {
 // that is unknown. It must not be called before the election.
 func (p *Pass) MayHaveRemoteData(topicID clusterid.ID, partition int32) bool {
 	if p.remote == nil {
-		var dirs []*collect.Directory
+		var dirs []*facts.Directory
 		for _, n := range p.AllNodes {
 			dirs = append(dirs, n.Facts.Directories...)
 		}
-		p.remote = collect.NewRemoteStorage(p.BestMetadata(), dirs)
+		p.remote = facts.NewRemoteStorage(p.BestMetadata(), dirs)
 	}
 	hasData := p.remote.HasData(topicID, partition)
 	return hasData.Value || !hasData.Known()
@@ -44,14 +41,14 @@ func (p *Pass) AdviceBasis(metadata *image.Image, isLive bool) disks.Cluster {
 		EndOf:          p.replicaEnd,
 		MayHaveRemoteData: func(topic *image.Topic, partition int32) bool {
 			// metadata can be newer than the metadata that MayHaveRemoteData reads.
-			return collect.HasRemoteStorageEnabled(metadata, topic.Name) || p.MayHaveRemoteData(topic.ID, partition)
+			return facts.HasRemoteStorageEnabled(metadata, topic.Name) || p.MayHaveRemoteData(topic.ID, partition)
 		},
 	}
 }
 
 // DependsOnRemoteData reports whether a replica has ever held records, and its partition may
 // have some in remote storage. Such a replica can consist of one empty segment.
-func (p *Pass) DependsOnRemoteData(r *collect.Replica) bool {
+func (p *Pass) DependsOnRemoteData(r *facts.Replica) bool {
 	if r.EndOffset == 0 {
 		return false
 	}
@@ -80,6 +77,6 @@ func (p *Pass) WithRemoteData(names []string) []string {
 
 // TieredCheckpoint returns what a replica's own log-start-offset-checkpoint shows. The boolean
 // is false unless the file lists the replica as a tiered one.
-func (r StoredReplica) TieredCheckpoint() (collect.TieredReplica, bool) {
+func (r StoredReplica) TieredCheckpoint() (facts.TieredReplica, bool) {
 	return r.Dir.Contents.Value.Tiering.Find(&r.Replica)
 }

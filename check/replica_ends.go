@@ -2,7 +2,7 @@ package check
 
 import (
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -35,7 +35,7 @@ func (p *Pass) replicaEnd(broker int32, topic *image.Topic, partition *image.Par
 // them. The result is reliable only for a partition without a leader, whose log cannot change.
 func (n *Node) findRunningReplica(name string) (StoredReplica, bool) {
 	if n.runningIndex == nil {
-		n.runningIndex = collect.NewReplicaIndex(n.Facts.RunningDirectories)
+		n.runningIndex = facts.NewReplicaIndex(n.Facts.RunningDirectories)
 	}
 	var found StoredReplica
 	found.Dir = n.runningIndex.Find(name, &found.Replica)

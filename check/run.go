@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -15,7 +15,7 @@ import (
 //
 // The fixes may still contradict each other. Each policy ends with [finding.ApplyProhibitions],
 // because a policy can rewrite a fix or lift a prohibition.
-func Run(cluster *collect.Cluster, suite Suite) *Report {
+func Run(cluster *facts.Cluster, suite Suite) *Report {
 	p := NewPass(cluster)
 	for _, phase := range suite.Start {
 		p.runPhase(phase)
@@ -77,7 +77,7 @@ func (p *Pass) runCheck(c *Check) {
 	// A check that compares the settings of nodes must not mistake a layout for a configuration.
 	nodes := p.nodesInScope()
 	unconfigured := sliceutil.Reject(nodes, func(n *Node) bool { return n.Facts.HasConfigFile() })
-	if c.Needs.Has(collect.KindConfig) && len(unconfigured) > 0 {
+	if c.Needs.Has(facts.KindConfig) && len(unconfigured) > 0 {
 		defer p.hideNodes(unconfigured)()
 	}
 
@@ -97,11 +97,11 @@ func (p *Pass) runClusterCheck(c *Check) {
 	inputs := p.nodeInputs(c, nil)
 
 	var hidden []*Node
-	if inputs.certainty != collect.Unknown {
+	if inputs.certainty != facts.Unknown {
 		for _, n := range p.nodesInScope() {
 			certainty, reason := p.Cluster.Certainty(n.Facts, c.Needs)
 			switch {
-			case certainty == collect.Unknown:
+			case certainty == facts.Unknown:
 				hidden = append(hidden, n)
 				p.recordSkip(scope{check: c, node: n}, reason)
 			case !n.Facts.Ready:
@@ -138,12 +138,12 @@ func (p *Pass) hideNodes(hidden []*Node) (restore func()) {
 
 // inputState describes the least certain of the inputs that a check needs.
 type inputState struct {
-	certainty collect.Certainty
-	reason    collect.Reason // why the input is unknown or only assumed
+	certainty facts.Certainty
+	reason    facts.Reason // why the input is unknown or only assumed
 }
 
 // lower replaces s if the given certainty is lower than that of s.
-func (s *inputState) lower(certainty collect.Certainty, reason collect.Reason) {
+func (s *inputState) lower(certainty facts.Certainty, reason facts.Reason) {
 	if certainty < s.certainty {
 		*s = inputState{certainty: certainty, reason: reason}
 	}
@@ -164,13 +164,13 @@ func (p *Pass) runWithInputs(s scope, inputs inputState, run func()) {
 	if p.mayQueryControllers() && p.lacksMetadata(s) {
 		p.needsControllers = true
 	}
-	if inputs.certainty == collect.Unknown {
+	if inputs.certainty == facts.Unknown {
 		p.recordSkip(s, inputs.reason)
 		return
 	}
 
 	p.Assumption = "" // discard the assumption of the previous check
-	if inputs.certainty == collect.Assumed {
+	if inputs.certainty == facts.Assumed {
 		p.Assume(cmp.Or(inputs.reason.Message, "facts that were not observed are true"))
 	}
 	p.listMissingWants(s)
@@ -190,7 +190,7 @@ func (p *Pass) runWithInputs(s scope, inputs inputState, run func()) {
 func (p *Pass) runProtected(s scope, run func()) {
 	defer func() {
 		if problem := recover(); problem != nil {
-			p.recordSkip(s, collect.PanicReason(problem))
+			p.recordSkip(s, facts.PanicReason(problem))
 		}
 	}()
 
@@ -201,24 +201,24 @@ func (p *Pass) runProtected(s scope, run func()) {
 
 // metadataCertainty returns the certainty of the cluster metadata for a check. n is nil
 // for a check of the whole cluster.
-func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.Reason) {
+func (p *Pass) metadataCertainty(c *Check, n *Node) (facts.Certainty, facts.Reason) {
 	need := c.Metadata
 	if need == NoMetadata {
-		return collect.Observed, collect.Reason{}
+		return facts.Observed, facts.Reason{}
 	}
 
 	if need == ObservedMetadata {
 		metadata, _ := p.ObservedMetadata()
 		if metadata == nil {
-			return collect.Unknown, p.whyMetadataIsUnobserved()
+			return facts.Unknown, p.whyMetadataIsUnobserved()
 		}
 		if reason, isInvalid := invalidatedBy(metadata.Extensions, c); isInvalid {
-			return collect.Unknown, reason
+			return facts.Unknown, reason
 		}
 		if p.Cluster.BrokerView != nil {
 			return p.Cluster.LiveMetadata.Certainty, p.Cluster.LiveMetadata.Reason
 		}
-		return collect.Observed, collect.Reason{}
+		return facts.Observed, facts.Reason{}
 	}
 
 	if p.Metadata == nil {
@@ -227,53 +227,53 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.
 			if failure := p.Cluster.LiveMetadata.Reason.Message; failure != "" {
 				message += " (" + failure + ")"
 			}
-			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
+			return facts.Unknown, facts.Reason{Cause: facts.NotAvailable, Message: message}
 		}
-		if !p.isSimulating() && p.Cluster.LiveMetadata.Reason.Cause != collect.NotCollected {
-			return collect.Unknown, p.whyMetadataIsUnobserved()
+		if !p.isSimulating() && p.Cluster.LiveMetadata.Reason.Cause != facts.NotCollected {
+			return facts.Unknown, p.whyMetadataIsUnobserved()
 		}
-		if reason, found := p.findUnknown(p.Nodes, collect.KindMetadataLog); found {
-			return collect.Unknown, collect.Reason{
-				Cause:    collect.NotAvailable,
+		if reason, found := p.findUnknown(p.Nodes, facts.KindMetadataLog); found {
+			return facts.Unknown, facts.Reason{
+				Cause:    facts.NotAvailable,
 				Subject:  reason.Subject,
 				Message:  reason.String(),
 				HintFlag: reason.HintFlag,
 			}
 		}
 		// There is nothing to compare, or a finding already explains why there is no leader.
-		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
+		return facts.Unknown, facts.Reason{Cause: facts.NotCollected}
 	}
 
 	if reason, isInvalid := invalidatedBy(p.Metadata.Extensions, c); isInvalid {
-		return collect.Unknown, reason
+		return facts.Unknown, reason
 	}
 	if need == CurrentMetadata && p.MetadataSource == FromOwnCopy {
-		return collect.Assumed, collect.Reason{Message: OwnCopyIsCurrent}
+		return facts.Assumed, facts.Reason{Message: OwnCopyIsCurrent}
 	}
-	return collect.Observed, collect.Reason{}
+	return facts.Observed, facts.Reason{}
 }
 
 // invalidatedBy reports whether a check cannot rely on metadata that has the extensions, and why.
-func invalidatedBy(extensions metalog.Extensions, c *Check) (reason collect.Reason, isInvalid bool) {
+func invalidatedBy(extensions metalog.Extensions, c *Check) (reason facts.Reason, isInvalid bool) {
 	switch {
 	case extensions.Has(metalog.UnknownVersion):
 		reason.Subject = "everything that depends on the cluster metadata"
-	case extensions.Has(metalog.UnknownType) && c.Needs.Has(collect.KindReplicas):
+	case extensions.Has(metalog.UnknownType) && c.Needs.Has(facts.KindReplicas):
 		reason.Subject = "whether the replicas match the cluster metadata"
 	default:
-		return collect.Reason{}, false
+		return facts.Reason{}, false
 	}
-	reason.Cause = collect.NotAvailable
+	reason.Cause = facts.NotAvailable
 	reason.Message = "the metadata log has " + extensions.Records().String()
 	return reason, true
 }
 
 // whyMetadataIsUnobserved returns why [Pass.ObservedMetadata] has no result.
-func (p *Pass) whyMetadataIsUnobserved() collect.Reason {
-	if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != collect.NotCollected {
+func (p *Pass) whyMetadataIsUnobserved() facts.Reason {
+	if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != facts.NotCollected {
 		return reason
 	}
-	if _, reason := p.Cluster.Certainty(nil, collect.KindLeader); reason.Cause != collect.NotCollected {
+	if _, reason := p.Cluster.Certainty(nil, facts.KindLeader); reason.Cause != facts.NotCollected {
 		return reason
 	}
 	return p.Cluster.LiveMetadata.Reason
@@ -330,11 +330,11 @@ func (p *Pass) buildReport() *Report {
 // disks could not be read, or if its configuration is unknown.
 func (p *Pass) finalOutcome(n *Node) Outcome {
 	certainty, reason := p.Cluster.Certainty(n.Facts, DiskFacts)
-	failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
+	failedToCollect := certainty == facts.Unknown && reason.Cause != facts.NotCollected
 	switch {
 	case n.Outcome != Starts:
 		return n.Outcome
-	case failedToCollect && reason.Cause != collect.NotProvided:
+	case failedToCollect && reason.Cause != facts.NotProvided:
 		return OutcomeUnknown
 	case !n.Facts.Config.Known():
 		return NoFaultOnDisk

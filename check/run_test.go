@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 )
@@ -27,42 +27,42 @@ func TestFrameworkHandlesUncertainty(t *testing.T) {
 
 	tests := []struct {
 		name      string
-		certainty collect.Certainty
-		cause     collect.Cause
+		certainty facts.Certainty
+		cause     facts.Cause
 		run       func(*check.Pass, *check.Node)
 		want      result
 	}{
 		{
 			name:      "observed",
-			certainty: collect.Observed,
+			certainty: facts.Observed,
 			run:       harm,
 			want:      result{errors: 1, hazards: 1, outcome: check.Exits},
 		},
-		{name: "assumed", certainty: collect.Assumed, run: harm, want: result{warnings: 1, outcome: check.Starts}},
+		{name: "assumed", certainty: facts.Assumed, run: harm, want: result{warnings: 1, outcome: check.Starts}},
 		{
 			name:      "unknown",
-			certainty: collect.Unknown,
-			cause:     collect.NotAvailable,
+			certainty: facts.Unknown,
+			cause:     facts.NotAvailable,
 			run:       harm,
 			want:      result{skipped: 1, outcome: check.Starts},
 		},
 		{
 			name:      "read error",
-			certainty: collect.Unknown,
-			cause:     collect.LocalError,
+			certainty: facts.Unknown,
+			cause:     facts.LocalError,
 			run:       harm,
 			want:      result{skipped: 1, failedGuards: 1, outcome: check.Starts},
 		},
 		{
 			name:      "not collected",
-			certainty: collect.Unknown,
-			cause:     collect.NotCollected,
+			certainty: facts.Unknown,
+			cause:     facts.NotCollected,
 			run:       harm,
 			want:      result{outcome: check.Starts},
 		},
 		{
 			name:      "panic",
-			certainty: collect.Observed,
+			certainty: facts.Observed,
 			run:       func(*check.Pass, *check.Node) { panic("bug") },
 			want:      result{skipped: 1, failedGuards: 1, outcome: check.Starts},
 		},
@@ -77,7 +77,7 @@ func TestFrameworkHandlesUncertainty(t *testing.T) {
 			// A later check must run in every case, without inheriting the assumption.
 			laterCheckRan := false
 			checks := check.List{
-				{Needs: collect.KindVersion, FindsHazards: true, EachNode: test.run},
+				{Needs: facts.KindVersion, FindsHazards: true, EachNode: test.run},
 				{Cluster: func(p *check.Pass) { laterCheckRan = p.Assumption == "" }},
 			}
 			report := check.Run(cluster, check.Suite{Start: []check.Phase{{Checks: checks}}})
@@ -112,20 +112,20 @@ func TestSkippedItemsRecordRules(t *testing.T) {
 	tests := []struct {
 		name    string
 		count   int // the number of checks
-		needs   collect.Kinds
+		needs   facts.Kinds
 		subject string // of the reason
 		run     func(*check.Pass)
 	}{
-		{name: "unknown fact", count: 1, needs: collect.KindLint, run: skipItem},
-		{name: "combined by reason", count: 5, needs: collect.KindLint, run: skipItem},
-		{name: "combined by subject", count: 2, needs: collect.KindLint, subject: "everything", run: skipItem},
+		{name: "unknown fact", count: 1, needs: facts.KindLint, run: skipItem},
+		{name: "combined by reason", count: 5, needs: facts.KindLint, run: skipItem},
+		{name: "combined by subject", count: 2, needs: facts.KindLint, subject: "everything", run: skipItem},
 		{name: "duplicate items", count: 2, run: skipItem},
 		{name: "panic", count: 1, run: func(*check.Pass) { panic("bug") }},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			cluster := &collect.Cluster{}
-			cluster.Lint.Reason = collect.Reason{Cause: collect.NotAvailable, Subject: test.subject}
+			cluster := &facts.Cluster{}
+			cluster.Lint.Reason = facts.Reason{Cause: facts.NotAvailable, Subject: test.subject}
 			var checks check.List
 			for _, rule := range finding.Rules()[:test.count] {
 				checks = append(checks, &check.Check{
@@ -160,13 +160,13 @@ func FuzzRunOnJSON(f *testing.F) {
 
 	metadata := scenario.Files{"facts.yaml": "liveMetadata: {}"}.Cluster(f).LiveMetadata
 	f.Fuzz(func(t *testing.T, data []byte) {
-		var decoded collect.Cluster
+		var decoded facts.Cluster
 		if json.Unmarshal(data, &decoded) != nil {
 			return
 		}
-		cluster := collect.Cluster{Time: decoded.Time, Version: decoded.Version, LiveMetadata: metadata}
+		cluster := facts.Cluster{Time: decoded.Time, Version: decoded.Version, LiveMetadata: metadata}
 		for _, node := range decoded.Nodes {
-			cluster.Nodes = append(cluster.Nodes, &collect.Node{
+			cluster.Nodes = append(cluster.Nodes, &facts.Node{
 				Config:                  node.Config,
 				Layout:                  node.Layout,
 				Directories:             node.Directories,

@@ -16,7 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
@@ -39,7 +39,7 @@ var scenarioCommands = map[string]func() check.Suite{
 }
 
 // facts returns the cluster that a command sees in the scenario.
-func (s *scenarioFile) facts(t testing.TB, command string) *collect.Cluster {
+func (s *scenarioFile) facts(t testing.TB, command string) *facts.Cluster {
 	t.Helper()
 
 	cluster := s.files.Cluster(t)
@@ -130,7 +130,7 @@ func TestScenarios(t *testing.T) {
 // always proves its conditions.
 func TestEveryCheckHasAScenario(t *testing.T) {
 	hasReported := map[*check.Check]bool{}
-	run := func(cluster *collect.Cluster, checks check.Suite) *check.Report {
+	run := func(cluster *facts.Cluster, checks check.Suite) *check.Report {
 		o := observe(cluster, checks, nil)
 		for c := range o.findings {
 			hasReported[c] = true
@@ -167,7 +167,7 @@ func functionName(c *check.Check) string {
 
 // run returns the result of a command line such as "ensure --strict".
 func (s *scenarioFile) run(
-	t *testing.T, commandLine string, run func(*collect.Cluster, check.Suite) *check.Report,
+	t *testing.T, commandLine string, run func(*facts.Cluster, check.Suite) *check.Report,
 ) string {
 	words := strings.Fields(commandLine)
 	command := words[0]
@@ -178,7 +178,7 @@ func (s *scenarioFile) run(
 	cluster := s.facts(t, command)
 	if command == "doctor" {
 		// The scenario shows the findings before doctor groups and rewrites them.
-		fixes.CheckReport(t, health.Diagnose([]*collect.Cluster{s.facts(t, command)}).Findings)
+		fixes.CheckReport(t, health.Diagnose([]*facts.Cluster{s.facts(t, command)}).Findings)
 	}
 	if command != "ensure" {
 		return describeReport(t, run(cluster, checks()))
@@ -186,11 +186,11 @@ func (s *scenarioFile) run(
 
 	// ensure queries the controllers only if a check needs them.
 	live := cluster.LiveMetadata
-	cluster.LiveMetadata = collect.Fact[*collect.Metadata]{}
+	cluster.LiveMetadata = facts.Fact[*facts.Metadata]{}
 	report := run(cluster, checks())
 	query := ""
 	if report.NeedsControllers {
-		if !live.Known() && live.Reason.Cause == collect.NotCollected {
+		if !live.Known() && live.Reason.Cause == facts.NotCollected {
 			t.Fatalf("%s: ensure queries the controllers, so facts.yaml must have liveMetadata", s.path)
 		}
 		query = "queried the controllers\n"

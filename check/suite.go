@@ -3,7 +3,7 @@ package check
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -36,8 +36,8 @@ type Phase struct {
 // Step prepares the state on which later checks depend, such as the result of the election. It
 // reports nothing. A panic in Run counts as a [FailedGuard].
 type Step struct {
-	Subject string        // see [Check.Subject]
-	Reads   collect.Kinds // see [Check.Optional]
+	Subject string      // see [Check.Subject]
+	Reads   facts.Kinds // see [Check.Optional]
 	Run     func(*Pass)
 }
 
@@ -51,8 +51,8 @@ func (s Suite) All() List {
 }
 
 // Needs returns the kinds of facts that the steps and the checks read.
-func (s Suite) Needs() collect.Kinds {
-	var kinds collect.Kinds
+func (s Suite) Needs() facts.Kinds {
+	var kinds facts.Kinds
 	for _, phase := range s.Start {
 		if phase.Step != nil {
 			kinds |= phase.Step.Reads
@@ -74,6 +74,6 @@ func (s Suite) Filter(keep func(*Check) bool) Suite {
 }
 
 // Without returns a suite without the checks that need one of the given kinds of facts.
-func (s Suite) Without(kinds collect.Kinds) Suite {
+func (s Suite) Without(kinds facts.Kinds) Suite {
 	return s.Filter(func(c *Check) bool { return c.Needs&kinds == 0 })
 }

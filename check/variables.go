@@ -3,7 +3,7 @@ package check
 import (
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -11,7 +11,7 @@ import (
 // NameVariables adapts the findings about each node that is configured through the environment.
 // The checks write their advice in terms of keys and a file, which such a node does not have.
 // It adds evidence, so call it after the findings have been compared with each other.
-func NameVariables(findings []finding.Finding, nodes []*collect.Node) {
+func NameVariables(findings []finding.Finding, nodes []*facts.Node) {
 	for _, node := range nodes {
 		settings := node.Settings()
 		if !settings.FromVariables {

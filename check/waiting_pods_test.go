@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -44,10 +44,10 @@ func TestWaitingPodIsRemovedFirst(t *testing.T) {
 	}
 	for name, test := range tests {
 		set := &podstatus.StatefulSet{Name: "kafka", FirstOrdinal: 1, Replicas: 3, DeletesClaims: test.deletesClaims}
-		var pods []*collect.Pod
+		var pods []*facts.Pod
 		for id := int32(1); id <= 3; id++ {
 			podName := set.PodName(int(id))
-			pod := &collect.Pod{Status: podstatus.Status{
+			pod := &facts.Pod{Status: podstatus.Status{
 				Name: podName, Address: "k8s://prod/pod/" + podName, NodeID: new(id),
 				Workload: "k8s://prod/kafka", StatefulSet: set, Kubectl: finding.NewCommand("kubectl"),
 			}}

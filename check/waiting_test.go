@@ -6,14 +6,14 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-func doctorFacts(t *testing.T, name string) *collect.Cluster {
+func doctorFacts(t *testing.T, name string) *facts.Cluster {
 	t.Helper()
 	for _, s := range loadScenarios(t) {
 		if strings.HasSuffix(s.path, name+".txtar") {
@@ -24,18 +24,18 @@ func doctorFacts(t *testing.T, name string) *collect.Cluster {
 	return nil
 }
 
-func makeWaiting(n *collect.Node) {
-	n.Readiness = collect.Observe(collect.Readiness{
+func makeWaiting(n *facts.Node) {
+	n.Readiness = facts.Observe(facts.Readiness{
 		Listening: true, ControllerResponds: true,
 		UnreadyRoles: []quorum.Check{{Role: "broker", State: quorum.NotReady}},
 	})
 }
 
 func TestWaitingNodeIsStoppedFirst(t *testing.T) {
-	signs := map[string]func(*collect.Node){
+	signs := map[string]func(*facts.Node){
 		"listener": makeWaiting,
-		"lock":     func(n *collect.Node) { n.IsLocked = true },
-		"remote":   func(n *collect.Node) { n.Running, n.RunningDirectories = true, n.Directories },
+		"lock":     func(n *facts.Node) { n.IsLocked = true },
+		"remote":   func(n *facts.Node) { n.Running, n.RunningDirectories = true, n.Directories },
 	}
 	for name, mustStop := range map[string][]bool{
 		"crash-followers-lag":   {false, false, false},
@@ -46,13 +46,13 @@ func TestWaitingNodeIsStoppedFirst(t *testing.T) {
 			for i, want := range mustStop {
 				cluster := doctorFacts(t, name)
 				for _, n := range cluster.Nodes {
-					n.Readiness = collect.Fact[collect.Readiness]{}
+					n.Readiness = facts.Fact[facts.Readiness]{}
 				}
 				apply(cluster.Nodes[i])
 				cluster.Partial = !cluster.HasAllControllers()
 
 				kills := false
-				for _, f := range health.Diagnose([]*collect.Cluster{cluster}).Findings {
+				for _, f := range health.Diagnose([]*facts.Cluster{cluster}).Findings {
 					kills = kills || f.HasCommand(fmt.Sprintf("fuser -k -KILL /data/%d/.lock", i+1))
 					needsStop := f.Prohibits(finding.Start(int32(i+1))) || strings.Contains(f.Fix.Text, "Start ")
 					if want && needsStop && f.Steps()[0].Action.Verb != finding.VerbStop {
@@ -87,7 +87,7 @@ func TestOnlyWaitingBrokerIsKilled(t *testing.T) {
 		n.Readiness.Value.UnreadyRoles[0].IsSilent = test.isSilent
 
 		kills := false
-		for _, f := range health.Diagnose([]*collect.Cluster{cluster}).Findings {
+		for _, f := range health.Diagnose([]*facts.Cluster{cluster}).Findings {
 			kills = kills || f.HasCommand("fuser -k -KILL /data/1/.lock")
 		}
 		if kills != test.wantKill {
@@ -99,26 +99,26 @@ func TestOnlyWaitingBrokerIsKilled(t *testing.T) {
 // TestStoppedNodeIsNotAlsoUnreachable adds the view of a local broker, which still lists a killed node.
 func TestStoppedNodeIsNotAlsoUnreachable(t *testing.T) {
 	files := doctorFacts(t, "doctor-majority-stopped")
-	query := &collect.QuorumQuery{
+	query := &facts.QuorumQuery{
 		Address: "kafka://kafka1:9092", IsViaLocalBroker: true, Status: files.Quorums[0].Status,
 	}
 	files.Quorums = append(files.Quorums, query)
 
-	view := &collect.Cluster{LiveMetadata: doctorFacts(t, "doctor-healthy").LiveMetadata}
-	view.BrokerView = &collect.BrokerView{Server: "kafka1:9092"}
-	view.Quorums = []*collect.QuorumQuery{query}
+	view := &facts.Cluster{LiveMetadata: doctorFacts(t, "doctor-healthy").LiveMetadata}
+	view.BrokerView = &facts.BrokerView{Server: "kafka1:9092"}
+	view.Quorums = []*facts.QuorumQuery{query}
 	view.LiveMetadata.Value.Brokers[2].Fenced = true
-	view.Contacts = []*collect.Contact{
+	view.Contacts = []*facts.Contact{
 		{NodeID: 1, Address: "kafka1:9092"},
-		{NodeID: 3, Address: "kafka3:9092", Failure: &collect.Reason{Cause: collect.NoAnswer, Message: "refused"}},
+		{NodeID: 3, Address: "kafka3:9092", Failure: &facts.Reason{Cause: facts.NoAnswer, Message: "refused"}},
 	}
-	for _, f := range health.Diagnose([]*collect.Cluster{files, view}).Findings {
+	for _, f := range health.Diagnose([]*facts.Cluster{files, view}).Findings {
 		if f.Rule == "advertised-address-unreachable" || f.Rule == "broker-down" {
 			t.Errorf("a stopped node is reported again: %s", f.Message)
 		}
 	}
 
-	for _, f := range health.Diagnose([]*collect.Cluster{view}).Findings {
+	for _, f := range health.Diagnose([]*facts.Cluster{view}).Findings {
 		if strings.Contains(f.Fix.Text, "kafka://CONTROLLER") {
 			t.Errorf("the fix of %s needs a quorum leader: %s", f.Rule, f.Fix)
 		}
@@ -130,10 +130,10 @@ func TestReplicaIsSetAsideUnderUnusedName(t *testing.T) {
 	for _, n := range cluster.Nodes {
 		n.MetadataLog.Value.State.Image.Features[image.MetadataVersionFeature] = release.LevelStray
 	}
-	cluster.Nodes[0].Directories[0].Contents.Value.Inactive = []collect.InactiveReplica{
+	cluster.Nodes[0].Directories[0].Contents.Value.Inactive = []facts.InactiveReplica{
 		{Directory: "orders-0.shorter-stray", Partition: "orders-0", Suffix: "stray"},
 	}
-	fix := health.Diagnose([]*collect.Cluster{cluster}).Findings[0].Fix
+	fix := health.Diagnose([]*facts.Cluster{cluster}).Findings[0].Fix
 	if !fix.HasCommand("mv -T /data/1/orders-0 /data/1/orders-0.shorter2-stray") {
 		t.Errorf("the fix is %q, want a new name", fix)
 	}

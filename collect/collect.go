@@ -6,8 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -20,30 +22,30 @@ import (
 
 // Needs describes which facts to collect, and what the caller knows about the nodes.
 type Needs struct {
-	Kinds   Kinds
-	Version Fact[release.Release]
+	Kinds   facts.Kinds
+	Version facts.Fact[release.Release]
 	// IsVersionTarget is true if the nodes will run exactly Version, even if their registrations
 	// show that they have run a version that is newer than kraftctl.
 	IsVersionTarget bool
-	Now             func() time.Time // if it is nil, [Cluster.Time] is zero
+	Now             func() time.Time // if it is nil, [facts.Cluster.Time] is zero
 
-	// Opener reaches running clusters. If it is nil, no server is queried. With [RunningKinds],
+	// Opener reaches running clusters. If it is nil, no server is queried. With [facts.RunningKinds],
 	// every node and address is queried, in one session. Otherwise, only the controllers that
 	// are not among the nodes are.
 	Opener *source.Opener
 
 	// Overrides apply to every configuration, after those of its process.
 	Overrides []config.Property
-	// ConfigAssumption makes [Node.Config] an assumed fact, unless it is empty.
+	// ConfigAssumption makes [facts.Node.Config] an assumed fact, unless it is empty.
 	ConfigAssumption string
-	UsesJAASFile     Fact[bool]
+	UsesJAASFile     facts.Fact[bool]
 	// ClassPaths lists the entries of Kafka's class path in Java's notation, by the name of the
 	// configuration file.
-	ClassPaths   map[string]Fact[[]string]
+	ClassPaths   map[string]facts.Fact[[]string]
 	LintSettings *validate.Settings // may be nil
 
-	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
-	LiveMetadata Fact[*Metadata]
+	// LiveMetadata is copied to [facts.Cluster.LiveMetadata], if the caller has already fetched it.
+	LiveMetadata facts.Fact[*facts.Metadata]
 
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
 	// checks or loads at startup is read, unless that turns out to be corrupt.
@@ -56,14 +58,14 @@ type Needs struct {
 	// LeaderLogs are the logs of running clusters to survey; see [Result.LeaderLogs].
 	LeaderLogs []*metalog.Log
 
-	// KeepRunningReplicas keeps [Directory.Contents] for a running node without a configuration
+	// KeepRunningReplicas keeps [facts.Directory.Contents] for a running node without a configuration
 	// file, although the replicas were changing while they were read.
 	KeepRunningReplicas bool
 
 	// SkipUnchangedReplicas avoids reading the replicas of a stopped broker that have not
-	// changed since a clean shutdown, and that other brokers can replace. Such a [Replica] has
+	// changed since a clean shutdown, and that other brokers can replace. Such a [facts.Replica] has
 	// only the topic ID and the end offset that the broker recorded, and can be compared only
-	// with the broker's own metadata; see [Node.ReadSkippedReplicas].
+	// with the broker's own metadata; see [ondisk.ReadSkippedReplicas].
 	SkipUnchangedReplicas bool
 }
 
@@ -78,10 +80,10 @@ func (n *Needs) now() time.Time {
 type Result struct {
 	// Clusters has an entry for each cluster. The first one has the first configured node. The
 	// last one has no nodes, and holds the facts that belong to no particular cluster.
-	Clusters []*Cluster
+	Clusters []*facts.Cluster
 
 	// LeaderLogs describes how [Needs.Version] would load each of [Needs.LeaderLogs].
-	LeaderLogs []Fact[*survey.Result]
+	LeaderLogs []facts.Fact[*survey.Result]
 
 	collector *collector
 }
@@ -91,11 +93,11 @@ type Result struct {
 // are not ready yet.
 //
 // Every node yields the same facts about its disks, whether it was passed as a configuration
-// file, as log directories, in an archive, or on another machine. Only [Node.Config], and the
+// file, as log directories, in an archive, or on another machine. Only [facts.Node.Config], and the
 // facts that are found through it, depend on the form.
 func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	c := newCollector(set, needs)
-	if needs.Kinds.Has(RunningKinds) {
+	if needs.Kinds.Has(facts.RunningKinds) {
 		c.startSession()
 	}
 
@@ -122,8 +124,8 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 // that decide the verdict. All settings would take about 30 kB for each broker.
 func State(ctx context.Context, set *source.Set, needs Needs, brokerKeys ...string) *Result {
 	c := newCollector(set, needs)
-	c.isStateOnly = true
-	c.brokerKeys = brokerKeys
+	c.IsStateOnly = true
+	c.BrokerKeys = brokerKeys
 	c.startSession()
 
 	c.addConfiguredNodes()
@@ -131,8 +133,8 @@ func State(ctx context.Context, set *source.Set, needs Needs, brokerKeys ...stri
 
 	start := needs.now()
 	for _, cluster := range c.clusters {
-		cluster.facts = c.queryState(cluster)
-		cluster.facts.Version = needs.Version
+		cluster.Facts = c.QueryState(cluster)
+		cluster.Facts.Version = needs.Version
 	}
 	c.examineTime = needs.now().Sub(start)
 	return c.finish(ctx, disks)
@@ -140,33 +142,33 @@ func State(ctx context.Context, set *source.Set, needs Needs, brokerKeys ...stri
 
 // findClusters divides the nodes and addresses into c.clusters, and fetches the metadata of those that are
 // running. It returns the nodes that have no configuration file. lint may be nil.
-func (c *collector) findClusters(ctx context.Context, lint *validate.Report) []*nodeDisks {
+func (c *collector) findClusters(ctx context.Context, lint *validate.Report) []*ondisk.Disks {
 	c.clusters = c.groupNodes(lint)
 	if c.queriesQuorum() {
-		c.clusters = c.contactClusters(ctx, c.clusters, c.set.Clusters)
+		c.clusters = c.ContactClusters(ctx, c.clusters, c.set.Clusters)
 	}
 
 	// The disks are grouped only now, because a running cluster has to report its ID first.
 	disks := c.findDisks()
-	c.unattributed.DiskOwners = diskOwners(disks)
-	c.clusters = addDisks(c.clusters, sliceutil.Reject(disks, (*nodeDisks).isEmptyVolume))
+	c.unattributed.DiskOwners = ondisk.DiskOwners(disks)
+	c.clusters = addDisks(c.clusters, sliceutil.Reject(disks, (*ondisk.Disks).IsEmptyVolume))
 	if c.queriesQuorum() {
 		c.contactHosts(ctx)
 	}
-	c.clusters = c.addBrokerViews(c.clusters)
-	discountSilentAddresses(c.clusters, len(c.set.Nodes) > 0)
+	c.clusters = c.AddBrokerViews(c.clusters)
+	online.DiscountSilentAddresses(c.clusters, len(c.set.Nodes) > 0)
 	return disks
 }
 
 // finish adds the facts that involve several clusters, and returns the result.
-func (c *collector) finish(ctx context.Context, disks []*nodeDisks) *Result {
-	c.compareAddresses(ctx, c.clusters)
+func (c *collector) finish(ctx context.Context, disks []*ondisk.Disks) *Result {
+	c.CompareAddresses(ctx, c.clusters)
 	c.addPods(disks)
 	c.addNodePods()
 
 	result := &Result{LeaderLogs: surveyLeaderLogs(&c.needs), collector: c}
 	for _, cluster := range c.clusters {
-		result.Clusters = append(result.Clusters, cluster.facts)
+		result.Clusters = append(result.Clusters, cluster.Facts)
 	}
 	result.Clusters = append(result.Clusters, c.unattributed)
 	return result
@@ -174,15 +176,15 @@ func (c *collector) finish(ctx context.Context, disks []*nodeDisks) *Result {
 
 // collector holds the state of one call to [Collect] or [State].
 type collector struct {
-	querier
+	online.Querier
 
 	set    *source.Set
 	needs  Needs
-	access Access
+	access facts.Access
 
-	nodes        []*configuredNode
-	clusters     []*clusterInputs
-	unattributed *Cluster // receives the facts that belong to no particular cluster
+	nodes        []*online.Node
+	clusters     []*online.Cluster
+	unattributed *facts.Cluster // receives the facts that belong to no particular cluster
 
 	// examineTime is how long the queries took after the cluster metadata was fetched.
 	examineTime time.Duration
@@ -193,75 +195,38 @@ func newCollector(set *source.Set, needs Needs) *collector {
 		set:          set,
 		needs:        needs,
 		access:       accessOf(set, needs.Opener),
-		unattributed: &Cluster{Time: needs.now(), Version: needs.Version, Partial: true},
+		unattributed: &facts.Cluster{Time: needs.now(), Version: needs.Version, Partial: true},
 	}
-	c.querier = querier{opener: needs.Opener, now: needs.now, needsAllConfigs: needs.Kinds.Has(KindRemoteConfigs)}
+	c.Querier = online.Querier{
+		Opener:          needs.Opener,
+		Now:             needs.now,
+		NeedsAllConfigs: needs.Kinds.Has(facts.KindRemoteConfigs),
+	}
 	if needs.Opener != nil {
-		c.connector = needs.Opener
+		c.Connector = needs.Opener
 	}
 	for _, input := range set.Unusable {
-		c.unattributed.addUnusable(input.Name, unusableReason(input))
+		c.unattributed.AddUnusable(input.Name, unusableReason(input))
 	}
 	return c
 }
 
 // startSession makes all queries share one connection to each server.
 func (c *collector) startSession() {
-	if c.opener != nil {
-		c.opener = c.opener.WithSession()
-		c.connector = c.opener
+	if c.Opener != nil {
+		c.Opener = c.Opener.WithSession()
+		c.Connector = c.Opener
 	}
 }
 
 // queriesNodes reports whether the present state of the nodes and clusters is needed.
 func (c *collector) queriesNodes() bool {
-	return c.connector != nil && c.needs.Kinds.Has(RunningKinds)
+	return c.Connector != nil && c.needs.Kinds.Has(facts.RunningKinds)
 }
 
 // queriesQuorum reports whether the active controller of each cluster must be found.
 func (c *collector) queriesQuorum() bool {
-	return c.queriesNodes() || (c.connector != nil && c.isStateOnly)
-}
-
-// clusterInputs holds the nodes of a cluster and the means to query it, which are not part of
-// its facts.
-type clusterInputs struct {
-	name     string
-	nodes    []*configuredNode // the nodes whose configuration files are on this machine
-	disks    []*nodeDisks      // the other nodes
-	routes   []*route          // the ways to reach the controllers
-	metadata Fact[*Metadata]   // from the active controller; set by querier.contact
-
-	// These fields are set if metadata comes from a broker instead; see querier.addBrokerViews.
-	view      *BrokerView
-	viewRoute *route
-
-	// These fields are set by collector.readFiles.
-	facts *Cluster
-	logs  map[*Node]*metalog.Log // the metadata logs that could be opened
-}
-
-// configuredNode holds the means to query a node, and the facts that were collected so far.
-type configuredNode struct {
-	NodeSurvey
-	config         *Config
-	imageClusterID string            // see [Node.ImageClusterID]
-	log            *source.ServerLog // nil if the server log was not found
-	member         quorum.Member
-	listeners      []quorum.Listener
-	ready          bool
-
-	// brokerResponds is true if the broker listener has answered, even if the node is not ready.
-	brokerResponds bool
-	// brokerLacksLeader is true if no quorum leader has answered through that listener.
-	brokerLacksLeader bool
-
-	// isPassedAsDirectory is true if the user also passed one of the node's log directories.
-	isPassedAsDirectory bool
-}
-
-func (n *configuredNode) settings() *config.Node {
-	return n.config.Node
+	return c.queriesNodes() || (c.Connector != nil && c.IsStateOnly)
 }
 
 // optionsOf returns the options with which Kafka interprets a configuration file.
@@ -275,13 +240,13 @@ func (c *collector) optionsOf(file *source.ConfigFile) config.Options {
 
 // addConfiguredNodes sets c.nodes. It returns the server logs that belong to none of the nodes.
 func (c *collector) addConfiguredNodes() []*source.ServerLog {
-	isLinted := c.needs.Kinds.Has(KindLint)
+	isLinted := c.needs.Kinds.Has(facts.KindLint)
 	for _, file := range c.set.Configs() {
 		options := c.optionsOf(file)
 		if isLinted {
-			options.Disk = newMetaCache(options.Disk)
+			options.Disk = ondisk.NewMetaCache(options.Disk)
 		}
-		parsed := ParseConfig(file.Text, options)
+		parsed := facts.ParseConfig(file.Text, options)
 
 		// A file that Kafka rejects is still useful if it says where the directories are.
 		// Otherwise, the linter's findings are all that can be said about it.
@@ -291,19 +256,19 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 			continue
 		}
 
-		node := &configuredNode{config: parsed, imageClusterID: file.ImageClusterID}
+		node := &online.Node{Config: parsed, ImageClusterID: file.ImageClusterID}
 		node.HasProcess = file.Process != nil
-		if c.needs.Kinds.Has(KindReplicas) {
+		if c.needs.Kinds.Has(facts.KindReplicas) {
 			node.IsLocked, _ = source.IsInUse(fsx.OS{}, settings.Directories()...) // only evidence counts
 		}
 		if c.queriesNodes() {
-			node.log = findServerLog(file, settings.NodeID)
+			node.Log = findServerLog(file, settings.NodeID)
 		}
 
 		// The identity on disk is needed only to match the node with servers and with other disks.
 		// Without a meta.properties, the member is identified by its node ID alone.
 		if c.queriesQuorum() || len(c.set.Nodes) > 1 {
-			node.member, _ = quorum.MemberOf(settings, "")
+			node.Member, _ = quorum.MemberOf(settings, "")
 		}
 		c.nodes = append(c.nodes, node)
 	}
@@ -311,7 +276,7 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 	logs := source.JoinRotatedLogs(c.set.ServerLogs)
 	if len(c.nodes) == 1 && len(logs) == 1 {
 		// A single log is taken to be that of the single node, whatever ID it contains.
-		c.nodes[0].log = logs[0]
+		c.nodes[0].Log = logs[0]
 		return nil
 	}
 	return logs
@@ -335,137 +300,109 @@ func (c *collector) examineClusters(logs []*source.ServerLog) {
 	defer group.Wait()
 
 	if c.queriesNodes() {
-		forEachQuery(c.clusters, c.examine)
+		online.ForEachQuery(c.clusters, c.examine)
 		c.examineTime = c.needs.now().Sub(start)
 		return
 	}
 	for _, cluster := range c.clusters {
 		c.readFiles(cluster)
-		if c.connector != nil {
-			cluster.facts.queryOtherControllers(c.connector, cluster.logs)
+		if c.Connector != nil {
+			online.QueryOtherControllers(cluster.Facts, c.Connector, cluster.Logs)
 		}
 	}
 }
 
 // readFiles sets cluster.facts to the facts from the files of its nodes, together with the
-// results of [querier.contact]. The configured nodes come first, in the order of cluster.nodes.
-func (c *collector) readFiles(cluster *clusterInputs) {
-	facts := &Cluster{Time: c.needs.now(), Version: c.versionOf(cluster), LiveMetadata: c.needs.LiveMetadata}
-	facts.Name = cluster.name
-	facts.Access = c.access
-	facts.BrokerView = cluster.view
-	if cluster.metadata.Known() {
-		facts.LiveMetadata = cluster.metadata
+// results of [online.Querier.contact]. The configured nodes come first, in the order of cluster.nodes.
+func (c *collector) readFiles(cluster *online.Cluster) {
+	collected := &facts.Cluster{Time: c.needs.now(), Version: c.versionOf(cluster), LiveMetadata: c.needs.LiveMetadata}
+	collected.Name = cluster.Name
+	collected.Access = c.access
+	collected.BrokerView = cluster.View
+	if cluster.Metadata.Known() {
+		collected.LiveMetadata = cluster.Metadata
 	}
-	cluster.facts = facts
+	cluster.Facts = collected
 
 	needs := c.needs.readOptions()
 	if c.queriesNodes() {
-		needs.changes = new(changeFinder)
+		needs.Changes = new(ondisk.ChangeFinder)
 	}
 
-	cluster.logs = map[*Node]*metalog.Log{}
-	add := func(node *Node, log *metalog.Log) {
-		node.forgetReplicasOfOtherDistribution()
-		facts.Nodes = append(facts.Nodes, node)
+	cluster.Logs = map[*facts.Node]*metalog.Log{}
+	add := func(node *facts.Node, log *metalog.Log) {
+		node.ForgetReplicasOfOtherDistribution()
+		collected.Nodes = append(collected.Nodes, node)
 		if log != nil {
-			cluster.logs[node] = log
+			cluster.Logs[node] = log
 		}
 	}
-	for _, node := range cluster.nodes {
+	for _, node := range cluster.Nodes {
 		nodeNeeds := needs
-		if !cluster.needsLogOf(node) {
-			nodeNeeds.Kinds &^= KindMetadataLog
+		if !cluster.NeedsLogOf(node) {
+			nodeNeeds.Kinds &^= facts.KindMetadataLog
 		}
 		add(c.readNode(node, nodeNeeds))
 	}
-	for _, disks := range cluster.disks {
-		add(disks.read(facts.Version.Value, needs))
+	for _, disks := range cluster.Disks {
+		add(disks.Read(collected.Version.Value, needs))
 	}
-	facts.inferRoles(c.needs.Overrides)
+	collected.InferRoles(c.needs.Overrides)
 
 	// Dynamic configs can change a node's key stores and listeners, so these facts are
 	// collected after all metadata logs have been read.
-	state := facts.NewestMetadata()
-	for _, node := range facts.Nodes[:len(cluster.nodes)] {
-		if c.needs.Kinds.Has(KindStores) {
-			node.DynamicStores = openDynamicStores(node, state)
+	state := collected.NewestMetadata()
+	for _, node := range collected.Nodes[:len(cluster.Nodes)] {
+		if c.needs.Kinds.Has(facts.KindStores) {
+			node.DynamicStores = ondisk.OpenDynamicStores(node, state)
 		}
-		if c.needs.Kinds.Has(KindNetwork) {
-			node.Network = probeNetwork(node.Settings(), node.ConfigInEffect(state).Listeners())
+		if c.needs.Kinds.Has(facts.KindNetwork) {
+			node.Network = online.ProbeNetwork(node.Settings(), node.ConfigInEffect(state).Listeners())
 		}
 	}
-	if c.needs.Kinds.Has(KindLogComparison) {
-		facts.compareMetadataLogs(cluster.logs)
+	if c.needs.Kinds.Has(facts.KindLogComparison) {
+		ondisk.CompareMetadataLogs(collected, cluster.Logs)
 	}
-	facts.readLeaderSnapshot(cluster.logs)
+	online.ReadLeaderSnapshot(collected, cluster.Logs)
 
 	// Without a configuration file, the other controllers cannot even be asked.
-	if len(cluster.nodes) == 0 {
-		facts.Partial = !facts.HasAllControllers()
+	if len(cluster.Nodes) == 0 {
+		collected.Partial = !collected.HasAllControllers()
 	}
-}
-
-// needsLogOf reports whether a node's metadata log is worth replaying. A ready node has just shown
-// that it can load its log, but not that it has loaded the same history as other nodes. Without a
-// leader, only the log shows the voters of a dynamic quorum. An observer may be a replaced voter,
-// and after a recovery, any node may be the old machine of a replaced one.
-func (c *clusterInputs) needsLogOf(node *configuredNode) bool {
-	isRecovered := c.metadata.Known() && timeline.IsRecoveryBetween(0, c.metadata.Value.Provenance.Epoch)
-	return !node.ready || node.isPassedAsDirectory || len(c.nodes)+len(c.disks) > 1 || isRecovered ||
-		c.leaderRoute() == nil || node.IsObserver || node.hasSuspectSnapshot(c.metadata)
 }
 
 // versionOf returns the Kafka version of a cluster. If the version on this machine is only a
 // guess, the version that was recorded in a collection takes precedence.
-func (c *collector) versionOf(cluster *clusterInputs) Fact[release.Release] {
+func (c *collector) versionOf(cluster *online.Cluster) facts.Fact[release.Release] {
 	version := c.needs.Version
-	if len(cluster.nodes) > 0 {
+	if len(cluster.Nodes) > 0 {
 		return version // their files have been parsed for this version
 	}
-	for _, disks := range cluster.disks {
-		if disks.collection != nil && disks.collection.Version.Known() && version.Certainty != Observed {
-			version = disks.collection.Version
+	for _, disks := range cluster.Disks {
+		if disks.Collection != nil && disks.Collection.Version.Known() && version.Certainty != facts.Observed {
+			version = disks.Collection.Version
 		}
 	}
 	return version
 }
 
 // readNode returns the facts from a node's files, and its metadata log. The log is nil if it was not opened.
-func (c *collector) readNode(n *configuredNode, options readOptions) (*Node, *metalog.Log) {
-	node := &Node{Config: Observe(n.config), UsesJAASFile: c.needs.UsesJAASFile, Ready: n.ready}
-	node.ImageClusterID = n.imageClusterID
+func (c *collector) readNode(n *online.Node, options ondisk.Options) (*facts.Node, *metalog.Log) {
+	node := &facts.Node{Config: facts.Observe(n.Config), UsesJAASFile: c.needs.UsesJAASFile, Ready: n.Ready}
+	node.ImageClusterID = n.ImageClusterID
 	node.IsLocked = n.IsLocked
-	node.BrokerResponds = n.brokerResponds
+	node.BrokerResponds = n.BrokerResponds
 	if c.needs.ConfigAssumption != "" {
-		node.Config = Assume(n.config, c.needs.ConfigAssumption)
+		node.Config = facts.Assume(n.Config, c.needs.ConfigAssumption)
 	}
-	return node, readConfigured(node, options)
+	return node, ondisk.ReadConfigured(node, options)
 }
 
-// readOptions selects what is read from the disks of a node. [Needs] describes the fields.
-type readOptions struct {
-	Kinds           Kinds
-	IsVersionTarget bool
-	now             func() time.Time
-
-	Overrides      []config.Property
-	ClassPaths     map[string]Fact[[]string]
-	ConfigOfCopies *source.ConfigFile
-
-	VerifyAllSegments     bool
-	KeepRunningReplicas   bool
-	SkipUnchangedReplicas bool
-
-	// changes is nil unless the recent changes of the cluster are needed.
-	changes *changeFinder
-}
-
-func (n *Needs) readOptions() readOptions {
-	return readOptions{
+func (n *Needs) readOptions() ondisk.Options {
+	return ondisk.Options{
 		Kinds:                 n.Kinds,
 		IsVersionTarget:       n.IsVersionTarget,
-		now:                   n.now,
+		Now:                   n.now,
 		Overrides:             n.Overrides,
 		ClassPaths:            n.ClassPaths,
 		ConfigOfCopies:        n.ConfigOfCopies,
@@ -475,116 +412,14 @@ func (n *Needs) readOptions() readOptions {
 	}
 }
 
-// readConfigured adds the facts from the files that a node's configuration names, which are read with the
-// permissions of the node's user. It returns the node's metadata log, or nil if the log was not opened.
-func readConfigured(node *Node, opts readOptions) *metalog.Log {
-	var log *metalog.Log
-	if opts.SkipUnchangedReplicas {
-		log = collectSkippingUnchanged(node, opts)
-	} else {
-		// The metadata log is read last, so that the metadata of a running node is not
-		// older than its replicas.
-		node.Directories = collectDirectories(node, opts.Kinds, withoutSkipping)
-		log = collectMetadataLog(node, opts)
-
-		// The log of a ready node may not be open. An error leaves the strays unexplained.
-		if len(strayTopicIDs(node.Directories)) > 0 {
-			ownLog, _ := openMetadataLog(node)
-			node.UnrecordedTopics = findUnrecordedTopics(ownLog, node.Directories)
-		}
-	}
-
-	if opts.Kinds.Has(KindStores) {
-		node.Stores = openStores(node.Config)
-	}
-	if opts.Kinds.Has(KindPlugins) {
-		node.Plugins = findPlugins(node.Settings(), opts.ClassPaths[node.Settings().File])
-	}
-	return log
-}
-
-// collectSkippingUnchanged sets node.MetadataLog and node.Directories as described for
-// [Needs.SkipUnchangedReplicas]. It returns the metadata log, or nil if the log was
-// not opened.
-func collectSkippingUnchanged(node *Node, opts readOptions) *metalog.Log {
-	// The first call of loadMetadata sets log and node.MetadataLog. Concurrent calls wait for it.
-	var log *metalog.Log
-	loadMetadata := sync.OnceValue(func() *brokerMetadata {
-		log = collectMetadataLog(node, opts)
-		return metadataForSkipping(node, opts.now())
-	})
-
-	// Replaying the metadata keeps a processor busy, while reading the log directories mostly
-	// waits for the disks. Only a directory that was shut down cleanly waits for the metadata.
-	//
-	// loadMetadata reads node.Directories, so that field is set only after both reads end.
-	var dirs []*Directory
-	readTogether(
-		func() { loadMetadata() },
-		func() { dirs = collectDirectories(node, opts.Kinds, loadMetadata) },
-	)
-	node.Directories = dirs
-	if log == nil || !node.MetadataLog.Known() {
-		return log
-	}
-
-	// Some facts depend on the directories, which are known only now.
-	loaded := node.MetadataLog.Value
-	node.MetadataLog = gather(func() (*MetadataLog, error) {
-		err := loaded.addHistoryOfDirectories(log, node)
-		return loaded, err
-	})
-	return log
-}
-
-// collectDirectories reads a node's log directories, and returns them in the order of their
-// paths. Unchanged replicas are inferred from the result of loadMetadata instead of being read.
-func collectDirectories(node *Node, kinds Kinds, loadMetadata metadataLoader) []*Directory {
-	if !kinds.Has(KindDirectories) {
-		return nil
-	}
-
-	settings := node.Settings()
-	paths := slices.Sorted(slices.Values(settings.Directories()))
-	dirs := make([]*Directory, len(paths))
-	readInPool(len(paths), maxDirectoryReaders, func(i int) {
-		readReplicas := kinds.Has(KindReplicas) && holdsReplicas(settings, paths[i])
-		dirs[i] = readDirectory(settings.Disk, paths[i], readReplicas, loadMetadata)
-	})
-	return dirs
-}
-
-// collectMetadataLog sets node.MetadataLog. It returns the log, or nil if the log was
-// not opened.
-func collectMetadataLog(node *Node, opts readOptions) *metalog.Log {
-	if !opts.Kinds.Has(KindMetadataLog) {
-		return nil
-	}
-
-	var log *metalog.Log
-	node.MetadataLog = gather(func() (*MetadataLog, error) {
-		opened, err := openMetadataLog(node)
-		if err != nil {
-			return nil, err
-		}
-		log = opened
-		return readMetadataLog(node, log, &opts)
-	})
-	return log
-}
-
 // unusableReason returns why the facts about an unusable input are unknown.
-func unusableReason(input source.Unusable) Reason {
+func unusableReason(input source.Unusable) facts.Reason {
 	switch input.Problem {
 	case source.Unavailable:
-		return ReasonOf(NotAvailable, input.Err)
+		return facts.ReasonOf(facts.NotAvailable, input.Err)
 	case source.CannotConnect:
-		return queryErrorReason(input.Err)
+		return online.QueryErrorReason(input.Err)
 	default:
-		return fileErrorReason(input.Err)
+		return facts.FileErrorReason(input.Err)
 	}
-}
-
-func (c *Cluster) addUnusable(name string, reason Reason) {
-	c.UnusableInputs = append(c.UnusableInputs, UnusableInput{Name: name, Reason: reason})
 }

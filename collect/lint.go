@@ -3,6 +3,8 @@ package collect
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -17,10 +19,10 @@ import (
 //
 // The linter runs during collection because it reads the files that a configuration refers
 // to, and because it groups the nodes into clusters.
-func (c *collector) runLinter(dynamicByFile map[string][]config.Property) Fact[*validate.Report] {
+func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.Fact[*validate.Report] {
 	input := c.linterInput()
-	if !c.needs.Kinds.Has(KindLint) || len(input.Sources) == 0 {
-		return Fact[*validate.Report]{}
+	if !c.needs.Kinds.Has(facts.KindLint) || len(input.Sources) == 0 {
+		return facts.Fact[*validate.Report]{}
 	}
 
 	optionsByPath := map[string]config.Options{}
@@ -37,7 +39,7 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) Fact[*
 		return config.Options{Overrides: c.needs.Overrides}
 	}
 
-	return gather(func() (*validate.Report, error) {
+	return facts.Gather(func() (*validate.Report, error) {
 		version := c.needs.Version.Value
 		onDisk := validate.ReadMetasOnDisk(linterDisk{nodes: c.nodes}, input, version, optionsFor)
 		report := validate.Check(input.Sources, validate.Options{
@@ -69,7 +71,7 @@ func (c *collector) linterInput() *validate.Found {
 
 // dynamicOverrides returns the dynamic configs that change a node's configuration, by the
 // path of its file.
-func dynamicOverrides(clusters []*Cluster) map[string][]config.Property {
+func dynamicOverrides(clusters []*facts.Cluster) map[string][]config.Property {
 	byPath := map[string][]config.Property{}
 	for _, cluster := range clusters {
 		state := cluster.NewestMetadata()
@@ -85,7 +87,7 @@ func dynamicOverrides(clusters []*Cluster) map[string][]config.Property {
 // linterDisk gives the linter the meta.properties files that were read for the nodes.
 type linterDisk struct {
 	fsx.OS
-	nodes []*configuredNode
+	nodes []*online.Node
 }
 
 // ReadConfig reads a node's meta.properties through the node's own disk, which caches the
@@ -93,7 +95,7 @@ type linterDisk struct {
 func (d linterDisk) ReadConfig(name string) ([]byte, fsx.Authority, error) {
 	isMetaFileOf := func(dir string) bool { return metaprops.FileIn(dir) == name }
 	for _, node := range d.nodes {
-		settings := node.settings()
+		settings := node.Settings()
 		if slices.ContainsFunc(settings.Directories(), isMetaFileOf) {
 			data, err := settings.Disk.ReadFile(name)
 			return data, fsx.Authority{}, err
@@ -104,21 +106,21 @@ func (d linterDisk) ReadConfig(name string) ([]byte, fsx.Authority, error) {
 
 // distributeLint gives each finding to the cluster of the node that it concerns, and
 // everything else to unattributed.
-func distributeLint(lint Fact[*validate.Report], clusters []*Cluster, unattributed *Cluster) {
+func distributeLint(lint facts.Fact[*validate.Report], clusters []*facts.Cluster, unattributed *facts.Cluster) {
 	if !lint.Known() {
-		unattributed.Lint = NotKnown[Lint](lint.Reason)
+		unattributed.Lint = facts.NotKnown[facts.Lint](lint.Reason)
 		return
 	}
 
 	// lintOf returns the result to which a path belongs, and marks that result as observed.
-	lintOf := func(path string) *Lint {
-		owner, found := sliceutil.Find(clusters, func(cluster *Cluster) bool {
-			return slices.ContainsFunc(cluster.Nodes, func(node *Node) bool { return node.Owns(path) })
+	lintOf := func(path string) *facts.Lint {
+		owner, found := sliceutil.Find(clusters, func(cluster *facts.Cluster) bool {
+			return slices.ContainsFunc(cluster.Nodes, func(node *facts.Node) bool { return node.Owns(path) })
 		})
 		if !found {
 			owner = unattributed
 		}
-		owner.Lint.Certainty = Observed
+		owner.Lint.Certainty = facts.Observed
 		return &owner.Lint.Value
 	}
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -15,8 +16,8 @@ func TestDistributeLintMarksFilesFromKubernetes(t *testing.T) {
 		report.Findings = append(report.Findings, finding.Finding{Place: finding.Place{File: file}})
 	}
 
-	var cluster Cluster
-	distributeLint(Observe(report), nil, &cluster)
+	var cluster facts.Cluster
+	distributeLint(facts.Observe(report), nil, &cluster)
 	if got, want := cluster.Lint.Value.FromKubernetes, []string{deployed}; !slices.Equal(got, want) {
 		t.Errorf("FromKubernetes = %q, want %q", got, want)
 	}

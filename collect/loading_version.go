@@ -5,6 +5,7 @@ package collect
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -53,8 +54,8 @@ func (r *Result) surveyedLogs() []*surveyedLog {
 	c := r.collector
 	var logs []*surveyedLog
 	for _, cluster := range c.clusters {
-		for _, node := range cluster.facts.Nodes {
-			log := cluster.logs[node]
+		for _, node := range cluster.Facts.Nodes {
+			log := cluster.Logs[node]
 			if log == nil || !node.MetadataLog.Known() {
 				continue
 			}
@@ -102,9 +103,9 @@ func loadsCompletely(surveyed *survey.Result, state *image.Image) bool {
 }
 
 // surveyLeaderLogs returns the value of [Result.LeaderLogs].
-func surveyLeaderLogs(needs *Needs) []Fact[*survey.Result] {
-	return sliceutil.Map(needs.LeaderLogs, func(log *metalog.Log) Fact[*survey.Result] {
-		return gather(func() (*survey.Result, error) {
+func surveyLeaderLogs(needs *Needs) []facts.Fact[*survey.Result] {
+	return sliceutil.Map(needs.LeaderLogs, func(log *metalog.Log) facts.Fact[*survey.Result] {
+		return facts.Gather(func() (*survey.Result, error) {
 			options := survey.Options{Release: needs.Version.Value, IsTarget: needs.IsVersionTarget}
 			if needs.ConfigOfCopies != nil {
 				options.Config = needs.ConfigOfCopies.Check(options.Release, needs.Overrides...)

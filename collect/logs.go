@@ -3,6 +3,9 @@ package collect
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -11,29 +14,29 @@ import (
 
 // StoredLogs returns the metadata logs on the disks of a cluster's nodes, the most up-to-date
 // first. It omits the logs that cannot be opened. cluster must be an element of r.Clusters.
-func (r *Result) StoredLogs(cluster *Cluster) []*metalog.Log {
+func (r *Result) StoredLogs(cluster *facts.Cluster) []*metalog.Log {
 	inputs := r.inputsOf(cluster)
 	if inputs == nil {
 		return nil
 	}
 
 	var logs []*metalog.Log
-	var ends []*MetadataLog
+	var ends []*facts.MetadataLog
 	for _, node := range cluster.Nodes {
-		log := inputs.logs[node]
+		log := inputs.Logs[node]
 		if log == nil && node.Ready { // the checks do not need the log of a ready node
-			log = gather(func() (*metalog.Log, error) { return openMetadataLog(node) }).Value
+			log = facts.Gather(func() (*metalog.Log, error) { return ondisk.OpenMetadataLog(node) }).Value
 		}
 		if log == nil || log.IsTopic {
 			continue
 		}
-		if end := gather(log.End); end.Known() {
+		if end := facts.Gather(log.End); end.Known() {
 			logs = append(logs, log)
-			ends = append(ends, &MetadataLog{EndOffset: end.Value.Offset, EndEpoch: end.Value.Epoch})
+			ends = append(ends, &facts.MetadataLog{EndOffset: end.Value.Offset, EndEpoch: end.Value.Epoch})
 		}
 	}
 
-	if newest := NewestLog(ends); newest > 0 {
+	if newest := facts.NewestLog(ends); newest > 0 {
 		logs = slices.Concat(logs[newest:newest+1], logs[:newest], logs[newest+1:])
 	}
 	return logs
@@ -41,16 +44,16 @@ func (r *Result) StoredLogs(cluster *Cluster) []*metalog.Log {
 
 // ReadLeaderLog passes the metadata log of a cluster's active controller to read. It returns false
 // without calling read if that controller has not provided its metadata before.
-func (r *Result) ReadLeaderLog(cluster *Cluster, read func(*metalog.Log) error) (hasLeader bool, err error) {
+func (r *Result) ReadLeaderLog(cluster *facts.Cluster, read func(*metalog.Log) error) (hasLeader bool, err error) {
 	inputs := r.inputsOf(cluster)
-	if inputs == nil || !inputs.metadata.Known() || inputs.view != nil || inputs.leaderRoute() == nil {
+	if inputs == nil || !inputs.Metadata.Known() || inputs.View != nil || inputs.LeaderRoute() == nil {
 		return false, nil
 	}
-	return true, r.collector.connector.ReadClusterLog(inputs.leaderRoute().options, read)
+	return true, r.collector.Connector.ReadClusterLog(inputs.LeaderRoute().Options, read)
 }
 
 // inputsOf returns nil for the facts that belong to no particular cluster.
-func (r *Result) inputsOf(cluster *Cluster) *clusterInputs {
-	inputs, _ := sliceutil.Find(r.collector.clusters, func(c *clusterInputs) bool { return c.facts == cluster })
+func (r *Result) inputsOf(cluster *facts.Cluster) *online.Cluster {
+	inputs, _ := sliceutil.Find(r.collector.clusters, func(c *online.Cluster) bool { return c.Facts == cluster })
 	return inputs
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -14,19 +16,20 @@ import (
 	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
-// Migration gathers [KindMigration] for nodes that run the given version. The cluster has no [Node], because
+// Migration gathers [facts.KindMigration] for nodes that run the given version. The cluster has no [facts.Node],
+// because
 // a broker in ZooKeeper mode has no roles, and may have no ID. opener may be nil if set has no addresses.
-func Migration(opener *source.Opener, set *source.Set, version release.Release) (*Cluster, error) {
+func Migration(opener *source.Opener, set *source.Set, version release.Release) (*facts.Cluster, error) {
 	state, err := readMigration(opener, set, version)
 	if err != nil {
 		return nil, err
 	}
-	return &Cluster{Version: Observe(version), Partial: true, Migration: Observe(state)}, nil
+	return &facts.Cluster{Version: facts.Observe(version), Partial: true, Migration: facts.Observe(state)}, nil
 }
 
 // readMigration reads the state of the migration. Any argument could hold the blocker of the next
 // stage, so the state is unknown unless all of them can be used.
-func readMigration(connector Connector, set *source.Set, version release.Release) (*zkmigration.State, error) {
+func readMigration(connector online.Connector, set *source.Set, version release.Release) (*zkmigration.State, error) {
 	input := migrationInput{Release: version, Backup: set.Baseline}
 	for _, node := range set.Nodes {
 		if err := input.addNode(node); err != nil {

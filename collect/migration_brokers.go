@@ -1,4 +1,4 @@
-// This file queries the brokers of a cluster that still uses ZooKeeper, for [KindMigration].
+// This file queries the brokers of a cluster that still uses ZooKeeper, for [facts.KindMigration].
 
 package collect
 
@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -19,7 +20,7 @@ import (
 
 // addBrokers queries the brokers that the first server of cluster lists. It must be called after all
 // files were added, because a broker's settings stand in for its file only if that was not passed.
-func (m *migrationInput) addBrokers(connector Connector, cluster *source.Cluster) error {
+func (m *migrationInput) addBrokers(connector online.Connector, cluster *source.Cluster) error {
 	conn, err := connector.Connect(cluster.Options)
 	if err != nil {
 		return err
@@ -41,7 +42,7 @@ func (m *migrationInput) addBrokers(connector Connector, cluster *source.Cluster
 	}
 	slices.SortFunc(brokers, func(a, b *zkmigration.Broker) int { return cmp.Compare(a.ID, b.ID) })
 
-	forEachQuery(brokers, func(broker *zkmigration.Broker) {
+	online.ForEachQuery(brokers, func(broker *zkmigration.Broker) {
 		if listed.ClusterID != nil {
 			broker.ClusterID = *listed.ClusterID
 		}

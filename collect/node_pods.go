@@ -3,19 +3,20 @@ package collect
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
-// addNodePods sets [ClusterSurvey.NodePods] for the clusters with a k8s:// address. Call it after
+// addNodePods sets [facts.ClusterSurvey.NodePods] for the clusters with a k8s:// address. Call it after
 // the queries, during which a rolling update may have moved to the next pod.
 func (c *collector) addNodePods() {
 	for _, cluster := range c.clusters {
-		facts := cluster.facts
+		facts := cluster.Facts
 		var pods []podstatus.NodePod
 		for _, query := range facts.Quorums {
 			if source.IsKubernetes(query.Address) {
-				pods = append(pods, c.opener.NodePods(query.Address, serversOfNodes(facts))...)
+				pods = append(pods, c.Opener.NodePods(query.Address, serversOfNodes(facts))...)
 			}
 		}
 
@@ -33,7 +34,7 @@ func (c *collector) addNodePods() {
 }
 
 // serversOfNodes returns the HOST:PORT addresses of the voters and registered brokers, by node ID.
-func serversOfNodes(cluster *Cluster) map[int32][]string {
+func serversOfNodes(cluster *facts.Cluster) map[int32][]string {
 	servers := map[int32][]string{}
 	if leader := cluster.LeaderQuery(); leader != nil {
 		for _, voter := range leader.Status.Value.Voters {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -33,7 +34,7 @@ func TestPluginIsLookedUpOnClassPath(t *testing.T) {
 	// JmxReporter is part of Kafka, so com.example.Reporter is the only plugin.
 	const settings = "process.roles=broker\n" +
 		"metric.reporters=org.apache.kafka.common.metrics.JmxReporter, com.example.Reporter\n"
-	parsed := collect.ParseConfig([]byte(settings), config.Options{Release: release.V4_3})
+	parsed := facts.ParseConfig([]byte(settings), config.Options{Release: release.V4_3})
 
 	tests := []struct {
 		name          string
@@ -62,13 +63,13 @@ func TestPluginIsLookedUpOnClassPath(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			needs := collect.Needs{Kinds: collect.KindPlugins, Version: collect.Observe(parsed.Node.Release)}
+			needs := collect.Needs{Kinds: facts.KindPlugins, Version: facts.Observe(parsed.Node.Release)}
 			if test.classPath != nil {
 				var entries []string
 				for _, entry := range test.classPath {
 					entries = append(entries, filepath.Join(root, entry))
 				}
-				needs.ClassPaths = map[string]collect.Fact[[]string]{parsed.Node.File: collect.Observe(entries)}
+				needs.ClassPaths = map[string]facts.Fact[[]string]{parsed.Node.File: facts.Observe(entries)}
 			}
 
 			plugins := collect.Collect(t.Context(), parsed.AsSet(), needs).Clusters[0].Nodes[0].Plugins

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -11,31 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
-
-// Pod holds the facts about the Kubernetes pod of one node.
-type Pod struct {
-	podstatus.Status
-	ContainerLog
-
-	// StrayReplica is the first message about a replica that the broker has marked as stray. On a
-	// host, the log directories show such replicas instead.
-	StrayReplica *LogError `json:"strayReplica,omitempty"`
-
-	// Operator has the messages of the Strimzi operator about the pod's cluster. It is set only for
-	// the first pod of a cluster.
-	Operator *ContainerLog `json:"operator,omitempty"`
-}
-
-// ContainerLog holds the facts from the output of a container. Secrets are redacted.
-type ContainerLog struct {
-	// Log is nil if the container has not run, or if Failure is set.
-	Log     *ServerLog `json:"log,omitempty"`
-	Failure *Reason    `json:"failure,omitempty"`
-
-	// LastOutput has the last lines, which need not be in the format of a server log. It is not
-	// collected for a ready pod.
-	LastOutput []string `json:"lastOutput,omitempty"`
-}
 
 func isManagedByStrimzi(pod *kube.Description) bool { return pod.Status.Strimzi != nil }
 
@@ -48,7 +25,7 @@ func (c *collector) isStrimziPod(address string) bool {
 
 // addPods records the pods in the cluster that has the metadata on their volumes, or else as
 // unattributed. disks are those of all nodes.
-func (c *collector) addPods(disks []*nodeDisks) {
+func (c *collector) addPods(disks []*ondisk.Disks) {
 	if len(c.set.Pods) == 0 {
 		return
 	}
@@ -57,21 +34,24 @@ func (c *collector) addPods(disks []*nodeDisks) {
 	owner := c.unattributed
 	mostVolumes := 0
 	for _, cluster := range c.clusters {
-		volumes := sliceutil.Filter(cluster.disks, func(d *nodeDisks) bool { return source.IsPod(d.name) })
+		volumes := sliceutil.Filter(cluster.Disks, func(d *ondisk.Disks) bool { return source.IsPod(d.Name) })
 		if len(volumes) > mostVolumes {
-			owner = cluster.facts
+			owner = cluster.Facts
 			mostVolumes = len(volumes)
 		}
 	}
 	for _, sameKind := range sliceutil.GroupBy(c.set.Pods, isManagedByStrimzi) {
-		reason := notReadFromPods(isManagedByStrimzi(sameKind[0]))
-		c.unattributed.addUnusable(reason.Subject, reason)
+		reason := ondisk.NotReadFromPods(isManagedByStrimzi(sameKind[0]))
+		c.unattributed.AddUnusable(reason.Subject, reason)
 	}
 
-	pods := make([]*Pod, len(c.set.Pods))
-	readInPool(len(pods), min(len(pods), maxReaders), func(i int) { pods[i] = c.newPod(c.set.Pods[i]) })
+	pods := make([]*facts.Pod, len(c.set.Pods))
+	ondisk.ReadInPool(len(pods), min(len(pods), ondisk.MaxReaders), func(i int) { pods[i] = c.newPod(c.set.Pods[i]) })
 	for _, pod := range pods {
-		if slices.ContainsFunc(disks, func(d *nodeDisks) bool { return d.name == pod.Address && d.isEmptyVolume() }) {
+		if slices.ContainsFunc(
+			disks,
+			func(d *ondisk.Disks) bool { return d.Name == pod.Address && d.IsEmptyVolume() },
+		) {
 			pod.HasEmptyVolume = true
 		}
 
@@ -83,8 +63,8 @@ func (c *collector) addPods(disks []*nodeDisks) {
 }
 
 // newPod returns the facts about a pod.
-func (c *collector) newPod(description *kube.Description) *Pod {
-	pod := &Pod{Status: description.Status, ContainerLog: c.newContainerLog(description.Log, description.Err)}
+func (c *collector) newPod(description *kube.Description) *facts.Pod {
+	pod := &facts.Pod{Status: description.Status, ContainerLog: c.newContainerLog(description.Log, description.Err)}
 	if log := description.Log; log != nil {
 		if stray, found := explain.ReadStrayReplica(log.Text); found {
 			pod.StrayReplica = new(newLogError(stray, c.allSettings()))
@@ -104,17 +84,17 @@ func (c *collector) newPod(description *kube.Description) *Pod {
 }
 
 // newContainerLog examines the output of a container as a server log. log and err may be nil.
-func (c *collector) newContainerLog(log *kube.Log, err error) ContainerLog {
-	var facts ContainerLog
+func (c *collector) newContainerLog(log *kube.Log, err error) facts.ContainerLog {
+	var collected facts.ContainerLog
 	if err != nil {
-		facts.Failure = new(ReasonOf(NotAvailable, err))
+		collected.Failure = new(facts.ReasonOf(facts.NotAvailable, err))
 	}
 	if log != nil {
 		content := source.NewServerLog(log.Address, log.Text)
-		facts.Log = c.newServerLog(content, log.Idle)
-		facts.Log.Errors = c.findErrors(content)
+		collected.Log = c.newServerLog(content, log.Idle)
+		collected.Log.Errors = c.findErrors(content)
 	}
-	return facts
+	return collected
 }
 
 // lastOutput returns the last lines of a log that are not blank, without the secrets of nodes.

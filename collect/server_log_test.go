@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/source"
@@ -53,14 +55,49 @@ func TestPassedLogOfReadyNode(t *testing.T) {
 		file := &source.ConfigFile{Disk: fsx.OS{}, Process: &source.Process{LogFile: path}}
 		return file.FindServerLog()
 	}
-	node := &configuredNode{config: ParseConfig([]byte("node.id=1"), config.Options{}), ready: true}
-	node.log = open(dir + "/server.log")
+	node := &online.Node{Config: facts.ParseConfig([]byte("node.id=1"), config.Options{}), Ready: true}
+	node.Log = open(dir + "/server.log")
 
 	passed := []*source.ServerLog{open(dir + "/./server.log")}
-	if remaining := attributeLogs(passed, []*configuredNode{node}); remaining != nil {
+	if remaining := attributeLogs(passed, []*online.Node{node}); remaining != nil {
 		t.Errorf("attributeLogs() left %v unattributed, want none", remaining)
 	}
-	if got := node.log.Companions(); len(got) != 1 || filepath.Base(got[0].Path) != "kafka-authorizer.log" {
+	if got := node.Log.Companions(); len(got) != 1 || filepath.Base(got[0].Path) != "kafka-authorizer.log" {
 		t.Errorf("Companions() = %v, want only kafka-authorizer.log", got)
+	}
+}
+
+func TestattributeLogs(t *testing.T) {
+	tests := []struct {
+		name, log    string
+		ready        bool
+		isAttributed bool
+	}{
+		{name: "own ID", log: "[BrokerServer id=3] sent to Node(id=1]", isAttributed: true},
+		{name: "socket server", log: "[SocketServer listenerType=BROKER, nodeId=3] failed", isAttributed: true},
+		{name: "ready node", log: "[BrokerServer id=3] started", ready: true},
+		{name: "other node", log: "[BrokerServer id=4] started"},
+		{name: "several nodes", log: "[BrokerServer id=3] started\n[BrokerServer id=4] started"},
+		{name: "no ID", log: "ERROR failed"},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			verdict := &config.Verdict{Node: &config.Node{NodeID: 3}}
+			node := &online.Node{Config: &facts.Config{Verdict: verdict}, Ready: test.ready}
+			log := source.NewServerLog("server.log", test.log)
+
+			remaining := attributeLogs([]*source.ServerLog{log}, []*online.Node{node})
+			if got := node.Log == log; got != test.isAttributed {
+				t.Errorf("log %q is attributed to node 3: %t, want %t", test.log, got, test.isAttributed)
+			}
+			wantRemaining := 1
+			if test.isAttributed {
+				wantRemaining = 0
+			}
+			if len(remaining) != wantRemaining {
+				t.Errorf("attributeLogs() left %d logs, want %d", len(remaining), wantRemaining)
+			}
+		})
 	}
 }

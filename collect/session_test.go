@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
@@ -70,7 +71,7 @@ func newFakeCluster(t *testing.T, brokers, answering int) *fakeCluster {
 	var described []kmsg.DescribeClusterResponseBroker
 	var listed []kmsg.MetadataResponseBroker
 	for id := range int32(brokers) {
-		listener := &countingListener{Listener: listenSilently(t)}
+		listener := &countingListener{Listener: simulate.ListenSilently(t)}
 		port := int32(listener.Addr().(*net.TCPAddr).Port)
 		c.listeners = append(c.listeners, listener)
 		described = append(described, kmsg.DescribeClusterResponseBroker{NodeID: id, Host: "127.0.0.1", Port: port})
@@ -112,12 +113,12 @@ func newFakeCluster(t *testing.T, brokers, answering int) *fakeCluster {
 }
 
 // collect returns the facts that are found through broker 0. Without kinds, it gathers only the state.
-func (c *fakeCluster) collect(t *testing.T, needs Needs) *Cluster {
+func (c *fakeCluster) collect(t *testing.T, needs Needs) *facts.Cluster {
 	t.Helper()
 	noVariables := func(string) (string, bool) { return "", false }
 	opener, end := source.NewOpener(source.Env{Now: time.Now, LookupEnv: noVariables})
 	defer end()
-	opener.Connection.Timeout = testTimeout
+	opener.Connection.Timeout = 2 * time.Second
 	needs.Opener = opener
 	needs.Now = time.Now
 
@@ -136,11 +137,11 @@ func TestCollectConnectsOnceToEachBroker(t *testing.T) {
 		brokers   = 100
 		answering = 3
 	)
-	for name, needs := range map[string]Needs{"status": {}, "doctor": {Kinds: RunningKinds}} {
+	for name, needs := range map[string]Needs{"status": {}, "doctor": {Kinds: facts.RunningKinds}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cluster := newFakeCluster(t, brokers, answering)
-			facts := cluster.collect(t, needs)
+			collected := cluster.collect(t, needs)
 
 			for id, listener := range cluster.listeners {
 				limit := int32(1)
@@ -157,11 +158,11 @@ func TestCollectConnectsOnceToEachBroker(t *testing.T) {
 				}
 			})
 
-			if len(facts.Contacts) != brokers {
-				t.Fatalf("got %d contacts, want %d", len(facts.Contacts), brokers)
+			if len(collected.Contacts) != brokers {
+				t.Fatalf("got %d contacts, want %d", len(collected.Contacts), brokers)
 			}
-			for _, contact := range facts.Contacts {
-				isSilent := contact.Failure != nil && contact.Failure.Cause == NoAnswer
+			for _, contact := range collected.Contacts {
+				isSilent := contact.Failure != nil && contact.Failure.Cause == facts.NoAnswer
 				if want := contact.NodeID >= answering; isSilent != want {
 					t.Errorf("broker %d has the failure %v, want no answer: %t", contact.NodeID, contact.Failure, want)
 				}
@@ -180,7 +181,7 @@ func TestBrokenTestForHiddenTopicsIsReported(t *testing.T) {
 	})
 
 	view := cluster.collect(t, Needs{}).BrokerView
-	if view == nil || view.Filtered == nil || view.Filtered.Cause != NoAnswer {
-		t.Errorf("BrokerView = %+v, want Filtered with the cause %s", view, NoAnswer)
+	if view == nil || view.Filtered == nil || view.Filtered.Cause != facts.NoAnswer {
+		t.Errorf("BrokerView = %+v, want Filtered with the cause %s", view, facts.NoAnswer)
 	}
 }

@@ -3,7 +3,8 @@ package ensure
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -13,7 +14,7 @@ import (
 // white space or invisible characters. Kafka 3.7 and later accept any text, and the ID cannot be
 // changed afterward. An ID that is already in use is accepted, so that its cluster can still get
 // new disks and nodes. The controllers are queried only if the ID would otherwise be refused.
-func CheckNewClusterID(connector collect.Connector, node *config.Node, id string) error {
+func CheckNewClusterID(connector online.Connector, node *config.Node, id string) error {
 	character, isSuspicious := format.FindInvisibleCharacter(id)
 	if !isSuspicious {
 		return nil
@@ -24,8 +25,8 @@ func CheckNewClusterID(connector collect.Connector, node *config.Node, id string
 		return nil
 	}
 
-	reported := collect.QueryClusterIDs(connector, node)
-	hasID := func(other collect.ReportedClusterID) bool { return other.ClusterID == id }
+	reported := online.QueryClusterIDs(connector, node)
+	hasID := func(other facts.ReportedClusterID) bool { return other.ClusterID == id }
 	if slices.ContainsFunc(reported.Value, hasID) {
 		return nil
 	}

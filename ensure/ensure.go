@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -98,15 +98,15 @@ func Run(ctx context.Context, request Request) (result Result, err error) {
 // attempt reads the node's disks, plans any formatting, decides whether the node may start,
 // and only then writes anything.
 //
-// The checks work on a [collect.Cluster]. Here, that cluster has only the local node.
+// The checks work on a [facts.Cluster]. Here, that cluster has only the local node.
 func (r *Request) attempt(ctx context.Context) (Result, error) {
 	// The broker is down while ensure runs, so a routine restart reads as little as possible.
 	isRoutine := !r.Strict
 	cluster := r.Node.collect(ctx, &r.Env, isRoutine)
-	cluster.Intent = collect.Intent{
+	cluster.Intent = facts.Intent{
 		ClusterID:            r.ExplicitClusterID(),
 		FirstDeploymentUntil: r.FirstDeploymentUntil,
-		HasVersion:           r.Node.input.Version.Certainty == collect.Observed,
+		HasVersion:           r.Node.input.Version.Certainty == facts.Observed,
 	}
 	r.askForClusterID(cluster)
 
@@ -127,7 +127,7 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 
 // applyDecision reports the decision, and formats the node if the decision requires that.
 func (r *Request) applyDecision(
-	ctx context.Context, cluster *collect.Cluster, formatting plannedFormatting,
+	ctx context.Context, cluster *facts.Cluster, formatting plannedFormatting,
 	decision start.Decision, notChecked []finding.Skipped,
 ) (Result, error) {
 	result := newResult(cluster, decision, notChecked)

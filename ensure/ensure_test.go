@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -108,7 +108,7 @@ func newRequest(t *testing.T, version release.Release, settings string) (ensure.
 	node, err := ensure.LoadNode(ensure.Input{
 		File:     &source.ConfigFile{Name: "server.properties", Text: []byte(settings)},
 		Detected: kafkaversion.Result{Release: version, From: kafkaversion.Flag},
-		Version:  collect.Observe(version),
+		Version:  facts.Observe(version),
 	}, process)
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -15,7 +15,7 @@ type Env struct {
 	After func(time.Duration) <-chan time.Time // like [time.After]
 	Rand  io.Reader                            // the source of cluster IDs, directory IDs and SCRAM salts
 
-	Connector collect.Connector
+	Connector online.Connector
 	Notes     Notes
 
 	// Interruptible derives the context for work that has to be rolled back if the process is

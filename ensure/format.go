@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -35,9 +35,9 @@ func (p plannedFormatting) hasConflicts() bool {
 
 // planIfNeeded calls planFormatting if a directory has to be formatted, and otherwise returns
 // the zero value. With --cluster-id auto, it also sets cluster.Intent.ClusterID if possible.
-func (r *Request) planIfNeeded(ctx context.Context, cluster *collect.Cluster) (plannedFormatting, error) {
+func (r *Request) planIfNeeded(ctx context.Context, cluster *facts.Cluster) (plannedFormatting, error) {
 	stored := cluster.Nodes[0]
-	needsFormatting := slices.ContainsFunc(stored.Directories, (*collect.Directory).NeedsFormatting)
+	needsFormatting := slices.ContainsFunc(stored.Directories, (*facts.Directory).NeedsFormatting)
 
 	// A directory of another cluster or node is reported by the checks, not by the planner.
 	if needsFormatting && !start.HasForeignDirectory(cluster) {
@@ -72,7 +72,7 @@ func (r *Request) planIfNeeded(ctx context.Context, cluster *collect.Cluster) (p
 // planFormatting plans how to format the directories that need it. If there is no conflict,
 // it changes cluster to the state that formatting will produce, so that the checks can judge
 // that state before anything is written.
-func (r *Request) planFormatting(ctx context.Context, cluster *collect.Cluster) (plannedFormatting, error) {
+func (r *Request) planFormatting(ctx context.Context, cluster *facts.Cluster) (plannedFormatting, error) {
 	stored := cluster.Nodes[0]
 	req, err := r.newFormatRequest(stored)
 	if err != nil {
@@ -114,7 +114,7 @@ func (r *Request) planFormatting(ctx context.Context, cluster *collect.Cluster) 
 
 // newFormatRequest combines the flags with the node's Kafka version and configuration. stored
 // is the current state of the node's disks.
-func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error) {
+func (r *Request) newFormatRequest(stored *facts.Node) (format.Request, error) {
 	version, err := r.formattingVersion(stored)
 	if err != nil {
 		return format.Request{}, err
@@ -149,7 +149,7 @@ func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error)
 
 // formattingVersion returns the Kafka version whose file layout to write, or an error if
 // that version can only be guessed.
-func (r *Request) formattingVersion(stored *collect.Node) (release.Release, error) {
+func (r *Request) formattingVersion(stored *facts.Node) (release.Release, error) {
 	detected := r.Node.input.correctVersionFromLog(stored)
 	note, err := detected.RequireForFormatting(r.Format.IsPortableToAnyVersion(), r.CommandLine)
 	if err != nil {
@@ -166,7 +166,7 @@ func (r *Request) formattingVersion(stored *collect.Node) (release.Release, erro
 
 // correctVersionFromLog returns the version that the node's metadata log implies, if in.Detected
 // is a guess or does not support the log's metadata.version. Otherwise, it returns in.Detected.
-func (in *Input) correctVersionFromLog(stored *collect.Node) kafkaversion.Result {
+func (in *Input) correctVersionFromLog(stored *facts.Node) kafkaversion.Result {
 	detected := in.Detected
 	if !stored.MetadataLog.Known() || detected.Release.IsFuture() {
 		return detected

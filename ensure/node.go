@@ -9,6 +9,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
@@ -21,11 +23,11 @@ type Input struct {
 	File      *source.ConfigFile
 	Overrides []config.Property
 
-	Detected kafkaversion.Result           // the result of version detection, which may be a guess
-	Version  collect.Fact[release.Release] // the version for the checks: the detected one, or an assumption
+	Detected kafkaversion.Result         // the result of version detection, which may be a guess
+	Version  facts.Fact[release.Release] // the version for the checks: the detected one, or an assumption
 
-	UsesJAASFile collect.Fact[bool]
-	ClassPath    collect.Fact[[]string]
+	UsesJAASFile facts.Fact[bool]
+	ClassPath    facts.Fact[[]string]
 }
 
 // check parses the file and returns the problems that the given Kafka version finds in it.
@@ -40,8 +42,8 @@ func (in *Input) check(version release.Release) *config.Verdict {
 // assumptions, not as observations of what Kafka will run with.
 type Node struct {
 	input   Input
-	parsed  *collect.Config
-	version collect.Fact[release.Release]
+	parsed  *facts.Config
+	version facts.Fact[release.Release]
 }
 
 // LoadNode parses the configuration. It tolerates a file that Kafka appears to reject,
@@ -49,13 +51,13 @@ type Node struct {
 // The only error is for a file that does not locate the node's data; see [RefuseConfig].
 func LoadNode(input Input, notes Notes) (*Node, error) {
 	version := input.Version
-	if version.Certainty == collect.Observed {
+	if version.Certainty == facts.Observed {
 		assumption := fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, input.Detected.From)
-		version = collect.Assume(version.Value, assumption)
+		version = facts.Assume(version.Value, assumption)
 	}
 
 	options := input.File.Options(version.Value, input.Overrides...)
-	parsed := collect.ParseConfig(input.File.Text, options)
+	parsed := facts.ParseConfig(input.File.Text, options)
 
 	// An unresolved ${...} reference is fatal only in a key that locates the node's data.
 	for _, reference := range parsed.Unresolved {
@@ -70,7 +72,7 @@ func LoadNode(input Input, notes Notes) (*Node, error) {
 				options.File, property.Key, property.Key, property.Value))
 		}
 		options.Overrides = slices.Concat(options.Overrides, inferred)
-		parsed = collect.ParseConfig(input.File.Text, options)
+		parsed = facts.ParseConfig(input.File.Text, options)
 	}
 	return &Node{input: input, parsed: parsed, version: version}, nil
 }
@@ -91,7 +93,7 @@ func inferFromDisk(settings *config.Node) []config.Property {
 	var inferred []config.Property
 	for _, path := range settings.Directories() {
 		const withReplicas = false
-		dir := collect.ReadDirectory(settings.Disk, path, withReplicas)
+		dir := ondisk.ReadDirectory(settings.Disk, path, withReplicas)
 		if id := dir.Meta.Value.NodeID; lacksID && id != nil {
 			inferred = append(inferred, config.Property{Key: "node.id", Value: strconv.Itoa(int(*id))})
 			lacksID = false
@@ -117,9 +119,9 @@ func rolesOfBroker(settings *config.Node) string {
 }
 
 // collect reads the node's disks, and returns a partial cluster that has only this node.
-func (n *Node) collect(ctx context.Context, env *Env, skipUnchangedReplicas bool) *collect.Cluster {
+func (n *Node) collect(ctx context.Context, env *Env, skipUnchangedReplicas bool) *facts.Cluster {
 	// This estimate affects only the speed. Collect decides which replicas are read.
-	expectsManyReads := !skipUnchangedReplicas || !collect.WasShutDownCleanly(n.Settings())
+	expectsManyReads := !skipUnchangedReplicas || !ondisk.WasShutDownCleanly(n.Settings())
 	if expectsManyReads {
 		stop := env.OverlapDiskReads()
 		defer stop()
@@ -132,7 +134,7 @@ func (n *Node) collect(ctx context.Context, env *Env, skipUnchangedReplicas bool
 		Now:                   env.Now,
 		ConfigAssumption:      assumption,
 		UsesJAASFile:          n.input.UsesJAASFile,
-		ClassPaths:            map[string]collect.Fact[[]string]{n.Settings().File: n.input.ClassPath},
+		ClassPaths:            map[string]facts.Fact[[]string]{n.Settings().File: n.input.ClassPath},
 		SkipUnchangedReplicas: skipUnchangedReplicas,
 	}).Clusters[0]
 	cluster.Partial = true

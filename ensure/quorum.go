@@ -8,7 +8,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -83,7 +84,7 @@ func usageError(err error, hint string) error {
 // bootstraps a new cluster or joins one. It returns a sentence that explains the choice, or a
 // [*waitError] if the choice depends on controllers that are not running.
 func (r *Request) resolveAuto(
-	ctx context.Context, cluster *collect.Cluster, req *format.Request,
+	ctx context.Context, cluster *facts.Cluster, req *format.Request,
 ) (explanation string, err error) {
 	node := req.Node
 	if err := r.checkAutoFlags(node, req.NoInitialControllers); err != nil {
@@ -122,9 +123,9 @@ func (r *Request) resolveAuto(
 
 // stepToBecomeVoter returns the step that adds a new controller of a dynamic quorum as a voter.
 // The fix is empty if the node needs no such step. stored is the node before it is formatted.
-func (r *Request) stepToBecomeVoter(stored *collect.Node, req *format.Request) finding.Fix {
+func (r *Request) stepToBecomeVoter(stored *facts.Node, req *format.Request) finding.Fix {
 	node := req.Node
-	keepsIdentity := slices.ContainsFunc(stored.Directories, func(dir *collect.Directory) bool {
+	keepsIdentity := slices.ContainsFunc(stored.Directories, func(dir *facts.Directory) bool {
 		return dir.Path == node.MetadataLogDir && !dir.NeedsFormatting()
 	})
 
@@ -154,7 +155,7 @@ func (r *Request) stepToBecomeVoter(stored *collect.Node, req *format.Request) f
 // decideBootstrap queries the other controllers if the decision depends on them. It repeats
 // the query for the duration of --wait as long as waiting may help.
 func (r *Request) decideBootstrap(
-	ctx context.Context, cluster *collect.Cluster, node *config.Node, newcomer quorum.Newcomer,
+	ctx context.Context, cluster *facts.Cluster, node *config.Node, newcomer quorum.Newcomer,
 ) (quorum.Decision, error) {
 	// Joining is always safe, so the peers are queried only if the node might bootstrap
 	// (that is, Found is true), or cannot decide without them.
@@ -179,12 +180,12 @@ func (r *Request) decideBootstrap(
 		if fault.KindOf(err) != fault.Findings {
 			return start.Decision{Action: start.Format}
 		}
-		cause := collect.Unreachable
+		cause := facts.Unreachable
 		if slices.ContainsFunc(peers, func(peer quorum.Peer) bool { return peer.Err != nil }) {
-			cause = collect.NoAnswer
+			cause = facts.NoAnswer
 		}
 		cluster.Time = newcomer.Now
-		return start.AwaitCluster(cluster, collect.ReasonOf(cause, err))
+		return start.AwaitCluster(cluster, facts.ReasonOf(cause, err))
 	})
 	if decision.Action != start.Format {
 		return quorum.Decision{}, &waitError{decision: decision}
@@ -201,9 +202,9 @@ func (e *waitError) Error() string { return e.decision.Blockers[0].Message }
 
 // askForClusterID sets cluster.ReportedClusterIDs if --cluster-id is "auto" and the ID therefore
 // comes from the node's disk, which may be the wrong one.
-func (r *Request) askForClusterID(cluster *collect.Cluster) {
+func (r *Request) askForClusterID(cluster *facts.Cluster) {
 	node := cluster.Nodes[0]
 	if r.Format.ClusterID == Auto && node.ClusterID() != "" && !quorum.IsOnlyController(node.Settings()) {
-		cluster.ReportedClusterIDs = collect.QueryClusterIDs(r.Env.Connector, node.Settings())
+		cluster.ReportedClusterIDs = online.QueryClusterIDs(r.Env.Connector, node.Settings())
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
@@ -48,14 +48,14 @@ func (r *Request) readRecoveryMarker() *RecoveryMarker {
 
 // isInEffect reports whether the only node of cluster has yet to register with the recovered
 // cluster. Afterward, the marker must not excuse another loss. m may be nil.
-func (m *RecoveryMarker) isInEffect(cluster *collect.Cluster) bool {
+func (m *RecoveryMarker) isInEffect(cluster *facts.Cluster) bool {
 	node := cluster.Nodes[0]
 	if m == nil || !node.MetadataLog.Known() {
 		return false
 	}
 
 	// A broker's epoch is the offset of its registration.
-	hasRegistered := func(metadata *collect.Metadata) bool {
+	hasRegistered := func(metadata *facts.Metadata) bool {
 		broker := metadata.Brokers[node.Settings().NodeID]
 		return broker != nil && broker.Epoch >= m.EndOffset
 	}
@@ -72,7 +72,7 @@ func (m *RecoveryMarker) isInEffect(cluster *collect.Cluster) bool {
 }
 
 // policy returns the operator's instructions, including those of a recovery. marker may be nil.
-func (r *Request) policy(cluster *collect.Cluster, marker *RecoveryMarker) start.Policy {
+func (r *Request) policy(cluster *facts.Cluster, marker *RecoveryMarker) start.Policy {
 	policy := start.Policy{Strict: r.Strict, Allow: r.Allow}
 	if marker.isInEffect(cluster) {
 		policy.IsRecovering = true

@@ -3,25 +3,25 @@ package ensure
 import (
 	"testing"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 func TestRecoveryMarkerExpires(t *testing.T) {
 	const seedEpoch = 1_000_000
-	registeredAt := func(offset int64) *collect.Metadata {
-		return &collect.Metadata{Image: &image.Image{Brokers: map[int32]*image.Broker{5: {ID: 5, Epoch: offset}}}}
+	registeredAt := func(offset int64) *facts.Metadata {
+		return &facts.Metadata{Image: &image.Image{Brokers: map[int32]*image.Broker{5: {ID: 5, Epoch: offset}}}}
 	}
-	logIn := func(epoch int32, state *collect.Metadata) collect.MetadataLog {
-		return collect.MetadataLog{EndOffset: 200, EndEpoch: epoch, State: state}
+	logIn := func(epoch int32, state *facts.Metadata) facts.MetadataLog {
+		return facts.MetadataLog{EndOffset: 200, EndEpoch: epoch, State: state}
 	}
 	before := registeredAt(20)
 	after := registeredAt(150)
 
 	tests := map[string]struct {
-		log  collect.MetadataLog
-		live *collect.Metadata
+		log  facts.MetadataLog
+		live *facts.Metadata
 		want bool
 	}{
 		"first start":                  {log: logIn(seedEpoch, before), want: true},
@@ -33,13 +33,13 @@ func TestRecoveryMarkerExpires(t *testing.T) {
 		"rolled back":                  {log: logIn(5, before)},
 	}
 	for name, test := range tests {
-		node := &collect.Node{
-			Layout:      &collect.Config{Verdict: &config.Verdict{Node: &config.Node{NodeID: 5}}},
-			MetadataLog: collect.Observe(&test.log),
+		node := &facts.Node{
+			Layout:      &facts.Config{Verdict: &config.Verdict{Node: &config.Node{NodeID: 5}}},
+			MetadataLog: facts.Observe(&test.log),
 		}
-		cluster := &collect.Cluster{Nodes: []*collect.Node{node}}
+		cluster := &facts.Cluster{Nodes: []*facts.Node{node}}
 		if test.live != nil {
-			cluster.LiveMetadata = collect.Observe(test.live)
+			cluster.LiveMetadata = facts.Observe(test.live)
 		}
 		marker := &RecoveryMarker{Epoch: seedEpoch, EndOffset: 110}
 		if got := marker.isInEffect(cluster); got != test.want {

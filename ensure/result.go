@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -42,7 +42,7 @@ type Result struct {
 }
 
 // newResult returns the result of a decision about the only node of cluster.
-func newResult(cluster *collect.Cluster, decision start.Decision, notChecked []finding.Skipped) Result {
+func newResult(cluster *facts.Cluster, decision start.Decision, notChecked []finding.Skipped) Result {
 	node := cluster.Nodes[0]
 	result := Result{
 		Decision:     decision,
@@ -77,7 +77,7 @@ func OverrideTokens(decision start.Decision) []string {
 }
 
 // describeDirectory returns the state of dir from the viewpoint of the given cluster and node.
-func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) format.Directory {
+func describeDirectory(dir *facts.Directory, clusterID string, nodeID int32) format.Directory {
 	meta := dir.Meta.Value
 	described := format.Directory{Path: dir.Path}
 	if meta.DirectoryID != nil && !dir.WillBeFormatted {
@@ -92,7 +92,7 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 	case dir.WillBeFormatted || dir.NeedsFormatting():
 		described.State = format.StateUnformatted
 		described.Reason = "meta.properties is missing or empty"
-	case meta.State != collect.Formatted:
+	case meta.State != facts.Formatted:
 		described.State = format.StateFailed
 		described.Reason = "cannot read meta.properties: " + meta.Error
 	case meta.NodeID == nil || !meta.HasClusterID():
@@ -153,11 +153,11 @@ func blockedHeadline(nodeName string, decision start.Decision) error {
 
 // waitKind returns the kind of error for a Wait decision. It is Findings if the cluster
 // is down, and another kind for errors that waiting will not resolve.
-func waitKind(cause collect.Cause) fault.Kind {
+func waitKind(cause facts.Cause) fault.Kind {
 	switch cause {
-	case collect.ClientSettings:
+	case facts.ClientSettings:
 		return fault.Usage
-	case collect.LocalError, collect.InternalError:
+	case facts.LocalError, facts.InternalError:
 		return fault.Failure
 	default:
 		return fault.Findings
@@ -165,7 +165,7 @@ func waitKind(cause collect.Cause) fault.Kind {
 }
 
 // refuseConflicts returns the result for directories that make formatting impossible.
-func refuseConflicts(cluster *collect.Cluster, assessment *format.Assessment) Result {
+func refuseConflicts(cluster *facts.Cluster, assessment *format.Assessment) Result {
 	refusal := &fault.Error{
 		Code: fault.Conflict,
 		Err:  errors.New("cannot format the node because of these log directories (nothing was changed):"),

@@ -5,6 +5,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -12,12 +14,12 @@ import (
 // RefuseAsVoter returns the error that keeps a running controller from becoming a voter, if the state
 // that it has loaded does not belong to the cluster's history, or if another machine has replaced it.
 // It returns nil if the controller's metadata log cannot be read.
-func RefuseAsVoter(ctx context.Context, node *collect.Config, connector collect.Connector) error {
+func RefuseAsVoter(ctx context.Context, node *facts.Config, connector online.Connector) error {
 	version := node.Node.Release
-	needs := collect.Needs{Kinds: collect.KindDirectories | collect.KindMetadataLog, Version: collect.Observe(version)}
+	needs := collect.Needs{Kinds: facts.KindDirectories | facts.KindMetadataLog, Version: facts.Observe(version)}
 	cluster := collect.Collect(ctx, node.AsSet(), needs).Clusters[0]
 	cluster.Nodes[0].Running = true
-	cluster.Nodes[0].CompareSnapshotWithLeader(connector)
+	online.CompareSnapshotWithLeader(cluster.Nodes[0], connector)
 
 	f, found := start.FindingAgainstVoter(cluster)
 	if !found {

@@ -6,21 +6,23 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // awaitDecision runs the checks, and queries the controllers if the checks need them. While
 // the decision is to wait, it repeats the query until --wait has elapsed.
-func (r *Request) awaitDecision(ctx context.Context, cluster *collect.Cluster) (*check.Report, start.Decision) {
+func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*check.Report, start.Decision) {
 	// The skipped replicas are inferred from the metadata log, which a recovery has replaced.
 	marker := r.readRecoveryMarker()
 	if marker.isInEffect(cluster) {
-		cluster.Nodes[0].ReadSkippedReplicas()
+		ondisk.ReadSkippedReplicas(cluster.Nodes[0])
 	}
 
-	cluster.Nodes[0].CompareSnapshotWithLeader(r.Env.Connector)
+	online.CompareSnapshotWithLeader(cluster.Nodes[0], r.Env.Connector)
 	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
 		return report, start.DecideStart(cluster, report, r.policy(cluster, marker))
@@ -28,14 +30,14 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *collect.Cluster) (
 
 	// A routine restart skips unchanged replicas, but the comparison with the controllers'
 	// metadata needs all of them.
-	cluster.Nodes[0].ReadSkippedReplicas()
+	ondisk.ReadSkippedReplicas(cluster.Nodes[0])
 
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
-		cluster.LiveMetadata = collect.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
-		cluster.FetchLeaderSnapshot(r.Env.Connector, quorum.ControllerOptions(cluster.Nodes[0].Settings()))
-		cluster.QueryReplicaEnds(r.Env.Connector)
-		cluster.CompareWithLeader(r.Env.Connector)
-		cluster.Nodes[0].CompareSnapshotWithLeader(r.Env.Connector)
+		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
+		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(cluster.Nodes[0].Settings()))
+		online.QueryReplicaEnds(cluster, r.Env.Connector)
+		online.CompareWithLeader(cluster, r.Env.Connector)
+		online.CompareSnapshotWithLeader(cluster.Nodes[0], r.Env.Connector)
 		report = check.Run(cluster, start.NodeChecks())
 		return start.DecideStart(cluster, report, r.policy(cluster, marker))
 	})
@@ -45,7 +47,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *collect.Cluster) (
 // repeatWhileWaiting calls decide, which queries the controllers, until waiting cannot help,
 // --wait has elapsed or ctx has ended. It returns the last decision.
 func (r *Request) repeatWhileWaiting(
-	ctx context.Context, cluster *collect.Cluster, decide func() start.Decision,
+	ctx context.Context, cluster *facts.Cluster, decide func() start.Decision,
 ) start.Decision {
 	started := r.Env.Now()
 	for isFirstQuery := true; ; isFirstQuery = false {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -28,8 +28,8 @@ func TestWaitsForFencingWithoutFlag(t *testing.T) {
 		},
 		Notes: notes,
 	}}
-	node := &collect.Node{Layout: &collect.Config{Verdict: &config.Verdict{Node: &config.Node{NodeID: 5}}}}
-	cluster := &collect.Cluster{Nodes: []*collect.Node{node}, LiveMetadata: collect.Observe(&collect.Metadata{})}
+	node := &facts.Node{Layout: &facts.Config{Verdict: &config.Verdict{Node: &config.Node{NodeID: 5}}}}
+	cluster := &facts.Cluster{Nodes: []*facts.Node{node}, LiveMetadata: facts.Observe(&facts.Metadata{})}
 
 	request.repeatWhileWaiting(t.Context(), cluster, func() start.Decision {
 		return start.Decision{Action: start.Wait, Blockers: []start.Blocker{{}}}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -89,7 +89,7 @@ const noEpoch = -1
 
 // CheckComparable returns an error unless dir is formatted for a node and its replicas
 // could be listed. The other functions in this package require such a directory.
-func CheckComparable(dir *collect.Directory) error {
+func CheckComparable(dir *facts.Directory) error {
 	const wrongPathHint = "pass a broker's log directory, as listed in its log.dirs"
 	reject := func(problem, hint string) error {
 		return fault.New(fault.Usage, hint, "cannot use %q as a broker's log directory: %s", dir.Path, problem)
@@ -101,9 +101,9 @@ func CheckComparable(dir *collect.Directory) error {
 		return reject(dir.Meta.Reason.Message, dir.Meta.Reason.Hint)
 	case dir.Absent:
 		return reject("the directory does not exist", wrongPathHint)
-	case meta.State == collect.Unformatted:
+	case meta.State == facts.Unformatted:
 		return reject("the directory has no meta.properties", wrongPathHint)
-	case meta.State != collect.Formatted:
+	case meta.State != facts.Formatted:
 		return reject("cannot read meta.properties ("+meta.Error+")", wrongPathHint)
 	case meta.NodeID == nil:
 		return reject("meta.properties has no node ID", wrongPathHint)
@@ -124,7 +124,7 @@ func CheckComparable(dir *collect.Directory) error {
 // Compare compares the replicas in a log directory with the metadata. index covers the
 // broker's known log directories, including dir. Compare fails only if
 // [CheckComparable] rejects dir.
-func Compare(dir *collect.Directory, metadata *image.Image, index *collect.ReplicaIndex) (Comparison, error) {
+func Compare(dir *facts.Directory, metadata *image.Image, index *facts.ReplicaIndex) (Comparison, error) {
 	result, err := Describe(dir, metadata)
 	if err != nil {
 		return Comparison{}, err
@@ -146,7 +146,7 @@ func Compare(dir *collect.Directory, metadata *image.Image, index *collect.Repli
 
 // Describe is like [Compare], but leaves Endangered and Unreadable empty. It is for a caller that
 // already knows that there are none.
-func Describe(dir *collect.Directory, metadata *image.Image) (Comparison, error) {
+func Describe(dir *facts.Directory, metadata *image.Image) (Comparison, error) {
 	if err := CheckComparable(dir); err != nil {
 		return Comparison{}, err
 	}
@@ -175,7 +175,7 @@ func Describe(dir *collect.Directory, metadata *image.Image) (Comparison, error)
 }
 
 // findDuplicates returns the replicas in dir that another directory in index also has.
-func findDuplicates(dir *collect.Directory, index *collect.ReplicaIndex) []Endangered {
+func findDuplicates(dir *facts.Directory, index *facts.ReplicaIndex) []Endangered {
 	var duplicates []Endangered
 	for _, name := range index.Duplicates() {
 		if replica, exists := dir.Contents.Value.Replicas.Find(name); exists {
@@ -187,7 +187,7 @@ func findDuplicates(dir *collect.Directory, index *collect.ReplicaIndex) []Endan
 
 // CompareReplica compares one of a broker's replicas with the metadata. If they match, the result
 // is the zero value, whose Danger is [NoDanger].
-func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Image) Endangered {
+func CompareReplica(replica *facts.Replica, broker int32, metadata *image.Image) Endangered {
 	// A topic that was deleted and recreated has the same name but a new ID.
 	topic := metadata.Topics.ByID(replica.TopicID)
 	if topic == nil {
@@ -221,7 +221,7 @@ func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Imag
 
 // newEndangered describes a replica without the details that come from the metadata. Its
 // Replicas are empty rather than nil, so that they appear as [] in JSON.
-func newEndangered(replica *collect.Replica, danger Danger) Endangered {
+func newEndangered(replica *facts.Replica, danger Danger) Endangered {
 	return Endangered{
 		Partition:        strings.Clone(replica.Name),
 		Danger:           danger,

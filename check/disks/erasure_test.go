@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -35,7 +35,7 @@ func liveCluster(state *image.Image) disks.Cluster {
 			return disks.ReplicaEnd{}, false
 		},
 		MayHaveRemoteData: func(topic *image.Topic, _ int32) bool {
-			return collect.HasRemoteStorageEnabled(state, topic.Name)
+			return facts.HasRemoteStorageEnabled(state, topic.Name)
 		},
 	}
 }

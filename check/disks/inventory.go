@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -35,8 +35,8 @@ type Orphan struct {
 // TakeInventories is like [Compare] for each of a broker's known directories, but also lists the
 // missing and inactive replicas. The inventory of a directory that [CheckComparable] rejects is
 // empty. The replicas of the diskless topics, whose names must be sorted, are never missing.
-func TakeInventories(dirs []*collect.Directory, metadata *image.Image, diskless ...string) []Inventory {
-	index := collect.NewReplicaIndex(dirs)
+func TakeInventories(dirs []*facts.Directory, metadata *image.Image, diskless ...string) []Inventory {
+	index := facts.NewReplicaIndex(dirs)
 	missing := findMissing(dirs, index, metadata, diskless)
 
 	inventories := make([]Inventory, len(dirs))
@@ -50,16 +50,16 @@ func TakeInventories(dirs []*collect.Directory, metadata *image.Image, diskless 
 
 // findMissing returns the value of [Inventory.Missing] for each directory that has one.
 func findMissing(
-	dirs []*collect.Directory, index *collect.ReplicaIndex, state *image.Image, diskless []string,
-) map[*collect.Directory][]string {
-	usable := sliceutil.Filter(dirs, func(dir *collect.Directory) bool { return CheckComparable(dir) == nil })
+	dirs []*facts.Directory, index *facts.ReplicaIndex, state *image.Image, diskless []string,
+) map[*facts.Directory][]string {
+	usable := sliceutil.Filter(dirs, func(dir *facts.Directory) bool { return CheckComparable(dir) == nil })
 	isOnBroker := func(placement *image.Partition) bool {
-		return slices.ContainsFunc(usable, func(dir *collect.Directory) bool {
+		return slices.ContainsFunc(usable, func(dir *facts.Directory) bool {
 			return slices.Contains(placement.Replicas, *dir.Meta.Value.NodeID)
 		})
 	}
 
-	missing := map[*collect.Directory][]string{}
+	missing := map[*facts.Directory][]string{}
 	for topic, partition := range state.Topics.WithPlacement(isOnBroker) {
 		// A broker serves a replica from whichever directory has it (seen on 4.3.1).
 		name := metadata.PartitionName(topic.Name, partition.ID)
@@ -76,7 +76,7 @@ func findMissing(
 }
 
 // findOrphans returns the value of [Inventory.Orphans], which is never nil.
-func findOrphans(dir *collect.Directory) []Orphan {
+func findOrphans(dir *facts.Directory) []Orphan {
 	orphans := []Orphan{}
 	for _, replica := range dir.Contents.Value.Inactive {
 		// A recovery keeps the old metadata log under a name that looks like a stray replica.
@@ -95,7 +95,7 @@ func findOrphans(dir *collect.Directory) []Orphan {
 }
 
 // isAssignedTo reports whether the metadata places a replica of a partition in a directory.
-func isAssignedTo(dir *collect.Directory, partition *image.Partition, metadata *image.Image) bool {
+func isAssignedTo(dir *facts.Directory, partition *image.Partition, metadata *image.Image) bool {
 	meta := dir.Meta.Value
 	index := slices.Index(partition.Replicas, *meta.NodeID)
 	if index < 0 {
@@ -121,7 +121,7 @@ type OfflinePartition struct {
 }
 
 // FindOfflinePartitions returns the partitions without a leader that have a replica in dirs.
-func FindOfflinePartitions(dirs []*collect.Directory, state *image.Image) []OfflinePartition {
+func FindOfflinePartitions(dirs []*facts.Directory, state *image.Image) []OfflinePartition {
 	offline := []OfflinePartition{}
 	for topic, partition := range state.Topics.Unsettled() {
 		if !partition.Offline() {

@@ -7,7 +7,8 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -32,8 +33,8 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 	}
 
 	const withReplicas = true
-	dir := collect.ReadDirectory(fsx.OS{}, root, withReplicas)
-	inventory := disks.TakeInventories([]*collect.Directory{dir}, image.New())[0]
+	dir := ondisk.ReadDirectory(fsx.OS{}, root, withReplicas)
+	inventory := disks.TakeInventories([]*facts.Directory{dir}, image.New())[0]
 	want := []disks.Orphan{
 		{Name: "orders-0.b60ebbf9-stray", Partition: "orders-0", Kind: "stray", Bytes: logBytes + indexBytes},
 	}
@@ -45,21 +46,21 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 // Replicas are ranked by leader epoch, then by end offset. Unreadable replicas are omitted.
 func TestRankReplicasPutsMostCompleteFirst(t *testing.T) {
 	// directory returns the log directory of a broker whose only replica is t-0.
-	directory := func(broker int32, replica collect.Replica, badFiles ...collect.BadFile) *collect.Directory {
+	directory := func(broker int32, replica facts.Replica, badFiles ...facts.BadFile) *facts.Directory {
 		replica.Name = "t-0"
-		return &collect.Directory{
+		return &facts.Directory{
 			Path:     "data",
-			Meta:     collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &broker}),
-			Contents: collect.Observe(&collect.Contents{Replicas: collect.NewReplicaList(replica), BadFiles: badFiles}),
+			Meta:     facts.Observe(facts.Meta{State: facts.Formatted, NodeID: &broker}),
+			Contents: facts.Observe(&facts.Contents{Replicas: facts.NewReplicaList(replica), BadFiles: badFiles}),
 		}
 	}
-	dirs := []*collect.Directory{
-		directory(1, collect.Replica{EndOffset: 90}), // retention has deleted all records
-		directory(2, collect.Replica{HasRecords: true, LastBatchEpoch: 2, EndOffset: 50, TrailingGap: 20}),
-		directory(3, collect.Replica{HasRecords: true, LastBatchEpoch: 2, EndOffset: 40}),
-		directory(4, collect.Replica{HasRecords: true, LastBatchEpoch: 3, EndOffset: 10}),
-		directory(5, collect.Replica{}, collect.BadFile{Path: "data/t-0/0.log", Fault: collect.ReadFailed}),
-		directory(6, collect.Replica{HasRecords: true, LastBatchEpoch: 9, EndOffset: 99}), // not requested
+	dirs := []*facts.Directory{
+		directory(1, facts.Replica{EndOffset: 90}), // retention has deleted all records
+		directory(2, facts.Replica{HasRecords: true, LastBatchEpoch: 2, EndOffset: 50, TrailingGap: 20}),
+		directory(3, facts.Replica{HasRecords: true, LastBatchEpoch: 2, EndOffset: 40}),
+		directory(4, facts.Replica{HasRecords: true, LastBatchEpoch: 3, EndOffset: 10}),
+		directory(5, facts.Replica{}, facts.BadFile{Path: "data/t-0/0.log", Fault: facts.ReadFailed}),
+		directory(6, facts.Replica{HasRecords: true, LastBatchEpoch: 9, EndOffset: 99}), // not requested
 	}
 
 	got := disks.RankReplicas(dirs, "t-0", []int32{1, 2, 3, 4, 5})

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -28,7 +28,7 @@ func (e ReplicaEnd) IsAheadOf(other ReplicaEnd) bool {
 
 // EndOnDisk returns the end of a replica in dir, and false if the replica could not be read. An epoch
 // after the last batch does not count, because a broker can begin one after it has lost records.
-func EndOnDisk(broker int32, dir *collect.Directory, replica *collect.Replica) (ReplicaEnd, bool) {
+func EndOnDisk(broker int32, dir *facts.Directory, replica *facts.Replica) (ReplicaEnd, bool) {
 	// EndOffset lies beyond the last batch if a segment has lost its end.
 	end := ReplicaEnd{Broker: broker, LeaderEpoch: noEpoch, EndOffset: replica.EndOffset - replica.TrailingGap}
 	if replica.HasRecords {
@@ -51,7 +51,7 @@ func (e ReplicaEnd) String() string {
 // RankReplicas returns the replicas of a partition that the given brokers have in dirs,
 // with the most up-to-date replica first. Like Kafka, it compares the leader epochs and then
 // the offsets. A replica that could not be read is omitted, because it may not be empty.
-func RankReplicas(dirs []*collect.Directory, partition string, brokers []int32) []ReplicaEnd {
+func RankReplicas(dirs []*facts.Directory, partition string, brokers []int32) []ReplicaEnd {
 	ends := []ReplicaEnd{}
 	for _, dir := range dirs {
 		broker := dir.Meta.Value.NodeID
@@ -77,10 +77,10 @@ func RankReplicas(dirs []*collect.Directory, partition string, brokers []int32) 
 }
 
 // hasReadFailure reports whether the disk returned an error for a file of a partition.
-func hasReadFailure(dir *collect.Directory, partition string) bool {
+func hasReadFailure(dir *facts.Directory, partition string) bool {
 	partitionDir := filepath.Join(dir.Path, partition)
-	return slices.ContainsFunc(dir.Contents.Value.BadFiles, func(file collect.BadFile) bool {
+	return slices.ContainsFunc(dir.Contents.Value.BadFiles, func(file facts.BadFile) bool {
 		isInPartition := filepath.Clean(file.Path) == partitionDir || filepath.Dir(file.Path) == partitionDir
-		return file.Fault == collect.ReadFailed && isInPartition
+		return file.Fault == facts.ReadFailed && isInPartition
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -22,7 +22,7 @@ import (
 // Kafka trusts the index and reads the zeros as the timestamp of the newest record
 // (LogSegment.largestTimestamp; seen on 3.7.2, 3.9.2, 4.3.1 and 4.4.0).
 func FindUntrimmedIndexes(
-	dir *collect.Directory, broker int32, settings *config.Node, metadata *image.Image,
+	dir *facts.Directory, broker int32, settings *config.Node, metadata *image.Image,
 ) (*finding.Finding, []string) {
 	if !dir.Contents.Value.Summary().HasUntrimmedSegment {
 		return nil, nil
@@ -102,7 +102,7 @@ func (c brokerConfigs) lookup(topic string, keys configKeys) string {
 		return value
 	}
 
-	if value, ok := collect.DynamicConfigs(c.metadata, c.broker).Get(keys.broker); ok {
+	if value, ok := facts.DynamicConfigs(c.metadata, c.broker).Get(keys.broker); ok {
 		return value
 	}
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -40,9 +40,9 @@ var everyoneDenied = finding.Register(finding.Rule{
 var brokerPermissionsCheck = &check.Check{
 	Subject:  "the permissions of the brokers",
 	Rules:    []*finding.Rule{brokersLockedOut},
-	Needs:    collect.KindConfig,
-	Wants:    collect.KindReadiness | collect.KindLiveMetadata | collect.KindLeader,
-	Optional: collect.KindStores | collect.KindStoredMetadata | collect.KindMetadataLog,
+	Needs:    facts.KindConfig,
+	Wants:    facts.KindReadiness | facts.KindLiveMetadata | facts.KindLeader,
+	Optional: facts.KindStores | facts.KindStoredMetadata | facts.KindMetadataLog,
 	Cluster:  checkBrokerPermissions,
 }
 

@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -16,7 +16,7 @@ const maxActivityLength = 240
 // quoteNodeActivity shows what a node is doing, if the report names no cause. It adds the end of
 // the node's log, and the last errors in the logs next to it, to the first symptom for which a
 // log is known. findings must be in their final order.
-func quoteNodeActivity(findings []finding.Finding, clusters []*collect.Cluster) {
+func quoteNodeActivity(findings []finding.Finding, clusters []*facts.Cluster) {
 	if len(findings) == 0 || findings[0].IsCause() {
 		return
 	}
@@ -34,14 +34,14 @@ func quoteNodeActivity(findings []finding.Finding, clusters []*collect.Cluster) 
 
 // A nodeLogFile is a server log, with what is known about the node or pod that writes it.
 type nodeLogFile struct {
-	*collect.ServerLog
+	*facts.ServerLog
 	nodeID    *int32 // nil if it is unknown
 	place     string // the node's configuration file, or the address of its pod
 	isUnready bool
 }
 
 // logsOfCluster returns the server logs that may belong to the cluster with a name.
-func logsOfCluster(name string, clusters []*collect.Cluster) []nodeLogFile {
+func logsOfCluster(name string, clusters []*facts.Cluster) []nodeLogFile {
 	var logs []nodeLogFile
 	for _, cluster := range clusters {
 		if name != "" && cluster.Name != "" && cluster.Name != name {
@@ -71,7 +71,7 @@ func logsOfCluster(name string, clusters []*collect.Cluster) []nodeLogFile {
 // logOfSymptom returns the log of the node that f is about, or nil if that log is unknown. For a
 // symptom of the whole cluster, it returns the log of the first node that is not ready, or else
 // the only log.
-func logOfSymptom(f finding.Finding, clusters []*collect.Cluster) *collect.ServerLog {
+func logOfSymptom(f finding.Finding, clusters []*facts.Cluster) *facts.ServerLog {
 	logs := logsOfCluster(f.Cluster, clusters)
 	if f.NodeID != nil {
 		mayBeOfNode := func(log nodeLogFile) bool { return log.nodeID == nil || *log.nodeID == *f.NodeID }
@@ -94,7 +94,7 @@ func logOfSymptom(f finding.Finding, clusters []*collect.Cluster) *collect.Serve
 
 // describeActivity returns the lines of evidence for a log. It omits the end of the log if
 // quoted already has the last entry.
-func describeActivity(log *collect.ServerLog, quoted []string) []string {
+func describeActivity(log *facts.ServerLog, quoted []string) []string {
 	var lines []string
 	if entries := log.LastEntries; len(entries) > 0 && !slices.Contains(quoted, entries[len(entries)-1]) {
 		lines = append(lines, log.Path+" ends with:")

@@ -7,7 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -31,8 +31,8 @@ var advertisedAddress = finding.Register(finding.Rule{
 
 var advertisedAddressesCheck = &check.Check{
 	Subject:  "advertised broker addresses",
-	Needs:    collect.KindAdvertised,
-	Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | nodestate.Kinds,
+	Needs:    facts.KindAdvertised,
+	Optional: facts.KindConfig | facts.KindVoters | facts.KindStores | nodestate.Kinds,
 	Cluster:  checkAdvertisedAddresses,
 
 	IsBestEffort: true,
@@ -41,17 +41,17 @@ var advertisedAddressesCheck = &check.Check{
 // isWrongAddress reports whether a failed connection shows a mistake in advertised.listeners, even
 // if no other broker can be reached either. That takes a local node, because this machine may
 // otherwise be outside the cluster's network.
-func isWrongAddress(p *check.Pass, broker *collect.AdvertisedBroker) bool {
+func isWrongAddress(p *check.Pass, broker *facts.AdvertisedBroker) bool {
 	if broker.Failure == nil || len(check.Configured(p.GivenNodes)) == 0 {
 		return false
 	}
 	cause := broker.Failure.Cause
-	return cause == collect.UnknownHost || cause == collect.NoAnswer && p.LocalNode(broker.NodeID) != nil
+	return cause == facts.UnknownHost || cause == facts.NoAnswer && p.LocalNode(broker.NodeID) != nil
 }
 
 // advertisedPlace returns the broker's advertised.listeners setting if its file is known,
 // and otherwise its address.
-func advertisedPlace(p *check.Pass, broker *collect.AdvertisedBroker) finding.Place {
+func advertisedPlace(p *check.Pass, broker *facts.AdvertisedBroker) finding.Place {
 	address := finding.Place{File: remote.Scheme + broker.Address}
 	return p.PlaceOfNode(broker.NodeID, address, "advertised.listeners", "listeners")
 }
@@ -92,7 +92,7 @@ func addressFaults(p *check.Pass) map[int32]addressFault {
 		case broker.Failure == nil:
 		case isRejected(advertisedClient(p), *broker.Failure):
 			faults[broker.NodeID] = rejectedHandshake
-		case broker.Failure.Cause == collect.LoginRefused:
+		case broker.Failure.Cause == facts.LoginRefused:
 			faults[broker.NodeID] = rejectedLogin
 		case isWrongAddress(p, broker):
 			faults[broker.NodeID] = wrongAddress
@@ -127,12 +127,12 @@ func checkAdvertisedAddresses(p *check.Pass) {
 	brokers := p.Cluster.Advertised.Value.Brokers
 	faults := addressFaults(p)
 
-	var rejecting []*collect.AdvertisedBroker
+	var rejecting []*facts.AdvertisedBroker
 	for _, broker := range brokers {
 		switch faults[broker.NodeID] {
 		case noAddressFault:
 		case sharedAddress:
-			hasAddress := func(other *collect.AdvertisedBroker) bool { return other.Address == broker.Address }
+			hasAddress := func(other *facts.AdvertisedBroker) bool { return other.Address == broker.Address }
 			first, _ := sliceutil.Find(brokers, hasAddress)
 			reportSharedAddress(p, first, broker)
 		case rejectedHandshake:
@@ -155,7 +155,7 @@ func checkAdvertisedAddresses(p *check.Pass) {
 	}
 }
 
-func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
+func wrongAddressFinding(broker *facts.AdvertisedBroker, place finding.Place) finding.Finding {
 	f := advertisedAddress.At(place,
 		"the advertised address of broker %d is unreachable from this machine", broker.NodeID)
 	f.NodeID = &broker.NodeID
@@ -166,7 +166,7 @@ func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) 
 
 // reportSharedAddress reports two brokers that advertise the same address. The finding points to the
 // second one, unless the first is known to set advertised.listeners explicitly.
-func reportSharedAddress(p *check.Pass, first, second *collect.AdvertisedBroker) {
+func reportSharedAddress(p *check.Pass, first, second *facts.AdvertisedBroker) {
 	suspect := second
 	other := first
 
@@ -186,7 +186,7 @@ func reportSharedAddress(p *check.Pass, first, second *collect.AdvertisedBroker)
 // reportRejectedLogins reports the brokers that rejected kraftctl's credentials. If those
 // came from a local node and several brokers rejected them, the finding points to that
 // node. Otherwise, it points to the first rejecting broker.
-func reportRejectedLogins(p *check.Pass, rejecting []*collect.AdvertisedBroker) {
+func reportRejectedLogins(p *check.Pass, rejecting []*facts.AdvertisedBroker) {
 	var ids []int32
 	for _, broker := range rejecting {
 		ids = append(ids, broker.NodeID)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -26,8 +26,8 @@ var advertisedHostUnknown = finding.Register(finding.Rule{
 var hostsResolveCheck = &check.Check{
 	Subject:  "the advertised host names",
 	Rules:    []*finding.Rule{advertisedHostUnknown},
-	Needs:    collect.KindAdvertisedHosts,
-	Optional: collect.KindAdvertised | collect.KindConfig,
+	Needs:    facts.KindAdvertisedHosts,
+	Optional: facts.KindAdvertised | facts.KindConfig,
 	Cluster:  checkHostsResolve,
 
 	IsBestEffort: true,
@@ -35,7 +35,7 @@ var hostsResolveCheck = &check.Check{
 
 // isUnknownHost reports whether an advertised host name does not resolve, although the names of most
 // other brokers on the same listener do. If most names fail, they are probably meant for another network.
-func isUnknownHost(p *check.Pass, host *collect.AdvertisedHost) bool {
+func isUnknownHost(p *check.Pass, host *facts.AdvertisedHost) bool {
 	if !host.Resolves.Known() || host.Resolves.Value {
 		return false
 	}
@@ -46,7 +46,7 @@ func isUnknownHost(p *check.Pass, host *collect.AdvertisedHost) bool {
 // checkHostsResolve reports each host for which [isUnknownHost] is true.
 func checkHostsResolve(p *check.Pass) {
 	for _, host := range p.Cluster.AdvertisedHosts {
-		if reason := host.Resolves.Reason; !host.Resolves.Known() && reason.Cause != collect.NotCollected {
+		if reason := host.Resolves.Reason; !host.Resolves.Known() && reason.Cause != facts.NotCollected {
 			p.SkipUnknown("the advertised host name "+host.Host, reason)
 		}
 		if !isUnknownHost(p, host) {
@@ -54,7 +54,7 @@ func checkHostsResolve(p *check.Pass) {
 		}
 
 		address := host.Address()
-		hasWrongAddress := func(broker *collect.AdvertisedBroker) bool {
+		hasWrongAddress := func(broker *facts.AdvertisedBroker) bool {
 			return broker.Address == address && isWrongAddress(p, broker)
 		}
 		if slices.ContainsFunc(p.Cluster.Advertised.Value.Brokers, hasWrongAddress) {
@@ -62,7 +62,7 @@ func checkHostsResolve(p *check.Pass) {
 		}
 
 		resolving, _ := splitByLookup(p.Cluster.AdvertisedHosts, host.Listener)
-		place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: host.NodeID, Address: address})
+		place := advertisedPlace(p, &facts.AdvertisedBroker{NodeID: host.NodeID, Address: address})
 		f := advertisedHostUnknown.At(place,
 			"possible cause: the advertised host name %s of broker %d does not resolve", host.Host, host.NodeID)
 		f.NodeID = &host.NodeID
@@ -77,7 +77,7 @@ func checkHostsResolve(p *check.Pass) {
 }
 
 // splitByLookup returns the brokers whose host for a listener resolves, and those whose host does not.
-func splitByLookup(hosts []*collect.AdvertisedHost, listener string) (resolving, failing []int32) {
+func splitByLookup(hosts []*facts.AdvertisedHost, listener string) (resolving, failing []int32) {
 	for _, host := range hosts {
 		if host.Listener != listener || !host.Resolves.Known() {
 			continue

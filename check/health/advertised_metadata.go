@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -33,7 +33,7 @@ var registeredEndpointsCheck = &check.Check{
 	Subject:  "the endpoints in the metadata",
 	Rules:    []*finding.Rule{controllerAddressUnusable},
 	Metadata: check.ObservedMetadata,
-	Optional: collect.KindConfig | collect.KindAdvertised | collect.KindReadiness | collect.KindStores,
+	Optional: facts.KindConfig | facts.KindAdvertised | facts.KindReadiness | facts.KindStores,
 	Cluster:  checkRegisteredEndpoints,
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/check/nodestate"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -75,14 +75,14 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 // hasAddressFinding reports whether another check names the reason why a broker is unreachable.
 func hasAddressFinding(p *check.Pass, node nodestate.Node) bool {
 	fault := addressFaults(p)[node.ID]
-	hasUnknownHost := slices.ContainsFunc(p.Cluster.AdvertisedHosts, func(host *collect.AdvertisedHost) bool {
+	hasUnknownHost := slices.ContainsFunc(p.Cluster.AdvertisedHosts, func(host *facts.AdvertisedHost) bool {
 		return host.NodeID == node.ID && isUnknownHost(p, host)
 	})
 	return node.SharesAddress || hasUnknownHost || fault != noAddressFault && fault != unexplainedFailure
 }
 
 func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Finding {
-	place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: node.ID, Address: node.Address})
+	place := advertisedPlace(p, &facts.AdvertisedBroker{NodeID: node.ID, Address: node.Address})
 	f := advertisedAddress.At(place, "broker %d is %s at its advertised address %s",
 		node.ID, node.State.Phrase(), node.Address)
 	f.NodeID = &node.ID

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -21,7 +21,7 @@ type observed struct {
 	isVoter, hasReplicas, isFenced, isShuttingDown, hasStopped, isBehind, refuses, isFrozen, isNew bool
 }
 
-func (o observed) cluster() *collect.Cluster {
+func (o observed) cluster() *facts.Cluster {
 	const longAgo = 60_000
 	replica := quorum.Replica{ID: 5}
 	if o.hasStopped {
@@ -46,25 +46,25 @@ func (o observed) cluster() *collect.Cluster {
 		state.Topics.Put(metadata.UUID{1}, "orders", []image.Partition{partition})
 	}
 
-	contact := &collect.Contact{NodeID: 5, Address: "kafka5:9092", WasFenced: o.isFenced}
+	contact := &facts.Contact{NodeID: 5, Address: "kafka5:9092", WasFenced: o.isFenced}
 	switch {
 	case o.refuses:
-		contact.Failure = &collect.Reason{Cause: collect.NoAnswer, Message: "refused"}
+		contact.Failure = &facts.Reason{Cause: facts.NoAnswer, Message: "refused"}
 	case o.isFrozen:
-		contact.Progress = collect.NotApplying
+		contact.Progress = facts.NotApplying
 	default:
-		contact.Progress = collect.Applying
+		contact.Progress = facts.Applying
 	}
 
-	cluster := &collect.Cluster{
-		Version:      collect.Observe(release.Newest()),
-		LiveMetadata: collect.Observe(&collect.Metadata{Image: state}),
+	cluster := &facts.Cluster{
+		Version:      facts.Observe(release.Newest()),
+		LiveMetadata: facts.Observe(&facts.Metadata{Image: state}),
 	}
-	cluster.Quorums = []*collect.QuorumQuery{{Address: "kafka://kafka1:9093", Status: collect.Observe(leader)}}
+	cluster.Quorums = []*facts.QuorumQuery{{Address: "kafka://kafka1:9093", Status: facts.Observe(leader)}}
 	cluster.Quorums[0].Progress.State = quorum.Advancing
-	noSettings := collect.Observe(map[string]remote.BrokerConfig{})
-	cluster.RemoteConfigs = collect.BrokerConfigs{4: noSettings, 5: noSettings}
-	cluster.Contacts = []*collect.Contact{{NodeID: 4, Address: "kafka4:9092", Progress: collect.Applying}, contact}
+	noSettings := facts.Observe(map[string]remote.BrokerConfig{})
+	cluster.RemoteConfigs = facts.BrokerConfigs{4: noSettings, 5: noSettings}
+	cluster.Contacts = []*facts.Contact{{NodeID: 4, Address: "kafka4:9092", Progress: facts.Applying}, contact}
 	return cluster
 }
 
@@ -75,7 +75,7 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 	for bits := range 1 << signs {
 		has := func(bit int) bool { return bits&(1<<bit) != 0 }
 		o := observed{has(0), has(1), has(2), has(3), has(4), has(5), has(6), has(7), has(8)}
-		clusters := []*collect.Cluster{o.cluster()}
+		clusters := []*facts.Cluster{o.cluster()}
 		node := nodestate.Of(clusters[0]).Node(5)
 		summary := status.Summarize(clusters)
 		diagnosis := health.Diagnose(clusters)

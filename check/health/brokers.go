@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -67,10 +67,10 @@ var ReplicasNotInSync = finding.Register(finding.Rule{
 var brokersCheck = &check.Check{
 	Subject: string(check.AreaPartitions),
 	Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
-	Optional: nodestate.Kinds | collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
-		collect.KindRecentChanges | collect.KindServerLogs | collect.KindDirectories | collect.KindReplicas |
-		collect.KindMetadataLog | collect.KindAdvertisedHosts | collect.KindStores |
-		collect.KindRemoteConfigs | collect.KindRunningConfig,
+	Optional: nodestate.Kinds | facts.KindAdvertised | facts.KindBrokerProbes | facts.KindConfig |
+		facts.KindRecentChanges | facts.KindServerLogs | facts.KindDirectories | facts.KindReplicas |
+		facts.KindMetadataLog | facts.KindAdvertisedHosts | facts.KindStores |
+		facts.KindRemoteConfigs | facts.KindRunningConfig,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkBrokers,
 }
@@ -82,7 +82,7 @@ type brokerHealth struct {
 	source   finding.Place // where the metadata comes from
 	advice   disks.Cluster // builds the fixes that change partitions
 
-	view *collect.BrokerView // nil unless metadata comes from a broker
+	view *facts.BrokerView // nil unless metadata comes from a broker
 
 	states      nodestate.Table
 	lacksLeader bool // the quorum was queried, and no leader responded
@@ -211,7 +211,7 @@ func (h *brokerHealth) isDown(id int32) bool {
 func checkBrokers(p *check.Pass) {
 	metadata, source := p.ObservedMetadata()
 	if metadata == nil {
-		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != collect.NotCollected {
+		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != facts.NotCollected {
 			p.SkipUnknown(string(check.AreaPartitions), reason)
 		}
 		return

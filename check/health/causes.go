@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -20,7 +20,7 @@ import (
 
 // causeAnalysis relates findings to each other through their rules and their nodes.
 type causeAnalysis struct {
-	nodes []*collect.Node
+	nodes []*facts.Node
 }
 
 // rulesBySlug finds the declarations of a finding's rule.
@@ -308,8 +308,8 @@ func isLessPreciseCopy(f, other finding.Finding) bool {
 
 // ownerOf returns the node to which the file of a finding belongs, or nil. Nodes on different
 // machines can have the same paths, so the node in the finding's subject takes precedence.
-func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
-	var first *collect.Node
+func (a causeAnalysis) ownerOf(f finding.Finding) *facts.Node {
+	var first *facts.Node
 	for _, n := range a.nodes {
 		if !n.Owns(f.File) {
 			continue
@@ -324,7 +324,7 @@ func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
 
 // nodeOf returns the owner of the file of f, unless f is about another node. The metadata log of one
 // node shows the faults of all nodes.
-func (a causeAnalysis) nodeOf(f finding.Finding) *collect.Node {
+func (a causeAnalysis) nodeOf(f finding.Finding) *facts.Node {
 	owner := a.ownerOf(f)
 	if owner == nil || f.NodeID != nil && owner.Settings().NodeID >= 0 && *f.NodeID != owner.Settings().NodeID {
 		return nil

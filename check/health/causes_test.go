@@ -7,7 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -267,14 +267,14 @@ func TestConclusion(t *testing.T) {
 // The linter compares a node's cluster ID with the other disks, and a check compares it with the
 // controllers. Their fixes differ, but the fault is the same.
 func TestClusterIDOfNodeIsReportedOnce(t *testing.T) {
-	settings := collect.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
-	n := &collect.Node{Config: collect.Observe(settings), Directories: []*collect.Directory{{Path: "/data"}}}
+	settings := facts.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
+	n := &facts.Node{Config: facts.Observe(settings), Directories: []*facts.Directory{{Path: "/data"}}}
 
 	observed := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data"}, "observed")
 	observed.Fix = finding.Advice("Mount the correct disk.")
 	linted := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data/meta.properties"}, "linted")
 
-	got := (causeAnalysis{nodes: []*collect.Node{n}}).group([]finding.Finding{linted, observed})
+	got := (causeAnalysis{nodes: []*facts.Node{n}}).group([]finding.Finding{linted, observed})
 	if len(got) != 1 || got[0].Message != "observed" {
 		t.Errorf("GroupByCause() = %v, want only the observed finding", got)
 	}
@@ -282,9 +282,9 @@ func TestClusterIDOfNodeIsReportedOnce(t *testing.T) {
 
 // Another fault of a node that has lost its last replica keeps its fix, which must come second.
 func TestFaultNextToLastReplicaKeepsItsFix(t *testing.T) {
-	settings := collect.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
-	n := &collect.Node{Config: collect.Observe(settings), Directories: []*collect.Directory{{Path: "/data"}}}
-	analysis := causeAnalysis{nodes: []*collect.Node{n}}
+	settings := facts.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
+	n := &facts.Node{Config: facts.Observe(settings), Directories: []*facts.Directory{{Path: "/data"}}}
+	analysis := causeAnalysis{nodes: []*facts.Node{n}}
 
 	got := analysis.group([]finding.Finding{
 		start.Certificate.At(finding.Place{File: "a"}, "expired"),
@@ -352,8 +352,8 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 }
 
 func TestRepairWaitsForLastReplica(t *testing.T) {
-	settings := collect.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
-	analysis := causeAnalysis{nodes: []*collect.Node{{Config: collect.Observe(settings)}}}
+	settings := facts.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
+	analysis := causeAnalysis{nodes: []*facts.Node{{Config: facts.Observe(settings)}}}
 	hold := finding.Forbidf(finding.Start(1), "Do not start node 1.")
 	search := finding.Advice("Look for the records.")
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -22,7 +22,7 @@ var clockSkew = finding.Register(finding.Rule{
 var clockCheck = &check.Check{
 	Subject: "the clocks",
 	Rules:   []*finding.Rule{clockSkew},
-	Needs:   collect.KindLeader,
+	Needs:   facts.KindLeader,
 	Cluster: checkClock,
 }
 

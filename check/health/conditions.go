@@ -14,7 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -42,8 +42,8 @@ var StoredConditions = []verdict.Type{
 }
 
 // conditionFacts are the facts that the checks of the conditions share.
-const conditionFacts = nodestate.Kinds&^collect.KindQuorum | collect.KindConfig | collect.KindRemoteConfigs |
-	collect.KindRunningConfig | collect.KindBrokerProbes | collect.KindAdvertised | collect.KindServedCertificates
+const conditionFacts = nodestate.Kinds&^facts.KindQuorum | facts.KindConfig | facts.KindRemoteConfigs |
+	facts.KindRunningConfig | facts.KindBrokerProbes | facts.KindAdvertised | facts.KindServedCertificates
 
 var conditionChecks = check.List{
 	conditionCheck("whether the quorum commits records", examineQuorum),
@@ -57,7 +57,7 @@ var conditionChecks = check.List{
 }
 
 func conditionCheck(subject string, examine func(*check.Pass)) *check.Check {
-	return &check.Check{Subject: subject, Needs: collect.KindQuorum, Optional: conditionFacts, Cluster: examine}
+	return &check.Check{Subject: subject, Needs: facts.KindQuorum, Optional: conditionFacts, Cluster: examine}
 }
 
 const (
@@ -77,7 +77,7 @@ func ConditionKeys() []string {
 }
 
 // Conditions runs only the checks that decide the verdict, and returns their evidence.
-func Conditions(clusters []*collect.Cluster) []verdict.Condition {
+func Conditions(clusters []*facts.Cluster) []verdict.Condition {
 	var conditions []verdict.Condition
 	for _, cluster := range clusters {
 		report := check.Run(amongOthers(cluster, clusters), check.Suite{Health: conditionChecks})
@@ -109,7 +109,7 @@ func examineQuorum(p *check.Pass) {
 		}
 	}
 	if len(p.Cluster.Quorums) == 0 && needsQuery(p.Cluster) {
-		reason := collect.Reason{Message: "no controller was queried"}
+		reason := facts.Reason{Message: "no controller was queried"}
 		c.Gaps = append(c.Gaps, verdict.GapFor("the controller quorum", reason))
 	}
 
@@ -121,9 +121,9 @@ func examineQuorum(p *check.Pass) {
 		case query.Status.Known() && query.Progress.Works():
 			c.IsProved = true
 		case query.Status.Known():
-			reason = collect.Reason{Message: cmp.Or(query.Progress.Reason, "the quorum was not watched")}
+			reason = facts.Reason{Message: cmp.Or(query.Progress.Reason, "the quorum was not watched")}
 			c.Gaps = append(c.Gaps, verdict.GapFor("whether the quorum commits records", reason))
-		case reason.Cause == collect.NoLeader && !query.MayBeCutOff && !mayHaveLeader(p.Cluster):
+		case reason.Cause == facts.NoLeader && !query.MayBeCutOff && !mayHaveLeader(p.Cluster):
 			if len(reason.Details) == 0 {
 				reason.Details = []string{reason.Message}
 			}
@@ -143,8 +143,8 @@ func examineQuorum(p *check.Pass) {
 
 // mayHaveLeader reports whether an active controller has answered that may be that of cluster. An
 // address without a leader cannot be attributed, and so forms a cluster without a name.
-func mayHaveLeader(cluster *collect.Cluster) bool {
-	hasLeader := func(c *collect.Cluster) bool { return c.LeaderQuery() != nil }
+func mayHaveLeader(cluster *facts.Cluster) bool {
+	hasLeader := func(c *facts.Cluster) bool { return c.LeaderQuery() != nil }
 	return hasLeader(cluster) || cluster.Name == "" && slices.ContainsFunc(cluster.Premises.OtherClusters, hasLeader)
 }
 
@@ -162,7 +162,7 @@ func assessedMetadata(p *check.Pass) *image.Image {
 func examineMetadata(p *check.Pass) {
 	const what = "the brokers and partitions"
 	c := verdict.Condition{Type: verdict.MetadataCurrent}
-	doubt := func(what string, reason collect.Reason) { c.Gaps = append(c.Gaps, verdict.GapFor(what, reason)) }
+	doubt := func(what string, reason facts.Reason) { c.Gaps = append(c.Gaps, verdict.GapFor(what, reason)) }
 
 	metadata := assessedMetadata(p)
 	switch leader := p.Cluster.LeaderQuery(); {
@@ -170,12 +170,12 @@ func examineMetadata(p *check.Pass) {
 		doubt(what, *leader.MetadataFailure)
 	case metadata == nil:
 	case metadata.Provenance.Offset < 0 && p.Cluster.BrokerView == nil:
-		doubt(what, collect.Reason{Message: "the active controller has not committed any records yet"})
+		doubt(what, facts.Reason{Message: "the active controller has not committed any records yet"})
 	default:
 		c.IsProved = true
 		// Of all extensions, only these can hide a change to a broker or partition.
 		if skipped := metadata.Extensions.Only(metalog.UnknownVersion); len(skipped) > 0 {
-			doubt("some metadata changes", collect.Reason{Message: distribution.SkipNote(skipped)})
+			doubt("some metadata changes", facts.Reason{Message: distribution.SkipNote(skipped)})
 		}
 	}
 	for _, gap := range p.Cluster.BrokerView.Doubts() {
@@ -507,8 +507,8 @@ func offsetsMessageLimit(p *check.Pass, metadata *image.Image) (limit float64, i
 // that many users lack, so only a failed request is a gap.
 func requireSettings(p *check.Pass, c *verdict.Condition) {
 	var unchecked []string
-	add := func(what string, reason collect.Reason) {
-		if reason.IsFailure() || reason.Cause == collect.NotCollected {
+	add := func(what string, reason facts.Reason) {
+		if reason.IsFailure() || reason.Cause == facts.NotCollected {
 			c.Gaps = append(c.Gaps, verdict.GapFor(what, reason))
 		} else if !slices.Contains(unchecked, what) {
 			unchecked = append(unchecked, what)
@@ -551,7 +551,7 @@ func examineDisks(p *check.Pass) {
 	isOffline := func(dir remote.LogDir) bool { return dir.IsOffline }
 	isFull := func(dir remote.LogDir) bool { return dir.TotalBytes > 0 && usedPercent(dir) >= fullDiskErrorPercent }
 	for _, broker := range unfencedBrokers(p) {
-		var dirs collect.Fact[[]remote.LogDir]
+		var dirs facts.Fact[[]remote.LogDir]
 		if probe := findProbe(p.Cluster.BrokerProbes, broker.ID); probe != nil {
 			dirs = probe.LogDirs
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -54,40 +54,40 @@ var damagedLeader = finding.Register(finding.Rule{
 
 var controllersRespondCheck = &check.Check{
 	Subject: "the controllers",
-	Needs:   collect.KindQuorum,
-	Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | collect.KindDirectories |
-		collect.KindMetadataLog | nodestate.Kinds,
+	Needs:   facts.KindQuorum,
+	Optional: facts.KindConfig | facts.KindVoters | facts.KindStores | facts.KindDirectories |
+		facts.KindMetadataLog | nodestate.Kinds,
 	Cluster: checkControllersRespond,
 }
 
 var controllersHaveVotersCheck = &check.Check{
 	Subject: "the voters",
-	Needs:   collect.KindQuorum,
-	Wants: collect.KindConfig | collect.KindVoters | collect.KindMetadataLog | collect.KindReadiness |
-		collect.KindLeader,
-	Optional: collect.KindDirectories | collect.KindReplicas | collect.KindIntent,
+	Needs:   facts.KindQuorum,
+	Wants: facts.KindConfig | facts.KindVoters | facts.KindMetadataLog | facts.KindReadiness |
+		facts.KindLeader,
+	Optional: facts.KindDirectories | facts.KindReplicas | facts.KindIntent,
 	Cluster:  checkControllersHaveVoters,
 }
 
 var quorumHealthCheck = &check.Check{
 	Subject: "the controller quorum",
-	Needs:   collect.KindQuorum | collect.KindLeader,
-	Optional: collect.KindAdvertised | collect.KindMetadataLog | collect.KindVersion |
-		nodestate.Kinds&^collect.KindLeader,
+	Needs:   facts.KindQuorum | facts.KindLeader,
+	Optional: facts.KindAdvertised | facts.KindMetadataLog | facts.KindVersion |
+		nodestate.Kinds&^facts.KindLeader,
 	Cluster: checkQuorumHealth,
 }
 
 var leaderMetadataCheck = &check.Check{
 	Subject:  "the metadata log of the active controller",
-	Needs:    collect.KindQuorum,
-	Wants:    collect.KindLeader,
-	Optional: collect.KindLiveMetadata,
+	Needs:    facts.KindQuorum,
+	Wants:    facts.KindLeader,
+	Optional: facts.KindLiveMetadata,
 	Cluster:  checkLeaderMetadata,
 }
 
 // nodeOfQuery returns the node whose configuration kraftctl used to query the controllers. It
 // returns nil if the user passed an address instead.
-func nodeOfQuery(p *check.Pass, query *collect.QuorumQuery) *check.Node {
+func nodeOfQuery(p *check.Pass, query *facts.QuorumQuery) *check.Node {
 	for _, n := range check.Configured(p.GivenNodes) {
 		if slices.Contains(query.ConfigFiles, n.File) {
 			return n
@@ -97,7 +97,7 @@ func nodeOfQuery(p *check.Pass, query *collect.QuorumQuery) *check.Node {
 }
 
 // placeOfQuery returns the setting or the argument from which a query took its addresses.
-func placeOfQuery(p *check.Pass, query *collect.QuorumQuery) finding.Place {
+func placeOfQuery(p *check.Pass, query *facts.QuorumQuery) finding.Place {
 	if client := nodeOfQuery(p, query); client != nil {
 		return client.QuorumPlace()
 	}
@@ -117,13 +117,13 @@ func checkControllersRespond(p *check.Pass) {
 		// If the user passed the address, a rejected login or a closed connection only
 		// shows that kraftctl's client settings are wrong.
 		usedNodeSettings := client != nil
-		isLoginRefused := usedNodeSettings && reason.Cause == collect.LoginRefused
-		isConnectionClosed := usedNodeSettings && reason.Cause == collect.ConnectionClosed
+		isLoginRefused := usedNodeSettings && reason.Cause == facts.LoginRefused
+		isConnectionClosed := usedNodeSettings && reason.Cause == facts.ConnectionClosed
 
 		switch {
 		case query.Status.Known():
 			reportBrokerListeners(p, query, query.BrokerListeners...)
-		case usedNodeSettings && reason.Cause == collect.LoginRefusedByBroker:
+		case usedNodeSettings && reason.Cause == facts.LoginRefusedByBroker:
 			// The settings for the controller listener rarely suit a broker listener, so
 			// the failed login is only a symptom of the wrong address.
 			p.MarkChecked(check.AreaControllers)
@@ -137,7 +137,7 @@ func checkControllersRespond(p *check.Pass) {
 			f.IsSymptom = false
 			f.Fix = finding.Advice(text.Sentence(reason.Hint))
 			p.Report(f.WithEvidence(reason.Message))
-		case reason.Cause == collect.NoLeader || isConnectionClosed:
+		case reason.Cause == facts.NoLeader || isConnectionClosed:
 			p.MarkChecked(check.AreaControllers)
 			reportMissingLeader(p, query)
 		case isRejected(client, reason):
@@ -151,9 +151,9 @@ func checkControllersRespond(p *check.Pass) {
 
 // repeatsOtherQuery reports whether a query went through a local broker, and the state of the quorum
 // is reported for the nodes' configuration files instead.
-func repeatsOtherQuery(p *check.Pass, query *collect.QuorumQuery) bool {
-	isConclusive := func(other *collect.QuorumQuery) bool {
-		return other != query && (other.Status.Known() || other.Status.Reason.Cause == collect.NoLeader)
+func repeatsOtherQuery(p *check.Pass, query *facts.QuorumQuery) bool {
+	isConclusive := func(other *facts.QuorumQuery) bool {
+		return other != query && (other.Status.Known() || other.Status.Reason.Cause == facts.NoLeader)
 	}
 	hasOwnCluster := p.Cluster.BrokerView != nil // the cluster with the files has a copy of the query
 	return query.IsViaLocalBroker && (hasOwnCluster || slices.ContainsFunc(p.Cluster.Quorums, isConclusive))
@@ -161,7 +161,7 @@ func repeatsOtherQuery(p *check.Pass, query *collect.QuorumQuery) bool {
 
 // reportMissingLeader reports that a query found no leader, with the likely cause if the
 // nodes' files show one.
-func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
+func reportMissingLeader(p *check.Pass, query *facts.QuorumQuery) {
 	var down, others, rejectingVotes []int32
 	for _, n := range check.Configured(p.AllNodes) {
 		if n.IsController() && n.Facts.IsDown() {
@@ -215,7 +215,7 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 	}
 
 	// With the disks of a node, withSuspectedLoss has added the whole command.
-	if len(p.GivenNodes)+len(p.Cluster.Pods) == 0 && reason.Cause == collect.NoLeader {
+	if len(p.GivenNodes)+len(p.Cluster.Pods) == 0 && reason.Cause == facts.NoLeader {
 		f.Fix = f.Fix.Casef("If the disks of at least half of the controllers are permanently lost").
 			Thenf("Pass the surviving nodes to 'kraftctl recover plan', and list the lost nodes in --dead.").
 			See(lostQuorumTopic)
@@ -263,7 +263,7 @@ func isStuckWithoutVoters(n *check.Node) bool {
 
 // blockedVoter returns the static voter entry of n if the controller responds on its own machine,
 // but has not answered query at the address in that entry. n may be nil.
-func blockedVoter(n *check.Node, query *collect.QuorumQuery) (config.Voter, bool) {
+func blockedVoter(n *check.Node, query *facts.QuorumQuery) (config.Voter, bool) {
 	if n == nil || !n.Facts.Readiness.Value.ControllerResponds || n.Facts.IsRemote || query.IsForwarded {
 		return config.Voter{}, false
 	}
@@ -301,7 +301,7 @@ func startControllersFix(down, others []int32, hint string) finding.Fix {
 }
 
 // reportBrokerListeners reports configured controller addresses that lead to a broker.
-func reportBrokerListeners(p *check.Pass, query *collect.QuorumQuery, brokers ...string) {
+func reportBrokerListeners(p *check.Pass, query *facts.QuorumQuery, brokers ...string) {
 	// If the query has failed, the configuration of another node may lead to the controllers.
 	var servers string
 	if query.Status.Known() {
@@ -366,7 +366,7 @@ func checkQuorumHealth(p *check.Pass) {
 
 // withNonVoters returns the probes of a query. A broker does not list the registered controllers, so
 // it completes them from the metadata.
-func withNonVoters(p *check.Pass, query *collect.QuorumQuery) quorum.Probes {
+func withNonVoters(p *check.Pass, query *facts.QuorumQuery) quorum.Probes {
 	probes := query.Probes
 	if len(probes.NonVoters) > 0 || !query.Status.Value.IsDynamic() {
 		return probes
@@ -437,10 +437,10 @@ func checkLeaderMetadata(p *check.Pass) {
 		}
 
 		skipped := failure.Skipped(string(check.AreaPartitions))
-		if failure.Cause == collect.OtherDistribution {
+		if failure.Cause == facts.OtherDistribution {
 			p.Report(start.DistributionFinding(placeOfQuery(p, query), *failure))
 		}
-		if failure.Cause == collect.CorruptMetadata {
+		if failure.Cause == facts.CorruptMetadata {
 			place := finding.Place{File: failure.Server}
 			f := damagedLeader.At(place, "the active controller's metadata log is corrupt")
 			p.Report(f.WithEvidence(failure.Message))

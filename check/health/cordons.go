@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -27,7 +27,7 @@ var tooManyCordons = finding.Register(finding.Rule{
 var cordonsCheck = &check.Check{
 	Subject:  "the cordoned log directories",
 	Rules:    []*finding.Rule{tooManyCordons},
-	Optional: collect.KindConfig | collect.KindRunningConfig | collect.KindRemoteConfigs,
+	Optional: facts.KindConfig | facts.KindRunningConfig | facts.KindRemoteConfigs,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkCordons,
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -24,7 +24,7 @@ type startGuard struct {
 
 // guardStarts returns the guard for a cluster whose nodes were not all passed. crashed is
 // [check.Report.UncomparedBrokers]. found is false if no start depends on an unseen node.
-func guardStarts(cluster *collect.Cluster, crashed []int32) (guard startGuard, found bool) {
+func guardStarts(cluster *facts.Cluster, crashed []int32) (guard startGuard, found bool) {
 	p := check.NewPass(cluster)
 	isLeaderless := len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !cluster.LiveMetadata.Known()
 	isUncertain := isLeaderless && start.HasUnseenNodes(p)

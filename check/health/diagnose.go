@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -59,9 +59,9 @@ const (
 )
 
 // Diagnose runs the checks of doctor on each cluster, and combines the results.
-func Diagnose(clusters []*collect.Cluster) *Diagnosis {
-	var nodes []*collect.Node
-	var pods []*collect.Pod
+func Diagnose(clusters []*facts.Cluster) *Diagnosis {
+	var nodes []*facts.Node
+	var pods []*facts.Pod
 	for _, cluster := range clusters {
 		nodes = append(nodes, cluster.Nodes...)
 		pods = append(pods, cluster.Pods...)
@@ -128,7 +128,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 
 // assess sets the scope and the verdict. The findings must not be grouped yet, because a cause in a
 // configuration file would hide its effects on the cluster.
-func (d *Diagnosis) assess(clusters []*collect.Cluster, conditions []verdict.Condition, hasPods bool) {
+func (d *Diagnosis) assess(clusters []*facts.Cluster, conditions []verdict.Condition, hasPods bool) {
 	// A broker that was drained and stopped is reported if its file was passed, but the cluster does not need it.
 	relevant := d.Report
 	for _, cluster := range clusters {
@@ -178,7 +178,7 @@ func (d *Diagnosis) listGaps() {
 func oneLine(message string) string { return strings.ReplaceAll(message, "\n", "; ") }
 
 // runChecks returns the report for cluster, which is one of clusters.
-func runChecks(cluster *collect.Cluster, clusters []*collect.Cluster) *check.Report {
+func runChecks(cluster *facts.Cluster, clusters []*facts.Cluster) *check.Report {
 	diagnosed := amongOthers(cluster, clusters)
 	report := check.Run(diagnosed, Checks())
 	start.CompareLockedReplicas(diagnosed, Checks(), report)
@@ -187,10 +187,10 @@ func runChecks(cluster *collect.Cluster, clusters []*collect.Cluster) *check.Rep
 }
 
 // amongOthers returns a copy of cluster whose premises name the rest of clusters.
-func amongOthers(cluster *collect.Cluster, clusters []*collect.Cluster) *collect.Cluster {
+func amongOthers(cluster *facts.Cluster, clusters []*facts.Cluster) *facts.Cluster {
 	diagnosed := *cluster
 	diagnosed.Premises.MayBeCopies = true
-	diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, func(c *collect.Cluster) bool { return c == cluster })
+	diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, func(c *facts.Cluster) bool { return c == cluster })
 	return &diagnosed
 }
 
@@ -208,7 +208,7 @@ func (d *Diagnosis) sortAndDeduplicate() {
 }
 
 // add merges the report about one cluster into d.
-func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
+func (d *Diagnosis) add(cluster *facts.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
 	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, isLimitedToPods)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
@@ -237,14 +237,14 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 
 // needsQuery reports whether the user has asked about a running cluster, and not only about files
 // or pods.
-func needsQuery(cluster *collect.Cluster) bool {
+func needsQuery(cluster *facts.Cluster) bool {
 	return len(sliceutil.Reject(cluster.Quorums, isLimitedToPods)) > 0 ||
-		slices.ContainsFunc(cluster.Nodes, (*collect.Node).RunsOnHost)
+		slices.ContainsFunc(cluster.Nodes, (*facts.Node).RunsOnHost)
 }
 
 // isLimitedToPods reports whether a query of a k8s:// address has failed because kraftctl lacks the
 // credentials or the permission for Kafka. Many users have access only to Kubernetes.
-func isLimitedToPods(query *collect.QuorumQuery) bool {
+func isLimitedToPods(query *facts.QuorumQuery) bool {
 	cause := query.Status.Reason.Cause
-	return query.IsForwarded && (cause == collect.ClientSettings || cause == collect.LoginRefused)
+	return query.IsForwarded && (cause == facts.ClientSettings || cause == facts.LoginRefused)
 }

@@ -3,12 +3,12 @@ package health
 import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 var disksAreWritableCheck = &check.Check{
 	Subject:  "the disks",
-	Needs:    collect.KindDisks,
+	Needs:    facts.KindDisks,
 	Optional: check.DiskFacts,
 	EachNode: checkDisksAreWritable,
 }
@@ -35,9 +35,9 @@ func checkDisksAreWritable(p *check.Pass, n *check.Node) {
 
 // markCheckedDisks records how much of a node's disks the checks could examine.
 func markCheckedDisks(p *check.Pass, n *check.Node) {
-	certainty, _ := p.Cluster.Certainty(n.Facts, collect.KindDirectories|collect.KindReplicas)
+	certainty, _ := p.Cluster.Certainty(n.Facts, facts.KindDirectories|facts.KindReplicas)
 	switch {
-	case certainty != collect.Unknown && len(n.Facts.Directories) > 0:
+	case certainty != facts.Unknown && len(n.Facts.Directories) > 0:
 		p.MarkChecked(check.AreaDirectories)
 	case n.Facts.MetadataLog.Known():
 		p.MarkChecked(check.AreaMetadataLogs)

@@ -4,28 +4,28 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Brokers on different machines may use the same path. Their full disks must be grouped in
 // one finding, without losing either broker.
 func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
-	cluster := &collect.Cluster{Version: collect.Observe(release.Newest())}
+	cluster := &facts.Cluster{Version: facts.Observe(release.Newest())}
 	for _, id := range []int32{4, 5} {
-		dir := &collect.Directory{
+		dir := &facts.Directory{
 			Path:         "/data",
-			Meta:         collect.Observe(collect.Meta{State: collect.Formatted, ClusterID: "cluster", NodeID: &id}),
+			Meta:         facts.Observe(facts.Meta{State: facts.Formatted, ClusterID: "cluster", NodeID: &id}),
 			UsedByBroker: true,
 			TotalBytes:   1 << 40, // no bytes are free
 		}
-		node := collect.NodeOfDirectories([]*collect.Directory{dir}, release.Newest(), nil)
+		node := facts.NodeOfDirectories([]*facts.Directory{dir}, release.Newest(), nil)
 		node.Running = true
 		node.IsRemote = true
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
 
-	report := Diagnose([]*collect.Cluster{cluster})
+	report := Diagnose([]*facts.Cluster{cluster})
 	if len(report.Findings) != 1 {
 		t.Fatalf("Diagnose() found %+v, want 1 finding", report.Findings)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -15,9 +15,9 @@ import (
 
 var droppedDirectoriesCheck = &check.Check{
 	Subject: "the log directories",
-	Needs:   collect.KindLiveMetadata,
-	Optional: collect.KindConfig | collect.KindDisks | collect.KindDirectories | collect.KindReplicas |
-		collect.KindBrokerProbes,
+	Needs:   facts.KindLiveMetadata,
+	Optional: facts.KindConfig | facts.KindDisks | facts.KindDirectories | facts.KindReplicas |
+		facts.KindBrokerProbes,
 	BrokersOnly: true,
 	EachNode:    checkDroppedDirectories,
 }
@@ -89,11 +89,11 @@ func hasDroppedDirectories(registration *image.Broker, n *check.Node) bool {
 }
 
 // simulateRestart predicts what happens if a running node is restarted.
-func simulateRestart(cluster *collect.Cluster, running *collect.Node) *check.Report {
+func simulateRestart(cluster *facts.Cluster, running *facts.Node) *check.Report {
 	stopped := *running
 	stopped.Ready = false
 	alone := *cluster
-	alone.Nodes = []*collect.Node{&stopped}
+	alone.Nodes = []*facts.Node{&stopped}
 
 	return check.Run(&alone, simulatedStart())
 }

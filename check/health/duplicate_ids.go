@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -29,9 +29,9 @@ var NodeRunsTwice = finding.Register(finding.Rule{
 var duplicateProcessesCheck = &check.Check{
 	Subject:  "repeated elections, fencing and ISR changes",
 	Rules:    []*finding.Rule{NodeRunsTwice},
-	Needs:    collect.KindRecentChanges,
-	Wants:    collect.KindLiveMetadata | collect.KindLeader,
-	Optional: collect.KindStoredMetadata | collect.KindMetadataLog,
+	Needs:    facts.KindRecentChanges,
+	Wants:    facts.KindLiveMetadata | facts.KindLeader,
+	Optional: facts.KindStoredMetadata | facts.KindMetadataLog,
 	Cluster:  checkDuplicateProcesses,
 }
 

@@ -9,15 +9,15 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 var failedElectionsCheck = &check.Check{
 	Subject:  "the metadata log",
-	Needs:    collect.KindMetadataLog,
-	Optional: collect.KindDirectories | collect.KindQuorum | collect.KindLeader | collect.KindLiveMetadata,
+	Needs:    facts.KindMetadataLog,
+	Optional: facts.KindDirectories | facts.KindQuorum | facts.KindLeader | facts.KindLiveMetadata,
 	Cluster:  checkFailedElections,
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -48,23 +48,23 @@ var controllersRegisteredCheck = &check.Check{
 	Subject:  "the registrations of the controllers",
 	Rules:    []*finding.Rule{controllerUnregistered},
 	Metadata: check.ObservedMetadata,
-	Optional: collect.KindMetadataLog | collect.KindSecondLook,
+	Optional: facts.KindMetadataLog | facts.KindSecondLook,
 	Cluster:  checkControllersRegistered,
 }
 
 var abandonedReplicasCheck = &check.Check{
 	Subject:  "the changes to topics",
 	Rules:    []*finding.Rule{partitionRecreated},
-	Needs:    collect.KindRecentChanges,
-	Wants:    collect.KindLiveMetadata | collect.KindLeader,
-	Optional: collect.KindStoredMetadata | collect.KindMetadataLog,
+	Needs:    facts.KindRecentChanges,
+	Wants:    facts.KindLiveMetadata | facts.KindLeader,
+	Optional: facts.KindStoredMetadata | facts.KindMetadataLog,
 	Cluster:  checkAbandonedReplicas,
 }
 
 var sharedHistoryCheck = &check.Check{
 	Subject: "whether the running nodes have the same metadata history",
-	Needs:   collect.KindLogComparison,
-	Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindMetadataLog | collect.KindDirectories,
+	Needs:   facts.KindLogComparison,
+	Wants:   facts.KindLiveMetadata | facts.KindLeader | facts.KindMetadataLog | facts.KindDirectories,
 	Cluster: checkSharedHistory,
 }
 

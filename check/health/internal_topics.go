@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -21,9 +21,9 @@ var tooFewBrokersRules = []*finding.Rule{
 
 var internalTopicsCheck = &check.Check{
 	Subject:  "the internal topics",
-	Needs:    collect.KindConfig,
-	Wants:    collect.KindRunningConfig,
-	Optional: collect.KindRemoteConfigs,
+	Needs:    facts.KindConfig,
+	Wants:    facts.KindRunningConfig,
+	Optional: facts.KindRemoteConfigs,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkInternalTopics,
 }

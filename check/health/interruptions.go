@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -65,9 +65,9 @@ var repeatedISRChanges = finding.Register(finding.Rule{
 var interruptionsCheck = &check.Check{
 	Subject:  "repeated elections, fencing and ISR changes",
 	Rules:    []*finding.Rule{repeatedElections, repeatedFencing, repeatedISRChanges},
-	Needs:    collect.KindRecentChanges,
-	Wants:    collect.KindLiveMetadata | collect.KindLeader,
-	Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindConfig,
+	Needs:    facts.KindRecentChanges,
+	Wants:    facts.KindLiveMetadata | facts.KindLeader,
+	Optional: facts.KindStoredMetadata | facts.KindMetadataLog | facts.KindConfig,
 	Cluster:  checkInterruptions,
 }
 

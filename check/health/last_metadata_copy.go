@@ -14,7 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -28,12 +28,12 @@ const minClaimUse = time.Minute
 
 // checkLastMetadataCopy reports the voters of one Strimzi cluster that must not start. pods are
 // the pods of that cluster.
-func checkLastMetadataCopy(p *check.Pass, pods []*collect.Pod) {
+func checkLastMetadataCopy(p *check.Pass, pods []*facts.Pod) {
 	cluster := p.Cluster
-	voters := sliceutil.Filter(pods, func(pod *collect.Pod) bool { return pod.VoterClaim != nil && pod.NodeID != nil })
+	voters := sliceutil.Filter(pods, func(pod *facts.Pod) bool { return pod.VoterClaim != nil && pod.NodeID != nil })
 
 	for _, voter := range voters {
-		replaced := sliceutil.Filter(voters, func(other *collect.Pod) bool {
+		replaced := sliceutil.Filter(voters, func(other *facts.Pod) bool {
 			return isReplacedSince(other.VoterClaim, voter.VoterClaim)
 		})
 		// A voter with another cluster ID cannot join the others, and has its own finding.
@@ -61,7 +61,7 @@ func checkLastMetadataCopy(p *check.Pass, pods []*collect.Pod) {
 
 // awaitsStart reports whether a voter has a claim with data, on which Kafka has yet to start. A
 // container that keeps exiting counts, because it can fail before it contacts the other voters.
-func awaitsStart(pod *collect.Pod) bool {
+func awaitsStart(pod *facts.Pod) bool {
 	heldBack := []podstatus.State{podstatus.Absent, podstatus.Unscheduled, podstatus.Blocked, podstatus.Exited}
 	return slices.Contains(heldBack, pod.State) && pod.VoterClaim.IsBound && !pod.HasEmptyVolume
 }
@@ -75,15 +75,15 @@ func isReplacedSince(claim, old *podstatus.Claim) bool {
 }
 
 // findNodeOfPod returns the node on a pod's volume, or nil if the volume was not read.
-func findNodeOfPod(cluster *collect.Cluster, pod *collect.Pod) *collect.Node {
-	node, _ := sliceutil.Find(cluster.Nodes, func(n *collect.Node) bool { return n.Settings().NodeID == *pod.NodeID })
+func findNodeOfPod(cluster *facts.Cluster, pod *facts.Pod) *facts.Node {
+	node, _ := sliceutil.Find(cluster.Nodes, func(n *facts.Node) bool { return n.Settings().NodeID == *pod.NodeID })
 	return node
 }
 
 // findRegistration reports whether a controller has ever joined the quorum of the given voters.
 // isKnown is false if the metadata of those voters does not show that.
-func findRegistration(cluster *collect.Cluster, voters []*collect.Pod, id int32) (isRegistered, isKnown bool) {
-	var states []*collect.Metadata
+func findRegistration(cluster *facts.Cluster, voters []*facts.Pod, id int32) (isRegistered, isKnown bool) {
+	var states []*facts.Metadata
 	if cluster.LiveMetadata.Known() {
 		states = append(states, cluster.LiveMetadata.Value)
 	}
@@ -103,14 +103,14 @@ func findRegistration(cluster *collect.Cluster, voters []*collect.Pod, id int32)
 
 // lastCopyFinding describes a voter that must not start. isConfirmed is true if the replaced voters
 // are known to have a metadata log that the voter has never followed.
-func lastCopyFinding(voter *collect.Pod, replaced []*collect.Pod, isConfirmed bool) finding.Finding {
+func lastCopyFinding(voter *facts.Pod, replaced []*facts.Pod, isConfirmed bool) finding.Finding {
 	id := *voter.NodeID
-	lost := sliceutil.Map(replaced, func(pod *collect.Pod) int32 { return *pod.NodeID })
+	lost := sliceutil.Map(replaced, func(pod *facts.Pod) int32 { return *pod.NodeID })
 	others := text.Nodes("controller", lost)
 
 	f := start.MetadataLost.At(finding.Place{File: voter.Address},
 		"claim %s may hold the last copy of the cluster metadata", voter.VoterClaim.Name)
-	for _, pod := range slices.Concat([]*collect.Pod{voter}, replaced) {
+	for _, pod := range slices.Concat([]*facts.Pod{voter}, replaced) {
 		f = f.WithEvidence(describeClaim(pod))
 	}
 	if isConfirmed {
@@ -130,7 +130,7 @@ func lastCopyFinding(voter *collect.Pod, replaced []*collect.Pod, isConfirmed bo
 }
 
 // describeClaim returns the line of evidence about a voter's claim.
-func describeClaim(pod *collect.Pod) string {
+func describeClaim(pod *facts.Pod) string {
 	claim := pod.VoterClaim
 	age := "was created at " + claim.Created.UTC().Format(time.RFC3339)
 	if claim.IsMissing {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -32,7 +32,7 @@ var blockingValue = finding.Register(finding.Rule{
 var limitsCheck = &check.Check{
 	Subject:  "the dynamic configurations and quotas",
 	Rules:    []*finding.Rule{blockingValue},
-	Optional: collect.KindRecentChanges | collect.KindReadiness,
+	Optional: facts.KindRecentChanges | facts.KindReadiness,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkLimits,
 }
@@ -40,10 +40,10 @@ var limitsCheck = &check.Check{
 var connectionLimitCheck = &check.Check{
 	Subject: "the readiness",
 	Rules:   []*finding.Rule{blockingValue},
-	Needs:   collect.KindReadiness,
-	Wants:   collect.KindLeader | collect.KindLiveMetadata,
-	Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindConfig |
-		collect.KindRecentChanges,
+	Needs:   facts.KindReadiness,
+	Wants:   facts.KindLeader | facts.KindLiveMetadata,
+	Optional: facts.KindStoredMetadata | facts.KindMetadataLog | facts.KindConfig |
+		facts.KindRecentChanges,
 	BrokersOnly: true,
 	EachNode:    checkConnectionLimit,
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -18,8 +18,8 @@ import (
 // LintCheck reports the results of the linter.
 var LintCheck = &check.Check{
 	Subject:  "configurations",
-	Needs:    collect.KindLint,
-	Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindMetadataLog,
+	Needs:    facts.KindLint,
+	Optional: facts.KindConfig | facts.KindLiveMetadata | facts.KindMetadataLog,
 	Cluster:  checkLint,
 }
 
@@ -50,7 +50,7 @@ func checkLint(p *check.Pass) {
 
 	hasComparedClusterIDs := p.Predicts(&validate.ClusterIDDiffers.Rule)
 	for _, f := range lint.Findings {
-		isOnDisk := slices.ContainsFunc(p.Cluster.Nodes, func(n *collect.Node) bool { return n.Owns(f.File) })
+		isOnDisk := slices.ContainsFunc(p.Cluster.Nodes, func(n *facts.Node) bool { return n.Owns(f.File) })
 		if check.HasRule(f, &validate.ClusterIDDiffers.Rule) && hasComparedClusterIDs && isOnDisk {
 			continue // the linter only counts the IDs, so it may blame the node that has the data
 		}
@@ -71,7 +71,7 @@ func checkLint(p *check.Pass) {
 
 // knowsACLs reports whether other checks can read the ACLs of the node that a file configures.
 func knowsACLs(p *check.Pass, file string) bool {
-	return p.Cluster.LiveMetadata.Known() || slices.ContainsFunc(p.Cluster.Nodes, func(n *collect.Node) bool {
+	return p.Cluster.LiveMetadata.Known() || slices.ContainsFunc(p.Cluster.Nodes, func(n *facts.Node) bool {
 		return n.Owns(file) && (n.Ready || n.MetadataLog.Known())
 	})
 }
@@ -79,7 +79,7 @@ func knowsACLs(p *check.Pass, file string) bool {
 // cannotExplainOutage reports whether a finding of the linter is about a node that is ready
 // despite the finding, or about a setting of a node that concerns only clients.
 func cannotExplainOutage(p *check.Pass, f finding.Finding) bool {
-	owner, found := sliceutil.Find(p.Cluster.Nodes, func(n *collect.Node) bool { return n.Owns(f.File) })
+	owner, found := sliceutil.Find(p.Cluster.Nodes, func(n *facts.Node) bool { return n.Owns(f.File) })
 	if !found {
 		return false
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 // checks lists the checks of this package. They are independent, so their order has no effect.
@@ -65,7 +65,7 @@ func Checks() check.Suite {
 // simulatedStart returns the part of [Checks] that predicts what the nodes do when they start.
 func simulatedStart() check.Suite {
 	selection := check.Phase{
-		Step: &check.Step{Subject: "the node IDs", Reads: collect.KindConfig, Run: excludeUnidentifiedNodes},
+		Step: &check.Step{Subject: "the node IDs", Reads: facts.KindConfig, Run: excludeUnidentifiedNodes},
 	}
 	return check.Suite{Start: slices.Insert(start.ChecksAfterLint().Start, 0, selection, check.Phase{Step: censusStep})}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -20,10 +20,10 @@ import (
 
 var majoritySurvivesCheck = &check.Check{
 	Subject: "the voters",
-	Needs:   collect.KindDirectories,
-	Wants: collect.KindConfig | collect.KindVoters | collect.KindMetadataLog | collect.KindReadiness |
-		collect.KindLeader,
-	Optional: collect.KindQuorum | collect.KindLiveMetadata | collect.KindPods,
+	Needs:   facts.KindDirectories,
+	Wants: facts.KindConfig | facts.KindVoters | facts.KindMetadataLog | facts.KindReadiness |
+		facts.KindLeader,
+	Optional: facts.KindQuorum | facts.KindLiveMetadata | facts.KindPods,
 	Cluster:  checkMajoritySurvives,
 }
 
@@ -31,8 +31,8 @@ const lostQuorumTopic = "lost-quorum"
 
 var censusStep = &check.Step{
 	Subject: "the voters",
-	Reads: collect.KindConfig | collect.KindVoters | collect.KindDirectories | collect.KindMetadataLog |
-		collect.KindReadiness | collect.KindQuorum | collect.KindLeader | collect.KindLiveMetadata,
+	Reads: facts.KindConfig | facts.KindVoters | facts.KindDirectories | facts.KindMetadataLog |
+		facts.KindReadiness | facts.KindQuorum | facts.KindLeader | facts.KindLiveMetadata,
 	Run: func(p *check.Pass) { p.Census = takeCensus(p) },
 }
 
@@ -47,7 +47,7 @@ func mayHaveLostMajority(p *check.Pass) bool {
 	}
 
 	// A recovery from the disk of another cluster would replace the metadata of working voters.
-	return !slices.ContainsFunc(p.Cluster.Premises.OtherClusters, func(other *collect.Cluster) bool {
+	return !slices.ContainsFunc(p.Cluster.Premises.OtherClusters, func(other *facts.Cluster) bool {
 		return mayBeQuorumOf(other, p.Cluster.Nodes, census.Unseen)
 	})
 }
@@ -60,7 +60,7 @@ func hasEvidenceOfLoss(p *check.Pass) bool {
 // mayBeQuorumOf reports whether cluster has a leader, and may be where the nodes belong although their
 // disks have another cluster ID. It must have one of their unseen voters, and none of their node IDs on
 // other disks, because unrelated clusters often use the same IDs.
-func mayBeQuorumOf(cluster *collect.Cluster, nodes []*collect.Node, unseenVoters []int32) bool {
+func mayBeQuorumOf(cluster *facts.Cluster, nodes []*facts.Node, unseenVoters []int32) bool {
 	p := check.NewPass(cluster)
 	for _, stranger := range nodes {
 		if slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == stranger.Settings().NodeID }) {
@@ -104,9 +104,9 @@ func takeCensus(p *check.Pass) check.VoterCensus {
 }
 
 // hasLeaderlessQuery reports whether a query of the quorum has found no leader.
-func hasLeaderlessQuery(cluster *collect.Cluster) bool {
-	return slices.ContainsFunc(cluster.Quorums, func(query *collect.QuorumQuery) bool {
-		return query.Status.Reason.Cause == collect.NoLeader
+func hasLeaderlessQuery(cluster *facts.Cluster) bool {
+	return slices.ContainsFunc(cluster.Quorums, func(query *facts.QuorumQuery) bool {
+		return query.Status.Reason.Cause == facts.NoLeader
 	})
 }
 
@@ -114,8 +114,8 @@ func hasLeaderlessQuery(cluster *collect.Cluster) bool {
 // read counts as not passed.
 func countVoters(p *check.Pass) check.VoterCensus {
 	nodes := sliceutil.Reject(p.AllNodes, func(n *check.Node) bool {
-		certainty, _ := p.Cluster.Certainty(n.Facts, collect.KindDirectories)
-		return certainty == collect.Unknown
+		certainty, _ := p.Cluster.Certainty(n.Facts, facts.KindDirectories)
+		return certainty == facts.Unknown
 	})
 	newest := p.Cluster.NodeWithNewestLog()
 	reference, hasRun := sliceutil.Find(nodes, func(n *check.Node) bool { return n.Facts == newest })
@@ -150,7 +150,7 @@ func hasAnswered(p *check.Pass, reference *check.Node, id int32) bool {
 	}
 	server := address.HostPort.String()
 
-	return slices.ContainsFunc(p.Cluster.Quorums, func(query *collect.QuorumQuery) bool {
+	return slices.ContainsFunc(p.Cluster.Quorums, func(query *facts.QuorumQuery) bool {
 		client := nodeOfQuery(p, query)
 		isQueried := client != nil && slices.Contains(quorum.ControllerOptions(client.Node).Servers, server)
 		return isQueried && !slices.Contains(query.SilentServers, server)
@@ -235,7 +235,7 @@ func forbidNewDisks(census check.VoterCensus) finding.Fix {
 }
 
 // suspectedLossFix returns the option that plans a recovery without the suspects of a census.
-func suspectedLossFix(cluster *collect.Cluster, census check.VoterCensus) finding.Fix {
+func suspectedLossFix(cluster *facts.Cluster, census check.VoterCensus) finding.Fix {
 	suspects := census.Suspects()
 	controllers := text.Nodes("controller", suspects)
 

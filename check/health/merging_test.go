@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -24,10 +24,10 @@ func TestSixtyBrokersAreOneFinding(t *testing.T) {
 			}
 			state.Topics.Put(metadata.UUID{1, byte(id)}, fmt.Sprint("topic", id), []image.Partition{partition})
 		}
-		cluster := &collect.Cluster{Version: collect.Observe(release.Newest())}
-		cluster.StoredMetadata = collect.Observe(collect.StoredMetadata{State: &collect.Metadata{Image: state}})
+		cluster := &facts.Cluster{Version: facts.Observe(release.Newest())}
+		cluster.StoredMetadata = facts.Observe(facts.StoredMetadata{State: &facts.Metadata{Image: state}})
 
-		got := Diagnose([]*collect.Cluster{cluster}).Findings
+		got := Diagnose([]*facts.Cluster{cluster}).Findings
 		if len(got) != 1 || len(got[0].Topics) != brokers {
 			t.Fatalf("with fenced brokers %t, the findings are %v, want one for all topics", isFenced, got)
 		}

@@ -3,14 +3,14 @@ package health
 import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 // For nodes that are about to start, the simulation reports the consequences of a
 // rejected certificate instead.
 var mutualTrustCheck = &check.Check{
 	Subject: "whether the nodes trust each other's certificates",
-	Needs:   collect.KindConfig | collect.KindStores,
+	Needs:   facts.KindConfig | facts.KindStores,
 	Cluster: checkMutualTrust,
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -26,8 +26,8 @@ var negativeLag = finding.Register(finding.Rule{
 var negativeLagCheck = &check.Check{
 	Subject:  "the offsets of consumer groups",
 	Rules:    []*finding.Rule{negativeLag},
-	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-	Optional: collect.KindStoredMetadata | collect.KindLeader,
+	Needs:    facts.KindBrokerProbes | facts.KindLiveMetadata,
+	Optional: facts.KindStoredMetadata | facts.KindLeader,
 	Cluster:  checkNegativeLag,
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/source/podstatus"
@@ -18,7 +18,7 @@ const signalExitCodes = 128
 
 // explainExit describes why a container exited. The reason is in its log, unless Kubernetes killed
 // the container or the pod's specification is at fault.
-func explainExit(pod *collect.Pod) podProblem {
+func explainExit(pod *facts.Pod) podProblem {
 	problem := problemFromLog(pod)
 	reported := strings.Join(problem.evidence, "\n")
 
@@ -50,7 +50,7 @@ func explainExit(pod *collect.Pod) podProblem {
 
 // problemFromLog describes the exit of a container by an error of "kraftctl ensure", else by the
 // error that stopped Kafka, else by the last lines.
-func problemFromLog(pod *collect.Pod) podProblem {
+func problemFromLog(pod *facts.Pod) podProblem {
 	if message := findEnsureError(pod); message != nil {
 		return explainEnsureError(pod, message)
 	}
@@ -99,7 +99,7 @@ func problemFromLog(pod *collect.Pod) podProblem {
 }
 
 // explainEnsureError describes the exit of "kraftctl ensure" with a message.
-func explainEnsureError(pod *collect.Pod, message []string) podProblem {
+func explainEnsureError(pod *facts.Pod, message []string) podProblem {
 	// ensure exits with fault.Findings while it waits, and with another code if it refuses.
 	if pod.ExitCode != int(fault.Findings) {
 		return podProblem{
@@ -126,7 +126,7 @@ func explainEnsureError(pod *collect.Pod, message []string) podProblem {
 
 // findEnsureError returns the lines of the error with which "kraftctl ensure" exited,
 // without its notes. It returns nil if the container failed for another reason.
-func findEnsureError(pod *collect.Pod) []string {
+func findEnsureError(pod *facts.Pod) []string {
 	// Errors in the server log of a main container show that Kafka was started.
 	hasKafkaRun := !pod.IsInit && firstLogError(pod) != nil
 	if !pod.RunsEnsure || hasKafkaRun {

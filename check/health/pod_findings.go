@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
@@ -32,8 +32,8 @@ var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.S
 
 // warnAboutEphemeralData amends advice that is harmless for a manifest, but destroys the only
 // copy of the data when it is applied to running pods.
-func warnAboutEphemeralData(findings []finding.Finding, lint collect.Lint, pods []*collect.Pod) {
-	if !slices.ContainsFunc(pods, func(pod *collect.Pod) bool { return pod.State == podstatus.Ready }) {
+func warnAboutEphemeralData(findings []finding.Finding, lint facts.Lint, pods []*facts.Pod) {
+	if !slices.ContainsFunc(pods, func(pod *facts.Pod) bool { return pod.State == podstatus.Ready }) {
 		return
 	}
 	for i, f := range findings {
@@ -47,7 +47,7 @@ func warnAboutEphemeralData(findings []finding.Finding, lint collect.Lint, pods 
 
 // adviseForPods makes the fixes of findings refer to the pods' workloads.
 // The paths inside the pods do not exist on the user's machine.
-func adviseForPods(findings []finding.Finding, pods []*collect.Pod) {
+func adviseForPods(findings []finding.Finding, pods []*facts.Pod) {
 	if len(pods) == 0 {
 		return
 	}
@@ -70,7 +70,7 @@ func adviseForPods(findings []finding.Finding, pods []*collect.Pod) {
 
 // withoutGeneratedFile rewrites the steps that edit or check a pod's configuration file. kraftctl
 // derives that file and names it after the pod, so the user cannot open it.
-func withoutGeneratedFile(fix finding.Fix, pod *collect.Pod) finding.Fix {
+func withoutGeneratedFile(fix finding.Fix, pod *facts.Pod) finding.Fix {
 	if pod.Address == "" {
 		return fix
 	}

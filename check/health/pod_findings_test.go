@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
@@ -25,15 +25,15 @@ func TestWarnsBeforeReplacingPodsWithEphemeralData(t *testing.T) {
 		{file: local, state: podstatus.Ready},
 	}
 	for _, test := range tests {
-		lint := collect.Lint{Files: []string{deployed, local}, FromKubernetes: []string{deployed}}
+		lint := facts.Lint{Files: []string{deployed, local}, FromKubernetes: []string{deployed}}
 		place := finding.Place{File: test.file}
 		lint.Findings = []finding.Finding{validate.LogDirInTmp.At(place, "log.dirs is in /tmp")}
-		cluster := &collect.Cluster{}
-		cluster.Lint = collect.Observe(lint)
-		cluster.Pods = []*collect.Pod{{Status: podstatus.Status{Name: "kafka-0", State: test.state}}}
+		cluster := &facts.Cluster{}
+		cluster.Lint = facts.Observe(lint)
+		cluster.Pods = []*facts.Pod{{Status: podstatus.Status{Name: "kafka-0", State: test.state}}}
 
 		hasWarning := false
-		for _, f := range Diagnose([]*collect.Cluster{cluster}).Findings {
+		for _, f := range Diagnose([]*facts.Cluster{cluster}).Findings {
 			hasWarning = hasWarning || strings.Contains(f.Fix.Text, "Save the data first")
 		}
 		if hasWarning != test.wantWarning {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -83,7 +83,7 @@ func withoutUnwantedStarts(f finding.Finding, table nodestate.Table) finding.Fin
 
 // rollingUpdateFinding returns the note about the pods that are being replaced. names are those that
 // [applyPodIntents] has returned. The result is false if no pod is affected at the moment.
-func rollingUpdateFinding(names []string, pods []*collect.Pod) (finding.Finding, bool) {
+func rollingUpdateFinding(names []string, pods []*facts.Pod) (finding.Finding, bool) {
 	for _, pod := range pods {
 		if pod.Intent == podstatus.Replacing && pod.State != podstatus.Ready {
 			names = append(names, pod.Name)

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -20,7 +20,7 @@ import (
 
 // checkRunningPodLog reports the faults that still hold in the log of a pod whose container runs.
 // The log of a container that has exited explains that exit instead.
-func checkRunningPodLog(p *check.Pass, pod *collect.Pod) {
+func checkRunningPodLog(p *check.Pass, pod *facts.Pod) {
 	if pod.Log == nil || !isContainerRunning(pod) {
 		return
 	}
@@ -28,7 +28,7 @@ func checkRunningPodLog(p *check.Pass, pod *collect.Pod) {
 	owner := "pod " + pod.Name
 
 	// A follower also logs the storage errors of its leaders, but without a path.
-	var reported []collect.LogError
+	var reported []facts.LogError
 	if logged := firstLogError(pod); logged != nil && logged.Storage != nil && len(logged.Storage.Paths) > 0 {
 		if problem, isOnClaim := explainStorageFault(pod, *logged); isOnClaim {
 			f := nodeLog.At(finding.Place{File: log.Path}, "%s: %s", owner, problem.summary)
@@ -43,10 +43,10 @@ func checkRunningPodLog(p *check.Pass, pod *collect.Pod) {
 	}
 
 	// Failed connections are expected if another pod is down, and that pod has its own finding.
-	isPeerDown := slices.ContainsFunc(p.Cluster.Pods, func(other *collect.Pod) bool {
+	isPeerDown := slices.ContainsFunc(p.Cluster.Pods, func(other *facts.Pod) bool {
 		return !isContainerRunning(other) || other.State == podstatus.Starting && pod.State == podstatus.Ready
 	})
-	log.Recurring.Value = sliceutil.Reject(log.Recurring.Value, func(logged collect.LogError) bool {
+	log.Recurring.Value = sliceutil.Reject(log.Recurring.Value, func(logged facts.LogError) bool {
 		return isPeerDown && logged.IsAboutPeer
 	})
 	if pod.Intent != podstatus.Replacing || pod.State == podstatus.Ready {
@@ -58,11 +58,11 @@ func checkRunningPodLog(p *check.Pass, pod *collect.Pod) {
 	}
 }
 
-func isContainerRunning(pod *collect.Pod) bool {
+func isContainerRunning(pod *facts.Pod) bool {
 	return pod.State == podstatus.Ready || pod.State == podstatus.Starting
 }
 
-func firstLogError(pod *collect.Pod) *collect.LogError {
+func firstLogError(pod *facts.Pod) *facts.LogError {
 	if pod.Log == nil || len(pod.Log.Errors.Value) == 0 {
 		return nil
 	}
@@ -71,7 +71,7 @@ func firstLogError(pod *collect.Pod) *collect.LogError {
 
 // strayReplicaFinding reports that a broker has marked replicas as stray. The catalog's fix compares
 // the disks with the metadata, which is not possible for a running pod.
-func strayReplicaFinding(pod *collect.Pod, logged collect.LogError) finding.Finding {
+func strayReplicaFinding(pod *facts.Pod, logged facts.LogError) finding.Finding {
 	f := loggedFault.At(finding.Place{File: pod.Address},
 		"pod %s marked replicas as stray when it started, so topics may be missing", pod.Name)
 	f = explainLogged(f, logged)
@@ -94,7 +94,7 @@ func nameClaims(mounts []podstatus.ClaimMount) string {
 
 // explainStorageFault describes a logged I/O error by the claim on which it occurred. It returns
 // false for other errors, and for an error on another file system, such as /tmp.
-func explainStorageFault(pod *collect.Pod, logged collect.LogError) (podProblem, bool) {
+func explainStorageFault(pod *facts.Pod, logged facts.LogError) (podProblem, bool) {
 	fault := logged.Storage
 	if fault == nil {
 		return podProblem{}, false
@@ -138,11 +138,11 @@ const needsExpansion = "The storage class must allow volume expansion."
 
 // checkOperatorLog reports the known errors that the Strimzi operator has logged since its last
 // successful reconciliation. While a pod is not ready, they are mostly its consequences.
-func checkOperatorLog(p *check.Pass, operator *collect.ContainerLog, pods []*collect.Pod) {
+func checkOperatorLog(p *check.Pass, operator *facts.ContainerLog, pods []*facts.Pod) {
 	if operator.Failure != nil {
 		p.SkipUnknown("the log of the Strimzi operator", *operator.Failure)
 	}
-	isUnready := func(pod *collect.Pod) bool { return pod.State != podstatus.Ready }
+	isUnready := func(pod *facts.Pod) bool { return pod.State != podstatus.Ready }
 	if operator.Log == nil || slices.ContainsFunc(pods, isUnready) {
 		return
 	}
@@ -169,7 +169,7 @@ func isUnexplainedFailure(condition podstatus.Condition) bool {
 }
 
 // withOperatorLines quotes the end of the operator's log in a finding that does not name a cause.
-func withOperatorLines(f finding.Finding, operator *collect.ContainerLog) finding.Finding {
+func withOperatorLines(f finding.Finding, operator *facts.ContainerLog) finding.Finding {
 	const (
 		quotedLines   = 3
 		maxLineLength = 300

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -50,8 +50,8 @@ var podNotReady = finding.Register(finding.Rule{
 
 var podsAndVolumesCheck = &check.Check{
 	Subject:  "the pods",
-	Needs:    collect.KindPods,
-	Optional: collect.KindDirectories | collect.KindLeader | collect.KindMetadataLog | collect.KindVoters,
+	Needs:    facts.KindPods,
+	Optional: facts.KindDirectories | facts.KindLeader | facts.KindMetadataLog | facts.KindVoters,
 	Cluster:  checkPodsAndVolumes,
 }
 
@@ -88,15 +88,15 @@ type podGroup struct {
 	// podProblem is that of the first pod. The evidence of the others differs only in node
 	// IDs and times.
 	podProblem
-	first   *collect.Pod
+	first   *facts.Pod
 	names   []string
 	nodeIDs []int32
 }
 
 // checkPods returns one finding for each group of pods that have the same problem.
-func checkPods(pods []*collect.Pod) []finding.Finding {
+func checkPods(pods []*facts.Pod) []finding.Finding {
 	var findings []finding.Finding
-	lacksService := func(pod *collect.Pod) bool { return pod.MissingService != "" }
+	lacksService := func(pod *facts.Pod) bool { return pod.MissingService != "" }
 	if pod, found := sliceutil.Find(pods, lacksService); found {
 		place := finding.Place{File: pod.Workload}
 		findings = append(findings, serviceMissing.At(place, "Service %s does not exist", pod.MissingService))
@@ -130,7 +130,7 @@ func checkPods(pods []*collect.Pod) []finding.Finding {
 }
 
 // groupUnreadyPods groups the wanted pods that are not ready by their problem.
-func groupUnreadyPods(pods []*collect.Pod) []*podGroup {
+func groupUnreadyPods(pods []*facts.Pod) []*podGroup {
 	var groups []*podGroup
 	for _, pod := range pods {
 		if pod.State == podstatus.Ready || pod.Intent == podstatus.Replacing || pod.Intent == podstatus.Removed {
@@ -154,7 +154,7 @@ func groupUnreadyPods(pods []*collect.Pod) []*podGroup {
 }
 
 // explainPod describes why a pod is not ready.
-func explainPod(pod *collect.Pod) podProblem {
+func explainPod(pod *facts.Pod) podProblem {
 	describe := finding.Advice("See the events.").Run(pod.DescribeCommand)
 
 	switch pod.State {
@@ -179,7 +179,7 @@ func explainPod(pod *collect.Pod) podProblem {
 }
 
 // explainAbsence describes a pod that does not exist.
-func explainAbsence(pod *collect.Pod) podProblem {
+func explainAbsence(pod *facts.Pod) podProblem {
 	problem := podProblem{
 		rule:    podNotReady,
 		summary: "not found",
@@ -195,7 +195,7 @@ func explainAbsence(pod *collect.Pod) podProblem {
 }
 
 // explainSlowStart describes a pod in which nothing has failed yet.
-func explainSlowStart(pod *collect.Pod) podProblem {
+func explainSlowStart(pod *facts.Pod) podProblem {
 	problem := podProblem{
 		rule:    podNotReady,
 		summary: fmt.Sprintf("container %s is not ready", pod.Container),
@@ -224,7 +224,7 @@ const whyEmptyVolumeWaits = "A node with an empty volume can start only while th
 	"In that case, run 'kraftctl recover'."
 
 // checkLostVolumes reports a quorum in which too few voters still have a volume.
-func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
+func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
 	newest := cluster.NodeWithNewestLog()
 	if newest == nil {
 		return nil

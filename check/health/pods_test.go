@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // podWithLog returns the facts about a pod whose container has printed log.
-func podWithLog(t *testing.T, status podstatus.Status, log string) *collect.Pod {
+func podWithLog(t *testing.T, status podstatus.Status, log string) *facts.Pod {
 	t.Helper()
 	set := &source.Set{Pods: []*kube.Description{{Status: status, Log: &kube.Log{Text: log}}}}
 	return collect.Collect(t.Context(), set, collect.Needs{}).Clusters[0].Pods[0]
@@ -108,8 +109,8 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 				test.change(&pod)
 			}
 
-			ready := collect.Pod{Status: podstatus.Status{Name: "kafka-1", State: podstatus.Ready}}
-			findings := checkPods([]*collect.Pod{podWithLog(t, pod, test.log), &ready})
+			ready := facts.Pod{Status: podstatus.Status{Name: "kafka-1", State: podstatus.Ready}}
+			findings := checkPods([]*facts.Pod{podWithLog(t, pod, test.log), &ready})
 			if len(findings) != 1 {
 				t.Fatalf("checkPods() = %v, want 1 finding", findings)
 			}

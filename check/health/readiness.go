@@ -4,7 +4,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -32,9 +32,9 @@ var notReady = finding.Register(finding.Rule{
 
 var readinessCheck = &check.Check{
 	Subject: "the readiness",
-	Needs:   collect.KindReadiness,
-	Optional: nodestate.Kinds&^collect.KindReadiness | collect.KindRecentChanges | collect.KindMetadataLog |
-		collect.KindServerLogs,
+	Needs:   facts.KindReadiness,
+	Optional: nodestate.Kinds&^facts.KindReadiness | facts.KindRecentChanges | facts.KindMetadataLog |
+		facts.KindServerLogs,
 	EachNode: checkReadiness,
 }
 

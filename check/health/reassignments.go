@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -27,8 +27,8 @@ var stalledReassignment = finding.Register(finding.Rule{
 var reassignmentsCheck = &check.Check{
 	Subject:  "the reassignments",
 	Rules:    []*finding.Rule{stalledReassignment},
-	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-	Optional: collect.KindSecondLook | collect.KindLeader,
+	Needs:    facts.KindBrokerProbes | facts.KindLiveMetadata,
+	Optional: facts.KindSecondLook | facts.KindLeader,
 	Cluster:  checkReassignments,
 }
 
@@ -113,7 +113,7 @@ func checkReassignments(p *check.Pass) {
 type sizesByBroker map[int32]map[metadata.TopicPartition]int64
 
 // replicaSizes returns the size in bytes of each replica that the brokers have reported.
-func replicaSizes(probes []*collect.BrokerProbe) sizesByBroker {
+func replicaSizes(probes []*facts.BrokerProbe) sizesByBroker {
 	sizes := sizesByBroker{}
 	for _, probe := range probes {
 		if !probe.LogDirs.Known() {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -29,12 +29,12 @@ var connectionRejected = finding.Register(finding.Rule{
 
 // isRejected reports whether a handshake has failed for the given reason, and client would fail in the
 // same way. client is the node whose settings were used, or nil.
-func isRejected(client *check.Node, reason collect.Reason) bool {
+func isRejected(client *check.Node, reason facts.Reason) bool {
 	return client != nil && reason.Rejection != nil && !mayNotAffect(client, reason.Rejection.Server)
 }
 
 // reportRejection reports a handshake on a listener for which [isRejected] is true.
-func reportRejection(p *check.Pass, client *check.Node, listener string, reason collect.Reason) {
+func reportRejection(p *check.Pass, client *check.Node, listener string, reason facts.Reason) {
 	rejection := reason.Rejection
 	node := client.Title()
 	server := rejection.Server
@@ -101,9 +101,9 @@ func checkOwnBrokerListener(p *check.Pass, n *check.Node) {
 var ownBrokerListenerCheck = &check.Check{
 	Subject:     "the readiness",
 	Rules:       []*finding.Rule{connectionRejected},
-	Needs:       collect.KindLeader,
-	Wants:       collect.KindConfig | collect.KindVoters | collect.KindLiveMetadata | collect.KindReadiness,
-	Optional:    collect.KindStores,
+	Needs:       facts.KindLeader,
+	Wants:       facts.KindConfig | facts.KindVoters | facts.KindLiveMetadata | facts.KindReadiness,
+	Optional:    facts.KindStores,
 	BrokersOnly: true,
 	EachNode:    checkOwnBrokerListener,
 }

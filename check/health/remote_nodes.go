@@ -7,14 +7,14 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // listViewGaps lists the checks that have run without their facts, because a broker cannot supply them.
-func listViewGaps(p *check.Pass, view *collect.BrokerView) {
+func listViewGaps(p *check.Pass, view *facts.BrokerView) {
 	for _, gap := range view.Gaps() {
 		p.SkipUnknown(gap.What, gap.Reason)
 	}
@@ -39,7 +39,7 @@ func listViewGaps(p *check.Pass, view *collect.BrokerView) {
 
 // referToHosts adds to each symptom of a node where to look for the cause. It is for a running
 // cluster of which no files were passed.
-func referToHosts(findings []finding.Finding, cluster *collect.Cluster) {
+func referToHosts(findings []finding.Finding, cluster *facts.Cluster) {
 	for i, f := range findings {
 		isSymptom := check.HasRule(f, quorum.Rules...) || check.HasRule(f, nodeDown, brokerDown, brokerBehind,
 			ReplicasNotInSync, repeatedFencing, repeatedISRChanges, start.LogDirectoryOffline)
@@ -55,7 +55,7 @@ func referToHosts(findings []finding.Finding, cluster *collect.Cluster) {
 }
 
 // hostSuffix returns an address of a node in parentheses, or "" if none is known.
-func hostSuffix(cluster *collect.Cluster, id int32) string {
+func hostSuffix(cluster *facts.Cluster, id int32) string {
 	if live := cluster.LiveMetadata; live.Known() {
 		if broker := live.Value.Brokers[id]; broker != nil && len(broker.Endpoints) > 0 {
 			return " (" + broker.Endpoints[0].Address() + ")"

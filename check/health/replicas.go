@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -47,8 +47,8 @@ const (
 var replicaInventoryCheck = &check.Check{
 	Subject:     "the replicas",
 	Rules:       []*finding.Rule{replicasDiffer},
-	Needs:       collect.KindDirectories | collect.KindReplicas,
-	Optional:    collect.KindSecondLook | collect.KindLiveMetadata,
+	Needs:       facts.KindDirectories | facts.KindReplicas,
+	Optional:    facts.KindSecondLook | facts.KindLiveMetadata,
 	Metadata:    check.AnyMetadata,
 	BrokersOnly: true,
 	EachNode:    checkReplicaInventory,
@@ -57,7 +57,7 @@ var replicaInventoryCheck = &check.Check{
 var offlineReplicasCheck = &check.Check{
 	Subject:  "the replicas of offline partitions",
 	Rules:    []*finding.Rule{mostRecentReplica},
-	Needs:    collect.KindDirectories | collect.KindReplicas,
+	Needs:    facts.KindDirectories | facts.KindReplicas,
 	Metadata: check.AnyMetadata,
 	Cluster:  checkOfflineReplicas,
 }
@@ -90,7 +90,7 @@ func checkReplicaInventory(p *check.Pass, n *check.Node) {
 
 // reportRunningInventory reports the differences in a directory of a running broker, which
 // should have resolved all of them.
-func reportRunningInventory(p *check.Pass, n *check.Node, dir *collect.Directory, inventory disks.Inventory) {
+func reportRunningInventory(p *check.Pass, n *check.Node, dir *facts.Directory, inventory disks.Inventory) {
 	findings := describeEndangered(inventory)
 	if len(inventory.Missing) > 0 {
 		findings = append(findings, describeMissing(inventory))
@@ -118,13 +118,13 @@ func reportRunningInventory(p *check.Pass, n *check.Node, dir *collect.Directory
 // isInventoryChanging reports whether a directory had other differences when it was read
 // again after a pause. A broker needs time to create or delete many partitions, so only a
 // difference that stays the same is a problem.
-func isInventoryChanging(p *check.Pass, n *check.Node, dir *collect.Directory, first disks.Inventory) bool {
+func isInventoryChanging(p *check.Pass, n *check.Node, dir *facts.Directory, first disks.Inventory) bool {
 	look := p.SecondLook()
 	if look == nil {
 		return false
 	}
 
-	isSameDirectory := func(other *collect.Directory) bool { return other.Path == dir.Path }
+	isSameDirectory := func(other *facts.Directory) bool { return other.Path == dir.Path }
 	if later, found := sliceutil.Find(look.Directories, isSameDirectory); found {
 		dir = later
 	}
@@ -293,7 +293,7 @@ func describeOrphans(inventory disks.Inventory, kinds ...string) []string {
 func checkOfflineReplicas(p *check.Pass) {
 	const maxListed = 10
 
-	var dirs []*collect.Directory
+	var dirs []*facts.Directory
 	for _, n := range p.AllNodes {
 		if n.IsBroker() {
 			dirs = append(dirs, n.DataDirectories()...)

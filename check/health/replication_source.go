@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -134,13 +134,13 @@ func isInSyncFollower(metadata *image.Image, id, except int32) bool {
 // connection worked. It also does so if no other broker has answered either, because the
 // failure then says nothing about this broker.
 func connectionErrorOf(p *check.Pass, id int32) string {
-	hasAnswered := func(probe *collect.BrokerProbe) bool { return probe.NodeID != id && probe.Failure == nil }
+	hasAnswered := func(probe *facts.BrokerProbe) bool { return probe.NodeID != id && probe.Failure == nil }
 	if !slices.ContainsFunc(p.Cluster.BrokerProbes, hasAnswered) {
 		return ""
 	}
 
 	// A firewall rule or a route on this machine causes a local error.
-	networkCauses := []collect.Cause{collect.NoAnswer, collect.UnknownHost, collect.LocalError}
+	networkCauses := []facts.Cause{facts.NoAnswer, facts.UnknownHost, facts.LocalError}
 	for _, failure := range connectionResults(p, id) {
 		if failure != nil && slices.Contains(networkCauses, failure.Cause) {
 			return failure.Message
@@ -161,8 +161,8 @@ func connectionErrorOf(p *check.Pass, id int32) string {
 // connectionResults returns the failure of each connection to a broker, or nil for one that
 // worked. The advertised address comes first, because other brokers use it, whereas
 // kraftctl queries a local broker at the address that it listens on.
-func connectionResults(p *check.Pass, id int32) []*collect.Reason {
-	var results []*collect.Reason
+func connectionResults(p *check.Pass, id int32) []*facts.Reason {
+	var results []*facts.Reason
 	for _, broker := range p.Cluster.Advertised.Value.Brokers {
 		if broker.NodeID == id {
 			results = append(results, broker.Failure)

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -21,9 +21,9 @@ import (
 
 var reportedSettingsCheck = &check.Check{
 	Subject: "the settings of the running brokers",
-	Needs:   collect.KindRemoteConfigs,
-	Optional: collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindStoredMetadata |
-		collect.KindLeader,
+	Needs:   facts.KindRemoteConfigs,
+	Optional: facts.KindRunningConfig | facts.KindLiveMetadata | facts.KindStoredMetadata |
+		facts.KindLeader,
 	Cluster: checkReportedSettings,
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -24,8 +24,8 @@ var editedConfiguration = finding.Register(finding.Rule{
 
 var runningConfigCheck = &check.Check{
 	Subject:     "the running configuration",
-	Needs:       collect.KindRunningConfig | collect.KindConfig,
-	Optional:    collect.KindLiveMetadata,
+	Needs:       facts.KindRunningConfig | facts.KindConfig,
+	Optional:    facts.KindLiveMetadata,
 	BrokersOnly: true,
 	EachNode:    checkRunningConfig,
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -35,10 +35,10 @@ var dynamicConfigIgnored = finding.Register(finding.Rule{
 var runningDynamicConfigsCheck = &check.Check{
 	Subject: "the dynamic configs of the running brokers",
 	Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns, dynamicConfigIgnored},
-	Optional: collect.KindRunningConfig | collect.KindQuorum | collect.KindStoredMetadata |
-		collect.KindSecondLook | collect.KindVersion,
-	Needs:   collect.KindRemoteConfigs,
-	Wants:   collect.KindLiveMetadata,
+	Optional: facts.KindRunningConfig | facts.KindQuorum | facts.KindStoredMetadata |
+		facts.KindSecondLook | facts.KindVersion,
+	Needs:   facts.KindRemoteConfigs,
+	Wants:   facts.KindLiveMetadata,
 	Cluster: checkRunningDynamicConfigs,
 }
 
@@ -72,8 +72,8 @@ type runningBroker struct {
 }
 
 // runningConfigs returns the configurations that the local and the remote brokers report.
-func runningConfigs(p *check.Pass) collect.BrokerConfigs {
-	configs := collect.BrokerConfigs{}
+func runningConfigs(p *check.Pass) facts.BrokerConfigs {
+	configs := facts.BrokerConfigs{}
 	maps.Copy(configs, p.Cluster.RemoteConfigs)
 	for _, n := range check.Configured(p.AllNodes) {
 		if n.Facts.RunningConfig.Known() {
@@ -161,8 +161,8 @@ func confirmedMismatches(p *check.Pass, broker runningBroker) []mismatch {
 		// A value and its synonym come from one response, so they need no confirmation.
 		isUnconfirmed := func(m mismatch) bool { return m.kind != differsFromSynonym }
 		if look != nil && slices.ContainsFunc(first, isUnconfirmed) {
-			p.SkipUnknown(fmt.Sprintf("the dynamic configs of broker %d", broker.id), collect.Reason{
-				Cause:   collect.NoAnswer,
+			p.SkipUnknown(fmt.Sprintf("the dynamic configs of broker %d", broker.id), facts.Reason{
+				Cause:   facts.NoAnswer,
 				Message: "the broker's values differed from the cluster metadata, but the query to confirm that failed",
 			})
 		}
@@ -181,7 +181,7 @@ func confirmedMismatches(p *check.Pass, broker runningBroker) []mismatch {
 func (b runningBroker) mismatches() []mismatch {
 	var dynamic config.Dynamic
 	if b.metadata != nil {
-		dynamic = collect.DynamicConfigs(b.metadata, b.id)
+		dynamic = facts.DynamicConfigs(b.metadata, b.id)
 	}
 
 	// A rejected key with a listener prefix is missing from the broker's response.

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -21,13 +21,13 @@ import (
 
 var reportedLogDirsCheck = &check.Check{
 	Subject:  "the disks of the brokers",
-	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-	Optional: nodestate.Kinds &^ collect.KindLiveMetadata,
+	Needs:    facts.KindBrokerProbes | facts.KindLiveMetadata,
+	Optional: nodestate.Kinds &^ facts.KindLiveMetadata,
 	Cluster:  checkReportedLogDirs,
 }
 
 // brokerSkips maps the ID of a broker to the reason why a check could not run for it.
-type brokerSkips map[int32]*collect.Reason
+type brokerSkips map[int32]*facts.Reason
 
 // record lists the brokers as a single skipped check with the reason of the first broker,
 // because a large cluster often has the same problem on every broker.
@@ -53,7 +53,7 @@ func (s brokerSkips) record(p *check.Pass, subject string) {
 
 // placeOfProbe returns where a finding about a queried broker belongs: the broker's
 // configuration file if it is known, and otherwise an address.
-func placeOfProbe(p *check.Pass, probe *collect.BrokerProbe) finding.Place {
+func placeOfProbe(p *check.Pass, probe *facts.BrokerProbe) finding.Place {
 	_, source := p.ObservedMetadata()
 	if leader := p.Cluster.LeaderQuery(); leader == nil || !leader.IsForwarded {
 		source = finding.Place{File: remote.Scheme + probe.Address}
@@ -86,15 +86,15 @@ func checkReportedLogDirs(p *check.Pass) {
 				reportOfflineLogDir(p, probe, dir)
 			case dir.TotalBytes == 0:
 				message := "the broker did not report the size of " + dir.Path
-				withoutSize[probe.NodeID] = &collect.Reason{Message: message}
-			case collect.IsNearlyFull(dir):
+				withoutSize[probe.NodeID] = &facts.Reason{Message: message}
+			case facts.IsNearlyFull(dir):
 				reportFullLogDir(p, probe, dir)
 			}
 		}
 	}
 	if noContact := nodeStates(p).NoContact; noContact != nil && noContact.IsExpected {
 		for id, failure := range unreached {
-			unreached[id] = &collect.Reason{Cause: collect.Unreachable, Message: failure.Message, Hint: failure.Hint}
+			unreached[id] = &facts.Reason{Cause: facts.Unreachable, Message: failure.Message, Hint: failure.Hint}
 		}
 	}
 	unreached.record(p, "the disks, transactions and reassignments")
@@ -102,7 +102,7 @@ func checkReportedLogDirs(p *check.Pass) {
 }
 
 // reportOfflineLogDir reports a log directory that a running broker has taken offline.
-func reportOfflineLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogDir) {
+func reportOfflineLogDir(p *check.Pass, probe *facts.BrokerProbe, dir remote.LogDir) {
 	// With the broker's files, checkDroppedDirectories can find the cause.
 	broker := p.Cluster.LiveMetadata.Value.Brokers[probe.NodeID]
 	local := p.LocalNode(probe.NodeID)
@@ -126,7 +126,7 @@ func offlineLogDirFinding(place finding.Place, broker int32, dir remote.LogDir) 
 const fullDiskErrorPercent = 97
 
 // reportFullLogDir reports a nearly full disk together with its largest topics.
-func reportFullLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogDir) {
+func reportFullLogDir(p *check.Pass, probe *facts.BrokerProbe, dir remote.LogDir) {
 	place := placeOfProbe(p, probe)
 	if p.LocalNode(probe.NodeID) != nil {
 		place = finding.Place{File: dir.Path}
@@ -202,7 +202,7 @@ func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
 		segmentBytes = defaultSegmentBytes
 	}
 	isInternal := strings.HasPrefix(replica.Topic, "_")
-	isTiered := collect.HasRemoteStorageEnabled(metadata, replica.Topic)
+	isTiered := facts.HasRemoteStorageEnabled(metadata, replica.Topic)
 	deletes := strings.Contains(cmp.Or(configs["cleanup.policy"], "delete"), "delete")
 	if !deletes || isInternal || isTiered {
 		return false

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -19,9 +19,9 @@ import (
 
 var servedCertificatesCheck = &check.Check{
 	Subject: "the served certificates",
-	Needs:   collect.KindServedCertificates,
-	Optional: collect.KindLiveMetadata | collect.KindRunningConfig | collect.KindStores |
-		collect.KindRemoteConfigs,
+	Needs:   facts.KindServedCertificates,
+	Optional: facts.KindLiveMetadata | facts.KindRunningConfig | facts.KindStores |
+		facts.KindRemoteConfigs,
 	Cluster: checkServedCertificates,
 
 	IsBestEffort: true,
@@ -31,7 +31,7 @@ var servedCertificatesCheck = &check.Check{
 // These can differ from the keystores, because Kafka does not notice a renewed file until
 // the keystore is reloaded.
 func checkServedCertificates(p *check.Pass) {
-	var unknown []*collect.TLSListener
+	var unknown []*facts.TLSListener
 	for _, listener := range p.Cluster.TLSListeners {
 		if !listener.Certificate.Known() {
 			unknown = append(unknown, listener)
@@ -41,20 +41,20 @@ func checkServedCertificates(p *check.Pass) {
 
 		// checkCertificates reports the certificate in the keystore.
 		stored := storedCertificate(p, listener)
-		if stored != nil && collect.Fingerprint(stored) == listener.Certificate.Value.Fingerprint {
+		if stored != nil && facts.Fingerprint(stored) == listener.Certificate.Value.Fingerprint {
 			continue
 		}
 		checkServedValidity(p, listener, stored)
 	}
 
 	if len(unknown) > 0 {
-		addresses := text.FormatEach(unknown, func(listener *collect.TLSListener) string { return listener.Address })
+		addresses := text.FormatEach(unknown, func(listener *facts.TLSListener) string { return listener.Address })
 		p.SkipUnknown("the certificates served at "+text.JoinFirstTen(addresses), unknown[0].Certificate.Reason)
 	}
 }
 
 // storedCertificate returns the certificate in a listener's keystore, or nil if it is unknown.
-func storedCertificate(p *check.Pass, listener *collect.TLSListener) *x509.Certificate {
+func storedCertificate(p *check.Pass, listener *facts.TLSListener) *x509.Certificate {
 	n := p.LocalNode(listener.NodeID)
 	if n == nil {
 		return nil
@@ -68,7 +68,7 @@ func storedCertificate(p *check.Pass, listener *collect.TLSListener) *x509.Certi
 
 // checkServedValidity reports a listener that serves a certificate that is invalid or
 // expires soon. stored is the certificate in the keystore, or nil.
-func checkServedValidity(p *check.Pass, listener *collect.TLSListener, stored *x509.Certificate) {
+func checkServedValidity(p *check.Pass, listener *facts.TLSListener, stored *x509.Certificate) {
 	served := listener.Certificate.Value
 
 	// A certificate with a short lifetime is renewed automatically, and always expires soon.
@@ -94,7 +94,7 @@ func checkServedValidity(p *check.Pass, listener *collect.TLSListener, stored *x
 
 // servedCertificateFinding describes a served certificate whose validity is not CertificateValid.
 func servedCertificateFinding(
-	listener *collect.TLSListener, validity start.CertificateValidity, place finding.Place,
+	listener *facts.TLSListener, validity start.CertificateValidity, place finding.Place,
 ) finding.Finding {
 	served := listener.Certificate.Value
 	server := listenerTitle(listener)
@@ -119,18 +119,18 @@ func servedCertificateFinding(
 }
 
 // listenerTitle names a listener in messages. It uses the address if the node is unknown.
-func listenerTitle(listener *collect.TLSListener) string {
+func listenerTitle(listener *facts.TLSListener) string {
 	if listener.NodeID < 0 {
 		return listener.Address
 	}
-	if listener.Name == collect.UnnamedListener {
+	if listener.Name == facts.UnnamedListener {
 		return fmt.Sprintf("node %d", listener.NodeID)
 	}
 	return fmt.Sprintf("listener %s of node %d", listener.Name, listener.NodeID)
 }
 
 // listenerOwnerTitle is like listenerTitle, but names the listener's node.
-func listenerOwnerTitle(listener *collect.TLSListener) string {
+func listenerOwnerTitle(listener *facts.TLSListener) string {
 	if listener.NodeID < 0 {
 		return "the node at " + listener.Address
 	}
@@ -140,7 +140,7 @@ func listenerOwnerTitle(listener *collect.TLSListener) string {
 // withRenewalFix adds advice on how to make a listener serve a renewed certificate. stored
 // is the certificate in the keystore, or nil.
 func withRenewalFix(
-	p *check.Pass, f finding.Finding, listener *collect.TLSListener, stored *x509.Certificate,
+	p *check.Pass, f finding.Finding, listener *facts.TLSListener, stored *x509.Certificate,
 ) finding.Finding {
 	served := listener.Certificate.Value
 	owner := listenerOwnerTitle(listener)
@@ -176,7 +176,7 @@ func withRenewalFix(
 // reloadKeystoreCommand returns the path of a listener's keystore, and a command that reloads it
 // without a restart. Both are empty unless the listener is known to be one for clients. For the
 // inter-broker listener, Kafka would test a handshake with the old certificate.
-func reloadKeystoreCommand(p *check.Pass, listener *collect.TLSListener) (path string, command finding.Command) {
+func reloadKeystoreCommand(p *check.Pass, listener *facts.TLSListener) (path string, command finding.Command) {
 	running := p.Cluster.RemoteConfigs[listener.NodeID].Value
 	if n := p.LocalNode(listener.NodeID); n != nil {
 		running = n.Facts.RunningConfig.Value

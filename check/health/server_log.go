@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -105,23 +105,23 @@ const unknownMessage = "kraftctl does not recognize this message."
 
 var serverLogCheck = &check.Check{
 	Subject:  "the server log",
-	Needs:    collect.KindServerLogs,
-	Optional: collect.KindReadiness | nodestate.Kinds,
+	Needs:    facts.KindServerLogs,
+	Optional: facts.KindReadiness | nodestate.Kinds,
 	EachNode: checkServerLog,
 }
 
 var unattributedLogsCheck = &check.Check{
 	Subject:  "the server logs",
 	Rules:    []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
-	Needs:    collect.KindServerLogs,
-	Optional: collect.KindReadiness | nodestate.Kinds,
+	Needs:    facts.KindServerLogs,
+	Optional: facts.KindReadiness | nodestate.Kinds,
 	Cluster:  checkUnattributedLogs,
 }
 
 // checkServerLog reports the errors in the server log of a node that is not ready, and the
 // recurring messages in the log of any running node.
 func checkServerLog(p *check.Pass, n *check.Node) {
-	wasQueried := n.Facts.Readiness.Known() || n.Facts.Readiness.Reason.Cause != collect.NotCollected
+	wasQueried := n.Facts.Readiness.Known() || n.Facts.Readiness.Reason.Cause != facts.NotCollected
 	log := n.Facts.ServerLog
 
 	switch {
@@ -149,7 +149,7 @@ func checkServerLog(p *check.Pass, n *check.Node) {
 // such as by stopping the process on a port that the node no longer uses.
 func withStartIfOutdated(f finding.Finding, n *check.Node) finding.Finding {
 	log := n.Facts.ServerLog
-	isFatal := slices.ContainsFunc(log.Errors.Value, func(logged collect.LogError) bool { return !logged.NonFatal })
+	isFatal := slices.ContainsFunc(log.Errors.Value, func(logged facts.LogError) bool { return !logged.NonFatal })
 	if isFatal && !log.PredatesConfig || f.Prohibits(finding.Start(n.NodeID)) {
 		return f
 	}
@@ -175,15 +175,15 @@ func checkUnattributedLogs(p *check.Pass) {
 }
 
 // reportLogErrors reports the errors in a log. owner is empty if the node is unknown.
-func reportLogErrors(p *check.Pass, log *collect.ServerLog, owner string) {
+func reportLogErrors(p *check.Pass, log *facts.ServerLog, owner string) {
 	for _, f := range logErrorFindings(p, nodeLog, log, owner) {
 		p.Report(f)
 	}
 }
 
 // logErrorFindings returns a finding of rule for each error in a log that is not a mere effect.
-func logErrorFindings(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, owner string) []finding.Finding {
-	if !log.Errors.Known() && log.Errors.Reason.Cause != collect.NotCollected {
+func logErrorFindings(p *check.Pass, rule *finding.Rule, log *facts.ServerLog, owner string) []finding.Finding {
+	if !log.Errors.Known() && log.Errors.Reason.Cause != facts.NotCollected {
 		p.SkipUnknown(log.Path, log.Errors.Reason)
 	}
 
@@ -223,7 +223,7 @@ func logErrorFindings(p *check.Pass, rule *finding.Rule, log *collect.ServerLog,
 // isEffect reports whether a logged message merely follows from a fault that has its own finding:
 // a known node has lost its quorum leader, or the message is about a node that is down. If that
 // node could not be queried, it is listed as not checked.
-func isEffect(p *check.Pass, logged collect.LogError, owner string) bool {
+func isEffect(p *check.Pass, logged facts.LogError, owner string) bool {
 	if logged.IsSymptom && owner != "" {
 		return true
 	}
@@ -235,7 +235,7 @@ func isEffect(p *check.Pass, logged collect.LogError, owner string) bool {
 	if peer != nil && isStopped(peer) || nodeStates(p).Node(*logged.PeerID).State == nodestate.Down {
 		return true
 	}
-	if peer != nil && !peer.Facts.Readiness.Known() && peer.Facts.Readiness.Reason.Cause != collect.NotCollected {
+	if peer != nil && !peer.Facts.Readiness.Known() && peer.Facts.Readiness.Reason.Cause != facts.NotCollected {
 		p.SkipUnknown("whether "+peer.Title()+" is running", peer.Facts.Readiness.Reason)
 	}
 	return false
@@ -243,16 +243,16 @@ func isEffect(p *check.Pass, logged collect.LogError, owner string) bool {
 
 // reportRecurringMessages reports the messages that recur in a log, except those among the
 // errors that are already reported. owner is empty if the node is unknown.
-func reportRecurringMessages(p *check.Pass, log *collect.ServerLog, owner string, reported []collect.LogError) {
+func reportRecurringMessages(p *check.Pass, log *facts.ServerLog, owner string, reported []facts.LogError) {
 	if !log.Recurring.Known() {
-		if reason := log.Recurring.Reason; reason.Cause != collect.NotCollected {
+		if reason := log.Recurring.Reason; reason.Cause != facts.NotCollected {
 			p.SkipUnknown(log.Path, reason)
 		}
 		return
 	}
 	p.MarkChecked(check.AreaLogs)
 
-	reported = sliceutil.Reject(reported, func(logged collect.LogError) bool { return isEffect(p, logged, owner) })
+	reported = sliceutil.Reject(reported, func(logged facts.LogError) bool { return isEffect(p, logged, owner) })
 	for _, recurring := range log.Recurring.Value {
 		if slices.ContainsFunc(reported, recurring.IsSameMessage) || isEffect(p, recurring, owner) {
 			continue
@@ -285,7 +285,7 @@ func reportRecurringMessages(p *check.Pass, log *collect.ServerLog, owner string
 
 // loggedFinding returns a finding whose headline names the fault behind a logged message. owner is
 // empty if the node is unknown.
-func loggedFinding(rule *finding.Rule, log *collect.ServerLog, logged collect.LogError, owner string) finding.Finding {
+func loggedFinding(rule *finding.Rule, log *facts.ServerLog, logged facts.LogError, owner string) finding.Finding {
 	place := finding.Place{File: log.Path}
 	if logged.Headline == "" {
 		return explainLogged(rule.At(place, "%s has an unrecognized error", logName(logged, owner)), logged)
@@ -301,7 +301,7 @@ func loggedFinding(rule *finding.Rule, log *collect.ServerLog, logged collect.Lo
 }
 
 // failedWritesFinding returns the finding for a message about writes that were not replicated.
-func failedWritesFinding(log *collect.ServerLog, logged collect.LogError, owner string) finding.Finding {
+func failedWritesFinding(log *facts.ServerLog, logged facts.LogError, owner string) finding.Finding {
 	f := writesNotReplicated.At(finding.Place{File: log.Path}, "%s reports failed writes", logName(logged, owner))
 	return explainLogged(f, logged)
 }
@@ -334,7 +334,7 @@ func mergeLoggedWarnings(findings []finding.Finding) []finding.Finding {
 }
 
 // explainLogged adds a logged message, its cause and its fix to f.
-func explainLogged(f finding.Finding, logged collect.LogError) finding.Finding {
+func explainLogged(f finding.Finding, logged facts.LogError) finding.Finding {
 	f.Why = cmp.Or(logged.Cause, unknownMessage)
 	if logged.Cause == "" {
 		f.IsSymptom = true
@@ -351,7 +351,7 @@ func explainLogged(f finding.Finding, logged collect.LogError) finding.Finding {
 }
 
 // logName returns a phrase such as "the server log of node 1". owner may be empty.
-func logName(logged collect.LogError, owner string) string {
+func logName(logged facts.LogError, owner string) string {
 	if source := cmp.Or(logged.Source, owner); source != "" {
 		return "the server log of " + source
 	}
@@ -359,7 +359,7 @@ func logName(logged collect.LogError, owner string) string {
 }
 
 // describeRepetition returns a phrase such as "65 times in 2m8s".
-func describeRepetition(recurring collect.LogError) string {
+func describeRepetition(recurring facts.LogError) string {
 	return fmt.Sprintf("%d times in %s", recurring.Count, time.Duration(max(1, recurring.Seconds))*time.Second)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -23,7 +24,7 @@ func realLog(t *testing.T, name string) string {
 }
 
 // collectLog returns the facts about the files of one log, given by name and content.
-func collectLog(t *testing.T, files map[string]string) *collect.ServerLog {
+func collectLog(t *testing.T, files map[string]string) *facts.ServerLog {
 	t.Helper()
 	dir := t.TempDir()
 	set := &source.Set{}

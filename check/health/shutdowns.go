@@ -27,7 +27,7 @@ func withShutdownEvidence(p *check.Pass, f finding.Finding, broker *image.Broker
 }
 
 // describeShutdown returns a line of evidence about a broker for which wasShutDown is true. The check
-// must declare [collect.KindRecentChanges].
+// must declare [facts.KindRecentChanges].
 func describeShutdown(p *check.Pass, broker *image.Broker) string {
 	event := fmt.Sprintf("broker %d was shut down", broker.ID)
 	if !broker.Fenced {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -15,9 +15,9 @@ import (
 var staticLimitsCheck = &check.Check{
 	Subject:  "the limits of the running brokers",
 	Rules:    []*finding.Rule{blockingValue},
-	Optional: collect.KindStoredMetadata,
-	Needs:    collect.KindRemoteConfigs,
-	Wants:    collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindLeader,
+	Optional: facts.KindStoredMetadata,
+	Needs:    facts.KindRemoteConfigs,
+	Wants:    facts.KindRunningConfig | facts.KindLiveMetadata | facts.KindLeader,
 	Cluster:  checkStaticLimits,
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -56,16 +56,16 @@ var strimziCheck = &check.Check{
 	Rules: []*finding.Rule{
 		strimziRejected, strimziCondition, strimziClusterID, strimziNotApplied, strimziWaiting,
 	},
-	Needs: collect.KindPods,
-	Optional: collect.KindConfig | collect.KindMetadataLog | collect.KindLeaderComparison |
-		collect.KindLiveMetadata,
+	Needs: facts.KindPods,
+	Optional: facts.KindConfig | facts.KindMetadataLog | facts.KindLeaderComparison |
+		facts.KindLiveMetadata,
 	Cluster: checkStrimzi,
 }
 
 // checkStrimzi reports the conditions, cluster ID and claims of each Strimzi cluster among the pods.
 func checkStrimzi(p *check.Pass) {
-	managed := sliceutil.Filter(p.Cluster.Pods, func(pod *collect.Pod) bool { return pod.Strimzi != nil })
-	byWorkload := map[string][]*collect.Pod{}
+	managed := sliceutil.Filter(p.Cluster.Pods, func(pod *facts.Pod) bool { return pod.Strimzi != nil })
+	byWorkload := map[string][]*facts.Pod{}
 	for _, pod := range managed {
 		byWorkload[pod.Workload] = append(byWorkload[pod.Workload], pod)
 	}
@@ -78,7 +78,7 @@ func checkStrimzi(p *check.Pass) {
 		if cluster.Unknown != "" {
 			p.Skip("the Strimzi resources of "+workload, cluster.Unknown)
 		}
-		operator := cmp.Or(pods[0].Operator, &collect.ContainerLog{})
+		operator := cmp.Or(pods[0].Operator, &facts.ContainerLog{})
 		checkOperatorLog(p, operator, pods)
 		for _, condition := range cluster.Conditions {
 			if f, isReported := conditionFinding(cluster, condition, place); isReported {
@@ -159,7 +159,7 @@ var (
 )
 
 // loggedClusterIDs returns the match of [clusterIDMismatch] if a pod exited with that error, or nil.
-func loggedClusterIDs(pod *collect.Pod) []string {
+func loggedClusterIDs(pod *facts.Pod) []string {
 	logged := firstLogError(pod)
 	if pod.State != podstatus.Exited || logged == nil {
 		return nil
@@ -168,7 +168,7 @@ func loggedClusterIDs(pod *collect.Pod) []string {
 }
 
 // clusterIDFinding returns the finding for pods that exit because of their cluster ID, or false.
-func clusterIDFinding(cluster *podstatus.Strimzi, pods []*collect.Pod, place finding.Place) (finding.Finding, bool) {
+func clusterIDFinding(cluster *podstatus.Strimzi, pods []*facts.Pod, place finding.Place) (finding.Finding, bool) {
 	// The result is about the pods that report the same ID as the first one.
 	var expectedID, storedID string
 	var names []string

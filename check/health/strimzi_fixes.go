@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -33,14 +33,14 @@ var strimziRules = []string{
 }
 
 // adviseForStrimzi rewrites the fixes for a cluster, if all pods belong to one Strimzi cluster.
-func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
-	isOfOtherCluster := func(pod *collect.Pod) bool { return pod.Strimzi == nil || pod.Workload != pods[0].Workload }
+func adviseForStrimzi(findings []finding.Finding, pods []*facts.Pod) {
+	isOfOtherCluster := func(pod *facts.Pod) bool { return pod.Strimzi == nil || pod.Workload != pods[0].Workload }
 	if len(pods) == 0 || slices.ContainsFunc(pods, isOfOtherCluster) {
 		return
 	}
 
 	for i, f := range findings {
-		isAboutCluster := collect.IsClusterAddress(f.File)
+		isAboutCluster := facts.IsClusterAddress(f.File)
 		hasStrimziFix := slices.Contains(strimziRules, f.Rule)
 		if isAboutCluster && !hasStrimziFix && !f.Fix.IsEmpty() {
 			findings[i].Fix = strimziFix(f, pods)
@@ -64,7 +64,7 @@ func stopBeforeRecovery(f finding.Finding, cluster *podstatus.Strimzi) finding.F
 }
 
 // strimziFix returns the fix of a finding about the nodes in pods.
-func strimziFix(f finding.Finding, pods []*collect.Pod) finding.Fix {
+func strimziFix(f finding.Finding, pods []*facts.Pod) finding.Fix {
 	cluster := pods[0].Strimzi
 	fix := f.Fix.MapText(strimziPhrases.Replace)
 
@@ -85,15 +85,15 @@ func strimziFix(f finding.Finding, pods []*collect.Pod) finding.Fix {
 }
 
 // restartThroughOperator adds the command for a rolling update to a step that restarts known nodes.
-func restartThroughOperator(step finding.Step, pods []*collect.Pod) finding.Step {
-	restarted := sliceutil.Filter(pods, func(pod *collect.Pod) bool {
+func restartThroughOperator(step finding.Step, pods []*facts.Pod) finding.Step {
+	restarted := sliceutil.Filter(pods, func(pod *facts.Pod) bool {
 		return pod.NodeID != nil && slices.Contains(step.Action.NodeIDs, *pod.NodeID)
 	})
 	if step.Action.Verb != finding.VerbRestart || len(restarted) == 0 || !step.Command.IsZero() {
 		return step
 	}
 
-	names := sliceutil.Map(restarted, func(pod *collect.Pod) string { return pod.Name })
+	names := sliceutil.Map(restarted, func(pod *facts.Pod) string { return pod.Name })
 	step.Command = pods[0].Strimzi.Kubectl.With("annotate", "pod").With(names...).
 		With("strimzi.io/manual-rolling-update=true")
 	return step

@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 func TestStrimziFix(t *testing.T) {
 	nodeID := new(int32(3))
-	pod := &collect.Pod{Status: podstatus.Status{
+	pod := &facts.Pod{Status: podstatus.Status{
 		Name:     "shop-dual-3",
 		NodeID:   nodeID,
 		ExitCode: 137,
@@ -45,7 +45,7 @@ func TestStrimziFix(t *testing.T) {
 	for _, test := range tests {
 		f := finding.Finding{Key: test.key, Fix: test.fix}
 		f.NodeID = nodeID
-		got := strimziFix(f, []*collect.Pod{pod}).Text
+		got := strimziFix(f, []*facts.Pod{pod}).Text
 		if test.want == "" && got != test.fix.Text || !strings.Contains(got, test.want) {
 			t.Errorf("%s: the fix %q became %q, want %q", test.name, test.fix, got, test.want)
 		}
@@ -53,7 +53,7 @@ func TestStrimziFix(t *testing.T) {
 }
 
 func TestStrimziPodRepairWaitsForLostMetadata(t *testing.T) {
-	pods := []*collect.Pod{{Status: podstatus.Status{Strimzi: &podstatus.Strimzi{Name: "shop"}}}}
+	pods := []*facts.Pod{{Status: podstatus.Status{Strimzi: &podstatus.Strimzi{Name: "shop"}}}}
 	pods[0].State = podstatus.Unscheduled
 	place := finding.Place{File: "k8s://kafka/pod/shop-dual-0"}
 
@@ -85,7 +85,7 @@ func TestStrimziStopsOnceBeforeRecovery(t *testing.T) {
 }
 
 func TestFixDoesNotNameGeneratedFile(t *testing.T) {
-	pod := &collect.Pod{Status: podstatus.Status{
+	pod := &facts.Pod{Status: podstatus.Status{
 		Address: "k8s://prod/pod/kafka-0", Workload: "k8s://prod/kafka", ClusterFlags: []string{"--image", "tools"},
 	}}
 	fix := finding.Fixf("Set a=b in %s.", pod.Address).

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -121,7 +121,7 @@ func describeDifferences(differences []podstatus.Difference) []string {
 }
 
 // progressFindings reports what the operator has not done, unless a condition already reports it.
-func progressFindings(cluster *podstatus.Strimzi, pods []*collect.Pod, place finding.Place) []finding.Finding {
+func progressFindings(cluster *podstatus.Strimzi, pods []*facts.Pod, place finding.Place) []finding.Finding {
 	var findings []finding.Finding
 	progress := cluster.Progress
 	for _, pool := range progress.OrphanPools {
@@ -149,7 +149,7 @@ func progressFindings(cluster *podstatus.Strimzi, pods []*collect.Pod, place fin
 	}
 
 	f, isReported := pendingChangeFinding(cluster.Kubectl, progress, place)
-	isHeldUp := slices.ContainsFunc(pods, func(pod *collect.Pod) bool {
+	isHeldUp := slices.ContainsFunc(pods, func(pod *facts.Pod) bool {
 		return pod.State != podstatus.Ready && pod.State != podstatus.Absent
 	})
 	switch {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/source/podstatus"
@@ -17,9 +17,9 @@ const invalidClusterID = "Invalid cluster.id in: /d/meta.properties. " +
 	"Expected kzPKGEBwSBu7gCCbZEHLOg, but read qDqzrcbRTjCHkFNvHviFDA"
 
 // strimziVoter returns the absent pod of a controller whose claim does not exist.
-func strimziVoter(cluster *podstatus.Strimzi, id int32) *collect.Pod {
+func strimziVoter(cluster *podstatus.Strimzi, id int32) *facts.Pod {
 	name := fmt.Sprintf("shop-dual-%d", id)
-	return &collect.Pod{Status: podstatus.Status{
+	return &facts.Pod{Status: podstatus.Status{
 		Name:       name,
 		Address:    "k8s://kafka/pod/" + name,
 		Workload:   "k8s://kafka/shop",
@@ -31,13 +31,13 @@ func strimziVoter(cluster *podstatus.Strimzi, id int32) *collect.Pod {
 }
 
 // exitedStrimziVoter returns the pod of controller 0, which has a claim and has exited with an error.
-func exitedStrimziVoter(cluster *podstatus.Strimzi, message string) *collect.Pod {
+func exitedStrimziVoter(cluster *podstatus.Strimzi, message string) *facts.Pod {
 	pod := strimziVoter(cluster, 0)
 	pod.State = podstatus.Exited
 	pod.ExitCode = 1
 	pod.VoterClaim.IsMissing = false
 	pod.VoterClaim.IsBound = true
-	pod.Log = &collect.ServerLog{Errors: collect.Observe([]collect.LogError{{Message: message}})}
+	pod.Log = &facts.ServerLog{Errors: facts.Observe([]facts.LogError{{Message: message}})}
 	return pod
 }
 
@@ -61,7 +61,7 @@ func TestClusterIDRepairNeedsAllControllerClaims(t *testing.T) {
 		},
 	}
 	for _, test := range tests {
-		pods := []*collect.Pod{exitedStrimziVoter(&test.cluster, invalidClusterID)}
+		pods := []*facts.Pod{exitedStrimziVoter(&test.cluster, invalidClusterID)}
 		f, _ := clusterIDFinding(&test.cluster, pods, finding.Place{})
 
 		if hasRepair := len(f.Fix.Commands()) > 0; hasRepair != test.wantRepair {
@@ -88,11 +88,11 @@ func TestOrderOfFindingsForFailedSurvivor(t *testing.T) {
 	}
 	for _, test := range tests {
 		cluster := &podstatus.Strimzi{Name: "shop"}
-		pods := []*collect.Pod{
+		pods := []*facts.Pod{
 			exitedStrimziVoter(cluster, test.logged), strimziVoter(cluster, 1), strimziVoter(cluster, 2),
 		}
 
-		findings := Diagnose([]*collect.Cluster{{ClusterSurvey: collect.ClusterSurvey{Pods: pods}}}).Findings
+		findings := Diagnose([]*facts.Cluster{{ClusterSurvey: facts.ClusterSurvey{Pods: pods}}}).Findings
 		rules := sliceutil.Map(findings, func(f finding.Finding) string { return f.Rule })
 		if !slices.Equal(rules, test.wantRules) {
 			t.Errorf("after %q, the findings are %q, want %q", test.logged, rules, test.wantRules)

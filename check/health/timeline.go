@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // suggestTimeline returns the value of [Diagnosis.Timeline] for the clusters that d is about.
-func (d *Diagnosis) suggestTimeline(clusters []*collect.Cluster) finding.Command {
+func (d *Diagnosis) suggestTimeline(clusters []*facts.Cluster) finding.Command {
 	for _, cluster := range clusters {
 		hasIncident := slices.ContainsFunc(d.Findings, func(f finding.Finding) bool {
 			return f.Cluster == cluster.Name && isIncident(f)
@@ -34,7 +34,7 @@ func isIncident(f finding.Finding) bool {
 
 // timelineCommand returns the command that lists the last day of a cluster's metadata log, without
 // connection flags. It returns no command unless kraftctl has just read that log.
-func timelineCommand(cluster *collect.Cluster) finding.Command {
+func timelineCommand(cluster *facts.Cluster) finding.Command {
 	if !cluster.Recent.Known() {
 		return finding.Command{}
 	}

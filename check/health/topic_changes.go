@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -54,10 +54,10 @@ var uncleanElection = finding.Register(finding.Rule{
 var topicChangesCheck = &check.Check{
 	Subject: "the changes to topics",
 	Rules:   []*finding.Rule{internalTopicChanged, repeatedDeletion, uncleanElection},
-	Needs:   collect.KindRecentChanges,
-	Wants:   collect.KindLiveMetadata | collect.KindLeader,
-	Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindRemoteConfigs |
-		collect.KindRunningConfig,
+	Needs:   facts.KindRecentChanges,
+	Wants:   facts.KindLiveMetadata | facts.KindLeader,
+	Optional: facts.KindStoredMetadata | facts.KindMetadataLog | facts.KindRemoteConfigs |
+		facts.KindRunningConfig,
 	Cluster: checkTopicChanges,
 }
 
@@ -68,7 +68,7 @@ const minDeletions = 3
 func checkTopicChanges(p *check.Pass) {
 	metadata, source := lastKnownMetadata(p)
 	if !p.Cluster.Recent.Known() || metadata == nil {
-		if reason := p.Cluster.Recent.Reason; !p.Cluster.Recent.Known() && reason.Cause != collect.NotCollected {
+		if reason := p.Cluster.Recent.Reason; !p.Cluster.Recent.Known() && reason.Cause != facts.NotCollected {
 			p.SkipUnknown("the recent changes", reason)
 		}
 		return

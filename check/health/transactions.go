@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -46,8 +46,8 @@ var oldTransaction = finding.Register(finding.Rule{
 var transactionsCheck = &check.Check{
 	Subject:  openTransactions,
 	Rules:    []*finding.Rule{HangingTransaction, oldTransaction},
-	Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-	Optional: collect.KindStoredMetadata | collect.KindSecondLook | collect.KindLeader,
+	Needs:    facts.KindBrokerProbes | facts.KindLiveMetadata,
+	Optional: facts.KindStoredMetadata | facts.KindSecondLook | facts.KindLeader,
 	Cluster:  checkTransactions,
 }
 
@@ -67,7 +67,7 @@ const openTransactions = "the open transactions"
 type transactionVerdict struct {
 	isHanging bool                // no coordinator will end the transaction in this partition
 	isOld     bool                // the transaction has outlived its timeout
-	doubt     *collect.Reason     // why no verdict is possible; nil if there is one
+	doubt     *facts.Reason       // why no verdict is possible; nil if there is one
 	state     *remote.Transaction // nil if no coordinator has listed the producer
 }
 
@@ -107,8 +107,8 @@ func confirmTransaction(p *check.Pass, leader int32, open remote.OpenTransaction
 		return first
 	}
 
-	unconfirmed := &collect.Reason{
-		Cause:    collect.TimedOut,
+	unconfirmed := &facts.Reason{
+		Cause:    facts.TimedOut,
 		Message:  "a transaction may be hanging, but the query to confirm it did not complete",
 		Hint:     remote.TimeoutHint,
 		HintFlag: remote.TimeoutFlag,
@@ -129,15 +129,15 @@ func confirmTransaction(p *check.Pass, leader int32, open remote.OpenTransaction
 }
 
 // findProbe returns the results of querying the broker with the given ID, or nil.
-func findProbe(probes []*collect.BrokerProbe, id int32) *collect.BrokerProbe {
-	probe, _ := sliceutil.Find(probes, func(probe *collect.BrokerProbe) bool { return probe.NodeID == id })
+func findProbe(probes []*facts.BrokerProbe, id int32) *facts.BrokerProbe {
+	probe, _ := sliceutil.Find(probes, func(probe *facts.BrokerProbe) bool { return probe.NodeID == id })
 	return probe
 }
 
 // judgeTransaction compares a transaction that is open in a partition with the
 // transactions that the coordinators list.
 func judgeTransaction(
-	open remote.OpenTransaction, probes []*collect.BrokerProbe, cluster *collect.Cluster, now time.Time,
+	open remote.OpenTransaction, probes []*facts.BrokerProbe, cluster *facts.Cluster, now time.Time,
 ) transactionVerdict {
 	if state := findCoordinated(probes, open.ProducerID); state != nil {
 		// Only the timeout makes a transaction old. An idle transaction is normal: Flink
@@ -168,7 +168,7 @@ func judgeTransaction(
 		message := fmt.Sprintf("the transaction of producer %d is either hanging or hidden from kraftctl by an ACL",
 			open.ProducerID)
 		hint := "run 'kraftctl doctor' again in 15 minutes to find out"
-		return transactionVerdict{doubt: &collect.Reason{Cause: collect.NotAvailable, Message: message, Hint: hint}}
+		return transactionVerdict{doubt: &facts.Reason{Cause: facts.NotAvailable, Message: message, Hint: hint}}
 	}
 	return transactionVerdict{isHanging: true}
 }
@@ -183,7 +183,7 @@ func hasTransactionalIDACL(metadata *image.Image) bool {
 }
 
 // findCoordinated returns the transaction that a coordinator lists for a producer, or nil.
-func findCoordinated(probes []*collect.BrokerProbe, producerID int64) *remote.Transaction {
+func findCoordinated(probes []*facts.BrokerProbe, producerID int64) *remote.Transaction {
 	for _, probe := range probes {
 		for i, state := range probe.Coordinated.Value {
 			if state.ProducerID == producerID {
@@ -201,7 +201,7 @@ func expiryOf(state *remote.Transaction) time.Time {
 
 // doubtAboutCoordinators returns why the coordinators' lists of transactions may be
 // incomplete, or "" if they are complete.
-func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image) *collect.Reason {
+func doubtAboutCoordinators(probes []*facts.BrokerProbe, metadata *image.Image) *facts.Reason {
 	topic := metadata.Topics.ByName("__transaction_state")
 	if topic == nil {
 		return nil
@@ -211,12 +211,12 @@ func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image
 		case probe == nil || probe.Failure != nil:
 			message := fmt.Sprintf("a transaction coordinator (the leader of __transaction_state-%d) could not be "+
 				"queried", partition.ID)
-			return &collect.Reason{Cause: collect.NoAnswer, Message: message}
+			return &facts.Reason{Cause: facts.NoAnswer, Message: message}
 		case !probe.Coordinated.Known():
 			return &probe.Coordinated.Reason
 		case probe.HidesTransactions:
 			const message = "kraftctl needs the Describe permission on all transactional IDs"
-			return &collect.Reason{Cause: collect.NotAvailable, Message: message}
+			return &facts.Reason{Cause: facts.NotAvailable, Message: message}
 		}
 	}
 	return nil
@@ -225,7 +225,7 @@ func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image
 // hangingTransactionFinding describes a transaction that no coordinator will end. state is
 // nil if no coordinator lists the producer.
 func hangingTransactionFinding(
-	p *check.Pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
+	p *check.Pass, probe *facts.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
 ) finding.Finding {
 	coordinator := fmt.Sprintf("no transaction coordinator lists producer %d, so no coordinator will end the "+
 		"transaction", open.ProducerID)
@@ -275,7 +275,7 @@ func hangingTransactionFix(p *check.Pass, open remote.OpenTransaction, state *re
 
 // oldTransactionFinding describes a transaction that has outlived its timeout.
 func oldTransactionFinding(
-	p *check.Pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
+	p *check.Pass, probe *facts.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
 ) finding.Finding {
 	started := time.UnixMilli(state.StartTimestamp)
 	f := oldTransaction.At(placeOfProbe(p, probe), "a transaction has been open in partition %s for %s",

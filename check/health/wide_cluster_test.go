@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/impact"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -40,10 +40,10 @@ func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
 		state.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = map[string]string{impact.MinISR: "2"}
 	}
 
-	cluster := &collect.Cluster{Version: collect.Observe(release.Newest())}
-	cluster.StoredMetadata = collect.Observe(collect.StoredMetadata{State: &collect.Metadata{Image: state}})
+	cluster := &facts.Cluster{Version: facts.Observe(release.Newest())}
+	cluster.StoredMetadata = facts.Observe(facts.StoredMetadata{State: &facts.Metadata{Image: state}})
 	return testing.AllocsPerRun(1, func() {
-		if len(health.Diagnose([]*collect.Cluster{cluster}).Findings) == 0 {
+		if len(health.Diagnose([]*facts.Cluster{cluster}).Findings) == 0 {
 			t.Fatal("the under-replicated partitions were not reported")
 		}
 	})

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -103,7 +103,7 @@ func (s *scenario) topicConfig(topic, key, kafkaDefault string, node int32) conf
 // brokerConfig returns the first value of key among the node's dynamic configs, the
 // cluster-wide dynamic configs, [Cluster.BrokerValues], [Cluster.Defaults] and kafkaDefault.
 func (c *Cluster) brokerConfig(key, kafkaDefault string, node int32) configValue {
-	if text, ok := collect.DynamicConfigs(c.State, node).Get(key); ok {
+	if text, ok := facts.DynamicConfigs(c.State, node).Get(key); ok {
 		return configValue{text: text}
 	}
 	if text, ok := c.BrokerValues[node][key]; ok {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -51,7 +51,7 @@ func Checks(stage zkmigration.Stage) check.Suite {
 		list = append(list, &check.Check{
 			Subject: "the migration",
 			Rules:   []*finding.Rule{c.rule},
-			Needs:   collect.KindMigration,
+			Needs:   facts.KindMigration,
 			Cluster: func(p *check.Pass) { c.run(p, p.Cluster.Migration.Value) },
 		})
 	}

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -13,12 +13,12 @@ import (
 )
 
 // Kinds are the facts that [Of] reads. Any of them may be unknown.
-const Kinds = collect.KindLeader | collect.KindLiveMetadata | collect.KindStoredMetadata | collect.KindContacts |
-	collect.KindAdvertisedHosts | collect.KindSecondLook | collect.KindReadiness | collect.KindPods
+const Kinds = facts.KindLeader | facts.KindLiveMetadata | facts.KindStoredMetadata | facts.KindContacts |
+	facts.KindAdvertisedHosts | facts.KindSecondLook | facts.KindReadiness | facts.KindPods
 
-// facts are the inputs of a table.
-type facts struct {
-	*collect.Cluster
+// inputs are the facts from which a table is derived.
+type inputs struct {
+	*facts.Cluster
 	leader   *quorum.Status // nil if no quorum leader has answered
 	metadata *image.Image   // empty if it is unknown
 
@@ -27,8 +27,8 @@ type facts struct {
 
 // Of returns the states of the nodes of a cluster. It prefers the answers of a second look. If the
 // cluster is not running, the states are those at the end of the stored metadata.
-func Of(cluster *collect.Cluster) Table {
-	f := facts{Cluster: cluster, metadata: image.New()}
+func Of(cluster *facts.Cluster) Table {
+	f := inputs{Cluster: cluster, metadata: image.New()}
 	if query := cluster.LeaderQuery(); query != nil {
 		f.leader = query.Status.Value
 	}
@@ -51,7 +51,7 @@ func Of(cluster *collect.Cluster) Table {
 	return f.table()
 }
 
-func (f facts) table() Table {
+func (f inputs) table() Table {
 	voters := f.voters()
 	replicas := f.replicas()
 	ids := slices.Concat(voters, slices.Collect(maps.Keys(replicas)), slices.Collect(maps.Keys(f.metadata.Brokers)))
@@ -71,7 +71,7 @@ func (f facts) table() Table {
 }
 
 // voters returns the IDs of the voters, as far as they are known.
-func (f facts) voters() []int32 {
+func (f inputs) voters() []int32 {
 	if f.leader != nil {
 		return f.leader.VoterIDs()
 	}
@@ -84,7 +84,7 @@ func (f facts) voters() []int32 {
 }
 
 // replicas returns the quorum leader's entry for each node.
-func (f facts) replicas() map[int32]*quorum.Replica {
+func (f inputs) replicas() map[int32]*quorum.Replica {
 	replicas := map[int32]*quorum.Replica{}
 	if f.leader == nil {
 		return replicas
@@ -105,7 +105,7 @@ func (f facts) replicas() map[int32]*quorum.Replica {
 }
 
 // node returns the row of one node. replica is nil if no quorum leader lists the node.
-func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
+func (f inputs) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	broker := f.metadata.Brokers[id]
 	node := Node{ID: id, Roles: []string{}, IsVoter: isVoter, IsNeeded: isVoter || broker != nil}
 	if broker != nil {
@@ -126,7 +126,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 
 	// A new leader does not list an observer until its first fetch, but current metadata proves
 	// that the observer has fetched.
-	isCurrentObserver := f.leader != nil && !isVoter && contact.Progress == collect.Applying
+	isCurrentObserver := f.leader != nil && !isVoter && contact.Progress == facts.Applying
 	node.Fetches = f.fetches(replica) || isCurrentObserver
 
 	node.IsLocallyDown = f.isLocallyDown(id)
@@ -162,7 +162,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 		node.Evidence = route.evidence
 	case (node.State == Down || node.State == Fenced && node.Fetches) && contact.Failure != nil:
 		node.Evidence = []string{contact.Failure.Message}
-	case contact.Progress == collect.NotApplying:
+	case contact.Progress == facts.NotApplying:
 		node.Evidence = []string{fmt.Sprintf(
 			"the metadata of broker %d did not advance from offset %d, while the cluster is at offset %d or later",
 			id, contact.AppliedOffset, f.metadata.Provenance.Offset)}
@@ -182,7 +182,7 @@ type signs struct {
 
 	// These fields are what this machine has seen. They are zero if it has not contacted the node.
 	answers       bool
-	progress      collect.Progress
+	progress      facts.Progress
 	isUnreachable bool // an advertised address fails, although it works for other brokers
 	isLocallyDown bool // the node is on this machine, and none of its listeners is open
 }
@@ -202,7 +202,7 @@ func decide(s signs) State {
 		return Down
 
 	// Only a broker that misses its heartbeats is fenced while it serves clients.
-	case isFenced && !s.hasQuorum && s.progress == collect.NotApplying:
+	case isFenced && !s.hasQuorum && s.progress == facts.NotApplying:
 		return CutOff
 	// The flag stays set after the fencing that ends a controlled shutdown, until a new process
 	// registers. A fenced broker that only fetches may be such a process, whose registration fails.
@@ -217,7 +217,7 @@ func decide(s signs) State {
 
 	case s.isBehind:
 		return Lagging
-	case s.progress == collect.NotApplying:
+	case s.progress == facts.NotApplying:
 		return Stalled
 	case s.isUnreachable:
 		return Unreachable
@@ -230,7 +230,7 @@ func decide(s signs) State {
 	}
 }
 
-func (f facts) isInTransition(node Node) bool {
+func (f inputs) isInTransition(node Node) bool {
 	switch node.State {
 	case Down:
 		return node.IsBroker() && !f.metadata.Brokers[node.ID].Fenced
@@ -244,18 +244,18 @@ func (f facts) isInTransition(node Node) bool {
 }
 
 // fetches reports whether the quorum leader hears from a replica, which may be nil.
-func (f facts) fetches(replica *quorum.Replica) bool {
+func (f inputs) fetches(replica *quorum.Replica) bool {
 	if replica == nil || replica.HasStopped() || f.hasJustStopped(replica.ID) {
 		return false
 	}
 
 	// A node that stopped just before the first look has been silent for the whole pause.
-	return !f.isSecondLook || replica.FetchedAgo < collect.SettlingTime.Milliseconds()
+	return !f.isSecondLook || replica.FetchedAgo < facts.SettlingTime.Milliseconds()
 }
 
 // hasJustStopped reports whether a voter stopped fetching after the answer in f.leader, in which its
 // last fetch is still recent.
-func (f facts) hasJustStopped(id int32) bool {
+func (f inputs) hasJustStopped(id int32) bool {
 	query := f.LeaderQuery()
 	if query == nil || f.leader != query.Status.Value || !slices.Contains(query.Progress.SilentVoters, id) {
 		return false
@@ -264,16 +264,16 @@ func (f facts) hasJustStopped(id int32) bool {
 	return voter != nil && !voter.HasStopped()
 }
 
-func (f facts) isLocallyDown(id int32) bool {
-	isDown := func(n *collect.Node) bool { return n.Settings().NodeID == id && n.IsDown() }
+func (f inputs) isLocallyDown(id int32) bool {
+	isDown := func(n *facts.Node) bool { return n.Settings().NodeID == id && n.IsDown() }
 	return slices.ContainsFunc(f.localNodes(), isDown)
 }
 
 // localNodes returns the nodes whose files were passed. The view of a local broker is a cluster
 // without nodes, and shares its query with the cluster that has the files.
-func (f facts) localNodes() []*collect.Node {
-	isShared := func(query *collect.QuorumQuery) bool {
-		return query.IsViaLocalBroker && slices.ContainsFunc(f.Quorums, func(own *collect.QuorumQuery) bool {
+func (f inputs) localNodes() []*facts.Node {
+	isShared := func(query *facts.QuorumQuery) bool {
+		return query.IsViaLocalBroker && slices.ContainsFunc(f.Quorums, func(own *facts.QuorumQuery) bool {
 			return own.IsViaLocalBroker && own.Address == query.Address
 		})
 	}
@@ -287,7 +287,7 @@ func (f facts) localNodes() []*collect.Node {
 
 // markUnusedBrokers clears IsNeeded for the stopped brokers that have no replicas. They stay
 // registered until an operator unregisters them.
-func (f facts) markUnusedBrokers(nodes []Node) {
+func (f inputs) markUnusedBrokers(nodes []Node) {
 	isStopped := func(n Node) bool { return n.State == Down || n.State == Fenced && !n.Fetches }
 	hasLiveBroker := slices.ContainsFunc(nodes, func(n Node) bool { return n.IsBroker() && !isStopped(n) })
 	mayHideReplicas := len(f.BrokerView.Doubts()) > 0

@@ -130,7 +130,7 @@ type Table struct {
 	// although the brokers answer on another listener. They may be meant for another network.
 	SilentListeners []SilentListener
 
-	// IsInTransition is true if the state of a broker may be different after [collect.SettlingTime].
+	// IsInTransition is true if the state of a broker may be different after [facts.SettlingTime].
 	// For example, a broker that has just crashed is unreachable before it is down.
 	IsInTransition bool
 }

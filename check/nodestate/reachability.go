@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -22,7 +22,7 @@ type route struct {
 }
 
 // failedRoute returns an advertised address of a broker that fails, unlike those of its peers.
-func (f facts) failedRoute(id int32) (route, bool) {
+func (f inputs) failedRoute(id int32) (route, bool) {
 	contact := f.Contact(id)
 	if contact.WasFenced {
 		return route{}, false // the broker may have finished starting since the attempt
@@ -53,25 +53,25 @@ func (f facts) failedRoute(id int32) (route, bool) {
 
 // rivalFor returns the listener of another broker that has the same address as host, or nil. One
 // address cannot lead to two brokers, wherever the client runs.
-func (f facts) rivalFor(host *collect.AdvertisedHost) *collect.AdvertisedHost {
+func (f inputs) rivalFor(host *facts.AdvertisedHost) *facts.AdvertisedHost {
 	// A listener on localhost is often meant only for the tools on each broker's own machine.
 	contact := f.Contact(host.NodeID)
 	isUsedFromHere := contact.IsForClients && contact.Address == host.Address()
-	isOneMachine := !slices.ContainsFunc(f.AdvertisedHosts, func(h *collect.AdvertisedHost) bool {
+	isOneMachine := !slices.ContainsFunc(f.AdvertisedHosts, func(h *facts.AdvertisedHost) bool {
 		return !h.IsLoopback()
 	})
 	if host.IsLoopback() && !isUsedFromHere && !isOneMachine {
 		return nil
 	}
 
-	rival, _ := sliceutil.Find(f.AdvertisedHosts, func(other *collect.AdvertisedHost) bool {
+	rival, _ := sliceutil.Find(f.AdvertisedHosts, func(other *facts.AdvertisedHost) bool {
 		return other.NodeID != host.NodeID && other.Address() == host.Address()
 	})
 	return rival
 }
 
-func listenerName(host *collect.AdvertisedHost) string {
-	if host.Listener == collect.UnnamedListener {
+func listenerName(host *facts.AdvertisedHost) string {
+	if host.Listener == facts.UnnamedListener {
 		return "the same listener"
 	}
 	return "listener " + host.Listener
@@ -79,30 +79,30 @@ func listenerName(host *collect.AdvertisedHost) string {
 
 // reachablePeers returns the brokers that accept connections on the listener of an address, if that
 // address has failed.
-func (f facts) reachablePeers(failed *collect.AdvertisedHost) []int32 {
+func (f inputs) reachablePeers(failed *facts.AdvertisedHost) []int32 {
 	if failed.Unreachable == "" {
 		return nil
 	}
 
 	// Behind NAT, a machine often cannot reach its own public address, although it reaches others.
 	mayLackHairpin := failed.IsLocalNode && !failed.IsLoopback() && !failed.IsOnThisMachine
-	peers := sliceutil.Filter(f.AdvertisedHosts, func(other *collect.AdvertisedHost) bool {
+	peers := sliceutil.Filter(f.AdvertisedHosts, func(other *facts.AdvertisedHost) bool {
 		return other.Listener == failed.Listener && other.AcceptsConnections && (other.IsLocalNode || !mayLackHairpin)
 	})
 
 	// In a container, a listener that is published on localhost works only for the container's own
 	// broker. The other brokers are then reachable by their host names.
-	isOnOtherHost := slices.ContainsFunc(f.AdvertisedHosts, func(other *collect.AdvertisedHost) bool {
+	isOnOtherHost := slices.ContainsFunc(f.AdvertisedHosts, func(other *facts.AdvertisedHost) bool {
 		return other.NodeID == failed.NodeID && other.AcceptsConnections && !other.IsLoopback()
 	})
 	if len(peers) == 1 && peers[0].IsLoopback() && isOnOtherHost {
 		return nil
 	}
-	return sliceutil.Map(peers, func(peer *collect.AdvertisedHost) int32 { return peer.NodeID })
+	return sliceutil.Map(peers, func(peer *facts.AdvertisedHost) int32 { return peer.NodeID })
 }
 
 // answeringBrokers returns the brokers that have answered a request.
-func (f facts) answeringBrokers() []int32 {
+func (f inputs) answeringBrokers() []int32 {
 	var ids []int32
 	for _, contact := range f.Contacts {
 		if contact.HasAnswered() && f.metadata.Brokers[contact.NodeID] != nil {
@@ -113,17 +113,17 @@ func (f facts) answeringBrokers() []int32 {
 }
 
 // silentListeners returns [Table.SilentListeners].
-func (f facts) silentListeners() []SilentListener {
+func (f inputs) silentListeners() []SilentListener {
 	// The user has reached the brokers as a client, so the other listeners are for other networks.
-	if slices.ContainsFunc(f.Contacts, func(c *collect.Contact) bool { return c.IsForClients }) {
+	if slices.ContainsFunc(f.Contacts, func(c *facts.Contact) bool { return c.IsForClients }) {
 		return nil
 	}
 
 	var silent []SilentListener
-	listenerOf := func(h *collect.AdvertisedHost) string { return h.Listener }
-	accepts := func(h *collect.AdvertisedHost) bool { return h.AcceptsConnections }
+	listenerOf := func(h *facts.AdvertisedHost) string { return h.Listener }
+	accepts := func(h *facts.AdvertisedHost) bool { return h.AcceptsConnections }
 	for _, hosts := range sliceutil.GroupBy(f.AdvertisedHosts, listenerOf) {
-		failed, hasFailed := sliceutil.Find(hosts, func(h *collect.AdvertisedHost) bool { return h.Unreachable != "" })
+		failed, hasFailed := sliceutil.Find(hosts, func(h *facts.AdvertisedHost) bool { return h.Unreachable != "" })
 		if hasFailed && !slices.ContainsFunc(hosts, accepts) {
 			silent = append(silent, SilentListener{Name: failed.Listener, Error: failed.Unreachable})
 		}
@@ -132,7 +132,7 @@ func (f facts) silentListeners() []SilentListener {
 }
 
 // noContact returns [Table.NoContact].
-func (f facts) noContact(nodes []Node) *NoContact {
+func (f inputs) noContact(nodes []Node) *NoContact {
 	if len(f.answeringBrokers()) > 0 {
 		return nil
 	}
@@ -153,7 +153,7 @@ func (f facts) noContact(nodes []Node) *NoContact {
 
 // bypassesClientPath reports whether kraftctl has reached the cluster in a way that clients do not
 // use, so that a failed contact says nothing about them.
-func (f facts) bypassesClientPath(contact collect.Contact) bool {
+func (f inputs) bypassesClientPath(contact facts.Contact) bool {
 	entry := contact.Entry
 	isTunnel := entry.Loopback != "" && !f.isAdvertised(entry.Loopback)
 
@@ -161,14 +161,14 @@ func (f facts) bypassesClientPath(contact collect.Contact) bool {
 	hangs := contact.Failure.IsSilent
 
 	// The settings for the controller listener in a node's file often suit no listener of the brokers.
-	lacksSettings := entry.IsConfigFile && slices.ContainsFunc(f.AdvertisedHosts, func(h *collect.AdvertisedHost) bool {
+	lacksSettings := entry.IsConfigFile && slices.ContainsFunc(f.AdvertisedHosts, func(h *facts.AdvertisedHost) bool {
 		return h.NodeID == contact.NodeID && h.AcceptsConnections
 	})
 	return contact.IsForwarded || entry.UsesResolve || isTunnel || (entry.IsController || lacksSettings) && !hangs
 }
 
 // isAdvertised reports whether a broker advertises a loopback HOST:PORT, under any of its names.
-func (f facts) isAdvertised(loopback string) bool {
+func (f inputs) isAdvertised(loopback string) bool {
 	normalize := strings.NewReplacer("localhost:", "127.0.0.1:", "[::1]:", "127.0.0.1:").Replace
 	isSame := func(address string) bool { return normalize(address) == normalize(loopback) }
 	isSameEndpoint := func(endpoint image.Endpoint) bool { return isSame(endpoint.Address()) }

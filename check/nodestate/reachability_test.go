@@ -3,14 +3,14 @@ package nodestate
 import (
 	"testing"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 func TestNoContactIsExpectedOnlyOutsideTheClientsPath(t *testing.T) {
 	tests := []struct {
 		name        string
-		entry       collect.Entry
+		entry       facts.Entry
 		isForwarded bool
 		accepts     bool // the advertised address accepts a TCP connection
 		isSilent    bool
@@ -18,28 +18,28 @@ func TestNoContactIsExpectedOnlyOutsideTheClientsPath(t *testing.T) {
 	}{
 		{name: "a broker's remote address"},
 		{name: "Kubernetes", isForwarded: true, want: true},
-		{name: "--resolve", entry: collect.Entry{UsesResolve: true}, want: true},
-		{name: "a controller's address", entry: collect.Entry{IsController: true}, want: true},
-		{name: "a controller's address and a hung broker", entry: collect.Entry{IsController: true}, isSilent: true},
-		{name: "a file", entry: collect.Entry{IsConfigFile: true}},
-		{name: "a file without credentials", entry: collect.Entry{IsConfigFile: true}, accepts: true, want: true},
-		{name: "a file and a hung broker", entry: collect.Entry{IsConfigFile: true}, accepts: true, isSilent: true},
-		{name: "a tunnel", entry: collect.Entry{Loopback: "127.0.0.1:19092"}, want: true},
-		{name: "an advertised loopback address", entry: collect.Entry{Loopback: "localhost:9092"}},
-		{name: "another name for that address", entry: collect.Entry{Loopback: "127.0.0.1:9092"}},
+		{name: "--resolve", entry: facts.Entry{UsesResolve: true}, want: true},
+		{name: "a controller's address", entry: facts.Entry{IsController: true}, want: true},
+		{name: "a controller's address and a hung broker", entry: facts.Entry{IsController: true}, isSilent: true},
+		{name: "a file", entry: facts.Entry{IsConfigFile: true}},
+		{name: "a file without credentials", entry: facts.Entry{IsConfigFile: true}, accepts: true, want: true},
+		{name: "a file and a hung broker", entry: facts.Entry{IsConfigFile: true}, accepts: true, isSilent: true},
+		{name: "a tunnel", entry: facts.Entry{Loopback: "127.0.0.1:19092"}, want: true},
+		{name: "an advertised loopback address", entry: facts.Entry{Loopback: "localhost:9092"}},
+		{name: "another name for that address", entry: facts.Entry{Loopback: "127.0.0.1:9092"}},
 	}
 	for _, test := range tests {
 		metadata := image.New()
 		metadata.Brokers[4] = &image.Broker{ID: 4}
-		cluster := &collect.Cluster{LiveMetadata: collect.Observe(&collect.Metadata{Image: metadata})}
-		cluster.Contacts = []*collect.Contact{{
+		cluster := &facts.Cluster{LiveMetadata: facts.Observe(&facts.Metadata{Image: metadata})}
+		cluster.Contacts = []*facts.Contact{{
 			NodeID:      4,
 			Address:     "localhost:9092",
 			IsForwarded: test.isForwarded,
 			Entry:       test.entry,
-			Failure:     &collect.Reason{Message: "failed", IsSilent: test.isSilent},
+			Failure:     &facts.Reason{Message: "failed", IsSilent: test.isSilent},
 		}}
-		cluster.AdvertisedHosts = []*collect.AdvertisedHost{{NodeID: 4, AcceptsConnections: test.accepts}}
+		cluster.AdvertisedHosts = []*facts.AdvertisedHost{{NodeID: 4, AcceptsConnections: test.accepts}}
 
 		if got := Of(cluster).NoContact; got == nil || got.IsExpected != test.want {
 			t.Errorf("%s: NoContact = %+v, want IsExpected %t", test.name, got, test.want)
@@ -59,8 +59,8 @@ func TestOwnAddressMustWorkUnlessItIsBehindNAT(t *testing.T) {
 	for _, test := range tests {
 		metadata := image.New()
 		metadata.Brokers[4] = &image.Broker{ID: 4}
-		cluster := &collect.Cluster{LiveMetadata: collect.Observe(&collect.Metadata{Image: metadata})}
-		cluster.AdvertisedHosts = []*collect.AdvertisedHost{
+		cluster := &facts.Cluster{LiveMetadata: facts.Observe(&facts.Metadata{Image: metadata})}
+		cluster.AdvertisedHosts = []*facts.AdvertisedHost{
 			{
 				NodeID: 4, Host: "kafka4", Unreachable: "refused",
 				IsLocalNode: true, IsOnThisMachine: test.isOnThisMachine,

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -15,9 +15,9 @@ import (
 var authorizationCheck = &check.Check{
 	Subject:  "the authorizer",
 	Rules:    []*finding.Rule{&validate.NotAuthorized.Rule},
-	Needs:    collect.KindConfig | collect.KindVoters,
-	Wants:    collect.KindMetadataLog,
-	Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindStores,
+	Needs:    facts.KindConfig | facts.KindVoters,
+	Wants:    facts.KindMetadataLog,
+	Optional: facts.KindDirectories | facts.KindLiveMetadata | facts.KindStores,
 	EachNode: checkAuthorization,
 }
 
@@ -211,7 +211,7 @@ func rejectsBeforeLoadingACLs(controller, client *check.Node) bool {
 func voteAuthorizationFailure(candidate, voter *check.Node) *check.ConnectionFailure {
 	// A running voter may have loaded the ACLs from an earlier leader.
 	mayHaveLoadedACLs := voter.Facts.Readiness.Value.Listening
-	mayHaveOverrides := voter.Facts.Config.Certainty != collect.Observed
+	mayHaveOverrides := voter.Facts.Config.Certainty != facts.Observed
 	if mayHaveLoadedACLs || mayHaveOverrides || !rejectsBeforeLoadingACLs(voter, candidate) {
 		return nil
 	}

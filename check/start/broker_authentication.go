@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -23,8 +23,8 @@ var BrokerLoginRefused = finding.Register(finding.Rule{
 
 var brokerAuthenticationCheck = &check.Check{
 	Subject:  "authentication between brokers",
-	Needs:    collect.KindConfig,
-	Optional: collect.KindStores | collect.KindLiveMetadata | collect.KindMetadataLog,
+	Needs:    facts.KindConfig,
+	Optional: facts.KindStores | facts.KindLiveMetadata | facts.KindMetadataLog,
 	Metadata: check.CurrentMetadata,
 	Cluster:  checkBrokerAuthentication,
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -13,7 +13,7 @@ import (
 
 var brokerKnowsVotersCheck = &check.Check{
 	Subject:     "the controller addresses",
-	Needs:       collect.KindConfig | collect.KindVoters,
+	Needs:       facts.KindConfig | facts.KindVoters,
 	Metadata:    check.CurrentMetadata,
 	BrokersOnly: true,
 	EachNode:    checkBrokerKnowsVoters,

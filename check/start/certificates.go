@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -27,9 +27,9 @@ var Certificate = finding.Register(finding.Rule{
 
 var certificatesCheck = &check.Check{
 	Subject:       "the certificates",
-	Needs:         collect.KindConfig | collect.KindStores,
-	Wants:         collect.KindMetadataLog,
-	Optional:      collect.KindLiveMetadata,
+	Needs:         facts.KindConfig | facts.KindStores,
+	Wants:         facts.KindMetadataLog,
+	Optional:      facts.KindLiveMetadata,
 	IncludeFailed: true,
 	IncludeReady:  true,
 	EachNode:      checkCertificates,
@@ -111,7 +111,7 @@ func startupHandshakeFailure(broker *check.Node) *check.ConnectionFailure {
 }
 
 // checkReplacedStores checks the stores that dynamic configs have put into effect.
-func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact collect.Fact[collect.Stores]) {
+func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact facts.Fact[facts.Stores]) {
 	if !fact.Known() {
 		p.SkipUnknown(fmt.Sprintf("the dynamic keystore of listener %s on %s", listener, n.Title()), fact.Reason)
 		return
@@ -129,7 +129,7 @@ func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact col
 		return
 	}
 
-	dynamic := collect.DynamicConfigs(p.Cluster.NewestMetadata(), n.NodeID)
+	dynamic := facts.DynamicConfigs(p.Cluster.NewestMetadata(), n.NodeID)
 	origin := "dynamic broker configs override the TLS settings of this listener"
 	if location, ok := dynamic.Broker[config.ListenerPrefix(listener)+KeystoreKey]; ok {
 		origin = "the certificate is in the keystore " + ShownValue(KeystoreKey, location) +

@@ -18,7 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -174,13 +174,13 @@ ssl.truststore.location=/ca.pem
 
 // newTLSControllers returns the facts about two formatted controllers that share one
 // certificate. settings is appended to their configuration files.
-func newTLSControllers(t *testing.T, cert certificateSpec, settings string) *collect.Cluster {
+func newTLSControllers(t *testing.T, cert certificateSpec, settings string) *facts.Cluster {
 	t.Helper()
 
 	keystore, truststore := newPEMStores(t, cert)
 	files := fstest.MapFS{"node.pem": {Data: keystore}, "ca.pem": {Data: truststore}}
 
-	var configs []*collect.Config
+	var configs []*facts.Config
 	for i, directoryID := range []string{"AAAAAAAAQACAAAAAAAAAAg", "BBBBBBBBBBBBBBBBBBBBBA"} {
 		nodeID := i + 1
 		dir := fmt.Sprintf("d%d", nodeID)
@@ -190,7 +190,7 @@ func newTLSControllers(t *testing.T, cert certificateSpec, settings string) *col
 
 		text := fmt.Sprintf(tlsControllerConfig, nodeID, dir) + settings
 		options := config.Options{File: dir + ".properties", Release: release.V4_3, Disk: memoryDisk{files: files}}
-		configs = append(configs, collect.ParseConfig([]byte(text), options))
+		configs = append(configs, facts.ParseConfig([]byte(text), options))
 	}
 	return collectFacts(release.V4_3, configs...)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -17,21 +17,21 @@ import (
 var configurationIsAcceptedCheck = &check.Check{
 	Subject:  "the configuration",
 	Rules:    []*finding.Rule{&validate.KafkaRejects.Rule},
-	Needs:    collect.KindConfig,
-	Optional: collect.KindVersion,
+	Needs:    facts.KindConfig,
+	Optional: facts.KindVersion,
 	Linted:   true,
 	EachNode: checkConfigurationIsAccepted,
 }
 
 var duplicateLogDirsCheck = &check.Check{
 	Subject:  "the configuration",
-	Needs:    collect.KindConfig | collect.KindVersion,
+	Needs:    facts.KindConfig | facts.KindVersion,
 	EachNode: checkDuplicateLogDirs,
 }
 
 var settingsRejectedLaterCheck = &check.Check{
 	Subject:  "the configuration",
-	Needs:    collect.KindConfig,
+	Needs:    facts.KindConfig,
 	EachNode: checkSettingsRejectedLater,
 }
 
@@ -69,7 +69,7 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 	p.Exit(n, f, problem.Message)
 
 	// The disks can still be examined, if the file says whose they are and where.
-	n.MarkFaulty(collect.KindConfig)
+	n.MarkFaulty(facts.KindConfig)
 	namesDisks := n.NodeID >= 0 && (n.IsBroker() || n.IsController()) && (n.IsSet("log.dirs") || n.IsSet("log.dir"))
 	if !namesDisks {
 		n.MarkFaulty(check.DiskFacts)

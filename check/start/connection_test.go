@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 )
 
@@ -18,7 +18,7 @@ func TestConnectionToUnconfiguredController(t *testing.T) {
 	}.Cluster(t)
 	controller := cluster.Nodes[0]
 	controller.Layout = controller.Config.Value
-	controller.Config = collect.Fact[*collect.Config]{}
+	controller.Config = facts.Fact[*facts.Config]{}
 
 	if report := check.Run(cluster, start.ClusterChecks()); len(report.Findings) > 0 {
 		t.Errorf("got findings %+v, want none", report.Findings)

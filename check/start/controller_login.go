@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/scram"
 	"github.com/kraftctl/kraftctl/validate"
@@ -14,23 +14,23 @@ import (
 // nodes are known too, the election and checkJoin find those failures instead.
 var scramBetweenVotersCheck = &check.Check{
 	Subject:  "the SASL mechanism",
-	Needs:    collect.KindConfig | collect.KindVoters,
-	Wants:    collect.KindMetadataLog,
-	Optional: collect.KindDirectories,
+	Needs:    facts.KindConfig | facts.KindVoters,
+	Wants:    facts.KindMetadataLog,
+	Optional: facts.KindDirectories,
 	Linted:   true,
 	EachNode: checkSCRAMBetweenVoters,
 }
 
 var ownPLAINLoginCheck = &check.Check{
 	Subject:  "the SASL credentials",
-	Needs:    collect.KindConfig | collect.KindVoters,
-	Wants:    collect.KindMetadataLog,
+	Needs:    facts.KindConfig | facts.KindVoters,
+	Wants:    facts.KindMetadataLog,
 	EachNode: checkOwnPLAINLogin,
 }
 
 var scramuserCheck = &check.Check{
 	Subject:     "the SASL credentials",
-	Needs:       collect.KindConfig,
+	Needs:       facts.KindConfig,
 	Metadata:    check.CurrentMetadata,
 	BrokersOnly: true,
 	EachNode:    checkSCRAMUser,

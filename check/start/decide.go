@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -78,7 +78,7 @@ var checkFailed = finding.Register(finding.Rule{
 //
 // A wrong refusal is an outage, and Kafka reports its own failures to start. The node is
 // therefore blocked only by a [check.Hazard]. All other findings become warnings.
-func DecideStart(cluster *collect.Cluster, report *check.Report, policy Policy) Decision {
+func DecideStart(cluster *facts.Cluster, report *check.Report, policy Policy) Decision {
 	hazards, warnings := splitByHarm(cluster, report, policy)
 
 	var decision Decision
@@ -125,7 +125,7 @@ func DecideStart(cluster *collect.Cluster, report *check.Report, policy Policy) 
 
 // splitByHarm divides the results in a report into hazards and mere warnings.
 func splitByHarm(
-	cluster *collect.Cluster, report *check.Report, policy Policy,
+	cluster *facts.Cluster, report *check.Report, policy Policy,
 ) (hazards []check.Hazard, warnings []finding.Finding) {
 	hazards = slices.Clone(report.Hazards)
 	if hazard, found := futileFormattingHazard(cluster.Nodes[0], report); found {
@@ -155,7 +155,7 @@ func splitByHarm(
 // futileFormattingHazard returns the fault that makes Kafka exit, if ensure is about to format a
 // directory of a node that has already run. The new directory ID would outlast the mistake, and
 // most checks for hazards do not apply to a node that exits.
-func futileFormattingHazard(n *collect.Node, report *check.Report) (hazard check.Hazard, found bool) {
+func futileFormattingHazard(n *facts.Node, report *check.Report) (hazard check.Hazard, found bool) {
 	planned := plannedDirectories(n)
 	if len(planned) == 0 || !showsEarlierRun(n) {
 		return check.Hazard{}, false
@@ -172,22 +172,22 @@ func futileFormattingHazard(n *collect.Node, report *check.Report) (hazard check
 }
 
 // plannedDirectories returns the paths of the directories that ensure is about to format.
-func plannedDirectories(n *collect.Node) []string {
-	planned := sliceutil.Filter(n.Directories, func(dir *collect.Directory) bool { return dir.WillBeFormatted })
-	return sliceutil.Map(planned, func(dir *collect.Directory) string { return dir.Path })
+func plannedDirectories(n *facts.Node) []string {
+	planned := sliceutil.Filter(n.Directories, func(dir *facts.Directory) bool { return dir.WillBeFormatted })
+	return sliceutil.Map(planned, func(dir *facts.Directory) string { return dir.Path })
 }
 
 // showsEarlierRun reports whether one of a node's directories shows an earlier start of Kafka.
-func showsEarlierRun(n *collect.Node) bool {
+func showsEarlierRun(n *facts.Node) bool {
 	hasRecords := n.MetadataLog.Known() && n.MetadataLog.Value.EndOffset > 0
-	return hasRecords || slices.ContainsFunc(n.Directories, func(dir *collect.Directory) bool {
+	return hasRecords || slices.ContainsFunc(n.Directories, func(dir *facts.Directory) bool {
 		return dir.UsedByBroker || dir.LockedSinceFormatting
 	})
 }
 
 // chooseAction returns the action that follows from the blockers. Waiting is enough only
 // if it can resolve all of them.
-func chooseAction(n *collect.Node, blockers []Blocker) Action {
+func chooseAction(n *facts.Node, blockers []Blocker) Action {
 	switch {
 	case slices.ContainsFunc(blockers, func(b Blocker) bool { return b.Remedy != check.WaitOrOverride }):
 		return Refuse
@@ -213,7 +213,7 @@ func asWarning(f finding.Finding) finding.Finding {
 
 // failedGuardHazard returns the hazard for a check that should have ruled out data loss
 // but could not run.
-func failedGuardHazard(n *collect.Node, guard check.FailedGuard) check.Hazard {
+func failedGuardHazard(n *facts.Node, guard check.FailedGuard) check.Hazard {
 	f := checkFailed.At(finding.Place{File: n.Settings().File}, "cannot check %s", guard.Subject)
 	f = f.WithEvidence(guard.Reason.String())
 	f.Why = "kraftctl cannot rule out that starting the node will lose data."
@@ -243,7 +243,7 @@ func isAcceptedLoss(hazard check.Hazard, policy Policy) bool {
 
 // isOverridden reports whether the operator has passed a token that was issued for the
 // hazard today or yesterday (UTC).
-func isOverridden(cluster *collect.Cluster, hazard check.Hazard, allow []string) bool {
+func isOverridden(cluster *facts.Cluster, hazard check.Hazard, allow []string) bool {
 	today := overrideToken(cluster, hazard, cluster.Time)
 	yesterday := overrideToken(cluster, hazard, cluster.Time.Add(-24*time.Hour))
 	return slices.Contains(allow, today) || slices.Contains(allow, yesterday)
@@ -254,7 +254,7 @@ func isOverridden(cluster *collect.Cluster, hazard check.Hazard, allow []string)
 // A token that is left in a pod template must not disable the guard for a later incident.
 // The hash therefore covers the state of the node's disks, which changes as soon as the node
 // runs. Two empty disks can look exactly alike, so it also covers the day of issue.
-func overrideToken(cluster *collect.Cluster, hazard check.Hazard, issued time.Time) string {
+func overrideToken(cluster *facts.Cluster, hazard check.Hazard, issued time.Time) string {
 	const tokenHashBytes = 5
 	hash := sha256.Sum256(tokenInput(cluster, hazard, issued))
 	return fmt.Sprintf("%s.%d.%x", hazard.Rule, cluster.Nodes[0].Settings().NodeID, hash[:tokenHashBytes])
@@ -262,7 +262,7 @@ func overrideToken(cluster *collect.Cluster, hazard check.Hazard, issued time.Ti
 
 // tokenInput returns the bytes that an override token hashes. Changing their format
 // invalidates the tokens that operators have already been given.
-func tokenInput(cluster *collect.Cluster, hazard check.Hazard, issued time.Time) []byte {
+func tokenInput(cluster *facts.Cluster, hazard check.Hazard, issued time.Time) []byte {
 	n := cluster.Nodes[0]
 	nodeID := n.Settings().NodeID
 

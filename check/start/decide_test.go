@@ -8,14 +8,14 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
 // healthyNode returns the facts about one node of a healthy cluster.
-func healthyNode(t *testing.T) *collect.Cluster {
+func healthyNode(t *testing.T) *facts.Cluster {
 	t.Helper()
 	cluster := scenario.Files{"facts.yaml": "nodes: {1: {}}"}.Cluster(t)
 	scenario.LimitToEnsure(cluster)
@@ -32,13 +32,13 @@ func hazardReport(rule *finding.Rule, remedy check.Remedy, affected ...string) c
 }
 
 // factChange modifies the facts about a healthy node, or about its first log directory.
-type factChange func(*collect.Cluster, *collect.Directory)
+type factChange func(*facts.Cluster, *facts.Directory)
 
-func planFormatting(_ *collect.Cluster, dir *collect.Directory) { dir.WillBeFormatted = true }
+func planFormatting(_ *facts.Cluster, dir *facts.Directory) { dir.WillBeFormatted = true }
 
-func otherNode(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].Settings().NodeID = 2 }
+func otherNode(c *facts.Cluster, _ *facts.Directory) { c.Nodes[0].Settings().NodeID = 2 }
 
-func otherCluster(c *collect.Cluster, _ *collect.Directory) {
+func otherCluster(c *facts.Cluster, _ *facts.Directory) {
 	c.Intent.ClusterID = scenario.NamedID("other")
 }
 
@@ -129,10 +129,10 @@ func TestDecideStartWithOverrideToken(t *testing.T) {
 	printed := Policy{Allow: []string{refusal.Blockers[0].Token}}
 
 	daysLater := func(days int) factChange {
-		return func(c *collect.Cluster, _ *collect.Directory) { c.Time = c.Time.AddDate(0, 0, days) }
+		return func(c *facts.Cluster, _ *facts.Directory) { c.Time = c.Time.AddDate(0, 0, days) }
 	}
-	hasRun := func(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].MetadataLog.Value.EndOffset++ }
-	otherDisk := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Value.DirectoryID = &clusterid.ID{1} }
+	hasRun := func(c *facts.Cluster, _ *facts.Directory) { c.Nodes[0].MetadataLog.Value.EndOffset++ }
+	otherDisk := func(_ *facts.Cluster, dir *facts.Directory) { dir.Meta.Value.DirectoryID = &clusterid.ID{1} }
 
 	runDecisionTests(t, []decisionTest{
 		{name: "token today", report: stray, policy: printed, want: Start, wantWarnings: 1},
@@ -194,8 +194,8 @@ func TestDecideStartWithOverrideToken(t *testing.T) {
 // TestDecideStartWithFailedGuard covers a check for hazards that could not run.
 func TestDecideStartWithFailedGuard(t *testing.T) {
 	unguarded := check.Report{FailedGuards: []check.FailedGuard{{Subject: "the replicas"}}}
-	unreadable := func(_ *collect.Cluster, dir *collect.Directory) { dir.Meta.Certainty = collect.Unknown }
-	noLog := func(_ *collect.Cluster, dir *collect.Directory) { dir.HasMetadataLog = false }
+	unreadable := func(_ *facts.Cluster, dir *facts.Directory) { dir.Meta.Certainty = facts.Unknown }
+	noLog := func(_ *facts.Cluster, dir *facts.Directory) { dir.HasMetadataLog = false }
 
 	runDecisionTests(t, []decisionTest{
 		{name: "failed guard", report: unguarded, want: Start, wantWarnings: 1},

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 // directoryCoverage describes whether kraftctl was given all log directories of a broker.
@@ -32,7 +32,7 @@ func coverageOf(p *check.Pass, n *check.Node) directoryCoverage {
 	}
 
 	// A new disk can be an additional one, or it can replace any of the registered ones.
-	hasNewDisk := slices.ContainsFunc(given, func(dir *collect.Directory) bool {
+	hasNewDisk := slices.ContainsFunc(given, func(dir *facts.Directory) bool {
 		id := dir.Meta.Value.DirectoryID
 		return id == nil || !slices.Contains(registered, *id)
 	})

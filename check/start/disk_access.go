@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -40,7 +40,7 @@ var FileOwner = finding.Register(finding.Rule{
 // reason why meta.properties cannot be read.
 var diskAccessCheck = &check.Check{
 	Subject:  "the disks",
-	Needs:    collect.KindDisks,
+	Needs:    facts.KindDisks,
 	EachNode: checkDiskAccess,
 }
 
@@ -67,7 +67,7 @@ func checkDiskAccess(p *check.Pass, n *check.Node) {
 }
 
 // FullDiskFinding returns a finding and true if the disk of a directory is full.
-func FullDiskFinding(dir *collect.Directory) (finding.Finding, bool) {
+func FullDiskFinding(dir *facts.Directory) (finding.Finding, bool) {
 	const mebibyte = 1 << 20
 	if !dir.IsFull() {
 		return finding.Finding{}, false
@@ -109,7 +109,7 @@ func WithLargestTopics(f finding.Finding, topicBytes map[string]int64, diskBytes
 
 // UnusableDirectoryFinding returns a finding and true if a directory is read-only or has a
 // file that Kafka's user cannot access.
-func UnusableDirectoryFinding(dir *collect.Directory) (finding.Finding, bool) {
+func UnusableDirectoryFinding(dir *facts.Directory) (finding.Finding, bool) {
 	if dir.ReadOnly {
 		return offlineFinding(dir.Path, "the file system is read-only, possibly because of disk errors",
 			finding.Advice("Check dmesg for disk errors, repair the file system, and remount it read-write.")), true

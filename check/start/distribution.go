@@ -2,7 +2,7 @@ package start
 
 import (
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -18,20 +18,20 @@ var unsupportedDistribution = finding.Register(finding.Rule{
 var distributionCheck = &check.Check{
 	Subject:      "the metadata log",
 	Rules:        []*finding.Rule{unsupportedDistribution},
-	Needs:        collect.KindDisks,
-	Wants:        collect.KindMetadataLog,
+	Needs:        facts.KindDisks,
+	Wants:        facts.KindMetadataLog,
 	IncludeReady: true,
 	EachNode:     checkDistribution,
 }
 
 // checkDistribution reports a node whose metadata log is not that of Apache Kafka.
 func checkDistribution(p *check.Pass, n *check.Node) {
-	if reason := n.Facts.MetadataLog.Reason; reason.Cause == collect.OtherDistribution {
+	if reason := n.Facts.MetadataLog.Reason; reason.Cause == facts.OtherDistribution {
 		p.Report(DistributionFinding(finding.Place{File: n.MetadataLogDir}, reason))
 	}
 }
 
-// DistributionFinding describes a reason with the cause [collect.OtherDistribution].
-func DistributionFinding(place finding.Place, reason collect.Reason) finding.Finding {
+// DistributionFinding describes a reason with the cause [facts.OtherDistribution].
+func DistributionFinding(place finding.Place, reason facts.Reason) finding.Finding {
 	return unsupportedDistribution.At(place, "this Kafka distribution is not supported").WithEvidence(reason.Message)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -44,7 +44,7 @@ func exitOnDuplicatePartition(p *check.Pass, n *check.Node, partition string, fi
 	f.Fix = n.ForbidStart().Then(f.Fix)
 	p.Exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
 		partition, replicaPath(first), replicaPath(second)))
-	n.MarkFaulty(collect.KindReplicas) // it is not known which of the two will be kept
+	n.MarkFaulty(facts.KindReplicas) // it is not known which of the two will be kept
 }
 
 func describeCopy(r check.StoredReplica) string {
@@ -56,7 +56,7 @@ func describeCopy(r check.StoredReplica) string {
 
 // isPrefixOf reports whether the log of longer continues that of shorter. As in Kafka's
 // replication protocol, two logs with the same leader epoch at an offset agree up to that offset.
-func isPrefixOf(shorter, longer *collect.Replica) bool {
+func isPrefixOf(shorter, longer *facts.Replica) bool {
 	if shorter.EndOffset == 0 {
 		return shorter.TopicID == longer.TopicID || shorter.TopicID == clusterid.Zero
 	}
@@ -93,7 +93,7 @@ func setReplicaAside(p *check.Pass, r check.StoredReplica, label string) finding
 // unusedStrayName numbers the label if an earlier repair has left a directory with the same name.
 func unusedStrayName(r check.StoredReplica, label string) string {
 	name := fmt.Sprintf("%s.%s-stray", r.Name, label)
-	hasName := func(other collect.InactiveReplica) bool { return other.Directory == name }
+	hasName := func(other facts.InactiveReplica) bool { return other.Directory == name }
 	for number := 2; slices.ContainsFunc(r.Dir.Contents.Value.Inactive, hasName); number++ {
 		name = fmt.Sprintf("%s.%s%d-stray", r.Name, label, number)
 	}

@@ -12,7 +12,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -58,8 +58,8 @@ var OverriddenConfiguration = finding.Register(finding.Rule{
 var dynamicConfigsCheck = &check.Check{
 	Subject:     "the dynamic configs",
 	Rules:       []*finding.Rule{DynamicConfigRejected, DeletedConfigReturns, OverriddenConfiguration},
-	Needs:       collect.KindConfig | collect.KindVersion | collect.KindMetadataLog,
-	Optional:    collect.KindStores | collect.KindVoters,
+	Needs:       facts.KindConfig | facts.KindVersion | facts.KindMetadataLog,
+	Optional:    facts.KindStores | facts.KindVoters,
 	BrokersOnly: true,
 	EachNode:    checkDynamicConfigs,
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -21,8 +21,8 @@ var startedBeforeLeader = finding.Register(finding.Rule{
 
 var earlyObserverCheck = &check.Check{
 	Subject:  "the metadata log",
-	Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
-	Optional: collect.KindDirectories,
+	Needs:    facts.KindConfig | facts.KindMetadataLog | facts.KindVoters,
+	Optional: facts.KindDirectories,
 	EachNode: checkEarlyObserver,
 	Rules:    []*finding.Rule{startedBeforeLeader},
 }

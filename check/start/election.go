@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -12,14 +12,14 @@ import (
 
 var electionStep = &check.Step{
 	Subject: "the election",
-	Reads: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
-		collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores,
+	Reads: facts.KindConfig | facts.KindVoters | facts.KindDirectories |
+		facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindReadiness | facts.KindStores,
 	Run: simulateElection,
 }
 
 var ownCopyStep = &check.Step{
 	Subject: "the replicas",
-	Reads:   collect.KindDirectories | collect.KindMetadataLog,
+	Reads:   facts.KindDirectories | facts.KindMetadataLog,
 	Run:     useOwnCopy,
 }
 
@@ -72,7 +72,7 @@ func useOwnCopy(p *check.Pass) {
 
 	// If a node's disk is not mounted, the missing replicas are only a consequence of that.
 	best := mostUpToDate(p.Nodes, func(n *check.Node) bool {
-		isFaulty := n.Log.Survey.FailsToLoad() || n.IsFaulty(collect.KindDirectories|collect.KindMetadataLog)
+		isFaulty := n.Log.Survey.FailsToLoad() || n.IsFaulty(facts.KindDirectories|facts.KindMetadataLog)
 		return n.HasMetadataRecords() && !isFaulty
 	})
 	if best == nil {
@@ -123,8 +123,8 @@ func elect(p *check.Pass) check.Election {
 
 // canPredictVotes reports whether a node's log and the voters that it will ask are known.
 func canPredictVotes(p *check.Pass, n *check.Node) bool {
-	certainty, _ := p.Cluster.Certainty(n.Facts, collect.KindMetadataLog|collect.KindVoters)
-	return certainty != collect.Unknown
+	certainty, _ := p.Cluster.Certainty(n.Facts, facts.KindMetadataLog|facts.KindVoters)
+	return certainty != facts.Unknown
 }
 
 // requestVotes returns how peers respond to the candidate n, and the first reason why n cannot
@@ -153,7 +153,7 @@ func requestVotes(p *check.Pass, n *check.Node, peers []*check.Node) (copies.Can
 // include, or nil.
 func mostUpToDate(nodes []*check.Node, include func(*check.Node) bool) *check.Node {
 	included := sliceutil.Filter(nodes, include)
-	index := collect.NewestLog(sliceutil.Map(included, func(n *check.Node) *collect.MetadataLog { return n.Log }))
+	index := facts.NewestLog(sliceutil.Map(included, func(n *check.Node) *facts.MetadataLog { return n.Log }))
 	if index < 0 {
 		return nil
 	}

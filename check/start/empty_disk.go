@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -30,9 +30,9 @@ var emptyDisk = finding.Register(finding.Rule{
 var emptyDiskCheck = &check.Check{
 	Subject:      "the log directories",
 	Rules:        []*finding.Rule{emptyDisk},
-	Needs:        collect.KindDirectories | collect.KindIntent | collect.KindVoters,
-	Wants:        collect.KindMetadataLog | collect.KindReplicas,
-	Optional:     collect.KindLiveMetadata | collect.KindConfig,
+	Needs:        facts.KindDirectories | facts.KindIntent | facts.KindVoters,
+	Wants:        facts.KindMetadataLog | facts.KindReplicas,
+	Optional:     facts.KindLiveMetadata | facts.KindConfig,
 	FindsHazards: true,
 	// Formatting cannot be undone, even if the node then fails to start.
 	IncludeFailed: true,
@@ -50,7 +50,7 @@ func checkEmptyDisk(p *check.Pass, n *check.Node) {
 	}
 
 	cause := live.Reason.Cause
-	if cause == collect.NotCollected {
+	if cause == facts.NotCollected {
 		return // the caller will query the controllers and run the checks again
 	}
 
@@ -65,7 +65,7 @@ func checkEmptyDisk(p *check.Pass, n *check.Node) {
 	fix := finding.Advice("If this is an existing cluster, first start the nodes that still have their data.").
 		Does(finding.StartOthers(n.NodeID))
 	switch {
-	case cause != collect.Unreachable:
+	case cause != facts.Unreachable:
 		p.SkipWithFix(subject, "the controllers could not be queried ("+live.Reason.Message+")", fix)
 	case intent.FirstDeploymentUntil.IsZero() || live.Reason.HasUnusableSettings:
 		p.SkipWithFix(subject,
@@ -92,10 +92,10 @@ func mayHaveLostData(p *check.Pass, n *check.Node) bool {
 // a controller reports the cluster, because the cluster ID or the voters are not known before
 // then. For the same reason, there is no override. reason is why no controller has done so.
 // The only voter is refused instead, because its wait would never end.
-func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
+func AwaitCluster(cluster *facts.Cluster, reason facts.Reason) Decision {
 	p := check.NewPass(cluster)
 	n := p.Nodes[0]
-	if n.IsOnlyVoter() && reason.Cause == collect.Unreachable {
+	if n.IsOnlyVoter() && reason.Cause == facts.Unreachable {
 		return Decision{Action: Refuse, Blockers: []Blocker{{Hazard: noClusterToJoinHazard(p, n)}}}
 	}
 
@@ -189,33 +189,33 @@ func hasOnlyIdleDisks(n *check.Node) bool {
 
 // formatsEmptyDisk reports whether ensure will format a log directory that has no data.
 func formatsEmptyDisk(n *check.Node) bool {
-	return slices.ContainsFunc(n.Facts.Directories, func(dir *collect.Directory) bool {
+	return slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
 		return dir.WillBeFormatted && !dir.HasData
 	})
 }
 
 // mustWaitForCluster reports whether a node with an empty disk may belong to a cluster that
 // already exists. cause is why the controllers did not provide the metadata.
-func mustWaitForCluster(p *check.Pass, n *check.Node, cause collect.Cause) bool {
+func mustWaitForCluster(p *check.Pass, n *check.Node, cause facts.Cause) bool {
 	if p.Cluster.IsDeployed() {
 		return true
 	}
 
 	// Formatting cannot be undone, so it is allowed only if no controller could be reached.
-	if formatsEmptyDisk(n) && cause != collect.Unreachable {
+	if formatsEmptyDisk(n) && cause != facts.Unreachable {
 		return true
 	}
 
 	// Until the time in --first-deployment-until, a formatted node must be able to restart
 	// in a new cluster.
 	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero()
-	controllersExist := cause == collect.NoLeader || cause == collect.NoAnswer
+	controllersExist := cause == facts.NoLeader || cause == facts.NoAnswer
 	return controllersExist && !isFirstDeployment
 }
 
 // emptyDiskHazard explains why a node with an empty disk or without its metadata log must wait.
 // reason is why the cluster metadata is unavailable.
-func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.Hazard {
+func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Hazard {
 	f := emptyDisk.At(finding.Place{File: n.File},
 		"%s has an empty disk and must wait until the cluster is running", n.Title())
 	state := "an empty disk"
@@ -234,11 +234,11 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.
 	}
 
 	switch reason.Cause {
-	case collect.ClientSettings:
+	case facts.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
 		f.Fix = clientSettingsFix(reason)
-	case collect.LocalError, collect.InternalError:
+	case facts.LocalError, facts.InternalError:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Fix = finding.Advice(cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again."))
 	default:
@@ -257,8 +257,8 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.
 
 // waitForClusterFix returns the advice for a node that waits for a quorum leader. hasRunBefore
 // is true if the node's own disk shows that the cluster exists.
-func waitForClusterFix(p *check.Pass, n *check.Node, reason collect.Reason, hasRunBefore bool) finding.Fix {
-	mayBeNew := reason.Cause == collect.Unreachable && !hasRunBefore
+func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason, hasRunBefore bool) finding.Fix {
+	mayBeNew := reason.Cause == facts.Unreachable && !hasRunBefore
 	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero() && !p.Cluster.IsDeployed()
 
 	// One node cannot see how many controllers have lost their logs, so waiting may never end.
@@ -325,12 +325,12 @@ func hasNeverRunOnDisks(n *check.Node) bool {
 	if slices.Contains(n.LogDirs, n.MetadataLogDir) {
 		return !n.MetadataDirectory().UsedByBroker
 	}
-	return !slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool { return dir.UsedByBroker })
+	return !slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool { return dir.UsedByBroker })
 }
 
 // clientSettingsFix returns the advice for security settings with which kraftctl cannot
 // connect. reason describes the connection error.
-func clientSettingsFix(reason collect.Reason) finding.Fix {
+func clientSettingsFix(reason facts.Reason) finding.Fix {
 	switch {
 	case reason.Hint == "":
 		return withClientSettingsOption(finding.Advice("Correct the security settings that kraftctl uses to connect."))
@@ -342,7 +342,7 @@ func clientSettingsFix(reason collect.Reason) finding.Fix {
 }
 
 // hintFix returns the hint of reason, which must not be empty, as a step.
-func hintFix(reason collect.Reason) finding.Fix {
+func hintFix(reason facts.Reason) finding.Fix {
 	sentence := text.Sentence(reason.Hint)
 	command := finding.Command{Args: reason.HintCommand}
 	introduction, endsWithCommand := strings.CutSuffix(sentence, command.String()+".")

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -14,8 +14,8 @@ import (
 
 var emptyLogElectionCheck = &check.Check{
 	Subject:      "the metadata log",
-	Needs:        collect.KindDirectories | collect.KindMetadataLog | collect.KindVoters,
-	Optional:     collect.KindReplicas | collect.KindIntent,
+	Needs:        facts.KindDirectories | facts.KindMetadataLog | facts.KindVoters,
+	Optional:     facts.KindReplicas | facts.KindIntent,
 	FindsHazards: true,
 	EachNode:     checkEmptyLogElection,
 }

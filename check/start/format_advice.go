@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -24,7 +24,7 @@ const (
 
 // formatEmptyDiskFix returns the options for formatting an empty disk. Only the operator can tell
 // a new cluster from a replaced disk, and the command for the former would lose data on the latter.
-func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *collect.Directory) finding.Fix {
+func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *facts.Directory) finding.Fix {
 	var fix finding.Fix
 	hasRun := func(other *check.Node) bool { return showsEarlierRun(other.Facts) }
 	if !p.Cluster.LiveMetadata.Known() && !slices.ContainsFunc(p.AllNodes, hasRun) {
@@ -60,7 +60,7 @@ func awaitLeaderFix(p *check.Pass, n *check.Node, newCluster finding.Fix) findin
 }
 
 // formatNewClusterFix returns the options that format a node without the help of a running cluster.
-func formatNewClusterFix(p *check.Pass, n *check.Node, dir *collect.Directory) finding.Fix {
+func formatNewClusterFix(p *check.Pass, n *check.Node, dir *facts.Directory) finding.Fix {
 	clusterID := cmp.Or(n.Facts.ImageClusterID, n.Facts.ClusterID())
 	for _, other := range p.AllNodes {
 		clusterID = cmp.Or(clusterID, other.Facts.ClusterID())
@@ -71,7 +71,7 @@ func formatNewClusterFix(p *check.Pass, n *check.Node, dir *collect.Directory) f
 
 	// Exactly one controller may bootstrap a dynamic quorum. Among new ones, it has the lowest ID.
 	isUnformatted := func(other *check.Node) bool {
-		return other.MetadataDirectory().Meta.Value.State == collect.Unformatted
+		return other.MetadataDirectory().Meta.Value.State == facts.Unformatted
 	}
 	comesEarlier := func(other *check.Node) bool { return other.NodeID < n.NodeID && isUnformatted(other) }
 	first, hasVoters := sliceutil.Find(p.AllNodes, (*check.Node).HasDynamicQuorum)
@@ -98,7 +98,7 @@ func formatNewClusterFix(p *check.Pass, n *check.Node, dir *collect.Directory) f
 
 // formatSteps returns the command that formats dir, after the steps that explain its placeholders.
 func formatSteps(
-	p *check.Pass, n *check.Node, dir *collect.Directory, clusterID string, flags ...string,
+	p *check.Pass, n *check.Node, dir *facts.Directory, clusterID string, flags ...string,
 ) finding.Fix {
 	var fix finding.Fix
 	if clusterID == clusterIDPlaceholder {
@@ -107,7 +107,7 @@ func formatSteps(
 
 	// Kafka does not start on a disk that was formatted for a newer version, so a guess must not be passed.
 	version := n.Version.String()
-	if p.Cluster.Version.Certainty != collect.Observed {
+	if p.Cluster.Version.Certainty != facts.Observed {
 		version = "VERSION"
 		fix = fix.Thenf("Replace VERSION with the Kafka version that the node will run.")
 	}
@@ -115,7 +115,7 @@ func formatSteps(
 }
 
 // markFormatting declares that the last step of fix formats dir.
-func markFormatting(fix finding.Fix, n *check.Node, dir *collect.Directory) finding.Fix {
+func markFormatting(fix finding.Fix, n *check.Node, dir *facts.Directory) finding.Fix {
 	return fix.Does(finding.Format(n.NodeID)).
 		Risky(risky.FormatNewDisk, risky.Observed{risky.DirectoryHasNoData: !dir.HasData})
 }

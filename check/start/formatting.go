@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -18,8 +18,8 @@ import (
 
 var formattingCheck = &check.Check{
 	Subject:      "the log directories",
-	Needs:        collect.KindDirectories,
-	Optional:     collect.KindVoters | collect.KindVersion | collect.KindMetadataLog,
+	Needs:        facts.KindDirectories,
+	Optional:     facts.KindVoters | facts.KindVersion | facts.KindMetadataLog,
 	FindsHazards: true,
 	EachNode:     checkFormatting,
 }
@@ -27,8 +27,8 @@ var formattingCheck = &check.Check{
 // checkFormatting predicts an exit if a meta.properties file is missing or unusable. It
 // follows kafka.server.KafkaRaftServer.initializeLogDirs.
 func checkFormatting(p *check.Pass, n *check.Node) {
-	hasAnyFile := slices.ContainsFunc(n.Facts.Directories, func(dir *collect.Directory) bool {
-		return dir.Meta.Value.State != collect.Unformatted
+	hasAnyFile := slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
+		return dir.Meta.Value.State != facts.Unformatted
 	})
 	if !hasAnyFile && len(n.Facts.Directories) > 0 {
 		exitUnformatted(p, n, n.MetadataDirectory(), "No readable meta.properties files found.")
@@ -41,18 +41,18 @@ func checkFormatting(p *check.Pass, n *check.Node) {
 }
 
 // checkMetaProperties checks the meta.properties file of one log directory.
-func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
+func checkMetaProperties(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	meta := dir.Meta.Value
 	file := metaprops.FileIn(dir.Path)
 	hasReservedID := meta.DirectoryID != nil && meta.DirectoryID.ReservedDirectory()
 
 	switch {
-	case meta.State == collect.Unformatted:
+	case meta.State == facts.Unformatted:
 		exitUnformatted(p, n, dir, fmt.Sprintf(
 			"No `meta.properties` found in %s (have you run `kafka-storage.sh` to format the directory?)",
 			dir.Path))
 
-	case meta.State == collect.Recovering:
+	case meta.State == facts.Recovering:
 		f := loading.NotFormatted.At(finding.Place{File: dir.Path},
 			"the log directory is part of an unfinished recovery")
 		f = f.WithEvidence(meta.Error)
@@ -61,7 +61,7 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
 		p.Exit(n, f, "")
 		n.MarkFaulty(check.DiskFacts)
 
-	case meta.State == collect.Unreadable:
+	case meta.State == facts.Unreadable:
 		f := damagedMetaFinding(n, dir, "cannot read meta.properties").WithEvidence(meta.Error)
 		if dir.Path == n.MetadataLogDir {
 			exitOnMetaProperties(p, n, f, "Error while reading meta.properties file "+file)
@@ -91,11 +91,11 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
 // directory then has no ID that could be compared with the metadata.
 func exitOnMetaProperties(p *check.Pass, n *check.Node, f finding.Finding, kafkaMessage string) {
 	p.Exit(n, f, kafkaMessage)
-	n.MarkFaulty(collect.KindDirectories)
+	n.MarkFaulty(facts.KindDirectories)
 }
 
 // damagedMetaFinding describes an unusable meta.properties file, and how to recreate it.
-func damagedMetaFinding(n *check.Node, dir *collect.Directory, message string) finding.Finding {
+func damagedMetaFinding(n *check.Node, dir *facts.Directory, message string) finding.Finding {
 	file := metaprops.FileIn(dir.Path)
 	f := loading.MetaProperties.At(finding.Place{File: file}, "%s", message)
 	f.Fix = recreateMetaFix(n, dir, "Rename meta.properties and recreate it", finding.MoveAside(file))
@@ -104,10 +104,10 @@ func damagedMetaFinding(n *check.Node, dir *collect.Directory, message string) f
 
 // recreateMetaFix returns the fix that gives dir a new meta.properties. action starts the
 // sentence, and rename is the command that moves the old file aside, if there is one.
-func recreateMetaFix(n *check.Node, dir *collect.Directory, action string, rename finding.Command) finding.Fix {
+func recreateMetaFix(n *check.Node, dir *facts.Directory, action string, rename finding.Command) finding.Fix {
 	// "auto" takes the cluster ID from another log directory or from a running controller. The
 	// only controller cannot ask itself, and the metadata log does not record the ID.
-	hasIDElsewhere := slices.ContainsFunc(n.Facts.Directories, func(other *collect.Directory) bool {
+	hasIDElsewhere := slices.ContainsFunc(n.Facts.Directories, func(other *facts.Directory) bool {
 		return other != dir && other.Meta.Value.HasClusterID()
 	})
 	hasNoPeerToQuery := n.IsOnlyVoter() || quorum.IsOnlyController(n.Node)
@@ -126,7 +126,7 @@ func recreateMetaFix(n *check.Node, dir *collect.Directory, action string, renam
 }
 
 // exitUnformatted records that a node will exit because dir has no meta.properties.
-func exitUnformatted(p *check.Pass, n *check.Node, dir *collect.Directory, kafkaMessage string) {
+func exitUnformatted(p *check.Pass, n *check.Node, dir *facts.Directory, kafkaMessage string) {
 	// If an earlier problem already stops the node, formatting would not let it start.
 	if n.Outcome == check.Starts {
 		n.IsUnformatted = true
@@ -136,7 +136,7 @@ func exitUnformatted(p *check.Pass, n *check.Node, dir *collect.Directory, kafka
 
 // unformattedFinding describes a directory without meta.properties. The fix depends on
 // whether the directory exists and has data.
-func unformattedFinding(p *check.Pass, n *check.Node, dir *collect.Directory) finding.Finding {
+func unformattedFinding(p *check.Pass, n *check.Node, dir *facts.Directory) finding.Finding {
 	place := finding.Place{File: dir.Path}
 	formatDisk := formatEmptyDiskFix(p, n, dir)
 	nested := ownNestedLogDirs(n, dir)
@@ -162,10 +162,10 @@ func unformattedFinding(p *check.Pass, n *check.Node, dir *collect.Directory) fi
 
 // ownNestedLogDirs returns the names of the subdirectories of dir that are formatted for the node,
 // but are neither in its configuration nor copies of its log directories.
-func ownNestedLogDirs(n *check.Node, dir *collect.Directory) []string {
+func ownNestedLogDirs(n *check.Node, dir *facts.Directory) []string {
 	return sliceutil.Filter(sliceutil.SortedKeys(dir.NestedLogDirs), func(name string) bool {
 		meta := dir.NestedLogDirs[name]
-		isCopy := slices.ContainsFunc(n.Facts.Directories, func(own *collect.Directory) bool {
+		isCopy := slices.ContainsFunc(n.Facts.Directories, func(own *facts.Directory) bool {
 			id := own.Meta.Value.DirectoryID
 			return id != nil && meta.DirectoryID != nil && *id == *meta.DirectoryID
 		})
@@ -177,7 +177,7 @@ func ownNestedLogDirs(n *check.Node, dir *collect.Directory) []string {
 }
 
 // correctLogDirFix returns the fix for a configuration that has the parent of the node's log directory.
-func correctLogDirFix(n *check.Node, dir *collect.Directory, name string) finding.Fix {
+func correctLogDirFix(n *check.Node, dir *facts.Directory, name string) finding.Fix {
 	key := "metadata.log.dir"
 	if slices.Contains(n.LogDirs, dir.Path) {
 		key = "log.dirs"

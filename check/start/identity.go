@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -19,7 +19,7 @@ import (
 
 var diskOwnersCheck = &check.Check{
 	Subject: "the cluster IDs of the log directories",
-	Needs:   collect.KindDiskOwners,
+	Needs:   facts.KindDiskOwners,
 	Cluster: checkDiskOwners,
 }
 
@@ -28,9 +28,9 @@ var diskOwnersCheck = &check.Check{
 var directoryOwnersCheck = &check.Check{
 	Subject:       "the log directories",
 	Rules:         []*finding.Rule{&validate.ClusterIDDiffers.Rule, &validate.MetaNodeIDDiffers.Rule},
-	Needs:         collect.KindDisks,
-	Wants:         collect.KindDirectories,
-	Optional:      collect.KindIntent | collect.KindReplicas | collect.KindMetadataLog | collect.KindVersion,
+	Needs:         facts.KindDisks,
+	Wants:         facts.KindDirectories,
+	Optional:      facts.KindIntent | facts.KindReplicas | facts.KindMetadataLog | facts.KindVersion,
 	FindsHazards:  true,
 	IncludeFailed: true,
 	EachNode:      checkDirectoryOwners,
@@ -38,9 +38,9 @@ var directoryOwnersCheck = &check.Check{
 
 var clusterMembershipCheck = &check.Check{
 	Subject:       "the cluster ID",
-	Needs:         collect.KindDisks,
-	Wants:         collect.KindDirectories | collect.KindLeader | collect.KindVoters | collect.KindMetadataLog,
-	Optional:      collect.KindIntent | collect.KindReplicas | collect.KindVersion,
+	Needs:         facts.KindDisks,
+	Wants:         facts.KindDirectories | facts.KindLeader | facts.KindVoters | facts.KindMetadataLog,
+	Optional:      facts.KindIntent | facts.KindReplicas | facts.KindVersion,
 	IncludeReady:  true,
 	FindsHazards:  true,
 	IncludeFailed: true,
@@ -49,8 +49,8 @@ var clusterMembershipCheck = &check.Check{
 
 var directoryIDsCheck = &check.Check{
 	Subject:  "the log directories",
-	Needs:    collect.KindDirectories,
-	Optional: collect.KindVersion,
+	Needs:    facts.KindDirectories,
+	Optional: facts.KindVersion,
 	EachNode: checkDirectoryIDs,
 }
 
@@ -71,7 +71,7 @@ func checkDirectoryOwners(p *check.Pass, n *check.Node) {
 
 // expectedOwner returns the IDs that each log directory of a node must have: node.id, and
 // --cluster-id, the ID of the node's image or else the ID that prevails among the directories.
-func expectedOwner(cluster *collect.Cluster, n *collect.Node) identity.Owner {
+func expectedOwner(cluster *facts.Cluster, n *facts.Node) identity.Owner {
 	expected := identity.Node(cmp.Or(cluster.Intent.ClusterID, n.ImageClusterID), n.Settings().NodeID)
 	if stored := storedClusterIDs(n); expected.ClusterID == nil && len(stored) > 0 {
 		expected.ClusterID = new(stored.Prevailing())
@@ -81,7 +81,7 @@ func expectedOwner(cluster *collect.Cluster, n *collect.Node) identity.Owner {
 
 // hasVerifiedDisks reports whether every directory was seen to belong to the intended
 // cluster and node, and the metadata log exists.
-func hasVerifiedDisks(cluster *collect.Cluster, n *collect.Node) bool {
+func hasVerifiedDisks(cluster *facts.Cluster, n *facts.Node) bool {
 	expected := expectedOwner(cluster, n)
 	for _, dir := range n.Directories {
 		isOwn := identity.Compare(dir.Meta.Value.Owner(), expected).IsConfirmed
@@ -95,7 +95,7 @@ func hasVerifiedDisks(cluster *collect.Cluster, n *collect.Node) bool {
 
 // rejectOtherCluster reports a directory whose cluster ID differs from --cluster-id or, if that
 // flag is not set, from the node's other directories.
-func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
+func rejectOtherCluster(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	meta := dir.Meta.Value
 	place := finding.Place{File: metaprops.FileIn(dir.Path)}
 
@@ -136,7 +136,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
 }
 
 // imageClusterIDFinding describes a directory that has another cluster ID than the node's image uses.
-func imageClusterIDFinding(n *check.Node, dir *collect.Directory) finding.Finding {
+func imageClusterIDFinding(n *check.Node, dir *facts.Directory) finding.Finding {
 	stored := identity.ShowClusterID(dir.Meta.Value.ClusterID)
 	f := validate.ClusterIDDiffers.Finding(finding.Place{File: metaprops.FileIn(dir.Path)},
 		"the cluster ID of the log directory does not match CLUSTER_ID")
@@ -149,7 +149,7 @@ func imageClusterIDFinding(n *check.Node, dir *collect.Directory) finding.Findin
 }
 
 // replaceDirectoryFix returns the advice for a directory that does not belong with the node's others.
-func replaceDirectoryFix(n *check.Node, dir *collect.Directory) finding.Fix {
+func replaceDirectoryFix(n *check.Node, dir *facts.Directory) finding.Fix {
 	return finding.Fixf("Mount the disk of %s at %s, or correct that path in the configuration.", n.Title(), dir.Path).
 		Thenf("Check the log directories again.").Run(finding.NewCommand("kraftctl", "preflight", n.ConfigArgument()))
 }
@@ -158,7 +158,7 @@ func replaceDirectoryFix(n *check.Node, dir *collect.Directory) finding.Fix {
 // controllers, or else with the disks of the nodes that have the same controllers.
 func checkClusterMembership(p *check.Pass, n *check.Node) {
 	reported := p.Cluster.ReportedClusterIDs
-	if !reported.Known() && reported.Reason.Cause != collect.NotCollected {
+	if !reported.Known() && reported.Reason.Cause != facts.NotCollected {
 		p.SkipUnknown("whether "+n.Title()+" belongs to the same cluster as its controllers", reported.Reason)
 	}
 
@@ -191,9 +191,9 @@ func checkDiskOwners(p *check.Pass) {
 	}
 
 	var suspects []string
-	clusterOf := func(owner collect.DiskOwner) string { return owner.ClusterID }
+	clusterOf := func(owner facts.DiskOwner) string { return owner.ClusterID }
 	for _, owners := range sliceutil.GroupBy(p.Cluster.DiskOwners, clusterOf) {
-		if !slices.ContainsFunc(owners, func(o collect.DiskOwner) bool { return o.NodeID != owners[0].NodeID }) {
+		if !slices.ContainsFunc(owners, func(o facts.DiskOwner) bool { return o.NodeID != owners[0].NodeID }) {
 			suspects = append(suspects, owners[0].Directory)
 		}
 	}
@@ -241,7 +241,7 @@ func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
 // withFormatAgain puts the steps that give an unused node another cluster ID before fix. It returns
 // fix unchanged if the node may have data.
 func withFormatAgain(fix finding.Fix, n *check.Node, clusterID string) finding.Fix {
-	mayHaveReplicas := n.IsBroker() && slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
+	mayHaveReplicas := n.IsBroker() && slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
 		return !dir.Contents.Known() || dir.Contents.Value.Replicas.Len()+len(dir.Contents.Value.Inactive) > 0
 	})
 	hasEmptyLog := n.Facts.MetadataLog.Known() && !n.HasMetadataRecords() && evidenceOfEarlierLeader(n) == ""
@@ -269,7 +269,7 @@ func withFormatAgain(fix finding.Fix, n *check.Node, clusterID string) finding.F
 }
 
 // rejectOtherNode reports a directory whose node ID differs from node.id.
-func rejectOtherNode(p *check.Pass, n *check.Node, dir *collect.Directory) {
+func rejectOtherNode(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	stored := dir.Meta.Value.NodeID
 	file := metaprops.FileIn(dir.Path)
 	f := validate.MetaNodeIDDiffers.Finding(finding.Place{File: file},
@@ -320,7 +320,7 @@ func checkDirectoryIDs(p *check.Pass, n *check.Node) {
 			f.Fix = n.ForbidStart().Thenf("List only the original or only the cloned disk in log.dirs.")
 			p.Exit(n, f, fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s",
 				id, dir.Path, other))
-			n.MarkFaulty(collect.KindReplicas) // a cloned disk has every replica twice
+			n.MarkFaulty(facts.KindReplicas) // a cloned disk has every replica twice
 		}
 		paths[*id] = dir.Path
 	}
@@ -328,7 +328,7 @@ func checkDirectoryIDs(p *check.Pass, n *check.Node) {
 
 // HasForeignDirectory reports whether one of the nodes has a log directory that belongs to
 // another cluster or node.
-func HasForeignDirectory(cluster *collect.Cluster) bool {
+func HasForeignDirectory(cluster *facts.Cluster) bool {
 	p := check.NewPass(cluster)
 	for _, n := range p.Nodes {
 		checkDirectoryOwners(p, n)

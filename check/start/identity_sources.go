@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -16,7 +16,7 @@ import (
 )
 
 // storedClaims returns an ID according to each log directory for which idOf returns true.
-func storedClaims[T comparable](n *collect.Node, idOf func(collect.Meta) (T, bool)) identity.Claims[T] {
+func storedClaims[T comparable](n *facts.Node, idOf func(facts.Meta) (T, bool)) identity.Claims[T] {
 	var all identity.Claims[T]
 	for _, dir := range n.Directories {
 		if id, isSet := idOf(dir.Meta.Value); isSet {
@@ -30,8 +30,8 @@ func storedClaims[T comparable](n *collect.Node, idOf func(collect.Meta) (T, boo
 	return all
 }
 
-func storedNodeIDs(n *collect.Node) identity.Claims[int32] {
-	return storedClaims(n, func(meta collect.Meta) (int32, bool) {
+func storedNodeIDs(n *facts.Node) identity.Claims[int32] {
+	return storedClaims(n, func(meta facts.Meta) (int32, bool) {
 		if meta.NodeID == nil {
 			return 0, false
 		}
@@ -39,8 +39,8 @@ func storedNodeIDs(n *collect.Node) identity.Claims[int32] {
 	})
 }
 
-func storedClusterIDs(n *collect.Node) identity.Claims[string] {
-	return storedClaims(n, func(meta collect.Meta) (string, bool) { return meta.ClusterID, meta.HasClusterID() })
+func storedClusterIDs(n *facts.Node) identity.Claims[string] {
+	return storedClaims(n, func(meta facts.Meta) (string, bool) { return meta.ClusterID, meta.HasClusterID() })
 }
 
 // reportedClusterIDs returns the cluster ID according to the running controllers of a node.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate"
@@ -23,9 +23,9 @@ var loginMissing = finding.Register(finding.Rule{
 
 var jaasCheck = &check.Check{
 	Subject:  "the SASL credentials",
-	Needs:    collect.KindConfig,
-	Wants:    collect.KindMetadataLog,
-	Optional: collect.KindLiveMetadata,
+	Needs:    facts.KindConfig,
+	Wants:    facts.KindMetadataLog,
+	Optional: facts.KindLiveMetadata,
 	EachNode: checkJAAS,
 }
 

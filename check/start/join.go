@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -21,9 +21,9 @@ var neverJoins = finding.Register(finding.Rule{
 
 var joinCheck = &check.Check{
 	Subject:  "the controller connection",
-	Needs:    collect.KindConfig | collect.KindVoters,
-	Wants:    collect.KindMetadataLog | collect.KindDirectories,
-	Optional: returnFacts&^(collect.KindConfig|collect.KindDirectories) | collect.KindStores,
+	Needs:    facts.KindConfig | facts.KindVoters,
+	Wants:    facts.KindMetadataLog | facts.KindDirectories,
+	Optional: returnFacts&^(facts.KindConfig|facts.KindDirectories) | facts.KindStores,
 	EachNode: checkJoin,
 }
 
@@ -62,7 +62,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 	// forwarded port. That can be ruled out only if the configuration is known to apply
 	// unchanged. The bootstrap servers, in contrast, need not list every controller.
 	listsOwnAddress := n.HasDynamicQuorum() || slices.ContainsFunc(n.ControllerAddresses(), n.MayListenAt)
-	mayBeForwarded := len(n.Voters) > 0 && !listsOwnAddress && n.Facts.Config.Certainty == collect.Assumed
+	mayBeForwarded := len(n.Voters) > 0 && !listsOwnAddress && n.Facts.Config.Certainty == facts.Assumed
 	if n.IsController() && mayBeForwarded {
 		p.Skip("the controller address of "+n.Title(), "none of the controller addresses in "+n.File+
 			" matches the node's own listener, which is correct only if a port is forwarded to that listener")

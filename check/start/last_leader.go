@@ -12,7 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -31,7 +31,7 @@ func basisOf(p *check.Pass) disks.Cluster {
 // awaitedLeader returns the broker that Kafka will elect for an offline partition when n starts, or
 // after the remaining ELR members have also returned from unclean shutdowns.
 func awaitedLeader(n *check.Node, partition *image.Partition) int32 {
-	isUnclean := slices.ContainsFunc(n.DataDirectories(), func(d *collect.Directory) bool { return !d.CleanShutdown })
+	isUnclean := slices.ContainsFunc(n.DataDirectories(), func(d *facts.Directory) bool { return !d.CleanShutdown })
 	isEligible := !isUnclean && slices.Contains(partition.ELR, n.NodeID)
 	if !isEligible && len(partition.ISR) == 0 && len(partition.LastKnownELR) == 1 {
 		return partition.LastKnownELR[0]

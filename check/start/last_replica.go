@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -31,9 +31,9 @@ var unflushedRecords = finding.Register(finding.Rule{
 var lastReplicasCheck = &check.Check{
 	Subject:     "the replicas",
 	Rules:       []*finding.Rule{TieredReplicaLost},
-	Needs:       collect.KindDirectories | collect.KindReplicas,
-	Wants:       collect.KindMetadataLog, // it shows whether the live metadata is from before a recovery
-	Optional:    collect.KindLiveMetadata | collect.KindReadiness | collect.KindVoters,
+	Needs:       facts.KindDirectories | facts.KindReplicas,
+	Wants:       facts.KindMetadataLog, // it shows whether the live metadata is from before a recovery
+	Optional:    facts.KindLiveMetadata | facts.KindReadiness | facts.KindVoters,
 	Metadata:    check.AnyMetadata,
 	Provisional: []*finding.Rule{unflushedRecords},
 	BrokersOnly: true,
@@ -69,13 +69,13 @@ const (
 // it lacks committed records.
 func checkLastReplicas(p *check.Pass, n *check.Node) {
 	// The brokers' files are read at different moments, so a working broker can seem to be behind.
-	if n.Facts.HasProcess && !n.Facts.Readiness.Known() && n.Facts.Readiness.Reason.Cause != collect.NotCollected {
+	if n.Facts.HasProcess && !n.Facts.Readiness.Known() && n.Facts.Readiness.Reason.Cause != facts.NotCollected {
 		p.SkipUnknown("whether "+n.Title()+" is missing topic records", n.Facts.Readiness.Reason)
 		return
 	}
 
 	if n.Outcome != check.Starts && !n.IsUnformatted {
-		if n.IsFaulty(collect.KindDirectories | collect.KindReplicas) {
+		if n.IsFaulty(facts.KindDirectories | facts.KindReplicas) {
 			p.SkipWithFix("whether "+n.Title()+" is missing topic records",
 				"another problem affects its log directories",
 				finding.Fixf("Fix that problem, then run this command again before %s starts.", n.Title()))

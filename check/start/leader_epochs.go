@@ -5,14 +5,14 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 var leaderEpochsCheck = &check.Check{
 	Subject:     "the replicas",
-	Needs:       collect.KindReplicas,
+	Needs:       facts.KindReplicas,
 	Metadata:    check.AnyMetadata,
 	BrokersOnly: true,
 	EachNode:    checkLeaderEpochs,

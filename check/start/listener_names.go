@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -19,16 +19,16 @@ import (
 // of that name (seen on 3.9.2 and 4.3.1). Only brokers in a static quorum can use any name.
 var voterListenerNamesCheck = &check.Check{
 	Subject:  "the controller listener names",
-	Needs:    collect.KindConfig | collect.KindVersion | collect.KindVoters,
-	Optional: collect.KindDirectories | collect.KindMetadataLog,
+	Needs:    facts.KindConfig | facts.KindVersion | facts.KindVoters,
+	Optional: facts.KindDirectories | facts.KindMetadataLog,
 	Linted:   true,
 	Cluster:  checkVoterListenerNames,
 }
 
 var brokerListenerNameCheck = &check.Check{
 	Subject:     "the controller listener name",
-	Needs:       collect.KindConfig,
-	Optional:    collect.KindVoters | collect.KindDirectories | collect.KindMetadataLog,
+	Needs:       facts.KindConfig,
+	Optional:    facts.KindVoters | facts.KindDirectories | facts.KindMetadataLog,
 	Metadata:    check.CurrentMetadata,
 	BrokersOnly: true,
 	EachNode:    checkBrokerListenerName,

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -29,17 +29,17 @@ var cannotListen = finding.Register(finding.Rule{
 
 var portConflictsCheck = &check.Check{
 	Subject:  "the ports",
-	Needs:    collect.KindConfig,
-	Optional: collect.KindVoters | collect.KindLiveMetadata | collect.KindMetadataLog,
+	Needs:    facts.KindConfig,
+	Optional: facts.KindVoters | facts.KindLiveMetadata | facts.KindMetadataLog,
 	EachNode: checkPortConflicts,
 }
 
 var listenersCheck = &check.Check{
 	Subject:  "the listeners",
 	Rules:    []*finding.Rule{cannotListen},
-	Needs:    collect.KindConfig | collect.KindNetwork,
-	Wants:    collect.KindMetadataLog,
-	Optional: collect.KindVoters | collect.KindLiveMetadata,
+	Needs:    facts.KindConfig | facts.KindNetwork,
+	Wants:    facts.KindMetadataLog,
+	Optional: facts.KindVoters | facts.KindLiveMetadata,
 	EachNode: checkListeners,
 }
 
@@ -157,7 +157,7 @@ func checkListeners(p *check.Pass, n *check.Node) {
 }
 
 // checkBind reports the result of trying to bind to the address of one listener.
-func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind collect.Fact[collect.Bind]) {
+func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind facts.Fact[facts.Bind]) {
 	subject := fmt.Sprintf("whether %s can listen on %s", n.Title(), listener.HostPort)
 	if !bind.Known() {
 		p.SkipUnknown(subject, bind.Reason)
@@ -165,10 +165,10 @@ func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind coll
 	}
 
 	result := bind.Value.Result
-	if result == collect.Binds {
+	if result == facts.Binds {
 		return
 	}
-	if result == collect.BindsToLoopback {
+	if result == facts.BindsToLoopback {
 		p.Report(attributeListener(p, n, loopbackFinding(n, listener, bind.Value.Detail), listener))
 		return
 	}
@@ -176,7 +176,7 @@ func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind coll
 	cause := strings.ToLower(failure.javaError)
 
 	// The disks of several nodes may be copies from machines with other addresses.
-	if len(p.Nodes) > 1 && result != collect.PortInUse {
+	if len(p.Nodes) > 1 && result != facts.PortInUse {
 		p.Skip(subject, fmt.Sprintf(
 			"this machine cannot bind to %s (%s), which is expected if %s runs on another machine",
 			listener.Host, cause, n.Title()))
@@ -197,19 +197,19 @@ type bindFailure struct {
 }
 
 // describeBindFailure returns the texts for a result that makes the node exit.
-func describeBindFailure(listener config.Endpoint, result collect.BindResult) bindFailure {
+func describeBindFailure(listener config.Endpoint, result facts.BindResult) bindFailure {
 	failure := bindFailure{fix: finding.Advice(bindToAllInterfacesFix(listener))}
 	switch result {
-	case collect.PortInUse:
+	case facts.PortInUse:
 		failure.javaError = addressInUse
 		failure.why = "The node will exit when it tries to bind the port."
 		failure.fix = finding.Fixf("Stop the process that is using port %d, or choose another port in listeners. "+
 			"To find the process, run:", listener.Port).
 			Run(finding.NewCommand("ss", "-ltnp", fmt.Sprintf("sport = :%d", listener.Port)))
-	case collect.AddressNotLocal:
+	case facts.AddressNotLocal:
 		failure.javaError = addressNotLocal
 		failure.why = listener.Host + " is not an address of this machine, so the node will exit at startup."
-	case collect.HostUnresolvable:
+	case facts.HostUnresolvable:
 		failure.javaError = addressUnresolved
 		failure.why = "The host name " + listener.Host + " cannot be resolved, so the node will exit at startup."
 	}

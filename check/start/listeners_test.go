@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -24,8 +24,8 @@ log.dirs=/d
 	files := fstest.MapFS{
 		"d/meta.properties": {Data: []byte("version=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\nnode.id=1\n")},
 	}
-	network := &collect.NodeNetwork{Listeners: map[string]collect.Fact[collect.Bind]{
-		"CONTROLLER": collect.Observe(collect.Bind{Result: collect.BindsToLoopback, Detail: "127.0.1.1"}),
+	network := &facts.NodeNetwork{Listeners: map[string]facts.Fact[facts.Bind]{
+		"CONTROLLER": facts.Observe(facts.Bind{Result: facts.BindsToLoopback, Detail: "127.0.1.1"}),
 	}}
 
 	tests := []struct {
@@ -40,9 +40,9 @@ log.dirs=/d
 		t.Run(test.name, func(t *testing.T) {
 			text := settings + "controller.quorum.voters=" + test.voters
 			options := config.Options{File: "server.properties", Release: release.V4_3, Disk: memoryDisk{files: files}}
-			cluster := collectFacts(release.V4_3, collect.ParseConfig([]byte(text), options))
+			cluster := collectFacts(release.V4_3, facts.ParseConfig([]byte(text), options))
 			cluster.Partial = true
-			cluster.Nodes[0].Network = collect.Observe(network)
+			cluster.Nodes[0].Network = facts.Observe(network)
 
 			report := check.Run(cluster, start.ClusterChecks())
 

@@ -1,11 +1,8 @@
 package start
 
-// This file lists the checks in the order in which Kafka meets problems. The order matters: the
-// first problem that stops a node determines its outcome, because Kafka gets no further.
-
 import (
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 // ownFileChecks cover what a node does before it contacts another node.
@@ -118,18 +115,18 @@ func simulation() check.Suite {
 // NodeChecks returns the checks for one node directly before it starts. That node may not
 // be on its final network yet, and there is no other log to compare with its own.
 func NodeChecks() check.Suite {
-	return simulation().Without(collect.KindNetwork | collect.KindLogComparison)
+	return simulation().Without(facts.KindNetwork | facts.KindLogComparison)
 }
 
 // ClusterChecks returns the checks for nodes that will start together, with the disks as
 // they are.
 func ClusterChecks() check.Suite {
-	return simulation().Without(collect.KindIntent)
+	return simulation().Without(facts.KindIntent)
 }
 
 // ChecksAfterLint is like [ClusterChecks], for a caller that also runs the linter, and that
 // may not run in the nodes' own environment.
 func ChecksAfterLint() check.Suite {
-	elsewhere := ClusterChecks().Without(collect.KindNetwork | collect.KindPlugins)
+	elsewhere := ClusterChecks().Without(facts.KindNetwork | facts.KindPlugins)
 	return elsewhere.Filter(func(c *check.Check) bool { return !c.Linted })
 }

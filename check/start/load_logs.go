@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -51,9 +51,9 @@ var partitionFileDamaged = finding.Register(finding.Rule{
 
 var loadLogsCheck = &check.Check{
 	Subject:     "the replicas",
-	Needs:       collect.KindReplicas,
-	Wants:       collect.KindDirectories | collect.KindMetadataLog,
-	Optional:    collect.KindLiveMetadata,
+	Needs:       facts.KindReplicas,
+	Wants:       facts.KindDirectories | facts.KindMetadataLog,
+	Optional:    facts.KindLiveMetadata,
 	BrokersOnly: true,
 	// The checks for hazards rely on the replicas having been read.
 	FindsHazards:  true,
@@ -63,8 +63,8 @@ var loadLogsCheck = &check.Check{
 
 var offlineDirectoriesCheck = &check.Check{
 	Subject:     "the replicas",
-	Needs:       collect.KindDisks,
-	Wants:       collect.KindReplicas,
+	Needs:       facts.KindDisks,
+	Wants:       facts.KindReplicas,
 	BrokersOnly: true,
 	EachNode:    checkOfflineDirectories,
 }
@@ -106,7 +106,7 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 }
 
 // exitOnForeignDirectory reports a subdirectory of dir whose name is not that of a partition.
-func exitOnForeignDirectory(p *check.Pass, n *check.Node, dir *collect.Directory, name string) {
+func exitOnForeignDirectory(p *check.Pass, n *check.Node, dir *facts.Directory, name string) {
 	path := filepath.Join(dir.Path, name)
 	f := foreignDirectory.At(finding.Place{File: path}, "subdirectory %s is not a partition directory", name)
 	f.Fix = foreignDirectoryFix(n, dir, name)
@@ -115,14 +115,14 @@ func exitOnForeignDirectory(p *check.Pass, n *check.Node, dir *collect.Directory
 }
 
 // foreignDirectoryFix returns the fix for a subdirectory of dir that is not a partition.
-func foreignDirectoryFix(n *check.Node, dir *collect.Directory, name string) finding.Fix {
+func foreignDirectoryFix(n *check.Node, dir *facts.Directory, name string) finding.Fix {
 	if slices.Contains(ownNestedLogDirs(n, dir), name) {
 		return correctLogDirFix(n, dir, name)
 	}
 	return foreignDirectory.FixGiven(risky.Observed{risky.DirectoryIsNotReplica: true})
 }
 
-func mistakenPartitionFinding(n *check.Node, dir *collect.Directory, name string) finding.Finding {
+func mistakenPartitionFinding(n *check.Node, dir *facts.Directory, name string) finding.Finding {
 	path := filepath.Join(dir.Path, name)
 	f := foreignDirectory.At(finding.Place{File: path}, "Kafka will mistake subdirectory %s for a partition", name)
 	f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will " +
@@ -133,7 +133,7 @@ func mistakenPartitionFinding(n *check.Node, dir *collect.Directory, name string
 
 // isMistakenForPartition reports whether a directory only has the name of a partition, like
 // backup-20260101 or ZooKeeper's version-2 (seen on 3.9.2 and 4.3.1).
-func isMistakenForPartition(p *check.Pass, r *collect.Replica) bool {
+func isMistakenForPartition(p *check.Pass, r *facts.Replica) bool {
 	hasKafkaFiles := !r.HasNoSegment || r.TopicID != clusterid.Zero
 	return !hasKafkaFiles && p.Metadata != nil && p.Metadata.Topics.ByName(r.Topic) == nil
 }
@@ -141,33 +141,33 @@ func isMistakenForPartition(p *check.Pass, r *collect.Replica) bool {
 // reportBadFile records how Kafka reacts to a file that it cannot load. An IOException takes
 // the log directory offline, which checkOfflineDirectories reports later. Any other
 // exception makes the broker exit.
-func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file collect.BadFile) {
+func reportBadFile(p *check.Pass, n *check.Node, dir *facts.Directory, file facts.BadFile) {
 	place := finding.Place{File: file.Path}
 
 	switch file.Fault {
-	case collect.ReadFailed:
+	case facts.ReadFailed:
 		n.Offline[dir.Path] = offlineFinding(file.Path, "cannot read "+describeFile(file),
 			finding.Advice("Check dmesg for disk errors, and repair or replace the disk.")).WithEvidence(file.Error)
-	case collect.CorruptCheckpoint:
+	case facts.CorruptCheckpoint:
 		n.Offline[dir.Path] = offlineFinding(file.Path, describeFile(file)+" is corrupt",
 			corruptCheckpointFix(p, n, dir, file.Path)).WithEvidence(file.Error)
-	case collect.CorruptTopicIDFile:
+	case facts.CorruptTopicIDFile:
 		n.Offline[dir.Path] = offlineFinding(file.Path, describeFile(file)+" is corrupt",
 			writeTopicIDFix(p, n, dir, file.Path, file.Topic)).WithEvidence(file.Error)
 
-	case collect.EmptyTopicIDFile:
+	case facts.EmptyTopicIDFile:
 		f := partitionFileDamaged.At(place, "partition.metadata is empty")
 		f.Fix = writeTopicIDFix(p, n, dir, file.Path, file.Topic)
 		p.Exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
-	case collect.NonNumericLeaderEpoch:
+	case facts.NonNumericLeaderEpoch:
 		f := partitionFileDamaged.At(place, "%s is corrupt", describeFile(file)).WithEvidence(file.Error)
 		f.Fix = corruptCheckpointFix(p, n, dir, file.Path)
 		p.Exit(n, f, "NumberFormatException")
-		n.MarkFaulty(collect.KindReplicas)
-	case collect.InvalidSegmentName:
+		n.MarkFaulty(facts.KindReplicas)
+	case facts.InvalidSegmentName:
 		exitOnForeignFile(p, n, file.Path)
-		n.MarkFaulty(collect.KindReplicas)
-	case collect.MisnamedSegment:
+		n.MarkFaulty(facts.KindReplicas)
+	case facts.MisnamedSegment:
 		f := loading.ForeignSegment.At(place,
 			"Kafka will mistake file %s for a log segment", filepath.Base(file.Path))
 		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
@@ -182,7 +182,7 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file co
 
 // describeFile returns a phrase such as "the leader-epoch-checkpoint of orders-1". A file that
 // belongs to no partition is described by its name.
-func describeFile(file collect.BadFile) string {
+func describeFile(file facts.BadFile) string {
 	name := filepath.Base(file.Path)
 	if file.Topic == "" {
 		return name
@@ -204,7 +204,7 @@ func offlineFinding(path, message string, fix finding.Fix) finding.Finding {
 }
 
 // writeTopicIDFix returns advice to recreate a partition.metadata file in one of n's directories.
-func writeTopicIDFix(p *check.Pass, n *check.Node, dir *collect.Directory, file, topicName string) finding.Fix {
+func writeTopicIDFix(p *check.Pass, n *check.Node, dir *facts.Directory, file, topicName string) finding.Fix {
 	// A topic that is deleted and created again gets a new ID. The old ID would make Kafka mark
 	// a replica of the new topic as stray, and the new ID would revive the deleted records.
 	id := topicIDIn(p.BestMetadata(), topicName)
@@ -226,7 +226,7 @@ func writeTopicIDFix(p *check.Pass, n *check.Node, dir *collect.Directory, file,
 
 // isOwnLogFlushed reports whether a node's metadata log is at least as new as the replicas in dir.
 // A broker does not flush that log, but a voter flushes each record before the broker applies it.
-func isOwnLogFlushed(n *check.Node, dir *collect.Directory) bool {
+func isOwnLogFlushed(n *check.Node, dir *facts.Directory) bool {
 	return dir.CleanShutdown || (n.IsController() && slices.Contains(n.EffectiveVoterIDs(), n.NodeID))
 }
 
@@ -238,7 +238,7 @@ func hasFileToRepairFromMetadata(p *check.Pass, n *check.Node) bool {
 			continue
 		}
 		for _, file := range dir.Contents.Value.BadFiles {
-			lacksID := file.Fault == collect.CorruptTopicIDFile || file.Fault == collect.EmptyTopicIDFile
+			lacksID := file.Fault == facts.CorruptTopicIDFile || file.Fault == facts.EmptyTopicIDFile
 			isIDKnown := isOwnLogFlushed(n, dir) && topicIDIn(n.Log.State.Image, file.Topic) != clusterid.Zero
 			if _, isTiered := tieredReplicaOfEpochFile(p, dir, file.Path); isTiered || (lacksID && !isIDKnown) {
 				return true
@@ -295,5 +295,5 @@ func exitOnOfflineDirectories(p *check.Pass, n *check.Node, causes []finding.Fin
 	for _, f := range causes {
 		p.Exit(n, f, kafkaMessage)
 	}
-	n.MarkFaulty(collect.KindReplicas)
+	n.MarkFaulty(facts.KindReplicas)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -25,7 +25,7 @@ var directoryRemovedEarly = finding.Register(finding.Rule{
 var unreportedMovesCheck = &check.Check{
 	Subject:     "the replicas",
 	Rules:       []*finding.Rule{directoryRemovedEarly},
-	Needs:       collect.KindDirectories | collect.KindReplicas,
+	Needs:       facts.KindDirectories | facts.KindReplicas,
 	Metadata:    check.AnyMetadata,
 	BrokersOnly: true,
 	EachNode:    checkUnreportedMoves,
@@ -33,9 +33,9 @@ var unreportedMovesCheck = &check.Check{
 
 var lostDirectoryCheck = &check.Check{
 	Subject:     "the replicas",
-	Needs:       collect.KindDirectories | collect.KindReplicas,
-	Wants:       collect.KindMetadataLog,
-	Optional:    collect.KindLiveMetadata,
+	Needs:       facts.KindDirectories | facts.KindReplicas,
+	Wants:       facts.KindMetadataLog,
+	Optional:    facts.KindLiveMetadata,
 	BrokersOnly: true,
 	// Formatting cannot be undone, even if the node then fails to start.
 	IncludeFailed: true,
@@ -139,16 +139,16 @@ func mayGetDiskBack(n *check.Node, metadata *image.Image) bool {
 	if n.Facts.MayHaveOtherDirectories {
 		return false
 	}
-	isPlanned := func(dir *collect.Directory) bool { return dir.WillBeFormatted }
+	isPlanned := func(dir *facts.Directory) bool { return dir.WillBeFormatted }
 	if len(possibleMountPoints(n)) > 0 || slices.ContainsFunc(n.DataDirectories(), isPlanned) {
 		return true
 	}
 
 	// A failed or foreign disk hides its ID, and Kafka does not recreate replicas next to one.
-	if len(n.Offline) > 0 || n.IsFaulty(collect.KindDirectories) || !lacksRegisteredDirectory(n, metadata) {
+	if len(n.Offline) > 0 || n.IsFaulty(facts.KindDirectories) || !lacksRegisteredDirectory(n, metadata) {
 		return false
 	}
-	return !slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
+	return !slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
 		id := dir.Meta.Value.DirectoryID
 		return id == nil || !slices.Contains(metadata.Brokers[n.NodeID].Directories, *id)
 	})
@@ -167,7 +167,7 @@ func mayHaveOnAbsentDisk(n *check.Node, topic *image.Topic, partition *image.Par
 // hasEveryEligibleReplica reports whether a broker's own metadata log proves that it has a replica
 // of every partition that it could lead. A stopped broker cannot join an ISR.
 func hasEveryEligibleReplica(n *check.Node) bool {
-	if !slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool { return dir.CleanShutdown }) {
+	if !slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool { return dir.CleanShutdown }) {
 		return false // the log may lack its latest records
 	}
 	for topic, partition := range n.LocalPartitions(n.Log.State.Image) {

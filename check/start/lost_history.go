@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -43,9 +43,9 @@ var MetadataLost = finding.Register(finding.Rule{
 var lostHistoryCheck = &check.Check{
 	Subject:      "the metadata log",
 	Rules:        []*finding.Rule{MetadataLost, SnapshotDiverged, NodeReplaced},
-	Needs:        collect.KindMetadataLog,
-	Wants:        collect.KindDirectories,
-	Optional:     returnFacts&^collect.KindDirectories | collect.KindVoters | collect.KindReplicas,
+	Needs:        facts.KindMetadataLog,
+	Wants:        facts.KindDirectories,
+	Optional:     returnFacts&^facts.KindDirectories | facts.KindVoters | facts.KindReplicas,
 	FindsHazards: true,
 	Cluster:      checkLostHistory,
 }
@@ -64,7 +64,7 @@ func checkLostHistory(p *check.Pass) {
 		result := comparison.Value
 		switch {
 		case !comparison.Known():
-			if comparison.Reason.Cause != collect.NotCollected {
+			if comparison.Reason.Cause != facts.NotCollected {
 				p.SkipUnknown(subject, comparison.Reason)
 			}
 		case holdsLostHistory(n) && hasReturned(p, n) && result.Coverage != copies.OtherHistory:
@@ -133,7 +133,7 @@ func hasReplicaOfLostTopic(n *check.Node) bool {
 	return false
 }
 
-func leaderTitle(comparison collect.LeaderComparison) string {
+func leaderTitle(comparison facts.LeaderComparison) string {
 	return fmt.Sprintf("node %d", comparison.Leader.LeaderID)
 }
 
@@ -168,13 +168,13 @@ func restoreHistoryFix(p *check.Pass, holders []*check.Node) finding.Fix {
 		return slices.ContainsFunc(holders, func(n *check.Node) bool { return n.NodeID == id })
 	})
 	recovery := NewQuorumRecovery(p.Cluster, voters, lost)
-	recovery.Nodes = sliceutil.Map(holders, func(n *check.Node) *collect.Node { return n.Facts })
+	recovery.Nodes = sliceutil.Map(holders, func(n *check.Node) *facts.Node { return n.Facts })
 
 	// The voters are running, so they have disks. 'recover apply' refuses a disk that the plan has not
 	// seen if it has another directory ID or a later epoch.
 	var fix finding.Fix
 	unseen := sliceutil.Reject(lost, func(id int32) bool { return isPassed(p, id) })
-	isStrimzi := slices.ContainsFunc(p.Cluster.Pods, func(pod *collect.Pod) bool { return pod.Strimzi != nil })
+	isStrimzi := slices.ContainsFunc(p.Cluster.Pods, func(pod *facts.Pod) bool { return pod.Strimzi != nil })
 	if len(unseen) > 0 && len(p.Cluster.Pods) == 0 {
 		fix = finding.Fixf("Add %s to the next command. Pass each configuration file as ssh://HOST/PATH, or "+
 			"together with the node's metadata log directory.", text.Nodes("controller", unseen))

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -89,7 +89,7 @@ func withOnlyVoterOption(p *check.Pass, n *check.Node, fix finding.Fix) finding.
 // HasEmptyLog reports whether a node is known to have no metadata records, and no fault of its log
 // directories explains that.
 func HasEmptyLog(n *check.Node) bool {
-	mayBeElsewhere := n.Facts.HasMisplacedLog() || n.IsFaulty(collect.KindDirectories|collect.KindMetadataLog) ||
+	mayBeElsewhere := n.Facts.HasMisplacedLog() || n.IsFaulty(facts.KindDirectories|facts.KindMetadataLog) ||
 		n.Facts.MayHaveOtherDirectories && !n.MetadataDirectory().HasMetadataLog
 	return n.Facts.MetadataLog.Known() && !n.HasMetadataRecords() && n.Log.Loss == nil && !mayBeElsewhere
 }
@@ -143,7 +143,7 @@ func evidenceOfEarlierRun(n *check.Node) string {
 
 // hasZooKeeperDisk reports whether the node's files may come from a run without any metadata log.
 func hasZooKeeperDisk(n *check.Node) bool {
-	return slices.ContainsFunc(n.Facts.Directories, func(dir *collect.Directory) bool {
+	return slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
 		return dir.Meta.Value.IsFromZooKeeper
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -21,7 +21,7 @@ var metadataLogElsewhere = finding.Register(finding.Rule{
 
 var metadataLocationCheck = &check.Check{
 	Subject:      "the log directories",
-	Needs:        collect.KindDirectories,
+	Needs:        facts.KindDirectories,
 	FindsHazards: true,
 	EachNode:     checkMetadataLocation,
 }
@@ -31,7 +31,7 @@ var metadataLocationCheck = &check.Check{
 func checkMetadataLocation(p *check.Pass, n *check.Node) {
 	for _, dir := range n.Facts.Directories {
 		hasMisplacedLog := dir.HasMetadataLog && dir.Path != n.MetadataLogDir
-		if !hasMisplacedLog || dir.Meta.Value.State != collect.Formatted {
+		if !hasMisplacedLog || dir.Meta.Value.State != facts.Formatted {
 			continue
 		}
 		f := metadataLogElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"),
@@ -47,6 +47,6 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 		p.Exit(n, f, fmt.Sprintf(
 			"Found unexpected metadata location in data directory `%s` (the configured metadata directory is %s).",
 			filepath.Join(dir.Path, metalog.PartitionDir), n.MetadataLogDir))
-		n.MarkFaulty(collect.KindDirectories | collect.KindMetadataLog)
+		n.MarkFaulty(facts.KindDirectories | facts.KindMetadataLog)
 	}
 }

@@ -3,7 +3,7 @@ package start
 import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -23,9 +23,9 @@ var metadataLogShortened = finding.Register(finding.Rule{
 // The rules of these checks are in package loading.
 var metadataLogIsSupportedCheck = &check.Check{
 	Subject: "the metadata log",
-	Needs:   collect.KindMetadataLog | collect.KindVersion,
-	Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
-		collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum,
+	Needs:   facts.KindMetadataLog | facts.KindVersion,
+	Optional: facts.KindConfig | facts.KindVoters | facts.KindDirectories |
+		facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum,
 	Provisional:  []*finding.Rule{loading.VotersChanged},
 	IncludeReady: true, // its log is read only if the user has passed its directory
 	EachNode:     checkMetadataLogIsSupported,
@@ -33,7 +33,7 @@ var metadataLogIsSupportedCheck = &check.Check{
 
 var metadataLogIsIntactCheck = &check.Check{
 	Subject: "the metadata log",
-	Needs:   collect.KindMetadataLog,
+	Needs:   facts.KindMetadataLog,
 	// The checks for hazards compare the disks with this log.
 	FindsHazards: true,
 	Rules:        []*finding.Rule{metadataLogShortened},
@@ -60,7 +60,7 @@ func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 		}
 
 		// A version that was pinned in a manifest is easily forgotten during an upgrade.
-		if p.Cluster.Version.Certainty == collect.Assumed {
+		if p.Cluster.Version.Certainty == facts.Assumed {
 			f.Fix = finding.Fixf("If the assumed Kafka version is wrong, set --kafka-version " +
 				"and ignore the following advice.").Then(f.Fix)
 		}
@@ -107,7 +107,7 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 			p.Report(f)
 		default:
 			p.Exit(n, f, obstacle.KafkaMessage())
-			n.MarkFaulty(collect.KindMetadataLog)
+			n.MarkFaulty(facts.KindMetadataLog)
 			if !listsAllObstacles(p) {
 				return
 			}

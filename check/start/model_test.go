@@ -11,7 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
 	"github.com/kraftctl/kraftctl/internal/testkit/seeded"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -131,7 +131,7 @@ log.dirs=/%[4]s
 
 // modelFacts writes the disks of the starting nodes to memory and collects their facts.
 // Each node's log begins at its offset in snapshots.
-func modelFacts(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) *collect.Cluster {
+func modelFacts(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) *facts.Cluster {
 	var voters, servers []string
 	for _, id := range q.InitialVoters.IDs() {
 		servers = append(servers, fmt.Sprintf("c%d:9093", id))
@@ -143,7 +143,7 @@ func modelFacts(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) *col
 	}
 
 	files := fstest.MapFS{}
-	var configs []*collect.Config
+	var configs []*facts.Config
 	for _, id := range starting.IDs() {
 		// In a static quorum, only brokers can be observers.
 		role := "controller"
@@ -158,7 +158,7 @@ func modelFacts(q *raft.Quorum, starting raft.Set, snapshots map[int32]int) *col
 
 		text := fmt.Sprintf(modelNodeConfig, role, id, listener, disk.Dir(), quorumSetting)
 		options := config.Options{File: fmt.Sprint(id), Release: release.V4_1, Disk: memoryDisk{files: files}}
-		configs = append(configs, collect.ParseConfig([]byte(text), options))
+		configs = append(configs, facts.ParseConfig([]byte(text), options))
 	}
 	return collectFacts(release.V4_1, configs...)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -39,9 +39,9 @@ var NoVoters = finding.Register(finding.Rule{
 var leaderExistsCheck = &check.Check{
 	Subject:  "the election",
 	Rules:    []*finding.Rule{NoVoters},
-	Needs:    collect.KindVoters,
-	Wants:    collect.KindConfig | collect.KindDirectories | collect.KindMetadataLog,
-	Optional: collect.KindIntent | collect.KindReplicas,
+	Needs:    facts.KindVoters,
+	Wants:    facts.KindConfig | facts.KindDirectories | facts.KindMetadataLog,
+	Optional: facts.KindIntent | facts.KindReplicas,
 	Cluster:  checkLeaderExists,
 }
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -15,20 +15,20 @@ import (
 
 var disksShareNodeIDCheck = &check.Check{
 	Subject: "the node IDs of the log directories",
-	Needs:   collect.KindDiskOwners,
+	Needs:   facts.KindDiskOwners,
 	Cluster: checkDisksShareNodeID,
 }
 
 var duplicateNodeIDCheck = &check.Check{
 	Subject:  "the node ID",
-	Needs:    collect.KindConfig,
+	Needs:    facts.KindConfig,
 	Linted:   true,
 	EachNode: checkDuplicateNodeID,
 }
 
 var brokerHasVoterIDCheck = &check.Check{
 	Subject:     "the node ID",
-	Needs:       collect.KindConfig,
+	Needs:       facts.KindConfig,
 	Metadata:    check.CurrentMetadata,
 	BrokersOnly: true,
 	EachNode:    checkBrokerHasVoterID,
@@ -52,13 +52,13 @@ func checkDuplicateNodeID(p *check.Pass, n *check.Node) {
 // checkDisksShareNodeID is like checkDuplicateNodeID, for nodes without a configuration file.
 func checkDisksShareNodeID(p *check.Pass) {
 	// A directory inside another log directory is the result of a faulty copy, and not a node.
-	isCopy := func(owner collect.DiskOwner) bool {
-		return owner.IsBackup || slices.ContainsFunc(p.Cluster.DiskOwners, func(outer collect.DiskOwner) bool {
+	isCopy := func(owner facts.DiskOwner) bool {
+		return owner.IsBackup || slices.ContainsFunc(p.Cluster.DiskOwners, func(outer facts.DiskOwner) bool {
 			return strings.HasPrefix(filepath.Clean(owner.Directory), filepath.Clean(outer.Directory)+"/")
 		})
 	}
 
-	ownerOf := func(disk collect.DiskOwner) identity.Owner { return identity.Node(disk.ClusterID, disk.NodeID) }
+	ownerOf := func(disk facts.DiskOwner) identity.Owner { return identity.Node(disk.ClusterID, disk.NodeID) }
 	for owner, first := range identity.Duplicates(sliceutil.Reject(p.Cluster.DiskOwners, isCopy), ownerOf) {
 		f := sharedNodeIDFinding(finding.Place{File: owner.Directory}, owner.NodeID)
 		f = f.WithEvidence("the other node's log directory is " + first.Directory)

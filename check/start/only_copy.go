@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
@@ -19,8 +19,8 @@ import (
 
 var onlyCopyCheck = &check.Check{
 	Subject:      "the metadata log",
-	Needs:        collect.KindMetadataLog | collect.KindVoters,
-	Optional:     collect.KindDirectories,
+	Needs:        facts.KindMetadataLog | facts.KindVoters,
+	Optional:     facts.KindDirectories,
 	FindsHazards: true,
 	EachNode:     checkOnlyCopy,
 }

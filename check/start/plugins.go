@@ -2,7 +2,7 @@ package start
 
 import (
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -19,7 +19,7 @@ var pluginMissing = finding.Register(finding.Rule{
 
 var pluginsCheck = &check.Check{
 	Subject:  "the plugins",
-	Needs:    collect.KindConfig | collect.KindPlugins,
+	Needs:    facts.KindConfig | facts.KindPlugins,
 	EachNode: checkPlugins,
 	Rules:    []*finding.Rule{pluginMissing},
 }

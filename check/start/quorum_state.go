@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -26,8 +26,8 @@ var QuorumStateContradicts = finding.Register(finding.Rule{
 
 var quorumStateCheck = &check.Check{
 	Subject:  "the metadata log",
-	Needs:    collect.KindMetadataLog | collect.KindVoters,
-	Optional: collect.KindDirectories,
+	Needs:    facts.KindMetadataLog | facts.KindVoters,
+	Optional: facts.KindDirectories,
 	EachNode: checkQuorumState,
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -86,15 +86,15 @@ func collectWatermarks(p *check.Pass) watermarkTable {
 
 // knownOffsets are the offsets that the known brokers have recorded for one partition.
 type knownOffsets struct {
-	own       collect.Checkpoint // the checkpoint of the broker being checked
-	committed int64              // the highest high watermark of any replica
-	othersEnd int64              // the highest end offset among the other replicas
+	own       facts.Checkpoint // the checkpoint of the broker being checked
+	committed int64            // the highest high watermark of any replica
+	othersEnd int64            // the highest end offset among the other replicas
 }
 
 // collectOffsets returns the offsets of the partition with the given name, as seen from n, whose
 // checkpoint is own.
 func collectOffsets(
-	p *check.Pass, n *check.Node, own collect.Checkpoint, name string, topic *image.Topic, partition *image.Partition,
+	p *check.Pass, n *check.Node, own facts.Checkpoint, name string, topic *image.Topic, partition *image.Partition,
 ) knownOffsets {
 	offsets := knownOffsets{own: own, committed: own.HighWatermark}
 	for _, other := range p.Nodes {
@@ -168,7 +168,7 @@ func gapOfPresentReplica(n *check.Node, own check.StoredReplica, topic *image.To
 }
 
 // checkpoint returns the offsets that the broker last recorded for a partition.
-func checkpoint(n *check.Node, partition string) collect.Checkpoint {
+func checkpoint(n *check.Node, partition string) facts.Checkpoint {
 	// Another directory can have outdated offsets from before the replica was moved.
 	if r, ok := n.FindReplica(partition); ok {
 		return r.Checkpoint
@@ -178,13 +178,13 @@ func checkpoint(n *check.Node, partition string) collect.Checkpoint {
 			return checkpoint
 		}
 	}
-	return collect.Checkpoint{}
+	return facts.Checkpoint{}
 }
 
 // isDeleting reports whether the broker has scheduled its replica of a partition for deletion.
 func isDeleting(n *check.Node, partition string) bool {
-	return slices.ContainsFunc(n.LoadedDirectories(), func(dir *collect.Directory) bool {
-		return slices.ContainsFunc(dir.Contents.Value.Inactive, func(r collect.InactiveReplica) bool {
+	return slices.ContainsFunc(n.LoadedDirectories(), func(dir *facts.Directory) bool {
+		return slices.ContainsFunc(dir.Contents.Value.Inactive, func(r facts.InactiveReplica) bool {
 			return r.Partition == partition && r.Suffix == "delete"
 		})
 	})
@@ -214,7 +214,7 @@ func lostDirectoryOf(n *check.Node, partition *image.Partition, metadata *image.
 	if registration := metadata.Brokers[n.NodeID]; registration != nil && len(registration.Directories) > 0 {
 		return !hasDirectories(n, registration.Directories)
 	}
-	return slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool { return !dir.UsedByBroker })
+	return slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool { return !dir.UsedByBroker })
 }
 
 // isDirectoryPresent reports whether the directory with an ID is in log.dirs and has not been emptied.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -15,13 +15,13 @@ import (
 
 // randomBroker returns a broker with a replica of each partition. The offsets are small, so that
 // every order of them occurs. Some replicas have no topic ID, or that of another topic.
-func randomBroker(r *rand.Rand, id int32, topic *image.Topic) *collect.Node {
+func randomBroker(r *rand.Rand, id int32, topic *image.Topic) *facts.Node {
 	const offsetCount = 4
 	topicIDs := []clusterid.ID{topic.ID, topic.ID, topic.ID, clusterid.Zero, {0: 0xff}}
 
-	var replicas []collect.Replica
+	var replicas []facts.Replica
 	for partition := range topic.Partitions() {
-		replica := collect.Replica{
+		replica := facts.Replica{
 			Name:         check.PartitionName(topic, &partition),
 			Topic:        topic.Name,
 			Partition:    partition.ID,
@@ -37,13 +37,13 @@ func randomBroker(r *rand.Rand, id int32, topic *image.Topic) *collect.Node {
 
 	text := fmt.Appendf(nil, "process.roles=broker\nnode.id=%d\nlisteners=PLAINTEXT://:9092\n"+
 		"controller.listener.names=CONTROLLER\ncontroller.quorum.voters=9@c9:9093\n", id)
-	parsed := collect.ParseConfig(text, config.Options{File: "broker.properties", Release: release.Newest()})
-	dir := &collect.Directory{
+	parsed := facts.ParseConfig(text, config.Options{File: "broker.properties", Release: release.Newest()})
+	dir := &facts.Directory{
 		Path:          "/data",
 		CleanShutdown: id%2 == 0,
-		Contents:      collect.Observe(&collect.Contents{Replicas: collect.NewReplicaList(replicas...)}),
+		Contents:      facts.Observe(&facts.Contents{Replicas: facts.NewReplicaList(replicas...)}),
 	}
-	return &collect.Node{Config: collect.Observe(parsed), Directories: []*collect.Directory{dir}}
+	return &facts.Node{Config: facts.Observe(parsed), Directories: []*facts.Directory{dir}}
 }
 
 // TestSkippingOtherReplicasChangesNoGap compares findRecordGap, which usually does not look up the
@@ -62,7 +62,7 @@ func TestSkippingOtherReplicasChangesNoGap(t *testing.T) {
 	topic := state.Topics.ByName("orders")
 
 	r := rand.New(rand.NewPCG(1, 1))
-	cluster := &collect.Cluster{Version: collect.Observe(release.Newest())}
+	cluster := &facts.Cluster{Version: facts.Observe(release.Newest())}
 	for _, id := range brokers {
 		cluster.Nodes = append(cluster.Nodes, randomBroker(r, id, topic))
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -21,13 +21,13 @@ type QuorumRecovery struct {
 	Copy *int32
 
 	// Nodes are the nodes among whose metadata logs the plan chooses, as far as they were read.
-	Nodes []*collect.Node
+	Nodes []*facts.Node
 }
 
 // NewQuorumRecovery returns the recovery of a quorum that has lost some of its voters. It passes the
 // nodes of cluster as the user has passed them. That includes the brokers, whose replicas the plan
 // needs, and the lost nodes, which 'recover apply' prepares.
-func NewQuorumRecovery(cluster *collect.Cluster, voters, lost []int32) QuorumRecovery {
+func NewQuorumRecovery(cluster *facts.Cluster, voters, lost []int32) QuorumRecovery {
 	survives := func(id int32) bool { return !slices.Contains(lost, id) }
 	recovery := QuorumRecovery{LostVoters: lost, HasSurvivingVoter: slices.ContainsFunc(voters, survives)}
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -34,8 +34,8 @@ var NodeReplaced = finding.Register(finding.Rule{
 })
 
 // returnFacts are the facts that show whether a node has returned after a recovery, or was replaced.
-const returnFacts = collect.KindConfig | collect.KindDirectories | collect.KindLiveMetadata | collect.KindQuorum |
-	collect.KindLeader | collect.KindLeaderComparison | collect.KindReadiness
+const returnFacts = facts.KindConfig | facts.KindDirectories | facts.KindLiveMetadata | facts.KindQuorum |
+	facts.KindLeader | facts.KindLeaderComparison | facts.KindReadiness
 
 // reportIfReplaced reports a node that must not be repaired or started, and returns whether it did.
 func reportIfReplaced(p *check.Pass, n *check.Node) bool {
@@ -152,8 +152,8 @@ func predatesRecovery(n *check.Node) bool {
 
 // ownMachine describes the node as its next registration will. Without a configured host, the
 // address is unknown.
-func ownMachine(n *check.Node) collect.Machine {
-	var machine collect.Machine
+func ownMachine(n *check.Node) facts.Machine {
+	var machine facts.Machine
 	for _, dir := range n.DataDirectories() {
 		if id := dir.Meta.Value.DirectoryID; id != nil {
 			machine.Directories = append(machine.Directories, *id)
@@ -171,7 +171,7 @@ func ownMachine(n *check.Node) collect.Machine {
 // registered with that ID since.
 func hasSuccessor(n *check.Node) bool {
 	own := ownMachine(n)
-	isOtherMachine := func(machine collect.Machine) bool { return !own.Is(machine) }
+	isOtherMachine := func(machine facts.Machine) bool { return !own.Is(machine) }
 	return own.Is(n.Log.Succession.Original) && slices.ContainsFunc(n.Log.Succession.Successors, isOtherMachine)
 }
 
@@ -209,7 +209,7 @@ type replacementSigns struct {
 	hasOtherVoter bool // the voter set has another disk for the node's ID
 	wasVoter      bool // see [wasVoter]
 
-	// These signs come from [collect.Succession], so they do not depend on which machine has started last.
+	// These signs come from [facts.Succession], so they do not depend on which machine has started last.
 	hasSuccessor bool // see [hasSuccessor]
 	isDisplaced  bool // the node is such a successor, and the original machine is registered again
 
@@ -290,7 +290,7 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 		hasOtherVoter:       n.IsController() && (n.Facts.LacksVoterDisk(state) || leaderHasOtherVoter(n, status)),
 		wasVoter:            wasVoter(n),
 		hasSuccessor:        hasSuccessor(n),
-		isDisplaced:         isSuccessor && collect.RegisteredMachine(state, n.NodeID).Is(succession.Original),
+		isDisplaced:         isSuccessor && facts.RegisteredMachine(state, n.NodeID).Is(succession.Original),
 		isUnregistered:      n.Facts.LacksRegisteredDirectories(state),
 		hasOtherDirectories: hasOtherDirectories(n, state),
 		hasNewerAddress:     hasNewerAddress(n, state),
@@ -306,7 +306,7 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 	return signs
 }
 
-// leaderHasOtherVoter is like [collect.Node.LacksVoterDisk] for a caller that has not fetched the
+// leaderHasOtherVoter is like [facts.Node.LacksVoterDisk] for a caller that has not fetched the
 // leader's log. status may be nil.
 func leaderHasOtherVoter(n *check.Node, status *quorum.Status) bool {
 	if status == nil || !status.IsDynamic() || status.Voter(n.NodeID) == nil {

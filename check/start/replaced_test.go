@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -15,14 +15,14 @@ import (
 )
 
 // stoppedNode returns a combined node with one used disk.
-func stoppedNode(id int32, disk clusterid.ID, log collect.MetadataLog) *collect.Node {
+func stoppedNode(id int32, disk clusterid.ID, log facts.MetadataLog) *facts.Node {
 	text := fmt.Appendf(nil, "process.roles=broker,controller\nnode.id=%d\nlog.dirs=/data\n", id)
-	dir := &collect.Directory{Path: "/data", UsedByBroker: true}
+	dir := &facts.Directory{Path: "/data", UsedByBroker: true}
 	dir.Meta.Value.DirectoryID = &disk
-	return &collect.Node{
-		Config:      collect.Observe(collect.ParseConfig(text, config.Options{File: "f", Release: release.Newest()})),
-		Directories: []*collect.Directory{dir},
-		MetadataLog: collect.Observe(&log),
+	return &facts.Node{
+		Config:      facts.Observe(facts.ParseConfig(text, config.Options{File: "f", Release: release.Newest()})),
+		Directories: []*facts.Directory{dir},
+		MetadataLog: facts.Observe(&log),
 	}
 }
 
@@ -52,36 +52,36 @@ func TestReplacementVerdict(t *testing.T) {
 				want = test.dynamic
 			}
 
-			stateWith := func(voter, broker clusterid.ID) *collect.Metadata {
+			stateWith := func(voter, broker clusterid.ID) *facts.Metadata {
 				state := image.New()
 				state.Brokers[2] = &image.Broker{ID: 2, Directories: []clusterid.ID{broker}}
 				if isDynamic {
 					state.Voters = map[int32]*image.Voter{2: {ID: 2, Directory: voter}}
 				}
-				return &collect.Metadata{Image: state}
+				return &facts.Metadata{Image: state}
 			}
-			newest := collect.MetadataLog{EndOffset: 90, EndEpoch: recovered}
+			newest := facts.MetadataLog{EndOffset: 90, EndEpoch: recovered}
 			newest.State = stateWith(replacement, test.registered)
 			if isDynamic {
 				newest.VoterDirectories = []clusterid.ID{old, replacement}
 			}
-			newest.Succession = collect.Succession{
-				Original:   collect.Machine{Directories: []clusterid.ID{old}},
-				Successors: []collect.Machine{{Directories: []clusterid.ID{replacement}}},
+			newest.Succession = facts.Succession{
+				Original:   facts.Machine{Directories: []clusterid.ID{old}},
+				Successors: []facts.Machine{{Directories: []clusterid.ID{replacement}}},
 			}
 			own := newest
 			if !test.hasFetched {
-				own = collect.MetadataLog{EndOffset: 100, EndEpoch: 1, State: stateWith(old, old)}
+				own = facts.MetadataLog{EndOffset: 100, EndEpoch: 1, State: stateWith(old, old)}
 			}
 
 			for _, hasLeader := range []bool{true, false} {
 				node := stoppedNode(2, test.disk, own)
 				node.Directories[0].UsedByBroker = test.disk != fresh || test.registered == fresh
-				cluster := &collect.Cluster{Nodes: []*collect.Node{node}}
+				cluster := &facts.Cluster{Nodes: []*facts.Node{node}}
 				if hasLeader {
 					leader := quorum.Status{LeaderID: 1, LeaderEpoch: recovered}
-					node.LeaderComparison = collect.Observe(collect.LeaderComparison{Leader: leader})
-					cluster.LiveMetadata = collect.Observe(newest.State)
+					node.LeaderComparison = facts.Observe(facts.LeaderComparison{Leader: leader})
+					cluster.LiveMetadata = facts.Observe(newest.State)
 				} else {
 					cluster.Nodes = append(cluster.Nodes, stoppedNode(1, clusterid.ID{4}, newest))
 				}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -25,9 +25,9 @@ var diskOutdated = finding.Register(finding.Rule{
 var brokerEpochCheck = &check.Check{
 	Subject:     "the replicas",
 	Rules:       []*finding.Rule{diskOutdated},
-	Needs:       collect.KindDirectories | collect.KindReplicas,
-	Wants:       collect.KindMetadataLog,
-	Optional:    collect.KindLiveMetadata | collect.KindReadiness,
+	Needs:       facts.KindDirectories | facts.KindReplicas,
+	Wants:       facts.KindMetadataLog,
+	Optional:    facts.KindLiveMetadata | facts.KindReadiness,
 	Metadata:    check.AnyMetadata,
 	BrokersOnly: true,
 	EachNode:    checkBrokerEpoch,
@@ -78,8 +78,8 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 
 // directoriesOlderThan returns the log directories that show no trace of the run with the given
 // broker epoch, and a clause with the evidence for the first.
-func directoriesOlderThan(n *check.Node, epoch int64) (dirs []*collect.Directory, evidence string) {
-	dirs = sliceutil.Filter(n.DataDirectories(), func(dir *collect.Directory) bool {
+func directoriesOlderThan(n *check.Node, epoch int64) (dirs []*facts.Directory, evidence string) {
+	dirs = sliceutil.Filter(n.DataDirectories(), func(dir *facts.Directory) bool {
 		return dir.ShutdownEpoch > 0 && dir.ShutdownEpoch < epoch
 	})
 	if len(dirs) > 0 {
@@ -89,7 +89,7 @@ func directoriesOlderThan(n *check.Node, epoch int64) (dirs []*collect.Directory
 	// A snapshot of a running broker has no such file. However, a broker epoch is an offset in the
 	// metadata log, which the broker must reach before it is unfenced.
 	if n.HasMetadataRecords() && !n.Log.IsCutShort && n.Log.EndOffset < epoch {
-		dirs = sliceutil.Filter(n.DataDirectories(), func(dir *collect.Directory) bool { return !dir.CleanShutdown })
+		dirs = sliceutil.Filter(n.DataDirectories(), func(dir *facts.Directory) bool { return !dir.CleanShutdown })
 	}
 	return dirs, fmt.Sprintf("the node's metadata log ends at offset %d", n.Log.EndOffset)
 }

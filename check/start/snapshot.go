@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -48,8 +48,8 @@ var SnapshotVotersDiffer = finding.Register(finding.Rule{
 var snapshotCheck = &check.Check{
 	Subject:       "the metadata log",
 	Rules:         []*finding.Rule{SnapshotDiverged, SnapshotVotersDiffer},
-	Needs:         collect.KindMetadataLog,
-	Optional:      returnFacts | collect.KindVoters | collect.KindReplicas,
+	Needs:         facts.KindMetadataLog,
+	Optional:      returnFacts | facts.KindVoters | facts.KindReplicas,
 	NeedsLeaderIf: mayBeReplaced,
 	FindsHazards:  true,
 	IncludeReady:  true,
@@ -72,7 +72,7 @@ func checkSnapshot(p *check.Pass, n *check.Node) {
 
 // FindingAgainstVoter returns the finding that keeps the only node in cluster from becoming a voter. A voter
 // can become the leader, which imposes its state on the cluster.
-func FindingAgainstVoter(cluster *collect.Cluster) (f finding.Finding, found bool) {
+func FindingAgainstVoter(cluster *facts.Cluster) (f finding.Finding, found bool) {
 	// If the segments cannot replace a snapshot with the wrong voters, adding a voter is the fix.
 	fault := cluster.Nodes[0].SnapshotFault()
 	if fault.Is(metalog.WrongVoters) && !fault.IsRedundant {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -14,16 +14,16 @@ import (
 
 var separateQuorumsCheck = &check.Check{
 	Subject:  "the election",
-	Needs:    collect.KindVoters,
-	Wants:    collect.KindMetadataLog,
-	Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindVersion,
+	Needs:    facts.KindVoters,
+	Wants:    facts.KindMetadataLog,
+	Optional: facts.KindDirectories | facts.KindLiveMetadata | facts.KindVersion,
 	Cluster:  checkSeparateQuorums,
 }
 
 var standaloneBootstrapCheck = &check.Check{
 	Subject:       "the initial voters",
-	Needs:         collect.KindIntent | collect.KindVoters,
-	Optional:      collect.KindLiveMetadata | collect.KindMetadataLog,
+	Needs:         facts.KindIntent | facts.KindVoters,
+	Optional:      facts.KindLiveMetadata | facts.KindMetadataLog,
 	FindsHazards:  true,
 	NeedsLeaderIf: bootstrapsAmongOthers,
 	EachNode:      checkStandaloneBootstrap,
@@ -108,7 +108,7 @@ func bootstrapsAmongOthers(p *check.Pass, n *check.Node) bool {
 // voter of a new quorum, although its controllers already form a cluster.
 func checkStandaloneBootstrap(p *check.Pass, n *check.Node) {
 	live := p.Cluster.LiveMetadata
-	clusterExists := live.Known() || live.Reason.Cause == collect.NoLeader
+	clusterExists := live.Known() || live.Reason.Cause == facts.NoLeader
 	if !clusterExists || !bootstrapsAmongOthers(p, n) {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -32,10 +32,10 @@ const findCompleteVoters = "Run 'kraftctl inspect compare' to see which nodes ca
 
 var electedLogCheck = &check.Check{
 	Subject: "whether the controllers have all committed metadata records",
-	Needs:   collect.KindLogComparison | collect.KindVoters,
-	Wants:   collect.KindMetadataLog,
-	Optional: collect.KindConfig | collect.KindDirectories | collect.KindLeaderComparison |
-		collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion | collect.KindIntent,
+	Needs:   facts.KindLogComparison | facts.KindVoters,
+	Wants:   facts.KindMetadataLog,
+	Optional: facts.KindConfig | facts.KindDirectories | facts.KindLeaderComparison |
+		facts.KindLiveMetadata | facts.KindQuorum | facts.KindVersion | facts.KindIntent,
 	Cluster: checkElectedLog,
 }
 
@@ -141,7 +141,7 @@ func topicsNeverSeen(controller, other *check.Node) []string {
 
 // unsafeElection returns a finding if starting all voters could elect a leader that lacks
 // committed records. It returns nil if starting them is safe, or if no logs were compared.
-func unsafeElection(cluster *collect.Cluster) *finding.Finding {
+func unsafeElection(cluster *facts.Cluster) *finding.Finding {
 	comparison := cluster.LogComparison.Value
 	if comparison == nil {
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -95,7 +96,7 @@ func TestFixRecreatesPartitionMetadata(t *testing.T) {
 }
 
 // situationFacts writes the files of a situation to memory and collects their facts.
-func situationFacts(t *testing.T, s *starts.Situation, bases starts.Bases) *collect.Cluster {
+func situationFacts(t *testing.T, s *starts.Situation, bases starts.Bases) *facts.Cluster {
 	t.Helper()
 
 	version, err := release.Parse(s.Release)
@@ -104,30 +105,30 @@ func situationFacts(t *testing.T, s *starts.Situation, bases starts.Bases) *coll
 	}
 
 	files := s.Files(bases)
-	var configs []*collect.Config
+	var configs []*facts.Config
 	for _, node := range s.Nodes {
 		// The situation's directory is the root of the in-memory disk.
 		name := node + ".properties"
 		text := bytes.ReplaceAll(files[name].Data, []byte("@DIR@"), nil)
 		options := config.Options{File: name, Release: version, Disk: memoryDisk{files: files}}
-		configs = append(configs, collect.ParseConfig(text, options))
+		configs = append(configs, facts.ParseConfig(text, options))
 	}
 	return collectFacts(version, configs...)
 }
 
 // collectFacts collects what preflight would, apart from the state of the network.
-func collectFacts(version release.Release, configs ...*collect.Config) *collect.Cluster {
+func collectFacts(version release.Release, configs ...*facts.Config) *facts.Cluster {
 	needs := collect.Needs{
-		Kinds:             start.ClusterChecks().Needs() &^ collect.KindNetwork,
-		Version:           collect.Observe(version),
-		UsesJAASFile:      collect.Observe(false),
-		ClassPaths:        map[string]collect.Fact[[]string]{},
+		Kinds:             start.ClusterChecks().Needs() &^ facts.KindNetwork,
+		Version:           facts.Observe(version),
+		UsesJAASFile:      facts.Observe(false),
+		ClassPaths:        map[string]facts.Fact[[]string]{},
 		VerifyAllSegments: true,
 	}
 	set := &source.Set{}
 	for _, c := range configs {
 		set.Nodes = append(set.Nodes, c.AsSet().Nodes...)
-		needs.ClassPaths[c.Node.File] = collect.Observe([]string{}) // the situations were recorded without plugins
+		needs.ClassPaths[c.Node.File] = facts.Observe([]string{}) // the situations were recorded without plugins
 	}
 	return collect.Collect(context.Background(), set, needs).Clusters[0]
 }
@@ -141,9 +142,12 @@ type memoryDisk struct {
 // toKey converts an absolute path to a key of fstest.MapFS.
 func toKey(name string) string { return strings.TrimPrefix(path.Clean(name), "/") }
 
-func (m memoryDisk) Writable(string) error                 { return nil }
+func (m memoryDisk) Writable(string) error { return nil }
+
 func (m memoryDisk) Stat(name string) (fs.FileInfo, error) { return m.files.Stat(toKey(name)) }
-func (m memoryDisk) ReadFile(name string) ([]byte, error)  { return m.files.ReadFile(toKey(name)) }
+
+func (m memoryDisk) ReadFile(name string) ([]byte, error) { return m.files.ReadFile(toKey(name)) }
 
 func (m memoryDisk) ReadDir(name string) ([]fs.DirEntry, error) { return m.files.ReadDir(toKey(name)) }
-func (m memoryDisk) Open(name string) (io.ReadCloser, error)    { return m.files.Open(toKey(name)) }
+
+func (m memoryDisk) Open(name string) (io.ReadCloser, error) { return m.files.Open(toKey(name)) }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -34,9 +34,9 @@ var StrayReplica = finding.Register(finding.Rule{
 
 var strayReplicasCheck = &check.Check{
 	Subject: "the replicas",
-	Needs:   collect.KindDirectories | collect.KindReplicas,
-	Optional: collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindLeaderComparison |
-		collect.KindQuorum | collect.KindLeader,
+	Needs:   facts.KindDirectories | facts.KindReplicas,
+	Optional: facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindLeaderComparison |
+		facts.KindQuorum | facts.KindLeader,
 	Metadata:     check.AnyMetadata,
 	Provisional:  []*finding.Rule{StrayReplica},
 	BrokersOnly:  true,
@@ -117,8 +117,8 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 
 // hasEmptyTopicIDFile reports whether a replica's partition.metadata exists but is empty.
 func hasEmptyTopicIDFile(r check.StoredReplica) bool {
-	return slices.ContainsFunc(r.Dir.Contents.Value.BadFiles, func(file collect.BadFile) bool {
-		return file.Fault == collect.EmptyTopicIDFile && filepath.Base(filepath.Dir(file.Path)) == r.Name
+	return slices.ContainsFunc(r.Dir.Contents.Value.BadFiles, func(file facts.BadFile) bool {
+		return file.Fault == facts.EmptyTopicIDFile && filepath.Base(filepath.Dir(file.Path)) == r.Name
 	})
 }
 
@@ -214,7 +214,7 @@ func wasDeleted(p *check.Pass, n *check.Node, topicID clusterid.ID) bool {
 
 // wasOnOtherBroker reports whether a log directory belonged to one of the brokers that a
 // partition is assigned to. That is the case if the directory's node ID was edited.
-func wasOnOtherBroker(p *check.Pass, n *check.Node, dir *collect.Directory, partition *image.Partition) bool {
+func wasOnOtherBroker(p *check.Pass, n *check.Node, dir *facts.Directory, partition *image.Partition) bool {
 	id := dir.Meta.Value.DirectoryID
 	return slices.ContainsFunc(partition.Replicas, func(brokerID int32) bool {
 		broker := p.Metadata.Brokers[brokerID]

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -34,8 +34,8 @@ const tieredRunbook = "tiered-topics"
 var tieredEpochsCheck = &check.Check{
 	Subject:      "the replicas",
 	Rules:        []*finding.Rule{tieredEpochsMissing},
-	Needs:        collect.KindReplicas,
-	Optional:     collect.KindDirectories | collect.KindLiveMetadata | collect.KindMetadataLog,
+	Needs:        facts.KindReplicas,
+	Optional:     facts.KindDirectories | facts.KindLiveMetadata | facts.KindMetadataLog,
 	Provisional:  []*finding.Rule{tieredEpochsMissing}, // the repair depends on the current ISR
 	BrokersOnly:  true,
 	FindsHazards: true,
@@ -142,13 +142,13 @@ func describeEpochLoss(p *check.Pass, n *check.Node, replicas []check.StoredRepl
 
 // tieredReplicaOfEpochFile returns the replica to which a file in dir belongs, and whether the file
 // holds leader epochs on which remote segments depend.
-func tieredReplicaOfEpochFile(p *check.Pass, dir *collect.Directory, file string) (collect.Replica, bool) {
+func tieredReplicaOfEpochFile(p *check.Pass, dir *facts.Directory, file string) (facts.Replica, bool) {
 	found, isOfReplica := dir.Contents.Value.Replicas.Find(filepath.Base(filepath.Dir(file)))
-	return found, isOfReplica && filepath.Base(file) == collect.LeaderEpochFile && p.DependsOnRemoteData(&found)
+	return found, isOfReplica && filepath.Base(file) == facts.LeaderEpochFile && p.DependsOnRemoteData(&found)
 }
 
 // corruptCheckpointFix returns the repair of a checkpoint file that Kafka cannot parse.
-func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *collect.Directory, file string) finding.Fix {
+func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *facts.Directory, file string) finding.Fix {
 	found, isTiered := tieredReplicaOfEpochFile(p, dir, file)
 	if isDispensable := !isTiered; isDispensable {
 		return finding.Fixf("Rename the corrupt file so that Kafka recreates it.").Run(finding.MoveAside(file)).
@@ -164,7 +164,7 @@ func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *collect.Directory, 
 // restoreEpochsFix returns the best way to give a tiered replica its leader epochs again.
 // isCorrupt is true if Kafka cannot parse the existing file.
 func restoreEpochsFix(p *check.Pass, n *check.Node, r check.StoredReplica, isCorrupt bool) finding.Fix {
-	file := filepath.Join(replicaPath(r), collect.LeaderEpochFile)
+	file := filepath.Join(replicaPath(r), facts.LeaderEpochFile)
 	var moveAside finding.Command
 	if isCorrupt {
 		moveAside = finding.MoveAside(file)
@@ -220,7 +220,7 @@ func findEqualReplica(p *check.Pass, n *check.Node, r check.StoredReplica) (*che
 
 // epochBefore returns the leader epoch of a replica's last record before an offset, or -1 if
 // there is none. That record may be only in remote storage.
-func epochBefore(r *collect.Replica, offset int64) int32 {
+func epochBefore(r *facts.Replica, offset int64) int32 {
 	for _, start := range slices.Backward(r.Epochs) {
 		if start.Offset < offset {
 			return start.Epoch

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -40,9 +40,9 @@ var tieredSettingLost = finding.Register(finding.Rule{
 var tieredSettingCheck = &check.Check{
 	Subject:      "the replicas",
 	Rules:        []*finding.Rule{tieredSettingLost},
-	Needs:        collect.KindReplicas,
-	Wants:        collect.KindConfig,
-	Optional:     collect.KindVoters | collect.KindDirectories | collect.KindLiveMetadata,
+	Needs:        facts.KindReplicas,
+	Wants:        facts.KindConfig,
+	Optional:     facts.KindVoters | facts.KindDirectories | facts.KindLiveMetadata,
 	Metadata:     check.AnyMetadata,
 	BrokersOnly:  true,
 	FindsHazards: true,
@@ -59,7 +59,7 @@ func lostOnlyReplicaRisk(p *check.Pass,
 
 	// Without a checkpoint, the broker may just have stopped before it created the replica.
 	checkpoint := checkpoint(n, check.PartitionName(topic, partition))
-	if gap == diskLost || checkpoint != (collect.Checkpoint{}) {
+	if gap == diskLost || checkpoint != (facts.Checkpoint{}) {
 		return deletesRemoteData
 	}
 	return mayDeleteRemoteData
@@ -107,7 +107,7 @@ func checkTieredSetting(p *check.Pass, n *check.Node) {
 
 	f := tieredSettingLost.At(finding.Place{File: n.File},
 		"the cluster metadata lacks %s=true for %s of %s",
-		collect.RemoteStorageKey, text.Count(len(topics), "tiered topic"), n.Title())
+		facts.RemoteStorageKey, text.Count(len(topics), "tiered topic"), n.Title())
 	f.Fix = restoreTieringFix(p, n, topics)
 	p.Hazard(check.Hazard{Finding: f.WithEvidence("topics: " + text.JoinFirstTen(topics)), Affected: topics})
 }
@@ -115,7 +115,7 @@ func checkTieredSetting(p *check.Pass, n *check.Node) {
 // restoreTieringFix returns the advice to set remote.storage.enable=true for some topics again.
 func restoreTieringFix(p *check.Pass, n *check.Node, topics []string) finding.Fix {
 	enable := finding.NewCommand("kafka-configs.sh", connectionToVoters(n)...).
-		With("--alter", "--add-config", collect.RemoteStorageKey+"=true", "--topic", topics[0])
+		With("--alter", "--add-config", facts.RemoteStorageKey+"=true", "--topic", topics[0])
 	if len(topics) > 1 {
 		last := len(enable.Args) - 1
 		enable.Args[last] = "topic"
@@ -159,7 +159,7 @@ func hasRunningPeer(p *check.Pass, n *check.Node, topics []string) bool {
 // ordinary partition can look the same.
 func topicsWithRemoteOnlyRecords(n *check.Node) map[clusterid.ID]bool {
 	topics := map[clusterid.ID]bool{}
-	usesTiering := n.Bool(collect.RemoteStorageSystemKey)
+	usesTiering := n.Bool(facts.RemoteStorageSystemKey)
 	for _, dir := range n.LoadedDirectories() {
 		tiering := &dir.Contents.Value.Tiering
 		usesTiering = usesTiering || tiering.HasIndexCache
@@ -179,7 +179,7 @@ func topicsWithRemoteOnlyRecords(n *check.Node) map[clusterid.ID]bool {
 // being tiered on purpose. Kafka allows that only with remote.log.delete.on.disable=true.
 func hasNoTieringHistory(metadata *image.Image, topic string) bool {
 	configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}]
-	_, isSet := configs[collect.RemoteStorageKey]
+	_, isSet := configs[facts.RemoteStorageKey]
 	_, wasDisabled := configs["remote.log.delete.on.disable"]
 	return !isSet && !wasDisabled
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -36,7 +36,7 @@ var remoteMetadataPartitions = finding.Register(finding.Rule{
 var remoteMetadataPartitionsCheck = &check.Check{
 	Subject:      "the replicas",
 	Rules:        []*finding.Rule{remoteMetadataPartitions},
-	Needs:        collect.KindConfig,
+	Needs:        facts.KindConfig,
 	Metadata:     check.AnyMetadata,
 	BrokersOnly:  true,
 	IncludeReady: true,
@@ -46,7 +46,7 @@ var remoteMetadataPartitionsCheck = &check.Check{
 var tieredStorageCheck = &check.Check{
 	Subject:      "the replicas",
 	Rules:        []*finding.Rule{tieredStorageOff},
-	Needs:        collect.KindConfig,
+	Needs:        facts.KindConfig,
 	Metadata:     check.AnyMetadata,
 	BrokersOnly:  true,
 	IncludeReady: true,
@@ -56,14 +56,14 @@ var tieredStorageCheck = &check.Check{
 // checkTieredStorage reports a broker without tiered storage in a cluster with tiered
 // topics.
 func checkTieredStorage(p *check.Pass, n *check.Node) {
-	const brokerKey = collect.RemoteStorageSystemKey
+	const brokerKey = facts.RemoteStorageSystemKey
 	if n.Bool(brokerKey) {
 		return
 	}
 
 	var topics []string
 	for resource := range p.Metadata.Configs {
-		if resource.Type == image.TopicConfig && collect.HasRemoteStorageEnabled(p.Metadata, resource.Name) {
+		if resource.Type == image.TopicConfig && facts.HasRemoteStorageEnabled(p.Metadata, resource.Name) {
 			topics = append(topics, resource.Name)
 		}
 	}
@@ -89,7 +89,7 @@ func checkRemoteMetadataPartitions(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	f := remoteMetadataPartitions.At(n.Place(key, collect.RemoteStorageSystemKey), "%s has %s, but %s expects %d",
+	f := remoteMetadataPartitions.At(n.Place(key, facts.RemoteStorageSystemKey), "%s has %s, but %s expects %d",
 		topic.Name, text.Count(topic.Len(), "partition"), n.Title(), expected)
 	f.Key = key
 	f.Fix = finding.Forbidf(finding.Action{},

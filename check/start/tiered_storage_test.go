@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -52,11 +52,11 @@ controller.quorum.voters=1@c1:9093
 			}})
 
 			options := config.Options{File: "broker.properties", Release: release.Newest()}
-			parsed := collect.ParseConfig([]byte(test.brokerConfig), options)
-			cluster := &collect.Cluster{
-				Version:      collect.Observe(release.Newest()),
-				Nodes:        []*collect.Node{{Config: collect.Observe(parsed), Ready: true}},
-				LiveMetadata: collect.Observe(&collect.Metadata{Image: builder.Image()}),
+			parsed := facts.ParseConfig([]byte(test.brokerConfig), options)
+			cluster := &facts.Cluster{
+				Version:      facts.Observe(release.Newest()),
+				Nodes:        []*facts.Node{{Config: facts.Observe(parsed), Ready: true}},
+				LiveMetadata: facts.Observe(&facts.Metadata{Image: builder.Image()}),
 			}
 
 			if got := check.Run(cluster, health.Checks()).Findings; len(got) != test.wantFindings {
@@ -90,11 +90,11 @@ remote.log.storage.system.enable=true
 	}
 	for setting, want := range tests {
 		options := config.Options{File: "broker.properties", Release: release.Newest()}
-		parsed := collect.ParseConfig([]byte(broker+setting), options)
-		cluster := &collect.Cluster{
-			Version:      collect.Observe(release.Newest()),
-			Nodes:        []*collect.Node{{Config: collect.Observe(parsed), Ready: true}},
-			LiveMetadata: collect.Observe(&collect.Metadata{Image: builder.Image()}),
+		parsed := facts.ParseConfig([]byte(broker+setting), options)
+		cluster := &facts.Cluster{
+			Version:      facts.Observe(release.Newest()),
+			Nodes:        []*facts.Node{{Config: facts.Observe(parsed), Ready: true}},
+			LiveMetadata: facts.Observe(&facts.Metadata{Image: builder.Image()}),
 		}
 
 		findings := check.Run(cluster, health.Checks()).Findings

@@ -3,14 +3,14 @@ package start
 import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 var timeIndexesCheck = &check.Check{
 	Subject:      "the replicas",
-	Needs:        collect.KindReplicas,
-	Wants:        collect.KindConfig,
-	Optional:     collect.KindDirectories,
+	Needs:        facts.KindReplicas,
+	Wants:        facts.KindConfig,
+	Optional:     facts.KindDirectories,
 	Metadata:     check.AnyMetadata,
 	BrokersOnly:  true,
 	FindsHazards: true,

@@ -4,7 +4,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/loading"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -12,7 +12,7 @@ import (
 var topicConfigsCheck = &check.Check{
 	Subject:  "the topic configs",
 	Rules:    []*finding.Rule{loading.TopicConfig},
-	Needs:    collect.KindVersion,
+	Needs:    facts.KindVersion,
 	Metadata: check.AnyMetadata,
 	Cluster:  checkTopicConfigs,
 }

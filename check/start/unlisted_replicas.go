@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -29,9 +29,9 @@ var unlistedReplicasCheck = &check.Check{
 	Subject: "the replicas",
 	Rules:   []*finding.Rule{replicasWithoutMetadata},
 	Needs:   check.DiskFacts,
-	Wants:   collect.KindVoters, // to predict the leader
+	Wants:   facts.KindVoters, // to predict the leader
 	// The check itself reports a leader or a snapshot that is unknown.
-	Optional:      collect.KindLiveMetadata | collect.KindConfig | collect.KindIntent,
+	Optional:      facts.KindLiveMetadata | facts.KindConfig | facts.KindIntent,
 	NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool { return len(replicasAheadOfLog(n)) > 0 },
 	BrokersOnly:   true,
 	FindsHazards:  true,
@@ -57,7 +57,7 @@ func checkUnlistedReplicas(p *check.Pass, n *check.Node) {
 	}
 
 	// checkStrayReplicas covers the replicas that are not assigned to the node.
-	unlisted := sliceutil.Filter(n.Facts.UnlistedReplicas(), func(r collect.Replica) bool {
+	unlisted := sliceutil.Filter(n.Facts.UnlistedReplicas(), func(r facts.Replica) bool {
 		return copies.IsAssigned(p.Metadata, r.TopicID, r.Partition, n.NodeID)
 	})
 	if len(unlisted) == 0 {
@@ -97,7 +97,7 @@ func checkUnlistedReplicas(p *check.Pass, n *check.Node) {
 
 // awaitLeaderSnapshot makes a broker with unlisted replicas wait until the leader's snapshot can be
 // examined. reason is why that was not possible.
-func awaitLeaderSnapshot(p *check.Pass, n *check.Node, unlisted []collect.Replica, reason collect.Reason) {
+func awaitLeaderSnapshot(p *check.Pass, n *check.Node, unlisted []facts.Replica, reason facts.Reason) {
 	// A restart after a crash must not depend on the controllers.
 	if len(unlisted) == 0 || mayLackOnlyTail(n) {
 		return
@@ -110,7 +110,7 @@ func awaitLeaderSnapshot(p *check.Pass, n *check.Node, unlisted []collect.Replic
 		f = f.WithEvidence(reason.Message)
 	}
 	switch {
-	case reason.Cause == collect.ClientSettings:
+	case reason.Cause == facts.ClientSettings:
 		f.Fix = clientSettingsFix(reason)
 	case p.Cluster.LiveMetadata.Known():
 		f.Fix = copyLeaderLogFix(p, n) // safe whatever the snapshot has
@@ -120,8 +120,8 @@ func awaitLeaderSnapshot(p *check.Pass, n *check.Node, unlisted []collect.Replic
 	blockUnlessVoter(p, n, check.Hazard{Finding: f, Affected: names, Remedy: check.WaitOrOverride, Cause: reason.Cause})
 }
 
-func sortedReplicaNames(replicas []collect.Replica) []string {
-	names := text.FormatEach(replicas, func(r collect.Replica) string { return r.Name })
+func sortedReplicaNames(replicas []facts.Replica) []string {
+	names := text.FormatEach(replicas, func(r facts.Replica) string { return r.Name })
 	slices.Sort(names)
 	return names
 }
@@ -149,7 +149,7 @@ func hasLostLog(n *check.Node) bool {
 // mayLackOnlyTail reports whether a crash can explain that the node's metadata log is older than
 // its replicas. A broker flushes that log only at a clean shutdown.
 func mayLackOnlyTail(n *check.Node) bool {
-	hasCrashed := slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
+	hasCrashed := slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
 		return dir.UsedByBroker && !dir.CleanShutdown
 	})
 	return !hasLostLog(n) && (hasCrashed || n.Log.HasTornTail)
@@ -157,12 +157,12 @@ func mayLackOnlyTail(n *check.Node) bool {
 
 // replicasAheadOfLog returns the replicas that the node may have received after the end of its
 // metadata log, judging by its own files.
-func replicasAheadOfLog(n *check.Node) []collect.Replica {
+func replicasAheadOfLog(n *check.Node) []facts.Replica {
 	unlisted := n.Facts.UnlistedReplicas()
 	if hasLostLog(n) {
 		return unlisted
 	}
-	return sliceutil.Reject(unlisted, func(r collect.Replica) bool {
+	return sliceutil.Reject(unlisted, func(r facts.Replica) bool {
 		partition, exists := n.Log.State.Topics.ByID(r.TopicID).Partition(r.Partition)
 		wasMovedAway := exists && r.LatestEpoch <= partition.LeaderEpoch
 		return wasMovedAway || n.IsReplicaReported(r.Name)
@@ -171,7 +171,7 @@ func replicasAheadOfLog(n *check.Node) []collect.Replica {
 
 // describeUnlisted returns a finding about replicas that the node's metadata log lacks. Its fix
 // applies while there is no leader.
-func describeUnlisted(n *check.Node, unlisted []collect.Replica) finding.Finding {
+func describeUnlisted(n *check.Node, unlisted []facts.Replica) finding.Finding {
 	place := finding.Place{File: n.File}
 	count := text.Count(len(unlisted), "replica")
 	f := replicasWithoutMetadata.At(place, "%s has %s but no metadata log", n.Title(), count)

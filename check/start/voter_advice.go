@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
@@ -47,7 +47,7 @@ type voterChange struct {
 	oldVoters  []int32
 	newVoters  []int32
 	hasLeader  bool
-	comparison collect.Fact[collect.LeaderComparison]
+	comparison facts.Fact[facts.LeaderComparison]
 
 	// neverRan lists the nodes whose disks were seen to have no trace of an earlier start.
 	neverRan []int32
@@ -261,7 +261,7 @@ func startFix(n *check.Node) finding.Fix {
 }
 
 // rejoinOf describes a node that must replace its metadata log with that of the leader in comparison.
-func rejoinOf(p *check.Pass, id int32, comparison collect.LeaderComparison) copies.Rejoin {
+func rejoinOf(p *check.Pass, id int32, comparison facts.LeaderComparison) copies.Rejoin {
 	rejoin := copies.Rejoin{
 		NodeID:          id,
 		Node:            fmt.Sprintf("node %d", id),
@@ -281,7 +281,7 @@ const checkBrokersFirst = "Before you start a broker without its metadata log, w
 	"check with 'kraftctl preflight' whether the broker needs a copy of the leader's log."
 
 // stepsToDiscardQuorum explains how to reset the voters that have elected the leader in comparison.
-func stepsToDiscardQuorum(p *check.Pass, comparison collect.LeaderComparison, voters []int32) finding.Fix {
+func stepsToDiscardQuorum(p *check.Pass, comparison facts.LeaderComparison, voters []int32) finding.Fix {
 	leaderID := comparison.Leader.LeaderID
 	return finding.Fixf("Stop %s and every broker that follows node %d.", text.Nodes("node", voters), leaderID).
 		Does(finding.Stop(voters...)).

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -28,9 +28,9 @@ var VoterDirectoryIDDiffers = finding.Register(finding.Rule{
 
 var voterDirectoryIDCheck = &check.Check{
 	Subject:  "the directory ID",
-	Needs:    collect.KindDirectories | collect.KindMetadataLog,
-	Wants:    collect.KindVoters,
-	Optional: returnFacts&^collect.KindDirectories | collect.KindReplicas | collect.KindVersion,
+	Needs:    facts.KindDirectories | facts.KindMetadataLog,
+	Wants:    facts.KindVoters,
+	Optional: returnFacts&^facts.KindDirectories | facts.KindReplicas | facts.KindVersion,
 	Rules:    []*finding.Rule{VoterDirectoryIDDiffers},
 	// The log may have been moved to a directory that is not formatted.
 	IncludeFailed: true,
@@ -65,7 +65,7 @@ func checkVoterDirectoryID(p *check.Pass, n *check.Node) {
 		if n.IsUnformatted {
 			f.Fix = finding.Forbidf(finding.Format(n.NodeID), "Do not format %s.", dir.Path).Then(f.Fix)
 		}
-	case n.IsFaulty(collect.KindDirectories) || n.HasDirectoryOf(voter):
+	case n.IsFaulty(facts.KindDirectories) || n.HasDirectoryOf(voter):
 		return
 	case n.LacksDirectoryID():
 		f = VoterDirectoryIDDiffers.At(finding.Place{File: metaprops.FileIn(dir.Path)},
@@ -101,7 +101,7 @@ func replaceVoterFix(n *check.Node) finding.Fix {
 
 // originalVoterDirectory returns the directory that has a voter's directory ID, if the metadata log
 // was moved out of it. Otherwise, it returns nil.
-func originalVoterDirectory(n *check.Node) *collect.Directory {
+func originalVoterDirectory(n *check.Node) *facts.Directory {
 	voter := n.Log.State.Voters[n.NodeID]
 	if voter == nil {
 		return nil
@@ -116,7 +116,7 @@ func originalVoterDirectory(n *check.Node) *collect.Directory {
 }
 
 // moveLogBackFix returns advice to reunite a voter's metadata log with its directory ID.
-func moveLogBackFix(n *check.Node, original *collect.Directory) finding.Fix {
+func moveLogBackFix(n *check.Node, original *facts.Directory) finding.Fix {
 	move := finding.NewCommand("mv", filepath.Join(n.MetadataLogDir, metalog.PartitionDir), original.Path+"/")
 	return finding.Fixf("While %s is stopped, set metadata.log.dir=%s.", n.Title(), original.Path).
 		Thenf("Move the metadata log back.").Run(move).

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -18,14 +18,14 @@ import (
 // though all configuration files agree.
 var recordedListenerNameCheck = &check.Check{
 	Subject:  "the metadata log",
-	Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
+	Needs:    facts.KindConfig | facts.KindMetadataLog | facts.KindVoters,
 	EachNode: checkRecordedListenerName,
 }
 
 var recordedHostsCheck = &check.Check{
 	Subject: "the controllers' host names",
-	Needs:   collect.KindConfig | collect.KindVoters,
-	Wants:   collect.KindMetadataLog,
+	Needs:   facts.KindConfig | facts.KindVoters,
+	Wants:   facts.KindMetadataLog,
 	Cluster: checkRecordedHosts,
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -16,19 +16,19 @@ import (
 
 var staticVotersCheck = &check.Check{
 	Subject: "the metadata log",
-	Needs:   collect.KindMetadataLog | collect.KindVoters,
-	Optional: collect.KindConfig | collect.KindDirectories |
-		collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion |
-		collect.KindIntent,
+	Needs:   facts.KindMetadataLog | facts.KindVoters,
+	Optional: facts.KindConfig | facts.KindDirectories |
+		facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum | facts.KindVersion |
+		facts.KindIntent,
 	FindsHazards: true,
 	EachNode:     checkStaticVoters,
 }
 
 var leaderHasHistoryCheck = &check.Check{
 	Subject: "the metadata log",
-	Needs:   collect.KindMetadataLog | collect.KindVoters,
-	Optional: collect.KindConfig | collect.KindDirectories |
-		collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
+	Needs:   facts.KindMetadataLog | facts.KindVoters,
+	Optional: facts.KindConfig | facts.KindDirectories |
+		facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum | facts.KindVersion,
 	FindsHazards: true,
 	EachNode:     checkLeaderHasHistory,
 }
@@ -56,7 +56,7 @@ func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
 		// A leader among the remaining voters does not show that the removed ones have stopped.
 		reportSecondQuorum(p, n, changedVotersFinding(p, n))
 	case !comparison.Known():
-		if comparison.Reason.Cause != collect.NotCollected {
+		if comparison.Reason.Cause != facts.NotCollected {
 			p.SkipUnknown("whether the quorum leader has the metadata of "+n.Title(), comparison.Reason)
 		}
 	case comparison.Value.LacksHistory():

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -18,17 +18,17 @@ import (
 )
 
 // HasProcess reports whether anything shows that a node's process is running.
-func HasProcess(n *collect.Node) bool {
+func HasProcess(n *facts.Node) bool {
 	responds := n.Ready || n.BrokerResponds || n.Readiness.Value.ControllerResponds
 	return responds || n.Running || n.HasProcess || n.IsLocked
 }
 
 // hasStarted reports whether a broker is known to have completed its start. Kafka answers on a broker
 // listener only after the first unfencing, and keeps answering if it later loses the quorum.
-func hasStarted(n *collect.Node) bool { return n.Ready || n.BrokerResponds }
+func hasStarted(n *facts.Node) bool { return n.Ready || n.BrokerResponds }
 
 // IsWaiting reports whether a broker has a process that is known not to have completed its start.
-func IsWaiting(n *collect.Node) bool {
+func IsWaiting(n *facts.Node) bool {
 	readiness := n.Readiness.Value
 	isClosed := func(c quorum.Check) bool {
 		// A process that hangs after its start accepts connections, and answers on no listener.
@@ -74,14 +74,14 @@ func isAboutLostRecords(f finding.Finding) bool {
 
 // CompareLockedReplicas adds the losses of records that only the replicas in locked directories show.
 // The checks ignore such replicas, but without a quorum, their broker may not have loaded them yet.
-func CompareLockedReplicas(cluster *collect.Cluster, checks check.Suite, report *check.Report) {
-	isLockedBroker := func(n *collect.Node) bool { return n.RunningDirectories != nil && n.Settings().IsBroker() }
+func CompareLockedReplicas(cluster *facts.Cluster, checks check.Suite, report *check.Report) {
+	isLockedBroker := func(n *facts.Node) bool { return n.RunningDirectories != nil && n.Settings().IsBroker() }
 	if !slices.ContainsFunc(cluster.Nodes, isLockedBroker) || !isQuorumStopped(check.NewPass(cluster)) {
 		return
 	}
 
 	stopped := *cluster
-	stopped.Nodes = sliceutil.Map(cluster.Nodes, func(n *collect.Node) *collect.Node {
+	stopped.Nodes = sliceutil.Map(cluster.Nodes, func(n *facts.Node) *facts.Node {
 		if n.RunningDirectories == nil {
 			return n
 		}
@@ -100,7 +100,7 @@ func CompareLockedReplicas(cluster *collect.Cluster, checks check.Suite, report 
 
 // NodesToStop returns the brokers that have a process, although one of the findings prohibits their start.
 // It omits a node that serves clients, or whose process may hold the last copy of the metadata.
-func NodesToStop(cluster *collect.Cluster, findings []finding.Finding) []*check.Node {
+func NodesToStop(cluster *facts.Cluster, findings []finding.Finding) []*check.Node {
 	if !slices.ContainsFunc(cluster.Nodes, HasProcess) {
 		return nil
 	}
@@ -133,7 +133,7 @@ func prohibitsStartOf(f finding.Finding, nodeID int32) bool {
 
 // StopFirst makes the stop of nodes precede every fix that starts any node, or that needs one of them
 // to be stopped. The first such fix has the commands. Call it after [finding.ApplyProhibitions].
-func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*collect.Pod) {
+func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*facts.Pod) {
 	if len(nodes) == 0 {
 		return
 	}
@@ -164,13 +164,13 @@ func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*collect.
 // KillFix returns the steps that kill a node, and no other node on its host. reason is a clause that
 // follows "Kill node 1 on its host". A node takes its lock only some seconds after the JVM has started.
 func KillFix(nodeID int32, metadataLogDir, reason string) finding.Fix {
-	kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(metadataLogDir, collect.LockName))
+	kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(metadataLogDir, facts.LockName))
 	return finding.Fixf("Kill node %d on its host, %s. If the node is still starting and the command finds no "+
 		"process, repeat the command.", nodeID, reason).Run(kill).Does(finding.Stop(nodeID))
 }
 
 // killFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
-func killFix(nodes []*check.Node, pods []*collect.Pod) finding.Fix {
+func killFix(nodes []*check.Node, pods []*facts.Pod) finding.Fix {
 	if len(pods) > 0 && pods[0].Strimzi != nil {
 		return pods[0].Strimzi.StopAdvice()
 	}

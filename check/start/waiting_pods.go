@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -28,11 +28,11 @@ type podStop struct {
 }
 
 // stopPodsFirst returns fix with the steps that stop the pods of nodes, and that later restore them.
-func stopPodsFirst(fix finding.Fix, findings []finding.Finding, nodes []*check.Node, pods []*collect.Pod) finding.Fix {
+func stopPodsFirst(fix finding.Fix, findings []finding.Finding, nodes []*check.Node, pods []*facts.Pod) finding.Fix {
 	var plan podStop
 	var workloads []string
 	for _, n := range nodes {
-		pod, found := sliceutil.Find(pods, func(pod *collect.Pod) bool {
+		pod, found := sliceutil.Find(pods, func(pod *facts.Pod) bool {
 			return pod.Address == n.File && pod.StatefulSet != nil
 		})
 		switch {
@@ -58,11 +58,11 @@ func stopPodsFirst(fix finding.Fix, findings []finding.Finding, nodes []*check.N
 
 // addStatefulSet adds the steps for the StatefulSet of a pod that must stop. They also remove the
 // pods that must not start and are not running yet, because Kubernetes can start those at any time.
-func (plan *podStop) addStatefulSet(waiting *collect.Pod, findings []finding.Finding, pods []*collect.Pod) {
+func (plan *podStop) addStatefulSet(waiting *facts.Pod, findings []finding.Finding, pods []*facts.Pod) {
 	set := *waiting.StatefulSet
 	kubectl := waiting.Kubectl
-	members := sliceutil.Filter(pods, func(pod *collect.Pod) bool { return pod.Workload == waiting.Workload })
-	removed := sliceutil.Filter(members, func(pod *collect.Pod) bool {
+	members := sliceutil.Filter(pods, func(pod *facts.Pod) bool { return pod.Workload == waiting.Workload })
+	removed := sliceutil.Filter(members, func(pod *facts.Pod) bool {
 		return pod == waiting || mustNotStart(pod, findings) && !mustKeepRunning(pod, findings)
 	})
 
@@ -81,7 +81,7 @@ func (plan *podStop) addStatefulSet(waiting *collect.Pod, findings []finding.Fin
 		plan.obstacle = finding.Fixf("StatefulSet %s cannot be scaled to run its other pods without %s, and "+
 			"starting all pods is not safe. Hold back %[2]s with a scheduling gate instead.",
 			set.Name, describePods(removed))
-		if slices.ContainsFunc(members, func(pod *collect.Pod) bool { return mustKeepRunning(pod, findings) }) {
+		if slices.ContainsFunc(members, func(pod *facts.Pod) bool { return mustKeepRunning(pod, findings) }) {
 			plan.obstacle = finding.Fixf("kraftctl has no safe commands to stop %s. StatefulSet %s would also "+
 				"remove a pod that must keep running.", describePods(removed), set.Name)
 			return
@@ -113,30 +113,30 @@ func (plan *podStop) addStatefulSet(waiting *collect.Pod, findings []finding.Fin
 
 // podsDoctorCommand returns the command that checks all pods. The address of a StatefulSet that still has
 // replicas does not cover its removed pods.
-func podsDoctorCommand(pods, removed []*collect.Pod, hasReplicas bool) finding.Command {
-	addresses := slices.Compact(sliceutil.Map(pods, func(pod *collect.Pod) string { return pod.Workload }))
+func podsDoctorCommand(pods, removed []*facts.Pod, hasReplicas bool) finding.Command {
+	addresses := slices.Compact(sliceutil.Map(pods, func(pod *facts.Pod) string { return pod.Workload }))
 	if hasReplicas {
-		addresses = append(addresses, sliceutil.Map(removed, func(pod *collect.Pod) string { return pod.Address })...)
+		addresses = append(addresses, sliceutil.Map(removed, func(pod *facts.Pod) string { return pod.Address })...)
 	}
 	return finding.NewCommand("kraftctl", "doctor").With(addresses...).With(pods[0].ClusterFlags...)
 }
 
-func mustNotStart(pod *collect.Pod, findings []finding.Finding) bool {
+func mustNotStart(pod *facts.Pod, findings []finding.Finding) bool {
 	return pod.NodeID != nil && slices.ContainsFunc(findings, func(f finding.Finding) bool {
 		return prohibitsStartOf(f, *pod.NodeID)
 	})
 }
 
-func mustKeepRunning(pod *collect.Pod, findings []finding.Finding) bool {
+func mustKeepRunning(pod *facts.Pod, findings []finding.Finding) bool {
 	return pod.State == podstatus.Ready || pod.NodeID != nil && slices.ContainsFunc(findings,
 		func(f finding.Finding) bool { return f.Prohibits(finding.Stop(*pod.NodeID)) })
 }
 
-func podNames(pods []*collect.Pod) []string {
-	return sliceutil.Map(pods, func(pod *collect.Pod) string { return pod.Name })
+func podNames(pods []*facts.Pod) []string {
+	return sliceutil.Map(pods, func(pod *facts.Pod) string { return pod.Name })
 }
 
-func describePods(pods []*collect.Pod) string {
+func describePods(pods []*facts.Pod) string {
 	if len(pods) == 1 {
 		return "pod " + pods[0].Name
 	}
@@ -144,7 +144,7 @@ func describePods(pods []*collect.Pod) string {
 }
 
 // nodeIDsOf returns the known node IDs of pods.
-func nodeIDsOf(pods []*collect.Pod) []int32 {
-	known := sliceutil.Filter(pods, func(pod *collect.Pod) bool { return pod.NodeID != nil })
-	return sliceutil.Map(known, func(pod *collect.Pod) int32 { return *pod.NodeID })
+func nodeIDsOf(pods []*facts.Pod) []int32 {
+	known := sliceutil.Filter(pods, func(pod *facts.Pod) bool { return pod.NodeID != nil })
+	return sliceutil.Map(known, func(pod *facts.Pod) int32 { return *pod.NodeID })
 }

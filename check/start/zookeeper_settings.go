@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -14,14 +14,14 @@ import (
 // These checks find settings that were left over from ZooKeeper mode.
 var zooKeeperAuthorizerCheck = &check.Check{
 	Subject:  "the authorizer",
-	Needs:    collect.KindConfig,
+	Needs:    facts.KindConfig,
 	Linted:   true,
 	EachNode: checkZooKeeperAuthorizer,
 }
 
 var migrationFlagCheck = &check.Check{
 	Subject:  "the ZooKeeper migration setting",
-	Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVersion,
+	Needs:    facts.KindConfig | facts.KindMetadataLog | facts.KindVersion,
 	EachNode: checkMigrationFlag,
 	Rules:    []*finding.Rule{BornInKRaft},
 }
@@ -79,14 +79,14 @@ func checkMigrationFlag(p *check.Pass, n *check.Node) {
 // refusal unchanged. Such a disk is no fault in itself, because a migrated broker keeps version 0
 // of meta.properties (seen on 3.9.2).
 func explainZooKeeperDisk(p *check.Pass, n *check.Node, f finding.Finding) finding.Finding {
-	dirs := sliceutil.Filter(n.Facts.Directories, func(dir *collect.Directory) bool {
+	dirs := sliceutil.Filter(n.Facts.Directories, func(dir *facts.Directory) bool {
 		return dir.Meta.Value.IsFromZooKeeper
 	})
 	if len(dirs) == 0 || showsMigration(p, n) {
 		return f
 	}
 
-	paths := text.FormatEach(dirs, func(dir *collect.Directory) string { return dir.Path })
+	paths := text.FormatEach(dirs, func(dir *facts.Directory) string { return dir.Path })
 	f.Evidence = slices.Concat(
 		[]string{"meta.properties has version=0 in " + text.JoinFirstTen(paths), f.Message}, f.Evidence)
 	f.Message = n.Title() + " has a disk from ZooKeeper mode, but no migration to KRaft was found"

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -77,19 +77,19 @@ type Partitions struct {
 // There can be several of them, because an address that does not answer cannot be attributed.
 //
 // The verdict is healthy only if every input was usable, and every query was answered.
-func Summarize(clusters []*collect.Cluster) *Summary {
+func Summarize(clusters []*facts.Cluster) *Summary {
 	s := &Summary{Version: 1, LeaderID: NoLeader, LeaderEpoch: -1, Nodes: []nodestate.Node{}}
 	if ids := clusterIDs(clusters); len(ids) > 1 && !slices.ContainsFunc(clusters, hasConflicts) {
-		s.decide(health.RunningConditions, doubt("the state of the cluster", collect.Reason{
-			Cause:   collect.ClientSettings,
+		s.decide(health.RunningConditions, doubt("the state of the cluster", facts.Reason{
+			Cause:   facts.ClientSettings,
 			Message: "the arguments belong to different clusters (" + text.And(ids) + ")",
 			Hint:    "pass the address or the files of only one cluster",
 		}))
 		return s
 	}
 
-	running, hasLeader := sliceutil.Find(clusters, func(c *collect.Cluster) bool { return c.LeaderQuery() != nil })
-	viewed, hasView := sliceutil.Find(clusters, func(c *collect.Cluster) bool { return c.BrokerView != nil })
+	running, hasLeader := sliceutil.Find(clusters, func(c *facts.Cluster) bool { return c.LeaderQuery() != nil })
+	viewed, hasView := sliceutil.Find(clusters, func(c *facts.Cluster) bool { return c.BrokerView != nil })
 	stored, hasStored := newestStored(clusters)
 	switch {
 	case hasLeader && running.BrokerView != nil:
@@ -104,10 +104,10 @@ func Summarize(clusters []*collect.Cluster) *Summary {
 
 	unusable := unusableInputs(clusters, hasLeader || hasStored)
 	switch {
-	case slices.ContainsFunc(clusters, func(c *collect.Cluster) bool { return len(c.Quorums) > 0 }):
+	case slices.ContainsFunc(clusters, func(c *facts.Cluster) bool { return len(c.Quorums) > 0 }):
 		s.decide(health.RunningConditions, append(unusable, health.Conditions(clusters)...)...)
 	case hasStored:
-		s.decide(health.StoredConditions, append(unusable, health.Conditions([]*collect.Cluster{stored})...)...)
+		s.decide(health.StoredConditions, append(unusable, health.Conditions([]*facts.Cluster{stored})...)...)
 		if s.Verdict == verdict.Healthy {
 			s.Verdict = verdict.NoStoredProblems
 		}
@@ -115,7 +115,7 @@ func Summarize(clusters []*collect.Cluster) *Summary {
 		s.decide(health.RunningConditions, unusable...)
 	default:
 		s.decide(health.RunningConditions, doubt("the state of the cluster",
-			collect.Reason{Message: "the arguments have neither a running cluster nor a metadata log"}))
+			facts.Reason{Message: "the arguments have neither a running cluster nor a metadata log"}))
 	}
 	return s
 }
@@ -128,18 +128,18 @@ func (s *Summary) decide(required []verdict.Type, observed ...verdict.Condition)
 	s.NotChecked = []finding.Skipped{}
 	for _, gap := range s.Reasons.Gaps {
 		s.NotChecked = append(s.NotChecked, gap.Skipped)
-		s.NeedsOtherSettings = s.NeedsOtherSettings || gap.Reason.Cause == collect.ClientSettings
+		s.NeedsOtherSettings = s.NeedsOtherSettings || gap.Reason.Cause == facts.ClientSettings
 	}
 }
 
 // doubt returns the evidence that an argument may have newer or other metadata than was assessed.
-func doubt(what string, reason collect.Reason) verdict.Condition {
+func doubt(what string, reason facts.Reason) verdict.Condition {
 	return verdict.Condition{Type: verdict.MetadataCurrent, Gaps: []verdict.Gap{verdict.GapFor(what, reason)}}
 }
 
 // unusableInputs returns a doubt for each argument that could not be read. hasState is true if some
 // argument has provided the state of the cluster.
-func unusableInputs(clusters []*collect.Cluster, hasState bool) []verdict.Condition {
+func unusableInputs(clusters []*facts.Cluster, hasState bool) []verdict.Condition {
 	var doubts []verdict.Condition
 	for _, cluster := range clusters {
 		for _, input := range cluster.UnusableInputs {
@@ -148,8 +148,8 @@ func unusableInputs(clusters []*collect.Cluster, hasState bool) []verdict.Condit
 
 		// A disk without records takes nothing away from the state that another input has provided.
 		fact := cluster.StoredMetadata
-		isIrrelevant := fact.Reason.Cause == collect.NotAvailable && hasState
-		if !fact.Known() && fact.Reason.Cause != collect.NotCollected && !isIrrelevant {
+		isIrrelevant := fact.Reason.Cause == facts.NotAvailable && hasState
+		if !fact.Known() && fact.Reason.Cause != facts.NotCollected && !isIrrelevant {
 			doubts = append(doubts, doubt("the stored metadata", fact.Reason))
 		}
 	}
@@ -158,13 +158,13 @@ func unusableInputs(clusters []*collect.Cluster, hasState bool) []verdict.Condit
 
 // hasConflicts reports whether the addresses of a cluster lead to different quorums. The overview then
 // describes only one of them.
-func hasConflicts(cluster *collect.Cluster) bool {
+func hasConflicts(cluster *facts.Cluster) bool {
 	query := cluster.LeaderQuery()
 	return query != nil && len(quorum.Conflicts(query.Status.Value, query.Probes, finding.Place{})) > 0
 }
 
 // clusterIDs returns the distinct IDs that the leaders and the stored logs have, in sorted order.
-func clusterIDs(clusters []*collect.Cluster) []string {
+func clusterIDs(clusters []*facts.Cluster) []string {
 	var ids []string
 	for _, cluster := range clusters {
 		ids = append(ids, cluster.StoredMetadata.Value.ClusterID)
@@ -183,20 +183,20 @@ func clusterIDs(clusters []*collect.Cluster) []string {
 
 // newestStored returns the cluster with the most recent stored state. Several have one if the user has
 // passed copies of the same node.
-func newestStored(clusters []*collect.Cluster) (stored *collect.Cluster, found bool) {
-	withState := sliceutil.Filter(clusters, func(c *collect.Cluster) bool { return c.StoredMetadata.Known() })
+func newestStored(clusters []*facts.Cluster) (stored *facts.Cluster, found bool) {
+	withState := sliceutil.Filter(clusters, func(c *facts.Cluster) bool { return c.StoredMetadata.Known() })
 	if len(withState) == 0 {
 		return nil, false
 	}
-	ends := sliceutil.Map(withState, func(c *collect.Cluster) *collect.MetadataLog {
+	ends := sliceutil.Map(withState, func(c *facts.Cluster) *facts.MetadataLog {
 		last := c.StoredMetadata.Value.State.Provenance
-		return &collect.MetadataLog{EndOffset: last.Offset + 1, EndEpoch: last.Epoch}
+		return &facts.MetadataLog{EndOffset: last.Offset + 1, EndEpoch: last.Epoch}
 	})
-	return withState[collect.NewestLog(ends)], true
+	return withState[facts.NewestLog(ends)], true
 }
 
 // addRunning adds what the active controller of cluster has reported.
-func (s *Summary) addRunning(cluster *collect.Cluster) {
+func (s *Summary) addRunning(cluster *facts.Cluster) {
 	leader := cluster.LeaderQuery().Status.Value
 	s.Time = cluster.Time.UTC().Truncate(time.Millisecond)
 	s.ClusterID = leader.ClusterID
@@ -210,7 +210,7 @@ func (s *Summary) addRunning(cluster *collect.Cluster) {
 }
 
 // addBrokerView adds what a broker has reported.
-func (s *Summary) addBrokerView(cluster *collect.Cluster) {
+func (s *Summary) addBrokerView(cluster *facts.Cluster) {
 	view := cluster.BrokerView
 	metadata := cluster.LiveMetadata.Value.Image
 	s.Time = cluster.Time.UTC().Truncate(time.Millisecond)
@@ -226,7 +226,7 @@ func (s *Summary) addBrokerView(cluster *collect.Cluster) {
 }
 
 // addStored adds the state at the end of a stored log.
-func (s *Summary) addStored(cluster *collect.Cluster) {
+func (s *Summary) addStored(cluster *facts.Cluster) {
 	stored := cluster.StoredMetadata.Value
 	metadata := stored.State.Image
 	s.Time = time.UnixMilli(metadata.Provenance.Timestamp).UTC()

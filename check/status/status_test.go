@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -19,16 +19,16 @@ import (
 // longAgo is an age in milliseconds at which a replica no longer counts as running.
 const longAgo = 60_000
 
-// facts gives a test access to the parts of a cluster.
-type facts struct {
-	*collect.Cluster
+// fixture gives a test access to the parts of a cluster.
+type fixture struct {
+	*facts.Cluster
 	leader *quorum.Status
 	state  *image.Image
 }
 
 // summarize returns the summary of a healthy cluster after change has modified it. The cluster has
 // the voters 1 to 3 and the brokers 3 and 4.
-func summarize(change func(facts)) *status.Summary {
+func summarize(change func(fixture)) *status.Summary {
 	leader := &quorum.Status{
 		LeaderID:  1,
 		Voters:    []quorum.Replica{{ID: 1}, {ID: 2}, {ID: 3}},
@@ -38,126 +38,126 @@ func summarize(change func(facts)) *status.Summary {
 	state.Provenance.Offset = 100
 	state.Brokers[3] = &image.Broker{ID: 3}
 	state.Brokers[4] = &image.Broker{ID: 4}
-	cluster := &collect.Cluster{LiveMetadata: collect.Observe(&collect.Metadata{Image: state})}
-	cluster.Quorums = []*collect.QuorumQuery{{Address: "kafka://a:9093", Status: collect.Observe(leader)}}
+	cluster := &facts.Cluster{LiveMetadata: facts.Observe(&facts.Metadata{Image: state})}
+	cluster.Quorums = []*facts.QuorumQuery{{Address: "kafka://a:9093", Status: facts.Observe(leader)}}
 	cluster.Quorums[0].Progress.State = quorum.Advancing
-	cluster.Contacts = []*collect.Contact{{NodeID: 3, Address: "c:9092"}, {NodeID: 4, Address: "d:9092"}}
-	cluster.RemoteConfigs = collect.BrokerConfigs{3: fileSettings(), 4: fileSettings()}
-	usable := collect.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 50}})
-	cluster.BrokerProbes = []*collect.BrokerProbe{{NodeID: 3, LogDirs: usable}, {NodeID: 4, LogDirs: usable}}
+	cluster.Contacts = []*facts.Contact{{NodeID: 3, Address: "c:9092"}, {NodeID: 4, Address: "d:9092"}}
+	cluster.RemoteConfigs = facts.BrokerConfigs{3: fileSettings(), 4: fileSettings()}
+	usable := facts.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 50}})
+	cluster.BrokerProbes = []*facts.BrokerProbe{{NodeID: 3, LogDirs: usable}, {NodeID: 4, LogDirs: usable}}
 
-	change(facts{Cluster: cluster, leader: leader, state: state})
-	return status.Summarize([]*collect.Cluster{cluster})
+	change(fixture{Cluster: cluster, leader: leader, state: state})
+	return status.Summarize([]*facts.Cluster{cluster})
 }
 
 // fileSettings returns what a broker reports whose file has the given keys and values.
-func fileSettings(keysAndValues ...string) collect.Fact[map[string]remote.BrokerConfig] {
+func fileSettings(keysAndValues ...string) facts.Fact[map[string]remote.BrokerConfig] {
 	settings := map[string]remote.BrokerConfig{}
 	for pair := range slices.Chunk(keysAndValues, 2) {
 		settings[pair[0]] = remote.BrokerConfig{Value: &pair[1], File: &pair[1]}
 	}
-	return collect.Observe(settings)
+	return facts.Observe(settings)
 }
 
-func withSetting(key, value string) func(facts) {
-	return func(f facts) {
+func withSetting(key, value string) func(fixture) {
+	return func(f fixture) {
 		if slices.Contains(health.ConditionKeys(), key) { // the command requests no other keys
 			f.RemoteConfigs[3] = fileSettings(key, value)
 		}
 	}
 }
 
-func failSettings(cause collect.Cause) func(facts) {
-	return func(f facts) {
-		f.RemoteConfigs[4] = collect.NotKnown[map[string]remote.BrokerConfig](collect.Reason{Cause: cause})
+func failSettings(cause facts.Cause) func(fixture) {
+	return func(f fixture) {
+		f.RemoteConfigs[4] = facts.NotKnown[map[string]remote.BrokerConfig](facts.Reason{Cause: cause})
 	}
 }
 
-func stopBroker(f facts) {
+func stopBroker(f fixture) {
 	f.leader.Observers[0].FetchedAgo = longAgo
-	f.Contacts[1].Failure = &collect.Reason{Cause: collect.NoAnswer}
+	f.Contacts[1].Failure = &facts.Reason{Cause: facts.NoAnswer}
 }
 
-func expireCertificate(f facts) {
+func expireCertificate(f fixture) {
 	expiry := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	f.Time = expiry.Add(time.Hour)
 	f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT"}}
-	f.TLSListeners = []*collect.TLSListener{
-		{NodeID: 4, Name: "CLIENT", Certificate: collect.Observe(collect.ServedCertificate{NotAfter: expiry})},
+	f.TLSListeners = []*facts.TLSListener{
+		{NodeID: 4, Name: "CLIENT", Certificate: facts.Observe(facts.ServedCertificate{NotAfter: expiry})},
 	}
 }
 
-func withDisk(dirs collect.Fact[[]remote.LogDir]) func(facts) {
-	return func(f facts) { f.BrokerProbes[1].LogDirs = dirs }
+func withDisk(dirs facts.Fact[[]remote.LogDir]) func(fixture) {
+	return func(f fixture) { f.BrokerProbes[1].LogDirs = dirs }
 }
 
 // minISRAboveReplicas uses the view of a broker that supports metadata.version up to level.
-func minISRAboveReplicas(level int16) func(facts) {
+func minISRAboveReplicas(level int16) func(fixture) {
 	return all(
 		withSetting("min.insync.replicas", "2"),
 		withPartition(image.Partition{Leader: 3, Replicas: []int32{3}, ISR: []int32{3}}),
-		func(f facts) { f.BrokerView = &collect.BrokerView{NewestMetadataVersion: level} },
+		func(f fixture) { f.BrokerView = &facts.BrokerView{NewestMetadataVersion: level} },
 	)
 }
 
-func all(changes ...func(facts)) func(facts) {
-	return func(f facts) {
+func all(changes ...func(fixture)) func(fixture) {
+	return func(f fixture) {
 		for _, change := range changes {
 			change(f)
 		}
 	}
 }
 
-func unchanged(facts) {}
+func unchanged(fixture) {}
 
-func stopVoter(f facts) { f.leader.Voters[1].FetchedAgo = longAgo }
+func stopVoter(f fixture) { f.leader.Voters[1].FetchedAgo = longAgo }
 
-func forgetMetadata(f facts) { f.LiveMetadata = collect.Fact[*collect.Metadata]{} }
+func forgetMetadata(f fixture) { f.LiveMetadata = facts.Fact[*facts.Metadata]{} }
 
-func failQuery(cause collect.Cause) func(facts) {
-	return func(f facts) {
+func failQuery(cause facts.Cause) func(fixture) {
+	return func(f fixture) {
 		forgetMetadata(f)
 		f.Quorums[0].Progress = quorum.Progress{}
-		f.Quorums[0].Status = collect.NotKnown[*quorum.Status](collect.Reason{Cause: cause, Message: "failed"})
+		f.Quorums[0].Status = facts.NotKnown[*quorum.Status](facts.Reason{Cause: cause, Message: "failed"})
 	}
 }
 
-func withProgress(state quorum.ProgressState) func(facts) {
-	return func(f facts) { f.Quorums[0].Progress = quorum.Progress{State: state, Reason: "no commits"} }
+func withProgress(state quorum.ProgressState) func(fixture) {
+	return func(f fixture) { f.Quorums[0].Progress = quorum.Progress{State: state, Reason: "no commits"} }
 }
 
-func withPartition(p image.Partition) func(facts) {
-	return func(f facts) { f.state.Topics.Put(metadata.UUID{1}, "orders", []image.Partition{p}) }
+func withPartition(p image.Partition) func(fixture) {
+	return func(f fixture) { f.state.Topics.Put(metadata.UUID{1}, "orders", []image.Partition{p}) }
 }
 
 func TestSummarize(t *testing.T) {
 	tests := []struct {
 		name    string
-		change  func(facts)
+		change  func(fixture)
 		want    verdict.Verdict
 		problem string
 	}{
 		{"healthy", unchanged, verdict.Healthy, ""},
 		{"stopped voter", stopVoter, verdict.Degraded, "node 2 is down"},
-		{"no leader", failQuery(collect.NoLeader), verdict.Unhealthy, "no active controller responded"},
+		{"no leader", failQuery(facts.NoLeader), verdict.Unhealthy, "no active controller responded"},
 		{
-			"only silence", all(failQuery(collect.NoLeader), func(f facts) { f.Quorums[0].MayBeCutOff = true }),
+			"only silence", all(failQuery(facts.NoLeader), func(f fixture) { f.Quorums[0].MayBeCutOff = true }),
 			verdict.Unknown, "",
 		},
 		{"idle quorum", withProgress(quorum.Idle), verdict.Healthy, ""},
 		{"unproved progress", withProgress(quorum.Unproved), verdict.Unknown, ""},
 		{"stalled quorum", withProgress(quorum.Stalled), verdict.Unhealthy, "no commits"},
 		{
-			"voter that has just stopped", func(f facts) { f.Quorums[0].Progress.SilentVoters = []int32{2} },
+			"voter that has just stopped", func(f fixture) { f.Quorums[0].Progress.SilentVoters = []int32{2} },
 			verdict.Degraded, "node 2 is down",
 		},
 		{
-			"lagging voter", func(f facts) { f.leader.Voters[1].CaughtUpAgo = longAgo },
+			"lagging voter", func(f fixture) { f.leader.Voters[1].CaughtUpAgo = longAgo },
 			verdict.Degraded, "node 2 is lagging",
 		},
 		{
 			"voter with a new disk",
-			func(f facts) {
+			func(f fixture) {
 				stopVoter(f)
 				f.leader.Observers = append(f.leader.Observers, quorum.Replica{ID: 2})
 			},
@@ -165,7 +165,7 @@ func TestSummarize(t *testing.T) {
 		},
 		{
 			"broker with a new disk",
-			func(f facts) {
+			func(f fixture) {
 				oldDisk := quorum.Replica{ID: 4, FetchedAgo: longAgo}
 				f.leader.Observers = []quorum.Replica{oldDisk, {ID: 4}, oldDisk}
 			},
@@ -173,25 +173,25 @@ func TestSummarize(t *testing.T) {
 		},
 		{
 			"removed node that the leader still lists",
-			func(f facts) {
+			func(f fixture) {
 				f.state.Controllers[9] = &image.Controller{ID: 9}
 				f.leader.Observers = append(f.leader.Observers, quorum.Replica{ID: 9, FetchedAgo: longAgo})
 			},
 			verdict.Healthy, "",
 		},
 		{"stopped broker", stopBroker, verdict.Degraded, "node 4 is down"},
-		{"new leader without observers", func(f facts) { f.leader.Observers = nil }, verdict.Healthy, ""},
-		{"fenced", func(f facts) { f.state.Brokers[3].Fenced = true }, verdict.Degraded, "node 3 is fenced"},
+		{"new leader without observers", func(f fixture) { f.leader.Observers = nil }, verdict.Healthy, ""},
+		{"fenced", func(f fixture) { f.state.Brokers[3].Fenced = true }, verdict.Degraded, "node 3 is fenced"},
 		{
 			"newly registered",
-			func(f facts) {
+			func(f fixture) {
 				f.state.Brokers[3] = &image.Broker{ID: 3, Fenced: true, IsNew: true}
 				f.Contacts = f.Contacts[1:]
 			},
 			verdict.Degraded, "node 3 is starting",
 		},
 		{
-			"controlled shutdown", func(f facts) { f.state.Brokers[4].InControlledShutdown = true },
+			"controlled shutdown", func(f fixture) { f.state.Brokers[4].InControlledShutdown = true },
 			verdict.Degraded, "node 4 is shutting down",
 		},
 		{
@@ -219,7 +219,7 @@ func TestSummarize(t *testing.T) {
 			verdict.Unhealthy, "1 partition is led by a broker that is down; node 4 is down",
 		},
 		{
-			"stalled broker", func(f facts) { f.Contacts[1].Progress = collect.NotApplying },
+			"stalled broker", func(f fixture) { f.Contacts[1].Progress = facts.NotApplying },
 			verdict.Degraded, "node 4 is stalled (not applying metadata)",
 		},
 		{
@@ -241,15 +241,15 @@ func TestSummarize(t *testing.T) {
 			verdict.Unhealthy, "listener CLIENT of node 4 serves a certificate that expired on 2026-01-01",
 		},
 		{
-			"full disk", withDisk(collect.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 1}})),
+			"full disk", withDisk(facts.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 1}})),
 			verdict.Degraded, "a disk is at least 97% full on broker 4",
 		},
 		{
-			"offline disk without replicas", withDisk(collect.Observe([]remote.LogDir{{IsOffline: true}})),
+			"offline disk without replicas", withDisk(facts.Observe([]remote.LogDir{{IsOffline: true}})),
 			verdict.Degraded, "a log directory is offline on broker 4",
 		},
 		{
-			"late disks", withDisk(collect.NotKnown[[]remote.LogDir](collect.Reason{Cause: collect.TimedOut})),
+			"late disks", withDisk(facts.NotKnown[[]remote.LogDir](facts.Reason{Cause: facts.TimedOut})),
 			verdict.Unknown, "",
 		},
 		{"minimum above the replicas", minISRAboveReplicas(15), verdict.Healthy, ""},
@@ -262,29 +262,29 @@ func TestSummarize(t *testing.T) {
 			"tiny segments", withSetting("offsets.topic.segment.bytes", "10"), verdict.Unhealthy,
 			"consumer groups cannot work, because offsets.topic.segment.bytes is 10, but the minimum is 14",
 		},
-		{"denied settings", failSettings(collect.ClientSettings), verdict.Healthy, ""},
+		{"denied settings", failSettings(facts.ClientSettings), verdict.Healthy, ""},
 
 		{"degraded requires proof", all(stopVoter, forgetMetadata), verdict.Unknown, "node 2 is down"},
-		{"late settings", failSettings(collect.TimedOut), verdict.Unknown, ""},
-		{"settings that were not requested", func(f facts) { f.RemoteConfigs = nil }, verdict.Unknown, ""},
+		{"late settings", failSettings(facts.TimedOut), verdict.Unknown, ""},
+		{"settings that were not requested", func(f fixture) { f.RemoteConfigs = nil }, verdict.Unknown, ""},
 		{"unwatched quorum", withProgress(""), verdict.Unknown, ""},
 		{
-			"late broker", func(f facts) { f.Contacts[1].Failure = &collect.Reason{Cause: collect.TimedOut} },
+			"late broker", func(f fixture) { f.Contacts[1].Failure = &facts.Reason{Cause: facts.TimedOut} },
 			verdict.Unknown, "",
 		},
 		{"unknown metadata", forgetMetadata, verdict.Unknown, ""},
-		{"empty metadata", func(f facts) { f.state.Provenance.Offset = -1 }, verdict.Unknown, ""},
-		{"refused login", failQuery(collect.LoginRefused), verdict.Unknown, ""},
-		{"timeout", failQuery(collect.TimedOut), verdict.Unknown, ""},
-		{"no query", func(f facts) { f.Quorums = nil }, verdict.Unknown, ""},
+		{"empty metadata", func(f fixture) { f.state.Provenance.Offset = -1 }, verdict.Unknown, ""},
+		{"refused login", failQuery(facts.LoginRefused), verdict.Unknown, ""},
+		{"timeout", failQuery(facts.TimedOut), verdict.Unknown, ""},
+		{"no query", func(f fixture) { f.Quorums = nil }, verdict.Unknown, ""},
 		{
-			"unusable input", func(f facts) { f.UnusableInputs = []collect.UnusableInput{{Name: "ssh://b/data"}} },
+			"unusable input", func(f fixture) { f.UnusableInputs = []facts.UnusableInput{{Name: "ssh://b/data"}} },
 			verdict.Unknown, "",
 		},
 		{
 			"only files",
-			func(f facts) {
-				f.StoredMetadata = collect.Observe(collect.StoredMetadata{State: f.LiveMetadata.Value})
+			func(f fixture) {
+				f.StoredMetadata = facts.Observe(facts.StoredMetadata{State: f.LiveMetadata.Value})
 				f.Quorums = nil
 				forgetMetadata(f)
 			},
@@ -304,29 +304,29 @@ func TestSummarize(t *testing.T) {
 func TestChanges(t *testing.T) {
 	tests := []struct {
 		name          string
-		before, after func(facts)
+		before, after func(fixture)
 		want          []string
 	}{
-		{"only the lag", unchanged, func(f facts) { f.leader.Voters[1].Lag = 5 }, nil},
+		{"only the lag", unchanged, func(f fixture) { f.leader.Voters[1].Lag = 5 }, nil},
 		{
 			"crash", unchanged, stopVoter,
 			[]string{"node 2 is down (was up)", "the cluster is degraded: node 2 is down"},
 		},
 		{
-			"election", unchanged, func(f facts) { f.leader.LeaderEpoch = 8 },
+			"election", unchanged, func(f fixture) { f.leader.LeaderEpoch = 8 },
 			[]string{"node 1 is the active controller (epoch 8)"},
 		},
 		{
-			"removed voter", unchanged, func(f facts) { f.leader.Voters = slices.Delete(f.leader.Voters, 1, 2) },
+			"removed voter", unchanged, func(f fixture) { f.leader.Voters = slices.Delete(f.leader.Voters, 1, 2) },
 			[]string{"node 2 is no longer part of the cluster"},
 		},
 		{
-			"lost leader", unchanged, failQuery(collect.NoLeader),
+			"lost leader", unchanged, failQuery(facts.NoLeader),
 			[]string{"the cluster is unhealthy: no active controller responded"},
 		},
-		{"still no leader", failQuery(collect.NoLeader), failQuery(collect.NoLeader), nil},
+		{"still no leader", failQuery(facts.NoLeader), failQuery(facts.NoLeader), nil},
 		{
-			"recovery", failQuery(collect.NoLeader), unchanged,
+			"recovery", failQuery(facts.NoLeader), unchanged,
 			[]string{
 				"node 1 is the active controller (epoch 0)",
 				"partitions: 0 offline, 0 under-replicated",
@@ -355,16 +355,16 @@ func TestConclusionNamesALowLimit(t *testing.T) {
 }
 
 func TestConclusionStatesItsLimits(t *testing.T) {
-	for limit, change := range map[string]func(facts){
-		"only doctor checks for hanging transactions": func(f facts) {
+	for limit, change := range map[string]func(fixture){
+		"only doctor checks for hanging transactions": func(f fixture) {
 			f.state.Topics.Put(metadata.UUID{2}, "__transaction_state", nil)
 		},
-		"the disks were not checked":        func(f facts) { f.BrokerProbes = f.BrokerProbes[:1] },
-		"kraftctl did not contact 1 broker": func(f facts) { f.Contacts = f.Contacts[:1] },
-		"no broker is reachable from here on listener PUBLIC": func(f facts) {
-			f.AdvertisedHosts = []*collect.AdvertisedHost{{NodeID: 3, Listener: "PUBLIC", Unreachable: "refused"}}
+		"the disks were not checked":        func(f fixture) { f.BrokerProbes = f.BrokerProbes[:1] },
+		"kraftctl did not contact 1 broker": func(f fixture) { f.Contacts = f.Contacts[:1] },
+		"no broker is reachable from here on listener PUBLIC": func(f fixture) {
+			f.AdvertisedHosts = []*facts.AdvertisedHost{{NodeID: 3, Listener: "PUBLIC", Unreachable: "refused"}}
 		},
-		"producer_byte_rate is 1 for user alice, which is too low": func(f facts) {
+		"producer_byte_rate is 1 for user alice, which is too low": func(f fixture) {
 			f.state.Quotas["user alice"] = &image.Quota{Values: map[string]float64{"producer_byte_rate": 1}}
 		},
 	} {
@@ -375,7 +375,7 @@ func TestConclusionStatesItsLimits(t *testing.T) {
 }
 
 func TestSilentBrokerProvesNoCondition(t *testing.T) {
-	summary := summarize(func(f facts) { f.Contacts[1].Failure = &collect.Reason{Cause: collect.TimedOut} })
+	summary := summarize(func(f fixture) { f.Contacts[1].Failure = &facts.Reason{Cause: facts.TimedOut} })
 
 	var got []verdict.Type
 	for _, condition := range summary.Conditions {
@@ -391,7 +391,7 @@ func TestSilentBrokerProvesNoCondition(t *testing.T) {
 
 func TestACLThatDeniesEveryone(t *testing.T) {
 	for topic, want := range map[string]verdict.Verdict{"*": verdict.Unhealthy, "archive": verdict.Healthy} {
-		got := summarize(func(f facts) {
+		got := summarize(func(f fixture) {
 			f.state.ACLs[metadata.UUID{1}] = &image.ACL{
 				ResourceType: "TOPIC", PatternType: "LITERAL", ResourceName: topic,
 				Principal: "User:*", Host: "*", Operation: "ALL", Permission: "DENY",

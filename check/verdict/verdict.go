@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -95,11 +95,11 @@ type Condition struct {
 // Gap is missing evidence that keeps a condition from being proved.
 type Gap struct {
 	finding.Skipped
-	Reason collect.Reason // zero unless the gap is a fact that is unknown
+	Reason facts.Reason // zero unless the gap is a fact that is unknown
 }
 
 // GapFor returns the gap that an unknown fact leaves.
-func GapFor(what string, reason collect.Reason) Gap {
+func GapFor(what string, reason facts.Reason) Gap {
 	skipped := finding.Skipped{What: what, Because: reason.Message}
 	if len(reason.Details) > 0 {
 		skipped.Because += " (" + reason.Details[0] + ")"

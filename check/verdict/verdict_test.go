@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 var required = []verdict.Type{verdict.QuorumAdvances, verdict.PartitionsOnline, verdict.NodesUp}
@@ -17,7 +17,7 @@ func refuted(t verdict.Type) verdict.Condition {
 }
 
 func doubted(t verdict.Type) verdict.Condition {
-	gap := verdict.GapFor(string(t), collect.Reason{Message: "timed out"})
+	gap := verdict.GapFor(string(t), facts.Reason{Message: "timed out"})
 	return verdict.Condition{Type: t, IsProved: true, Gaps: []verdict.Gap{gap}}
 }
 

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -25,7 +25,7 @@ type Source struct {
 	DisplayRoot string // the name of the root of FS in messages
 
 	// Facts is nil if the source is only a metadata log. If it is set, the log may be missing.
-	Facts *collect.Collection
+	Facts *ondisk.Collection
 
 	// KnownProblems are those that were found when the log was read on another machine.
 	KnownProblems []string

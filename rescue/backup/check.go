@@ -3,7 +3,7 @@ package backup
 import (
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -47,7 +47,7 @@ func Verify(a *archive.Archive) error {
 func Check(a *archive.Archive) (*Findings, error) {
 	findings := &Findings{Problems: []string{}, Notes: []string{}}
 	if a.Manifest.HasFacts() {
-		if _, err := collect.ReadCollection(a.FS, &a.Manifest, a.DisplayPath); err != nil {
+		if _, err := ondisk.ReadCollection(a.FS, &a.Manifest, a.DisplayPath); err != nil {
 			return findings, err
 		}
 	}

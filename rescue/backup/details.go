@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -54,7 +54,7 @@ type Details struct {
 	// LacksLog is true if the archive has neither a segment nor a snapshot.
 	LacksLog bool `json:"lacksMetadataLog,omitempty"`
 
-	// LogError and Scheduled are the fields of [collect.CollectionDetails].
+	// LogError and Scheduled are the fields of [ondisk.CollectionDetails].
 	LogError  string `json:"error,omitempty"`
 	Scheduled bool   `json:"scheduled,omitempty"`
 
@@ -93,7 +93,7 @@ func newDetails(identity *nodeIdentity) Details {
 }
 
 // addFacts completes the details from the facts about the node's disks.
-func (d *Details) addFacts(facts *collect.Collection) {
+func (d *Details) addFacts(facts *ondisk.Collection) {
 	node := facts.Node
 	settings := node.Settings()
 	if d.NodeID == unknownNodeID {

@@ -2,13 +2,14 @@ package backup
 
 import (
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 )
 
 // Inventory lists the log directories of a broker whose replicas could be read.
 type Inventory struct {
 	// Directories are the log directories whose replicas are known.
-	Directories []*collect.Directory
+	Directories []*facts.Directory
 
 	// Unusable has one error for each directory that is not in Directories.
 	Unusable []error
@@ -17,7 +18,7 @@ type Inventory struct {
 // InventoryOf returns the directories whose replicas are known. A directory that is missing or
 // unformatted is not evidence that its replicas are lost, because its disk may only be
 // unmounted. It is therefore unusable.
-func InventoryOf(c *collect.Collection) Inventory {
+func InventoryOf(c *ondisk.Collection) Inventory {
 	var inventory Inventory
 	for _, dir := range c.Node.BrokerDirectories() {
 		if err := disks.CheckComparable(dir); err != nil {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/identity"
@@ -21,12 +23,12 @@ import (
 
 // Request describes a node on this machine. Either Config or Directories is set.
 type Request struct {
-	Config      *collect.Config // the node's configuration, which names its log directories
-	Directories []string        // the log directories of a node whose configuration is unknown
+	Config      *facts.Config // the node's configuration, which names its log directories
+	Directories []string      // the log directories of a node whose configuration is unknown
 
-	Disk    fsx.FS                        // must be the Disk of Config, if that is set
-	Version collect.Fact[release.Release] // the node's Kafka version
-	Time    time.Time                     // the current time
+	Disk    fsx.FS                      // must be the Disk of Config, if that is set
+	Version facts.Fact[release.Release] // the node's Kafka version
+	Time    time.Time                   // the current time
 }
 
 // LogDirectories returns the paths of the node's log directories.
@@ -56,7 +58,7 @@ func ReadNode(request Request) (*Source, error) {
 		}
 	}
 	for _, dir := range node.Directories {
-		dir.ReadSegmentCatalogs(request.Disk)
+		ondisk.ReadSegmentCatalogs(dir, request.Disk)
 	}
 
 	logDir := node.Settings().MetadataLogDir
@@ -64,24 +66,24 @@ func ReadNode(request Request) (*Source, error) {
 		FS:          fsx.Dir(request.Disk, logDir),
 		Dir:         metalog.PartitionDir,
 		DisplayRoot: logDir,
-		Facts:       &collect.Collection{Time: request.Time.UTC(), Version: request.Version, Node: node},
+		Facts:       &ondisk.Collection{Time: request.Time.UTC(), Version: request.Version, Node: node},
 		isRunning:   request.isRunning,
 	}, nil
 }
 
 // readNode returns the requested node with its log directories, their replicas, and its
 // storage settings, which contain no secrets.
-func readNode(request Request) (*collect.Node, error) {
+func readNode(request Request) (*facts.Node, error) {
 	if request.Config == nil {
 		return readUnconfiguredNode(request)
 	}
 
 	needs := collect.Needs{
-		Kinds:   collect.KindDirectories | collect.KindReplicas,
-		Version: collect.Observe(request.Config.Node.Release),
+		Kinds:   facts.KindDirectories | facts.KindReplicas,
+		Version: facts.Observe(request.Config.Node.Release),
 	}
 	node := collect.Collect(context.Background(), request.Config.AsSet(), needs).Clusters[0].Nodes[0]
-	node.Config = collect.Assume(request.Config.StorageSettings(),
+	node.Config = facts.Assume(request.Config.StorageSettings(),
 		"the settings that a backup omits have their default values")
 
 	for _, dir := range node.Directories {
@@ -97,12 +99,12 @@ func readNode(request Request) (*collect.Node, error) {
 
 // readUnconfiguredNode reads request.Directories, which must all belong to one node and
 // may contain at most one metadata log.
-func readUnconfiguredNode(request Request) (*collect.Node, error) {
-	var dirs []*collect.Directory
-	var metadataDir *collect.Directory
+func readUnconfiguredNode(request Request) (*facts.Node, error) {
+	var dirs []*facts.Directory
+	var metadataDir *facts.Directory
 
 	for _, name := range request.Directories {
-		isSame := func(dir *collect.Directory) bool { return fsx.Same(request.Disk, dir.Path, name) }
+		isSame := func(dir *facts.Directory) bool { return fsx.Same(request.Disk, dir.Path, name) }
 		if slices.ContainsFunc(dirs, isSame) {
 			continue // The directory was passed twice, possibly by different paths.
 		}
@@ -129,14 +131,14 @@ func readUnconfiguredNode(request Request) (*collect.Node, error) {
 		metadataDir = dir
 	}
 
-	return collect.NodeOfDirectories(dirs, request.Version.Value, nil), nil
+	return facts.NodeOfDirectories(dirs, request.Version.Value, nil), nil
 }
 
 // readFormattedDirectory reads a log directory and its replicas. It returns a usage error
 // unless the directory is readable and formatted for a node.
-func readFormattedDirectory(disk fsx.FS, name string) (*collect.Directory, error) {
+func readFormattedDirectory(disk fsx.FS, name string) (*facts.Directory, error) {
 	const withReplicas = true
-	dir := collect.ReadDirectory(disk, name, withReplicas)
+	dir := ondisk.ReadDirectory(disk, name, withReplicas)
 	if err := checkReadable(dir); err != nil {
 		return nil, err
 	}
@@ -148,7 +150,7 @@ func readFormattedDirectory(disk fsx.FS, name string) (*collect.Directory, error
 
 // checkSameNode returns a usage error unless first and other have the same node ID and
 // cluster ID. Both must have passed checkFormatted. The error refers to other as otherName.
-func checkSameNode(first, other *collect.Directory, otherName string) error {
+func checkSameNode(first, other *facts.Directory, otherName string) error {
 	firstMeta := first.Meta.Value
 	otherMeta := other.Meta.Value
 	if !identity.Compare(firstMeta.Owner(), otherMeta.Owner()).IsForeign() {
@@ -162,9 +164,9 @@ func checkSameNode(first, other *collect.Directory, otherName string) error {
 
 // examineStopped adds the facts that can be read only while a node is stopped, such as the end
 // offsets after Kafka's log recovery.
-func examineStopped(disk fsx.FS, node *collect.Node) error {
+func examineStopped(disk fsx.FS, node *facts.Node) error {
 	for _, dir := range node.Directories {
-		dir.ExamineStopped(disk)
+		ondisk.ExamineStopped(dir, disk)
 		if err := checkReadable(dir); err != nil {
 			return err
 		}
@@ -174,10 +176,10 @@ func examineStopped(disk fsx.FS, node *collect.Node) error {
 
 // checkReadable returns a usage error if kraftctl could not read dir for a reason that the
 // operator can correct, such as missing permissions. A failed disk is not an error.
-func checkReadable(dir *collect.Directory) error {
-	for _, reason := range []collect.Reason{dir.Meta.Reason, dir.Contents.Reason} {
+func checkReadable(dir *facts.Directory) error {
+	for _, reason := range []facts.Reason{dir.Meta.Reason, dir.Contents.Reason} {
 		// NotCollected is the zero Cause. Any other value means that reading failed.
-		if reason.Cause != collect.NotCollected {
+		if reason.Cause != facts.NotCollected {
 			return fault.New(fault.Usage, reason.Hint, "cannot read log directory %q: %s", dir.Path, reason.Message)
 		}
 	}
@@ -185,7 +187,7 @@ func checkReadable(dir *collect.Directory) error {
 }
 
 // checkFormatted returns a usage error unless dir has a meta.properties with a node ID.
-func checkFormatted(dir *collect.Directory) error {
+func checkFormatted(dir *facts.Directory) error {
 	const hint = "pass the node's server.properties, or the directories in its log.dirs and metadata.log.dir"
 	meta := dir.Meta.Value
 	switch {

@@ -16,7 +16,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -159,7 +160,7 @@ func newBroker(t testing.TB, size brokerSize) (*testDisk, string) {
 
 // write writes a backup of the requested node to w.
 func write(w io.Writer, request Request) error {
-	request.Version = collect.Observe(release.Newest())
+	request.Version = facts.Observe(release.Newest())
 	src, err := ReadNode(request)
 	if err != nil {
 		return err
@@ -169,7 +170,7 @@ func write(w io.Writer, request Request) error {
 }
 
 // roundTrip writes an archive and reads it again.
-func roundTrip(t testing.TB, request Request) (*collect.Collection, *archive.Archive) {
+func roundTrip(t testing.TB, request Request) (*ondisk.Collection, *archive.Archive) {
 	t.Helper()
 	var written bytes.Buffer
 	if err := write(&written, request); err != nil {
@@ -182,7 +183,7 @@ func roundTrip(t testing.TB, request Request) (*collect.Collection, *archive.Arc
 	}
 	t.Cleanup(func() { _ = opened.Close() })
 
-	collection, err := collect.ReadCollection(opened.FS, &opened.Manifest, "test")
+	collection, err := ondisk.ReadCollection(opened.FS, &opened.Manifest, "test")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +200,7 @@ func fileNames(opened *archive.Archive) string {
 }
 
 // replicasOf returns the replicas in the only log directory of a collection.
-func replicasOf(t *testing.T, collection *collect.Collection) []collect.Replica {
+func replicasOf(t *testing.T, collection *ondisk.Collection) []facts.Replica {
 	t.Helper()
 	dirs := InventoryOf(collection).Directories
 	if len(dirs) != 1 {
@@ -221,7 +222,7 @@ func readEntry(t testing.TB, opened *archive.Archive, name string) string {
 // readFacts returns the text of both entries that describe the node.
 func readFacts(t *testing.T, opened *archive.Archive) string {
 	t.Helper()
-	return readEntry(t, opened, archive.FactsName) + readEntry(t, opened, collect.ReplicasName)
+	return readEntry(t, opened, archive.FactsName) + readEntry(t, opened, facts.ReplicasName)
 }
 
 func TestValidatesLogsAfterUncleanShutdown(t *testing.T) {
@@ -353,7 +354,7 @@ func configuredRequest(disk fsx.FS, settings string) Request {
 		Disk:    disk,
 		Env:     func(name string) (string, bool) { return env[name], true },
 	}
-	return Request{Disk: disk, Config: collect.ParseConfig([]byte(common+settings), options)}
+	return Request{Disk: disk, Config: facts.ParseConfig([]byte(common+settings), options)}
 }
 
 func TestConfigurationSecretsAreOmitted(t *testing.T) {
@@ -454,24 +455,24 @@ func TestSecretsInsideStorageSettingsAreHidden(t *testing.T) {
 }
 
 // decodeFacts decodes an archive that has the given entries.
-func decodeFacts(facts, replicas string) (*collect.Collection, error) {
+func decodeFacts(collected, replicas string) (*ondisk.Collection, error) {
 	return decodeEntries(archive.Manifest{Kind: archive.Backup}, fstest.MapFS{
-		archive.FactsName:    {Data: []byte(facts)},
-		collect.ReplicasName: {Data: []byte(replicas)},
+		archive.FactsName:  {Data: []byte(collected)},
+		facts.ReplicasName: {Data: []byte(replicas)},
 	})
 }
 
-func decodeEntries(manifest archive.Manifest, files fstest.MapFS) (*collect.Collection, error) {
+func decodeEntries(manifest archive.Manifest, files fstest.MapFS) (*ondisk.Collection, error) {
 	manifest.Details = json.RawMessage("{}")
-	return collect.ReadCollection(files, &manifest, "test")
+	return ondisk.ReadCollection(files, &manifest, "test")
 }
 
 // validFacts returns both entries of a broker with two replicas.
-func validFacts(t testing.TB) (facts, replicas string) {
+func validFacts(t testing.TB) (collected, replicas string) {
 	t.Helper()
 	disk, dir := newBroker(t, brokerSize{replicas: 2, batches: 1})
 	_, opened := roundTrip(t, configuredRequest(disk, "log.dirs="+dir))
-	return readEntry(t, opened, archive.FactsName), readEntry(t, opened, collect.ReplicasName)
+	return readEntry(t, opened, archive.FactsName), readEntry(t, opened, facts.ReplicasName)
 }
 
 func TestReadRejectsHostileFacts(t *testing.T) {
@@ -496,7 +497,7 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 }
 
 // decodeEarlierFacts is like decodeFacts for a collection, whose facts include the replicas.
-func decodeEarlierFacts(facts string) (*collect.Collection, error) {
+func decodeEarlierFacts(facts string) (*ondisk.Collection, error) {
 	return decodeEntries(archive.Manifest{Kind: archive.Collection}, fstest.MapFS{
 		archive.FactsName: {Data: []byte(facts)},
 	})
@@ -509,7 +510,7 @@ func validEarlierFacts(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts, err := json.Marshal(&collect.Cluster{Nodes: []*collect.Node{collection.Node}})
+	facts, err := json.Marshal(&facts.Cluster{Nodes: []*facts.Node{collection.Node}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -24,7 +24,7 @@ func RequestForPod(received *kube.CollectRequest) (Request, error) {
 
 	disk := fsx.Mounted{Mounts: received.Mounts}
 	assumption := fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version)
-	request := Request{Disk: disk, Version: collect.Assume(version, assumption)}
+	request := Request{Disk: disk, Version: facts.Assume(version, assumption)}
 
 	search := FindLogDirectories(disk, received.SearchRoots)
 	found := search.Directories
@@ -34,7 +34,7 @@ func RequestForPod(received *kube.CollectRequest) (Request, error) {
 	// directories and it lists none of them.
 	if received.Config != "" {
 		options := config.Options{File: received.ConfigName, Release: version, Disk: disk}
-		parsed := collect.ParseConfig([]byte(received.Config), options)
+		parsed := facts.ParseConfig([]byte(received.Config), options)
 		if len(found) == 0 || listsAnyDirectory(parsed.Node, found, disk) {
 			request.Config = parsed
 			return request, nil

@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -283,7 +283,7 @@ func (a *agent) runEnsure(ctx context.Context, node localNode, action recovery.A
 	loaded, err := ensure.LoadNode(ensure.Input{
 		File:     node.file,
 		Detected: kafkaversion.Result{Release: settings.Release, From: kafkaversion.Flag},
-		Version:  collect.Observe(settings.Release),
+		Version:  facts.Observe(settings.Release),
 	}, env.Notes)
 	if err != nil {
 		return "", err
@@ -321,8 +321,12 @@ func (a *agent) runEnsure(ctx context.Context, node localNode, action recovery.A
 // noNotes discards the notes of ensure. The steps name the command that prints them.
 type noNotes struct{}
 
-func (noNotes) Note(string, ...string)  {}
-func (noNotes) Warn(string)             {}
-func (noNotes) Advise(string)           {}
-func (noNotes) WarningCount() int       { return 0 }
+func (noNotes) Note(string, ...string) {}
+
+func (noNotes) Warn(string) {}
+
+func (noNotes) Advise(string) {}
+
+func (noNotes) WarningCount() int { return 0 }
+
 func (noNotes) Diagnose(finding.Report) {}

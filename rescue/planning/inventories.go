@@ -12,6 +12,8 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -21,7 +23,7 @@ import (
 )
 
 // configuredDirs holds the log directories of the brokers that were passed as configuration files, by path.
-type configuredDirs map[string]*collect.Directory
+type configuredDirs map[string]*facts.Directory
 
 // collectConfigured lists the replicas of the brokers with the given configuration files. It does not
 // collect their metadata logs, because a plan replays only the log that it chooses.
@@ -37,8 +39,8 @@ func collectConfigured(env *Env, files []string) (configuredDirs, error) {
 	}
 
 	needs := collect.Needs{
-		Kinds:   collect.KindDirectories | collect.KindReplicas,
-		Version: collect.Assume(release.Newest(), "only the paths in the configuration are needed"),
+		Kinds:   facts.KindDirectories | facts.KindReplicas,
+		Version: facts.Assume(release.Newest(), "only the paths in the configuration are needed"),
 	}
 	for _, cluster := range collect.Collect(ctx, set, needs).Clusters {
 		for _, node := range cluster.Nodes {
@@ -99,7 +101,7 @@ func (c configuredDirs) readInventories(
 }
 
 // hasBrokerData reports whether dir contains replicas and identifies their broker.
-func hasBrokerData(dir *collect.Directory) bool {
+func hasBrokerData(dir *facts.Directory) bool {
 	hasReplicas := dir.Contents.Known() && dir.Contents.Value.Replicas.Len() > 0
 	return hasReplicas && dir.Meta.Value.NodeID != nil
 }
@@ -111,16 +113,16 @@ func compareBrokerIDs(a, b reconcile.Inventory) int {
 
 // readBrokerDirectory reads a broker's log directory. The unflushed segments are validated
 // only if the broker is stopped, because a running broker is still writing them.
-func (c configuredDirs) readBrokerDirectory(path string, isRunning bool) *collect.Directory {
+func (c configuredDirs) readBrokerDirectory(path string, isRunning bool) *facts.Directory {
 	dir, isCollected := c[filepath.ToSlash(path)]
 	if !isCollected {
 		const withReplicas = true
-		dir = collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), withReplicas)
+		dir = ondisk.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), withReplicas)
 	}
 	if !isRunning {
-		dir.ExamineStopped(fsx.OS{})
+		ondisk.ExamineStopped(dir, fsx.OS{})
 	}
-	dir.ReadSegmentCatalogs(fsx.OS{})
+	ondisk.ReadSegmentCatalogs(dir, fsx.OS{})
 	return dir
 }
 
@@ -128,7 +130,7 @@ func (c configuredDirs) readBrokerDirectory(path string, isRunning bool) *collec
 // has the same directory ID at another path, according to isSamePath. Directories at the same path
 // are assumed to be one disk that was read at two times, so their replicas may differ.
 func checkNoDifferingCopy(
-	inventories []reconcile.Inventory, dir *collect.Directory, isSamePath func(a, b string) bool,
+	inventories []reconcile.Inventory, dir *facts.Directory, isSamePath func(a, b string) bool,
 ) error {
 	for _, inventory := range inventories {
 		for _, other := range inventory.Directories {
@@ -155,13 +157,13 @@ func isSameCollectedPath(a, b string) bool {
 
 // checkCopiesAgree refuses two directories with the same directory ID if their replicas differ.
 // Only the operator knows which one the broker will use.
-func checkCopiesAgree(first, second *collect.Directory) error {
+func checkCopiesAgree(first, second *facts.Directory) error {
 	if !first.Contents.Known() || !second.Contents.Known() {
 		return nil
 	}
 
-	var replicas [2][]collect.Replica
-	for i, dir := range []*collect.Directory{first, second} {
+	var replicas [2][]facts.Replica
+	for i, dir := range []*facts.Directory{first, second} {
 		loaded, err := dir.Load()
 		if err != nil {
 			return err
@@ -169,7 +171,7 @@ func checkCopiesAgree(first, second *collect.Directory) error {
 		replicas[i] = slices.Collect(loaded.Contents.Value.Replicas.All())
 	}
 
-	isSameReplica := func(a, b collect.Replica) bool {
+	isSameReplica := func(a, b facts.Replica) bool {
 		return a.Name == b.Name && a.TopicID == b.TopicID && reconcile.PositionOf(&a) == reconcile.PositionOf(&b)
 	}
 	if slices.EqualFunc(replicas[0], replicas[1], isSameReplica) {

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/majority"
@@ -44,14 +45,14 @@ func (r *Request) findLeader(env *Env, plan *recovery.Plan, logs []*copies.Copy)
 	slices.SortStableFunc(logs, func(a, b *copies.Copy) int {
 		return sliceutil.CompareTrueFirst(a.Name == plan.Chosen.Name, b.Name == plan.Chosen.Name)
 	})
-	comparisons, err := collect.CompareLogsWithLeader(env.Opener, options, status,
+	comparisons, err := online.CompareLogsWithLeader(env.Opener, options, status,
 		sliceutil.Map(logs, func(log *copies.Copy) *metalog.Log { return log.Log })...)
 	if err != nil || len(comparisons) == 0 {
 		return leader
 	}
 
 	// The source log may itself be a copy of the leader's, so any log with a lost history counts.
-	i := max(0, slices.IndexFunc(comparisons, collect.LeaderComparison.LacksHistory))
+	i := max(0, slices.IndexFunc(comparisons, facts.LeaderComparison.LacksHistory))
 	leader.Inclusion = comparisons[i].Inclusion
 	leader.Node = logs[i].Title()
 	return leader

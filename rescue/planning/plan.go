@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -40,7 +40,7 @@ type Request struct {
 // Env is what this package needs from the process that calls it.
 type Env struct {
 	Opener      *source.Opener
-	Collections *collect.Collections
+	Collections *ondisk.Collections
 	Now         func() time.Time
 	Warn        func(err error, consequence string)
 	BeginStep   func(title string) (end func())

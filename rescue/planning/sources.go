@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -24,9 +25,9 @@ import (
 // recoverySources are the arguments of recover, sorted by what they contribute to the plan.
 // A collection is the state of one node's disks, as 'kraftctl backup' saves it.
 type recoverySources struct {
-	logs        []string                    // the arguments that have a metadata log, including collections
-	brokerDirs  []string                    // the brokers' log directories on this machine
-	collections []*collect.OpenedCollection // archives and ssh:// hosts
+	logs        []string                   // the arguments that have a metadata log, including collections
+	brokerDirs  []string                   // the brokers' log directories on this machine
+	collections []*ondisk.OpenedCollection // archives and ssh:// hosts
 
 	brokerConfigs   []string      // the configuration files of the brokers on this machine
 	emptyDirs       []string      // the configured log directories that are unformatted and have no replicas
@@ -44,7 +45,7 @@ func (r *Request) SelectSources(args, configFiles []string) []string {
 	hasDisks := map[string]bool{}
 	for id, node := range r.Configs {
 		isOwnDisk := func(dir string) bool {
-			storedID := collect.ReadMeta(node.Disk, dir).Value.NodeID
+			storedID := ondisk.ReadMeta(node.Disk, dir).Value.NodeID
 			return storedID != nil && *storedID == id
 		}
 		isDeadController := slices.Contains(r.Dead, id) && !node.IsBroker()
@@ -115,9 +116,9 @@ func (r *Request) openSources(env *Env, args []string) (*recoverySources, error)
 }
 
 // isEmptyReplacement reports whether node is configured with an ID in --dead, and has only empty disks.
-func (r *Request) isEmptyReplacement(node *collect.Node) bool {
-	mayHaveData := func(dir *collect.Directory) bool {
-		isUnformatted := dir.Meta.Known() && dir.Meta.Value.State == collect.Unformatted
+func (r *Request) isEmptyReplacement(node *facts.Node) bool {
+	mayHaveData := func(dir *facts.Directory) bool {
+		isUnformatted := dir.Meta.Known() && dir.Meta.Value.State == facts.Unformatted
 		return !isUnformatted || dir.UsedByBroker || dir.HasMetadataLog
 	}
 	return !node.MayHaveOtherDirectories && slices.Contains(r.Dead, node.Settings().NodeID) &&
@@ -130,7 +131,7 @@ func (r *Request) isBrokerDirectory(path string) bool {
 	// A directory that cannot be listed is reported when it is opened as a metadata log.
 	partitions, _ := datadir.Partitions(fsx.Dir(fsx.OS{}, path))
 	needsCheckpoints := len(partitions) == 0
-	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), needsCheckpoints)
+	dir := ondisk.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), needsCheckpoints)
 	id := dir.Meta.Value.NodeID
 
 	switch {
@@ -191,7 +192,7 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 	}
 
 	isOnThisMachine := slices.ContainsFunc(node.Directories(), func(dir string) bool {
-		return collect.ReadMeta(node.Disk, dir).Value.NodeID != nil
+		return ondisk.ReadMeta(node.Disk, dir).Value.NodeID != nil
 	})
 
 	// The replicas are listed with kraftctl's permissions, but the file's owner chose the paths.
@@ -208,9 +209,9 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 
 		// An empty disk is either new or not mounted, so it says nothing about the replicas. Unless
 		// its predecessor is in --dead, the plan asks for the missing directory.
-		meta := collect.ReadMeta(node.Disk, dir)
-		isUnformatted := meta.Known() && meta.Value.State == collect.Unformatted
-		if isUnformatted && !collect.ReadDirectory(node.Disk, dir, false).UsedByBroker {
+		meta := ondisk.ReadMeta(node.Disk, dir)
+		isUnformatted := meta.Known() && meta.Value.State == facts.Unformatted
+		if isUnformatted && !ondisk.ReadDirectory(node.Disk, dir, false).UsedByBroker {
 			sources.emptyDirs = append(sources.emptyDirs, dir)
 			continue
 		}
@@ -224,7 +225,7 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 // addCollection records a collection, and also lists its argument in s.logs if it
 // contributes a metadata log.
 func (s *recoverySources) addCollection(
-	env *Env, argument string, opened *collect.OpenedCollection, withoutMetadata bool,
+	env *Env, argument string, opened *ondisk.OpenedCollection, withoutMetadata bool,
 ) {
 	s.collections = append(s.collections, opened)
 
@@ -271,17 +272,17 @@ func (s *recoverySources) addInventories(
 			Created:   opened.Time,
 			Staleness: opened.Staleness(env.Now()),
 		}
-		if saved.Staleness == collect.NotStale && isSeenRunning(saved.BrokerID, inventories, backups) {
-			saved.Staleness = collect.RanLater
+		if saved.Staleness == ondisk.NotStale && isSeenRunning(saved.BrokerID, inventories, backups) {
+			saved.Staleness = ondisk.RanLater
 		}
 
 		isUsed := false
-		if saved.Staleness == collect.NotStale {
+		if saved.Staleness == ondisk.NotStale {
 			if inventories, isUsed, err = addCollectedInventory(env, inventories, opened); err != nil {
 				return nil, nil, err
 			}
 		}
-		if isUsed || saved.Staleness != collect.NotStale {
+		if isUsed || saved.Staleness != ondisk.NotStale {
 			backups = append(backups, saved)
 		}
 	}
@@ -295,7 +296,7 @@ func isSeenRunning(brokerID int32, inventories []reconcile.Inventory, backups []
 		return inventory.BrokerID == brokerID && inventory.Running
 	})
 	return isRunning || slices.ContainsFunc(backups, func(saved recovery.BrokerBackup) bool {
-		return saved.BrokerID == brokerID && saved.Staleness == collect.WasRunning
+		return saved.BrokerID == brokerID && saved.Staleness == ondisk.WasRunning
 	})
 }
 
@@ -317,7 +318,7 @@ func (s *recoverySources) markBackupsOfDeadNodes(logs []*copies.Copy, dead []int
 // with a warning, the directories that are unusable or that inventories already has. isUsed
 // reports whether it has added any directory. It returns the error of [checkNoDifferingCopy].
 func addCollectedInventory(
-	env *Env, inventories []reconcile.Inventory, opened *collect.OpenedCollection,
+	env *Env, inventories []reconcile.Inventory, opened *ondisk.OpenedCollection,
 ) (updated []reconcile.Inventory, isUsed bool, err error) {
 	collected := backup.InventoryOf(opened.Collection)
 	for _, unusable := range collected.Unusable {
@@ -353,7 +354,7 @@ func addCollectedInventory(
 
 // mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
 // plan does not depend on which of them answered first.
-func mostRecentFirst(a, b *collect.OpenedCollection) int {
+func mostRecentFirst(a, b *ondisk.OpenedCollection) int {
 	aIsHost := a.IsLive()
 	bIsHost := b.IsLive()
 
@@ -371,8 +372,8 @@ func mostRecentFirst(a, b *collect.OpenedCollection) int {
 
 // isInventoried reports whether the inventory of dir's broker already has a directory with
 // the same path or directory ID.
-func isInventoried(inventories []reconcile.Inventory, dir *collect.Directory) bool {
-	isSame := func(other *collect.Directory) bool { return other.Path == dir.Path || dir.HasSameID(other) }
+func isInventoried(inventories []reconcile.Inventory, dir *facts.Directory) bool {
+	isSame := func(other *facts.Directory) bool { return other.Path == dir.Path || dir.HasSameID(other) }
 	return slices.ContainsFunc(inventories, func(inventory reconcile.Inventory) bool {
 		return inventory.BrokerID == *dir.Meta.Value.NodeID && slices.ContainsFunc(inventory.Directories, isSame)
 	})
@@ -380,8 +381,8 @@ func isInventoried(inventories []reconcile.Inventory, dir *collect.Directory) bo
 
 // readMetadataDisks returns the meta.properties in the metadata.log.dir of each configured node and of
 // each host. A backup does not show the current disk.
-func (s *recoverySources) readMetadataDisks(configs map[int32]config.Node) []collect.Meta {
-	var disks []collect.Meta
+func (s *recoverySources) readMetadataDisks(configs map[int32]config.Node) []facts.Meta {
+	var disks []facts.Meta
 	for _, opened := range s.collections {
 		if !opened.IsLive() || opened.Node.MayHaveOtherDirectories {
 			continue
@@ -392,7 +393,7 @@ func (s *recoverySources) readMetadataDisks(configs map[int32]config.Node) []col
 	}
 	for _, id := range sliceutil.SortedKeys(configs) {
 		node := configs[id]
-		disks = append(disks, collect.ReadMeta(node.Disk, node.MetadataLogDir).Value)
+		disks = append(disks, ondisk.ReadMeta(node.Disk, node.MetadataLogDir).Value)
 	}
 	return disks
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -129,7 +129,7 @@ func awaitTermination(env Env, address string, dead []int32) (*kube.Workload, er
 }
 
 // Read reads the volumes, and returns the addresses of the pods to plan from.
-func (s *Set) Read(collections *collect.Collections, dead []int32) ([]string, error) {
+func (s *Set) Read(collections *ondisk.Collections, dead []int32) ([]string, error) {
 	addresses := sliceutil.Map(s.Nodes, func(node *Node) string { return node.Address.String() })
 	if err := s.env.Opener.FetchHosts(addresses); err != nil {
 		return nil, err
@@ -163,7 +163,7 @@ func (s *Set) Read(collections *collect.Collections, dead []int32) ([]string, er
 
 // identify fills in n from its volume. If Kafka may be running a controller in the pod, it also marks
 // the volume's data as in use.
-func (n *Node) identify(collections *collect.Collections) error {
+func (n *Node) identify(collections *ondisk.Collections) error {
 	address := n.Address.String()
 	n.isEmpty = collections.IsEmptyPod(address)
 	n.readErr = collections.HostError(address)

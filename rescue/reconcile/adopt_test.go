@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -22,18 +22,18 @@ func TestGapsBetweenAdoptedPartitionsAreLimited(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			var replicas []collect.Replica
+			var replicas []facts.Replica
 			for i := range test.topicCount {
 				topic := fmt.Sprintf("t%d", i)
-				replicas = append(replicas, collect.Replica{
+				replicas = append(replicas, facts.Replica{
 					Name:      fmt.Sprintf("%s-%d", topic, test.number),
 					Topic:     topic,
 					Partition: test.number,
 					TopicID:   clusterid.ID{0: 2, 15: byte(i)},
 				})
 			}
-			contents := &collect.Contents{Replicas: collect.NewReplicaList(replicas...)}
-			dirs := []*collect.Directory{{Contents: collect.Observe(contents)}}
+			contents := &facts.Contents{Replicas: facts.NewReplicaList(replicas...)}
+			dirs := []*facts.Directory{{Contents: facts.Observe(contents)}}
 
 			_, err := reconcile.Reconcile(&reconcile.Input{
 				Metadata:    metadataWithTopic("ledger", clusterid.ID{0: 1, 15: 9}, "delete"),

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
 // elrFeature enables eligible leader replicas (KIP-966).
@@ -21,7 +21,7 @@ type cluster struct {
 	deletedTopics map[clusterid.ID]bool // the result of [Input.FindDeletedTopics]
 	superseded    map[clusterid.ID]bool // the older IDs in [Result.Recreations]
 
-	remote *collect.RemoteStorage // which partitions have records in remote storage
+	remote *facts.RemoteStorage // which partitions have records in remote storage
 	// mayBeTiered has the IDs of the topics in [Result.TieredTopics].
 	mayBeTiered map[clusterid.ID]bool
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/varint"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -108,7 +108,7 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 
 // topicOf returns the entry to which a replica belongs, and adds it if necessary. It returns nil
 // for a directory that was copied by hand, which has a topic's ID but not its name.
-func (x *replicaIndex) topicOf(replica *collect.Replica, topics *image.Topics) *indexedTopic {
+func (x *replicaIndex) topicOf(replica *facts.Replica, topics *image.Topics) *indexedTopic {
 	topic := x.topics[replica.TopicID]
 	if topic != nil && topic.name == replica.Topic {
 		return topic

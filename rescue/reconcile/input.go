@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -59,7 +59,7 @@ type Inventory struct {
 	ExpectedDirectoryCount int
 
 	// Directories are the log directories that were inventoried.
-	Directories []*collect.Directory
+	Directories []*facts.Directory
 }
 
 // unknownBrokerID is the broker ID in the inventory of unformatted directories. Callers of
@@ -69,7 +69,7 @@ const unknownBrokerID int32 = -1
 // AddDirectory adds a log directory to the inventory of its broker, and returns the updated
 // list. A broker counts as running if any of its directories was in use. A directory that is
 // already listed is ignored.
-func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) []Inventory {
+func AddDirectory(inventories []Inventory, dir *facts.Directory, inUse bool) []Inventory {
 	brokerID := unknownBrokerID
 	if id := dir.Meta.Value.NodeID; id != nil {
 		brokerID = *id
@@ -83,7 +83,7 @@ func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) [
 	inventory := &inventories[index]
 	inventory.Running = inventory.Running || inUse
 
-	isListed := slices.ContainsFunc(inventory.Directories, func(other *collect.Directory) bool {
+	isListed := slices.ContainsFunc(inventory.Directories, func(other *facts.Directory) bool {
 		return other.Path == dir.Path || dir.HasSameID(other)
 	})
 	if !isListed {
@@ -94,7 +94,7 @@ func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) [
 
 // examinedDirectory is a readable log directory that is not dead.
 type examinedDirectory struct {
-	*collect.Directory
+	*facts.Directory
 	brokerID    int32
 	directoryID clusterid.ID // zero if the directory has no ID
 	isRunning   bool         // the broker was running when the inventory was taken

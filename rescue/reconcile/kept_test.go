@@ -4,22 +4,22 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // The planner does not search a broker for endangered replicas if all of them are kept.
 func TestKeepsAllReplicas(t *testing.T) {
 	topicID := clusterid.ID{0: 1, 15: 9}
-	replica := func(name string, id clusterid.ID) collect.ReplicaList {
-		return collect.NewReplicaList(collect.Replica{Name: name, TopicID: id})
+	replica := func(name string, id clusterid.ID) facts.ReplicaList {
+		return facts.NewReplicaList(facts.Replica{Name: name, TopicID: id})
 	}
 	assigned := replica("ledger-0", topicID)
 
 	tests := []struct {
 		name          string
 		broker, owner int32 // owner is the node ID in meta.properties
-		first, second collect.ReplicaList
+		first, second facts.ReplicaList
 		want          bool
 	}{
 		{name: "assigned", broker: 1, owner: 1, first: assigned, want: true},
@@ -33,10 +33,10 @@ func TestKeepsAllReplicas(t *testing.T) {
 	}
 	for _, test := range tests {
 		inventory := reconcile.Inventory{BrokerID: test.broker}
-		for _, list := range []collect.ReplicaList{test.first, test.second} {
-			inventory.Directories = append(inventory.Directories, &collect.Directory{
-				Meta:     collect.Observe(collect.Meta{NodeID: &test.owner}),
-				Contents: collect.Observe(&collect.Contents{Replicas: list}),
+		for _, list := range []facts.ReplicaList{test.first, test.second} {
+			inventory.Directories = append(inventory.Directories, &facts.Directory{
+				Meta:     facts.Observe(facts.Meta{NodeID: &test.owner}),
+				Contents: facts.Observe(&facts.Contents{Replicas: list}),
 			})
 		}
 

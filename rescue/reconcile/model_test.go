@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -158,9 +158,9 @@ func commonPrefix(a, b []int32) int {
 
 // inventory returns what the disk of a stopped broker shows.
 func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
-	contents := &collect.Contents{}
+	contents := &facts.Contents{}
 	if log, ok := m.logs[broker]; ok {
-		replica := collect.Replica{Name: "t-0", Topic: "t", TopicID: modelTopicID, EndOffset: int64(len(log))}
+		replica := facts.Replica{Name: "t-0", Topic: "t", TopicID: modelTopicID, EndOffset: int64(len(log))}
 		for offset, epoch := range log {
 			if offset == 0 || epoch != log[offset-1] {
 				replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: epoch, Offset: int64(offset)})
@@ -170,11 +170,11 @@ func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
 			replica.LatestEpoch = epoch
 		}
 		replica.HighWatermark = int64(m.highWatermarks[broker])
-		contents.Replicas = collect.NewReplicaList(replica)
+		contents.Replicas = facts.NewReplicaList(replica)
 	}
 	return reconcile.Inventory{
 		BrokerID:    broker,
-		Directories: []*collect.Directory{{Contents: collect.Observe(contents)}},
+		Directories: []*facts.Directory{{Contents: facts.Observe(contents)}},
 	}
 }
 

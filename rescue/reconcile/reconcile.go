@@ -66,7 +66,7 @@ type Result struct {
 
 // Reconcile decides the state of every partition. The error is a *fault.Error if the disks
 // contradict each other in a way that only the operator can resolve. Any other error comes
-// from [collect.Directory.Load] or [Input.FindDeletedTopics].
+// from [facts.Directory.Load] or [Input.FindDeletedTopics].
 func Reconcile(in *Input) (*Result, error) {
 	c, err := newCluster(in)
 	if err != nil {

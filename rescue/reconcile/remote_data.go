@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -48,12 +48,12 @@ const (
 const cleanupPolicyKey = "cleanup.policy"
 
 // newRemoteStorage indexes the evidence of remote data on the disks that are not dead.
-func newRemoteStorage(in *Input, examined []examinedDirectory) *collect.RemoteStorage {
-	dirs := make([]*collect.Directory, len(examined))
+func newRemoteStorage(in *Input, examined []examinedDirectory) *facts.RemoteStorage {
+	dirs := make([]*facts.Directory, len(examined))
 	for i := range examined {
 		dirs[i] = examined[i].Directory
 	}
-	return collect.NewRemoteStorage(in.Metadata, dirs)
+	return facts.NewRemoteStorage(in.Metadata, dirs)
 }
 
 // findTieredTopics returns the value of [Result.TieredTopics], and sets c.mayBeTiered.
@@ -86,7 +86,7 @@ func (c *cluster) findTieredTopics(adopted []adoptedTopic) []TieredTopic {
 func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int) (TieredTopic, bool) {
 	// The settings in the metadata do not apply to a topic that has only the same name.
 	isInMetadata := c.in.Metadata.Topics.ByID(id) != nil
-	if isInMetadata && collect.HasRemoteStorageEnabled(c.in.Metadata, name) {
+	if isInMetadata && facts.HasRemoteStorageEnabled(c.in.Metadata, name) {
 		return TieredTopic{Topic: name, State: TieringKept}, true
 	}
 
@@ -99,7 +99,7 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 
 	hasData := c.topicHasRemoteData(id, partitionCount)
 	if isDeclared && !hasData.Value {
-		hasData = collect.Assume(true, "they are tiered, because you passed --tiered-topic")
+		hasData = facts.Assume(true, "they are tiered, because you passed --tiered-topic")
 	}
 	if !hasData.Known() {
 		return TieredTopic{Topic: name, State: TieringUnknown, Assumption: hasData.Reason.Message}, true
@@ -115,7 +115,7 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 		topic.keepsPolicy = true // see adoptedConfigs
 	case !strings.Contains(policy, "compact"):
 		topic.keepsPolicy = hasPolicy // the brokers' default could be compaction
-	case hasData.Certainty == collect.Observed, isDeclared:
+	case hasData.Certainty == facts.Observed, isDeclared:
 		// Kafka refuses to tier a compacted topic, so the policy changed after the log ended.
 		topic.FormerPolicy = policy
 	default:
@@ -128,12 +128,12 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 
 // topicHasRemoteData returns the strongest evidence for remote data in any partition of a
 // topic. If there is none, the result is unknown if it is unknown for any partition.
-func (c *cluster) topicHasRemoteData(id clusterid.ID, partitionCount int) collect.Fact[bool] {
-	result := collect.Observe(false)
+func (c *cluster) topicHasRemoteData(id clusterid.ID, partitionCount int) facts.Fact[bool] {
+	result := facts.Observe(false)
 	for number := range int32(partitionCount) { //nolint:gosec // partition numbers are int32
 		hasData := c.remote.HasData(id, number)
 		switch {
-		case hasData.Value && hasData.Certainty == collect.Observed:
+		case hasData.Value && hasData.Certainty == facts.Observed:
 			return hasData
 		case hasData.Value, !hasData.Known() && !result.Value:
 			result = hasData
@@ -161,7 +161,7 @@ func (r *Result) tieringRecords() []metadata.Record {
 		if !topic.keepsPolicy {
 			set(topic.Topic, cleanupPolicyKey, "delete")
 		}
-		set(topic.Topic, collect.RemoteStorageKey, "true")
+		set(topic.Topic, facts.RemoteStorageKey, "true")
 	}
 	return records
 }
@@ -199,7 +199,7 @@ func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
 	}
 
 	// A replica that was found empty may be that of a topic to which nothing was produced.
-	isGone := len(ev.replicas) == 0 || hasRemoteData.Certainty == collect.Observed
+	isGone := len(ev.replicas) == 0 || hasRemoteData.Certainty == facts.Observed
 	if isGone && !ev.hasData() && !ev.anyInState(next.Replicas, replicaUnexamined) {
 		return RemoteDataDeleted
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -18,45 +18,45 @@ import (
 // it had before it was tiered.
 func TestTieringOfTopicInMetadata(t *testing.T) {
 	topicID := clusterid.ID{1, 2, 3}
-	listed := []collect.SegmentCatalog{{
+	listed := []facts.SegmentCatalog{{
 		EndOffset:  2,
 		IsComplete: true,
 		Partitions: []coordinator.RemotePartition{{Topic: "ledger", TopicID: topicID, EndOffset: 50}},
 	}}
-	longerAndEmpty := collect.SegmentCatalog{EndOffset: 4, IsComplete: true}
-	checkpointed := []collect.TieredReplica{{TopicID: topicID, FirstSegmentOffset: 50}}
+	longerAndEmpty := facts.SegmentCatalog{EndOffset: 4, IsComplete: true}
+	checkpointed := []facts.TieredReplica{{TopicID: topicID, FirstSegmentOffset: 50}}
 	enabled := []string{"cleanup.policy=delete", "remote.storage.enable=true"}
 
 	tests := []struct {
 		name       string
 		policy     string // the topic's cleanup.policy in the metadata
 		isComplete bool
-		tiering    collect.Tiering // of a broker that crashed
+		tiering    facts.Tiering // of a broker that crashed
 		want       []string
 	}{
-		{name: "segments are listed", tiering: collect.Tiering{Catalogs: listed}, want: enabled},
-		{name: "own policy", policy: "delete", tiering: collect.Tiering{Catalogs: listed}, want: enabled[1:]},
-		{name: "was compacted", policy: "compact", tiering: collect.Tiering{Catalogs: listed}, want: enabled},
-		{name: "disabled on purpose", isComplete: true, tiering: collect.Tiering{Catalogs: listed}},
-		{name: "segments were deleted", tiering: collect.Tiering{Catalogs: append(listed, longerAndEmpty)}},
-		{name: "outdated checkpoint without tiered storage", tiering: collect.Tiering{Replicas: checkpointed}},
+		{name: "segments are listed", tiering: facts.Tiering{Catalogs: listed}, want: enabled},
+		{name: "own policy", policy: "delete", tiering: facts.Tiering{Catalogs: listed}, want: enabled[1:]},
+		{name: "was compacted", policy: "compact", tiering: facts.Tiering{Catalogs: listed}, want: enabled},
+		{name: "disabled on purpose", isComplete: true, tiering: facts.Tiering{Catalogs: listed}},
+		{name: "segments were deleted", tiering: facts.Tiering{Catalogs: append(listed, longerAndEmpty)}},
+		{name: "outdated checkpoint without tiered storage", tiering: facts.Tiering{Replicas: checkpointed}},
 		{
 			name:    "only a checkpoint",
-			tiering: collect.Tiering{HasIndexCache: true, Replicas: checkpointed},
+			tiering: facts.Tiering{HasIndexCache: true, Replicas: checkpointed},
 			want:    enabled,
 		},
 		{
 			name:    "only a checkpoint of a compacted topic",
 			policy:  "compact,delete",
-			tiering: collect.Tiering{HasIndexCache: true, Replicas: checkpointed},
+			tiering: facts.Tiering{HasIndexCache: true, Replicas: checkpointed},
 		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			state := metadataWithTopic("ledger", topicID, test.policy)
-			replica := collect.Replica{Name: "ledger-0", Topic: "ledger", TopicID: topicID, EndOffset: 50}
-			contents := &collect.Contents{Replicas: collect.NewReplicaList(replica), Tiering: test.tiering}
-			dirs := []*collect.Directory{{Contents: collect.Observe(contents)}}
+			replica := facts.Replica{Name: "ledger-0", Topic: "ledger", TopicID: topicID, EndOffset: 50}
+			contents := &facts.Contents{Replicas: facts.NewReplicaList(replica), Tiering: test.tiering}
+			dirs := []*facts.Directory{{Contents: facts.Observe(contents)}}
 
 			result, err := reconcile.Reconcile(&reconcile.Input{
 				Metadata:           state,

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -24,7 +24,7 @@ type Position struct {
 }
 
 // PositionOf returns the end of a replica's log.
-func PositionOf(replica *collect.Replica) Position {
+func PositionOf(replica *facts.Replica) Position {
 	if !replica.HasRecords {
 		return Position{LeaderEpoch: noEpoch, EndOffset: replica.EndOffset}
 	}
@@ -54,7 +54,7 @@ type foundReplica struct {
 	hasRecords bool
 	// latestEpoch is the highest leader epoch in the log or its leader-epoch-checkpoint.
 	latestEpoch int32
-	// lacksEpochs is the result of [collect.Replica.LacksEpochs].
+	// lacksEpochs is the result of [facts.Replica.LacksEpochs].
 	lacksEpochs bool
 	// isTorn is true if the log ends in an incomplete or corrupt batch.
 	isTorn bool
@@ -62,7 +62,7 @@ type foundReplica struct {
 	highWatermark int64
 }
 
-func newFoundReplica(replica *collect.Replica, dir *examinedDirectory) foundReplica {
+func newFoundReplica(replica *facts.Replica, dir *examinedDirectory) foundReplica {
 	found := foundReplica{
 		examinedDirectory: dir,
 		topic:             replica.Topic,

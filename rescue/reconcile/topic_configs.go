@@ -3,7 +3,7 @@ package reconcile
 import (
 	"strconv"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 )
 
@@ -66,11 +66,11 @@ func adoptedConfigs(topic *Adoption) map[string]string {
 		// These are the settings of Kafka 4.3, and retention.bytes. Kafka would lose track of
 		// remote segments if the brokers' log.retention.bytes applied to this topic.
 		return map[string]string{
-			"cleanup.policy":         "delete",
-			"min.insync.replicas":    minISR,
-			collect.RemoteStorageKey: "false",
-			"retention.bytes":        unlimited,
-			"retention.ms":           unlimited,
+			"cleanup.policy":       "delete",
+			"min.insync.replicas":  minISR,
+			facts.RemoteStorageKey: "false",
+			"retention.bytes":      unlimited,
+			"retention.ms":         unlimited,
 		}
 	default:
 		return map[string]string{"cleanup.policy": "delete", "retention.bytes": unlimited, "retention.ms": unlimited}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -23,7 +23,7 @@ type unidentifiedReplica struct {
 }
 
 // newUnidentifiedReplica copies what is needed of a replica, so that its list can be released.
-func newUnidentifiedReplica(replica *collect.Replica, dir *examinedDirectory) unidentifiedReplica {
+func newUnidentifiedReplica(replica *facts.Replica, dir *examinedDirectory) unidentifiedReplica {
 	return unidentifiedReplica{
 		name:  strings.Clone(replica.Name),
 		topic: strings.Clone(replica.Topic),

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -23,8 +23,8 @@ type BrokerBackup struct {
 	File     string    `json:"archive"`
 	Created  time.Time `json:"created"`
 
-	// Staleness is [collect.NotStale] if the replicas are part of [Options.Inventories].
-	Staleness collect.Staleness `json:"reason"`
+	// Staleness is [ondisk.NotStale] if the replicas are part of [Options.Inventories].
+	Staleness ondisk.Staleness `json:"reason"`
 }
 
 // heartbeatGrace is how long a stopped broker can remain unfenced in the metadata log. It is well
@@ -46,11 +46,11 @@ func dropSupersededBackups(e *evidence) Options {
 			return path.Clean(log.Name) == path.Clean(saved.File) && isUsableLog(log)
 		})
 		ranLater := mayHaveRunAfter(saved.Created, own, e.state.Brokers[saved.BrokerID], logTime)
-		if saved.Staleness != collect.NotStale || !ranLater {
+		if saved.Staleness != ondisk.NotStale || !ranLater {
 			continue
 		}
 
-		opts.Backups[i].Staleness = collect.RanLater
+		opts.Backups[i].Staleness = ondisk.RanLater
 		opts.Inventories = sliceutil.Reject(opts.Inventories, func(inventory reconcile.Inventory) bool {
 			return inventory.BrokerID == saved.BrokerID
 		})
@@ -84,7 +84,7 @@ func mayHaveRunAfter(created time.Time, own *copies.Copy, registration *image.Br
 // staleBackupsOf returns the stale backups of the given brokers.
 func staleBackupsOf(brokerIDs []int32, opts *Options) []BrokerBackup {
 	return sliceutil.Filter(opts.Backups, func(saved BrokerBackup) bool {
-		return saved.Staleness != collect.NotStale && slices.Contains(brokerIDs, saved.BrokerID)
+		return saved.Staleness != ondisk.NotStale && slices.Contains(brokerIDs, saved.BrokerID)
 	})
 }
 
@@ -111,14 +111,14 @@ func checkNoStaleBackups(opts *Options) error {
 func (b BrokerBackup) explainStaleness() string {
 	created := b.Created.UTC().Format(time.RFC3339)
 	switch b.Staleness {
-	case collect.WasRunning:
+	case ondisk.WasRunning:
 		return fmt.Sprintf("broker %d was running during the backup", b.BrokerID)
-	case collect.WasScheduled:
+	case ondisk.WasScheduled:
 		return fmt.Sprintf("it is a scheduled backup ({time} in --out), and broker %d may have run since", b.BrokerID)
-	case collect.TooOld:
+	case ondisk.TooOld:
 		return fmt.Sprintf("the backup of broker %d is more than %.0f minutes old (created %s)", b.BrokerID,
-			collect.MaxCollectionAge.Minutes(), created)
-	case collect.FromFuture:
+			ondisk.MaxCollectionAge.Minutes(), created)
+	case ondisk.FromFuture:
 		return fmt.Sprintf("the backup of broker %d is dated in the future (%s), so one of the clocks is wrong",
 			b.BrokerID, created)
 	default:

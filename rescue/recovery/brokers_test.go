@@ -10,7 +10,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -18,7 +19,7 @@ import (
 
 // collectDirectory writes files to a temporary log directory and reads it back. The result
 // reports path as its location.
-func collectDirectory(t *testing.T, path string, files fstest.MapFS) *collect.Directory {
+func collectDirectory(t *testing.T, path string, files fstest.MapFS) *facts.Directory {
 	t.Helper()
 	root := t.TempDir()
 	if err := os.CopyFS(root, files); err != nil {
@@ -26,14 +27,14 @@ func collectDirectory(t *testing.T, path string, files fstest.MapFS) *collect.Di
 	}
 
 	const withReplicas = true
-	dir := collect.ReadDirectory(fsx.OS{}, root, withReplicas)
-	dir.ExamineStopped(fsx.OS{})
+	dir := ondisk.ReadDirectory(fsx.OS{}, root, withReplicas)
+	ondisk.ExamineStopped(dir, fsx.OS{})
 	dir.Path = path
 	return dir
 }
 
 // inventoriesOf returns the inventories of the stopped brokers that own dirs.
-func inventoriesOf(dirs ...*collect.Directory) []reconcile.Inventory {
+func inventoriesOf(dirs ...*facts.Directory) []reconcile.Inventory {
 	const isRunning = false
 	var inventories []reconcile.Inventory
 	for _, dir := range dirs {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -30,8 +30,8 @@ type Clients struct {
 
 // newestCoordinatorLogs returns the most up-to-date replica of each partition of the coordinators'
 // topics, by TOPIC-PARTITION.
-func newestCoordinatorLogs(inventories []reconcile.Inventory) map[string]*collect.CoordinatorLog {
-	newest := map[string]*collect.CoordinatorLog{}
+func newestCoordinatorLogs(inventories []reconcile.Inventory) map[string]*facts.CoordinatorLog {
+	newest := map[string]*facts.CoordinatorLog{}
 	for _, dir := range directoriesOf(inventories) {
 		for _, log := range dir.Contents.Value.CoordinatorLogs {
 			best := newest[log.Name]
@@ -88,7 +88,7 @@ func describeClients(data *TopicData, inventories []reconcile.Inventory, feature
 }
 
 // hasUnreadGroups reports whether offsets may survive that are not in logs.
-func hasUnreadGroups(data *TopicData, logs map[string]*collect.CoordinatorLog) bool {
+func hasUnreadGroups(data *TopicData, logs map[string]*facts.CoordinatorLog) bool {
 	if data.TopicIDs[coordinator.OffsetsTopic] == "" {
 		return false
 	}

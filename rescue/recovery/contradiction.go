@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -26,8 +26,8 @@ type contradiction struct {
 
 // localReplica is a replica together with its log directory.
 type localReplica struct {
-	collect.Replica
-	dir *collect.Directory
+	facts.Replica
+	dir *facts.Directory
 }
 
 // findContradiction returns a contradiction between the disks of machine and the plan, or
@@ -118,7 +118,7 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 		// Retention does not lower the end offset, even if it deletes all records.
 		switch replica, exists := replicas[name]; {
 		case !exists:
-			shorter = append(shorter, localReplica{Replica: collect.Replica{Name: name}})
+			shorter = append(shorter, localReplica{Replica: facts.Replica{Name: name}})
 		case replica.EndOffset < expected.Position().EndOffset:
 			shorter = append(shorter, replica)
 		}
@@ -223,7 +223,7 @@ func (p *Plan) usableReplicas(machine *Machine) []localReplica {
 }
 
 // hasPartition reports whether the recovered metadata contains the partition of a replica.
-func (p *Plan) hasPartition(replica *collect.Replica) bool {
+func (p *Plan) hasPartition(replica *facts.Replica) bool {
 	partitionCount := p.InSync[replica.Topic].Len()
 
 	// The plan may add partitions from the brokers' disks. Adoptions is sorted by topic.
@@ -241,7 +241,7 @@ func (p *Plan) hasOtherID(topic string, id clusterid.ID) bool {
 }
 
 // hasExamined reports whether the plan was created with the replicas of a log directory.
-func (p *Plan) hasExamined(brokerID int32, dir *collect.Directory) bool {
+func (p *Plan) hasExamined(brokerID int32, dir *facts.Directory) bool {
 	return slices.ContainsFunc(p.Brokers, func(examined disks.Comparison) bool {
 		if examined.NodeID != brokerID {
 			return false
@@ -268,7 +268,7 @@ func (p *Plan) partitionsWithoutReplica() map[string]bool {
 
 // wouldTruncate reports whether a stopped broker's replica has records that the partition's
 // next leader lacks. isExpectedEmpty is true if the plan found no replica of the partition.
-func (p *Plan) wouldTruncate(brokerID int32, replica *collect.Replica, isExpectedEmpty bool) bool {
+func (p *Plan) wouldTruncate(brokerID int32, replica *facts.Replica, isExpectedEmpty bool) bool {
 	data := &p.TopicData
 	keptRunning := func(id int32) bool { return slices.Contains(data.RunningBrokers, id) }
 	if keptRunning(brokerID) {

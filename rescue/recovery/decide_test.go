@@ -14,7 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -172,10 +172,10 @@ func (s *decisionScenario) addNode(args []string) {
 		s.machine.Node.Voters = s.machine.Node.Voters[:1]
 	}
 	if s.machine.Node.IsBroker() {
-		s.machine.LogDirs = []*collect.Directory{{
+		s.machine.LogDirs = []*facts.Directory{{
 			Path:     "/data",
-			Meta:     collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &s.machine.Node.NodeID}),
-			Contents: collect.Observe(&collect.Contents{}),
+			Meta:     facts.Observe(facts.Meta{State: facts.Formatted, NodeID: &s.machine.Node.NodeID}),
+			Contents: facts.Observe(&facts.Contents{}),
 		}}
 	}
 }
@@ -189,7 +189,7 @@ func (s *decisionScenario) addReplica(args []string) {
 
 	topic, partition, _ := strings.Cut(name, "-")
 	contents := s.machine.LogDirs[0].Contents.Value
-	replicas := append(slices.Collect(contents.Replicas.All()), collect.Replica{
+	replicas := append(slices.Collect(contents.Replicas.All()), facts.Replica{
 		Name:           name,
 		Topic:          topic,
 		Partition:      s.number(partition),
@@ -198,7 +198,7 @@ func (s *decisionScenario) addReplica(args []string) {
 		EndOffset:      endOffset,
 		HasRecords:     endOffset != 0,
 	})
-	contents.Replicas = collect.NewReplicaList(replicas...)
+	contents.Replicas = facts.NewReplicaList(replicas...)
 }
 
 // number parses a decimal number.

@@ -1,7 +1,7 @@
 package recovery
 
 import (
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -58,7 +58,7 @@ func findEarlierRecoveries(state *image.Image, inventories []reconcile.Inventory
 
 // marginsAhead returns how many times epochMargin was added to the leader epoch of a replica
 // since state. Every recovery adds it at least once.
-func marginsAhead(state *image.Image, replica *collect.Replica) int32 {
+func marginsAhead(state *image.Image, replica *facts.Replica) int32 {
 	onDisk := max(replica.LatestEpoch, replica.LastBatchEpoch) / epochMargin
 	if onDisk == 0 {
 		return 0 // the usual case, which needs no lookup

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -27,10 +27,10 @@ func TestFindUsedFeatures(t *testing.T) {
 	for _, test := range tests {
 		state := image.New()
 		state.Features[release.MetadataVersionFeature] = test.metadataVersion
-		contents := &collect.Contents{CoordinatorLogs: []collect.CoordinatorLog{
+		contents := &facts.Contents{CoordinatorLogs: []facts.CoordinatorLog{
 			{Features: map[string]coordinator.FeatureUse{name: {Level: 1, Time: test.usedAt}}},
 		}}
-		inventory := reconcile.Inventory{Directories: []*collect.Directory{{Contents: collect.Observe(contents)}}}
+		inventory := reconcile.Inventory{Directories: []*facts.Directory{{Contents: facts.Observe(contents)}}}
 		if got := findUsedFeatures(state, logEnd, []reconcile.Inventory{inventory}); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %#v, want %#v", test.name, got, test.want)
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -16,8 +16,8 @@ import (
 // Reconciling decides the new state of the partitions from the inventories and the metadata.
 
 // directoriesOf returns the log directories in all inventories.
-func directoriesOf(inventories []reconcile.Inventory) []*collect.Directory {
-	var dirs []*collect.Directory
+func directoriesOf(inventories []reconcile.Inventory) []*facts.Directory {
+	var dirs []*facts.Directory
 	for _, inventory := range inventories {
 		dirs = append(dirs, inventory.Directories...)
 	}
@@ -95,7 +95,7 @@ func examineInventories(
 	planner := newRetentionPlanner(e, reconciled)
 	for _, inventory := range e.opts.Inventories {
 		// Only the replicas of one broker are in memory at a time.
-		var dirs []*collect.Directory
+		var dirs []*facts.Directory
 		for _, dir := range inventory.Directories {
 			loaded, err := dir.Load()
 			if err != nil {
@@ -105,10 +105,10 @@ func examineInventories(
 		}
 
 		// Usually, the reconciliation has already shown that no replica is endangered.
-		compare := func(dir *collect.Directory) (disks.Comparison, error) { return disks.Describe(dir, e.state) }
+		compare := func(dir *facts.Directory) (disks.Comparison, error) { return disks.Describe(dir, e.state) }
 		if !reconciled.KeepsAllReplicas(&inventory) {
-			index := collect.NewReplicaIndex(dirs)
-			compare = func(dir *collect.Directory) (disks.Comparison, error) {
+			index := facts.NewReplicaIndex(dirs)
+			compare = func(dir *facts.Directory) (disks.Comparison, error) {
 				return disks.Compare(dir, e.state, index)
 			}
 		}
@@ -149,7 +149,7 @@ func stillEndangered(comparison *disks.Comparison, result *reconcile.Result) []d
 
 // addSuperseded lists the replicas with the older ID of a recreated topic as endangered, even if they
 // match the source log.
-func addSuperseded(comparison *disks.Comparison, dir *collect.Directory, result *reconcile.Result) {
+func addSuperseded(comparison *disks.Comparison, dir *facts.Directory, result *reconcile.Result) {
 	for _, topic := range result.Recreations {
 		comparison.Endangered = slices.DeleteFunc(comparison.Endangered, func(listed disks.Endangered) bool {
 			return listed.TopicID == topic.OldID && listed.Danger != disks.InTwoDirectories

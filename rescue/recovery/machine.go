@@ -6,7 +6,8 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -39,7 +40,7 @@ type Machine struct {
 	// Directories has the meta.properties of each directory.
 	Directories metaprops.Ensemble
 	// LogDirs are a broker's log directories with their replicas. Only [Plan.Examine] reads them.
-	LogDirs []*collect.Directory
+	LogDirs []*facts.Directory
 
 	Running       bool // a process has locked one of the directories
 	IsUnfinished  bool // meta.properties is hidden while the log is replaced, so the node cannot start
@@ -239,11 +240,11 @@ func addCRC(sum uint32, batch *record.Batch) uint32 {
 }
 
 // readLogDirs lists the replicas of a stopped broker.
-func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
+func (p *Plan) readLogDirs(machine *Machine) ([]*facts.Directory, error) {
 	// The plan ignores the records after an invalid batch, so those records must not make a
 	// replica count as longer than planned. To keep a normal start fast, the batches are
 	// validated only in the replicas that seem longer.
-	seemsLonger := func(replica *collect.Replica) bool {
+	seemsLonger := func(replica *facts.Replica) bool {
 		const isExpectedEmpty = false
 		return p.wouldTruncate(machine.Node.NodeID, replica, isExpectedEmpty)
 	}
@@ -253,11 +254,11 @@ func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
 		disk = unfinishedDisk{disk}
 	}
 
-	var dirs []*collect.Directory
+	var dirs []*facts.Directory
 	for _, name := range machine.Node.LogDirs {
 		const withReplicas = true
-		dir := collect.ReadDirectory(disk, name, withReplicas)
-		dir.ValidateUnflushed(machine.FS, seemsLonger)
+		dir := ondisk.ReadDirectory(disk, name, withReplicas)
+		ondisk.ValidateUnflushed(dir, machine.FS, seemsLonger)
 		if !dir.Contents.Known() {
 			return nil, fault.New(fault.Failure, "run this command as the user that runs Kafka, or as root",
 				"cannot compare log directory %s with the recovery plan: %s", name, dir.Contents.Reason.Message)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -168,7 +168,7 @@ func rolesOf(e *evidence, id, seedNode int32, assigned []int32) []string {
 // hasSurvivingDirectory reports whether the operator passed a log directory that a broker used
 // before the disaster. A node in --dead that has one has lost only its other disks.
 func hasSurvivingDirectory(e *evidence, brokerID int32) bool {
-	return slices.ContainsFunc(directoriesOf(e.opts.Inventories), func(dir *collect.Directory) bool {
+	return slices.ContainsFunc(directoriesOf(e.opts.Inventories), func(dir *facts.Directory) bool {
 		meta := dir.Meta.Value
 		if *meta.NodeID != brokerID {
 			return false

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -219,7 +219,7 @@ type Options struct {
 
 	// MetadataDisks holds the current meta.properties in the metadata.log.dir of the nodes that were passed.
 	// The file can survive without the metadata log.
-	MetadataDisks []collect.Meta
+	MetadataDisks []facts.Meta
 
 	// FoundAt has the ssh:// arguments at which each node was found, by node ID.
 	FoundAt map[int32][]string

@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -71,7 +71,7 @@ func findDeletionsInLog(log, source *copies.Copy, unknown map[clusterid.ID]bool)
 	if err != nil {
 		return nil, err
 	}
-	deleted, err := collect.FindDeletedTopics(valid, unknown)
+	deleted, err := ondisk.FindDeletedTopics(valid, unknown)
 	if err != nil {
 		return nil, err
 	}

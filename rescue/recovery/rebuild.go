@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -94,7 +94,7 @@ func resolveDeadDirectories(opts Options) (Options, error) {
 	for _, id := range opts.DeadDirectories {
 		lost[id] = true
 	}
-	isAnyPresent := slices.ContainsFunc(directoriesOf(opts.Inventories), func(dir *collect.Directory) bool {
+	isAnyPresent := slices.ContainsFunc(directoriesOf(opts.Inventories), func(dir *facts.Directory) bool {
 		id := dir.Meta.Value.DirectoryID
 		return id != nil && lost[*id]
 	})

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/seeded"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -101,7 +101,7 @@ func drawPartition(t *rapid.T, topic metadata.UUID, id int32, brokers []int32, e
 
 // equalReplicas returns the inventories of the surviving brokers of topic t. Every replica that
 // is not lost is a clone of one in template, so none is ahead of another.
-func equalReplicas(template *collect.Directory, state *image.Image, opts *Options, running bool) []reconcile.Inventory {
+func equalReplicas(template *facts.Directory, state *image.Image, opts *Options, running bool) []reconcile.Inventory {
 	var inventories []reconcile.Inventory
 	for _, id := range sliceutil.SortedKeys(state.Brokers) {
 		for _, directoryID := range state.Brokers[id].Directories {
@@ -109,20 +109,20 @@ func equalReplicas(template *collect.Directory, state *image.Image, opts *Option
 				continue
 			}
 
-			var replicas []collect.Replica
+			var replicas []facts.Replica
 			for replica := range template.Contents.Value.Replicas.All() {
 				partition, exists := state.Topics.ByName("t").Partition(replica.Partition)
 				if exists && slices.Contains(partition.Directories, directoryID) {
 					replicas = append(replicas, replica)
 				}
 			}
-			contents := &collect.Contents{Replicas: collect.NewReplicaList(replicas...)}
+			contents := &facts.Contents{Replicas: facts.NewReplicaList(replicas...)}
 
 			dir := *template
 			dir.Path = directoryID.String()
 			dir.Meta.Value.NodeID = &id
 			dir.Meta.Value.DirectoryID = &directoryID
-			dir.Contents = collect.Observe(contents)
+			dir.Contents = facts.Observe(contents)
 			inventories = reconcile.AddDirectory(inventories, &dir, running)
 		}
 	}

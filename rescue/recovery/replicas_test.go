@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -68,7 +68,7 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 
 	planWithDisksOf := func(t *testing.T, brokers ...int32) *Plan {
 		t.Helper()
-		var dirs []*collect.Directory
+		var dirs []*facts.Directory
 		for _, id := range brokers {
 			dirs = append(dirs, collectDirectory(t, fmt.Sprint(id), brokerFiles(id, 1)))
 		}

@@ -11,7 +11,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -108,8 +108,8 @@ func findResets(e *evidence, later []*copies.Copy) ([]Reset, []reconcile.Invento
 // whose metadata is state, and the paths of its other directories.
 func separateLaterDirectories(
 	inventory reconcile.Inventory, state *image.Image,
-) (kept []*collect.Directory, moved []string, err error) {
-	isOriginal := func(replica collect.Replica) bool { return state.Topics.ByID(replica.TopicID) != nil }
+) (kept []*facts.Directory, moved []string, err error) {
+	isOriginal := func(replica facts.Replica) bool { return state.Topics.ByID(replica.TopicID) != nil }
 
 	for _, dir := range inventory.Directories {
 		loaded, err := dir.Load()
@@ -129,7 +129,7 @@ func separateLaterDirectories(
 			moved = append(moved, dir.Path)
 		case len(later) > 0:
 			// The planner would mistake such a topic for the successor of the original topic.
-			names := sliceutil.Map(later, func(replica collect.Replica) string { return replica.Name })
+			names := sliceutil.Map(later, func(replica facts.Replica) string { return replica.Name })
 			return nil, nil, conflictError(
 				`see "If a broker has joined the empty cluster" in 'kraftctl help strimzi-recovery'`,
 				"log directory %s of broker %d has replicas that the original cluster does not have: %s",

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -18,9 +18,11 @@ import (
 // stoppedPods are the pods of a Strimzi cluster that are ready for any plan.
 type stoppedPods struct{}
 
-func (stoppedPods) IsStrimzi() bool                  { return true }
+func (stoppedPods) IsStrimzi() bool { return true }
+
 func (stoppedPods) Prepare(*Plan, []int32) *Obstacle { return nil }
-func (stoppedPods) StartSteps(*Plan) finding.Fix     { return finding.Fix{} }
+
+func (stoppedPods) StartSteps(*Plan) finding.Fix { return finding.Fix{} }
 
 var (
 	originalTopic = clusterid.ID{1}
@@ -38,13 +40,13 @@ func resetQuorum() []*node {
 }
 
 // directoryWithTopics returns a broker's log directory with one replica of each topic.
-func directoryWithTopics(brokerID int32, path string, topics ...clusterid.ID) *collect.Directory {
-	var replicas []collect.Replica
+func directoryWithTopics(brokerID int32, path string, topics ...clusterid.ID) *facts.Directory {
+	var replicas []facts.Replica
 	for _, id := range topics {
-		replicas = append(replicas, collect.Replica{Name: "t-0", Topic: "t", TopicID: id})
+		replicas = append(replicas, facts.Replica{Name: "t-0", Topic: "t", TopicID: id})
 	}
-	contents := &collect.Contents{Replicas: collect.NewReplicaList(replicas...)}
-	dir := &collect.Directory{Path: path, Contents: collect.Observe(contents)}
+	contents := &facts.Contents{Replicas: facts.NewReplicaList(replicas...)}
+	dir := &facts.Directory{Path: path, Contents: facts.Observe(contents)}
 	dir.Meta.Value.NodeID = &brokerID
 	return dir
 }
@@ -76,7 +78,7 @@ func TestLaterClusterIsMovedAside(t *testing.T) {
 func TestLaterClusterIsNotGivenUpByMistake(t *testing.T) {
 	tests := map[string]struct {
 		dead []int32
-		dir  *collect.Directory
+		dir  *facts.Directory
 		want string
 	}{
 		"the survivor is listed as dead": {dead: []int32{1, 2}, want: "new cluster on node 3,"},

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -84,7 +84,7 @@ type examinedTopic struct {
 }
 
 // owns reports whether a replica has the ID that the topic has in the source log.
-func (t *examinedTopic) owns(replica *collect.Replica) bool {
+func (t *examinedTopic) owns(replica *facts.Replica) bool {
 	return t.id != clusterid.Zero && t.id == replica.TopicID
 }
 
@@ -196,7 +196,7 @@ func hasNoLaterSettings(e *evidence, brokerID int32) bool {
 
 // checkStoppedBroker finds the topics from which a broker would delete records, and adds the
 // start offsets of its replicas to [reconcile.Result.Ends]. dirs must be loaded.
-func (p *retentionPlanner) checkStoppedBroker(brokerID int32, dirs []*collect.Directory) {
+func (p *retentionPlanner) checkStoppedBroker(brokerID int32, dirs []*facts.Directory) {
 	// The time is rounded up, so that recover apply computes the same plan as the review did.
 	deadline := p.opts.Now.Truncate(time.Hour).Add(time.Hour + retentionHorizon)
 	defaults := p.retentionDefaults(brokerID)
@@ -232,7 +232,7 @@ func (p *retentionPlanner) checkStoppedBroker(brokerID int32, dirs []*collect.Di
 // checkReplicaRetention reports whether policy may delete records of a replica by deadline.
 // Kafka deletes only whole segments, so it may do so somewhat later.
 func checkReplicaRetention(
-	replica *collect.Replica, policy retentionPolicy, deadline time.Time,
+	replica *facts.Replica, policy retentionPolicy, deadline time.Time,
 ) (reason SuspensionReason, mustSuspend bool) {
 	if !policy.isLimited() {
 		return "", false

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -96,7 +96,7 @@ func (e *evidence) retentionDefaults(brokerID int32) retentionPolicy {
 		policy = staticRetention(&node)
 	}
 
-	dynamic := collect.DynamicConfigs(e.state, brokerID)
+	dynamic := facts.DynamicConfigs(e.state, brokerID)
 	return policy.with(dynamic.Default, "log.").with(dynamic.Broker, "log.")
 }
 

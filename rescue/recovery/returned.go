@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -117,7 +117,7 @@ func (v *verifier) findingsOfReturnedNodes() []finding.Finding {
 }
 
 // directoryIDOf returns the ID of a log directory, or "" if it has none.
-func directoryIDOf(dir *collect.Directory) string {
+func directoryIDOf(dir *facts.Directory) string {
 	if id := dir.Meta.Value.DirectoryID; id != nil {
 		return id.String()
 	}
@@ -148,7 +148,7 @@ func (v *verifier) describeReturnedNodes() string {
 func (v *verifier) checkStraysOfDeadNodes() CheckResult {
 	var strays []string
 	for _, id := range v.selectNodes(func(node *Node) bool { return node.Dead }) {
-		dirs := sliceutil.Filter(v.Disks[id], func(dir *collect.Directory) bool { return dir.Contents.Known() })
+		dirs := sliceutil.Filter(v.Disks[id], func(dir *facts.Directory) bool { return dir.Contents.Known() })
 		strays = append(strays, findNewStrays(id, dirs, nil)...)
 	}
 	if len(strays) == 0 {

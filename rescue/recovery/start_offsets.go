@@ -3,7 +3,7 @@ package recovery
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -15,7 +15,7 @@ import (
 //
 // It omits the topics from which Kafka deletes nothing by itself. Their start offsets move
 // only at the request of a client, as those of Kafka Streams' repartition topics do constantly.
-func (p *retentionPlanner) expectStartOffset(replica *collect.Replica, topic *examinedTopic) {
+func (p *retentionPlanner) expectStartOffset(replica *facts.Replica, topic *examinedTopic) {
 	// A topic that is not in the source log gets unlimited retention.
 	canExpire := topic.policy.isLimited() && (topic.owns(replica) || p.state.Topics.ByID(replica.TopicID) != nil)
 	if !topic.isTiered && !canExpire {
@@ -40,7 +40,7 @@ func (p *retentionPlanner) expectStartOffset(replica *collect.Replica, topic *ex
 
 // logStartOffset returns the first offset that consumers can read from a replica, if the disk
 // shows it.
-func logStartOffset(replica *collect.Replica, isTiered bool) (offset int64, isKnown bool) {
+func logStartOffset(replica *facts.Replica, isTiered bool) (offset int64, isKnown bool) {
 	// Without leader epochs, only a log that has no local or remote records shows its start.
 	if len(replica.Epochs) == 0 {
 		return replica.EndOffset, !replica.HasRecords && !isTiered

@@ -1,12 +1,9 @@
 package recovery
 
-// This file writes what a plan says about tiered storage. Package reconcile makes the
-// decisions.
-
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -35,19 +32,19 @@ func (w *planWriter) writeTieredStorage(p *Plan) {
 
 	if kept := data.tieredTopicNames(reconcile.TieringKept); len(kept) > 0 {
 		w.item("The source log already has %s=true for %s: %s.",
-			collect.RemoteStorageKey, text.Count(len(kept), "topic"), text.JoinFirstTen(kept))
+			facts.RemoteStorageKey, text.Count(len(kept), "topic"), text.JoinFirstTen(kept))
 	}
 	if restored := data.tieredTopicNames(reconcile.TieringRestored); len(restored) > 0 {
 		w.item("The recovery sets %s=true for %s that used tiered storage: %s. Without that "+
 			"setting, Kafka would discard the records in remote storage. The brokers' disks will grow until you "+
 			"set local.retention.ms or local.retention.bytes again.",
-			collect.RemoteStorageKey, text.Count(len(restored), "topic"), text.JoinFirstTen(restored))
+			facts.RemoteStorageKey, text.Count(len(restored), "topic"), text.JoinFirstTen(restored))
 	}
 	w.writeTieringDoubts(data.TieredTopics)
 
 	w.item("Every broker and controller must start with %s=true, and every broker with its previous remote.log.*, "+
 		"rsm.config.* and rlmm.config.* settings. A broker without them discards the records in remote storage. "+
-		"A controller without that setting rejects changes to tiered topics.", collect.RemoteStorageSystemKey)
+		"A controller without that setting rejects changes to tiered topics.", facts.RemoteStorageSystemKey)
 
 	for _, adoption := range data.Adoptions {
 		if adoption.Topic == coordinator.RemoteLogTopic {
@@ -84,7 +81,7 @@ func (w *planWriter) writeTieringDoubts(topics []reconcile.TieredTopic) {
 				"If any of them was tiered, DO NOT APPLY THIS PLAN. Create the plan again, and add --tiered-topic "+
 				"TOPIC for each tiered topic. If you set %s=true after a broker has started, Kafka deletes the "+
 				"remote records.",
-				group.Assumption, list, collect.RemoteStorageKey)
+				group.Assumption, list, facts.RemoteStorageKey)
 		case group.FormerPolicy != "":
 			w.item("The recovery changes cleanup.policy from %s to delete for these topics, because a compacted "+
 				"topic cannot be tiered: %s.", group.FormerPolicy, list)
@@ -106,7 +103,7 @@ func tieredStorageWarnings(data *TopicData, configs map[int32]config.Node) sente
 	for _, id := range sliceutil.SortedKeys(configs) {
 		node := configs[id]
 		switch {
-		case node.File == "" || node.Bool(collect.RemoteStorageSystemKey):
+		case node.File == "" || node.Bool(facts.RemoteStorageSystemKey):
 			// A node without a file is only assumed to exist; see withAssumedBrokers.
 		case node.IsBroker():
 			brokers = append(brokers, id)
@@ -119,11 +116,11 @@ func tieredStorageWarnings(data *TopicData, configs map[int32]config.Node) sente
 	if len(brokers) > 0 {
 		warnings.addf("%s is not true in the configuration of %s. Restore the tiered storage settings before you "+
 			"start any broker, or Kafka will delete records in remote storage.",
-			collect.RemoteStorageSystemKey, text.Nodes("broker", brokers))
+			facts.RemoteStorageSystemKey, text.Nodes("broker", brokers))
 	}
 	if len(controllers) > 0 {
 		warnings.addf("Add %s=true to the configuration of %s. Otherwise, Kafka will reject every change to the "+
-			"settings of a tiered topic.", collect.RemoteStorageSystemKey, text.Nodes("controller", controllers))
+			"settings of a tiered topic.", facts.RemoteStorageSystemKey, text.Nodes("controller", controllers))
 	}
 	return warnings
 }

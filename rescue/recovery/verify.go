@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/nodestate"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -43,7 +43,7 @@ var verdictOrder = []CheckVerdict{CheckPassed, CheckSkipped, CheckPending, Check
 type Observation struct {
 	// Cluster is nil unless the quorum has a leader that continues the seed. If it is nil, see Failure.
 	Cluster        *Cluster
-	Failure        collect.Reason
+	Failure        facts.Reason
 	HasWrongLeader bool // a leader has answered, but does not continue the seed
 
 	// Nodes are those that the operator passed, by ID. A lost node among them has been replaced.
@@ -57,7 +57,7 @@ type Observation struct {
 	ReadLogs []int32
 
 	// Disks has the log directories by node ID. DiskFailures explains why arguments could not be read.
-	Disks        map[int32][]*collect.Directory
+	Disks        map[int32][]*facts.Directory
 	DiskFailures []string
 
 	// Groups is queried only if topic records may be lost. It can be incomplete after a failure.
@@ -138,7 +138,7 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 	report := &Verification{Version: 1, Verdict: CheckPassed, HasAnswer: true}
 	if seen.Cluster == nil {
 		cause := seen.Failure.Cause
-		report.HasAnswer = cause != collect.Unreachable && cause != collect.ClientSettings
+		report.HasAnswer = cause != facts.Unreachable && cause != facts.ClientSettings
 		report.add("quorum", p.explainMissingCluster(seen))
 		report.add("topic data", CheckSkipped.resultf("this check requires the metadata of the recovered quorum"))
 		report.Message = conclusions[report.Verdict]
@@ -214,12 +214,12 @@ func (p *Plan) explainMissingCluster(seen *Observation) CheckResult {
 	switch {
 	case seen.HasWrongLeader:
 		verdict = CheckFailed
-	case seen.Failure.Cause == collect.ClientSettings:
+	case seen.Failure.Cause == facts.ClientSettings:
 		verdict = CheckSkipped
 	}
 
 	// The usual hint for a missing leader is to plan a recovery.
-	isDown := seen.Failure.Cause == collect.NoLeader || seen.Failure.Cause == collect.Unreachable
+	isDown := seen.Failure.Cause == facts.NoLeader || seen.Failure.Cause == facts.Unreachable
 	if seen.Failure.Hint != "" && !isDown {
 		fix = finding.Advice(text.Sentence(seen.Failure.Hint))
 	}
@@ -368,8 +368,8 @@ func (v *verifier) checkStrays() CheckResult {
 	var unread []int32
 	for _, id := range survivors {
 		examined := sliceutil.Filter(v.plan.Brokers, func(c disks.Comparison) bool { return c.NodeID == id })
-		dirs := sliceutil.Filter(v.Disks[id], func(dir *collect.Directory) bool {
-			return dir.Meta.Value.State == collect.Formatted && dir.IsListed()
+		dirs := sliceutil.Filter(v.Disks[id], func(dir *facts.Directory) bool {
+			return dir.Meta.Value.State == facts.Formatted && dir.IsListed()
 		})
 		if !coversDirectories(dirs, examined) {
 			unread = append(unread, id)
@@ -401,9 +401,9 @@ func passNodesFix(nodes string) finding.Fix {
 }
 
 // coversDirectories reports whether dirs includes every directory in which the plan found replicas.
-func coversDirectories(dirs []*collect.Directory, examined []disks.Comparison) bool {
+func coversDirectories(dirs []*facts.Directory, examined []disks.Comparison) bool {
 	for _, planned := range examined {
-		isSame := func(dir *collect.Directory) bool { return directoryIDOf(dir) == planned.DirectoryID }
+		isSame := func(dir *facts.Directory) bool { return directoryIDOf(dir) == planned.DirectoryID }
 		if planned.Partitions > 0 && planned.DirectoryID != "" && !slices.ContainsFunc(dirs, isSame) {
 			return false
 		}
@@ -412,7 +412,7 @@ func coversDirectories(dirs []*collect.Directory, examined []disks.Comparison) b
 }
 
 // findNewStrays describes the stray directories of a broker that the plan neither saw nor predicted.
-func findNewStrays(brokerID int32, dirs []*collect.Directory, examined []disks.Comparison) []string {
+func findNewStrays(brokerID int32, dirs []*facts.Directory, examined []disks.Comparison) []string {
 	var known []string // the names of directories and of partitions
 	for _, planned := range examined {
 		endangered := sliceutil.Map(planned.Endangered, func(e disks.Endangered) string { return e.Partition })

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -30,22 +30,22 @@ func healthChecks() check.Suite {
 
 // diagnose runs [healthChecks] on the recovered cluster. It does not group the findings by cause as
 // doctor does, because a lost node must not hide the effects that it cannot explain.
-func (o *Observation) diagnose(clusters []*collect.Cluster) {
-	cluster, isFound := sliceutil.Find(clusters, func(c *collect.Cluster) bool { return c.LiveMetadata.Known() })
+func (o *Observation) diagnose(clusters []*facts.Cluster) {
+	cluster, isFound := sliceutil.Find(clusters, func(c *facts.Cluster) bool { return c.LiveMetadata.Known() })
 	if !isFound {
 		return
 	}
 	o.Health = check.Run(cluster, healthChecks())
 	o.States = nodestate.Of(cluster)
 
-	read := sliceutil.Filter(cluster.Nodes, func(node *collect.Node) bool {
+	read := sliceutil.Filter(cluster.Nodes, func(node *facts.Node) bool {
 		if log := node.MetadataLog; log.Known() {
 			return log.Value.EndOffset > 0
 		}
 		// The log of a ready node is not replayed if its snapshot agrees with its segments.
-		return node.Ready && node.MetadataLog.Reason.Cause == collect.NotCollected
+		return node.Ready && node.MetadataLog.Reason.Cause == facts.NotCollected
 	})
-	o.ReadLogs = sliceutil.Map(read, func(node *collect.Node) int32 { return node.Settings().NodeID })
+	o.ReadLogs = sliceutil.Map(read, func(node *facts.Node) int32 { return node.Settings().NodeID })
 }
 
 // findProblems returns the findings of doctor that show that the recovery is not finished. While nodes have

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -29,12 +31,12 @@ type Observer struct {
 	// Scope returns an opener that has not cached any host, and a function that closes its files.
 	Scope func() (opener *source.Opener, end func())
 	// Version returns the Kafka version with which configuration files are interpreted.
-	Version func(*source.Set) collect.Fact[release.Release]
+	Version func(*source.Set) facts.Fact[release.Release]
 	// Now returns the current time.
 	Now func() time.Time
 
 	// nodes supply the settings. They are kept, because reading a host takes long.
-	nodes []*collect.Node
+	nodes []*facts.Node
 }
 
 // Verify checks the recovery once. Unless isLast is true, it does not read the disks while it waits for
@@ -45,7 +47,7 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, erro
 
 	seen := &Observation{
 		Nodes: map[int32]PassedNode{},
-		Disks: map[int32][]*collect.Directory{},
+		Disks: map[int32][]*facts.Directory{},
 	}
 	route, err := o.queryCluster(ctx, opener, seen)
 	if err != nil {
@@ -65,16 +67,16 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, erro
 }
 
 // examine sets the fields of seen that describe the disks and the health of the cluster.
-func (o *Observer) examine(ctx context.Context, route collect.BrokerQuery, seen *Observation) {
+func (o *Observer) examine(ctx context.Context, route online.BrokerQuery, seen *Observation) {
 	opener, end := o.Scope()
 	defer end()
 
 	set, err := openNodes(ctx, opener, o.Names)
 	if err != nil {
-		seen.DiskFailures = []string{collect.ReasonOf(collect.NotAvailable, err).String()}
+		seen.DiskFailures = []string{facts.ReasonOf(facts.NotAvailable, err).String()}
 		set = &source.Set{}
 	}
-	nodes, failures := o.readNodes(ctx, set, collect.KindDirectories|collect.KindReplicas)
+	nodes, failures := o.readNodes(ctx, set, facts.KindDirectories|facts.KindReplicas)
 	seen.DiskFailures = append(seen.DiskFailures, failures...)
 	for _, node := range nodes {
 		// The directories of a running node are locked. Any others are a copy.
@@ -116,8 +118,8 @@ func openNodes(ctx context.Context, opener *source.Opener, names []string) (*sou
 
 // readNodes returns the nodes of set, and why any of them could not be read.
 func (o *Observer) readNodes(
-	ctx context.Context, set *source.Set, kinds collect.Kinds,
-) (nodes []*collect.Node, failures []string) {
+	ctx context.Context, set *source.Set, kinds facts.Kinds,
+) (nodes []*facts.Node, failures []string) {
 	needs := collect.Needs{Kinds: kinds, Version: o.Version(set), KeepRunningReplicas: true}
 	for _, cluster := range collect.Collect(ctx, set, needs).Clusters {
 		nodes = append(nodes, cluster.Nodes...)
@@ -132,17 +134,17 @@ func (o *Observer) readNodes(
 // route by which it has reached the leader, if any.
 func (o *Observer) queryCluster(
 	ctx context.Context, opener *source.Opener, seen *Observation,
-) (collect.BrokerQuery, error) {
+) (online.BrokerQuery, error) {
 	routes, problems, err := o.findRoutes(ctx, opener, seen.Nodes)
 	if err != nil {
-		return collect.BrokerQuery{}, err
+		return online.BrokerQuery{}, err
 	}
 	if len(routes) == 0 && len(problems) == 0 {
-		return collect.BrokerQuery{}, usageError("also pass a node's server.properties, or kafka://HOST:PORT",
+		return online.BrokerQuery{}, usageError("also pass a node's server.properties, or kafka://HOST:PORT",
 			"none of the arguments has the address of a controller")
 	}
 
-	seen.Failure = collect.Reason{Cause: collect.Unreachable, Message: "no node can be reached", Details: problems}
+	seen.Failure = facts.Reason{Cause: facts.Unreachable, Message: "no node can be reached", Details: problems}
 	for i, route := range routes {
 		cluster, cause, err := o.Plan.queryLeader(ctx, opener, route.Controllers)
 		if err == nil {
@@ -154,22 +156,22 @@ func (o *Observer) queryCluster(
 		}
 
 		// An answer says more than a failure to connect or to authenticate.
-		seen.HasWrongLeader = cause == collect.NoAnswer && fault.KindOf(err) == fault.Conflict
-		if i == 0 || cause == collect.NoAnswer || cause == collect.NoLeader {
-			seen.Failure = collect.ReasonOf(cause, err)
+		seen.HasWrongLeader = cause == facts.NoAnswer && fault.KindOf(err) == fault.Conflict
+		if i == 0 || cause == facts.NoAnswer || cause == facts.NoLeader {
+			seen.Failure = facts.ReasonOf(cause, err)
 		}
 		if seen.HasWrongLeader {
 			break
 		}
 	}
-	return collect.BrokerQuery{}, nil
+	return online.BrokerQuery{}, nil
 }
 
 // findRoutes returns the ways to reach the controllers, and why others are not available at present.
 // It adds the nodes among the arguments to passed.
 func (o *Observer) findRoutes(
 	ctx context.Context, opener *source.Opener, passed map[int32]PassedNode,
-) (routes []collect.BrokerQuery, problems []string, err error) {
+) (routes []online.BrokerQuery, problems []string, err error) {
 	if len(o.nodes) == 0 {
 		set, err := openNodes(ctx, opener, sliceutil.Reject(o.Names, source.IsCluster))
 		if err != nil {
@@ -187,7 +189,7 @@ func (o *Observer) findRoutes(
 		case len(o.Names) == 1 && fault.KindOf(err) == fault.Usage:
 			return nil, nil, err
 		default: // the pods may still be starting, or another argument may have the controllers
-			problems = append(problems, collect.ReasonOf(collect.Unreachable, err).String())
+			problems = append(problems, facts.ReasonOf(facts.Unreachable, err).String())
 		}
 	}
 
@@ -202,17 +204,17 @@ func (o *Observer) findRoutes(
 		if !node.HasConfigFile() { // another host supplies no credentials, and must not name local files
 			options = remote.Options{Servers: options.Servers, Role: remote.Controller}
 		}
-		isSame := func(r collect.BrokerQuery) bool { return slices.Equal(r.Controllers.Servers, options.Servers) }
+		isSame := func(r online.BrokerQuery) bool { return slices.Equal(r.Controllers.Servers, options.Servers) }
 		if len(options.Servers) > 0 && !slices.ContainsFunc(routes, isSame) {
-			routes = append(routes, collect.BrokerQuery{Controllers: options})
+			routes = append(routes, online.BrokerQuery{Controllers: options})
 		}
 	}
 	return routes, problems, nil
 }
 
 // routeToAddress returns the route to a running cluster, and adds the nodes of a workload to passed.
-func routeToAddress(opener *source.Opener, address string, passed map[int32]PassedNode) (collect.BrokerQuery, error) {
-	route := collect.BrokerQuery{Forwarded: map[int32]string{}}
+func routeToAddress(opener *source.Opener, address string, passed map[int32]PassedNode) (online.BrokerQuery, error) {
+	route := online.BrokerQuery{Forwarded: map[int32]string{}}
 	if source.IsKubernetes(address) {
 		if err := opener.RefreshCluster(address); err != nil {
 			return route, err
@@ -242,11 +244,11 @@ func describePassedNode(settings *config.Node, file string) PassedNode {
 
 // queryLeader returns the cluster according to the quorum leader, or else an error and its cause.
 func (p *Plan) queryLeader(
-	ctx context.Context, connector collect.Connector, controllers remote.Options,
-) (*Cluster, collect.Cause, error) {
+	ctx context.Context, connector online.Connector, controllers remote.Options,
+) (*Cluster, facts.Cause, error) {
 	client, err := connector.Connect(controllers)
 	if err != nil {
-		return nil, collect.ClientSettings, err
+		return nil, facts.ClientSettings, err
 	}
 	defer client.Close()
 
@@ -255,12 +257,12 @@ func (p *Plan) queryLeader(
 	case remote.IsClientError(err):
 		return nil, causeOfClientError(err), err
 	case err != nil && len(client.Connected()) == 0:
-		return nil, collect.Unreachable, err
+		return nil, facts.Unreachable, err
 	case err != nil:
-		return nil, collect.NoLeader, err
+		return nil, facts.NoLeader, err
 	case status.LeaderEpoch > p.Seed.Epoch && status.HighWatermark < 0:
 		// Its committed log does not show yet whether it continues the seed.
-		return nil, collect.NoLeader, errors.New("the new leader has not committed any record yet")
+		return nil, facts.NoLeader, errors.New("the new leader has not committed any record yet")
 	}
 
 	var cluster *Cluster
@@ -271,20 +273,20 @@ func (p *Plan) queryLeader(
 	if remote.IsClientError(err) {
 		return nil, causeOfClientError(err), err
 	}
-	return cluster, collect.NoAnswer, err
+	return cluster, facts.NoAnswer, err
 }
 
 // causeOfClientError tells the errors that the operator must fix from those that are worth waiting for.
 // A port-forward can time out or break while the pods start.
-func causeOfClientError(err error) collect.Cause {
+func causeOfClientError(err error) facts.Cause {
 	if _, isTunnel := errors.AsType[*remote.TunnelError](err); isTunnel && fault.KindOf(err) != fault.Usage {
-		return collect.Unreachable
+		return facts.Unreachable
 	}
-	return collect.ClientSettings
+	return facts.ClientSettings
 }
 
 // queryBrokers sets the offsets of the partitions and of the groups in seen.
-func (o *Observer) queryBrokers(connector collect.Connector, route collect.BrokerQuery, seen *Observation) {
+func (o *Observer) queryBrokers(connector online.Connector, route online.BrokerQuery, seen *Observation) {
 	reported := &ReportedOffsets{}
 	seen.Cluster.Offsets = reported
 
@@ -300,7 +302,7 @@ func (o *Observer) queryBrokers(connector collect.Connector, route collect.Broke
 			peer = cmp.Or(peer, node.Settings())
 		}
 	}
-	brokers := collect.ConnectBrokers(connector, route, peer)
+	brokers := online.ConnectBrokers(connector, route, peer)
 	defer brokers.Close()
 
 	partitionOf := func(q OffsetQuery) metadata.TopicPartition { return q.TopicPartition }
@@ -322,7 +324,7 @@ func (o *Observer) queryBrokers(connector collect.Connector, route collect.Broke
 	}
 }
 
-func byPartitionName(offsets collect.PartitionOffsets) map[string]int64 {
+func byPartitionName(offsets online.PartitionOffsets) map[string]int64 {
 	named := make(map[string]int64, len(offsets))
 	for partition, offset := range offsets {
 		named[partition.String()] = offset

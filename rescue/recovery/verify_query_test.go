@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // directConnector connects with the given options, and supports nothing else.
-type directConnector struct{ collect.Connector }
+type directConnector struct{ online.Connector }
 
 func (directConnector) Connect(options remote.Options) (*remote.Cluster, error) {
 	return remote.Connect(options)
@@ -37,7 +38,7 @@ func TestVerifyWaitsForPortForward(t *testing.T) {
 		}
 		plan := &Plan{}
 		_, cause, err := plan.queryLeader(t.Context(), directConnector{}, controllers)
-		if got := plan.Verify(&Observation{Failure: collect.ReasonOf(cause, err)}).Verdict; got != test.want {
+		if got := plan.Verify(&Observation{Failure: facts.ReasonOf(cause, err)}).Verdict; got != test.want {
 			t.Errorf("after %q, the verdict is %v, want %v", err, got, test.want)
 		}
 	}

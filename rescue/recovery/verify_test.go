@@ -16,7 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
@@ -64,18 +64,18 @@ type verifyScenario struct {
 }
 
 // runVerifyScenario returns the report, without the checks that have passed.
-func runVerifyScenario(t *testing.T, facts string) string {
+func runVerifyScenario(t *testing.T, collected string) string {
 	t.Helper()
 	s := &verifyScenario{t: t, state: image.NewBuilder(image.Options{})}
 	s.apply(&metadata.TopicRecord{Name: "orders", TopicId: clusterid.ID{4}})
 	s.seen.Nodes = map[int32]PassedNode{}
 	s.seen.Cluster = &Cluster{State: s.state.Image(), Offsets: &ReportedOffsets{}}
-	s.seen.Disks = map[int32][]*collect.Directory{}
+	s.seen.Disks = map[int32][]*facts.Directory{}
 	s.seen.Health = &check.Report{}
 	for _, t := range health.RunningConditions {
 		s.seen.Health.Conditions = append(s.seen.Health.Conditions, verdict.Condition{Type: t, IsProved: true})
 	}
-	for line := range strings.Lines(facts) {
+	for line := range strings.Lines(collected) {
 		if words := strings.Fields(line); len(words) > 0 {
 			s.addFact(words[0], words[1:])
 		}
@@ -160,14 +160,14 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		s.seen.GroupsFailure = "the coordinator is loading"
 	case "strays", "dead-strays":
 		broker := map[string]int32{"strays": 4, "dead-strays": 5}[keyword]
-		strays := sliceutil.Map(args, func(name string) collect.InactiveReplica {
+		strays := sliceutil.Map(args, func(name string) facts.InactiveReplica {
 			partition, _, _ := strings.Cut(name, ".")
-			return collect.InactiveReplica{Directory: name, Partition: partition, Suffix: "stray"}
+			return facts.InactiveReplica{Directory: name, Partition: partition, Suffix: "stray"}
 		})
-		s.seen.Disks[broker] = []*collect.Directory{{
+		s.seen.Disks[broker] = []*facts.Directory{{
 			Path:     "/data",
-			Meta:     collect.Observe(collect.Meta{State: collect.Formatted}),
-			Contents: collect.Observe(&collect.Contents{Inactive: strays}),
+			Meta:     facts.Observe(facts.Meta{State: facts.Formatted}),
+			Contents: facts.Observe(&facts.Contents{Inactive: strays}),
 		}}
 	case "no-host":
 		s.seen.DiskFailures = []string{"cannot connect to host kafka2"}
@@ -192,9 +192,9 @@ func (s *verifyScenario) setDirectory(nodeID int32, name string, options []strin
 		broker.Directories = append(broker.Directories, id)
 	}
 
-	dir := &collect.Directory{Meta: collect.Observe(collect.Meta{State: collect.Formatted, DirectoryID: &id})}
+	dir := &facts.Directory{Meta: facts.Observe(facts.Meta{State: facts.Formatted, DirectoryID: &id})}
 	if len(options) > 0 {
-		s.seen.Disks[nodeID] = []*collect.Directory{dir}
+		s.seen.Disks[nodeID] = []*facts.Directory{dir}
 	}
 	if slices.Contains(options, "read") {
 		s.seen.ReadLogs = append(s.seen.ReadLogs, nodeID)

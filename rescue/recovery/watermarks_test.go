@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -14,12 +14,12 @@ import (
 func TestReadHighWatermarks(t *testing.T) {
 	current := clusterid.ID{4}
 	running := func(id clusterid.ID, number int32, committed, end int64) reconcile.Inventory {
-		replicas := collect.NewReplicaList(collect.Replica{
+		replicas := facts.NewReplicaList(facts.Replica{
 			Name: metadata.PartitionName("orders", number), Topic: "orders", TopicID: id, Partition: number,
-			EndOffset: end, Checkpoint: collect.Checkpoint{HighWatermark: committed},
+			EndOffset: end, Checkpoint: facts.Checkpoint{HighWatermark: committed},
 		})
-		dir := &collect.Directory{Contents: collect.Observe(&collect.Contents{Replicas: replicas})}
-		return reconcile.Inventory{Running: true, Directories: []*collect.Directory{dir}}
+		dir := &facts.Directory{Contents: facts.Observe(&facts.Contents{Replicas: replicas})}
+		return reconcile.Inventory{Running: true, Directories: []*facts.Directory{dir}}
 	}
 	data := &TopicData{
 		Adoptions: []reconcile.Adoption{{Topic: "orders", TopicID: current.String(), Count: 4}},

@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/check/migration/progress"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
@@ -156,9 +156,9 @@ func kraftDirectory(id int32) metaprops.Directory {
 }
 
 // factsOf returns the facts about in, whose directories and configurations need not exist as files.
-func factsOf(in zkmigration.Input) (*collect.Cluster, error) {
+func factsOf(in zkmigration.Input) (*facts.Cluster, error) {
 	state, err := zkmigration.Read(in)
-	return &collect.Cluster{Version: collect.Observe(in.Release), Migration: collect.Observe(state), Partial: true}, err
+	return &facts.Cluster{Version: facts.Observe(in.Release), Migration: facts.Observe(state), Partial: true}, err
 }
 
 // tryExamine reads and examines in.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/migration"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -101,7 +101,7 @@ func (r *Report) Valid() bool {
 }
 
 // Examine reports on cluster.Migration, which must be known. It returns an error if a check cannot run.
-func Examine(cluster *collect.Cluster) (*Report, error) {
+func Examine(cluster *facts.Cluster) (*Report, error) {
 	s := cluster.Migration.Value
 	input := s.Input
 
@@ -144,7 +144,7 @@ func Examine(cluster *collect.Cluster) (*Report, error) {
 }
 
 // runChecks runs the checks of the current stage.
-func runChecks(cluster *collect.Cluster) (finding.Report, error) {
+func runChecks(cluster *facts.Cluster) (finding.Report, error) {
 	result := check.Run(cluster, migration.Checks(cluster.Migration.Value.Stage))
 
 	// All facts are known, so a check is skipped only if it panics. It has then not passed.

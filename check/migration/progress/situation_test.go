@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	checks "github.com/kraftctl/kraftctl/check/migration"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
@@ -183,14 +183,14 @@ func assertFactsAreDeclared(t *testing.T, input zkmigration.Input) {
 		t.Fatal(err)
 	}
 	forgetter := scenario.NewForgetter(cluster)
-	unknown := collect.Reason{Cause: collect.NotAvailable, Message: "the test has hidden a fact"}
+	unknown := facts.Reason{Cause: facts.NotAvailable, Message: "the test has hidden a fact"}
 
 	for _, c := range checks.Checks(cluster.Migration.Value.Stage).All() {
 		alone := check.Suite{Start: []check.Phase{{Checks: check.List{c}}}}
-		run := func(facts *collect.Cluster) finding.Report { return check.Run(facts, alone).Report }
+		run := func(facts *facts.Cluster) finding.Report { return check.Run(facts, alone).Report }
 		want := run(cluster)
 
-		got := run(forgetter.Forget(collect.AllKinds&^c.Reads(), collect.Reason{}))
+		got := run(forgetter.Forget(facts.AllKinds&^c.Reads(), facts.Reason{}))
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("with only its declared facts, the check of %s reports %v, want %v", c.Rules[0].Slug, got, want)
 		}

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // decodeCluster converts expanded facts. Metadata and key stores have no JSON form in package
 // collect, so they are taken out first and decoded separately.
-func decodeCluster(t testing.TB, given object) *collect.Cluster {
+func decodeCluster(t testing.TB, given object) *facts.Cluster {
 	t.Helper()
 	live := take(given, "liveMetadata")
 	stored := take(valueOf(given["storedMetadata"]), "state")
@@ -30,7 +30,7 @@ func decodeCluster(t testing.TB, given object) *collect.Cluster {
 		})
 	}
 
-	var cluster collect.Cluster
+	var cluster facts.Cluster
 	convert(t, given, &cluster)
 	cluster.LiveMetadata = decodeFact(t, live, decodeMetadata)
 	if stored != nil {
@@ -59,14 +59,14 @@ func valueOf(fact any) object {
 }
 
 // decodeFact converts a fact, using decode for its value. A nil fact was not collected.
-func decodeFact[T any](t testing.TB, given any, decode func(testing.TB, any) T) collect.Fact[T] {
+func decodeFact[T any](t testing.TB, given any, decode func(testing.TB, any) T) facts.Fact[T] {
 	t.Helper()
-	var raw collect.Fact[json.RawMessage]
+	var raw facts.Fact[json.RawMessage]
 	if given != nil {
 		convert(t, given, &raw)
 	}
 
-	fact := collect.Fact[T]{Certainty: raw.Certainty, Reason: raw.Reason}
+	fact := facts.Fact[T]{Certainty: raw.Certainty, Reason: raw.Reason}
 	if raw.Known() {
 		fact.Value = decode(t, raw.Value)
 	}
@@ -74,29 +74,29 @@ func decodeFact[T any](t testing.TB, given any, decode func(testing.TB, any) T) 
 }
 
 // decodeListenerStores converts the facts about key stores, which are keyed by listener name.
-func decodeListenerStores(t testing.TB, given any) map[string]collect.Fact[collect.Stores] {
+func decodeListenerStores(t testing.TB, given any) map[string]facts.Fact[facts.Stores] {
 	t.Helper()
 	if given == nil {
 		return nil
 	}
-	return convertValues(given.(object), func(_ string, fact any) collect.Fact[collect.Stores] {
+	return convertValues(given.(object), func(_ string, fact any) facts.Fact[facts.Stores] {
 		return decodeFact(t, fact, decodeStores)
 	})
 }
 
 // decodeStores converts the key store and the truststore of one listener.
-func decodeStores(t testing.TB, given any) collect.Stores {
+func decodeStores(t testing.TB, given any) facts.Stores {
 	t.Helper()
 	var stores struct {
-		Failure      *collect.Reason `json:"failure"`
-		Chain        [][]byte        `json:"chain"`
-		Trusted      [][]byte        `json:"trusted"`
-		NoTruststore bool            `json:"noTruststore"`
-		AnyHostName  bool            `json:"anyHostName"`
+		Failure      *facts.Reason `json:"failure"`
+		Chain        [][]byte      `json:"chain"`
+		Trusted      [][]byte      `json:"trusted"`
+		NoTruststore bool          `json:"noTruststore"`
+		AnyHostName  bool          `json:"anyHostName"`
 	}
 	convert(t, given, &stores)
 	if stores.Failure != nil {
-		return collect.Stores{Failure: stores.Failure}
+		return facts.Stores{Failure: stores.Failure}
 	}
 
 	chain, chainErr := x509.ParseCertificates(slices.Concat(stores.Chain...))
@@ -104,5 +104,5 @@ func decodeStores(t testing.TB, given any) collect.Stores {
 	if err := errors.Join(chainErr, anchorsErr); err != nil {
 		t.Fatalf("invalid facts: %v", err)
 	}
-	return collect.Stores{Opened: remote.NewStores(chain, anchors, !stores.NoTruststore, stores.AnyHostName)}
+	return facts.Stores{Opened: remote.NewStores(chain, anchors, !stores.NoTruststore, stores.AnyHostName)}
 }

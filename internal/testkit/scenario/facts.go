@@ -20,7 +20,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -65,7 +65,7 @@ var diskTemplates = map[string]string{
 }
 
 // Cluster returns the facts that the files describe.
-func (files Files) Cluster(t testing.TB) *collect.Cluster {
+func (files Files) Cluster(t testing.TB) *facts.Cluster {
 	t.Helper()
 	cluster := merge(parseYAML(t, defaultCluster), parseYAML(t, files["facts.yaml"])).(object)
 
@@ -121,17 +121,17 @@ func sortedNodeIDs(t testing.TB, nodes object) []int {
 
 // LimitToEnsure reduces the facts to those that ensure has: only the first node, whose
 // configuration and Kafka version are assumed instead of observed.
-func LimitToEnsure(cluster *collect.Cluster) {
+func LimitToEnsure(cluster *facts.Cluster) {
 	cluster.Nodes = cluster.Nodes[:1]
 	cluster.Partial = true
 	cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, NamedID("cluster"))
 
 	first := cluster.Nodes[0]
-	first.Config = collect.Assume(first.Config.Value,
+	first.Config = facts.Assume(first.Config.Value,
 		"kraftctl sees all of Kafka's settings, including --override and environment variables")
-	if version := cluster.Version; version.Certainty == collect.Observed {
+	if version := cluster.Version; version.Certainty == facts.Observed {
 		cluster.Intent.HasVersion = true
-		cluster.Version = collect.Assume(version.Value, "the node runs Kafka "+version.Value.String())
+		cluster.Version = facts.Assume(version.Value, "the node runs Kafka "+version.Value.String())
 	}
 }
 
@@ -153,7 +153,7 @@ func (files Files) expandNode(t testing.TB, id int, given object, defaults nodeD
 	text := configText(id, roles, defaults.voters, files["all.properties"]+files[file])
 	defaultConfig := object{"file": file, "kafkaVersion": defaults.version, "text": text}
 	configuration := merge(defaultConfig, take(overrides, "config"))
-	var parsed collect.Fact[*collect.Config]
+	var parsed facts.Fact[*facts.Config]
 	convert(t, configuration, &parsed)
 
 	disk, _ := take(overrides, "disk").(string)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -12,116 +12,116 @@ import (
 
 // Forgetter makes copies of a cluster that lack some kinds of facts.
 type Forgetter struct {
-	cluster *collect.Cluster
+	cluster *facts.Cluster
 
 	// bareConfigs caches the results of bareConfig, because parsing is slow.
-	bareConfigs map[bareConfigKey]*collect.Config
+	bareConfigs map[bareConfigKey]*facts.Config
 }
 
 type bareConfigKey struct {
-	config      *collect.Config
+	config      *facts.Config
 	keepsVoters bool
 }
 
 // NewForgetter returns a Forgetter for cluster, which it never modifies.
-func NewForgetter(cluster *collect.Cluster) *Forgetter {
-	return &Forgetter{cluster: cluster, bareConfigs: map[bareConfigKey]*collect.Config{}}
+func NewForgetter(cluster *facts.Cluster) *Forgetter {
+	return &Forgetter{cluster: cluster, bareConfigs: map[bareConfigKey]*facts.Config{}}
 }
 
 // omission describes which facts are missing, and why.
 type omission struct {
-	kinds  collect.Kinds
-	reason collect.Reason
+	kinds  facts.Kinds
+	reason facts.Reason
 }
 
 // Forget returns a copy of the cluster in which the given kinds of facts are unknown for a
-// reason. If the cause is [collect.NotCollected], lists become empty. Otherwise they keep their
+// reason. If the cause is [facts.NotCollected], lists become empty. Otherwise they keep their
 // items, and each item becomes unknown.
 //
-// [collect.KindVoters] is forgotten only together with KindConfig, of which it is a part, and
+// [facts.KindVoters] is forgotten only together with KindConfig, of which it is a part, and
 // the queries of the quorum only if both KindQuorum and KindLeader are given.
-func (f *Forgetter) Forget(kinds collect.Kinds, reason collect.Reason) *collect.Cluster {
+func (f *Forgetter) Forget(kinds facts.Kinds, reason facts.Reason) *facts.Cluster {
 	o := omission{kinds: kinds, reason: reason}
 	c := *f.cluster
-	c.Nodes = sliceutil.Map(c.Nodes, func(n *collect.Node) *collect.Node { return f.forgetNode(o, *n) })
+	c.Nodes = sliceutil.Map(c.Nodes, func(n *facts.Node) *facts.Node { return f.forgetNode(o, *n) })
 
-	forget(o, collect.KindVersion, &c.Version)
-	if kinds.Has(collect.KindVersion) {
+	forget(o, facts.KindVersion, &c.Version)
+	if kinds.Has(facts.KindVersion) {
 		c.Version.Value = release.Newest() // as for any version that cannot be detected
 	}
-	forget(o, collect.KindLogComparison, &c.LogComparison)
-	forget(o, collect.KindLiveMetadata, &c.LiveMetadata)
-	forget(o, collect.KindLiveMetadata, &c.LeaderSnapshot)
-	forget(o, collect.KindIntent, &c.ReportedClusterIDs)
-	remove(o, collect.KindIntent, &c.Intent)
-	forget(o, collect.KindMigration, &c.Migration)
+	forget(o, facts.KindLogComparison, &c.LogComparison)
+	forget(o, facts.KindLiveMetadata, &c.LiveMetadata)
+	forget(o, facts.KindLiveMetadata, &c.LeaderSnapshot)
+	forget(o, facts.KindIntent, &c.ReportedClusterIDs)
+	remove(o, facts.KindIntent, &c.Intent)
+	forget(o, facts.KindMigration, &c.Migration)
 	forgetSurvey(o, &c.ClusterSurvey)
 	return &c
 }
 
-func forgetSurvey(o omission, s *collect.ClusterSurvey) {
-	forget(o, collect.KindLint, &s.Lint)
-	forget(o, collect.KindAdvertised, &s.Advertised)
-	forget(o, collect.KindRecentChanges, &s.Recent)
-	forget(o, collect.KindQuorum, &s.SplitBrain)
-	forgetItems(o, collect.KindQuorum|collect.KindLeader, &s.Quorums, func(q *collect.QuorumQuery) {
-		*q = collect.QuorumQuery{Address: q.Address, ConfigFiles: q.ConfigFiles}
+func forgetSurvey(o omission, s *facts.ClusterSurvey) {
+	forget(o, facts.KindLint, &s.Lint)
+	forget(o, facts.KindAdvertised, &s.Advertised)
+	forget(o, facts.KindRecentChanges, &s.Recent)
+	forget(o, facts.KindQuorum, &s.SplitBrain)
+	forgetItems(o, facts.KindQuorum|facts.KindLeader, &s.Quorums, func(q *facts.QuorumQuery) {
+		*q = facts.QuorumQuery{Address: q.Address, ConfigFiles: q.ConfigFiles}
 		q.Status.Reason = o.reason
 	})
-	forgetItems(o, collect.KindAdvertisedHosts, &s.AdvertisedHosts, func(h *collect.AdvertisedHost) {
-		h.Resolves = collect.NotKnown[bool](o.reason)
+	forgetItems(o, facts.KindAdvertisedHosts, &s.AdvertisedHosts, func(h *facts.AdvertisedHost) {
+		h.Resolves = facts.NotKnown[bool](o.reason)
 	})
-	forgetValues(o, collect.KindRemoteConfigs, &s.RemoteConfigs)
-	forgetItems(o, collect.KindBrokerProbes, &s.BrokerProbes, func(p *collect.BrokerProbe) {
-		*p = collect.BrokerProbe{NodeID: p.NodeID, Failure: &o.reason}
+	forgetValues(o, facts.KindRemoteConfigs, &s.RemoteConfigs)
+	forgetItems(o, facts.KindBrokerProbes, &s.BrokerProbes, func(p *facts.BrokerProbe) {
+		*p = facts.BrokerProbe{NodeID: p.NodeID, Failure: &o.reason}
 	})
-	forgetItems(o, collect.KindServedCertificates, &s.TLSListeners, func(l *collect.TLSListener) {
-		forget(o, collect.KindServedCertificates, &l.Certificate)
+	forgetItems(o, facts.KindServedCertificates, &s.TLSListeners, func(l *facts.TLSListener) {
+		forget(o, facts.KindServedCertificates, &l.Certificate)
 	})
-	forgetItems(o, collect.KindServerLogs, &s.ServerLogs, func(l *collect.ServerLog) {
-		forget(o, collect.KindServerLogs, &l.Errors)
-		forget(o, collect.KindServerLogs, &l.Recurring)
+	forgetItems(o, facts.KindServerLogs, &s.ServerLogs, func(l *facts.ServerLog) {
+		forget(o, facts.KindServerLogs, &l.Errors)
+		forget(o, facts.KindServerLogs, &l.Recurring)
 	})
-	remove(o, collect.KindContacts, &s.Contacts)
-	remove(o, collect.KindSecondLook, &s.SecondLook)
-	remove(o, collect.KindDiskOwners, &s.DiskOwners)
-	remove(o, collect.KindPods, &s.Pods)
-	remove(o, collect.KindPods, &s.NodePods)
-	forget(o, collect.KindStoredMetadata, &s.StoredMetadata)
+	remove(o, facts.KindContacts, &s.Contacts)
+	remove(o, facts.KindSecondLook, &s.SecondLook)
+	remove(o, facts.KindDiskOwners, &s.DiskOwners)
+	remove(o, facts.KindPods, &s.Pods)
+	remove(o, facts.KindPods, &s.NodePods)
+	forget(o, facts.KindStoredMetadata, &s.StoredMetadata)
 }
 
-func (f *Forgetter) forgetNode(o omission, n collect.Node) *collect.Node {
-	if o.kinds.Has(collect.KindConfig) {
-		keepsVoters := !o.kinds.Has(collect.KindVoters)
+func (f *Forgetter) forgetNode(o omission, n facts.Node) *facts.Node {
+	if o.kinds.Has(facts.KindConfig) {
+		keepsVoters := !o.kinds.Has(facts.KindVoters)
 		n.Config.Value = f.bareConfig(n.Config.Value, keepsVoters)
 		if !keepsVoters {
-			n.Config.Certainty = collect.Unknown
+			n.Config.Certainty = facts.Unknown
 			n.Config.Reason = o.reason
 		}
 	}
-	forget(o, collect.KindConfig, &n.UsesJAASFile)
-	forget(o, collect.KindMetadataLog, &n.MetadataLog)
-	forget(o, collect.KindLeaderComparison, &n.LeaderComparison)
-	forget(o, collect.KindNetwork, &n.Network)
-	forgetValues(o, collect.KindStores, &n.Stores)
-	forgetValues(o, collect.KindStores, &n.DynamicStores)
-	if o.kinds.Has(collect.KindPlugins) {
-		n.Plugins = sliceutil.Map(n.Plugins, func(p collect.Plugin) collect.Plugin {
-			p.IsInstalled = collect.NotKnown[bool](o.reason)
+	forget(o, facts.KindConfig, &n.UsesJAASFile)
+	forget(o, facts.KindMetadataLog, &n.MetadataLog)
+	forget(o, facts.KindLeaderComparison, &n.LeaderComparison)
+	forget(o, facts.KindNetwork, &n.Network)
+	forgetValues(o, facts.KindStores, &n.Stores)
+	forgetValues(o, facts.KindStores, &n.DynamicStores)
+	if o.kinds.Has(facts.KindPlugins) {
+		n.Plugins = sliceutil.Map(n.Plugins, func(p facts.Plugin) facts.Plugin {
+			p.IsInstalled = facts.NotKnown[bool](o.reason)
 			return p
 		})
 	}
 
-	forget(o, collect.KindReadiness, &n.Readiness)
-	remove(o, collect.KindReadiness, &n.HasProcess)
-	remove(o, collect.KindReadiness, &n.IsLocked)
-	remove(o, collect.KindQuorum, &n.IsObserver)
-	forget(o, collect.KindRunningConfig, &n.RunningConfig)
-	if o.kinds.Has(collect.KindServerLogs) {
+	forget(o, facts.KindReadiness, &n.Readiness)
+	remove(o, facts.KindReadiness, &n.HasProcess)
+	remove(o, facts.KindReadiness, &n.IsLocked)
+	remove(o, facts.KindQuorum, &n.IsObserver)
+	forget(o, facts.KindRunningConfig, &n.RunningConfig)
+	if o.kinds.Has(facts.KindServerLogs) {
 		n.ServerLog = forgetServerLog(o, &n)
 	}
 
-	n.Directories = sliceutil.Map(n.Directories, func(dir *collect.Directory) *collect.Directory {
+	n.Directories = sliceutil.Map(n.Directories, func(dir *facts.Directory) *facts.Directory {
 		return forgetDirectory(o, *dir)
 	})
 	return &n
@@ -129,34 +129,34 @@ func (f *Forgetter) forgetNode(o omission, n collect.Node) *collect.Node {
 
 // forgetServerLog returns the server log of a node without its facts. The log of a ready node is
 // optional, so it becomes unreadable instead of missing.
-func forgetServerLog(o omission, n *collect.Node) *collect.ServerLog {
+func forgetServerLog(o omission, n *facts.Node) *facts.ServerLog {
 	if !n.Ready || n.ServerLog == nil {
 		return nil
 	}
-	return &collect.ServerLog{Path: n.ServerLog.Path, Recurring: collect.NotKnown[[]collect.LogError](o.reason)}
+	return &facts.ServerLog{Path: n.ServerLog.Path, Recurring: facts.NotKnown[[]facts.LogError](o.reason)}
 }
 
-func forgetDirectory(o omission, dir collect.Directory) *collect.Directory {
-	forget(o, collect.KindReplicas, &dir.Contents)
-	forget(o, collect.KindDirectories, &dir.Meta)
+func forgetDirectory(o omission, dir facts.Directory) *facts.Directory {
+	forget(o, facts.KindReplicas, &dir.Contents)
+	forget(o, facts.KindDirectories, &dir.Meta)
 	for _, flag := range []*bool{
 		&dir.Absent, &dir.HasData, &dir.HasMetadataLog, &dir.UsedByBroker, &dir.LockedSinceFormatting,
 		&dir.CleanShutdown, &dir.WillBeFormatted,
 	} {
-		remove(o, collect.KindDirectories, flag)
+		remove(o, facts.KindDirectories, flag)
 	}
-	remove(o, collect.KindDirectories, &dir.ShutdownEpoch)
+	remove(o, facts.KindDirectories, &dir.ShutdownEpoch)
 
-	remove(o, collect.KindDisks, &dir.ReadOnly)
-	remove(o, collect.KindDisks, &dir.FreeBytes)
-	remove(o, collect.KindDisks, &dir.TotalBytes)
-	remove(o, collect.KindDisks, &dir.InaccessibleFile)
+	remove(o, facts.KindDisks, &dir.ReadOnly)
+	remove(o, facts.KindDisks, &dir.FreeBytes)
+	remove(o, facts.KindDisks, &dir.TotalBytes)
+	remove(o, facts.KindDisks, &dir.InaccessibleFile)
 	return &dir
 }
 
 // bareConfig returns a configuration with only the node ID, the roles and the directories of
 // original. Unless keepsVoters is true, it names a voter that does not exist.
-func (f *Forgetter) bareConfig(original *collect.Config, keepsVoters bool) *collect.Config {
+func (f *Forgetter) bareConfig(original *facts.Config, keepsVoters bool) *facts.Config {
 	key := bareConfigKey{config: original, keepsVoters: keepsVoters}
 	if bare := f.bareConfigs[key]; bare != nil {
 		return bare
@@ -164,7 +164,7 @@ func (f *Forgetter) bareConfig(original *collect.Config, keepsVoters bool) *coll
 
 	settings := original.Node
 	text := fmt.Sprintf("node.id=%d\nprocess.roles=%s\n", settings.NodeID, strings.Join(settings.Roles.Names(), ","))
-	bare := collect.ParseConfig([]byte(text), config.Options{File: settings.File, Release: f.cluster.Version.Value})
+	bare := facts.ParseConfig([]byte(text), config.Options{File: settings.File, Release: f.cluster.Version.Value})
 	bare.Refusal = nil
 	bare.Node.NodeID = settings.NodeID
 	bare.Node.Roles = settings.Roles
@@ -180,23 +180,23 @@ func (f *Forgetter) bareConfig(original *collect.Config, keepsVoters bool) *coll
 }
 
 // forget makes a fact unknown if its kind is omitted. A fact that was never collected stays so.
-func forget[T any](o omission, kind collect.Kinds, fact *collect.Fact[T]) {
-	wasCollected := fact.Known() || fact.Reason.Cause != collect.NotCollected
+func forget[T any](o omission, kind facts.Kinds, fact *facts.Fact[T]) {
+	wasCollected := fact.Known() || fact.Reason.Cause != facts.NotCollected
 	if o.kinds.Has(kind) && wasCollected {
-		*fact = collect.NotKnown[T](o.reason)
+		*fact = facts.NotKnown[T](o.reason)
 	}
 }
 
 // remove resets a value that cannot be unknown, if its kind is omitted and not collected.
-func remove[T any](o omission, kind collect.Kinds, value *T) {
-	if o.kinds.Has(kind) && o.reason.Cause == collect.NotCollected {
+func remove[T any](o omission, kind facts.Kinds, value *T) {
+	if o.kinds.Has(kind) && o.reason.Cause == facts.NotCollected {
 		var zero T
 		*value = zero
 	}
 }
 
 // forgetItems applies makeUnknown to a copy of each item in a list, if its kind is omitted.
-func forgetItems[T any](o omission, kind collect.Kinds, list *[]*T, makeUnknown func(*T)) {
+func forgetItems[T any](o omission, kind facts.Kinds, list *[]*T, makeUnknown func(*T)) {
 	remove(o, kind, list)
 	if o.kinds.Has(kind) {
 		*list = sliceutil.Map(*list, func(original *T) *T {
@@ -208,13 +208,13 @@ func forgetItems[T any](o omission, kind collect.Kinds, list *[]*T, makeUnknown 
 }
 
 // forgetValues is like forgetItems, for a map of facts.
-func forgetValues[M ~map[K]collect.Fact[T], K comparable, T any](o omission, kind collect.Kinds, facts *M) {
-	remove(o, kind, facts)
+func forgetValues[M ~map[K]facts.Fact[T], K comparable, T any](o omission, kind facts.Kinds, collected *M) {
+	remove(o, kind, collected)
 	if o.kinds.Has(kind) {
 		unknown := M{}
-		for key := range *facts {
-			unknown[key] = collect.NotKnown[T](o.reason)
+		for key := range *collected {
+			unknown[key] = facts.NotKnown[T](o.reason)
 		}
-		*facts = unknown
+		*collected = unknown
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -114,7 +114,7 @@ type credentialJSON struct {
 
 // decodeMetadata returns the metadata that a YAML value describes. The empty object is the state
 // before the first record.
-func decodeMetadata(t testing.TB, value any) *collect.Metadata {
+func decodeMetadata(t testing.TB, value any) *facts.Metadata {
 	t.Helper()
 	state := image.New()
 
@@ -157,7 +157,7 @@ func decodeMetadata(t testing.TB, value any) *collect.Metadata {
 		}
 	}
 
-	return &collect.Metadata{Image: state}
+	return &facts.Metadata{Image: state}
 }
 
 // convertValues returns a map with the same keys and converted values.

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -178,7 +179,7 @@ func (o *preflightOptions) open(ctx context.Context, app *cli.App, args []string
 }
 
 // requireArguments returns an error if the facts in one of the arguments are invalid.
-func requireArguments(clusters []*collect.Cluster, args []string) error {
+func requireArguments(clusters []*facts.Cluster, args []string) error {
 	for _, cluster := range clusters {
 		for _, input := range cluster.UnusableInputs {
 			if slices.Contains(args, input.Name) {
@@ -209,7 +210,7 @@ func (o *preflightOptions) collectFacts(
 	}
 
 	configOfCopies := takeConfigOfCopies(set, overrides)
-	collectFor := func(version collect.Fact[release.Release]) (*collect.Result, collect.Needs) {
+	collectFor := func(version facts.Fact[release.Release]) (*collect.Result, collect.Needs) {
 		needs := preflightNeeds(app, set, checks, version, overrides)
 		needs.ConfigOfCopies = configOfCopies
 		needs.LeaderLogs = leaderLogs
@@ -248,22 +249,22 @@ func uncheckedContainers(set *source.Set) []finding.Skipped {
 
 // preflightNeeds describes what to collect about the nodes that are about to start.
 func preflightNeeds(
-	app *cli.App, set *source.Set, checks check.Suite, version collect.Fact[release.Release],
+	app *cli.App, set *source.Set, checks check.Suite, version facts.Fact[release.Release],
 	overrides []config.Property,
 ) collect.Needs {
 	needs := collect.Needs{
 		Kinds:             checks.Needs(),
 		Version:           version,
-		IsVersionTarget:   version.Certainty == collect.Observed,
+		IsVersionTarget:   version.Certainty == facts.Observed,
 		Now:               app.Now,
 		Opener:            app.Opener,
 		Overrides:         overrides,
-		ClassPaths:        map[string]collect.Fact[[]string]{},
+		ClassPaths:        map[string]facts.Fact[[]string]{},
 		VerifyAllSegments: true,
 
 		// preflight is documented to run in Kafka's environment. If KAFKA_OPTS names no JAAS file
 		// here, that is therefore an observation about Kafka and not an assumption.
-		UsesJAASFile: collect.Observe(app.UsesJAASFile().Value),
+		UsesJAASFile: facts.Observe(app.UsesJAASFile().Value),
 	}
 	for _, file := range set.Configs() {
 		needs.ClassPaths[file.Name] = app.ClassPath(file.Name, version.Value)
@@ -273,19 +274,19 @@ func preflightNeeds(
 
 // passedPods returns the pods that the arguments refer to. The clusters do not have them, because
 // preflight collects only nodes.
-func passedPods(app *cli.App) []*collect.Pod {
-	var pods []*collect.Pod
+func passedPods(app *cli.App) []*facts.Pod {
+	var pods []*facts.Pod
 	for _, status := range app.Opener.PodStates() {
-		pods = append(pods, &collect.Pod{Status: status})
+		pods = append(pods, &facts.Pod{Status: status})
 	}
 	return pods
 }
 
 // checkStarts runs the checks on each cluster, and returns the combined report.
-func checkStarts(facts *collect.Result, checks check.Suite, pods []*collect.Pod) *check.Report {
+func checkStarts(collected *collect.Result, checks check.Suite, pods []*facts.Pod) *check.Report {
 	var reports []*check.Report
 	var toStop []*check.Node
-	for _, cluster := range facts.Clusters {
+	for _, cluster := range collected.Clusters {
 		cluster.Premises.VersionMayChange = true
 		report := check.Run(cluster, checks)
 		start.CompareLockedReplicas(cluster, checks, report)
@@ -293,7 +294,7 @@ func checkStarts(facts *collect.Result, checks check.Suite, pods []*collect.Pod)
 		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
 		reports = append(reports, report)
 
-		if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
+		if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != facts.NotCollected {
 			skipped := finding.Skipped{What: "the other controllers", Because: live.Reason.Message}
 			skipped.IsFailure = live.Reason.IsFailure()
 			report.NotChecked = append(report.NotChecked, skipped)
@@ -302,7 +303,7 @@ func checkStarts(facts *collect.Result, checks check.Suite, pods []*collect.Pod)
 			report.NotChecked = append(report.NotChecked, input.Reason.Skipped(input.Name))
 		}
 	}
-	for _, log := range facts.LeaderLogs {
+	for _, log := range collected.LeaderLogs {
 		reports = append(reports, reportOnLeaderLog(log.Value))
 	}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -68,18 +69,18 @@ func takeConfigOfCopies(set *source.Set, overrides []config.Property) *source.Co
 
 // requireLogs returns an error if a log that was passed as an argument could not be read. Such an
 // argument has nothing else to check.
-func requireLogs(set *source.Set, facts *collect.Result) error {
-	for _, log := range facts.LeaderLogs {
+func requireLogs(set *source.Set, collected *collect.Result) error {
+	for _, log := range collected.LeaderLogs {
 		if !log.Known() {
 			return fault.New(fault.Failure, log.Reason.Hint, "%s", log.Reason.Message)
 		}
 	}
 
-	readFailures := []collect.Cause{collect.PermissionDenied, collect.LocalError, collect.InternalError}
-	for _, cluster := range facts.Clusters {
+	readFailures := []facts.Cause{facts.PermissionDenied, facts.LocalError, facts.InternalError}
+	for _, cluster := range collected.Clusters {
 		for _, node := range cluster.Nodes {
 			reason := node.MetadataLog.Reason
-			if reason.Cause == collect.OtherDistribution {
+			if reason.Cause == facts.OtherDistribution {
 				if err := distribution.CheckLogs(logsInDirectories(set)...); err != nil {
 					return err
 				}

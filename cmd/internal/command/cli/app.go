@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -51,7 +51,7 @@ type App struct {
 	// Opener opens the arguments, and Collections decodes the collections among them. Both belong
 	// to the current scope; see [App.Scope].
 	Opener      *source.Opener
-	Collections *collect.Collections
+	Collections *ondisk.Collections
 
 	needs map[*cobra.Command]func() source.Needs // see [App.Declare]
 
@@ -95,6 +95,6 @@ func (app *App) Scope() (scope *App, end func()) {
 	} else {
 		scope.Opener, end = app.Opener.Scope(scope.sourceEnv())
 	}
-	scope.Collections = collect.NewCollections(scope.Opener)
+	scope.Collections = ondisk.NewCollections(scope.Opener)
 	return scope, end
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -32,7 +33,7 @@ func (f *ClusterFlags) Register(app *App, cmd *cobra.Command) {
 }
 
 // Needs describes what to collect about set, and detects the Kafka version for it.
-func (f *ClusterFlags) Needs(app *App, set *source.Set, kinds collect.Kinds) (collect.Needs, error) {
+func (f *ClusterFlags) Needs(app *App, set *source.Set, kinds facts.Kinds) (collect.Needs, error) {
 	overrides, err := f.overrides.Properties()
 	if err != nil {
 		return collect.Needs{}, err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -128,7 +128,7 @@ func (o *ConfigOptions) UseStoredNodeID(app *App, version release.Release) error
 	if node.MetadataLogDir == "" {
 		return nil
 	}
-	meta := collect.ReadMeta(node.Disk, node.MetadataLogDir).Value
+	meta := ondisk.ReadMeta(node.Disk, node.MetadataLogDir).Value
 	if meta.NodeID == nil || *meta.NodeID == node.NodeID {
 		return nil
 	}

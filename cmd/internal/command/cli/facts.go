@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -13,47 +14,47 @@ import (
 )
 
 // This file describes kraftctl's environment to the checks that predict whether a node will
-// start. Each result is a [collect.Fact]: a value that was observed, assumed, or is unknown.
+// start. Each result is a [facts.Fact]: a value that was observed, assumed, or is unknown.
 
 // VersionFact returns the Kafka version that was detected. If detection failed, it assumes
 // a version that fits the files and the metadata logs of their nodes.
 func VersionFact(
 	detected kafkaversion.Result, files []*source.ConfigFile, overrides []config.Property,
-) collect.Fact[release.Release] {
+) facts.Fact[release.Release] {
 	if detected.Guess == "" {
-		return collect.Observe(detected.Release)
+		return facts.Observe(detected.Release)
 	}
 
-	return AssumeVersion(collect.GuessVersion(files, overrides))
+	return AssumeVersion(ondisk.GuessVersion(files, overrides))
 }
 
 // AssumeVersion returns the assumption that the nodes run a Kafka version.
-func AssumeVersion(version release.Release) collect.Fact[release.Release] {
-	return collect.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version))
+func AssumeVersion(version release.Release) facts.Fact[release.Release] {
+	return facts.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version))
 }
 
 // UsesJAASFile reports whether KAFKA_OPTS points Kafka to a JAAS file. If it does not, the
 // answer is unknown, because Kafka may be started with another environment.
-func (app *App) UsesJAASFile() collect.Fact[bool] {
+func (app *App) UsesJAASFile() facts.Fact[bool] {
 	options, _ := app.LookupEnv("KAFKA_OPTS")
 	if strings.Contains(options, remote.JAASFileProperty) {
-		return collect.Observe(true)
+		return facts.Observe(true)
 	}
-	return collect.NotKnown[bool](collect.Reason{
-		Cause:   collect.NotAvailable,
+	return facts.NotKnown[bool](facts.Reason{
+		Cause:   facts.NotAvailable,
 		Message: "KAFKA_OPTS does not name a JAAS file",
 	})
 }
 
 // ClassPath returns the class path of the Kafka installation that a configuration file
 // belongs to, or that the environment points to.
-func (app *App) ClassPath(configFile string, version release.Release) collect.Fact[[]string] {
+func (app *App) ClassPath(configFile string, version release.Release) facts.Fact[[]string] {
 	sources := kafkaversion.Sources{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
 	if entries := sources.ClassPath(version); entries != nil {
-		return collect.Observe(entries)
+		return facts.Observe(entries)
 	}
-	return collect.NotKnown[[]string](collect.Reason{
-		Cause:   collect.NotAvailable,
+	return facts.NotKnown[[]string](facts.Reason{
+		Cause:   facts.NotAvailable,
 		Message: fmt.Sprintf("cannot find the libs directory of Apache Kafka %s", version),
 		Hint:    "set KAFKA_HOME to the Kafka installation",
 	})

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -77,7 +77,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 		return err
 	}
 
-	for i, group := range collect.GroupByTarget(targets, logCopies) {
+	for i, group := range ondisk.GroupByTarget(targets, logCopies) {
 		for _, c := range group {
 			markIfRunning(app, c, paths[i], targets.List[i])
 			if targets.List[i].IsLocal() {
@@ -106,7 +106,7 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Targ
 	case target.Earlier:
 		// An earlier state of the log says nothing about the present.
 	case target.IsLeaderLog():
-		c.InUse = collect.InUseByNode
+		c.InUse = ondisk.InUseByNode
 		c.CaughtUpVoters = queryCaughtUpVoters(app, path, c.NodeID)
 	case target.IsFetched():
 		// ReadCopies treats the log of a running voter as a backup. For a comparison, a log
@@ -115,7 +115,7 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Targ
 	case target.IsLocal():
 		//nolint:forbidigo // this does not classify an argument
 		if isRunning, err := source.IsInUse(fsx.OS{}, c.Name); err == nil && isRunning {
-			c.InUse = collect.InUseByNode
+			c.InUse = ondisk.InUseByNode
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -34,10 +35,10 @@ var levelBySeverity = map[finding.Severity]timeline.Level{
 
 // newPage returns the incident page. A metadata log that cannot be read is reported on the page,
 // because the findings matter most in just that situation.
-func newPage(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) (*timeline.Page, error) {
-	cluster := mainCluster(facts.Clusters)
-	incident := newIncident(diagnosis, status.Summarize([]*collect.Cluster{cluster}), app.Now())
-	stored := facts.StoredLogs(cluster)
+func newPage(app *cli.App, collected *collect.Result, diagnosis *health.Diagnosis) (*timeline.Page, error) {
+	cluster := mainCluster(collected.Clusters)
+	incident := newIncident(diagnosis, status.Summarize([]*facts.Cluster{cluster}), app.Now())
+	stored := collected.StoredLogs(cluster)
 
 	// Each attempt uses fewer logs than the one before, and explains why the earlier ones failed.
 	var page *timeline.Page
@@ -53,7 +54,7 @@ func newPage(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) (
 		return err == nil
 	}
 
-	hasLeader, err := facts.ReadLeaderLog(cluster, func(leader *metalog.Log) error {
+	hasLeader, err := collected.ReadLeaderLog(cluster, func(leader *metalog.Log) error {
 		logs := slices.Concat([]*metalog.Log{leader}, stored)
 		if len(logs) > 1 && succeeded("cannot compare the metadata logs", read(logs)) {
 			return nil
@@ -73,11 +74,11 @@ func newPage(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) (
 
 // mainCluster returns the cluster whose nodes and logs the page shows: the first that has an active
 // controller, or else the one with the most nodes. clusters must not be empty.
-func mainCluster(clusters []*collect.Cluster) *collect.Cluster {
-	if running, ok := sliceutil.Find(clusters, func(c *collect.Cluster) bool { return c.LeaderQuery() != nil }); ok {
+func mainCluster(clusters []*facts.Cluster) *facts.Cluster {
+	if running, ok := sliceutil.Find(clusters, func(c *facts.Cluster) bool { return c.LeaderQuery() != nil }); ok {
 		return running
 	}
-	return slices.MaxFunc(clusters, func(a, b *collect.Cluster) int { return cmp.Compare(len(a.Nodes), len(b.Nodes)) })
+	return slices.MaxFunc(clusters, func(a, b *facts.Cluster) int { return cmp.Compare(len(a.Nodes), len(b.Nodes)) })
 }
 
 // readPage returns a page that shows incident with the comparison and the timeline of logs, which

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 )
@@ -65,7 +65,7 @@ func scenarioReport(t *testing.T, archive *txtar.Archive) string {
 
 	var out strings.Builder
 	app := &cli.App{Out: &out, LookupEnv: func(string) (string, bool) { return "", false }}
-	if err := printDiagnosis(app, health.Diagnose([]*collect.Cluster{cluster})); err != nil {
+	if err := printDiagnosis(app, health.Diagnose([]*facts.Cluster{cluster})); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()

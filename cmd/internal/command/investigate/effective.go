@@ -11,6 +11,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -83,7 +85,7 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 	if err != nil {
 		return nil, err
 	}
-	parsed := collect.ParseConfigFile(file, version, nil)
+	parsed := ondisk.ParseConfigFile(file, version, nil)
 	if parsed.Refusal != nil {
 		return nil, cli.UsageError(fmt.Errorf("%s is invalid for Kafka %s: %w", path, version, parsed.Refusal),
 			"for details, run kraftctl validate "+text.ShellQuote(path)+
@@ -95,9 +97,9 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 	}
 
 	needs := collect.Needs{
-		Kinds:        collect.KindMetadataLog | collect.KindStores,
-		Version:      collect.Observe(version),
-		LiveMetadata: collect.Observe(&collect.Metadata{Image: state}),
+		Kinds:        facts.KindMetadataLog | facts.KindStores,
+		Version:      facts.Observe(version),
+		LiveMetadata: facts.Observe(&facts.Metadata{Image: state}),
 	}
 	node := collect.Collect(context.Background(), parsed.AsSet(), needs).Clusters[0].Nodes[0]
 	noteMissingSnapshot(app, node, parsed.Node.MetadataLogDir)
@@ -112,7 +114,7 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 
 // noteMissingSnapshot tells the user if the broker's metadata log in dir is unreadable or
 // empty, because the values from its snapshot are then missing from the result.
-func noteMissingSnapshot(app *cli.App, broker *collect.Node, dir string) {
+func noteMissingSnapshot(app *cli.App, broker *facts.Node, dir string) {
 	log := broker.MetadataLog
 	switch {
 	case !log.Known():

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -64,14 +64,14 @@ func QueryBrokerValues(
 	if err != nil {
 		return nil, err
 	}
-	query := collect.BrokerQuery{State: state, Controllers: running.Options, Status: status}
+	query := online.BrokerQuery{State: state, Controllers: running.Options, Status: status}
 	if running.Workload != nil {
 		// If the brokers belong to another workload, their own addresses are the only way.
 		if forwarded := app.Opener.ForwardToBrokers(running.Workload); len(forwarded) > 0 {
 			query.Forwarded = forwarded
 		}
 	}
-	return collect.QueryBrokerValues(app.Opener, query, impact.MinISR, impact.Unclean)
+	return online.QueryBrokerValues(app.Opener, query, impact.MinISR, impact.Unclean)
 }
 
 // configureFromFile sets the defaults of cluster to the settings in a server.properties file.
@@ -102,7 +102,7 @@ func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error
 }
 
 // addBrokerState completes the model of the cluster at address, whose state comes from a broker.
-func addBrokerState(app *cli.App, address string, cluster *impact.Cluster, state *collect.BrokerState) {
+func addBrokerState(app *cli.App, address string, cluster *impact.Cluster, state *online.BrokerState) {
 	cluster.LacksLog = true
 	if state.Quorum.Known() {
 		applyQuorumStatus(cluster, state.Quorum.Value)

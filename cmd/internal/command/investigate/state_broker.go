@@ -8,7 +8,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -27,7 +28,7 @@ func openBrokerView(
 	if err != nil {
 		return nil, err
 	}
-	state, err := collect.QueryBroker(app.Opener, options, failure, app.Now())
+	state, err := online.QueryBroker(app.Opener, options, failure, app.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +40,7 @@ func openBrokerView(
 
 	gaps := state.Gaps()
 	if flags.SkipPartitions { // the other gaps concern only topics
-		gaps = (&collect.BrokerView{Stale: state.Stale}).Gaps()
+		gaps = (&facts.BrokerView{Stale: state.Stale}).Gaps()
 		state.Image.KRaftVersion = state.Image.Features["kraft.version"]
 	}
 
@@ -53,7 +54,7 @@ func openBrokerView(
 
 // completeVoters adds the directory IDs and the endpoints that the quorum leader has reported to the
 // voters in state. It returns an error if the broker has not described the quorum.
-func completeVoters(state *collect.BrokerState) error {
+func completeVoters(state *online.BrokerState) error {
 	if reason := state.Quorum.Reason; !state.Quorum.Known() {
 		return &cli.ExitError{
 			Code:    cli.ExitUsage,
@@ -79,8 +80,8 @@ func completeVoters(state *collect.BrokerState) error {
 }
 
 // requireProvedState returns an error if a prediction from a broker's state may have missed an impact.
-func requireProvedState(state *collect.BrokerState) error {
-	var reason collect.Reason
+func requireProvedState(state *online.BrokerState) error {
+	var reason facts.Reason
 	switch doubts := state.Doubts(); {
 	case len(doubts) > 0:
 		reason = doubts[0].Reason
@@ -102,7 +103,7 @@ func requireProvedState(state *collect.BrokerState) error {
 }
 
 // unknownColumns returns the keys of the columns for which a broker has supplied no values.
-func unknownColumns(state *collect.BrokerState) []string {
+func unknownColumns(state *online.BrokerState) []string {
 	keys := []string{"brokerEpoch", "directoryCount", "metadataVersions", "incarnation", "kraftVersions"}
 	if state.ReassignmentsFailure != nil {
 		keys = append(keys, "reassigningCount", "adding", "removing")

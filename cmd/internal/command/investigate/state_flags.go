@@ -30,7 +30,7 @@ type StateFlags struct {
 	// that position itself.
 	LocatesQuietly bool
 
-	// acceptsBrokerView is not a flag either. A command sets it if a [collect.BrokerView] has what
+	// acceptsBrokerView is not a flag either. A command sets it if a [facts.BrokerView] has what
 	// the command needs.
 	acceptsBrokerView bool
 

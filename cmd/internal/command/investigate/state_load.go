@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -33,7 +33,7 @@ type StateLoader struct {
 	locatesQuietly bool // see [StateFlags.LocatesQuietly]
 
 	// broker is set instead of a log if the state comes from a broker; see [openBrokerView].
-	broker *collect.BrokerState
+	broker *online.BrokerState
 
 	// Unsupported is set by the first report if the log is from another distribution, whose valid
 	// records would be reported as faults.

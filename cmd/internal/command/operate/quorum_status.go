@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -133,12 +134,12 @@ func runStatus(app *cli.App, t *target) error {
 		probes = quorum.Probe(ctx, prober, status)
 	})
 	group.Go(func() { progress = quorum.WatchProgress(ctx, cluster, status) })
-	facts := t.collectState(ctx, app, opener, node)
+	collected := t.collectState(ctx, app, opener, node)
 	group.Wait()
 
 	// The table must describe the same answer of the leader as the rest of the report.
-	facts.Quorums = []*collect.QuorumQuery{{Status: collect.Observe(status), Progress: progress}}
-	states := nodestate.Of(facts)
+	collected.Quorums = []*facts.QuorumQuery{{Status: facts.Observe(status), Progress: progress}}
+	states := nodestate.Of(collected)
 
 	report := statusJSON{
 		Version:        1,
@@ -161,8 +162,8 @@ func runStatus(app *cli.App, t *target) error {
 // collectState returns the facts for the states of the nodes. node is nil if the target is an address.
 func (t *target) collectState(
 	ctx context.Context, app *cli.App, opener *source.Opener, node *config.Node,
-) *collect.Cluster {
-	facts := &collect.Cluster{}
+) *facts.Cluster {
+	facts := &facts.Cluster{}
 
 	// The metrics have no states, and a scrape must not download the metadata.
 	if app.Output != outputOpenMetrics {

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -77,7 +77,7 @@ func (f *changeFlags) add(
 	if err != nil {
 		return nil, err
 	}
-	member.Refusal = ensure.RefuseAsVoter(ctx, collect.ParseConfigFile(file, node.Release, overrides), app.Opener)
+	member.Refusal = ensure.RefuseAsVoter(ctx, ondisk.ParseConfigFile(file, node.Release, overrides), app.Opener)
 	return quorum.Join(ctx, cluster, member, f.dryRun)
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -134,7 +134,7 @@ func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Opti
 
 	scope, end := app.Scope()
 	defer end()
-	checks, err := collect.CheckListeners(scope.Opener.WithSession(), listeners)
+	checks, err := online.CheckListeners(scope.Opener.WithSession(), listeners)
 	if err != nil {
 		return readyJSON{}, err
 	}

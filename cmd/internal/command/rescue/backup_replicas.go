@@ -10,13 +10,13 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// listedReplica is the report of a [collect.Replica].
+// listedReplica is the report of a [facts.Replica].
 type listedReplica struct {
 	Directory string       `json:"directory"`
 	Name      string       `json:"topicPartition"`
@@ -36,7 +36,7 @@ type listedReplica struct {
 
 // storedReplicas are the log directories in an archive. Their replicas are in a temporary file,
 // because the backups of a cluster can list millions.
-type storedReplicas []*collect.Directory
+type storedReplicas []*facts.Directory
 
 // readStoredReplicas decodes and validates the replicas in an archive.
 func readStoredReplicas(app *cli.App, opened *archive.Archive) (storedReplicas, error) {
@@ -67,7 +67,7 @@ func (s storedReplicas) forEach(visit func(listedReplica)) error {
 	return nil
 }
 
-func newListedReplica(directory string, replica *collect.Replica) listedReplica {
+func newListedReplica(directory string, replica *facts.Replica) listedReplica {
 	listed := listedReplica{
 		Directory:          directory,
 		Name:               replica.Name,
@@ -93,7 +93,7 @@ func newListedReplica(directory string, replica *collect.Replica) listedReplica 
 }
 
 // describeDefects returns what is unusual about the files of a replica.
-func describeDefects(replica *collect.Replica) []string {
+func describeDefects(replica *facts.Replica) []string {
 	var notes []string
 	noteIf := func(condition bool, note string) {
 		if condition {
@@ -103,8 +103,8 @@ func describeDefects(replica *collect.Replica) []string {
 	noteIf(replica.HasNoSegment, "no segment")
 	noteIf(replica.HasTornTail, "torn tail")
 	noteIf(replica.HasNoIndex, "no offset index")
-	noteIf(replica.LacksEpochFile, "no "+collect.LeaderEpochFile)
-	noteIf(replica.HasEmptyEpochFile, "empty "+collect.LeaderEpochFile)
+	noteIf(replica.LacksEpochFile, "no "+facts.LeaderEpochFile)
+	noteIf(replica.HasEmptyEpochFile, "empty "+facts.LeaderEpochFile)
 	noteIf(replica.UntrimmedSegment != "", "untrimmed time index in segment "+replica.UntrimmedSegment)
 	if replica.TrailingGap != 0 {
 		notes = append(notes, fmt.Sprintf("the records end at offset %d", replica.EndOffset-replica.TrailingGap))

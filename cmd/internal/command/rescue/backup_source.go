@@ -9,7 +9,8 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -94,14 +95,14 @@ func (f *backupFlags) newRequest(app *cli.App, configs []string, overrides []con
 	}
 
 	request.Disk = files[0].Disk
-	request.Config = collect.ParseConfigFile(files[0], request.Version.Value, overrides)
+	request.Config = ondisk.ParseConfigFile(files[0], request.Version.Value, overrides)
 	return request, checkLocatesDirectories(configs[0], request.Config)
 }
 
 // checkLocatesDirectories returns an error unless the configuration in file determines the
 // node's roles and log directories. That is all that a backup needs, so a file that Kafka
 // would reject for another reason is accepted.
-func checkLocatesDirectories(file string, parsed *collect.Config) error {
+func checkLocatesDirectories(file string, parsed *facts.Config) error {
 	for _, reference := range parsed.Unresolved {
 		if reference.Key == "process.roles" || slices.Contains(nodeconfig.LocationKeys, reference.Key) {
 			return nodeconfig.UnresolvedError(file, reference)

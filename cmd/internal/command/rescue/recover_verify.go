@@ -11,7 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -134,7 +134,7 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*recovery.O
 			scope, end := app.Scope()
 			return scope.Opener, end
 		},
-		Version: func(set *source.Set) collect.Fact[release.Release] {
+		Version: func(set *source.Set) facts.Fact[release.Release] {
 			// The nodes are running, so any version that accepts their files will do.
 			return cli.VersionFact(kafkaversion.Result{Guess: "not detected"}, set.Configs(), nil)
 		},

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/keys"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
@@ -103,7 +103,7 @@ func backupSurface() []string {
 		fmt.Sprintf("backup format %d", archive.Format),
 		"backup entry " + archive.ManifestName,
 		"backup entry " + archive.FactsName,
-		"backup entry " + collect.ReplicasName,
+		"backup entry " + facts.ReplicasName,
 	}
 	lines = append(lines, fieldPaths("backup manifest ", reflect.TypeFor[archive.Manifest]())...)
 	return append(lines, fieldPaths("backup manifest details.", reflect.TypeFor[backup.Details]())...)

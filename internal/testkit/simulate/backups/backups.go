@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -74,7 +75,7 @@ func Write(logDir string, opts Options) error {
 			files = append(slices.Clone(logFiles), newMetaProperties(broker, clusterID))
 		}
 
-		node := collect.NodeOfDirectories(disks, release.Newest(), nil)
+		node := facts.NodeOfDirectories(disks, release.Newest(), nil)
 		path := filepath.Join(opts.Dir, fmt.Sprintf("broker%d.tar.zst", id))
 		if err := writeArchive(path, node, files, opts.Time); err != nil {
 			return err
@@ -131,20 +132,20 @@ func readLogFiles(logDir string) (archive.Files, error) {
 }
 
 // newDisks returns the log directories of a broker, formatted but without replicas.
-func newDisks(broker *image.Broker, clusterID string) []*collect.Directory {
-	var disks []*collect.Directory
+func newDisks(broker *image.Broker, clusterID string) []*facts.Directory {
+	var disks []*facts.Directory
 	for i := range broker.Directories {
-		disks = append(disks, &collect.Directory{
+		disks = append(disks, &facts.Directory{
 			Path: fmt.Sprintf("/data/disk%d", i),
-			Meta: collect.Observe(collect.Meta{
-				State:       collect.Formatted,
+			Meta: facts.Observe(facts.Meta{
+				State:       facts.Formatted,
 				ClusterID:   clusterID,
 				NodeID:      &broker.ID,
 				DirectoryID: &broker.Directories[i],
 			}),
 			HasData:      true,
 			UsedByBroker: true,
-			Contents:     collect.Observe(&collect.Contents{}),
+			Contents:     facts.Observe(&facts.Contents{}),
 		})
 	}
 	return disks
@@ -152,8 +153,8 @@ func newDisks(broker *image.Broker, clusterID string) []*collect.Directory {
 
 // addReplicas adds to the disks of a broker the replicas that state assigns to it. The leader
 // epochs of the replicas exceed those in state by epochsAhead.
-func addReplicas(disks []*collect.Directory, broker *image.Broker, state *image.Image, epochsAhead int) {
-	byDisk := make([][]collect.Replica, len(disks))
+func addReplicas(disks []*facts.Directory, broker *image.Broker, state *image.Image, epochsAhead int) {
+	byDisk := make([][]facts.Replica, len(disks))
 	for topic, partition := range state.Topics.All() {
 		replicaIndex := slices.Index(partition.Replicas, broker.ID)
 		if replicaIndex < 0 {
@@ -167,17 +168,17 @@ func addReplicas(disks []*collect.Directory, broker *image.Broker, state *image.
 	}
 
 	for i, disk := range disks {
-		disk.Contents.Value.Replicas = collect.NewReplicaList(byDisk[i]...)
+		disk.Contents.Value.Replicas = facts.NewReplicaList(byDisk[i]...)
 	}
 }
 
 // newReplica returns a replica with about a billion records. All replicas of a partition
 // are equal.
-func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32) collect.Replica {
+func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32) facts.Replica {
 	// An arbitrary byte of the topic ID makes the end offsets differ between topics.
 	topicVariation := 1000 * int64(topicID[1])
 
-	replica := collect.Replica{
+	replica := facts.Replica{
 		Name:           metadata.PartitionName(topic, partition),
 		Topic:          topic,
 		Partition:      partition,
@@ -187,7 +188,7 @@ func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32
 		LastBatchEpoch: leaderEpoch,
 		LatestEpoch:    leaderEpoch,
 	}
-	replica.Checkpoint = collect.Checkpoint{RecoveryPoint: replica.EndOffset, HighWatermark: replica.EndOffset}
+	replica.Checkpoint = facts.Checkpoint{RecoveryPoint: replica.EndOffset, HighWatermark: replica.EndOffset}
 
 	oldestEpoch := max(0, leaderEpoch-epochsPerReplica+1)
 	for epoch := oldestEpoch; epoch <= leaderEpoch; epoch++ {
@@ -199,8 +200,8 @@ func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32
 }
 
 // writeArchive writes a backup that contains files and the facts about node.
-func writeArchive(path string, node *collect.Node, files archive.Files, created time.Time) error {
-	collection := &collect.Collection{Time: created, Node: node}
+func writeArchive(path string, node *facts.Node, files archive.Files, created time.Time) error {
+	collection := &ondisk.Collection{Time: created, Node: node}
 	facts, err := collection.Files()
 	if err != nil {
 		return err

@@ -1,0 +1,52 @@
+package facts
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// PartitionDirectory is the parsed name of a partition's directory.
+type PartitionDirectory struct {
+	Name      string // the whole name of the directory
+	Partition string // TOPIC-PARTITION
+	Topic     string
+	Number    int32
+	Suffix    string // "delete", "stray" or "future"; empty for an active replica
+}
+
+// IsActive reports whether the name has no suffix such as "-stray".
+func (p PartitionDirectory) IsActive() bool { return p.Suffix == "" }
+
+// inactiveDirectoryPattern matches TOPIC-PARTITION.UNIQUE_ID-SUFFIX, such as
+// "orders-0.0123abcd-delete", and captures TOPIC-PARTITION and SUFFIX.
+var inactiveDirectoryPattern = text.LazyRegexp(`^(\S+-\S+)\.\S+-(delete|stray|future)$`)
+
+// ParsePartitionDirectory parses a name as UnifiedLog.parseTopicPartitionName does. It
+// returns false if the name, which must not be empty, is not that of a partition.
+func ParsePartitionDirectory(name string) (PartitionDirectory, bool) {
+	parsed := PartitionDirectory{Name: name, Partition: name}
+
+	// Most names end in a digit, and do not need the regular expression.
+	last := name[len(name)-1]
+	endsInDigit := '0' <= last && last <= '9'
+	if !endsInDigit {
+		if match := inactiveDirectoryPattern().FindStringSubmatch(name); match != nil {
+			parsed.Partition = match[1]
+			parsed.Suffix = match[2]
+		}
+	}
+
+	separator := strings.LastIndexByte(parsed.Partition, '-')
+	if separator <= 0 {
+		return PartitionDirectory{}, false
+	}
+	number, err := strconv.ParseInt(parsed.Partition[separator+1:], 10, 32)
+	if err != nil {
+		return PartitionDirectory{}, false
+	}
+	parsed.Topic = parsed.Partition[:separator]
+	parsed.Number = int32(number)
+	return parsed, true
+}

@@ -1,0 +1,31 @@
+// Network queries mostly wait, so each gets a goroutine.
+
+package online
+
+import "sync"
+
+// ForEachQuery calls query for all items concurrently, and waits for the calls to return.
+func ForEachQuery[T any](items []T, query func(T)) {
+	var group sync.WaitGroup
+	for _, item := range items {
+		group.Go(func() { query(item) })
+	}
+	group.Wait()
+}
+
+// queryTogether calls all queries at once, and waits for them to return. Their requests to one server
+// then share a round trip.
+func queryTogether(queries ...func()) {
+	ForEachQuery(queries, func(query func()) { query() })
+}
+
+// forEachProbe is like [ForEachQuery], but runs at most maxConcurrentProbes calls at once.
+// It is for items whose number grows with the size of the cluster.
+func forEachProbe[T any](items []T, probe func(T)) {
+	slots := make(chan struct{}, maxConcurrentProbes)
+	ForEachQuery(items, func(item T) {
+		slots <- struct{}{}
+		defer func() { <-slots }()
+		probe(item)
+	})
+}
