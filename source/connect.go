@@ -48,7 +48,7 @@ func (o *Opener) Connect(opts remote.Options) (*remote.Cluster, error) {
 	if err := o.applyResolveFlags(&opts); err != nil {
 		return nil, err
 	}
-	if len(opts.Servers) > 0 {
+	if len(opts.Servers) > 0 && !opts.KeepsProperties {
 		if err := o.applyClientFiles(&opts); err != nil {
 			return nil, err
 		}

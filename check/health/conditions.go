@@ -370,7 +370,9 @@ func examinePartitions(p *check.Pass) {
 		return partition.Effect == impact.RefusesWrites
 	})
 	belowMinISR := describe(len(refusing), "below "+impact.MinISR)
-	p.Conclude(verdict.Condition{Type: verdict.PartitionsWritable, IsProved: true, Problems: belowMinISR})
+	writable := verdict.Condition{Type: verdict.PartitionsWritable, IsProved: true, Problems: belowMinISR}
+	requireMinISR(p, metadata, &writable)
+	p.Conclude(writable)
 
 	inSync := verdict.Condition{Type: verdict.ReplicasInSync, IsProved: true}
 	inSync.Problems = describe(counts.UnderReplicated, "under-replicated")
@@ -380,6 +382,44 @@ func examinePartitions(p *check.Pass) {
 		}
 	}
 	p.Conclude(inSync)
+}
+
+// requireMinISR adds to c the partitions of a running cluster that have lost in-sync replicas, and whose
+// min.insync.replicas could not be read. The usual value is 2, so a single replica leaves a gap.
+func requireMinISR(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
+	hasValue := func(resource image.Resource) bool { return metadata.Configs[resource][impact.MinISR] != "" }
+
+	// A topic's settings from a broker include the inherited values. The metadata log lacks those in files.
+	var isKnown bool
+	if view := p.Cluster.BrokerView; view != nil {
+		isKnown = view.TopicConfigsFailure == nil
+	} else {
+		isKnown = hasValue(image.Resource{Type: image.BrokerConfig}) || hasRunningConfig(p)
+	}
+	if isKnown || p.Cluster.StoredMetadata.Known() {
+		return
+	}
+
+	for topic, partition := range metadata.Topics.Unsettled() {
+		if !partition.UnderReplicated() || hasValue(image.Resource{Type: image.TopicConfig, Name: topic.Name}) {
+			continue
+		}
+		c.Caveats = []string{impact.MinISR + " could not be read"}
+		if len(partition.ISR) == 1 {
+			c.Gaps = []verdict.Gap{verdict.GapFor("whether all partitions accept writes", facts.Reason{
+				Message: "a partition has only 1 in-sync replica, and " + c.Caveats[0],
+				Hint:    "query a broker as a user with the DescribeConfigs permission on the cluster and the topics",
+			})}
+			return
+		}
+	}
+}
+
+// hasRunningConfig reports whether any broker has reported its settings.
+func hasRunningConfig(p *check.Pass) bool {
+	return slices.ContainsFunc(unfencedBrokers(p), func(n nodestate.Node) bool {
+		return p.Cluster.RunningConfigOf(n.ID).Known()
+	})
 }
 
 // countWithDownLeader counts the partitions whose leader has stopped, and was not fenced yet.
@@ -531,7 +571,8 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 		}
 		// A broker's answers have neither. A cluster without an authorizer rarely has quotas.
 		authorizers := runningValues(p, authorizerKey)
-		if slices.ContainsFunc(authorizers, func(class string) bool { return class != "" }) {
+		mayBeDenied := len(unchecked) > 0
+		if mayBeDenied || slices.ContainsFunc(authorizers, func(class string) bool { return class != "" }) {
 			unchecked = append(unchecked, "the ACLs", "the quotas")
 		}
 	}

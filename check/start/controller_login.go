@@ -115,3 +115,26 @@ func checkSCRAMUser(p *check.Pass, n *check.Node) {
 		p.Report(f)
 	}
 }
+
+var acceptedLoginCheck = &check.Check{
+	Subject:  "the login to the controllers",
+	Needs:    facts.KindConfig | facts.KindNetwork,
+	EachNode: checkLoginIsAccepted,
+}
+
+// checkLoginIsAccepted reports a node whose own security settings the running controllers have rejected.
+func checkLoginIsAccepted(p *check.Pass, n *check.Node) {
+	failure := n.Facts.Network.Value.LoginFailure
+	switch {
+	case failure == nil || n.Outcome != check.Starts:
+	case failure.Cause == facts.LoginRefused:
+		f := neverJoins.At(n.QuorumPlace(), "%s will not join the cluster: it cannot authenticate to the controllers",
+			n.Title())
+		f.Fix = finding.Fixf("Compare the credentials and certificates for listener %s with those of a running node, "+
+			"and correct them in %s.", n.ControllerListenerName(), n.File)
+		f.Why = "The node cannot fetch the metadata log or register."
+		p.NeverReady(n, f.WithEvidence(failure.Message))
+	default:
+		p.SkipUnknown("whether the controllers accept "+n.Title(), *failure)
+	}
+}

@@ -45,13 +45,6 @@ func checkJoin(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	// kraftctl has probably connected with this node's settings, so the node may be rejected too.
-	if reason := p.Cluster.LiveMetadata.Reason; reason.IsLoginRefused || reason.Rejection != nil {
-		skipped := reason.Skipped("whether the controllers accept " + n.Title())
-		skipped.IsFailure = true
-		p.SkipItem(skipped)
-	}
-
 	// The leader connects to itself only for its broker role.
 	isDedicatedLeader := n == leader && !n.IsBroker()
 	if p.Metadata == nil || isDedicatedLeader {

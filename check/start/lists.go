@@ -69,6 +69,7 @@ var joinChecks = check.List{
 	ownPLAINLoginCheck,
 	scramuserCheck,
 	joinCheck,
+	acceptedLoginCheck,
 	brokerListenerNameCheck,
 	lostHistoryCheck,
 	brokerHasVoterIDCheck,

@@ -73,6 +73,10 @@ func failSettings(cause facts.Cause) func(fixture) {
 	}
 }
 
+func denyTopicSettings(f fixture) {
+	f.BrokerView = &facts.BrokerView{TopicConfigsFailure: &facts.Reason{Cause: facts.ClientSettings}}
+}
+
 func stopBroker(f fixture) {
 	f.leader.Observers[0].FetchedAgo = longAgo
 	f.Contacts[1].Failure = &facts.Reason{Cause: facts.NoAnswer}
@@ -264,6 +268,17 @@ func TestSummarize(t *testing.T) {
 		},
 		{"denied settings", failSettings(facts.ClientSettings), verdict.Healthy, ""},
 
+		{
+			"last replica with a denied minimum",
+			all(denyTopicSettings, withPartition(image.Partition{Leader: 3, Replicas: []int32{3, 4}, ISR: []int32{3}})),
+			verdict.Unknown, "1 partition is under-replicated",
+		},
+		{
+			"two replicas with a denied minimum",
+			all(denyTopicSettings,
+				withPartition(image.Partition{Leader: 3, Replicas: []int32{3, 4, 5}, ISR: []int32{3, 4}})),
+			verdict.Degraded, "1 partition is under-replicated",
+		},
 		{"degraded requires proof", all(stopVoter, forgetMetadata), verdict.Unknown, "node 2 is down"},
 		{"late settings", failSettings(facts.TimedOut), verdict.Unknown, ""},
 		{"settings that were not requested", func(f fixture) { f.RemoteConfigs = nil }, verdict.Unknown, ""},

@@ -76,9 +76,6 @@ type Reason struct {
 	// Rejection is set if a handshake failed although it used a node's own settings.
 	Rejection *remote.Rejection `json:"rejection,omitempty"`
 
-	// IsLoginRefused is true if a server has rejected the SASL mechanism or the credentials.
-	IsLoginRefused bool `json:"isLoginRefused,omitempty"`
-
 	// IsSilent is true if a server accepted the connection, but never responded.
 	IsSilent bool `json:"isSilent,omitempty"`
 
@@ -168,7 +165,6 @@ func (r Reason) IsFailure() bool {
 // ReasonOf returns a reason with the text, details and hint of err.
 func ReasonOf(cause Cause, err error) Reason {
 	reason := Reason{Cause: cause, Message: err.Error(), Rejection: remote.RejectionOf(err)}
-	reason.IsLoginRefused = remote.IsAuthenticationFailure(err)
 	reason.IsSilent = remote.IsSilent(err)
 	if explained, ok := errors.AsType[*fault.Error](err); ok {
 		reason.Details = explained.Details

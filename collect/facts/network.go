@@ -11,6 +11,10 @@ type NodeNetwork struct {
 
 	// UnresolvedVoters maps the IDs of voters to the error from looking up their hosts.
 	UnresolvedVoters map[int32]string `json:"unresolvedVoters,omitempty"`
+
+	// LoginFailure is why no running controller has accepted the node's own security settings. It is nil
+	// if one has, if none is reachable, or if the controller listener has no security.
+	LoginFailure *Reason `json:"loginFailure,omitempty"`
 }
 
 // Bind is the result of trying to listen on an address.

@@ -179,6 +179,9 @@ func QueryOtherControllers(c *facts.Cluster, connector Connector, logs map[*fact
 	}
 
 	c.LiveMetadata = live
+	if live.Reason.Cause != facts.Unreachable {
+		ForEachQuery(c.Nodes, func(node *facts.Node) { probeLogin(connector, node) })
+	}
 	if live.Known() {
 		// The controllers have just answered, so their silence is a failure. Old versions report no ID.
 		if ids := QueryClusterIDs(connector, node.Settings()); ids.Known() || ids.Reason.IsFailure() {
@@ -210,4 +213,35 @@ func isLocalDynamicQuorum(settings *config.Node, live facts.Fact[*facts.Metadata
 	}
 	// No controller is running, and the bootstrap addresses may all be those of local ones.
 	return live.Reason.Cause == facts.Unreachable && len(settings.BootstrapServers) <= len(localIDs)
+}
+
+// probeLogin sets [facts.NodeNetwork.LoginFailure]. The query for the metadata does not show it, because
+// that uses the settings of only one node, or those of the user.
+func probeLogin(connector Connector, node *facts.Node) {
+	settings := node.Settings()
+	isValid := node.Config.Known() && node.Config.Value.Refusal == nil
+	if !node.Network.Known() || !isValid || settings.ProtocolMap[settings.ControllerListenerName()] == "PLAINTEXT" {
+		return
+	}
+
+	options := quorum.ControllerOptions(settings)
+	options.KeepsProperties = true
+	conn, err := connector.Connect(options)
+	if err != nil {
+		node.Network.Value.LoginFailure = new(facts.ReasonOf(facts.ClientSettings, err))
+		return
+	}
+	defer conn.Close()
+
+	// The answers are the first success, or else all failures. A rejection says the most.
+	for _, answer := range remote.First(context.Background(), options.Servers, conn.Versions) {
+		switch err := answer.Err; {
+		case err == nil, remote.IsUnreachable(err):
+		case remote.IsAuthenticationFailure(err), remote.RejectionOf(err) != nil && len(node.DynamicStores) == 0:
+			node.Network.Value.LoginFailure = new(facts.ReasonOf(facts.LoginRefused, err))
+			return
+		default:
+			node.Network.Value.LoginFailure = new(QueryErrorReason(err))
+		}
+	}
 }

@@ -67,6 +67,10 @@ type Options struct {
 	// Session, if it is not nil, provides the connections.
 	Session *Session
 
+	// KeepsProperties tells the caller of [Connect] not to replace Properties with the user's client
+	// settings, because the connection tests a node's own.
+	KeepsProperties bool
+
 	// Fresh sends the requests that Session would answer with an earlier response.
 	Fresh bool
 

@@ -59,6 +59,7 @@ func (c *Cluster) permissionError(server, operation string) error {
 		denied.Details = []string{
 			"A principal with ClusterAction can also act as a broker. Revoke the permission after use by running " +
 				"the same command with --remove instead of --add.",
+			"With the address of a broker, 'kraftctl status' and 'kraftctl doctor' do not need this permission.",
 		}
 	}
 	return denied
