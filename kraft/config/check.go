@@ -130,7 +130,6 @@ func (c *checker) check() *Verdict {
 		// hideSecrets needs the key whose value the message quotes, so it runs first.
 		c.hideSecrets(problem)
 		c.moveToRelevantKey(problem)
-		c.blameMisspelling(problem)
 	}
 
 	// A step is skipped if it reads an invalid or unknown value.
@@ -138,6 +137,7 @@ func (c *checker) check() *Verdict {
 		c.readSkippedFields()
 	}
 	c.readRemainingFields()
+	c.blameListenerMistake()
 	return c.verdict()
 }
 

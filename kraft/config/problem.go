@@ -19,6 +19,8 @@ type Problem struct {
 	// Headline states the fault in a short sentence of our own. It is set in the problems
 	// of a [Verdict] and of a [LateFailure].
 	Headline string
+
+	isUnboundListener bool // an advertised listener is not in listeners
 }
 
 // Error returns Kafka's message.

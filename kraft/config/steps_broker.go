@@ -145,6 +145,7 @@ func (c *checker) checkAdvertisedListenersExist() {
 			strings.Join(endpointNames(advertised), ","), strings.Join(endpointNames(c.Listeners), ",")),
 		fmt.Sprintf("add %s to listeners, or remove it from advertised.listeners", unknown.Name))
 	problem.Headline = "listener " + unknown.Name + " is in advertised.listeners but not in listeners"
+	problem.isUnboundListener = true
 }
 
 // checkCordonedLogDirs requires either a list of log directories or a single *, which
