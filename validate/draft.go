@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // draft is a finding that its rule is still completing. The chainable methods replace the
@@ -149,11 +150,22 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 
 	f.Message = maskAll(maskOwn(f.Message)) // Rule.add has hidden the other secrets
 	f.Why = mask(f.Why)
-	spellKey := func(s string) string { return strings.ReplaceAll(s, f.Key, f.node.src.spelling(f.Key)) }
-	f.Fix = f.rule.withCaution(f.Fix).Mask(mask).MapText(spellKey)
+	f.Fix = f.rule.withCaution(f.Fix).Mask(mask).MapText(f.spellKeys)
 	f.Evidence = text.FormatEach(f.Evidence, mask)
 	for i := range f.Related {
 		f.Related[i].Message = release.HideSecrets(mask(f.Related[i].Message))
 	}
 	return f.Finding
+}
+
+// spellKeys names each key in a sentence as the user has to write it. An image ignores a variable that
+// has the name of a property.
+func (f *draft) spellKeys(sentence string) string {
+	if f.node.src.Container.Prefix == "" {
+		return sentence
+	}
+	isCustom := func(word string) bool {
+		return (word == f.Key || strings.Contains(word, ".")) && f.node.IsSet(word) && !isKafkaKey(word)
+	}
+	return manifest.ReplaceKeys(sentence, isCustom, f.node.src.spelling)
 }

@@ -230,6 +230,11 @@ func (n *node) isOverridden(key string) bool {
 	return isSet && entry.KeyPos.IsZero()
 }
 
+// isImageDefault reports whether the value of key comes from the container's image.
+func (n *node) isImageDefault(key string) bool {
+	return n.src.isGenerated() && n.place(key) == n.src.Container.VersionPlace
+}
+
 // text returns the configured or default value of key. It returns "" if the value is
 // unknown or null, or if neither Kafka nor a known plugin reads the key.
 func (n *node) text(key string) string {

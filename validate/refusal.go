@@ -61,6 +61,7 @@ func (n *node) reportRefusals() {
 		}
 		explainRefusal(f, problem)
 		refineRefusalPlace(f, n, problem)
+		n.blameMisspelledKey(f)
 		if n.mayBeAcceptedOnHost(problem) {
 			downgradeRefusal(f)
 		}
@@ -91,6 +92,19 @@ func explainRefusal(f *draft, problem *config.Problem) {
 	quotesKey := problem.Pos.Line > 0 && problem.Code != config.BadEscape
 	if !quotesKey && !strings.Contains(problem.Headline+problem.Message, problem.Key) {
 		f.evidence("the affected key is %s", problem.Key)
+	}
+}
+
+// blameMisspelledKey gives an error about a missing key the fix for its misspelling. Following two
+// different fixes would set the key twice.
+func (n *node) blameMisspelledKey(f *draft) {
+	if n.IsSet(f.Key) {
+		return
+	}
+	for _, unread := range n.unreadKeys() {
+		if similar, ok := release.SimilarConfigKey(n.Release, unread.name); ok && similar == f.Key {
+			f.advise("Rename %s to %s.", unread.name, f.Key)
+		}
 	}
 }
 

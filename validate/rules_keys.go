@@ -67,7 +67,7 @@ func checkUnknownKey(n *node, r *Rule) {
 				advise("Look up %s in the documentation of Kafka %s.", key, n.Release)
 			continue
 		}
-		if n.IsSet(similar) {
+		if n.IsSet(similar) && !n.isImageDefault(similar) {
 			r.at(n, key, "unknown key %s is ignored by Kafka %s", key, n.Release).
 				because(fmt.Sprintf("The similar key %s is already set, so renaming this key could "+
 					"override its value.", similar)).
@@ -75,7 +75,7 @@ func checkUnknownKey(n *node, r *Rule) {
 			continue
 		}
 		r.at(n, key, "unknown key %s; did you mean %s?", key, similar).
-			advise("Rename %s to %s.", key, n.src.spelling(similar)).
+			advise("Rename %s to %s.", key, similar).
 			warnOfDeletion(similar)
 	}
 }
@@ -199,7 +199,7 @@ func checkDeprecatedKey(n *node, r *Rule) {
 func reportBrokerID(n *node, r *Rule) {
 	f := r.at(n, brokerIDKey, "broker.id is the old name of node.id").
 		because("Kafka treats the two keys as synonyms, but the old name can confuse readers.").
-		advise("Rename broker.id to %s.", n.src.spelling(nodeIDKey))
+		advise("Rename broker.id to node.id.")
 	if n.IsSet(nodeIDKey) {
 		f.advise("Remove broker.id, because node.id is already set.")
 	}

@@ -59,7 +59,19 @@ func findNodeWith(nodes []*node, key string, matches func(int64) bool) (*node, i
 }
 
 // hasFewerBrokers reports whether the cluster has too few brokers for a replication factor.
-func (c *cluster) hasFewerBrokers(factor int64) bool { return factor > int64(len(c.brokers)) }
+func (c *cluster) hasFewerBrokers(factor int64) bool {
+	// A node that names no controller cannot be grouped with the rest of its cluster.
+	isUngrouped := func(n *node) bool { return n.kraft && !n.IsSet(votersKey) && !n.IsSet(bootstrapKey) }
+	return factor > int64(len(c.brokers)) && !slices.ContainsFunc(c.brokers, isUngrouped)
+}
+
+// onAllBrokers qualifies a fix that is reported for one broker, but applies to each of them.
+func (c *cluster) onAllBrokers() string {
+	if len(c.brokers) == 1 {
+		return ""
+	}
+	return " on all brokers"
+}
 
 // checkReplicationFactorExceedsBrokers reports replication factors that the brokers cannot satisfy.
 func checkReplicationFactorExceedsBrokers(c *cluster, r *Rule) {
@@ -100,7 +112,7 @@ func reportExcessiveFactor(c *cluster, r *Rule, n *node, topic topicFactor, fact
 		topic.key, value, text.Count(len(c.brokers), "broker")).
 		because(topic.why).
 		severityIf(topic.isOptional && c.profile != Production, finding.Info).
-		advise("Set %s to %d, or add brokers.", topic.key, len(c.brokers))
+		advise("Set %s to %d%s, or add brokers.", topic.key, len(c.brokers), c.onAllBrokers())
 }
 
 // checkConsumerGroupsCannotWork reports a cluster that certainly has too few brokers for
@@ -113,7 +125,7 @@ func checkConsumerGroupsCannotWork(c *cluster, r *Rule) {
 	if n, factor := findNodeWith(c.brokers, offsetsFactorKey, c.hasFewerBrokers); n != nil {
 		r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is %d, but the cluster has only %s", factor,
 			text.Count(len(c.brokers), "broker")).
-			advise("Set offsets.topic.replication.factor to %d.", len(c.brokers))
+			advise("Set offsets.topic.replication.factor to %d%s.", len(c.brokers), c.onAllBrokers())
 	}
 }
 

@@ -1,8 +1,6 @@
 package validate
 
 import (
-	"strings"
-
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -47,7 +45,7 @@ func (s *Source) spelling(key string) string {
 	}
 
 	prefix := s.Container.Prefix
-	if prefix == "" || !strings.Contains(key, ".") {
+	if prefix == "" {
 		return key
 	}
 	return manifest.VariableName(prefix, key)

@@ -1,0 +1,186 @@
+package validate_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// edits are the forms in which a fix names a value. Each function changes lines of the form NAME=VALUE.
+var edits = []struct {
+	pattern *regexp.Regexp
+	apply   func(settings string, match []string) string
+}{
+	{
+		regexp.MustCompile(`^(?:Set|Add) ([\w.]+)=(\S*?[^.,;\s])[.,;]?(?: |$)`),
+		func(s string, m []string) string { return editValue(s, m[1], func(string) string { return m[2] }) },
+	},
+	{
+		regexp.MustCompile(`^Set ([\w.]+) to (\d+)(?:\.$|[.,] | on )`),
+		func(s string, m []string) string { return editValue(s, m[1], func(string) string { return m[2] }) },
+	},
+	{
+		regexp.MustCompile(`^Add ([A-Z_]+:\S+) to ([\w.]*\w)`),
+		func(s string, m []string) string {
+			return editValue(s, m[2], func(value string) string { return strings.TrimPrefix(value+","+m[1], ",") })
+		},
+	},
+	{
+		regexp.MustCompile(`^Change "?([^"\s]+)"? to "?([^"\s]+)"? in ([\w.]*\w)`),
+		func(s string, m []string) string {
+			return editValue(s, m[3], func(value string) string { return strings.Replace(value, m[1], m[2], 1) })
+		},
+	},
+	{
+		regexp.MustCompile(`^Rename ([\w.]+) to ([\w.]*\w)`),
+		func(s string, m []string) string { return strings.Replace(s, m[1]+"=", m[2]+"=", 1) },
+	},
+}
+
+// editValue changes the value of a setting, which it appends if necessary.
+func editValue(settings, name string, change func(string) string) string {
+	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(name) + `=.*$`)
+	if !line.MatchString(settings) {
+		return settings + name + "=" + change("") + "\n"
+	}
+	return line.ReplaceAllStringFunc(settings, func(old string) string { return name + "=" + change(old[len(name)+1:]) })
+}
+
+// applyFix follows a fix literally. It returns false if the fix leaves the value to the user.
+func applyFix(settings, fix, host string) (string, bool) {
+	fix = strings.Replace(fix, "://HOST:", "://"+host+":", 1)
+	for _, edit := range edits {
+		if match := edit.pattern.FindStringSubmatch(fix); match != nil && !strings.Contains(match[0], "host:port") {
+			return edit.apply(settings, match), true
+		}
+	}
+	return settings, false
+}
+
+const singleNode = `process.roles=broker,controller
+node.id=1
+controller.quorum.voters=1@kafka1:9093
+controller.listener.names=CONTROLLER
+listeners=EXTERNAL://:9094,INTERNAL://:9092,CONTROLLER://:9093
+advertised.listeners=EXTERNAL://localhost:9094,INTERNAL://kafka1:9092
+listener.security.protocol.map=CONTROLLER:PLAINTEXT,INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT
+inter.broker.listener.name=INTERNAL
+offsets.topic.replication.factor=1
+log.dirs=/var/lib/kafka/data
+`
+
+// singleNodeMistakes maps a regular expression for a part of singleNode to its replacements.
+var singleNodeMistakes = map[string][]string{
+	`INTERNAL://:`:                    {"INTERNL://:", "PLAINTEXT://:", "DOCKER://:"},
+	`,INTERNAL://:`:                   {";INTERNAL://:"},
+	`INTERNAL://k`:                    {"INTERAL://k", "PLAINTEXT://k"},
+	`,INTERNAL://k.*`:                 {"", ";INTERNAL://kafka1:9092"},
+	`EXTERNAL://:9094,`:               {"", "HOST://:9094,"},
+	`,CONTROLLER://.*`:                {"", ",QUORUM://:9093"},
+	`names=CONTROLLER`:                {"names=QUORUM", "name=CONTROLLER"},
+	`name=INTERNAL`:                   {"name=PLAINTEXT"},
+	`,INTERNAL:PLAINTEXT.*`:           {"", ";INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT"},
+	`listener.security.protocol.*\n`:  {""},
+	`inter.broker.listener.name=.*\n`: {""},
+	`controller.listener.names=.*\n`:  {""},
+	`voters=`:                         {"voter="},
+	`factor=1`:                        {"factor=3"},
+}
+
+// TestFixesOfOneNode requires a fix that works without peers, and in the spelling of the node's image.
+func TestFixesOfOneNode(t *testing.T) {
+	for image, prefix := range map[string]string{"": "", "apache": "KAFKA_", "bitnamilegacy": "KAFKA_CFG_"} {
+		spell := func(properties string) string {
+			if prefix == "" {
+				return properties
+			}
+			return regexp.MustCompile(`(?m)^[a-z.]+`).ReplaceAllStringFunc(properties, func(key string) string {
+				return prefix + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))
+			})
+		}
+		healthy := problemsIn(t, deployAs(image, spell(singleNode)))
+
+		for pattern, replacements := range singleNodeMistakes {
+			for _, replacement := range replacements {
+				mistaken := spell(regexp.MustCompile(pattern).ReplaceAllLiteralString(singleNode, replacement))
+				found := addedProblems(healthy, problemsIn(t, deployAs(image, mistaken)))
+				if len(found) == 0 {
+					t.Errorf("got no finding for:\n%s", mistaken)
+				}
+				for _, f := range found {
+					fixed, _ := applyFix(mistaken, f.Fix.Text, "kafka1")
+					if left := addedProblems(healthy, problemsIn(t, deployAs(image, fixed))); len(left) > 0 {
+						t.Errorf("after %q, got %q, want no finding for:\n%s", f.Fix.Text, left[0].Message, fixed)
+					}
+				}
+			}
+		}
+	}
+}
+
+// deployAs returns a Compose file for the Kafka image of a publisher, or a properties file if there is none.
+func deployAs(publisher, settings string) []exampleFile {
+	if publisher == "" {
+		return []exampleFile{{Name: "server.properties", Text: settings}}
+	}
+	const service = "services:\n  kafka1:\n    image: %s/kafka:4.0.0\n    ports: ['9094:9094']\n    environment:\n%s"
+	variables := regexp.MustCompile(`(?m)^.`).ReplaceAllString(settings, "      - $0")
+	return []exampleFile{{Name: "compose.yaml", Text: fmt.Sprintf(service, publisher, variables)}}
+}
+
+// TestFixesOfExamples follows the fixes that name a value, in the bad example of each rule.
+func TestFixesOfExamples(t *testing.T) {
+	followed := 0
+	for _, rule := range validate.Rules() {
+		opts := validate.Options{Release: rule.Until, Profile: rule.Profile}
+		files := filesOf(rule.Bad)
+		before := checkFiles(t, files, opts).Findings
+		incomplete := checkFiles(t, filesOf(rule.Good), opts).Findings // many examples are only excerpts
+
+		for _, f := range findingsOfRule(before, rule.Slug) {
+			fixed := slices.Clone(files)
+			for i, file := range files {
+				isMeant := file.Name == f.File || strings.Contains(f.Fix.Text, " on all ")
+				if isMeant && strings.HasSuffix(file.Name, ".properties") {
+					fixed[i].Text, _ = applyFix(file.Text, f.Fix.Text, "kafka1")
+				}
+			}
+			if slices.Equal(fixed, files) {
+				continue
+			}
+			followed++
+
+			isSame := func(other finding.Finding) bool { return other.Rule == f.Rule && other.Place == f.Place }
+			after := checkFiles(t, fixed, opts).Findings
+			for _, left := range addedProblems(append(sliceutil.Reject(before, isSame), incomplete...), after) {
+				if left.Severity > finding.Info || left.Rule == f.Rule {
+					t.Errorf("%s: after %q, got %q, want no such finding", rule.Slug, f.Fix.Text, left.Message)
+				}
+			}
+		}
+	}
+	if followed < 10 {
+		t.Errorf("followed %d fixes, want at least 10", followed)
+	}
+}
+
+// problemsIn returns the errors and warnings for files.
+func problemsIn(t *testing.T, files []exampleFile) []finding.Finding {
+	t.Helper()
+	report := checkFiles(t, files, validate.Options{Release: release.V4_0})
+	return sliceutil.Filter(report.Findings, func(f finding.Finding) bool { return f.Severity > finding.Info })
+}
+
+// addedProblems returns the findings in after whose rule and key are not in before.
+func addedProblems(before, after []finding.Finding) []finding.Finding {
+	return sliceutil.Reject(after, func(f finding.Finding) bool {
+		return slices.ContainsFunc(before, func(old finding.Finding) bool { return old.Rule == f.Rule && old.Key == f.Key })
+	})
+}
