@@ -48,10 +48,6 @@ var (
 	codeSetsKey = text.LazyRegexp(`kafka_(cfg_)?` + keyPattern + `|` + formatPattern + `|` + resourcePattern +
 		`|process\.roles["']?\s*[,:=>]+\s*["']?(broker|controller)`)
 
-	// startsTestcontainer matches calls such as "new kafkacontainer(" and "kafka.run(".
-	startsTestcontainer = text.LazyRegexp(`kafka(container(cluster)?|builder)(\(|::new|\.new)|` +
-		`kafka\.run(container)?\(|kafka::default\(`)
-
 	// installsChart matches "chart: kafka" and "helm install NAME bitnami/kafka".
 	installsChart = text.LazyRegexp(`\bchart["']?\s*[:=]\s*["']?(\S*/)?kafka["']?\s*([,}#]|$)` +
 		`|helm\s+(install|upgrade)\s.*/kafka(\s|$)`)
@@ -162,17 +158,11 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 
 // classifySource classifies program source code. lower is its content in lower case.
 func classifySource(lower []byte) *Kind {
-	hasSetting := hasLine(lower, codeSetsKey())
-	usesTestcontainers := contains(lower, "testcontainers")
-	switch {
-	case usesTestcontainers && hasSetting:
-		return Testcontainers
-	case usesTestcontainers && hasLine(lower, startsTestcontainer()):
-		return Testcontainers
-	case hasSetting:
-		return Source
+	// A node of Testcontainers exists only during a test, which fails if the node does not work.
+	if contains(lower, "testcontainers") || !hasLine(lower, codeSetsKey()) {
+		return nil
 	}
-	return nil
+	return Source
 }
 
 // classifyYAML classifies a YAML file from its name and content, both in lower case.

@@ -43,8 +43,8 @@ var examples = []struct {
 	{
 		name:    "src/test/It.java",
 		content: "import org.testcontainers.X;\nvar k = new KafkaContainer(image);",
-		want:    Testcontainers,
 	},
+	{name: "src/test/Env.java", content: "import org.testcontainers.X;\nk.withEnv(\"KAFKA_PROCESS_ROLES\", roles);"},
 	{name: "infra/app.ts", content: `env: { KAFKA_PROCESS_ROLES: "broker" }`, want: Source},
 	{name: "nodes.pkl", content: `["KAFKA_PROCESS_ROLES"] = roles`, want: Template},
 	{name: "pom.xml", content: "<env><KAFKA_PROCESS_ROLES>broker</KAFKA_PROCESS_ROLES></env>", want: Build},

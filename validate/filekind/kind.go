@@ -101,12 +101,6 @@ var (
 		Fix:    fixGeneric,
 	}
 
-	Testcontainers = &Kind{
-		Noun:   "Testcontainers source file",
-		Reason: "the test configures the node at run time",
-		Fix:    fixContainer,
-	}
-
 	Env = &Kind{
 		Noun:   "environment file",
 		Reason: "none of the containers that kraftctl checked loads these variables",

@@ -21,6 +21,8 @@ import (
 type Options struct {
 	// Color enables ANSI colors in text output.
 	Color bool
+	// Verbose adds the table of clusters to text output.
+	Verbose bool
 	// TableWidth is the width to which the tables in text output are fitted, or 0.
 	TableWidth int
 	// Version is the version of kraftctl, which SARIF output includes.

@@ -16,11 +16,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// Limits that keep a report about many files readable.
-const (
-	maxNodeRows    = 20 // rows of the node table, above which only errors are listed
-	maxClusterRows = 10 // rows of the cluster table
-)
+// maxNodeRows is the number of rows of the node table above which only errors are listed.
+const maxNodeRows = 20
 
 // severityCounts is the number of findings, indexed by severity.
 type severityCounts [finding.Error + 1]int
@@ -82,19 +79,15 @@ func (t *textReport) writeClusterTable(clusters []validate.ClusterSummary, width
 
 	title := fmt.Sprintf("Checked %d clusters separately (pass --cluster to treat all files as one cluster):\n",
 		len(clusters))
-	shown := clusters[:min(len(clusters), maxClusterRows)]
 	groups := table.Table{Title: title, Indent: "  ", Columns: []table.Column{
 		{Heading: "CLUSTER"},
 		{Heading: "SIZE"},
 		{Heading: "CONTENTS", IsElastic: true},
 	}}
-	for _, c := range shown {
+	for _, c := range clusters {
 		groups.Add(plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
 	}
 	t.b.WriteString(groups.Fit(width))
-	if omitted := len(clusters) - len(shown); omitted > 0 {
-		t.printf("  and %d more\n", omitted)
-	}
 	t.b.WriteByte('\n')
 }
 

@@ -48,7 +48,9 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 	}
 	t.b.WriteString(Renderer{Verbose: true}.NotChecked(validate.GroupSkipped(report.NotChecked)))
 	t.writeNodeTable(report, o.TableWidth)
-	t.writeClusterTable(report.Clusters, o.TableWidth)
+	if o.Verbose {
+		t.writeClusterTable(report.Clusters, o.TableWidth)
+	}
 	t.writeSummary(report)
 
 	_, err := out.Write(t.b.Bytes())

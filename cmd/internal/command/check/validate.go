@@ -77,7 +77,7 @@ Sometimes the command has to make an assumption, for example about how an unknow
 reads its environment variables. A finding that depends on an assumption is reported as a warning,
 and states the assumption.
 
-The command works out which nodes belong to the same cluster, and shows the grouping in its report.
+The command works out which nodes belong to the same cluster. To see the grouping, pass --verbose.
 To treat all nodes as one cluster, pass --cluster.
 
 By default, only the files under PATH are read, except for those in .git. A symbolic link that leads
@@ -309,6 +309,7 @@ func printReport(app *cli.App, report *validate.Report, failLevel finding.Severi
 	}
 	options := output.Options{
 		Color:      output.Colored(app.Out, app.LookupEnv),
+		Verbose:    app.IsVerbose(),
 		TableWidth: app.TableWidth(),
 		Version:    cli.VersionText(),
 		FailLevel:  failLevel,
