@@ -1,11 +1,11 @@
 package validate
 
-// This file reads the previous version of the configuration, and pairs its nodes with the current
-// ones. changes.go compares the pairs.
+// This file reads the previous version of the configuration, and locates the data of both
+// versions. base_pairs.go pairs their nodes, and changes.go compares the pairs.
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -27,10 +28,9 @@ type Base struct {
 	// version is a single file or standard input, whose name means nothing.
 	root        string
 	currentRoot string
+	hint        string // a note for the report if root seems to be the wrong directory
 
-	current fsx.Reader // the files of the current version
-
-	oldSettings, newSettings settingsFile // the settings files in root and currentRoot
+	oldSettings, newSettings settingsFile // see [Base.ReadSettings]
 }
 
 // settingsFile is a [SettingsName] file. Its text is empty if the file cannot be read.
@@ -39,10 +39,35 @@ type settingsFile struct {
 	text []byte
 }
 
-func readSettingsFile(fsys fsx.Reader, dir string) settingsFile {
-	name := path.Join(dir, SettingsName)
-	text, _, _ := readFile(fsys, nil, name) // the file is optional
-	return settingsFile{name: name, text: text}
+// PreviousDir returns the previous version of dir, or "" if the base has none. A directory above
+// the base counts only if the same names lead from it to the base: old/configs as the base of
+// configs makes old the previous working directory.
+func (b *Base) PreviousDir(dir string) string {
+	if b.root == "" {
+		return ""
+	}
+
+	old := b.root
+	for current := b.currentRoot; relativePath(dir, current) != "."; current = path.Dir(current) {
+		if path.Base(old) != path.Base(current) || current == path.Dir(current) {
+			return ""
+		}
+		old = path.Dir(old)
+	}
+	return old
+}
+
+// ReadSettings reads the settings file name and its previous version, which specify the Kafka
+// version of properties files. Both files are optional.
+func (b *Base) ReadSettings(fsys fsx.Reader, name string) {
+	read := func(name string) settingsFile {
+		text, _, _ := readFile(fsys, nil, name)
+		return settingsFile{name: name, text: text}
+	}
+	if dir := b.PreviousDir(filepath.Dir(name)); dir != "" {
+		b.oldSettings = read(path.Join(dir, filepath.Base(name)))
+		b.newSettings = read(name)
+	}
 }
 
 // version returns the kafka-version of the settings.
@@ -62,8 +87,8 @@ func (f settingsFile) version() version {
 }
 
 // FindBase reads the previous version of paths from name, which is a file or a directory in fsys.
-// A directory that contains any of the paths is a copy of the working directory, and only those paths
-// are read from it. current is the file system of paths. For env, see [Find].
+// A directory is the previous version of the [CommonDir] of paths, and only the files that
+// correspond to paths are read from it. current is the file system of paths. For env, see [Find].
 //
 // An empty file or directory is a base without nodes. FindBase fails if name cannot be read.
 func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name string, paths []string) (*Base, error) {
@@ -72,18 +97,18 @@ func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name st
 		return nil, withoutPath(err)
 	}
 
-	base := &Base{current: current}
+	base := &Base{}
 	basePaths := []string{name}
 	if info.IsDir() && !slices.Contains(paths, Stdin) {
-		base.root = name
-		base.currentRoot = "."
-		if copies := copiesIn(fsys, name, sliceutil.Map(paths, relativeToWorkingDir)); len(copies) > 0 {
-			basePaths = copies
-		} else {
-			base.currentRoot = commonRoot(current, paths)
+		base.root = path.Clean(filepath.ToSlash(name))
+		base.currentRoot = CommonDir(current, paths)
+		base.hint = hintAboutRoot(fsys, current, base.root, base.currentRoot)
+		basePaths = nil
+		for _, p := range paths {
+			// A path that the base does not have is new.
+			matches, _ := expandPattern(fsys, path.Join(base.root, relativePath(base.currentRoot, p)))
+			basePaths = append(basePaths, matches...)
 		}
-		base.oldSettings = readSettingsFile(fsys, base.root)
-		base.newSettings = readSettingsFile(current, base.currentRoot)
 	}
 
 	found, err := Find(fsys, env, nil, basePaths)
@@ -91,9 +116,13 @@ func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name st
 		return nil, err
 	}
 	for _, source := range found.Sources {
-		if source.Path == name && source.Err != nil && !errors.Is(source.Err, errEmpty) {
+		if source.Err == nil || errors.Is(source.Err, errEmpty) {
+			continue
+		}
+		if filepath.Clean(source.Path) == filepath.Clean(name) {
 			return nil, source.Err
 		}
+		found.NotChecked = append(found.NotChecked, uncheckedFile(source.Path, filekind.Unreadable, source.Err.Error()))
 	}
 
 	found.Sources = sliceutil.Filter(found.Sources, func(s Source) bool { return s.Err == nil })
@@ -102,54 +131,61 @@ func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name st
 	return base, nil
 }
 
-// relativeToWorkingDir returns an absolute path relative to the working directory. It returns any
-// other path unchanged.
-func relativeToWorkingDir(name string) string {
-	workingDir, err := filepath.Abs(".")
-	if err != nil || !filepath.IsAbs(name) {
-		return name
+// hintAboutRoot returns a note if root looks like the previous version of the working directory
+// rather than of currentRoot, and otherwise "".
+func hintAboutRoot(fsys, current fsx.Reader, root, currentRoot string) string {
+	nested := path.Join(root, currentRoot)
+	_, oldErr := fsys.Stat(nested)
+	_, currentErr := current.Stat(path.Join(currentRoot, currentRoot))
+	if !filepath.IsLocal(currentRoot) || oldErr != nil || currentErr == nil {
+		return ""
 	}
-	relative, err := filepath.Rel(workingDir, name)
+	return "the base must be the previous version of " + currentRoot + "; did you mean --base " + nested + "?"
+}
+
+// absolutePath returns the absolute form of name, with slashes.
+func absolutePath(name string) string {
+	absolute, _ := filepath.Abs(name) // fails only if the working directory was deleted
+	return filepath.ToSlash(cmp.Or(absolute, name))
+}
+
+// relativePath returns name relative to root, or "" if root is empty.
+func relativePath(root, name string) string {
+	if root == "" {
+		return ""
+	}
+	relative, err := filepath.Rel(absolutePath(root), absolutePath(name))
 	if err != nil {
 		return name // on another drive
 	}
-	return relative
+	return filepath.ToSlash(relative)
 }
 
-// copiesIn returns the files and directories below dir that the relative paths and patterns match.
-func copiesIn(fsys fsx.Reader, dir string, paths []string) []string {
-	var copies []string
-	for _, p := range sliceutil.Filter(paths, filepath.IsLocal) {
-		name := path.Join(dir, filepath.ToSlash(p))
-		if _, err := fsys.Stat(name); err == nil {
-			copies = append(copies, name)
-			continue
-		}
-
-		entries, _ := fsys.ReadDir(path.Dir(name)) // the path may be new
-		for _, entry := range entries {
-			if matches, _ := path.Match(path.Base(name), entry.Name()); matches {
-				copies = append(copies, path.Join(path.Dir(name), entry.Name()))
-			}
-		}
-	}
-	return copies
-}
-
-// commonRoot returns the deepest directory that contains all paths.
-func commonRoot(fsys fsx.Reader, paths []string) string {
+// CommonDir returns the deepest directory that is or contains each of the paths and patterns.
+// The result is relative if it is within the working directory.
+func CommonDir(fsys fsx.Reader, paths []string) string {
 	var root string
-	for i, p := range paths {
-		dir := path.Clean(filepath.ToSlash(p))
+	for _, p := range paths {
+		dir := p
 		if info, err := fsys.Stat(p); err != nil || !info.IsDir() {
-			dir = path.Dir(dir)
+			dir = literalDir(fsys, p)
 		}
-		if i == 0 {
-			root = dir
-		}
-		root = commonPath(root, dir)
+		dir = absolutePath(dir)
+		root = commonPath(cmp.Or(root, dir), dir)
+	}
+
+	if relative := relativePath(".", root); filepath.IsLocal(relative) {
+		return relative
 	}
 	return root
+}
+
+// currentName returns the name that a file of the base has, or would have, in the current version.
+func (b *Base) currentName(file string) string {
+	if b.root == "" {
+		return file
+	}
+	return path.Join(b.currentRoot, relativePath(b.root, file))
 }
 
 // file returns the name of the file that defines the node.
@@ -160,189 +196,60 @@ func (n *node) file() string {
 	return n.src.Deployment.File
 }
 
-// relativeFile returns the file of a node relative to root, or "" if root is empty.
-func relativeFile(n *node, root string) string {
+// A position is the place of a node's file, in terms that are equal for both versions. It is
+// the zero value unless the base is a directory.
+type position struct {
+	file    string // relative to the root of the version
+	dirName string // the name of the file's directory; the base's root has that of the current root
+}
+
+// setPositions sets the position of each node of the version in root.
+func (b *Base) setPositions(nodes []*node, root string) {
 	if root == "" {
-		return ""
+		return
 	}
-	file := n.file()
-	if !filepath.IsAbs(root) {
-		file = relativeToWorkingDir(file)
+	currentRoot := absolutePath(b.currentRoot)
+	for _, n := range nodes {
+		file := relativePath(root, n.file())
+		n.position = position{file: file, dirName: path.Base(path.Join(currentRoot, path.Dir(file)))}
 	}
-	relative, err := filepath.Rel(root, file)
-	if err != nil {
-		return n.file()
-	}
-	return filepath.ToSlash(relative)
 }
 
-// A nodePair is one node before and after a change.
-type nodePair struct{ before, after *node }
-
-// marks are the properties by which a node can be recognized in another version.
-type marks struct {
-	platform  string // nodes on different platforms are never the same
-	file, dir string // relative to the root of the version
-	name      string // the service, or the replica of a workload or pool; empty for a properties file
-	namespace string
-	cluster   string // the Kafka resource of Strimzi
-	id        string // the node ID; for Strimzi, the roles and the position in the pool
-	hosts     string
-	quorum    string
-	disk      string // the location of the metadata log
-}
-
-// marksOf returns the marks of a node whose version is below root.
-func marksOf(n *node, root string) marks {
+// namespaces returns the sorted namespaces to which the node is deployed. An unknown one is "".
+func (n *node) namespaces() []string {
 	container := n.src.Container
-	m := marks{
-		platform:  fmt.Sprint(n.isPropertiesFile(), container.InPod, container.IsStrimzi),
-		file:      relativeFile(n, root),
-		name:      container.Name,
-		namespace: container.Workload.Namespace,
-		cluster:   container.Workload.Cluster,
-		disk:      n.locationOf(n.MetadataLogDir).FullName(),
-	}
-	m.dir = path.Dir(m.file)
-
-	if container.IsStrimzi {
-		m.id = fmt.Sprint(n.broker, n.controller, container.Workload.Index)
-		return m
-	}
-	if n.hasID {
-		m.id = fmt.Sprint(n.id)
-	}
-	m.hosts = strings.Join(n.hosts(), ",")
-	m.quorum = quorumOf(n)
-	return m
-}
-
-// pairingKeys each select the marks that two nodes must share to be the same node, from the
-// strongest evidence to the weakest. A key is nil if it does not apply to the node.
-var pairingKeys = []func(m marks) []string{
-	// The node has kept its identity, in the same file or in a renamed one.
-	func(m marks) []string { return []string{m.file, m.namespace, m.cluster, m.name, m.id, m.hosts, m.disk} },
-	func(m marks) []string { return []string{m.dir, m.namespace, m.cluster, m.name, m.id, m.hosts, m.disk} },
-
-	// The node has kept its name or its machine.
-	func(m marks) []string { return keyIf(m.name != "", m.file, m.namespace, m.cluster, m.name) },
-	func(m marks) []string { return keyIf(m.name != "", m.dir, m.namespace, m.cluster, m.name) },
-	func(m marks) []string { return keyIf(m.hosts != "", m.dir, m.name, m.hosts, m.disk) },
-	func(m marks) []string { return keyIf(m.hosts != "", m.dir, m.name, m.hosts, m.id) },
-
-	// The file was moved to another directory. Unrelated examples use the same names and IDs, so
-	// more marks must agree.
-	func(m marks) []string {
-		return []string{path.Base(m.dir), m.namespace, m.cluster, m.name, m.id, m.hosts, m.quorum, m.disk}
-	},
-	func(m marks) []string {
-		return []string{m.namespace, m.cluster, m.name, m.id, m.hosts, m.quorum, m.disk}
-	},
-	func(m marks) []string { return keyIf(m.name == "" && m.hosts != "", m.hosts, m.id) },
-	func(m marks) []string { return keyIf(m.name == "" && m.hosts != "", m.hosts, m.quorum, m.disk) },
-	func(m marks) []string { return keyIf(m.namespace != "", m.namespace, m.cluster, m.name) },
-
-	// The node has another name, namespace or host.
-	func(m marks) []string { return keyIf(m.name != "" && m.disk != "", m.file, m.disk) },
-	func(m marks) []string { return []string{m.file, m.cluster, m.name} },
-	func(m marks) []string { return keyIf(m.id != "", m.file, m.namespace, m.cluster, m.id) },
-	func(m marks) []string { return keyIf(m.id != "" && m.quorum != "", m.dir, m.quorum, m.id) },
-	func(m marks) []string { return keyIf(m.cluster != "", m.file, m.namespace, m.name) },
-}
-
-func keyIf(applies bool, parts ...string) []string {
-	if !applies {
-		return nil
-	}
-	return parts
-}
-
-// pair returns the node of the current version for each node of the base that still exists. Nodes are
-// paired only if a key is unique in both versions, because a wrong pair would cause false findings.
-func (b *Base) pair(before, after []*node) map[*node]*node {
-	marked := map[*node]marks{}
-	for _, n := range before {
-		marked[n] = marksOf(n, b.root)
-	}
-	for _, n := range after {
-		marked[n] = marksOf(n, b.currentRoot)
+	names := []string{container.Workload.Namespace}
+	if len(container.Overlays) > 0 {
+		names = sliceutil.Map(container.Overlays, func(o manifest.Overlay) string {
+			return cmp.Or(o.Namespace, container.Workload.Namespace)
+		})
 	}
 
-	// If one pool shrinks while another grows, neither has been renamed.
-	isOtherPool := func(old, current *node) bool {
-		isInOldPool := func(n *node) bool { return poolOf(n) == poolOf(old) }
-		return !isInOldPool(current) && slices.ContainsFunc(current.peers, isInOldPool)
-	}
-
-	successors := map[*node]*node{}
-	isPaired := map[*node]bool{}
-	for _, keyOf := range pairingKeys {
-		index := func(nodes []*node) map[string][]*node {
-			byKey := map[string][]*node{}
-			for _, n := range nodes {
-				if parts := keyOf(marked[n]); parts != nil && !isPaired[n] {
-					key := marked[n].platform + strings.Join(parts, "\x00")
-					byKey[key] = append(byKey[key], n)
-				}
-			}
-			return byKey
-		}
-
-		candidates := index(after)
-		for key, old := range index(before) {
-			current := candidates[key]
-			if len(old) != 1 || len(current) != 1 {
-				continue
-			}
-			if !isReplacement(old[0], current[0]) && !isOtherPool(old[0], current[0]) {
-				successors[old[0]] = current[0]
-				isPaired[old[0]] = true
-				isPaired[current[0]] = true
-			}
+	for i, name := range names {
+		if strings.Contains(name, "$") || manifest.TemplateMarker(name) != "" {
+			names[i] = ""
 		}
 	}
-	return successors
+	return sortedSet(names)
 }
 
-// poolOf returns the name of the node's Strimzi pool, or "" if it has none.
-func poolOf(n *node) string {
-	if !n.src.Container.IsStrimzi {
-		return ""
+// qualify completes a location with the facts that are outside of the node's manifest.
+func (n *node) qualify(location manifest.Location) manifest.Location {
+	switch {
+	case location.Kind == manifest.Claim:
+		location.Scope = "" // [comparison.checkNamespaces] compares several namespaces
+		if namespaces := n.namespaces(); len(namespaces) == 1 {
+			location.Scope = namespaces[0]
+		}
+	case !n.src.Container.InPod && n.position.file != "":
+		return location.InDirectory(path.Dir(n.position.file), n.position.dirName)
 	}
-	return n.src.Container.Workload.Name
+	return location
 }
 
-// isReplacement reports whether a properties file now describes another node on another machine.
-func isReplacement(before, after *node) bool {
-	oldHosts := before.hosts()
-	newHosts := after.hosts()
-	if !before.isPropertiesFile() || before.id == after.id || len(oldHosts) == 0 || len(newHosts) == 0 {
-		return false
-	}
-	return !slices.ContainsFunc(oldHosts, func(old string) bool {
-		return slices.ContainsFunc(newHosts, func(host string) bool { return !hostsDiffer(old, host) })
-	})
-}
-
-// isRemoved reports whether a node of the base that has no successor is certainly gone, rather than
-// unchecked. peers are the current nodes of its cluster.
-func (b *Base) isRemoved(old *node, peers []*node, opts Options) bool {
-	mayHideNodes := func(n *node) bool {
-		return n.src.Container.Workload.HasUnknownReplicas || !n.isPropertiesFile() && n.src.Deployment.LeftOut
-	}
-	if slices.ContainsFunc(peers, mayHideNodes) {
-		return false
-	}
-
-	file := relativeFile(old, b.root)
-	isInSameFile := func(n *node) bool { return relativeFile(n, b.currentRoot) == file }
-	if !old.isPropertiesFile() && slices.ContainsFunc(peers, isInSameFile) {
-		return true
-	}
-
-	// A file that still exists may have become a template, or may not be among the paths.
-	_, err := b.current.Stat(path.Join(b.currentRoot, file))
-	return !opts.Partial && (err != nil || slices.ContainsFunc(peers, isInSameFile))
+// locations returns the locations of the data directories that are not ephemeral.
+func (n *node) locations() []manifest.Location {
+	return sliceutil.Map(n.persistentDirs(), n.locationOf)
 }
 
 // locationOf returns where the data in a directory of the node persists.
@@ -360,7 +267,7 @@ func (n *node) locationOf(dir string) manifest.Location {
 		if !isKnown {
 			return unknown
 		}
-		return volume.Location
+		return n.qualify(volume.Location)
 	}
 
 	if slices.ContainsFunc(volatileDirs, func(volatile string) bool { return fsx.Within(dir, volatile) }) {

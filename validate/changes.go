@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -32,12 +31,19 @@ type change struct {
 	// isPerNode is true if each line that makes the change affects another disk. Any other change
 	// is reported once for its cluster, however many files repeat it.
 	isPerNode bool
+	// unused describes the storage that the change leaves behind. A cluster has one finding for
+	// all such changes.
+	unused []string
+	// isFileGone is true if no current node's file can have the comment that accepts the change.
+	isFileGone bool
 }
 
 // A comparison has both versions of one cluster, and collects the changes.
 type comparison struct {
-	before  []*node    // all nodes of the base
-	after   []*node    // all current nodes
+	*review
+
+	before  []*node    // the cluster's nodes in the base
+	after   []*node    // the cluster's current nodes
 	pairs   []nodePair // the nodes that run Kafka in both versions, with controllers first
 	removed []*node    // the nodes of the base that are certainly gone
 	partial bool       // the base may have more nodes
@@ -45,7 +51,8 @@ type comparison struct {
 	// The versions in the settings files apply to the nodes that do not specify one.
 	oldVersion, newVersion version
 
-	changes []*change
+	changes    []*change
+	notChecked []finding.Skipped
 }
 
 // add records a change at a key of a current node.
@@ -85,22 +92,22 @@ func (r *Report) addChanges(nodes []*node, opts Options) {
 		Partial:    opts.Partial || base.Partial,
 	}
 	oldNodes := readNodes(base.Sources, baseOpts)
-	successors := base.pair(oldNodes, nodes)
-	r.Notes = append(r.Notes,
-		fmt.Sprintf("compared %d of %s with the base", len(successors), text.Count(len(nodes), "node")))
-	for _, skipped := range base.NotChecked {
-		if skipped.Kind == filekind.InvalidYAML.Noun {
-			r.Notes = append(r.Notes, "cannot compare with "+skipped.File+": "+skipped.Because)
-		}
+	review := newReview(oldNodes, nodes, r.Files, opts)
+	notChecked := review.unreadInBase()
+	for _, old := range sliceutil.Filter(oldNodes, (*node).isInNoCluster) {
+		notChecked = append(notChecked, review.uncomparedNode(old, "the previous configuration is incomplete"))
 	}
 
+	compared := 0
 	r.oldValues = map[changeID]string{}
 	maskValues := newValueMasker(slices.Concat(nodes, oldNodes))
 	maskAll := func(s string) string { return release.HideSecrets(maskValues(s)) }
 	for _, old := range clustersOf(oldNodes, baseOpts) {
-		c := base.newComparison(old.nodes, successors, opts)
+		c := review.newComparison(old.nodes)
 		c.partial = mayHaveMoreNodes(old.nodes, baseOpts)
+		compared += len(c.pairs)
 		c.check()
+		notChecked = append(notChecked, c.notChecked...)
 
 		for _, repeats := range sliceutil.GroupBy(c.changes, (*change).identity) {
 			f := mergeRepeats(repeats, maskAll)
@@ -109,6 +116,11 @@ func (r *Report) addChanges(nodes []*node, opts Options) {
 		}
 	}
 
+	r.Notes = append(r.Notes, fmt.Sprintf("compared %d of %s with the base", compared, text.Count(len(nodes), "node")))
+	if base.hint != "" {
+		r.Notes = append(r.Notes, base.hint)
+	}
+	r.NotChecked = append(r.NotChecked, withoutIgnored(notChecked, opts.Settings)...)
 	slices.SortStableFunc(r.Findings, func(a, b finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
 	})
@@ -116,6 +128,9 @@ func (r *Report) addChanges(nodes []*node, opts Options) {
 
 // identity returns a key that is equal for the repeats of one change within a cluster.
 func (ch *change) identity() string {
+	if len(ch.unused) > 0 {
+		return "unused storage"
+	}
 	if ch.isPerNode {
 		return fmt.Sprint(ch.Rule, ch.Key, ch.File, ch.Line)
 	}
@@ -125,15 +140,40 @@ func (ch *change) identity() string {
 // mergeRepeats returns the finding for a change that several nodes may make.
 func mergeRepeats(repeats []*change, maskAll func(string) string) finding.Finding {
 	first := repeats[0]
-	if others := len(repeats) - 1; others > 0 && first.node.isPropertiesFile() { // otherwise, NodeNames lists them
+	nodes := sliceutil.GroupBy(repeats, func(ch *change) *node { return ch.node })
+	if others := len(nodes) - 1; others > 0 && first.node.isPropertiesFile() { // otherwise, NodeNames lists them
 		first.evidence("the change also applies to %s", text.Count(others, "other node"))
 	}
-	first.Fix = first.Fix.Thenf("To accept this change, add this comment to the file: # %s %s %s%s",
-		ignoreMark, first.Rule, oldValueMark, first.oldValue)
+	mergeUnused(repeats)
+
+	if first.isFileGone {
+		first.Fix = first.Fix.Thenf(
+			"To accept this change, add this entry to the ignore list in %s: {rule: %s, reason: %q}",
+			SettingsName, first.Rule, oldValueMark+first.oldValue)
+	} else {
+		first.Fix = first.Fix.Thenf("To accept this change, add this comment to the file: # %s %s %s%s",
+			ignoreMark, first.Rule, oldValueMark, first.oldValue)
+	}
 
 	f := first.finish(maskAll)
 	f.NodeNames = nodeNames(sliceutil.Map(repeats, func(ch *change) *draft { return ch.draft }))
 	return f
+}
+
+// mergeUnused adds the unused storage of all repeats to the first one. The old value counts the
+// other disks, so that a comment that accepts one unused disk does not accept a second one.
+func mergeUnused(repeats []*change) {
+	var names []string
+	for _, ch := range repeats {
+		names = append(names, ch.unused...)
+	}
+
+	first := repeats[0]
+	others := sortedSet(sliceutil.Reject(names, func(name string) bool { return name == first.unused[0] }))
+	if len(others) > 0 {
+		first.evidence("also no longer used: %s", firstFew(others, maxListedNodes))
+		first.oldValue += fmt.Sprintf("+%d", len(others))
+	}
 }
 
 // changeID identifies the finding about a change within a report.
@@ -163,12 +203,21 @@ func (i Ignore) oldValue() string {
 }
 
 // newComparison returns the comparison for a cluster of the base.
-func (b *Base) newComparison(before []*node, successors map[*node]*node, opts Options) *comparison {
-	c := &comparison{before: before, oldVersion: b.oldSettings.version(), newVersion: b.newSettings.version()}
+func (r *review) newComparison(before []*node) *comparison {
+	c := &comparison{
+		review:     r,
+		before:     before,
+		oldVersion: r.base.oldSettings.version(),
+		newVersion: r.base.newSettings.version(),
+	}
 	isListed := map[*node]bool{}
 	for _, old := range before {
-		current := successors[old]
-		if current == nil || current.isInNoCluster() {
+		current := r.counterparts[old]
+		if current == nil {
+			continue
+		}
+		if current.isInNoCluster() {
+			c.notChecked = append(c.notChecked, r.uncomparedNode(old, "the new configuration is incomplete"))
 			continue
 		}
 
@@ -183,17 +232,21 @@ func (b *Base) newComparison(before []*node, successors map[*node]*node, opts Op
 	slices.SortStableFunc(c.pairs, func(a, b nodePair) int {
 		return sliceutil.CompareTrueFirst(a.before.controller, b.before.controller)
 	})
-
-	c.removed = sliceutil.Filter(before, func(old *node) bool {
-		return successors[old] == nil && b.isRemoved(old, c.after, opts)
-	})
 	return c
 }
 
 // check records the changes of the cluster.
 func (c *comparison) check() {
-	if len(c.pairs) == 0 || !slices.ContainsFunc(c.before, (*node).keepsData) {
+	if !slices.ContainsFunc(c.before, (*node).keepsData) {
 		return
+	}
+
+	for _, old := range c.counterparts.unpaired(c.before) {
+		if doubt := c.doubtAboutRemoval(old, c.after); doubt != "" {
+			c.notChecked = append(c.notChecked, c.uncomparedNode(old, doubt))
+		} else {
+			c.removed = append(c.removed, old)
+		}
 	}
 
 	for _, p := range c.pairs {
@@ -204,6 +257,7 @@ func (c *comparison) check() {
 	usesKRaft := func(n *node) bool { return n.kraft || n.isUnknown(rolesKey) }
 	c.pairs = sliceutil.Filter(c.pairs, func(p nodePair) bool { return usesKRaft(p.before) && usesKRaft(p.after) })
 	if len(c.pairs) == 0 {
+		c.checkRemoved(c.removed)
 		return
 	}
 
@@ -212,6 +266,8 @@ func (c *comparison) check() {
 		if !p.before.keepsData() {
 			continue
 		}
+
+		c.listUnknownValues(p)
 
 		// The IDs and the version matter only if the node still has its old disk.
 		c.checkStorage(p)
@@ -224,9 +280,15 @@ func (c *comparison) check() {
 
 	if c.pairs[0].after.src.Container.IsStrimzi {
 		c.checkNodePools()
+		c.checkRemoved(c.removed)
 		return
 	}
+
+	// A finding about the quorum covers the disks of the removed controllers.
+	count := len(c.changes)
 	c.checkQuorum()
+	hasQuorumChanged := len(c.changes) > count
+	c.checkRemoved(sliceutil.Reject(c.removed, func(n *node) bool { return n.controller && hasQuorumChanged }))
 	c.checkConnections()
 }
 

@@ -135,35 +135,33 @@ func (c *comparison) renumber(oldIDs []int32) []int32 {
 	return ids
 }
 
-// checkNodePools reports the Strimzi pools that disappear, and those that add or remove controllers.
-// Strimzi uses a static quorum.
-func (c *comparison) checkNodePools() {
-	anchor := c.pairs[0].after
+// poolOf returns the name of the node's Strimzi pool.
+func poolOf(n *node) string { return n.src.Container.Workload.Name }
 
-	for _, oldPool := range sliceutil.GroupBy(c.before, poolOf) {
-		old := oldPool[0]
-		name := poolOf(old)
-		if slices.ContainsFunc(oldPool, func(n *node) bool { return !slices.Contains(c.removed, n) }) {
-			continue
-		}
-		if old.keepsData() || old.controller {
-			c.add(unsafeChange, anchor, "KafkaNodePool", name, "node pool %s is removed or has no replicas", name).
-				placeAt(anchor.src.Container.Workload.NamePlace).
-				explain("Strimzi will delete the pool's pods. The cluster will lose the replicas and voters on them.",
-					finding.Fixf("Keep node pool %s while it has partition replicas or controllers.", name))
-		}
+// nodesOfPool returns the nodes that belong to the named Strimzi pool.
+func nodesOfPool(nodes []*node, name string) []*node {
+	return sliceutil.Filter(nodes, func(n *node) bool { return poolOf(n) == name })
+}
+
+// checkNodePools reports the Strimzi pools that add or remove controllers. Strimzi uses a static
+// quorum.
+func (c *comparison) checkNodePools() {
+	removed := sliceutil.Filter(c.removed, func(old *node) bool {
+		return old.controller && len(nodesOfPool(c.after, poolOf(old))) == 0
+	})
+	for _, old := range sliceutil.Reject(removed, (*node).keepsData) { // checkRemoved reports the others
+		c.addRemoval(old, poolOf(old), "node pool "+poolOf(old)+" is removed or renamed").
+			explain("Strimzi will delete the pool's pods. The cluster will lose the voters on them.",
+				finding.Fixf("Keep node pool %s while it has controllers.", poolOf(old)))
 	}
 
 	// A renamed pool and a changed role have their own findings.
 	for _, pool := range sliceutil.GroupBy(sliceutil.Filter(c.after, isController), poolOf) {
 		workload := pool[0].src.Container.Workload
-		var oldPool []*node
-		if p, found := sliceutil.Find(c.pairs, func(p nodePair) bool { return p.after == pool[0] }); found {
-			oldPool = sliceutil.Filter(c.before, func(n *node) bool { return poolOf(n) == poolOf(p.before) })
-		}
-
-		hasUnknownSize := func(n *node) bool { return n.src.Container.Workload.HasUnknownReplicas }
-		if len(oldPool) == len(pool) || slices.ContainsFunc(slices.Concat(oldPool, pool), hasUnknownSize) {
+		oldPool := nodesOfPool(c.before, workload.Name)
+		isRenamed := len(oldPool) == 0 && len(removed) > 0
+		hasUnknownSize := slices.ContainsFunc(slices.Concat(oldPool, pool), hasUnknownReplicas)
+		if len(oldPool) == len(pool) || isRenamed || hasUnknownSize {
 			continue
 		}
 		c.add(unsafeChange, pool[0], "replicas", fmt.Sprintf("%s:%d", workload.Name, len(oldPool)),

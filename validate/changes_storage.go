@@ -4,11 +4,12 @@ package validate
 
 import (
 	"fmt"
+	"path"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -29,9 +30,19 @@ func (p nodePair) sharesDisk() bool {
 	})
 }
 
+// leavesKustomize reports whether no kustomization includes the node any more. The files then do
+// not show whether or where the node is deployed.
+func (p nodePair) leavesKustomize() bool {
+	return len(p.before.src.Container.Overlays) > 0 && len(p.after.src.Container.Overlays) == 0
+}
+
 // checkStorage compares the locations of the data. The path inside a container is irrelevant, so a
 // mount may move together with its log directory.
 func (c *comparison) checkStorage(p nodePair) {
+	if p.leavesKustomize() || c.checkNamespaces(p) {
+		return
+	}
+
 	abandoned := sliceutil.Reject(p.before.persistentDirs(), func(dir string) bool {
 		return p.after.mayUse(p.before.locationOf(dir))
 	})
@@ -41,6 +52,57 @@ func (c *comparison) checkStorage(p nodePair) {
 	if !slices.Contains(abandoned, p.before.MetadataLogDir) {
 		c.checkMetadataDir(p)
 	}
+}
+
+// checkNamespaces reports a node that leaves a namespace in which it has claims, and returns
+// whether it does. Overlays can deploy one manifest to several namespaces.
+func (c *comparison) checkNamespaces(p nodePair) bool {
+	before := p.before.namespaces()
+	after := p.after.namespaces()
+	left := sliceutil.Reject(before, func(name string) bool { return name == "" || slices.Contains(after, name) })
+	entered := sliceutil.Reject(after, func(name string) bool { return slices.Contains(before, name) })
+	isClaim := func(l manifest.Location) bool { return l.Kind == manifest.Claim }
+	if len(left) == 0 || slices.Contains(entered, "") || !slices.ContainsFunc(p.before.locations(), isClaim) {
+		return false
+	}
+
+	message := "the cluster is no longer deployed to namespace " + text.And(left)
+	if len(entered) > 0 {
+		message = fmt.Sprintf("the namespace changes from %s to %s", text.And(left), text.And(entered))
+	}
+
+	container := p.after.src.Container
+	overlay, _ := sliceutil.Find(container.Overlays, func(o manifest.Overlay) bool {
+		return slices.Contains(entered, o.Namespace)
+	})
+	ch := c.add(unsafeChange, p.after, "namespace", left[0], "%s", message).
+		placeAt(container.Workload.NamePlace).
+		placeAt(overlay.Place).
+		explain("The claims stay in the old namespace. Nodes in another namespace will start with empty volumes.",
+			finding.Fixf("Keep the namespace %s.", text.And(left)))
+	ch.unused = sliceutil.Map(left, func(name string) string { return "the claims in namespace " + name })
+	return true
+}
+
+// keepStorage returns the fix for a location that is no longer used. name describes old, and
+// current is the node that may be meant to use the location.
+func keepStorage(old manifest.Location, name string, current *node) finding.Fix {
+	isInOtherProject := func(l manifest.Location) bool {
+		return l.InProject && l.FullName() == old.FullName() && !l.MayEqual(old)
+	}
+	if old.InProject && slices.ContainsFunc(current.locations(), isInOtherProject) {
+		return finding.Fixf("Set 'name: %s' at the top level of the Compose file, and do not override it with "+
+			"COMPOSE_PROJECT_NAME.", old.Scope)
+	}
+	return finding.Fixf("Keep %s, or move the data before you deploy this change.", name).See("move-log-directory")
+}
+
+// describeDisk returns a phrase that distinguishes a location of the node from those of its peers.
+func (n *node) describeDisk(location manifest.Location) string {
+	if n.isPropertiesFile() {
+		return location.String() + " of " + path.Base(n.file())
+	}
+	return location.String()
 }
 
 // reportAbandoned reports the directories of the base whose data the node will no longer use.
@@ -68,39 +130,27 @@ func (c *comparison) reportAbandoned(p nodePair, abandoned []string) {
 		message = fmt.Sprintf("the node's storage changes from %s to %s", oldName, newName)
 	}
 
-	ch := c.add(unsafeChange, p.after, key, scopedName(old), "%s", message).
-		explain(effectOfAbandoning(p.before, abandoned),
-			finding.Fixf("Keep %s, or move the data before you deploy this change.", oldName).See("move-log-directory"))
-	ch.isPerNode = true
-	for _, dir := range abandoned[1:] {
-		other := p.before.locationOf(dir)
-		ch.evidence("the node also no longer uses %s %s", other.Kind, other.FullName())
-		ch.oldValue += "," + scopedName(other)
+	ch := c.add(unsafeChange, p.after, key, old.ScopedName(), "%s", message).
+		explain(effectOfAbandoning(p.before, abandoned), keepStorage(old, oldName, p.after))
+	for _, dir := range abandoned {
+		ch.unused = append(ch.unused, p.before.describeDisk(p.before.locationOf(dir)))
 	}
 
 	container := p.after.src.Container
 	oldWorkload := p.before.src.Container.Workload
-	isOtherWorkload := oldWorkload.Name != container.Workload.Name ||
-		oldWorkload.Namespace != container.Workload.Namespace
 	switch {
 	case oldWorkload.Cluster != container.Workload.Cluster:
 		ch.Message = fmt.Sprintf("Kafka resource %s is renamed to %s", oldWorkload.Cluster, container.Workload.Cluster)
 		ch.oldValue = oldWorkload.Cluster
-		ch.isPerNode = false
+		ch.unused = []string{"the claims of Kafka resource " + oldWorkload.Cluster}
 		ch.placeAt(container.Workload.ClusterPlace).explain(
 			"Strimzi will create another cluster with empty volumes, which has none of the topics.",
 			finding.Fixf("Keep the name %s.", oldWorkload.Cluster))
-	case container.IsStrimzi && oldWorkload.Name != container.Workload.Name:
-		ch.Message = fmt.Sprintf("node pool %s is renamed to %s", oldWorkload.Name, container.Workload.Name)
-		ch.oldValue = oldWorkload.Name
-		ch.placeAt(container.Workload.NamePlace).explain(
-			"Strimzi will delete the old pool and create another with empty volumes. "+ch.Why,
-			finding.Fixf("Keep the name %s.", oldWorkload.Name))
 	case container.IsStrimzi:
 		ch.placeAt(container.Storage[p.after.MetadataLogDir].Place).placeAt(container.Storage[newDir].Place)
 		ch.Fix = finding.Fixf("Keep the names, the storage type and the volume IDs that lead to %s. "+
 			"Remove a volume only after its data has been moved.", oldName)
-	case old.Kind == manifest.Claim && isOtherWorkload:
+	case old.Kind == manifest.Claim && oldWorkload.Name != container.Workload.Name:
 		ch.placeAt(container.Workload.NamePlace)
 	case newDir == oldDir:
 		ch.placeAt(container.Storage[newDir].Place) // the directory is the same, so its mount has changed
@@ -123,28 +173,15 @@ func effectOfAbandoning(n *node, dirs []string) string {
 // describeLocations returns phrases for two locations that show how they differ.
 func describeLocations(old, current manifest.Location) (oldName, newName string) {
 	describe := func(l manifest.Location) string {
-		phrase := fmt.Sprintf("%s %s", l.Kind, l.FullName())
 		switch {
 		case l.Kind == manifest.Ephemeral:
 			return "temporary storage"
 		case old.FullName() != current.FullName():
-			return phrase
-		case l.InProject:
-			return strings.TrimSpace(phrase + " of the Compose project " + l.Scope)
-		case l.Scope != "":
-			return phrase + " in namespace " + l.Scope
+			return fmt.Sprintf("%s %s", l.Kind, l.FullName())
 		}
-		return phrase
+		return l.String()
 	}
 	return describe(old), describe(current)
-}
-
-// scopedName returns a location as one word.
-func scopedName(l manifest.Location) string {
-	if l.Scope == "" {
-		return l.FullName()
-	}
-	return l.Scope + "/" + l.FullName()
 }
 
 // checkMetadataDir reports a node that keeps its directories, but looks for the metadata log in
@@ -161,7 +198,7 @@ func (c *comparison) checkMetadataDir(p nodePair) {
 	container := p.after.src.Container
 	if container.IsStrimzi {
 		if p.before.controller {
-			c.add(unsafeChange, p.after, metadataDirKey, scopedName(old),
+			c.add(unsafeChange, p.after, metadataDirKey, old.ScopedName(),
 				"the metadata log moves from claim %s to another volume", old.Name).
 				placeAt(container.Storage[newDir].Place).
 				explain("Strimzi deletes each controller's metadata log instead of moving it. "+

@@ -134,20 +134,77 @@ func (m memoryFS) below(dir string, others memoryFS) memoryFS {
 // findChanges returns the findings about the changes from base to head.
 func findChanges(t *testing.T, base, head memoryFS) []finding.Finding {
 	t.Helper()
+	return slices.DeleteFunc(reviewChange(t, base, head).Findings, func(f finding.Finding) bool {
+		return !strings.Contains(f.Fix.Text, "To accept this change")
+	})
+}
+
+// reviewChange returns the report about head, with base as its previous version.
+func reviewChange(t *testing.T, base, head memoryFS) *validate.Report {
+	t.Helper()
 	files := base.below("base", head.below("head", nil)).fs()
 	found, err := validate.Find(files, nil, nil, []string{"head"})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	opts := validate.Options{Release: release.V4_1, Metas: found.Metas}
+	opts := validate.Options{Release: release.V4_1, Metas: found.Metas, NotChecked: found.NotChecked}
 	opts.Base, err = validate.FindBase(files, files, nil, "base", []string{"head"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.DeleteFunc(validate.Check(found.Sources, opts).Findings, func(f finding.Finding) bool {
-		return !strings.Contains(f.Fix.Text, "To accept this change")
-	})
+	opts.Base.ReadSettings(files, "head/"+validate.SettingsName)
+	return validate.Check(found.Sources, opts)
+}
+
+// withOverlays returns the files as a Kustomize base, with an overlay for each namespace.
+func (m memoryFS) withOverlays(namespaces ...string) memoryFS {
+	files := m.below("common", memoryFS{"common/kustomization.yaml": "resources: [kafka.yaml]\nnamespace: inner\n"})
+	for i, name := range namespaces {
+		files[fmt.Sprintf("env%d/kustomization.yaml", i)] = "resources: [../common]\nnamespace: " + name + "\n"
+	}
+	return files
+}
+
+func TestChangesThatCannotBeCompared(t *testing.T) {
+	props := propertiesCluster()
+	compose := composeCluster
+	invalid := compose.edit("data]", "data")
+	pods := claimCluster
+
+	// want is a part of the first reason, or empty if everything can be compared.
+	tests := []struct {
+		name       string
+		base, head memoryFS
+		want       string
+	}{
+		{"no change", compose, compose, ""},
+		{"new cluster", compose, pods.below("new", compose), ""},
+		{"moved copies", pods.below("a", pods.below("b", nil)), pods.below("x/a", pods.below("x/b", nil)), ""},
+		{"ambiguous copies", pods, pods.below("a", pods.below("b", nil)), "cannot determine which node"},
+		{"invalid base", invalid, compose, "cannot read the previous version"},
+		{"invalid head", compose, invalid, "files that were not checked"},
+		{"template", props, props.edit("id=12", "id={{ id }}"), "files that were not checked"},
+		{"unknown replicas", pods, pods.edit("replicas: 3", "replicas: ${COUNT}"), "number of replicas"},
+		{"default namespace", pods, pods.edit(", namespace: prod", ""), "the namespace is set in only one"},
+		{"unknown volume", compose, compose.edit("{}", "{name: '${NAME}'}"), "the same volume"},
+		{"unknown version", compose, compose.edit("4.1.0", "latest"), "known in only one"},
+		{"dropped resource", pods.withOverlays(), pods.withOverlays().edit("kafka.yaml", ""), "no kustomization"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var got string
+			if skipped := reviewChange(t, test.base, test.head).NotChecked; len(skipped) > 0 {
+				got = skipped[0].Because
+			}
+			if !strings.Contains(got, test.want) || test.want == "" && got != "" {
+				t.Errorf("got the reason %q, want %q", got, test.want)
+			}
+			if changes := findChanges(t, test.base, test.head); len(changes) > 0 {
+				t.Errorf("got %v, want no finding", changes)
+			}
+		})
+	}
 }
 
 func TestChanges(t *testing.T) {
@@ -159,6 +216,7 @@ func TestChanges(t *testing.T) {
 	compose := composeCluster
 	zookeeper := compose.edit("KAFKA_PROCESS_ROLES: broker,controller", "KAFKA_ZOOKEEPER_CONNECT: zk:2181",
 		"KAFKA_CONTROLLER_", "UNUSED_", "4.1.0", "3.9.1")
+	bound := compose.edit("[store:", "[./data:")
 	pods := claimCluster
 	strimzi := strimziCluster
 	const volume = "      - {id: 0, type: persistent-claim, size: 9Gi}\n"
@@ -184,7 +242,14 @@ func TestChanges(t *testing.T) {
 		},
 		{name: "moved clusters", base: environments, head: environments.below("kafka", nil)},
 		{name: "swapped file names", base: props, head: props.rename("b11", "b12", "b12", "b11")},
-		{name: "replaced broker", base: props, edit: []string{"id=12", "id=13", "b12", "b13"}},
+		{
+			name: "replaced broker", base: props, edit: []string{"id=12", "id=13", "b12", "b13"},
+			want: "b12.properties:7 no node uses directory /data of b12.properties",
+		},
+		{
+			name: "directory of all nodes", base: props, edit: []string{"/data", "/disk"},
+			want: "c1.properties:6 the node's storage",
+		},
 		{name: "unknown node ID", base: props, edit: []string{"id=12", "id=${env:ID}\nconfig.providers=env"}},
 		{
 			name: "metadata directory", base: props, edit: []string{"b12:9094\n", "b12:9094\nmetadata.log.dir=/meta\n"},
@@ -207,7 +272,10 @@ func TestChanges(t *testing.T) {
 			name: "deleted controller", base: dynamic, head: dynamic.rename("c3.properties", "c3.png"),
 			want: "c1.properties:4 the change removes 1 controller [3]",
 		},
-		{name: "deleted broker", base: props, head: props.rename("b12.properties", "b12.png")},
+		{
+			name: "deleted broker", base: props, head: props.rename("b12.properties", "b12.png"),
+			want: "b11.properties:7 no node uses directory /data of b12.properties",
+		},
 		{name: "controller as a template", base: dynamic, edit: []string{"node.id=3", "node.id={{ id }}"}},
 		{
 			name: "controller port", base: props, edit: []string{"9093", "9193"},
@@ -252,7 +320,7 @@ func TestChanges(t *testing.T) {
 		{
 			name: "volume in a renamed file and service", base: compose,
 			head: compose.edit("store", "disk", "  kafka:", "  broker:").rename("compose", "docker-compose"),
-			want: "docker-compose.yaml:4 the node's storage",
+			want: "docker-compose.yaml:4 no node uses volume store",
 		},
 		{
 			name: "name of the volume", base: compose, edit: []string{"{}", "{name: other}"},
@@ -293,14 +361,54 @@ func TestChanges(t *testing.T) {
 			name: "old KRaft node", base: compose.edit("4.1.0", "3.2.0"), head: compose,
 			want: "compose.yaml:3 the image is upgraded directly",
 		},
-		{name: "another example", base: compose.below("a", nil), head: compose.edit("store", "disk").below("b", nil)},
+		{
+			name: "moved project", base: compose.below("a", nil),
+			head: compose.below("b", nil),
+			want: "b/compose.yaml:4 no node uses volume store of the Compose project a",
+		},
+		{
+			name: "moved project with its old name", base: compose.below("a", nil),
+			head: compose.edit("services:", "name: a\nservices:").below("b", nil),
+		},
+		{
+			name: "node ID on a pinned volume of a moved project", base: compose.below("a", nil),
+			head: compose.edit("{}", "{name: a_store}", "ID: 1", "ID: 2", "1@", "2@").below("b", nil),
+			want: "b/compose.yaml:7 node.id changes",
+		},
+		{
+			name: "moved parent of a project", base: compose.below("a", nil),
+			head: compose.below("x/A", nil),
+		},
+		{
+			name: "project name in .env", base: compose.below("a", nil),
+			head: compose.below("a", memoryFS{"a/.env": "COMPOSE_PROJECT_NAME=b\n"}),
+			want: "a/compose.yaml:4 the node's storage",
+		},
+		{
+			name: "deleted variant", head: compose.below("a", nil),
+			base: compose.below("a", compose.rename("compose", "a/tls")),
+		},
+		{
+			name: "moved relative path", base: bound, head: bound.below("a", nil),
+			want: "a/compose.yaml:4 no node uses directory ./data",
+		},
+		{
+			name: "adjusted relative path", base: bound, head: bound.edit("./data", "../data").below("a", nil),
+		},
 
 		{name: "claim template", base: pods, edit: []string{"store", "disk"}, want: "kafka.yaml:18 the node's storage"},
 		{
 			name: "name of the StatefulSet", base: pods, edit: []string{"name: kafka,", "name: broker,"},
 			want: "kafka.yaml:3 the node's storage changes from claim store-kafka-0/kraft to claim store-b",
 		},
-		{name: "namespace", base: pods, edit: []string{"prod", "live"}, want: "kafka.yaml:3 the node's storage"},
+		{name: "namespace", base: pods, edit: []string{"prod", "live"}, want: "kafka.yaml:3 the namespace"},
+		{
+			name: "namespace of one overlay", base: pods.withOverlays("a", "b"), head: pods.withOverlays("a", "c"),
+			want: "env1/kustomization.yaml:2 the namespace changes from b to c",
+		},
+		{name: "added overlay", base: pods.withOverlays("a"), head: pods.withOverlays("a", "b")},
+		{name: "overridden namespaces", base: pods.withOverlays("a"), edit: []string{"prod", "x", "inner", "y"}},
+		{name: "namespace moved to an overlay", base: pods, head: pods.edit("prod", "x").withOverlays("prod")},
 		{name: "subPath", base: pods, edit: []string{"data}]", "data, subPath: a}]"}, want: "kafka.yaml:18 the node's"},
 		{name: "role", base: pods, edit: []string{"broker,controller", "broker"}, want: "kafka.yaml:13 process.roles"},
 		{
@@ -320,13 +428,22 @@ func TestChanges(t *testing.T) {
 
 		{
 			name: "pool name", base: strimzi, edit: []string{"east", "north"},
-			want: "kafka.yaml:18 node pool east is renamed",
+			want: "kafka.yaml:18 node pool east of Kafka resource events is removed or renamed",
 		},
 		{
 			name: "removed pool", base: strimzi, edit: []string{"replicas: 2", "replicas: 0"},
-			want: "kafka.yaml:10 node pool west is removed",
+			want: "kafka.yaml:18 node pool west of",
 		},
 		{name: "cluster name", base: strimzi, edit: []string{"events", "orders"}, want: "kafka.yaml:3 Kafka resource"},
+		{
+			name: "cluster name and file", base: strimzi,
+			head: strimzi.edit("events", "orders").rename("kafka", "orders"),
+			want: "orders.yaml:3 Kafka resource events is renamed",
+		},
+		{
+			name: "name of the controller pool", base: strimzi, edit: []string{"quorum", "voters"},
+			want: "kafka.yaml:10 node pool quorum of",
+		},
 		{name: "volume ID", base: strimzi, edit: []string{"id: 0", "id: 1"}, want: "kafka.yaml:25 the node's storage"},
 		{name: "added volume", base: strimzi, edit: []string{volume, volume + secondVolume}},
 		{

@@ -22,8 +22,8 @@ func Confine(paths []string) (*fsx.Confined, error) {
 
 		// A repository can add a link whose name is the pattern, so a pattern is never
 		// treated as a file that the user named.
-		isPattern := strings.ContainsAny(filepath.Base(name), globChars)
-		dir := filepath.Dir(name)
+		dir := literalDir(fsx.OS{}, name)
+		isPattern := strings.ContainsAny(filepath.Base(name), globChars) || dir != filepath.Dir(name)
 
 		var err error
 		switch {

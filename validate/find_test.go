@@ -88,7 +88,7 @@ func TestFindReadsStandardInput(t *testing.T) {
 func TestFindRejectsUnusablePatterns(t *testing.T) {
 	patterns := []string{
 		"etc/*.conf",       // matches nothing
-		"*/x.properties",   // has a wildcard in a directory
+		"*/x.properties",   // matches nothing in any directory
 		"etc/[.properties", // is malformed
 	}
 	for _, pattern := range patterns {

@@ -85,6 +85,8 @@ type node struct {
 	advertisedBy    string // the key that advertised comes from
 	controllerNames []string
 	interBroker     string // the name of the inter-broker listener; empty if unknown
+
+	position position // set only for a comparison with a [Base]
 }
 
 // newNode parses src. It cannot fail, because Kafka's errors are recorded in the verdict.

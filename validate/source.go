@@ -99,6 +99,8 @@ type Options struct {
 	// Base, if not nil, is the previous version of the sources. Changes that would harm a cluster
 	// that runs it are reported as warnings.
 	Base *Base
+	// NotChecked is [Found.NotChecked]. A node of Base that may be among them is not reported as removed.
+	NotChecked []finding.Skipped
 
 	Settings *Settings // the project's severities and ignores, or nil
 	Ignored  []string  // the slugs of rules whose findings are suppressed

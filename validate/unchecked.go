@@ -167,8 +167,13 @@ func (r *Report) FailsAsIncomplete() bool {
 
 // Ignore removes the entries of f.NotChecked that settings ignore. settings may be nil.
 func (f *Found) Ignore(settings *Settings) {
+	f.NotChecked = withoutIgnored(f.NotChecked, settings)
+}
+
+// withoutIgnored deletes the entries that settings ignore. settings may be nil.
+func withoutIgnored(skipped []finding.Skipped, settings *Settings) []finding.Skipped {
 	if settings == nil {
-		return
+		return skipped
 	}
 
 	isIgnored := func(s finding.Skipped) bool {
@@ -177,7 +182,7 @@ func (f *Found) Ignore(settings *Settings) {
 		})
 	}
 
-	f.NotChecked = slices.DeleteFunc(f.NotChecked, isIgnored)
+	return slices.DeleteFunc(skipped, isIgnored)
 }
 
 // GroupSkipped shortens [Report.NotChecked] for a terminal, by merging similar entries. The

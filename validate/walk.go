@@ -44,42 +44,69 @@ func (f *finder) addNamed(name string, err error) {
 
 // glob adds the files that match pattern. It fails if there are none.
 func (f *finder) glob(pattern string) error {
-	dir := filepath.Dir(pattern)
-	if strings.ContainsAny(dir, globChars) {
-		return fmt.Errorf("invalid pattern %s: wildcards are supported only in the last path element", pattern)
-	}
-
-	entries, err := f.fsys.ReadDir(dir)
-	if errors.Is(err, fsx.ErrOutside) {
-		return fmt.Errorf("no files match %s", pattern) // Confine allows the directory if it exists
-	}
-	if err != nil {
+	names, err := expandPattern(f.fsys, pattern)
+	if err != nil && !errors.Is(err, fsx.ErrOutside) { // Confine allows the directory if it exists
 		return err
 	}
+	if len(names) == 0 {
+		return fmt.Errorf("no files match %s", pattern)
+	}
 
-	matched := false
-	for _, entry := range entries {
-		ok, err := filepath.Match(filepath.Base(pattern), entry.Name())
-		if err != nil {
-			return fmt.Errorf("%s: %w", pattern, err)
-		}
-		if !ok {
-			continue
-		}
-
-		matched = true
-		name := filepath.Join(dir, entry.Name())
+	for _, name := range names {
 		if _, err := f.fsys.Stat(name); err != nil {
 			f.addNamed(name, err) // the name must not be expanded again
 		} else if err := f.addPath(name); err != nil {
 			return err
 		}
 	}
-
-	if !matched {
-		return fmt.Errorf("no files match %s", pattern)
-	}
 	return nil
+}
+
+// expandPattern returns the paths that match pattern. An existing path matches only itself. A
+// wildcard before the last element matches the directories that [finder.walk] would enter.
+func expandPattern(fsys fsx.Reader, pattern string) ([]string, error) {
+	if _, err := fsys.Stat(pattern); err == nil {
+		return []string{pattern}, nil
+	}
+
+	pattern = filepath.Clean(pattern)
+	root := literalDir(fsys, pattern)
+	elements := strings.Split(relativePath(root, pattern), "/")
+
+	matches := []string{root}
+	for i, element := range elements {
+		isLast := i == len(elements)-1
+		dirs := matches
+		matches = nil
+		for _, dir := range dirs {
+			entries, err := fsys.ReadDir(dir)
+			if err != nil {
+				return nil, err
+			}
+			for _, entry := range entries {
+				ok, err := filepath.Match(element, entry.Name())
+				if err != nil {
+					return nil, fmt.Errorf("%s: %w", pattern, err)
+				}
+				if ok && (isLast || entry.IsDir() && !holdsCopies(entry.Name())) {
+					matches = append(matches, filepath.Join(dir, entry.Name()))
+				}
+			}
+		}
+	}
+	return matches, nil
+}
+
+// literalDir returns the deepest directory above name that is not a pattern.
+func literalDir(fsys fsx.Reader, name string) string {
+	dir := filepath.Dir(name)
+	for strings.ContainsAny(dir, globChars) && dir != filepath.Dir(dir) {
+		if _, err := fsys.Stat(dir); err == nil {
+			break
+		}
+		dir = filepath.Dir(dir)
+	}
+	return dir
 }
 
 // visibility tells whether a directory is hidden, by its own name or by that of a parent.

@@ -6,9 +6,11 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -20,6 +22,13 @@ type kustomization struct {
 	file     string
 	includes []string // the paths of its resources, bases and components
 	changes  []change
+	overlay  Overlay
+}
+
+// Overlay describes where a kustomization deploys a resource.
+type Overlay struct {
+	Namespace string        // empty if the resource keeps its own namespace
+	Place     finding.Place // where Namespace is set
 }
 
 // overlays holds the kustomizations that may affect the files of one call to [Read].
@@ -111,6 +120,9 @@ func (o *overlays) add(file string, parsed packaging.Kustomization) {
 	dir := path.Dir(file)
 	k := &kustomization{file: file}
 	o.byDir[dir] = k
+	if parsed.Namespace != "" {
+		k.overlay = Overlay{Namespace: parsed.Namespace, Place: namespacePlace(file, o.content(file))}
+	}
 	for _, name := range parsed.Resources {
 		k.includes = append(k.includes, path.Join(dir, name))
 	}
@@ -129,11 +141,22 @@ func (o *overlays) add(file string, parsed packaging.Kustomization) {
 	k.changes = append(k.changes, changesOfBuiltins(parsed)...)
 }
 
+// namespacePlace returns the line of a kustomization that sets the namespace. It never quotes
+// another line, which could have the literals of a Secret.
+func namespacePlace(file string, data []byte) finding.Place {
+	for i, line := range splitLines(data) {
+		if strings.HasPrefix(line, "namespace:") {
+			return finding.Place{File: file, Line: i + 1, Column: 1, Excerpt: line}
+		}
+	}
+	return finding.Place{File: file, Line: 1}
+}
+
 // build is what "kustomize build" reads for an overlay that no other kustomization includes.
 type build struct {
-	file    string          // the overlay's kustomization file
-	paths   map[string]bool // the files and directories that it includes, at any depth
-	changes []change        // the changes of all kustomizations among paths
+	file    string               // the overlay's kustomization file
+	paths   map[string][]Overlay // the files and directories that it includes, at any depth
+	changes []change             // the changes of all kustomizations among paths
 }
 
 // builds returns a build for each top-level overlay, ordered by directory.
@@ -148,8 +171,8 @@ func (o *overlays) builds() []build {
 	var builds []build
 	for _, dir := range slices.Sorted(maps.Keys(o.byDir)) {
 		if !included[dir] {
-			b := build{file: o.byDir[dir].file, paths: map[string]bool{}}
-			o.include(&b, dir)
+			b := build{file: o.byDir[dir].file, paths: map[string][]Overlay{}}
+			o.include(&b, dir, Overlay{})
 			builds = append(builds, b)
 		}
 	}
@@ -157,16 +180,22 @@ func (o *overlays) builds() []build {
 }
 
 // include adds a file, or a kustomization with everything that it includes, to b.
-func (o *overlays) include(b *build, name string) {
-	if b.paths[name] {
+// The namespace of an outer kustomization replaces those of the inner ones.
+func (o *overlays) include(b *build, name string, outer Overlay) {
+	if slices.Contains(b.paths[name], outer) {
 		return
 	}
-	b.paths[name] = true
-	if k := o.byDir[name]; k != nil {
+	b.paths[name] = append(b.paths[name], outer)
+
+	k := o.byDir[name]
+	if k == nil {
+		return
+	}
+	if isFirstVisit := len(b.paths[name]) == 1; isFirstVisit {
 		b.changes = append(b.changes, k.changes...)
-		for _, included := range k.includes {
-			o.include(b, included)
-		}
+	}
+	for _, included := range k.includes {
+		o.include(b, included, cmp.Or(outer, k.overlay))
 	}
 }
 
@@ -185,11 +214,27 @@ func (r *Result) leaveOutPatch() {
 	r.LeftOut = append(r.LeftOut, LeftOut{Skipped: skipped, HasAdvice: true})
 }
 
-// markPatchedNodes adds an assumption to each node that all of its overlays modify.
-func (o *overlays) markPatchedNodes(results []Result) {
+// markNodes records the overlays of each node, and adds an assumption to each node that all of
+// its overlays modify. lines receives the kustomizations, which may have ignore comments.
+func (o *overlays) markNodes(results []Result, lines map[string][]string) {
 	builds := o.builds()
 	for _, r := range results {
+		if len(r.Nodes) == 0 {
+			continue
+		}
+
+		var deployed []Overlay
+		for _, b := range builds {
+			deployed = append(deployed, b.paths[path.Clean(r.File)]...)
+		}
+		for _, overlay := range deployed {
+			if file := overlay.Place.File; file != "" && lines[file] == nil {
+				lines[file] = splitLines(o.content(file))
+			}
+		}
+
 		for i := range r.Nodes {
+			r.Nodes[i].Overlays = deployed
 			if assumption, ok := assumeUnpatched(&r.Nodes[i], &r, builds); ok {
 				r.Nodes[i].Assumptions = append(r.Nodes[i].Assumptions, assumption)
 			}
@@ -201,7 +246,7 @@ func (o *overlays) markPatchedNodes(results []Result) {
 // which is a node of r. It returns false if no assumption is needed, because no build
 // includes the node or because some build deploys the node unchanged.
 func assumeUnpatched(n *Node, r *Result, builds []build) (Assumption, bool) {
-	deployingBuilds := sliceutil.Filter(builds, func(b build) bool { return b.paths[path.Clean(r.File)] })
+	deployingBuilds := sliceutil.Filter(builds, func(b build) bool { return b.paths[path.Clean(r.File)] != nil })
 	if len(deployingBuilds) == 0 {
 		return Assumption{}, false
 	}

@@ -58,7 +58,7 @@ func changesOfBuiltins(parsed packaging.Kustomization) []change {
 			changes = append(changes, change{affected: versionDependent, affectsAll: image.NewName != ""})
 		}
 	}
-	if parsed.SetsNamespace {
+	if parsed.Namespace != "" {
 		changes = append(changes, change{affected: []string{"voter-address-has-no-controller"}})
 	}
 	if parsed.Renames {

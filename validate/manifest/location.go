@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // LocationKind tells what keeps the data of a directory. Its value is a noun for messages.
@@ -34,6 +35,9 @@ type Location struct {
 	Scope string
 	// InProject is true if Compose prefixes Name with the name of the project.
 	InProject bool
+
+	hasDefaultProject bool // the project is named after the directory of the Compose file
+	isScopeAssumed    bool // that directory may have another name where it is deployed
 }
 
 // newLocation returns the root of a volume. The location is unknown if name has a placeholder.
@@ -69,6 +73,56 @@ func (l Location) FullName() string {
 	return strings.TrimSuffix(l.Name, "/") + l.Path
 }
 
+// ScopedName returns the location as one word, which does not depend on the name of a checkout.
+func (l Location) ScopedName() string {
+	if l.Scope == "" || l.isScopeAssumed {
+		return l.FullName()
+	}
+	return l.Scope + "/" + l.FullName()
+}
+
+// IsKnownToPersist reports whether the location is a known disk.
+func (l Location) IsKnownToPersist() bool {
+	return l.Kind != Ephemeral && l.Kind != UnknownLocation
+}
+
+// ID returns a value that is equal for all spellings of a location.
+func (l Location) ID() string {
+	name := path.Clean(l.FullName())
+	if l.Scope != "" || l.InProject {
+		name = l.Scope + "_" + name // as Compose names a volume
+	}
+	return string(l.Kind) + " " + name
+}
+
+// String returns a phrase such as "claim data-kafka-0 in namespace prod".
+func (l Location) String() string {
+	phrase := string(l.Kind) + " " + l.FullName()
+	switch {
+	case l.InProject:
+		return strings.TrimSpace(phrase + " of the Compose project " + l.Scope)
+	case l.Scope != "":
+		return phrase + " in namespace " + l.Scope
+	}
+	return phrase
+}
+
+// droppedFromProject matches what Compose removes from a directory's name to name a project.
+var droppedFromProject = text.LazyRegexp(`^[^a-z0-9]+|[^a-z0-9_-]`)
+
+// InDirectory returns the location for a Compose file in dir, which is relative to the root of
+// the checked files. dirName is the name of that directory.
+func (l Location) InDirectory(dir, dirName string) Location {
+	switch {
+	case l.hasDefaultProject:
+		l.Scope = droppedFromProject().ReplaceAllString(strings.ToLower(dirName), "")
+		l.isScopeAssumed = dir == "."
+	case l.Kind == HostDirectory && strings.HasPrefix(l.Name, ".") && dir != ".":
+		l.Name = path.Join(dir, l.Name)
+	}
+	return l
+}
+
 // MayEqual reports whether two locations can be the same directory.
 func (l Location) MayEqual(other Location) bool {
 	switch {
@@ -93,7 +147,7 @@ func (l Location) MayEqual(other Location) bool {
 // mayBeCalled reports whether Docker may know a volume of a Compose project by name.
 func (l Location) mayBeCalled(name string) bool {
 	project, hasSuffix := strings.CutSuffix(name, "_"+l.Name)
-	return hasSuffix && (l.Scope == "" || l.Scope == project)
+	return hasSuffix && (l.Scope == "" || l.isScopeAssumed || l.Scope == project)
 }
 
 // mayResolveTo reports whether a relative path can stand for an absolute one, as it does in the
@@ -134,8 +188,10 @@ func (p *project) locate(source string) Location {
 		return newLocation(DockerVolume, source, "")
 	}
 
+	projectName = cmp.Or(p.dotenv["COMPOSE_PROJECT_NAME"], projectName)
 	location := newLocation(DockerVolume, source, p.substitute(projectName))
 	location.InProject = true
+	location.hasDefaultProject = projectName == ""
 	return location
 }
 

@@ -96,6 +96,8 @@ type Node struct {
 	InPod bool
 	// Workload is the resource that creates the pod. It is the zero value outside of Kubernetes.
 	Workload Workload
+	// Overlays has an entry for each top-level kustomization that deploys the node.
+	Overlays []Overlay
 	// Ordered is the position that makes a StatefulSet create each pod only after the
 	// previous pod is ready. It is the zero Place if all pods are created at once.
 	Ordered finding.Place

@@ -173,7 +173,7 @@ func Read(files []File, around Surroundings) []Result {
 
 	w.readComposeFiles(results)
 	w.readResources()
-	overlays.markPatchedNodes(results)
+	overlays.markNodes(results, w.lines)
 
 	for i := range results {
 		w.finish(&results[i], overlays)

@@ -20,9 +20,9 @@ type Kustomization struct {
 	ConfigMaps []string // the names of the ConfigMaps that it generates
 	Images     []ImageChange
 
-	SetsNamespace bool
-	Renames       bool // it adds a prefix or a suffix to names
-	Transforms    bool // it has replacements, variables or transformers, which can change any field
+	Namespace  string // replaces the namespace of all resources, unless it is empty
+	Renames    bool   // it adds a prefix or a suffix to names
+	Transforms bool   // it has replacements, variables or transformers, which can change any field
 
 	inputs           []string // patches and other files that change resources
 	changesResources bool     // it does more than list and label resources
@@ -136,7 +136,7 @@ func generatorInputs(generators any) []string {
 func (k *Kustomization) addChanges(field string, value any) {
 	switch field {
 	case "namespace":
-		k.SetsNamespace = true
+		k.Namespace, _ = value.(string)
 	case "nameprefix", "namesuffix":
 		k.Renames = true
 	case "replacements", "vars", "transformers":

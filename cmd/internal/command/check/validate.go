@@ -1,8 +1,10 @@
 package check
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -92,9 +94,11 @@ would reject or ignore, and the defaults that change.
 If you start Kafka with --override, pass the same settings with --set. They apply to every
 .properties file.
 
-To review a change to a running cluster, pass the previous version as --base: a directory, or a file
-of rendered manifests. The command then warns about changes to IDs, roles, storage, voters, internal
-listeners and the Kafka version that would harm the cluster. See 'kraftctl help review-change'.
+To review a change to a running cluster, pass the previous version of PATH as --base: a directory, or
+a file of rendered manifests. For files, patterns or several paths, pass the previous version of the
+deepest directory that contains them all. The command then warns about changes to IDs, roles, storage,
+voters, internal listeners and the Kafka version that would harm the cluster. See
+'kraftctl help review-change'.
 
 To suppress the findings of a rule, do one of the following:
   - Add the comment "# kraftctl:ignore RULE reason" anywhere in the configuration file.
@@ -113,7 +117,7 @@ Exit codes:
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
   helm template kafka charts/kafka --values production.yaml | kraftctl validate -
-  kraftctl validate --base ../main configs/
+  kraftctl validate --base ../main/configs configs/
   kraftctl validate --profile production --kafka-version 3.9 configs/
   kraftctl validate --upgrade-from 3.9 --kafka-version 4.3 configs/
   kraftctl validate --output sarif configs/ > findings.sarif
@@ -152,11 +156,11 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringVar(&o.ClusterID, "cluster-id", "",
 		"require this cluster `ID` in every meta.properties (implies --cluster)")
 	flags.StringVar(&o.settingsFile, "settings", "",
-		"read kraftctl settings from this `file` (default: ./.kraftctl.yaml, if it exists)")
+		"read kraftctl settings from this `file` (default: .kraftctl.yaml in the working directory or in PATH)")
 	flags.StringArrayVarP(&o.configs, "config", "c", nil, "check this `file`, the same as a PATH argument (repeatable)")
 	flags.StringSliceVar(&o.Ignored, "ignore", nil, "suppress the findings of this `rule` (repeatable)")
 	flags.StringVar(&o.base, "base", "",
-		"warn about unsafe changes from the previous version in this directory or manifest `file`")
+		"warn about unsafe changes from the previous version of PATH in this directory or manifest `file`")
 	flags.StringVar(&o.baseline, "baseline", "", "suppress the findings recorded in this baseline `file`")
 	flags.BoolVar(&o.writeBaseline, "write-baseline", false,
 		"record the current findings in the --baseline file instead of reporting them")
@@ -193,6 +197,9 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	files, err := o.filesUnder(paths)
 	if err != nil {
 		return err
+	}
+	if o.settingsFile == "" {
+		o.settingsFile = settingsInPaths(files, paths)
 	}
 	settings, notes, err := o.loadSettings()
 	if err != nil {
@@ -294,11 +301,18 @@ func (o *validateOptions) findBase(app *cli.App, current fileSystem, paths []str
 		lookupEnv = nil
 	}
 
-	// The settings file in the working directory has the Kafka version of properties files.
-	if withSettings, err := o.filesUnder(append(slices.Clone(paths), ".")); err == nil {
-		current = withSettings
+	base, err := validate.FindBase(files, current, lookupEnv, o.base, paths)
+	if err != nil {
+		return nil, err
 	}
-	return validate.FindBase(files, current, lookupEnv, o.base, paths)
+
+	// The settings file may be above the paths, and its previous version above the base.
+	settingsName := cmp.Or(o.settingsFile, validate.SettingsName)
+	dir := filepath.Dir(settingsName)
+	if withSettings, err := o.filesUnder([]string{dir, base.PreviousDir(dir)}); err == nil {
+		base.ReadSettings(withSettings, settingsName)
+	}
+	return base, nil
 }
 
 // printReport writes the report in the format that --output selects.

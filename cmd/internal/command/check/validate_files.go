@@ -5,6 +5,8 @@ package check
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -39,6 +41,20 @@ func (o *validateOptions) filesUnder(paths []string, alsoReadable ...string) (fi
 		}
 	}
 	return confined, nil
+}
+
+// settingsInPaths returns the settings file in the directory of the paths. It returns "" if there
+// is none, or if the working directory has one, which takes precedence.
+func settingsInPaths(files fileSystem, paths []string) string {
+	if _, err := os.Lstat(validate.SettingsName); err == nil {
+		return ""
+	}
+
+	name := filepath.Join(validate.CommonDir(files, paths), validate.SettingsName)
+	if info, err := files.Stat(name); err != nil || !info.Mode().IsRegular() {
+		return ""
+	}
+	return name
 }
 
 // loadSettings reads the file that --settings names, or the one in the working directory. It

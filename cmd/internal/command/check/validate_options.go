@@ -34,6 +34,7 @@ func (o *validateOptions) configureLinter(
 	o.Reading = o.newReadingOptions(app, found, overrides)
 	o.Partial = o.Partial || found.Partial
 	o.Metas = found.Metas
+	o.NotChecked = found.NotChecked
 
 	detected, err := o.detectRelease(app, found, paths)
 	if err != nil {
