@@ -19,8 +19,8 @@ inputs:
     description: The least severity that fails the job, error, warning or info
     default: error
   base:
-    description: The commit to compare with, to warn about changes that would harm a running cluster; empty for none
-    default: ${{ github.event.pull_request.base.sha }}
+    description: The commit or branch to compare with, to warn about changes that would harm a running cluster; empty for none
+    default: ${{ github.event.pull_request.base.sha || github.event.merge_group.base_sha || github.event.before }}
   sarif-file:
     description: A file for a SARIF report, to be uploaded with github/codeql-action/upload-sarif; empty for none
     default: ""
@@ -48,6 +48,7 @@ runs:
         FAIL_LEVEL: ${{ inputs.fail-level }}
         BASE: ${{ inputs.base }}
         PULL_REQUEST_BASE: ${{ github.event.pull_request.base.sha }}
+        DEFAULT_BRANCH: ${{ github.event.repository.default_branch }}
         SARIF_FILE: ${{ inputs.sarif-file }}
         ARGS: ${{ inputs.args }}
       run: bash "$GITHUB_ACTION_PATH/.ci/action"
