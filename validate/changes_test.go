@@ -169,6 +169,7 @@ func (m memoryFS) withOverlays(namespaces ...string) memoryFS {
 func TestChangesThatCannotBeCompared(t *testing.T) {
 	props := propertiesCluster()
 	compose := composeCluster
+	exiting := compose.edit("apache/kafka:4.1.0", "confluentinc/cp-kafka:8.0.0", "KAFKA_PROCESS_ROLES", "ROLES")
 	invalid := compose.edit("data]", "data")
 	pods := claimCluster
 
@@ -184,6 +185,8 @@ func TestChangesThatCannotBeCompared(t *testing.T) {
 		{"ambiguous copies", pods, pods.below("a", pods.below("b", nil)), "cannot determine which node"},
 		{"invalid base", invalid, compose, "cannot read the previous version"},
 		{"invalid head", compose, invalid, "files that were not checked"},
+		{"unchanged node that exits", exiting, exiting, ""},
+		{"repaired node", exiting, compose, "previous configuration is incomplete"},
 		{"template", props, props.edit("id=12", "id={{ id }}"), "files that were not checked"},
 		{"unknown replicas", pods, pods.edit("replicas: 3", "replicas: ${COUNT}"), "number of replicas"},
 		{"default namespace", pods, pods.edit(", namespace: prod", ""), "the namespace is set in only one"},

@@ -4,6 +4,7 @@ package validate
 // as removed, or listed as not checked.
 
 import (
+	"bytes"
 	"path"
 	"slices"
 
@@ -86,6 +87,17 @@ func (r *review) unreadInBase() []finding.Skipped {
 	return skipped
 }
 
+// isIncompleteAndChanged reports whether a node of the base belongs to no cluster, so that no
+// comparison covers it, although it may have data and has changed.
+func (r *review) isIncompleteAndChanged(old *node) bool {
+	mayHaveData := old.src.Container.IsFragment || old.keepsData()
+	if !old.isInNoCluster() || !mayHaveData {
+		return false
+	}
+	current := r.counterparts[old]
+	return current == nil || !bytes.Equal(old.src.Text, current.src.Text) || diskMark(old) != diskMark(current)
+}
+
 // uncompared returns the entry for a whole node or file that could not be compared.
 func uncompared(file, what, reason string) finding.Skipped {
 	return finding.Skipped{File: file, What: what, Kind: filekind.Node.Noun, Because: reason}.WithFix(reviewManually)
@@ -161,8 +173,12 @@ func (c *comparison) isStillUsed(old *node, location manifest.Location) bool {
 func (c *comparison) reportUnused(old *node, location manifest.Location) {
 	name := old.describeDisk(location)
 	ch := c.addRemoval(old, location.ScopedName(), "no node uses "+name+" any more")
-	ch.explain("Kafka does not move data to new storage. Records without a replica on a remaining node will be lost.",
-		keepStorage(location, name, ch.node))
+	why := "Kafka does not move data to new storage. Records without a replica on a remaining node will be lost."
+	if old.controller {
+		why = "Kafka does not move data to new storage. Without the metadata logs of its controllers, " +
+			"a cluster loses all topics."
+	}
+	ch.explain(why, keepStorage(location, name, ch.node))
 	if old.isPropertiesFile() {
 		ch.oldValue = idMark(old) + ":" + ch.oldValue // its peers usually have the same directory
 	}
