@@ -169,7 +169,8 @@ func (m memoryFS) withOverlays(namespaces ...string) memoryFS {
 func TestChangesThatCannotBeCompared(t *testing.T) {
 	props := propertiesCluster()
 	compose := composeCluster
-	exiting := compose.edit("apache/kafka:4.1.0", "confluentinc/cp-kafka:8.0.0", "KAFKA_PROCESS_ROLES", "ROLES")
+	exiting := compose.edit("KAFKA_PROCESS_ROLES: broker,controller", "KAFKA_ZOOKEEPER_CONNECT: zk:2181",
+		"KAFKA_CONTROLLER_", "UNUSED_")
 	invalid := compose.edit("data]", "data")
 	pods := claimCluster
 

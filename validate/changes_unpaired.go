@@ -79,10 +79,16 @@ func (r *review) unreadInBase() []finding.Skipped {
 
 	var skipped []finding.Skipped
 	for _, s := range r.base.NotChecked {
-		if s.IsNode() && !isCovered[identify(s, r.base.root)] {
-			reason := "cannot read the previous version (" + s.Because + ")"
-			skipped = append(skipped, uncompared(r.base.currentName(s.File), "the change", reason))
+		if !s.IsNode() || isCovered[identify(s, r.base.root)] {
+			continue
 		}
+
+		what := "the change"
+		if s.Kind == filekind.Node.Noun {
+			what += " to " + s.What
+		}
+		reason := "cannot read the previous version (" + s.Because + ")"
+		skipped = append(skipped, uncompared(r.base.currentName(s.File), what, reason))
 	}
 	return skipped
 }

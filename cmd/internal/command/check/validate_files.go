@@ -5,7 +5,6 @@ package check
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -46,7 +45,7 @@ func (o *validateOptions) filesUnder(paths []string, alsoReadable ...string) (fi
 // settingsInPaths returns the settings file in the directory of the paths. It returns "" if there
 // is none, or if the working directory has one, which takes precedence.
 func settingsInPaths(files fileSystem, paths []string) string {
-	if _, err := os.Lstat(validate.SettingsName); err == nil {
+	if _, err := (fsx.OS{}).Stat(validate.SettingsName); err == nil {
 		return ""
 	}
 
