@@ -3,11 +3,11 @@ package command
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/operate"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/rescue"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/precheck"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/restore"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
 )
 
@@ -32,7 +32,7 @@ var commandGroups = []struct {
 	},
 	{
 		title:    "Check:",
-		commands: []constructor{check.NewValidate, check.NewPreflight, check.NewExplain},
+		commands: []constructor{precheck.NewValidate, precheck.NewPreflight, precheck.NewExplain},
 	},
 	{
 		title: "Operate:",
@@ -46,7 +46,7 @@ var commandGroups = []struct {
 	},
 	{
 		title:    "Recover:",
-		commands: []constructor{rescue.NewBackup, rescue.NewRecover},
+		commands: []constructor{restore.NewBackup, restore.NewRecover},
 	},
 }
 
@@ -95,7 +95,7 @@ func newRoot(app *cli.App) *cobra.Command {
 			root.AddCommand(cmd)
 		}
 	}
-	root.AddCommand(newVersion(app), rescue.NewAgent(app))
+	root.AddCommand(newVersion(app), restore.NewAgent(app))
 	addSharedBehavior(app, root)
 	return root
 }

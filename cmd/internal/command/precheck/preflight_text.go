@@ -1,6 +1,6 @@
 // This file formats the text output of preflight.
 
-package check
+package precheck
 
 import (
 	"fmt"

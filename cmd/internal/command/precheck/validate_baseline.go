@@ -1,4 +1,4 @@
-package check
+package precheck
 
 // This file implements --baseline and --write-baseline of "kraftctl validate". A baseline
 // is a file that lists accepted findings.

@@ -1,7 +1,7 @@
 // This file implements the subcommands that read existing archives: backup ls and
 // backup verify.
 
-package rescue
+package restore
 
 import (
 	"errors"

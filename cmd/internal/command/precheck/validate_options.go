@@ -1,7 +1,7 @@
 // This file derives the options of the linter from the flags of "kraftctl validate". A
 // source is the configuration of one node, from a .properties file or from a manifest.
 
-package check
+package precheck
 
 import (
 	"fmt"

@@ -1,6 +1,6 @@
 // This file turns the arguments of backup into the source of an archive.
 
-package rescue
+package restore
 
 import (
 	"errors"

@@ -1,6 +1,6 @@
 // This file implements 'backup ls --replicas'.
 
-package rescue
+package restore
 
 import (
 	"fmt"

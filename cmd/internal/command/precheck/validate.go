@@ -1,4 +1,4 @@
-package check
+package precheck
 
 import (
 	"cmp"

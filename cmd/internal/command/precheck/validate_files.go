@@ -1,4 +1,4 @@
-package check
+package precheck
 
 // This file decides which files "kraftctl validate" can read and write. The command often
 // runs in CI on a pull request, whose author must not gain access to anything else.

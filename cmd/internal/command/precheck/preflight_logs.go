@@ -1,6 +1,6 @@
 // This file handles the metadata logs that were passed to preflight without their nodes' configuration.
 
-package check
+package precheck
 
 import (
 	"errors"

@@ -1,6 +1,6 @@
 // This file parses the flags of recover, and reads the configuration files that they name.
 
-package rescue
+package restore
 
 import (
 	"fmt"
