@@ -188,6 +188,7 @@ var catalogue = []*Rule{
 	{Rule: warning(manifest.DataNotOnVolume)},
 	{Rule: advice(manifest.BindMountOwner)},
 	{Rule: warning(manifest.ImageGone)},
+	{Rule: warning(manifest.EnsureVersionDiffers)},
 	{Rule: warning(manifest.HeapTooLarge)},
 	{Rule: failure(manifest.YAMLKeyRepeated)},
 	{Rule: warning("clients-sent-to-localhost"), file: checkClientsSentToLocalhost},

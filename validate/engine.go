@@ -138,6 +138,11 @@ func (n *node) check(profile Profile) {
 			rule.file(n, rule)
 		}
 	}
+
+	// The lines that an image appends to a mounted file are meant to override it.
+	if file := n.src.Container.HostFile; file != "" {
+		n.findings = slices.DeleteFunc(n.findings, func(f *draft) bool { return f.rule.Textual && f.File != file })
+	}
 }
 
 // addFault records a fault that the manifest reader found. The fault can raise the severity
@@ -156,7 +161,7 @@ func (n *node) addFault(fault finding.Finding) {
 // canBeCheckedBy reports whether the node's source is suitable for a rule of [ScopeFile].
 func (n *node) canBeCheckedBy(rule *Rule) bool {
 	if rule.Textual {
-		return !n.src.isGenerated() // the user did not write the generated syntax
+		return n.src.hasPropertiesFile() // the user did not write the generated syntax
 	}
 
 	// If Java cannot load the file, only its syntax is checked, because a key that seems

@@ -59,6 +59,7 @@ func FindWithSettings(
 		named:    map[string]*inputFile{},
 		consumed: map[string]bool{},
 		covered:  map[string]bool{},
+		edits:    map[string][]manifest.Assumption{},
 	}
 
 	for _, p := range paths {
@@ -117,6 +118,8 @@ type finder struct {
 	// which a user other than root can write.
 	restrictions []fsx.Authority
 	envWithheld  bool // a variable was not looked up because of the restrictions
+
+	edits map[string][]manifest.Assumption // about the scripts that edit a properties file, by its clean path
 
 	kustomizations []string // the kustomization files, which often do not mention Kafka
 

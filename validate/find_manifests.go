@@ -62,6 +62,7 @@ func (f *finder) addManifestFiles(all []*inputFile) {
 	// A container may mount a properties file that is already a source. Take a copy before
 	// the loop adds the containers themselves to f.Sources.
 	propertiesFiles := slices.Clone(f.Sources)
+	f.absorbHostFiles(results)
 	for i, result := range results {
 		f.reportUnread(files[i], result)
 		f.addNodes(result)
@@ -133,6 +134,21 @@ func looksLikeNodeYAML(file *inputFile) bool {
 		return false
 	}
 	return file.kind != nil || containsAny(file.text, nodeWords)
+}
+
+// absorbHostFiles removes the sources whose text is a part of a container's configuration. The
+// container inherits the doubt about scripts that edit the file.
+func (f *finder) absorbHostFiles(results []manifest.Result) {
+	isAbsorbed := map[string]bool{}
+	for _, result := range results {
+		for i := range result.Nodes {
+			if n := &result.Nodes[i]; n.HostFile != "" {
+				isAbsorbed[n.HostFile] = true
+				n.Assumptions = slices.Concat(n.Assumptions, f.edits[n.HostFile])
+			}
+		}
+	}
+	f.Sources = slices.DeleteFunc(f.Sources, func(s Source) bool { return isAbsorbed[filepath.Clean(s.Path)] })
 }
 
 // doubtMountedFiles adds an assumption to the sources that only unchecked containers mount.

@@ -129,7 +129,7 @@ func (n *node) parseEntries() {
 		}
 	}
 
-	if n.src.isGenerated() {
+	if !n.src.hasPropertiesFile() {
 		return
 	}
 

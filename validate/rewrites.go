@@ -59,10 +59,13 @@ func (f *finder) assumeUnedited(files []*inputFile) {
 		for _, source := range nearestSources(f.Sources, file.name) {
 			keys, isEdited := editedKeys(file.script, path.Base(source.Path))
 			if isEdited {
-				source.Container.Assumptions = append(source.Container.Assumptions, manifest.Assumption{
+				assumption := manifest.Assumption{
 					Text: file.name + " does not correct this setting when it edits the file",
 					Only: withDependentKeys(keys),
-				})
+				}
+				source.Container.Assumptions = append(source.Container.Assumptions, assumption)
+				name := filepath.Clean(source.Path)
+				f.edits[name] = append(f.edits[name], assumption)
 			}
 		}
 	}

@@ -282,6 +282,9 @@ func checkDataInPod(c *cluster, r *Rule) {
 				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+
 					"their data, will mark all replicas as stray.").
 					advise("Mount a persistent volume at %s.", dir)
+				if target := n.src.Container.Storage[dir].MountInstead; target != "" {
+					f.advise("Mount a persistent volume at %s, and set %s to that directory.", target, key)
+				}
 				if n.src.Container.IsStrimzi {
 					f.advise("Keep the metadata log on a volume of type persistent-claim. With JBOD storage, that " +
 						"log is on the volume with kraftMetadata: shared, or else on the volume with the lowest ID.")

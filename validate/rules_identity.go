@@ -59,11 +59,12 @@ func checkClusterIDDiffers(c *cluster, r *Rule) {
 		}
 	}
 
-	generatesID := func(n *node) bool { return n.kraft && n.src.Container.GeneratesClusterID }
+	generatesID := func(n *node) bool { return n.kraft && n.src.Container.MissingClusterIDVariable != "" }
 	if n, found := sliceutil.Find(c.nodes, generatesID); found && len(c.nodes) > 1 {
-		r.at(n, "cluster.id", "no cluster.id is set, so the image generates a different ID for each node").
-			advise("Generate an ID with kraftctl random-uuid, and set it on all nodes as " +
-				"KAFKA_KRAFT_CLUSTER_ID (KAFKA_CLUSTER_ID since Kafka 4.0).")
+		variable := n.src.Container.MissingClusterIDVariable
+		r.at(n, "cluster.id", "%s is not set, so the image generates a different cluster.id for each node", variable).
+			advise("Set %s to the same ID on all nodes. For a new cluster, generate the ID with kraftctl random-uuid.",
+				variable)
 	}
 
 	compareClusterIDs(c, r)

@@ -37,6 +37,9 @@ type Source struct {
 // properties file.
 func (s *Source) isGenerated() bool { return s.Container.Lines != nil }
 
+// hasPropertiesFile reports whether Text is, or begins with, a properties file that the user wrote.
+func (s *Source) hasPropertiesFile() bool { return !s.isGenerated() || s.Container.HostFile != "" }
+
 // spelling returns the name under which the user sets key in this source. That is the name of
 // an environment variable if the source is configured through variables, and otherwise key.
 func (s *Source) spelling(key string) string {

@@ -108,7 +108,11 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 	hasOrigins := func(s Source) bool { return s.Container.Origins != nil }
 	if i := slices.IndexFunc(sources, hasOrigins); i >= 0 {
 		for file, lines := range sources[i].Container.Origins {
-			comments[file] = ignoresIn([]byte(strings.Join(lines, "\n")), yamlSyntax)
+			syntax := yamlSyntax
+			if strings.HasSuffix(file, ".properties") {
+				syntax = propertiesSyntax // a container mounts the file
+			}
+			comments[file] = ignoresIn([]byte(strings.Join(lines, "\n")), syntax)
 		}
 	}
 	return comments

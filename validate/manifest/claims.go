@@ -126,7 +126,7 @@ func (p pod) initContainersOf(volume string) []*node {
 
 // mayCleanUp reports whether an unknown program can change a volume before Kafka starts.
 func (c *container) mayCleanUp(m mount) bool {
-	isBitnami := c.family == bitnamiFamily
+	isBitnami := c.family.is(bitnamiFamily)
 	hasUnknownScript := !c.hasKnownImage || c.hasCustomScript || isBitnami
 	if hasUnknownScript && !c.startsDirectly {
 		return true
@@ -134,34 +134,29 @@ func (c *container) mayCleanUp(m mount) bool {
 	return slices.ContainsFunc(c.pod.initContainersOf(m.name), func(spec *node) bool { return !isKraftctl(spec) })
 }
 
-// checkOwner reports a claim to which Kafka's user cannot write without an fsGroup.
-func (p *pod) checkOwner(c *container) {
+// claimOwnerFault describes a claim to which Kafka's user cannot write without an fsGroup, or
+// returns nil.
+func (c *container) claimOwnerFault(dataMount mount) *finding.Finding {
+	p := c.pod
 	if p.spec.get("securityContext", "fsGroup") != nil || p.mayRunAsRoot(c.spec) {
-		return
+		return nil
 	}
-	dataMount, found := sliceutil.Find(c.mounts, func(m mount) bool {
-		if m.claim == nil || !c.storesDataOn(m) {
-			return false
-		}
-		// An init container that runs as root may change the owner.
-		return !slices.ContainsFunc(p.initContainersOf(m.name), p.mayRunAsRoot)
-	})
-	if !found {
-		return
+	if slices.ContainsFunc(p.initContainersOf(dataMount.name), p.mayRunAsRoot) {
+		return nil // the init container may change the owner
 	}
 
 	likelihood := dataMount.claim.ownedByRoot
 	user, isUserSet := p.runAsUser(c.spec)
 	if !isUserSet {
 		if !c.hasKnownImage {
-			return // the user of the image is unknown too
+			return nil // the user of the image is unknown too
 		}
 		// OpenShift adds an fsGroup to the pods for which it chooses the user.
 		user = c.family.user
 		likelihood = min(likelihood, Likely)
 	}
 
-	c.Faults = append(c.Faults, ownedByRootFault(dataMount, user, likelihood))
+	return new(ownedByRootFault(dataMount, user, likelihood))
 }
 
 // ownedByRootFault describes a data volume to which the given user ID cannot write.

@@ -3,10 +3,11 @@ package manifest
 import (
 	"cmp"
 	"path"
+	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
 
@@ -21,14 +22,37 @@ const ClusterIDEmpty = "cluster-id-empty"
 //
 // Source: confluentinc/kafka-images, tags v8.0.4 and v8.1.0.
 func (c *container) checkEmptyClusterID() {
-	isConfluent := c.image.is("confluentinc/cp-kafka", "confluentinc/cp-server")
-	acceptsEmptyID := isConfluent && c.effectiveRelease() >= release.V4_1
-	if !c.isReleaseCertain || !acceptsEmptyID {
+	if !c.isReleaseCertain || !slices.Contains(c.family.mayBeEmpty, "CLUSTER_ID") {
 		return
 	}
 	if isKRaft(c.env) && !c.env.isSet("CLUSTER_ID") {
 		c.addFault(ClusterIDEmpty, "CLUSTER_ID", c.place, "CLUSTER_ID is not set, so the cluster ID will be empty", "")
 	}
+}
+
+// checkGeneratedClusterID reports a container that starts only once, because its image does not
+// find the generated cluster ID again and tries to format the disk with another ID.
+func (c *container) checkGeneratedClusterID() {
+	variable := c.MissingClusterIDVariable
+	searched := c.family.clusterIDDir
+	if variable == "" || searched == "" || c.hasCustomScript || !c.persistsData() || c.hasUnknownDirs() {
+		return
+	}
+	for dir := range c.Storage {
+		if path.Clean(dir) == searched {
+			return
+		}
+	}
+
+	c.Faults = append(c.Faults, finding.Finding{
+		Rule:    ContainerExits,
+		Key:     variable,
+		Place:   c.place,
+		Message: "the container will exit at its second start because " + variable + " is not set",
+		Why:     "The image looks for an existing cluster ID only in " + searched + ", and otherwise generates one.",
+		Fix: finding.Fixf("Set %s to the cluster ID in the node's meta.properties. For a new cluster, generate "+
+			"the ID with kraftctl random-uuid.", variable),
+	})
 }
 
 // isStorageFormat reports whether a command is "kafka-storage format".

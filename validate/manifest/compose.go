@@ -126,6 +126,7 @@ func (p *project) read() {
 			}
 			return s.whyHostNotFound(services, voter)
 		}
+		s.services = services
 		s.missingScript = p.findMissingScript(&s.container)
 
 		// Mounted files are read only for services that may run Kafka.

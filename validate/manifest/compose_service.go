@@ -91,6 +91,13 @@ func (p *project) applyDefinition(services *node, name string, s *service, depth
 	for _, volume := range definition.list("volumes") {
 		s.setMount(p.readVolume(volume))
 	}
+	for _, entry := range definition.list("tmpfs") {
+		target, _, _ := strings.Cut(entry.value, ":")
+		s.setMount(mount{target: target, place: entry.Place, isEmpty: true})
+	}
+	for _, key := range []string{"build", "volumes_from", "pre_start", "post_start"} {
+		s.hasUnknownLayout = s.hasUnknownLayout || definition.get(key) != nil
+	}
 	s.profiles = append(s.profiles, definition.texts("profiles")...)
 	s.configs = append(s.configs, definition.list("configs")...)
 	s.envFiles = append(s.envFiles, definition.list("env_file")...)
@@ -187,7 +194,27 @@ func (p *project) readVolume(entry *node) mount {
 			location = Location{Kind: UnknownLocation}
 		}
 	}
-	return mount{source: source, target: target, place: entry.Place, location: location, isVolume: isVolumeName(source)}
+	return mount{
+		source:     source,
+		target:     target,
+		place:      entry.Place,
+		location:   location,
+		isVolume:   isVolumeName(source),
+		isNew:      entry.text("type") != "tmpfs" && p.createsVolume(source),
+		isReadOnly: entry.text("read_only") == "true" || strings.HasSuffix(entry.value, ":ro"),
+	}
+}
+
+// createsVolume reports whether Compose creates an ordinary volume for the source of a mount.
+func (p *project) createsVolume(source string) bool {
+	for _, doc := range p.docs {
+		definition := doc.get("volumes", source)
+		isExternal := definition.get("external") != nil && definition.text("external") != "false"
+		if isExternal || definition.get("driver_opts") != nil || cmp.Or(definition.text("driver"), "local") != "local" {
+			return false
+		}
+	}
+	return source == "" || isVolumeName(source)
 }
 
 // isVolumeName reports whether the source of a Docker mount is the name of a volume. That

@@ -11,55 +11,46 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// tryAddFromConfigMap adds the node of a container whose image reads a server.properties
-// from a ConfigMap, or the reason why the node cannot be checked. It does nothing and
-// returns false if the files contain no such ConfigMap.
-func (c *container) tryAddFromConfigMap() bool {
+// configMapConfigFile returns the server.properties that the container's image reads from a
+// ConfigMap, or nil if the files contain no such ConfigMap.
+func (c *container) configMapConfigFile() *configFile {
 	p := c.pod
 	configMount := c.configMount()
 	if configMount == nil {
-		return false
+		return nil
 	}
 
 	// In Bitnami's Helm chart, an init container copies the file, so the ConfigMap may be
 	// in any volume of the pod.
 	firstID, isBitnamiChart := p.bitnamiFirstNodeID()
-	configMap, file := p.findServerProperties(func(volume string) bool {
+	hasRolesVariable := c.family.fileUse == extendsFile && isKRaft(c.env)
+	configMap, file := p.findServerProperties(hasRolesVariable, func(volume string) bool {
 		return isBitnamiChart || volume == configMount.name
 	})
 	if file == nil {
-		return false
+		return nil
 	}
-	p.used[file] = true
 
-	c.Text = []byte(file.value)
-	c.Lines = p.textLines(file)
-	var unknownProps settings
+	scratch := container{Node: Node{Text: []byte(file.value), Lines: p.textLines(file)}, pod: p}
+	var unknown settings
 	if isBitnamiChart {
-		unknownProps = c.completeLikeBitnamiChart(firstID)
+		unknown = scratch.completeLikeBitnamiChart(firstID)
+		c.Extensions = scratch.Extensions
 	}
-	if c.family.appendsVariables {
-		for _, property := range c.family.translate(c.env, c.imagePlace) {
-			c.appendProperty(property)
-		}
+	return &configFile{
+		text:      scratch.Text,
+		lines:     scratch.Lines,
+		unknown:   unknown,
+		sources:   []*node{file},
+		configMap: configMap.name(),
 	}
-	if reason := whyIncomplete(c.Text); reason != "" {
-		p.result.leaveOut(c.Name, "server.properties is mounted from ConfigMap %s, and %s", configMap.name(), reason)
-		return true
-	}
-
-	for _, property := range unknownProps {
-		c.markUnknown(property, p.result)
-	}
-	c.checkKnownImage(nil)
-	c.checkDeployment()
-	p.result.addNode(c.Node)
-	return true
 }
 
 // findServerProperties returns the first server.properties in the ConfigMaps of the volumes
 // for whose names matches returns true. The file is nil if there is none.
-func (p pod) findServerProperties(matches func(volume string) bool) (configMap resource, file *node) {
+func (p pod) findServerProperties(
+	mayLackRoles bool, matches func(volume string) bool,
+) (configMap resource, file *node) {
 	for _, volume := range p.spec.list("volumes") {
 		if !matches(volume.text("name")) {
 			continue
@@ -67,7 +58,7 @@ func (p pod) findServerProperties(matches func(volume string) bool) (configMap r
 		for _, source := range volumeSources(volume) {
 			configMap, _ = p.findResource("ConfigMap", source.text("configMap", "name"))
 			file = configMap.get("data", "server.properties")
-			if file.isServerProperties() {
+			if file.text() != "" && (file.isServerProperties() || mayLackRoles) {
 				return configMap, file
 			}
 		}
@@ -92,7 +83,8 @@ func (res resource) readConfigMap() {
 		}
 
 		// Strimzi's file is complete. Its references to config providers only look like a template.
-		if reason := whyIncomplete(n.Text); reason != "" && name != StrimziConfigKey {
+		stored := configFile{text: n.Text}
+		if reason := whyIncomplete(stored.properties()); reason != "" && name != StrimziConfigKey {
 			res.result.leaveOut(n.Name, "%s", reason)
 			res.addExponents(n.Name, file)
 			continue
@@ -145,15 +137,14 @@ func (n *node) isServerProperties() bool {
 	return found
 }
 
-// whyIncomplete returns why Kafka would not be started with this exact properties text, or
-// "" if the text may be complete.
-func whyIncomplete(properties []byte) string {
-	if !hasNodeID(properties) {
+// whyIncomplete returns why Kafka would not be started with exactly these properties, or "" if
+// they may be complete.
+func whyIncomplete(props settings) string {
+	if !props.has("node.id") && !props.has("broker.id") {
 		return "the file has no node.id, so a script probably completes it"
 	}
-	props, _ := java.ParseProperties(properties) // the linter reports malformed escapes
-	for _, entry := range props.EffectiveEntries() {
-		if marker := anyMarker(entry.Value); marker != "" && entry.Value != unknownValue {
+	for _, property := range props {
+		if marker := anyMarker(property.value); marker != "" && property.whyUnknown == "" {
 			return "the file is a template that contains " + marker
 		}
 	}

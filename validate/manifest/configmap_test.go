@@ -15,7 +15,7 @@ func TestWhyIncomplete(t *testing.T) {
 		"process.roles=broker\nnode.id=1\nlog.dirs=$(D)/x\n": "the file is a template that contains $(",
 	}
 	for properties, want := range tests {
-		got := whyIncomplete([]byte(properties))
+		got := whyIncomplete((&configFile{text: []byte(properties)}).properties())
 		if want == "" && got != "" {
 			t.Errorf("whyIncomplete(%q) = %q, want no reason", properties, got)
 		}
@@ -36,4 +36,16 @@ func TestIsServerProperties(t *testing.T) {
 			t.Errorf("isServerProperties(%q) = %t, want %t", value, got, want)
 		}
 	}
+}
+
+func TestIgnoredConfigMapIsNoNode(t *testing.T) {
+	checkFault(t, confluentPod+`      volumeMounts:
+        - {name: config, mountPath: /etc/kafka/server.properties, subPath: server.properties}
+  volumes: [{name: config, configMap: {name: kafka}}]
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: kafka}
+data: {server.properties: "process.roles=broker\nnode.id=1"}
+`, "")
 }

@@ -41,6 +41,12 @@ type container struct {
 	// startsDirectly is true if the container runs kafka-server-start and no unknown
 	// program before it.
 	startsDirectly bool
+	// runsOnlyWrapper is true if the command runs KafkaDockerWrapper without the image's shell script.
+	runsOnlyWrapper bool
+	// hasUnknownLayout is true if the directories may differ from those of the image and mounts.
+	hasUnknownLayout bool
+	// services are all services of the container's Compose project.
+	services []service
 
 	probe  []string // the words of the commands in health checks and probes
 	health healthCheck
@@ -77,24 +83,13 @@ func (w *workspace) readContainer(r *Result, c container) {
 	}
 	cmd := c.interpret(r, c.startsKafka)
 
-	// A configuration file takes precedence over variables. First, the command may pass the
-	// file to kafka-server-start, which works with any image.
-	if w.tryAddServer(r, c, cmd) {
+	// The command may pass a file to kafka-server-start, which works with any image.
+	if w.tryAddServer(r, c, cmd) || w.tryAddHostFileServer(r, c, cmd) {
 		return
 	}
 	if c.family == nil {
 		c.reportUnclearServerStart(r, cmd)
 		return
-	}
-
-	// Second, a known image may read a file from an init container or from a ConfigMap.
-	if c.hasKnownImage && c.pod != nil {
-		if w.tryAddPrepared(r, c, cmd) {
-			return
-		}
-		if c.tryAddFromConfigMap() {
-			return
-		}
 	}
 
 	// Kafka's images are also used to run tools, which are not nodes. A node whose start
@@ -112,7 +107,7 @@ func (w *workspace) readContainer(r *Result, c container) {
 		r.Err = errTooLarge
 		return
 	}
-	w.addFromVariables(r, &c, cmd)
+	w.addFromImage(r, &c, cmd)
 }
 
 // identifyImage derives the family and the Kafka release from the container's image.
@@ -180,15 +175,14 @@ func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
 // addNode checks how a container with a known configuration is deployed, and adds its node
 // to r.
 func (w *workspace) addNode(r *Result, c *container) {
-	c.checkDeployment()
-	switch {
-	case c.pod != nil:
-		c.pod.checkOwner(c)
-		if c.hasKnownImage {
-			c.pod.checkRollingUpdate(c)
-		}
-	case c.hasKnownImage:
-		w.checkBindMountOwners(c)
+	node := c.checkDeployment()
+	w.checkWritable(c, node)
+	if node.IsSet("process.roles") {
+		c.checkGeneratedClusterID()
+	}
+	c.checkEnsureVersions(r, node)
+	if c.pod != nil && c.hasKnownImage {
+		c.pod.checkRollingUpdate(c)
 	}
 
 	for _, variable := range c.env {
@@ -201,8 +195,8 @@ func (w *workspace) addNode(r *Result, c *container) {
 
 // checkDeployment compares the container's properties with the way it is deployed. It
 // records the JVM options, routes and storage, and reports faults of health checks and
-// volumes.
-func (c *container) checkDeployment() {
+// volumes. It returns the parsed properties.
+func (c *container) checkDeployment() *config.Node {
 	verdict := config.Check(c.Text, config.Options{Release: c.effectiveRelease(), Unknown: c.Unknown})
 	node := verdict.Node
 	c.checkReferences(verdict.Problems)
@@ -212,6 +206,7 @@ func (c *container) checkDeployment() {
 	c.checkHealth(node)
 	c.resolveVoters(node.Voters)
 	c.checkStorage(node)
+	return node
 }
 
 // words returns the entry point followed by the command.

@@ -14,10 +14,10 @@ import (
 // withdrawnImage matches the image name that Bitnami has withdrawn from Docker Hub.
 var withdrawnImage = text.LazyRegexp(`^((index\.|registry-1\.)?docker\.io/)?bitnami/kafka$`)
 
-// checkKnownImage records the faults of a container whose image is known. The props are
-// the properties that the image derives from variables. They are nil if the configuration
-// comes from a file.
-func (c *container) checkKnownImage(props settings) {
+// checkKnownImage records the faults of a container whose image is known. The config is
+// empty if the container does not run the image's start script.
+func (c *container) checkKnownImage(config imageConfig) {
+	props := config.effective()
 	if withdrawnImage().MatchString(c.image.name) {
 		replacement := strings.Replace(c.Image, "bitnami/", "bitnamilegacy/", 1)
 		fix := "Use " + replacement + " as a temporary replacement (it receives no updates), " +
@@ -52,11 +52,12 @@ func (c *container) checkKnownImage(props settings) {
 	if !c.image.is("apache/kafka-native") { // the native image has no JVM
 		c.checkJavaOptions()
 	}
-	c.checkConfluentClasses(props)
+	c.checkConfluentClasses(config.generated)
 
 	// A custom script may set the variables that the image's own script requires.
-	if !c.hasCustomScript && len(c.family.requirements) > 0 {
-		c.checkScriptRequirements()
+	readsVariables := config.file == nil || c.family.fileUse != prefersFile
+	if !c.hasCustomScript && readsVariables && len(c.family.requirements) > 0 {
+		c.checkScriptRequirements(props)
 		c.checkEmptyClusterID()
 	}
 	c.checkClusterIDFormat()

@@ -12,7 +12,7 @@
 //  2. A reader for each format turns the trees into containers, which have an image,
 //     environment variables, a command and mounts.
 //  3. The container's command is interpreted to see whether and how it starts Kafka.
-//  4. The variables are translated into properties as the image's start script would do it.
+//  4. The variables and a mounted file become properties, as in the image's start script.
 //
 // The outcome is a [Node]. It holds the properties text and, for each line of that text,
 // the position in the YAML file or env_file that the line came from. Problems of the

@@ -5,6 +5,7 @@ package manifest
 // interpreter could not follow, given as its name and arguments; see [shell.Start.Effects].
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -50,13 +51,34 @@ func configChangeByStart(start shell.Start) string {
 		return effect[0] == confluentConfigure
 	})
 	passesGeneratedFile := slices.Equal(start.Args[1:], []string{confluentConfigFile})
-	if runsConfigure && passesGeneratedFile {
+	if runsConfigure && passesGeneratedFile || startsFromWrapper(start) {
 		return "" // this is what the image's own start script does
 	}
 	if isServerStart(start.Args) || mayReconfigure(start.Args) {
 		return "it runs " + programOf(start.Args) + " with its own file or arguments"
 	}
 	return ""
+}
+
+// startsFromWrapper reports whether Kafka reads just the file that KafkaDockerWrapper has written,
+// as in kraftctl's recipe for a dynamic quorum.
+func startsFromWrapper(start shell.Start) bool {
+	return isServerStart(start.Args) && slices.ContainsFunc(start.Effects, func(effect []string) bool {
+		file := wrapperOutput(effect)
+		return file != "" && slices.Equal(start.Args[1:], []string{file})
+	})
+}
+
+// wrapperOutput returns the file that a command writes if it runs KafkaDockerWrapper with the same
+// inputs as apache/kafka does. Otherwise it returns "".
+func wrapperOutput(args []string) string {
+	runsSetup := slices.Contains(args, "kafka.docker.KafkaDockerWrapper") && slices.Contains(args, "setup")
+	mountedDir := cmp.Or(flagValue(args, "--mounted-configs-dir"), flagValue(args, "-M"))
+	if !runsSetup || path.Join(mountedDir, "server.properties") != apacheFamily.mountedFile {
+		return ""
+	}
+	finalDir := cmp.Or(flagValue(args, "--final-configs-dir"), flagValue(args, "-F"))
+	return path.Join(finalDir, "server.properties")
 }
 
 // configChangeByEffect describes how an effect may change the configuration, or returns "".
@@ -84,7 +106,7 @@ func configChangeByEffect(effect []string) string {
 	}
 
 	// These commands may name a configuration file or start script without changing it.
-	isHarmless := isKafkaTool(effect) || removesConfluentCheck(effect)
+	isHarmless := wrapperOutput(effect) != "" || isKafkaTool(effect) || removesConfluentCheck(effect)
 	if !isHarmless && slices.ContainsFunc(args, affectsConfig) {
 		return "it runs " + programOf(effect) + " on a configuration file or start script"
 	}

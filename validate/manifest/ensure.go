@@ -1,12 +1,16 @@
 package manifest
 
-// This file finds the cluster ID that an init container passes to "kraftctl ensure".
+// This file finds the cluster ID and the Kafka version that a manifest passes to "kraftctl ensure".
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
 
@@ -45,6 +49,82 @@ func (c *container) readClusterIDOfEnsure(r *Result) {
 			c.ClusterIDPlace = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)
 		}
 	}
+}
+
+// EnsureVersionDiffers is the rule about a "kraftctl ensure" for another Kafka version than the image's.
+const EnsureVersionDiffers = "ensure-version-differs"
+
+// checkEnsureVersions reports each "kraftctl ensure" that prepares the node's storage for another
+// Kafka version than the one in the node's image.
+func (c *container) checkEnsureVersions(r *Result, node *config.Node) {
+	if c.Release == nil || !c.isReleaseCertain {
+		return
+	}
+	for _, other := range c.ensureContainers() {
+		for _, start := range other.interpret(r, isEnsure).starts {
+			version, fix := c.conflictingVersion(start)
+			if version == nil {
+				continue
+			}
+
+			fault := finding.Finding{
+				Rule:  EnsureVersionDiffers,
+				Key:   "image",
+				Place: c.imagePlace,
+				Message: fmt.Sprintf("kraftctl ensure is set to Kafka %s, but the image has Kafka %s",
+					*version, *c.Release),
+				Fix: finding.Advice(fix),
+			}
+			usesDefaultLevel := flagValue(start.Args, "--release-version") == ""
+			if *version > *c.Release && usesDefaultLevel && node.Roles.Controller {
+				fault.Severity = finding.Error
+				fault.Why = "Kafka will not start on a disk that was formatted with a newer metadata.version."
+			}
+			c.Faults = append(c.Faults, fault)
+		}
+	}
+}
+
+// ensureContainers returns the containers that mention "ensure" and mount the node's data.
+func (c *container) ensureContainers() []container {
+	var found []container
+	consider := func(other *container) {
+		sharesData := func(m mount) bool { return c.storesDataOn(m) && other.mountsSourceOf(m) }
+		if strings.Contains(other.commandLine(), "ensure") && slices.ContainsFunc(c.mounts, sharesData) {
+			found = append(found, *other)
+		}
+	}
+
+	for i := range c.services {
+		consider(&c.services[i].container)
+	}
+	if c.pod != nil {
+		specs := c.pod.spec.list("initContainers")
+		for _, spec := range specs[:min(len(specs), maxInitContainers)] {
+			consider(new(c.pod.newContainer(spec, c.Name)))
+		}
+	}
+	return found
+}
+
+// conflictingVersion returns the Kafka version of a call of ensure and the fix for it, or nil if
+// that version is unknown or matches the container's image.
+func (c *container) conflictingVersion(ensure shell.Start) (version *release.Release, fix string) {
+	launcher, _ := LauncherOf(flagValue(ensure.Args, "--from-env"))
+	if launcher.Release != nil && *launcher.Release != *c.Release {
+		return launcher.Release, "Pass --from-env=" + c.Image + " to kraftctl ensure."
+	}
+
+	name := "--kafka-version"
+	value := flagValue(ensure.Args, name)
+	if value == "" {
+		name = "KRAFTCTL_KAFKA_VERSION"
+		value = ensure.Env[name]
+	}
+	if explicit, err := release.Parse(value); err == nil && explicit != *c.Release {
+		return &explicit, fmt.Sprintf("Set %s=%s for kraftctl ensure.", name, *c.Release)
+	}
+	return nil, ""
 }
 
 // flagValue returns the last value of a flag, given as "--name VALUE" or "--name=VALUE".

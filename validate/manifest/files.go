@@ -40,7 +40,13 @@ func (c *container) mountedFile(name string) *node {
 	case c.pod != nil:
 		return c.configMapFile(name)
 	case c.composeFile != nil:
-		return c.composeFile(name)
+		// A properties file of the host that a script reads is checked separately, and must not
+		// count as a second node.
+		file := c.composeFile(name)
+		if file != nil && file.isHostFile() && path.Ext(file.File) == ".properties" {
+			return nil
+		}
+		return file
 	}
 	return nil
 }
@@ -80,10 +86,9 @@ func (p *project) serviceFile(s service, name string) *node {
 	return nil
 }
 
-// hostFile reads a file relative to the Compose file, or returns nil. It skips properties
-// files, which are checked separately and must not count as a second node.
+// hostFile reads a file relative to the Compose file, or returns nil.
 func (p *project) hostFile(name string) *node {
-	if name == "" || path.IsAbs(name) || path.Ext(name) == ".properties" {
+	if name == "" || path.IsAbs(name) {
 		return nil
 	}
 	file, lines := p.readReferencedFile(p.result.File, name)
@@ -95,3 +100,6 @@ func (p *project) hostFile(name string) *node {
 	// file is represented as a literal block at line 0.
 	return &node{Place: finding.Place{File: file}, value: strings.Join(lines, "\n"), literal: true}
 }
+
+// isHostFile reports whether n is a result of [project.hostFile].
+func (n *node) isHostFile() bool { return n.Line == 0 }

@@ -24,6 +24,10 @@ type family struct {
 	scripts []string
 	// configDirs are where a mounted server.properties replaces or extends the variables.
 	configDirs []string
+	// mountedFile is the documented path for a mounted server.properties, if there is one.
+	mountedFile string
+	// fileUse is what the start script does with a mounted server.properties.
+	fileUse fileUse
 	// isConfluent is true for Confluent's images, whose tags are versions of Confluent
 	// Platform instead of Kafka.
 	isConfluent bool
@@ -37,6 +41,9 @@ type family struct {
 	defaultClusterID string
 	// generatesClusterID is true if the image chooses a random ID when no variable is set.
 	generatesClusterID bool
+	// clusterIDDir is the only directory in which the image looks for the ID that it generated
+	// at an earlier start. It is empty if that is unknown.
+	clusterIDDir string
 
 	// generatedKeys are the keys that the images up to Kafka 3.4 generate if no variable
 	// sets them. The generated values differ between those images.
@@ -48,22 +55,74 @@ type family struct {
 	// translate converts variables to properties. Properties that the image adds by itself
 	// get the given position.
 	translate func(env settings, at finding.Place) settings
-	// appendsVariables is true if the variables override a mounted server.properties.
-	// Otherwise the file is used as it is.
-	appendsVariables bool
+	// setQuorum, if not nil, adds the image's own quorum settings to the result of translate.
+	setQuorum func(props *settings, at finding.Place)
 	// defaultFile names the file in shippedFiles that applies if no variable sets a
 	// property. It is empty if the image does not start in that case.
 	defaultFile string
 	// requirements are the start script's conditions on the variables.
 	requirements []requirement
+	// mayBeEmpty lists the required variables that only have to exist.
+	mayBeEmpty []string
 
 	// user is the ID of the user that the image runs as.
 	user int
+	// ownedDirs are the directories of the image to which that user can write, or nil if unknown.
+	ownedDirs []string
+	// dataDir is the one among ownedDirs that is meant for a data volume, if there is one.
+	dataDir string
 	// volumes are the image's VOLUME directories, which get an anonymous volume if nothing
 	// is mounted at them.
 	volumes []string
 	// lastZooKeeperTag is the tag of the last release line that supports ZooKeeper.
 	lastZooKeeperTag string
+
+	// variants are the images that differ from the fields above. All matching rows apply.
+	variants []variant
+}
+
+// variant is a row that describes how some images differ from the rest of their family. An
+// image must match all conditions that are set.
+type variant struct {
+	name     string
+	releases func(release.Release) bool // a tag without a version counts as the newest release
+	tags     []string                   // each also matches with a suffix, as in 8.2.0-1-ubi9
+
+	change func(*family)
+}
+
+// matches reports whether the row applies to an image that contains the given Kafka release.
+func (v variant) matches(img image, kafka release.Release) bool {
+	hasTag := func(tag string) bool {
+		return img.tag == tag || strings.HasPrefix(img.tag, tag+".") || strings.HasPrefix(img.tag, tag+"-")
+	}
+	return (v.name == "" || img.is(v.name)) &&
+		(v.releases == nil || v.releases(kafka)) &&
+		(v.tags == nil || slices.ContainsFunc(v.tags, hasTag))
+}
+
+// forImage returns a copy of the family to which the variants of an image have been applied.
+func (f *family) forImage(img image) *family {
+	kafka := release.Newest()
+	if tagged, _ := f.releaseOf(img.tag); tagged != nil {
+		kafka = *tagged
+	}
+
+	adapted := *f
+	for _, v := range f.variants {
+		if v.matches(img, kafka) {
+			v.change(&adapted)
+		}
+	}
+	return &adapted
+}
+
+// is reports whether f, which may be nil, is other or a variant of it.
+func (f *family) is(other *family) bool { return f != nil && slices.Equal(f.names, other.names) }
+
+// alsoRequires returns the change of a variant that has additional requirements.
+func alsoRequires(added ...requirement) func(*family) {
+	return func(f *family) { f.requirements = slices.Concat(f.requirements, added) }
 }
 
 // image is a parsed image reference. The name includes the registry.
@@ -92,7 +151,7 @@ func (i image) is(names ...string) bool {
 func familyOf(img image, env settings) (f *family, known bool) {
 	for _, candidate := range families {
 		if img.is(candidate.names...) {
-			return candidate, true
+			return candidate.forImage(img), true
 		}
 	}
 	switch {
@@ -156,18 +215,6 @@ func precedesOldestRelease(major, minor int) bool {
 		return major < oldestMajor
 	}
 	return minor < oldestMinor
-}
-
-// configMount returns the first mount that may provide a server.properties, or nil.
-func (c *container) configMount() *mount {
-	for _, m := range c.mounts {
-		dir := strings.TrimSuffix(m.target, "/server.properties")
-		dir = strings.TrimSuffix(dir, "/kafka.properties")
-		if !m.isEmpty && slices.Contains(c.family.configDirs, dir) {
-			return &m
-		}
-	}
-	return nil
 }
 
 // shippedFiles holds the default configurations of the images.

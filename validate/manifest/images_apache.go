@@ -27,10 +27,9 @@ var advertisedHost = text.LazyRegexp(`://[^:]*:`)
 // passwordInFile stands in for a password that the start script reads from a file.
 const passwordInFile = "(of a file)"
 
-// scriptProperties returns the properties that apache/kafka writes to server.properties in
-// place of its default file. The script of cp-kafka has the same origin. The position is
-// unused, because every property derives from a variable.
-func scriptProperties(env settings, _ finding.Place) settings {
+// wrapperProperties returns the properties that KafkaDockerWrapper writes by itself, without the
+// variables that the image's shell script derives.
+func wrapperProperties(env settings) settings {
 	var props settings
 	for _, variable := range env {
 		if strings.HasPrefix(variable.name, "KAFKA_") && !slices.Contains(launcherVariables, variable.name) {
@@ -39,6 +38,14 @@ func scriptProperties(env settings, _ finding.Place) settings {
 			props.set(property)
 		}
 	}
+	return props
+}
+
+// scriptProperties returns the properties that apache/kafka writes to server.properties in
+// place of its default file. The script of cp-kafka has the same origin. The position is
+// unused, because every property derives from a variable.
+func scriptProperties(env settings, _ finding.Place) settings {
+	props := wrapperProperties(env)
 	if !env.has("KAFKA_ADVERTISED_LISTENERS") {
 		return props
 	}

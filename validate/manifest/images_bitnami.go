@@ -155,7 +155,7 @@ const bitnamiScriptsDir = "/docker-entrypoint-initdb.d"
 // assumeNoBitnamiScripts records an assumption if the container mounts such scripts.
 func (c *container) assumeNoBitnamiScripts() {
 	hasScripts := func(m mount) bool { return strings.HasPrefix(m.target, bitnamiScriptsDir) }
-	if c.family == bitnamiFamily && slices.ContainsFunc(c.mounts, hasScripts) {
+	if c.family.is(bitnamiFamily) && slices.ContainsFunc(c.mounts, hasScripts) {
 		c.Assumptions = append(c.Assumptions,
 			Assumption{Text: "no script in " + bitnamiScriptsDir + " changes the configuration"})
 	}

@@ -33,7 +33,7 @@ var debeziumRoles = map[string]struct{ processRoles, listeners string }{
 // debeziumUsesZooKeeper reports whether Debezium's image starts in ZooKeeper mode. Before Kafka 4,
 // only CLUSTER_ID selects KRaft. If the tag is unknown, the variables show what the author meant.
 func (c *container) debeziumUsesZooKeeper() bool {
-	if c.family != debeziumFamily || c.env.isSet("CLUSTER_ID") {
+	if !c.family.is(debeziumFamily) || c.env.isSet("CLUSTER_ID") {
 		return false
 	}
 	if c.Release != nil {
@@ -109,28 +109,36 @@ func addDebeziumListeners(props *settings, env settings, pattern string, at find
 // voterID matches the ID in an entry of controller.quorum.voters.
 var voterID = text.LazyRegexp(`[0-9]*@|[][]`)
 
-// setDebeziumQuorum sets the quorum of a node as the version of Debezium's image does.
-func (c *container) setDebeziumQuorum(props *settings) {
-	const (
-		votersKey    = "controller.quorum.voters"
-		bootstrapKey = "controller.quorum.bootstrap.servers"
-	)
+// The keys that locate the quorum.
+const (
+	votersKey    = "controller.quorum.voters"
+	bootstrapKey = "controller.quorum.bootstrap.servers"
+)
+
+// defaultToLocalVoter gives a node without quorum settings a static quorum of its own.
+func defaultToLocalVoter(props *settings, at finding.Place) {
+	if !props.has(bootstrapKey) {
+		props.setDefault(setting{name: votersKey, value: "1@localhost:9093", place: at})
+	}
+}
+
+// defaultToLocalBootstrapServer gives a node without quorum settings a dynamic quorum of its own.
+func defaultToLocalBootstrapServer(props *settings, at finding.Place) {
+	if !props.has(votersKey) {
+		props.setDefault(setting{name: bootstrapKey, value: "localhost:9093", place: at})
+	}
+}
+
+// bootstrapFromFirstVoter makes the address of the first voter the only bootstrap server.
+func bootstrapFromFirstVoter(props *settings, at finding.Place) {
+	defaultToLocalBootstrapServer(props, at)
 	if props.has(bootstrapKey) {
 		return
 	}
 
-	voters := props.get(votersKey)
-	convertsVoters := c.Release != nil && *c.Release >= release.V4_1 && !strings.HasPrefix(c.image.tag, "3.3")
-	switch {
-	case voters.name == "" && c.effectiveRelease() < release.V4_0:
-		props.set(setting{name: votersKey, value: "1@localhost:9093", place: c.imagePlace})
-	case voters.name == "":
-		props.set(setting{name: bootstrapKey, value: "localhost:9093", place: c.imagePlace})
-	case convertsVoters:
-		// Since Debezium 3.4, the address of the first voter becomes the only bootstrap server.
-		voters.name = bootstrapKey
-		voters.value, _, _ = strings.Cut(voterID().ReplaceAllString(voters.value, ""), ",")
-		props.remove(votersKey)
-		props.set(voters)
-	}
+	server := props.get(votersKey)
+	server.name = bootstrapKey
+	server.value, _, _ = strings.Cut(voterID().ReplaceAllString(server.value, ""), ",")
+	props.remove(votersKey)
+	props.set(server)
 }

@@ -3,13 +3,16 @@ package manifest
 import (
 	"slices"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // families lists the known images.
 //
 // Sources: KIP-975 and core/src/main/scala/kafka/docker/KafkaDockerWrapper.scala of
 // apache/kafka; confluentinc/kafka-images and dub.py of confluent-docker-utils;
-// libkafka.sh and kafka-env.sh of bitnami/containers, 3.x and 4.0.
+// libkafka.sh and kafka-env.sh of bitnami/containers, 3.x and 4.0. The owners of
+// directories come from the Dockerfiles.
 var families = []*family{apacheFamily, confluentFamily, bitnamiFamily, confluentLocalFamily, debeziumFamily}
 
 var apacheFamily = &family{
@@ -20,18 +23,32 @@ var apacheFamily = &family{
 	defaultClusterID:   "5L6g3nShT-eMCtK--X86sw",
 	prefix:             "KAFKA_",
 	translate:          scriptProperties,
-	appendsVariables:   true,
+	mountedFile:        "/mnt/shared/config/server.properties",
+	fileUse:            extendsFile,
 	defaultFile:        "apache.properties",
 	requirements:       scriptRequirements,
 	volumes:            []string{"/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config"},
 	lastZooKeeperTag:   "3.9.1",
 	user:               1000,
+	dataDir:            "/var/lib/kafka/data",
+	ownedDirs:          slices.Concat(apacheProgramDirs, []string{"/var/lib/kafka", "/var/lib/kafka/data"}),
+	variants: []variant{
+		{name: "apache/kafka-native", change: func(f *family) {
+			f.dataDir = ""
+			f.ownedDirs = apacheProgramDirs
+			f.volumes = []string{"/etc/kafka/secrets", "/mnt/shared/config"}
+		}},
+	},
 }
+
+// apacheProgramDirs belong to the user of both apache/kafka and apache/kafka-native.
+var apacheProgramDirs = []string{"/opt/kafka", "/etc/kafka", "/mnt/shared/config", "/usr/logs", "/home/appuser"}
 
 var confluentFamily = &family{
 	names:              []string{"confluentinc/cp-kafka", "confluentinc/cp-server"},
 	scripts:            []string{"/etc/confluent/docker/run", "/etc/confluent/docker/launch"},
 	configDirs:         []string{"/etc/kafka"},
+	fileUse:            ignoresFile,
 	isConfluent:        true,
 	clusterIDVariables: []string{"CLUSTER_ID"},
 	prefix:             "KAFKA_",
@@ -40,6 +57,22 @@ var confluentFamily = &family{
 	volumes:            []string{"/var/lib/kafka/data", "/etc/kafka/secrets"},
 	lastZooKeeperTag:   "7.9.1",
 	user:               1000,
+	dataDir:            "/var/lib/kafka/data",
+	ownedDirs: []string{
+		"/var/lib/kafka", "/var/lib/kafka/data", "/var/log/kafka", "/var/log/confluent", "/etc/kafka", "/usr/logs",
+		"/etc/confluent", "/home/appuser",
+	},
+	variants: []variant{
+		// Since 8.1, the script runs "ub ensure" instead of "dub ensure", which rejects an empty value.
+		{releases: release.Since(release.V4_1).Contains, change: func(f *family) {
+			f.mayBeEmpty = []string{"CLUSTER_ID", "KAFKA_OPTS"}
+		}},
+
+		// These two defects were observed in the scripts of these tags, but not confirmed on
+		// published images. Do not extend the rows to tags that were not run.
+		{name: "confluentinc/cp-kafka", tags: []string{"8.1.2", "8.2.0"}, change: alsoRequires(explicitListeners)},
+		{name: "confluentinc/cp-kafka", tags: []string{"8.2.0"}, change: alsoRequires(noDedicatedController)},
+	},
 }
 
 var bitnamiFamily = &family{
@@ -55,12 +88,25 @@ var bitnamiFamily = &family{
 	translate:        bitnamiProperties,
 	lastZooKeeperTag: "3.9",
 	user:             1001,
+	mountedFile:      "/bitnami/kafka/config/server.properties",
+	dataDir:          "/bitnami/kafka/data",
+	ownedDirs: []string{
+		"/bitnami/kafka", "/bitnami/kafka/data", "/opt/bitnami", "/opt/bitnami/kafka", "/opt/bitnami/kafka/logs",
+	},
+	requirements: bitnamiRequirements,
+	variants: []variant{
+		{releases: release.Until(release.V3_9).Contains, change: func(f *family) {
+			f.clusterIDVariables = []string{"KAFKA_KRAFT_CLUSTER_ID"}
+		}},
+		{releases: testedBitnamiReleases.Contains, change: func(f *family) { f.clusterIDDir = f.dataDir }},
+	},
 }
 
 var confluentLocalFamily = &family{
 	names:              []string{confluentLocal},
 	scripts:            []string{"/etc/confluent/docker/run", "/etc/confluent/docker/launch"},
 	configDirs:         []string{"/etc/kafka"},
+	fileUse:            ignoresFile,
 	isConfluent:        true,
 	clusterIDVariables: []string{"CLUSTER_ID"},
 	prefix:             "KAFKA_",
@@ -84,6 +130,11 @@ var debeziumFamily = &family{
 	volumes:            []string{"/kafka/data", "/kafka/logs", "/kafka/config"},
 	lastZooKeeperTag:   "3.1",
 	user:               1001,
+	setQuorum:          defaultToLocalBootstrapServer,
+	variants: []variant{
+		{releases: release.Until(release.V3_9).Contains, change: func(f *family) { f.setQuorum = defaultToLocalVoter }},
+		{tags: []string{"3.4", "3.5", "3.6", "3.7"}, change: func(f *family) { f.setQuorum = bootstrapFromFirstVoter }},
+	},
 }
 
 // launcherVariables start with KAFKA_ but do not become properties. They are read by
@@ -96,6 +147,10 @@ var launcherVariables = []string{
 	"KAFKA_SSL_KEYSTORE_FILENAME", "KAFKA_SSL_KEYSTORE_CREDENTIALS", "KAFKA_SSL_KEY_CREDENTIALS",
 	"KAFKA_SSL_TRUSTSTORE_FILENAME", "KAFKA_SSL_TRUSTSTORE_CREDENTIALS",
 }
+
+// strayVariables are the launcherVariables that apache/kafka nevertheless writes to
+// server.properties. Kafka ignores them, but they keep the image from using its default file.
+var strayVariables = []string{"KAFKA_JMX_PORT", "KAFKA_HOME"}
 
 // bitnamiAliases lists each NAME for which Bitnami's image accepts KAFKA_NAME as an alias
 // of KAFKA_CFG_NAME.

@@ -72,49 +72,29 @@ func (cmd *command) applyInitContainer(r *Result, initContainer *container) {
 	}
 }
 
-// tryAddPrepared adds the node of a container whose image reads a server.properties that an
-// init container has written, or the reason why the node cannot be checked. It adds nothing
-// and returns false if there is no such file, or if the file is probably incomplete.
-//
-// c is a copy, so the caller's container does not get the text of a rejected file. cmd is
-// shared, and keeps what readPreparedConfig records in it even if the result is false.
-func (w *workspace) tryAddPrepared(r *Result, c container, cmd *command) bool {
+// preparedConfigFile returns the server.properties that an init container has written for the
+// container's image, or nil if there is none. An error means that too little of it is known.
+func (w *workspace) preparedConfigFile(r *Result, c *container, cmd *command) (*configFile, error) {
 	content, found := c.readPreparedConfig(r, cmd)
-	if !found {
-		return false
-	}
-
-	// encode adds the values that are unknown to cmd.unknowns, where writeServerConfig looks
-	// them up.
-	var overrides []string
-	if c.family.appendsVariables {
-		for _, property := range c.family.translate(c.env, c.imagePlace) {
-			overrides = append(overrides, property.name+"="+cmd.encode(property))
-		}
-	}
 
 	// If an init container loads an unknown script with "source", that script may have added
 	// settings that are missing from content. readPreparedConfig has set cmd.initEffects.
-	if slices.ContainsFunc(cmd.initEffects, sourcesScript) {
-		return false
+	if !found || slices.ContainsFunc(cmd.initEffects, sourcesScript) {
+		return nil, nil
 	}
 
-	// writeServerConfig sets c.Text to content and overrides. The node ID can come from either,
-	// so it is checked only afterwards.
-	unknownProps, err := w.writeServerConfig(&c, cmd, content, overrides)
+	scratch := container{place: c.place}
+	unknown, err := w.writeServerConfig(&scratch, cmd, content, nil)
 	if err != nil {
-		r.leaveOutBecause(c.Name, needsGeneratedFile("%s", err))
-		return true
+		return nil, err
 	}
-	if !hasNodeID(c.Text) {
-		return false
-	}
-
-	w.recordConfigSources(r, &c, cmd, unknownProps)
-	c.hasCustomScript = true
-	c.checkKnownImage(nil)
-	w.addNode(r, &c)
-	return true
+	return &configFile{
+		text:       scratch.Text,
+		lines:      scratch.Lines,
+		unknown:    unknown,
+		sources:    cmd.sources,
+		isPrepared: true,
+	}, nil
 }
 
 // readPreparedConfig returns the KRaft configuration that the init containers leave where
@@ -125,7 +105,7 @@ func (w *workspace) tryAddPrepared(r *Result, c container, cmd *command) bool {
 func (c *container) readPreparedConfig(r *Result, cmd *command) (content string, found bool) {
 	// These cases are rejected before the file is read, so they leave r and cmd unchanged.
 	configMount := c.configMount()
-	_, isBitnamiChart := c.pod.bitnamiFirstNodeID() // tryAddFromConfigMap handles that chart
+	_, isBitnamiChart := c.pod.bitnamiFirstNodeID() // configMapConfigFile handles that chart
 	hasOwnCommand := len(c.words()) > 0
 	if configMount == nil || isBitnamiChart || hasOwnCommand {
 		return "", false
@@ -141,12 +121,6 @@ func (c *container) readPreparedConfig(r *Result, cmd *command) (content string,
 	// ConfigMap provides the file. It can therefore be tested only after readFile.
 	ranInitContainers := cmd.prepared != nil
 	if !ranInitContainers {
-		return "", false
-	}
-
-	// Confluent's images generate their configuration from the variables alone. Rejecting them
-	// earlier would skip the changes that readFile makes to cmd, which the caller goes on to use.
-	if c.family.isConfluent {
 		return "", false
 	}
 	return content, strings.Contains(content, "process.roles")

@@ -18,6 +18,9 @@ type Node struct {
 	Text []byte
 	// Lines has the source position of each line of Text.
 	Lines []finding.Place
+	// HostFile is the path of the properties file with which Text begins, if Compose mounts one.
+	// That file is a part of this node, and not a node of its own.
+	HostFile string
 	// Origins has the lines of all files that were read together, by file name. It gives
 	// access to the comments in those files.
 	Origins map[string][]string
@@ -48,8 +51,9 @@ type Node struct {
 	// is where it is set. Unlike ClusterID, it may be used only under a condition.
 	ScriptClusterID      string
 	ScriptClusterIDPlace finding.Place
-	// GeneratesClusterID is true if no cluster ID is set and the image generates one for this node.
-	GeneratesClusterID bool
+	// MissingClusterIDVariable is the variable for the cluster ID if it is not set and the image
+	// therefore generates an ID for this node. Otherwise it is empty.
+	MissingClusterIDVariable string
 
 	// Profile is the Compose profile that must be activated for the node to start. It is
 	// empty if the node always starts.
@@ -117,7 +121,7 @@ const (
 	ContainerExits   = "container-exits"            // the container exits before it starts Kafka
 	ZooKeeperGone    = "zookeeper-mode-unsupported" // a Kafka 4 image is configured for ZooKeeper
 	ImageGone        = "image-discontinued"         // the image can no longer be pulled
-	BindMountOwner   = "volume-owned-by-root"       // the image's user cannot write to a host directory
+	BindMountOwner   = "volume-owned-by-root"       // the image's user cannot write to a log directory
 	DataNotOnVolume  = "data-not-on-volume"         // Kafka does not write to the mounted volume
 	YAMLKeyRepeated  = "yaml-key-repeated"          // a mapping has a duplicate key
 	HeapTooLarge     = "heap-too-large"             // the heap does not fit into the container's memory
@@ -146,7 +150,11 @@ func (n *Node) writeProperties(title string, at finding.Place, props settings, r
 	title = strings.NewReplacer("\n", " ", "\r", " ").Replace(title)
 	n.Text = []byte("# " + title + "\n")
 	n.Lines = append(n.Lines, at)
+	n.appendProperties(props, r)
+}
 
+// appendProperties adds props to the text. Unknown values become a placeholder and are noted in r.
+func (n *Node) appendProperties(props settings, r *Result) {
 	for _, property := range props {
 		if property.whyUnknown != "" {
 			n.markUnknown(property, r)

@@ -15,6 +15,8 @@ func (p pod) readVolumeMount(entry *node) mount {
 		target:  entry.text("mountPath"),
 		subPath: entry.text("subPath"),
 		place:   entry.Place,
+
+		isReadOnly: entry.text("readOnly") == "true",
 	}
 	for _, volume := range p.spec.list("volumes") {
 		if volume.text("name") == m.name {

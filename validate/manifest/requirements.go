@@ -3,7 +3,9 @@ package manifest
 // This file describes the variables for which the start script of an image exits.
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -17,6 +19,12 @@ type requirement struct {
 	releases  func(release.Release) bool // selects the affected releases; nil means all
 	when      func(env settings) bool    // selects the affected containers; nil means all
 	fix       string                     // advice for the user
+
+	// key is set if the condition is on the property that the variable sets, which may also come
+	// from an alias or a mounted file. The argument of when is then the properties.
+	key string
+	// value describes the forbidden values, as in "a line break". It is empty if all are forbidden.
+	value string
 }
 
 // Advice that several requirements share.
@@ -42,9 +50,15 @@ var scriptRequirements = []requirement{
 	{variable: "KAFKA_SSL_KEYSTORE_CREDENTIALS", when: advertisesSSL, fix: fixNameSecret},
 	{variable: "KAFKA_SSL_TRUSTSTORE_FILENAME", when: usesClientCertificates, fix: fixNameSecret},
 	{variable: "KAFKA_SSL_TRUSTSTORE_CREDENTIALS", when: usesClientCertificates, fix: fixNameSecret},
+	relativeToSecrets("KAFKA_SSL_KEYSTORE_FILENAME", advertisesSSL),
+	relativeToSecrets("KAFKA_SSL_KEY_CREDENTIALS", advertisesSSL),
+	relativeToSecrets("KAFKA_SSL_KEYSTORE_CREDENTIALS", advertisesSSL),
+	relativeToSecrets("KAFKA_SSL_TRUSTSTORE_FILENAME", usesClientCertificates),
+	relativeToSecrets("KAFKA_SSL_TRUSTSTORE_CREDENTIALS", usesClientCertificates),
 	{variable: "KAFKA_OPTS", when: advertisesSASL, fix: fixSetJAASFile},
 	{
 		variable: "KAFKA_CONTROLLER_QUORUM_VOTERS",
+		key:      votersKey,
 		releases: release.Since(release.V3_9).Contains,
 		when:     isDynamicController,
 		fix: "List the controllers in KAFKA_CONTROLLER_QUORUM_VOTERS. The image formats storage only for " +
@@ -84,6 +98,67 @@ var confluentRequirements = []requirement{
 	{variable: "KAFKA_PORT", forbidden: true, fix: fixUseListeners},
 }
 
+// explicitListeners applies to the tags of cp-kafka that derive listeners without their names.
+var explicitListeners = requirement{
+	variable: "KAFKA_LISTENERS",
+	when:     func(env settings) bool { return isBroker(env) && env.isSet("KAFKA_ADVERTISED_LISTENERS") },
+	fix:      "Set KAFKA_LISTENERS. Without it, this version of the image derives listeners that have no names.",
+}
+
+// noDedicatedController applies to the tags of cp-kafka that give a dedicated controller an empty
+// advertised.listeners, which Kafka rejects since 4.2. The script does not allow a value either.
+var noDedicatedController = requirement{
+	variable:  "KAFKA_PROCESS_ROLES",
+	forbidden: true,
+	value:     "only the controller role",
+	when:      isControllerOnly,
+	fix: "Use another version of the image, such as 8.1.2 for a new cluster. This version gives a dedicated " +
+		"controller an empty list of advertised listeners, which Kafka rejects.",
+}
+
+// testedBitnamiReleases are the releases whose start scripts were run.
+var testedBitnamiReleases = release.Range{Since: release.V3_9, Until: release.V4_0}
+
+// bitnamiRequirements apply to Bitnami's image unless a server.properties is mounted.
+//
+// Source: kafka_validate in libkafka.sh.
+var bitnamiRequirements = []requirement{
+	{
+		variable: "KAFKA_CFG_NODE_ID",
+		key:      "node.id",
+		releases: testedBitnamiReleases.Contains,
+		when:     func(props settings) bool { return props.isSet("process.roles") && props.isSet("broker.id") },
+		fix:      "Set KAFKA_CFG_NODE_ID to the broker's ID.",
+	},
+	{
+		variable: "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS",
+		key:      votersKey,
+		releases: release.Range{Since: release.V3_9, Until: release.V3_9}.Contains,
+		when:     func(props settings) bool { return props.isSet("process.roles") && props.isSet(bootstrapKey) },
+		fix:      "List the controllers in KAFKA_CFG_CONTROLLER_QUORUM_VOTERS. The image supports only a static quorum.",
+	},
+	{
+		variable:  "KAFKA_CFG_LISTENERS",
+		key:       "listeners",
+		forbidden: true,
+		value:     "a line break",
+		releases:  testedBitnamiReleases.Contains,
+		when:      func(props settings) bool { return strings.Contains(props.value("listeners"), "\n") },
+		fix:       "Write the value on the same line as the variable's name.",
+	},
+}
+
+// relativeToSecrets forbids a value that repeats secretsDir, which the start script prepends.
+func relativeToSecrets(variable string, isRead func(env settings) bool) requirement {
+	return requirement{
+		variable:  variable,
+		forbidden: true,
+		value:     "an absolute path",
+		when:      func(env settings) bool { return isRead(env) && strings.HasPrefix(env.value(variable), secretsDir) },
+		fix:       "Remove " + secretsDir + " from the value of " + variable + ".",
+	}
+}
+
 func isKRaft(env settings) bool {
 	return env.isSet("KAFKA_PROCESS_ROLES")
 }
@@ -98,9 +173,8 @@ func isBroker(env settings) bool {
 	return !isControllerOnly(env)
 }
 
-func isDynamicController(env settings) bool {
-	return strings.Contains(env.value("KAFKA_PROCESS_ROLES"), "controller") &&
-		env.isSet("KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS")
+func isDynamicController(props settings) bool {
+	return strings.Contains(props.value("process.roles"), "controller") && props.isSet(bootstrapKey)
 }
 
 func advertisesSSL(env settings) bool {
@@ -122,8 +196,8 @@ func usesClientCertificates(env settings) bool {
 
 // appliesTo reports whether the start script of c's image enforces the requirement. A
 // requirement of specific releases applies only if the image's release is certain.
-func (req requirement) appliesTo(c *container) bool {
-	if req.when != nil && !req.when(c.env) {
+func (req requirement) appliesTo(c *container, values settings) bool {
+	if req.when != nil && !req.when(values) {
 		return false
 	}
 	if req.releases == nil {
@@ -133,12 +207,20 @@ func (req requirement) appliesTo(c *container) bool {
 }
 
 // checkScriptRequirements reports the variables that make the image's start script exit.
-func (c *container) checkScriptRequirements() {
+func (c *container) checkScriptRequirements(props settings) {
+	if m := c.ignoredConfigMount(); m != nil && len(props) == 0 {
+		c.addFault(ContainerExits, "volumes", m.place,
+			"the container will exit because "+c.image.name+" ignores the mounted server.properties",
+			"Replace the file with variables, such as KAFKA_PROCESS_ROLES and KAFKA_NODE_ID.")
+		c.ExitsBeforeKafka = true
+		return
+	}
+
 	// Variables that were written for another image violate many requirements at once, so
 	// only the common cause is reported.
 	bitnamiRoles := c.env.get("KAFKA_CFG_PROCESS_ROLES")
-	selectsMode := isKRaft(c.env) || c.env.isSet("KAFKA_ZOOKEEPER_CONNECT")
-	if bitnamiRoles.name != "" && !selectsMode {
+	selectsMode := props.isSet("process.roles") || props.isSet("zookeeper.connect")
+	if bitnamiRoles.name != "" && !selectsMode && !c.family.is(bitnamiFamily) {
 		c.addFault(ContainerExits, bitnamiRoles.name, bitnamiRoles.place,
 			"image "+c.image.name+" does not support Bitnami's KAFKA_CFG_ variables",
 			"Replace the prefix KAFKA_CFG_ with KAFKA_ in "+bitnamiRoles.name+" and similar variables.")
@@ -147,25 +229,35 @@ func (c *container) checkScriptRequirements() {
 	}
 
 	for _, req := range c.family.requirements {
-		if req.appliesTo(c) {
-			c.checkRequirement(req)
+		values := c.env
+		if req.key != "" {
+			values = props
+		}
+		if req.appliesTo(c, values) {
+			c.checkRequirement(req, values)
 		}
 	}
 }
 
 // checkRequirement reports a required variable that is missing, or a forbidden one that is set.
-func (c *container) checkRequirement(req requirement) {
+func (c *container) checkRequirement(req requirement, values settings) {
 	const exits = "the container will exit because "
 	name := req.variable
+	subject := cmp.Or(req.key, name)
 	if !req.forbidden {
-		if !c.env.isSet(name) {
+		isValidlyEmpty := values.has(subject) && slices.Contains(c.family.mayBeEmpty, name)
+		if !values.isSet(subject) && !isValidlyEmpty {
 			c.addFault(ContainerExits, name, c.place, exits+c.image.name+" requires "+name, req.fix)
 		}
 		return
 	}
 
-	if c.env.isSet(name) {
-		c.addFault(ContainerExits, name, c.env.get(name).place, exits+c.image.name+" does not allow "+name, req.fix)
+	if values.isSet(subject) {
+		message := exits + c.image.name + " does not allow " + name
+		if req.value != "" {
+			message = exits + name + " has " + req.value
+		}
+		c.addFault(ContainerExits, name, values.get(subject).place, message, req.fix)
 		return
 	}
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // A Launcher is the start script of an image, which generates server.properties from the
@@ -21,14 +21,33 @@ type Launcher struct {
 	// MountedFile is the path of the optional file that the variables extend. It is empty if
 	// the image does not read such a file.
 	MountedFile string
+	// Release is the Kafka release in the image's tag, or nil if there is none.
+	Release *release.Release
+	// Patch is the patch number in that tag, if it has one.
+	Patch release.Patch
 
 	family *family
 }
 
 // Launchers lists the images whose configuration can be generated inside a container.
 var Launchers = []Launcher{
-	{Image: "apache/kafka", MountedFile: "/mnt/shared/config/server.properties", family: apacheFamily},
+	{Image: "apache/kafka", MountedFile: apacheFamily.mountedFile, family: apacheFamily},
 	{Image: "confluentinc/cp-kafka", family: confluentFamily},
+}
+
+// LauncherOf returns the launcher for a reference of the form [registry/]name[:tag][@digest]. It
+// returns false if the image is not among [Launchers].
+func LauncherOf(reference string) (Launcher, bool) {
+	img := parseImage(reference)
+	for _, launcher := range Launchers {
+		if img.is(launcher.Image) {
+			launcher.family = launcher.family.forImage(img)
+			launcher.Release, _ = launcher.family.releaseOf(img.tag)
+			launcher.Patch = release.PatchOf(img.tag)
+			return launcher, true
+		}
+	}
+	return Launcher{}, false
 }
 
 // The variables of all [Launchers].
@@ -77,12 +96,14 @@ func (l Launcher) Generate(
 		}
 	}
 
-	props := l.family.translate(env, finding.Place{})
-	unread = addSecrets(&props, env, readFile)
+	config := l.family.configure(imageInput{env: env, file: &configFile{text: mounted}})
+	unread = addSecrets(&config.generated, env, readFile)
 
 	// Values are not escaped, so Kafka interprets their backslashes and line breaks.
-	properties = slices.Clone(mounted)
-	for _, property := range props {
+	if config.file != nil {
+		properties = slices.Clone(config.file.text)
+	}
+	for _, property := range config.generated {
 		properties = fmt.Appendf(properties, "\n%s=%s", property.name, property.value)
 	}
 	return properties, unread

@@ -101,6 +101,23 @@ func (w *workspace) tryAddServer(r *Result, c container, cmd *command) bool {
 	return true
 }
 
+// tryAddHostFileServer adds the node of a Compose service with a known image whose whole command
+// is "kafka-server-start FILE". It returns false unless that file is mounted and can be read.
+func (w *workspace) tryAddHostFileServer(r *Result, c container, cmd *command) bool {
+	if !c.hasKnownImage || !c.onlyStartsServer() || len(cmd.starts) != 1 {
+		return false
+	}
+	file := w.composeConfigFile(&c, c.words()[1])
+	if file == nil {
+		return false
+	}
+
+	w.writeConfig(r, &c, imageConfig{file: file})
+	c.applyServerStart(r, cmd, cmd.starts[0])
+	w.addNode(r, &c)
+	return true
+}
+
 // configureFromCall sets the node's text to the configuration that call passes to Kafka. It
 // returns the properties whose values are unknown, or an error if the node cannot be checked.
 func (w *workspace) configureFromCall(c *container, cmd *command, call serverCall) (settings, error) {
@@ -135,7 +152,7 @@ func (c *container) applyServerStart(r *Result, cmd *command, start shell.Start)
 	c.readClusterIDOfEnsure(r)
 	c.readScriptClusterID(r)
 	if c.hasKnownImage {
-		c.checkKnownImage(nil)
+		c.checkKnownImage(imageConfig{})
 	} else {
 		c.checkExplicitHeap()
 		c.family = &family{} // no directories or volumes are known for the image

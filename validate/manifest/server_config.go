@@ -166,7 +166,12 @@ func (w *workspace) recordConfigSources(r *Result, c *container, cmd *command, u
 	for _, property := range unknownProps {
 		c.markUnknown(property, r)
 	}
-	for _, source := range cmd.sources {
+	w.markUsed(cmd.sources)
+}
+
+// markUsed keeps the files that a container reads from being checked again as separate nodes.
+func (w *workspace) markUsed(sources []*node) {
+	for _, source := range sources {
 		w.used[source] = true
 	}
 }

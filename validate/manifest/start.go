@@ -22,12 +22,12 @@ func (c *container) startsKafka(args []string) bool {
 	}
 
 	// Manifests also start Bitnami's image through these short names of its scripts.
-	isBitnami := c.hasKnownImage && c.family == bitnamiFamily
+	isBitnami := c.hasKnownImage && c.family.is(bitnamiFamily)
 	usesShortName := args[0] == "/run.sh" || slices.Equal(args, []string{"/entrypoint.sh", "/run.sh"})
 	if isBitnami && usesShortName {
 		return true
 	}
-	if c.family == debeziumFamily && slices.Equal(args, []string{"start"}) {
+	if c.family.is(debeziumFamily) && slices.Equal(args, []string{"start"}) {
 		return true // the argument of the image's entry point
 	}
 	return c.family.startedBy(args[0])
@@ -61,6 +61,7 @@ func (c *container) applyCommand(cmd *command) (change string) {
 		if len(start.Effects) > 0 {
 			c.hasCustomScript = true
 		}
+		c.runsOnlyWrapper = startsFromWrapper(start)
 		return configChangeByStart(start)
 	}
 

@@ -23,6 +23,8 @@ type Volume struct {
 	Size int
 	// LostAndFound is how likely the directory is to contain lost+found when Kafka starts.
 	LostAndFound Likelihood
+	// MountInstead is where to mount a new Docker volume if root would own one at this directory.
+	MountInstead string
 	// Place is the position of the mount, or the zero Place if nothing is mounted.
 	finding.Place
 }
@@ -37,10 +39,12 @@ type mount struct {
 
 	location Location // where the content of target persists
 
-	isVolume bool // the source is a volume instead of a host directory
-	isDisk   bool // the source is the root of a dedicated file system
-	isEmpty  bool // the source is empty when the container starts
-	size     int  // in bytes; 0 if unknown
+	isVolume   bool // the source is a volume instead of a host directory
+	isDisk     bool // the source is the root of a dedicated file system
+	isEmpty    bool // the source is empty when the container starts
+	isNew      bool // Docker creates the volume, and copies the image's directory into it
+	isReadOnly bool
+	size       int // in bytes; 0 if unknown
 
 	claim *provisioning // nil unless the volume belongs to a PersistentVolumeClaim
 }
@@ -89,7 +93,11 @@ func (c *container) volumeOf(dir string) Volume {
 
 	subdirectory := strings.TrimPrefix(path.Clean(dir), m.target)
 	if m.source == "" {
-		return Volume{Location: m.location.below(subdirectory), Place: m.place}
+		volume := Volume{Location: m.location.below(subdirectory), Place: m.place}
+		if c.pod == nil && c.lacksOwnedDir(dir, dir) {
+			volume.MountInstead = c.family.dataDir
+		}
+		return volume
 	}
 
 	volume := Volume{

@@ -1,14 +1,12 @@
 package manifest
 
-// This file reports volumes that Kafka does not or cannot use.
+// This file reports volumes that Kafka does not use.
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -96,48 +94,16 @@ func (c *container) reportUnusedVolume(m mount, logDir string) {
 			"Mount the volume at "+anonymous+" so that it holds log.dirs.")
 		return
 	}
+
+	fix := "Set log.dirs to a directory under " + m.target + "."
+	if c.isNewVolumeUnwritable(m, m.target) {
+		fix += " " + c.adviseOwnerService(m)
+		if c.canMountAtDataDir() {
+			fix = adviseRemount(c.family.dataDir, "log.dirs", c.family.dataDir)
+		}
+	}
 	c.addFault(DataNotOnVolume, "log.dirs", m.place,
-		"Kafka writes to "+logDir+", but the volume is mounted at "+m.target,
-		"Set log.dirs to a directory under "+m.target+".")
-}
-
-// checkBindMountOwners reports host directories for data that the image's user does not own.
-func (w *workspace) checkBindMountOwners(c *container) {
-	// An existing container has already started, and an explicit user replaces the image's.
-	if c.isRunning || c.user != "" || w.around.Owner == nil {
-		return
-	}
-	for _, m := range c.mounts {
-		if !m.isRelativeBind() || !c.storesDataOn(m) {
-			continue
-		}
-		owner, known := w.around.Owner(path.Join(path.Dir(m.place.File), m.source))
-		if known && owner != c.family.user {
-			c.reportBindMountOwner(m, owner)
-		}
-	}
-}
-
-// reportBindMountOwner reports that the source of m has the wrong owner. A negative owner
-// means that the directory does not exist.
-func (c *container) reportBindMountOwner(m mount, owner int) {
-	user := c.family.user
-	ownership := fmt.Sprintf("is owned by user %d", owner)
-	if owner < 0 {
-		ownership = "will be created by Docker as root"
-	}
-	message := fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, ownership, user)
-
-	create := finding.NewCommand("mkdir", "-p", m.source)
-	setOwner := finding.NewCommand("sudo", "chown", fmt.Sprint(user), m.source)
-	fix := finding.Advice("Use a named volume, or create the directory before the first start.").
-		Run(finding.Sequence(create, setOwner))
-	if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
-		// The mount is the project directory or a parent, whose owner must not change.
-		fix = finding.Fixf("Mount a dedicated directory owned by user %d, or use a named volume.", user)
-	}
-	fault := finding.Finding{Rule: BindMountOwner, Key: "log.dirs", Place: m.place, Message: message, Fix: fix}
-	c.Faults = append(c.Faults, fault)
+		"Kafka writes to "+logDir+", but the volume is mounted at "+m.target, fix)
 }
 
 // checkRollingUpdate reports a Deployment whose updates hang. By default, Kubernetes stops

@@ -1,42 +1,59 @@
 package manifest
 
-// This file adds the nodes whose image derives server.properties from environment variables.
+// This file adds the nodes whose image derives server.properties from environment variables
+// and a mounted file.
 
 import (
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// addFromVariables adds the node of a container whose image derives the properties from
-// variables, or the reason why the node cannot be checked.
+// addFromImage adds the node of a container whose image derives the properties from
+// variables and a mounted file, or the reason why the node cannot be checked.
 //
 // In this file, commandChange describes how the container's command may modify the
 // configuration in a way that cannot be followed. It is empty if there is no such change.
-func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
+func (w *workspace) addFromImage(r *Result, c *container, cmd *command) {
 	commandChange := c.applyCommand(cmd)
 	w.markSubstitutedVariables(c)
 	c.applyLocalDefaults()
 
-	props := c.deriveProperties(commandChange)
-	if len(props) == 0 {
+	file, err := w.findConfigFile(r, c, cmd)
+	if err != nil {
+		r.leaveOutBecause(c.Name, needsGeneratedFile("%s", err))
+		return
+	}
+	config := c.deriveConfig(file, commandChange)
+	if config.isEmpty() && c.ignoredConfigMount() == nil {
 		if why := c.whyNoProperties(commandChange); why.reason != "" {
 			r.leaveOutBecause(c.Name, why)
 		}
 		return
 	}
+	props := config.effective()
 	if !c.isReleaseCertain && usesZooKeeperOnly(props) {
 		c.Release = new(release.V3_9) // the last release that supports ZooKeeper
 	}
 
-	// A file of the host can be checked in place of the variables, provided that the
-	// release is supported and that the command leaves the file unchanged.
+	if config.file != nil && commandChange == "" && !c.PrecedesOldestRelease {
+		w.addWithFile(r, c, config)
+		return
+	}
+
+	// A file of the host that could not be combined with the variables can be checked by itself,
+	// provided that the release is supported and that the command leaves the file unchanged.
 	configMount := c.configMount()
 	mountsHostFile := configMount != nil && configMount.isRelativeBind()
 	if mountsHostFile && !c.PrecedesOldestRelease && commandChange == "" {
-		r.addMounted(c.Name, configMount.source, c.whyMountMayChange())
+		doubt := c.whyMountMayChange()
+		if doubt == "" && c.family.fileUse == extendsFile {
+			doubt = "the image also generates settings from variables"
+		}
+		r.addMounted(c.Name, configMount.source, doubt)
 		return
 	}
 
@@ -44,32 +61,72 @@ func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
 		r.leaveOutBecause(c.Name, why)
 		return
 	}
-	w.addWithProperties(r, c, props)
+	w.skipIgnoredConfigMaps(c)
+	c.readClusterID()
+	w.addWithConfig(r, c, config)
 }
 
-// deriveProperties returns the properties that the image generates from the variables. If
-// nothing configures the node, they are the properties of the image's default file.
-func (c *container) deriveProperties(commandChange string) settings {
-	props := c.family.translate(c.env, c.imagePlace)
-	if c.family == debeziumFamily {
-		c.setDebeziumQuorum(&props)
-	}
-	if !c.hasKnownImage {
-		// An unknown image need not share the default directory of its presumed family.
-		if isImageDefault := props.get("log.dirs").place == c.imagePlace; isImageDefault {
-			props.remove("log.dirs")
-		}
-		return props
-	}
-	if len(props) > 0 || c.family.defaultFile == "" {
-		return props
-	}
-
+// deriveConfig returns the configuration that the image generates for the container.
+func (c *container) deriveConfig(file *configFile, commandChange string) imageConfig {
 	mayBeConfiguredElsewhere := c.whyEnvIncomplete != "" || commandChange != "" || c.configMount() != nil
-	if mayBeConfiguredElsewhere {
+	config := c.family.configure(imageInput{
+		env:             c.env,
+		file:            file,
+		at:              c.imagePlace,
+		isComplete:      c.hasKnownImage && !mayBeConfiguredElsewhere,
+		runsOnlyWrapper: c.runsOnlyWrapper,
+	})
+
+	// An unknown image need not share the default directory of its presumed family.
+	if !c.hasKnownImage && config.generated.get("log.dirs").place == c.imagePlace {
+		config.generated.remove("log.dirs")
+	}
+	return config
+}
+
+// ignoredConfigMount returns the mount of a server.properties that the image does not read, or nil.
+func (c *container) ignoredConfigMount() *mount {
+	if c.family.fileUse != ignoresFile || len(c.words()) > 0 || c.hasUnknownLayout {
 		return nil
 	}
-	return shippedProperties(c.family.defaultFile, c.imagePlace)
+	for _, m := range c.mounts {
+		if path.Base(m.target) == "server.properties" {
+			return &m
+		}
+	}
+	return nil
+}
+
+// addWithFile adds a node whose configuration begins with a mounted file, or the reason why the
+// node cannot be checked.
+func (w *workspace) addWithFile(r *Result, c *container, config imageConfig) {
+	file := config.file
+	props := config.effective()
+	if roles := props.get("process.roles"); roles.whyUnknown != "" {
+		r.leaveOut(c.Name, "process.roles is unknown because %s", roles.whyUnknown)
+		return
+	}
+	if file.isPrepared && !props.has("node.id") && !props.has("broker.id") {
+		r.leaveOut(c.Name, "a server.properties may be mounted at %s", c.configMount().target)
+		return
+	}
+	if reason := whyIncomplete(props); reason != "" && file.configMap != "" {
+		w.markUsed(file.sources)
+		r.leaveOut(c.Name, "server.properties is mounted from ConfigMap %s, and %s", file.configMap, reason)
+		return
+	}
+
+	hasAllVariables := c.whyEnvIncomplete == ""
+	if !hasAllVariables && c.family.fileUse == extendsFile {
+		c.Assumptions = append(c.Assumptions, Assumption{Text: "no variable outside the files changes the setting"})
+	}
+
+	// An init container that writes the configuration may also format the storage.
+	c.hasCustomScript = c.hasCustomScript || file.isPrepared
+	if hasAllVariables && !file.isPrepared && !c.isFromBitnamiChart() {
+		c.readClusterID()
+	}
+	w.addWithConfig(r, c, config)
 }
 
 // whyNoProperties returns why a container without properties cannot be checked, or nothing if
@@ -125,19 +182,20 @@ func (c *container) whyConfigUnknown(props settings, commandChange string) obsta
 	return obstacle{}
 }
 
-// addWithProperties checks a container whose variables translate to props, and adds its node.
-func (w *workspace) addWithProperties(r *Result, c *container, props settings) {
+// addWithConfig checks a container whose configuration is known, and adds its node.
+func (w *workspace) addWithConfig(r *Result, c *container, config imageConfig) {
 	if c.image.is("confluentinc/cp-server") {
 		c.Extensions = []string{"confluent."}
 	}
 	c.Resolved = w.resolved
-	c.Prefix = c.family.prefix
-	c.Variables = c.family.variables
-	c.readClusterID()
+	if len(config.generated) > 0 {
+		c.Prefix = c.family.prefix
+		c.Variables = c.family.variables
+	}
 	c.assumeNoBitnamiScripts()
 
 	if c.hasKnownImage {
-		c.checkKnownImage(props)
+		c.checkKnownImage(config)
 	} else {
 		c.assumeFamily()
 		if c.Image != "" {
@@ -147,11 +205,7 @@ func (w *workspace) addWithProperties(r *Result, c *container, props settings) {
 		c.checkExplicitHeap()
 	}
 
-	title := c.Name
-	if c.Image != "" {
-		title += " (" + c.Image + ")"
-	}
-	c.writeProperties(title, c.place, props, r)
+	w.writeConfig(r, c, config)
 	w.addNode(r, c)
 }
 
@@ -175,6 +229,9 @@ func (c *container) readClusterID() {
 	if c.hasKnownImage {
 		c.ClusterID = c.family.defaultClusterID
 		c.ClusterIDPlace = c.imagePlace
-		c.GeneratesClusterID = c.family.generatesClusterID && !slices.ContainsFunc(idVariables, c.env.isSet)
+		if c.family.generatesClusterID && !slices.ContainsFunc(idVariables, c.env.isSet) {
+			// All versions read the last variable, whichever version a tag such as "3" stands for.
+			c.MissingClusterIDVariable = idVariables[len(idVariables)-1]
+		}
 	}
 }

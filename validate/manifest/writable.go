@@ -1,0 +1,208 @@
+package manifest
+
+// This file decides whether the user that runs Kafka can write to each log directory. An operator
+// may have prepared a volume by hand, so only a storage class can make the fault certain.
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// publicDirs are writable for all users in every image.
+var publicDirs = []string{"/tmp", "/var/tmp", "/dev/shm"}
+
+// checkWritable reports the log directories to which Kafka's user cannot write.
+func (w *workspace) checkWritable(c *container, node *config.Node) {
+	// An existing container has already started.
+	if c.isRunning || c.ExitsBeforeKafka || c.hasUnknownDirs() {
+		return
+	}
+
+	for _, dir := range sliceutil.SortedKeys(c.Storage) {
+		key := "log.dirs"
+		if !slices.Contains(node.LogDirs, dir) {
+			key = "metadata.log.dir"
+		}
+		if fault := w.whyUnwritable(c, key, path.Clean(dir)); fault != nil {
+			fault.Rule = BindMountOwner
+			fault.Key = key
+			c.Faults = append(c.Faults, *fault)
+		}
+	}
+}
+
+// hasUnknownDirs reports whether a setting for the log directories is not in the files.
+func (c *container) hasUnknownDirs() bool {
+	return slices.ContainsFunc(c.Unknown, func(key string) bool {
+		return key == "log.dirs" || key == "log.dir" || key == "metadata.log.dir"
+	})
+}
+
+// whyUnwritable returns the fault of a directory that the setting key names, or nil if Kafka may
+// be able to write there.
+func (w *workspace) whyUnwritable(c *container, key, dir string) *finding.Finding {
+	m := c.mountOf(dir)
+	switch {
+	case !path.IsAbs(dir) || hasPlaceholder(dir) || c.anonymousVolumeBetween(m.target, dir) != "":
+		return nil
+	case m.isReadOnly:
+		return &finding.Finding{
+			Severity: finding.Warning,
+			Place:    m.place,
+			Message:  key + " directory " + dir + " is on a read-only mount",
+			Fix:      finding.Fixf("Remove the read-only option from the mount at %s.", m.target),
+		}
+	case m.claim != nil:
+		return c.claimOwnerFault(m)
+	case m.isRelativeBind():
+		return w.bindMountFault(c, m, dir)
+	case c.isNewVolumeUnwritable(m, dir):
+		return c.newVolumeFault(m, key, dir)
+	case m.target == "" && c.lacksOwnedDir("/", dir):
+		return c.imageDirFault(key, dir)
+	}
+	return nil
+}
+
+// runsAsImageUser reports whether Kafka certainly runs as the user of a known image.
+func (c *container) runsAsImageUser() bool {
+	if !c.hasKnownImage {
+		return false
+	}
+	if c.pod != nil {
+		user, isSet := c.pod.runAsUser(c.spec)
+		return !isSet || user == c.family.user
+	}
+	user, _, _ := strings.Cut(c.user, ":")
+	return user == "" || user == "appuser" || user == strconv.Itoa(c.family.user)
+}
+
+// lacksOwnedDir reports whether the image certainly has no directory between top and dir, both
+// inclusive, to which Kafka's user can write.
+func (c *container) lacksOwnedDir(top, dir string) bool {
+	hasUnknownTarget := func(m mount) bool { return !path.IsAbs(m.target) || hasPlaceholder(m.target) }
+	isLayoutKnown := c.family.ownedDirs != nil && !c.hasUnknownLayout &&
+		!slices.ContainsFunc(c.mounts, hasUnknownTarget)
+	if !isLayoutKnown || !c.runsAsImageUser() {
+		return false
+	}
+	return !slices.ContainsFunc(slices.Concat(c.family.ownedDirs, publicDirs), func(owned string) bool {
+		return fsx.Within(owned, top) && fsx.Within(dir, owned)
+	})
+}
+
+// isNewVolumeUnwritable reports whether m is a Docker volume in which Kafka cannot write to dir.
+// Docker copies the image's directory at the mount point into a new volume, with its owners. If
+// the image has no such directory, root owns the volume.
+func (c *container) isNewVolumeUnwritable(m mount, dir string) bool {
+	return m.isNew && c.lacksOwnedDir(m.target, dir) && !c.mayBePrepared(m)
+}
+
+// mayBePrepared reports whether another Compose service may change the owner of m's source.
+func (c *container) mayBePrepared(m mount) bool {
+	return slices.ContainsFunc(c.services, func(other service) bool {
+		isKraftctl := parseImage(other.Image).is("kraftctl") // does not run as root
+		hasSameRights := (other.Image == c.Image || isKraftctl) && cmp.Or(other.user, c.user) == c.user
+		return !hasSameRights && other.mountsSourceOf(m)
+	})
+}
+
+// mountsSourceOf reports whether the container can reach the files of another container's mount.
+func (c *container) mountsSourceOf(m mount) bool {
+	return m.source != "" && slices.ContainsFunc(c.mounts, func(own mount) bool {
+		return own.source != "" && own.isVolume == m.isVolume && fsx.Within(m.source, own.source)
+	})
+}
+
+// canMountAtDataDir reports whether the image's data directory is free to hold all of the node's data.
+func (c *container) canMountAtDataDir() bool {
+	dataDir := c.family.dataDir
+	return dataDir != "" && len(c.Storage) == 1 && c.mountOf(dataDir).target != dataDir
+}
+
+func adviseRemount(target, key, dir string) string {
+	return fmt.Sprintf("Mount the volume at %s, and set %s to %s.", target, key, dir)
+}
+
+func (c *container) adviseOwnerService(m mount) string {
+	return fmt.Sprintf("Add a service that mounts the same named volume and runs 'chown %d %s' as root "+
+		"before Kafka starts.", c.family.user, m.target)
+}
+
+// newVolumeFault describes a Docker volume that root will own.
+func (c *container) newVolumeFault(m mount, key, dir string) *finding.Finding {
+	fix := c.adviseOwnerService(m)
+	if c.canMountAtDataDir() {
+		// The path within the volume stays the same, in case the volume already has data.
+		fix = adviseRemount(c.family.dataDir, key, path.Join(c.family.dataDir, m.pathInVolume(dir)))
+	}
+	return &finding.Finding{
+		Severity: finding.Warning,
+		Place:    m.place,
+		Message: fmt.Sprintf("a new volume for %s will be owned by root, but Kafka runs as user %d",
+			key, c.family.user),
+		Evidence: []string{c.image.name + " has no writable directory " + m.target + " whose owner Docker could copy"},
+		Fix:      finding.Advice(fix),
+	}
+}
+
+// imageDirFault describes a directory outside all mounts that only root can create.
+func (c *container) imageDirFault(key, dir string) *finding.Finding {
+	parent := cmp.Or(c.family.dataDir, c.family.ownedDirs[0])
+	fix := finding.Fixf("In %s, replace %s with %s.", key, dir, path.Join(parent, path.Base(dir)))
+
+	// If the container has an unused volume, both findings must lead there.
+	isUnusedVolume := func(f finding.Finding) bool { return f.Rule == DataNotOnVolume }
+	if unused, found := sliceutil.Find(c.Faults, isUnusedVolume); found && unused.Key == key {
+		fix = unused.Fix
+	}
+
+	written := configFile{text: c.Text, lines: c.Lines}
+	return &finding.Finding{
+		Severity: finding.Warning,
+		Place:    written.properties().firstSet(setting{place: c.place}, key, "log.dir").place,
+		Message:  fmt.Sprintf("user %d cannot create the %s directory %s", c.family.user, key, dir),
+		Evidence: []string{"the directory is not on a volume, and root owns its parent in " + c.image.name},
+		Fix:      fix,
+	}
+}
+
+// bindMountFault describes a directory of the host that the image's user does not own, or returns nil.
+func (w *workspace) bindMountFault(c *container, m mount, dir string) *finding.Finding {
+	if w.around.Owner == nil || !c.runsAsImageUser() || c.mayBePrepared(m) {
+		return nil
+	}
+	user := c.family.user
+	owner, known := w.around.Owner(path.Join(path.Dir(m.place.File), m.source))
+	if !known || owner == user {
+		return nil
+	}
+
+	ownership := fmt.Sprintf("is owned by user %d", owner)
+	if owner < 0 {
+		ownership = "will be created by Docker as root"
+	}
+	message := fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, ownership, user)
+
+	advice := "Use a named volume, or create the directory before the first start."
+	if c.lacksOwnedDir(m.target, dir) {
+		advice = "Create the directory before the first start." // root would own a named volume too
+	}
+	create := finding.NewCommand("mkdir", "-p", m.source)
+	setOwner := finding.NewCommand("sudo", "chown", fmt.Sprint(user), m.source)
+	fix := finding.Advice(advice).Run(finding.Sequence(create, setOwner))
+	if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
+		// The mount is the project directory or a parent, whose owner must not change.
+		fix = finding.Fixf("Mount a dedicated directory owned by user %d.", user)
+	}
+	return &finding.Finding{Place: m.place, Message: message, Fix: fix}
+}
