@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -38,13 +39,41 @@ func IsEnvironment(argument string) bool { return strings.HasPrefix(argument, en
 
 // launcherAt returns the start script of the image in an env:// address.
 func launcherAt(address string) (manifest.Launcher, error) {
-	hasAddress := func(l manifest.Launcher) bool { return EnvironmentAddress(l.Image) == address }
-	launcher, found := sliceutil.Find(manifest.Launchers, hasAddress)
-	if !found {
+	launcher, found := manifest.LauncherOf(strings.TrimPrefix(address, environmentScheme))
+	if !found || !IsEnvironment(address) {
 		return launcher, fault.New(fault.Usage, "", "invalid address %q: the image must be %s",
 			address, strings.Join(EnvironmentImages(), " or "))
 	}
 	return launcher, nil
+}
+
+// IsEnvironmentImage reports whether image is one of [EnvironmentImages], with any registry and tag.
+func IsEnvironmentImage(image string) bool {
+	_, found := manifest.LauncherOf(image)
+	return found
+}
+
+// ImageVersion returns the Kafka version in the tag of the first env:// address that has one, or
+// the zero Result.
+func ImageVersion(arguments ...string) kafkaversion.Result {
+	for _, address := range sliceutil.Filter(arguments, IsEnvironment) {
+		if launcher, err := launcherAt(address); err == nil && launcher.Release != nil {
+			from := "image " + strings.TrimPrefix(address, environmentScheme)
+			return kafkaversion.Result{Release: *launcher.Release, Patch: launcher.Patch, From: from}
+		}
+	}
+	return kafkaversion.Result{}
+}
+
+// CheckImageVersion returns an error if the tag in an env:// address contradicts the version for
+// which the node would be formatted.
+func CheckImageVersion(address string, detected kafkaversion.Result) error {
+	tagged := ImageVersion(address)
+	if tagged.From == "" || tagged.Release == detected.Release {
+		return nil
+	}
+	return fault.New(fault.Usage, "specify the version only in the tag of the image that runs Kafka",
+		"%s specifies Kafka %s, but %s has Kafka %s", detected.From, detected.Release, tagged.From, tagged.Release)
 }
 
 // readEnvironment returns the configuration at an env:// address, and the permissions with which

@@ -4,7 +4,7 @@
 //  1. the --kafka-version flag
 //  2. the environment variable KRAFTCTL_KAFKA_VERSION
 //  3. kafka-version in .kraftctl.yaml
-//  4. the image tags or Strimzi resources in the manifests that contain the configurations
+//  4. the image tag in --from-env, or the image tags or Strimzi resources in the manifests
 //  5. the kafka-clients JAR of the installation that contains the program or configuration
 //  6. the kafka-clients JAR in $KAFKA_HOME
 //  7. the kafka-clients JAR of the installation whose kafka-server-start is on the PATH

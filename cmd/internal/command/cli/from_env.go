@@ -31,8 +31,8 @@ func (v *fromEnvValue) String() string { return v.image }
 func (v *fromEnvValue) Type() string   { return "string" }
 
 func (v *fromEnvValue) Set(image string) error {
-	if images := source.EnvironmentImages(); !slices.Contains(images, image) {
-		return errors.New("must be " + strings.Join(images, " or "))
+	if !source.IsEnvironmentImage(image) {
+		return errors.New("must be " + strings.Join(source.EnvironmentImages(), " or ") + ", with an optional tag")
 	}
 	if v.config.Changed {
 		return errors.New("cannot be combined with --config")
@@ -46,7 +46,7 @@ func (v *fromEnvValue) Set(image string) error {
 func RegisterFromEnv(cmd *cobra.Command) {
 	images := source.EnvironmentImages()
 	cmd.Flags().Var(&fromEnvValue{config: cmd.Flag("config")}, fromEnvFlag,
-		"read the configuration from KAFKA_* variables as this `image` does: "+strings.Join(images, " or "))
+		"read the configuration from KAFKA_* variables as this `image[:tag]` does: "+strings.Join(images, " or "))
 
 	// This fails only for an undefined flag.
 	_ = cmd.RegisterFlagCompletionFunc(fromEnvFlag, cobra.FixedCompletions(images, cobra.ShellCompDirectiveNoFileComp))

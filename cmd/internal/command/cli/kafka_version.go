@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -27,6 +28,7 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
 	settings, settingsErr := LoadSettings(fsx.OS{}, "")
 	sources.LookupEnv = app.LookupEnv
+	sources.Manifests = cmp.Or(sources.Manifests, source.ImageVersion(sources.Paths...))
 	if settings != nil {
 		sources.Settings = settings.KafkaVersion
 		sources.SettingsName = validate.SettingsName

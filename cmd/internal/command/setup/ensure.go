@@ -243,6 +243,9 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensure.Node, error) {
 	detected, err := app.DetectKafkaVersion(
 		kafkaversion.Sources{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}},
 	)
+	if err == nil {
+		err = source.CheckImageVersion(o.config.File, detected)
+	}
 	if err != nil {
 		o.addInputError(err) // the checks can work with an assumed version
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -15,11 +16,15 @@ import (
 // detectVersion returns the Kafka version of a node. As a last resort, it infers the version
 // from the metadata.version on disk.
 func detectVersion(app *cli.App, o *cli.ConfigOptions) (kafkaversion.Result, error) {
-	return app.DetectKafkaVersion(kafkaversion.Sources{
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{
 		Flag:      o.KafkaVersion,
 		Paths:     []string{o.File},
 		Directory: func() kafkaversion.Result { return versionFromDisk(app, o) },
 	})
+	if err != nil {
+		return detected, err
+	}
+	return detected, source.CheckImageVersion(o.File, detected)
 }
 
 // versionFromDisk infers the Kafka version from the metadata.version in the node's metadata
