@@ -47,8 +47,8 @@ func launcherAt(address string) (manifest.Launcher, error) {
 	return launcher, nil
 }
 
-// IsEnvironmentImage reports whether image is one of [EnvironmentImages], with any registry and tag.
-func IsEnvironmentImage(image string) bool {
+// SupportsImage reports whether image is one of [EnvironmentImages], with any registry and tag.
+func SupportsImage(image string) bool {
 	_, found := manifest.LauncherOf(image)
 	return found
 }

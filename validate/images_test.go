@@ -70,6 +70,8 @@ func TestImageModel(t *testing.T) {
 		{name: "untested tag", edits: with(dedicated, image, "confluentinc/cp-kafka:8.2.1")},
 
 		{name: "variable overrides file", edits: mounted, file: "node.id=5\nprocess.roles=broker\n"},
+		{name: "placeholder", edits: mounted, file: "broker.rack=${RACK}\n", rule: "unresolved-placeholder"},
+		{name: "continued last line", edits: mounted, file: "num.partitions=2\\\n"},
 		{name: "file completes variables", edits: with(mounted, "KAFKA_NODE_ID", "#"), file: "node.id=1"},
 		{
 			name:  "syntax of the file",
@@ -81,7 +83,8 @@ func TestImageModel(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			files := []exampleFile{{Name: "compose.yaml", Text: strings.NewReplacer(test.edits...).Replace(imageService)}}
+			service := strings.NewReplacer(test.edits...).Replace(imageService)
+			files := []exampleFile{{Name: "compose.yaml", Text: service}}
 			if test.file != "" {
 				files = append(files, exampleFile{Name: "server.properties", Text: test.file})
 			}

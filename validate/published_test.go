@@ -81,7 +81,9 @@ func TestPublishedManifests(t *testing.T) {
 			}
 
 			report := check("log.dirs=", "num.partitions=", "KAFKA_LOG_DIRS", "KAFKA_NUM_PARTITIONS")
-			isPlanted := func(f finding.Finding) bool { return f.Key == "num.partitions" && f.Severity == finding.Error }
+			isPlanted := func(f finding.Finding) bool {
+				return f.Key == "num.partitions" && f.Severity == finding.Error
+			}
 			if !slices.ContainsFunc(report.Findings, isPlanted) {
 				t.Errorf("with a path in num.partitions: got findings %q, want an error", summarizeFindings(report))
 			}

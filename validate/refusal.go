@@ -112,7 +112,7 @@ func (n *node) blameMisspelledKey(f *draft) {
 // position is meaningful to the user.
 func refineRefusalPlace(f *draft, n *node, problem *config.Problem) {
 	// Properties that were generated from a manifest have columns that the user never sees.
-	if n.src.isGenerated() {
+	if !n.src.hasPropertiesFile() {
 		return
 	}
 

@@ -114,6 +114,13 @@ func (w *workspace) composeConfigFile(c *container, name string) *configFile {
 	file := &configFile{text: text, lines: w.textLines(source), unknown: unknown}
 	if source.isHostFile() {
 		file.hostPath = source.File
+
+		// Docker mounts the file as it is, so a placeholder is a mistake unless the whole file is
+		// evidently a template.
+		identityKeys := []string{"node.id", "broker.id", votersKey, bootstrapKey, "listeners", "advertised.listeners"}
+		if !slices.ContainsFunc(identityKeys, unknown.has) {
+			file.unknown = nil
+		}
 	}
 	return file
 }
@@ -147,5 +154,10 @@ func (w *workspace) writeConfig(r *Result, c *container, config imageConfig) {
 		}
 	}
 	c.checkLiteralVariables()
+
+	// KafkaDockerWrapper first writes a line break, which ends a continued last line.
+	if len(config.generated) > 0 && bytes.HasSuffix(c.Text, []byte("\\\n")) {
+		c.Text = append(c.Text, '\n')
+	}
 	c.appendProperties(config.generated, r)
 }

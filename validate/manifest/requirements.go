@@ -135,7 +135,7 @@ var bitnamiRequirements = []requirement{
 		key:      votersKey,
 		releases: release.Range{Since: release.V3_9, Until: release.V3_9}.Contains,
 		when:     func(props settings) bool { return props.isSet("process.roles") && props.isSet(bootstrapKey) },
-		fix:      "List the controllers in KAFKA_CFG_CONTROLLER_QUORUM_VOTERS. The image supports only a static quorum.",
+		fix:      "List the controllers in KAFKA_CFG_CONTROLLER_QUORUM_VOTERS. The image needs a static quorum.",
 	},
 	{
 		variable:  "KAFKA_CFG_LISTENERS",

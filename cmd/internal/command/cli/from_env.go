@@ -31,7 +31,7 @@ func (v *fromEnvValue) String() string { return v.image }
 func (v *fromEnvValue) Type() string   { return "string" }
 
 func (v *fromEnvValue) Set(image string) error {
-	if !source.IsEnvironmentImage(image) {
+	if !source.SupportsImage(image) {
 		return errors.New("must be " + strings.Join(source.EnvironmentImages(), " or ") + ", with an optional tag")
 	}
 	if v.config.Changed {
