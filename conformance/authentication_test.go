@@ -87,6 +87,15 @@ func TestAuthentication(t *testing.T) {
 	}
 	withJAAS.expect(t, exitOK, "controller ready", append([]string{"ready", "-c", n.conf}, configFlags...)...)
 	withJAAS.expect(t, exitOK, "partitions", append([]string{"doctor", broker}, configFlags...)...)
+
+	// The user's credentials must not stand in for those of a node.
+	withJAAS.expect(t, exitProblem, "cannot authenticate to the controllers", append([]string{
+		"preflight", n.conf, "--kafka-version", "4.3", "--set", "process.roles=broker", "--set", "node.id=2",
+		"--set", "log.dirs=" + filepath.Join(n.dir, "new"), "--set", "listeners=OAUTH://127.0.0.1:0",
+		"--set", "listener.name.controller.plain.sasl.jaas.config=" +
+			`org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="stale";`,
+	}, configFlags...)...)
+
 	withJAAS.expect(t, exitOK, "ready", "ready", broker, "--command-config=strimzi.properties")
 	withJAAS.expect(t, exitUsage, "rejected the OAUTHBEARER", "ready", broker, "--command-config=expired.properties")
 	withJAAS.expect(t, exitUsage, "401 (invalid_client)", "ready", broker, "--command-config=wrong.properties")
