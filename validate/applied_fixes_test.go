@@ -50,7 +50,10 @@ func editValue(settings, name string, change func(string) string) string {
 	if !line.MatchString(settings) {
 		return settings + name + "=" + change("") + "\n"
 	}
-	return line.ReplaceAllStringFunc(settings, func(old string) string { return name + "=" + change(old[len(name)+1:]) })
+	return line.ReplaceAllStringFunc(
+		settings,
+		func(old string) string { return name + "=" + change(old[len(name)+1:]) },
+	)
 }
 
 // applyFix follows a fix literally. It returns false if the fix leaves the value to the user.
@@ -125,6 +128,15 @@ func TestFixesOfOneNode(t *testing.T) {
 	}
 }
 
+func TestFixNamesTheAliasInEffect(t *testing.T) {
+	const settings = "KAFKA_CFG_PROCESS_ROLES=controller\nKAFKA_NODE_ID=2\nKAFKA_CFG_LISTENERS=CONTROLLER://:9093\n" +
+		"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=1@kafka1:9093\nKAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER\n"
+	got := findingsOfRule(problemsIn(t, deployAs("bitnamilegacy", settings)), "controller-not-a-voter")
+	if len(got) != 1 || !strings.Contains(got[0].Fix.Text, "correct KAFKA_NODE_ID") {
+		t.Errorf("got %+v, want one finding whose fix names KAFKA_NODE_ID", got)
+	}
+}
+
 // deployAs returns a Compose file for the Kafka image of a publisher, or a properties file if there is none.
 func deployAs(publisher, settings string) []exampleFile {
 	if publisher == "" {
@@ -181,6 +193,9 @@ func problemsIn(t *testing.T, files []exampleFile) []finding.Finding {
 // addedProblems returns the findings in after whose rule and key are not in before.
 func addedProblems(before, after []finding.Finding) []finding.Finding {
 	return sliceutil.Reject(after, func(f finding.Finding) bool {
-		return slices.ContainsFunc(before, func(old finding.Finding) bool { return old.Rule == f.Rule && old.Key == f.Key })
+		return slices.ContainsFunc(
+			before,
+			func(old finding.Finding) bool { return old.Rule == f.Rule && old.Key == f.Key },
+		)
 	})
 }

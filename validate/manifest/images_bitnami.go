@@ -48,6 +48,7 @@ func bitnamiProperties(env settings, at finding.Place) settings {
 		}
 		property := variable
 		property.name = bitnamiKey(canonical)
+		property.variable = variable.name
 		if canonical == variable.name {
 			props.set(property)
 		} else {

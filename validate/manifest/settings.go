@@ -12,6 +12,9 @@ type setting struct {
 	value string
 	place finding.Place
 
+	// variable has set this property. It may be empty if its name follows from that of the property.
+	variable string
+
 	// whyUnknown is the reason why the value cannot be determined from the files. It is
 	// empty if the value is known. Otherwise, value holds at most a fragment, which
 	// madeUpHost uses to tell hosts apart, or the text with its placeholders.

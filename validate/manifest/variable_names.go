@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -49,4 +50,17 @@ func DescribeVariables(message string) string {
 		return ""
 	}
 	return "in the environment, " + strings.Join(pairs, "; ")
+}
+
+// variablesOf returns [Node.Variables]. A fix must name the variable that is in effect, because an alias
+// overrides the usual one.
+func (f *family) variablesOf(properties settings) map[string]string {
+	variables := map[string]string{}
+	maps.Copy(variables, f.variables)
+	for _, property := range properties {
+		if property.variable != "" {
+			variables[property.name] = property.variable
+		}
+	}
+	return variables
 }
