@@ -67,7 +67,7 @@ func TestPassedLogOfReadyNode(t *testing.T) {
 	}
 }
 
-func TestattributeLogs(t *testing.T) {
+func TestAttributeLogs(t *testing.T) {
 	tests := []struct {
 		name, log    string
 		ready        bool

@@ -21,6 +21,7 @@ type metaCache struct {
 // cachedRead reads a file when it is first called, and then repeats the result.
 type cachedRead func() ([]byte, error)
 
+// NewMetaCache returns a file system that reads each meta.properties of disk only once.
 func NewMetaCache(disk fsx.FS) fsx.FS {
 	return &metaCache{FS: disk}
 }

@@ -29,7 +29,11 @@ func TestSuccession(t *testing.T) {
 	}{
 		{[]string{"x", "a"}, []string{"a"}, facts.Succession{Original: machineWith("a")}},
 		{[]string{"a"}, []string{"ab", "b"}, facts.Succession{Original: machineWith("ab")}},
-		{[]string{"a"}, []string{"b", "a", "b"}, facts.Succession{machineWith("a"), []facts.Machine{machineWith("b")}}},
+		{
+			[]string{"a"},
+			[]string{"b", "a", "b"},
+			facts.Succession{Original: machineWith("a"), Successors: []facts.Machine{machineWith("b")}},
+		},
 		{nil, []string{"a", "b"}, facts.Succession{}},
 	}
 	for _, test := range tests {
