@@ -248,7 +248,7 @@ func checkSeed(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed *meta
 func openSeed(t *testing.T, plan *recovery.Plan) *metalog.Log {
 	t.Helper()
 	files := fstest.MapFS{}
-	for _, file := range plan.Work("seed", "seed").Files {
+	for _, file := range plan.Work("seed", "seed", "").Files {
 		reader, err := file.Open()
 		if err != nil {
 			t.Fatal(err)

@@ -59,7 +59,7 @@ func (a *agent) examine(ctx context.Context, req request, nodes []localNode) res
 		if machine, err := a.readMachine(req, node); err != nil {
 			examined.Problem = recovery.NewProblem(recovery.Unusable, err)
 		} else {
-			examined.NodeState = a.plan.Examine(machine)
+			examined.NodeState = a.plan.Rollout().Examine(machine)
 			examined.IsOwnedByRoot = a.hasNewFilesOfRoot(req, machine)
 		}
 		result.Nodes = append(result.Nodes, examined)
@@ -82,7 +82,7 @@ func (a *agent) readMachine(req request, node localNode) (*recovery.Machine, err
 	if err != nil {
 		return nil, err
 	}
-	machine, err := a.plan.ReadMachine(node.settings, disk)
+	machine, err := a.plan.Rollout().ReadMachine(node.settings, disk)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +128,7 @@ func (a *agent) queryQuorum(ctx context.Context, controllers remote.Options) (re
 	err = a.env.Opener.ReadClusterLog(controllers, func(log *metalog.Log) error {
 		cluster, err := a.plan.ReadCluster(status, log)
 		if err == nil {
-			state = a.plan.DescribeQuorum(cluster)
+			state = a.plan.Rollout().DescribeQuorum(cluster)
 		}
 		return err
 	})
@@ -182,7 +182,7 @@ func (a *agent) change(ctx context.Context, req request, nodes []localNode) (rec
 			return recovery.NodeOutcome{}, err
 		}
 	}
-	return recovery.NodeOutcome{}, a.plan.Stage(ctx, machine, a.seed, a.env.Ensure.Rand)
+	return recovery.NodeOutcome{}, a.plan.Rollout().Stage(ctx, machine, a.seed, a.env.Ensure.Rand)
 }
 
 // commit leaves a node ready to start, or reports the hazard that remains.
@@ -194,7 +194,7 @@ func (a *agent) commit(
 			return outcome, err
 		}
 		if machine.Disk == recovery.PreRecovery {
-			outcome.OldLog = pathForKafka(req.Volumes, a.plan.OldLogPath(machine))
+			outcome.OldLog = pathForKafka(req.Volumes, a.plan.Rollout().OldLogPath(machine))
 		}
 	}
 
@@ -211,7 +211,7 @@ func (a *agent) commit(
 // hasNewFilesOfRoot reports whether Kafka's user may be unable to use a node's replacement disks. It
 // looks at the files, because an earlier run may have written them.
 func (a *agent) hasNewFilesOfRoot(req request, machine *recovery.Machine) bool {
-	hasNewDisk := req.Node.NeedsFormatting || a.plan.HasLostDisk(machine)
+	hasNewDisk := req.Node.NeedsFormatting || a.plan.Rollout().HasLostDisk(machine)
 	if !hasNewDisk || machine.Running || req.Volumes != nil || os.Geteuid() != rootUID {
 		return false
 	}
@@ -235,11 +235,11 @@ func (a *agent) replaceLog(ctx context.Context, action recovery.Action, machine 
 		if machine.Disk == recovery.NoLog {
 			return nil
 		}
-		return a.plan.SetAsideLog(machine)
+		return a.plan.Rollout().SetAsideLog(machine)
 	}
 
 	// Kafka does not start with an unformatted directory, so the lost disks come last.
-	if err := a.plan.Commit(ctx, machine); err != nil {
+	if err := a.plan.Rollout().Commit(ctx, machine); err != nil {
 		return err
 	}
 	for _, dir := range machine.Directories.PathsInState(metaprops.Empty) {
@@ -247,7 +247,7 @@ func (a *agent) replaceLog(ctx context.Context, action recovery.Action, machine 
 		if err != nil {
 			return err
 		}
-		if err := a.plan.FormatDataDirectory(ctx, disk, node.NodeID, dir, a.env.Ensure.Rand); err != nil {
+		if err := a.plan.Rollout().FormatDataDirectory(ctx, disk, node.NodeID, dir, a.env.Ensure.Rand); err != nil {
 			return err
 		}
 	}

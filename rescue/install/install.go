@@ -105,7 +105,7 @@ func Run(ctx context.Context, env Env, job Job) (*recovery.Outcome, error) {
 	}
 
 	done := sliceutil.Map(found.targets, func(t *target) recovery.NodeOutcome { return t.outcome })
-	return r.Plan.Conclude(situation, done, r.describeAccess(found)), nil
+	return r.Plan.Rollout().Conclude(situation, done, r.describeAccess(found)), nil
 }
 
 // examine visits every site. A host that cannot be reached is left to the operator.
@@ -232,13 +232,13 @@ func (r *run) askFromHere(ctx context.Context) quorumAnswer {
 func (r *run) decide(situation *recovery.Situation, targets []*target) *recovery.Problem {
 	var first *recovery.Problem
 	for _, t := range targets {
-		decision := r.Plan.Decide(situation, &t.NodeState)
+		decision := r.Plan.Rollout().Decide(situation, &t.NodeState)
 		t.outcome = recovery.NodeOutcome{ID: t.ID, Action: decision.Action, IsOwnedByRoot: t.IsOwnedByRoot}
 		if decision.Action != recovery.Refuse {
 			continue
 		}
 
-		refusal := t.site.explain(r.Plan.ExplainRefusal(&t.NodeState, decision.Reason))
+		refusal := t.site.explain(r.Plan.Rollout().ExplainRefusal(&t.NodeState, decision.Reason))
 		if first == nil {
 			first = recovery.NewProblem(decision.Reason, refusal)
 			first.Details = slices.Insert(first.Details, 0, "No node was changed.")

@@ -104,7 +104,7 @@ func (a *agent) groupDirectories(args []argument) []localNode {
 		if len(withLog) != 1 || disk.Writable(withLog[0]) != nil {
 			continue
 		}
-		if settings := a.plan.SettingsOfDirectories(group[0].nodeID, withLog[0], paths); settings != nil {
+		if settings := a.plan.Rollout().SettingsOfDirectories(group[0].nodeID, withLog[0], paths); settings != nil {
 			names := sliceutil.Map(group, func(dir argument) string { return dir.Name })
 			nodes = append(nodes, localNode{settings: settings, arguments: names})
 		}

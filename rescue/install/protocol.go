@@ -105,7 +105,7 @@ func writeInput(w io.Writer, req request, plan *recovery.Plan, seedDir string) e
 		return err
 	}
 	if req.Phase == stagePhase {
-		for _, file := range plan.StagingOrder() {
+		for _, file := range plan.Rollout().StagingOrder() {
 			if err := addFile(archive, file.Path, fsx.Join(seedDir, filepath.FromSlash(file.Path))); err != nil {
 				return err
 			}

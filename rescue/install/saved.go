@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/planfile"
+	"github.com/kraftctl/kraftctl/rescue/plantext"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
@@ -52,7 +53,7 @@ func Save(ctx context.Context, plan *recovery.Plan, out string) error {
 		return err
 	}
 
-	err := stage.Make(ctx, fsx.OS{}, plan.Work(out, stage.ReportPrefix(out)))
+	err := stage.Make(ctx, fsx.OS{}, plan.Work(out, stage.ReportPrefix(out), plantext.Verbose(plan, 0)))
 	for i := range plan.Files {
 		plan.Files[i].Open = nil
 	}

@@ -20,9 +20,9 @@ import (
 // positive multiple of epochStep.
 func CheckAbandonedEpochs(epochs []int32) error {
 	for _, epoch := range epochs {
-		if epoch < epochStep || epoch%epochStep != 0 {
+		if epoch < EpochStep || epoch%EpochStep != 0 {
 			return usageError("pass the new epoch from the \"Result\" line of the plan that you want to abandon",
-				"invalid value %d for --abandon-epoch: must be a positive multiple of %d", epoch, epochStep)
+				"invalid value %d for --abandon-epoch: must be a positive multiple of %d", epoch, EpochStep)
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func voterWithTopic(records ...metadata.Record) *node {
 	n.add(1, &metadata.ConfigRecord{
 		ResourceType: image.TopicConfig,
 		ResourceName: "orders",
-		Name:         retentionMsKey,
+		Name:         RetentionMsKey,
 		Value:        metadata.Str(unlimitedRetention),
 	})
 	for _, r := range records {
@@ -150,7 +150,7 @@ func TestSeedAdvancesCounters(t *testing.T) {
 			if plan.Advance.Limited != test.wantLimited {
 				t.Errorf("Advance.Limited = %d, want %d", plan.Advance.Limited, test.wantLimited)
 			}
-			warned := strings.Contains(Text(plan), "would overflow")
+			warned := strings.Contains(PlanText(plan), "would overflow")
 			if want := test.wantLimited > 0; warned != want {
 				t.Errorf("warns of an overflow = %t, want %t", warned, want)
 			}
@@ -170,7 +170,7 @@ func TestRepeatedRecoveriesAdvanceFurther(t *testing.T) {
 	})
 
 	t.Run("from the old log of a node that voted after the first recovery", func(t *testing.T) {
-		voter := voterWithTopic(ordersPartition(0, 3, 5)).setQuorumState(epochStep+4, noNode, 1, 1, 2, 3)
+		voter := voterWithTopic(ordersPartition(0, 3, 5)).setQuorumState(EpochStep+4, noNode, 1, 1, 2, 3)
 		second := mustPlan(t, withoutVoters2And3, voter)
 		if got := countersOf(t, seedLog(t, second)); got != want {
 			t.Errorf("counters = %+v, want %+v", got, want)

@@ -104,11 +104,11 @@ func checkNoStaleBackups(opts *Options) error {
 		return nil
 	}
 	return conflictError("stop the broker and back it up again; if the broker is permanently lost, add it to --dead",
-		"cannot use the list of replicas in %s, because %s", stale[0].File, stale[0].explainStaleness())
+		"cannot use the list of replicas in %s, because %s", stale[0].File, stale[0].ExplainStaleness())
 }
 
-// explainStaleness returns a clause that follows "because".
-func (b BrokerBackup) explainStaleness() string {
+// ExplainStaleness returns a clause that follows "because".
+func (b BrokerBackup) ExplainStaleness() string {
 	created := b.Created.UTC().Format(time.RFC3339)
 	switch b.Staleness {
 	case ondisk.WasRunning:

@@ -113,7 +113,7 @@ func TestNewerReplicasUpdateTheMetadata(t *testing.T) {
 	}
 
 	const want = "1 partition had a leader election that the log does not contain"
-	if text := Text(plan); !strings.Contains(text, want) {
+	if text := PlanText(plan); !strings.Contains(text, want) {
 		t.Errorf("the plan lacks %q:\n%s", want, text)
 	}
 }

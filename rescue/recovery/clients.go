@@ -2,13 +2,9 @@ package recovery
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect/facts"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -60,7 +56,7 @@ func describeClients(data *TopicData, inventories []reconcile.Inventory, feature
 		}
 	}
 
-	ends := data.newEnds()
+	ends := data.NewEnds()
 	for _, log := range logs {
 		for position := range log.Positions {
 			offset := remote.GroupOffset{
@@ -73,7 +69,7 @@ func describeClients(data *TopicData, inventories []reconcile.Inventory, feature
 			if offset.IsShare {
 				offset.Topic = namesByID[position.TopicID.String()]
 			}
-			if end, isKnown := ends.find(offset.TopicPartition()); isKnown && offset.Offset > end {
+			if end, isKnown := ends.Find(offset.TopicPartition()); isKnown && offset.Offset > end {
 				offset.EndOffset = end
 				clients.GroupsAhead = append(clients.GroupsAhead, offset)
 			}
@@ -100,24 +96,25 @@ func hasUnreadGroups(data *TopicData, logs map[string]*facts.CoordinatorLog) boo
 			return true
 		}
 	}
-	return !data.hasOnlyStoppedBrokers()
+	return !data.HasOnlyStoppedBrokers()
 }
 
-func (d *TopicData) hasOnlyStoppedBrokers() bool {
+// HasOnlyStoppedBrokers reports whether no broker was running or unseen during the planning.
+func (d *TopicData) HasOnlyStoppedBrokers() bool {
 	return len(d.RunningBrokers)+len(d.UnseenBrokers) == 0
 }
 
-// newEnds holds the offsets at which the partitions continue after a recovery.
-type newEnds struct {
+// NewEnds holds the offsets at which the partitions continue after a recovery.
+type NewEnds struct {
 	onDisks   reconcile.Ends
 	isEmptied map[string]bool // by TOPIC-PARTITION
 }
 
-func (d *TopicData) newEnds() newEnds {
-	ends := newEnds{onDisks: d.Ends, isEmptied: map[string]bool{}}
+func (d *TopicData) NewEnds() NewEnds {
+	ends := NewEnds{onDisks: d.Ends, isEmptied: map[string]bool{}}
 	for _, loss := range d.Losses {
 		// If every survivor was examined, a partition lacks an end only because its replicas are empty.
-		if d.hasOnlyStoppedBrokers() || loss.Cause == reconcile.NoReplica {
+		if d.HasOnlyStoppedBrokers() || loss.Cause == reconcile.NoReplica {
 			for _, name := range loss.Partitions {
 				ends.isEmptied[name] = true
 			}
@@ -126,64 +123,21 @@ func (d *TopicData) newEnds() newEnds {
 	return ends
 }
 
-func (e newEnds) find(partition metadata.TopicPartition) (offset int64, isKnown bool) {
+func (e NewEnds) Find(partition metadata.TopicPartition) (offset int64, isKnown bool) {
 	if end, exists := e.onDisks.Find(partition.Topic, partition.Partition); exists {
 		return end.Position().EndOffset, true
 	}
 	return 0, len(e.isEmptied) > 0 && e.isEmptied[partition.String()]
 }
 
-// requiresClientRestart reports whether clients may remember a state that the cluster has lost.
-func (p *Plan) requiresClientRestart() bool {
+// RequiresClientRestart reports whether clients may remember a state that the cluster has lost.
+func (p *Plan) RequiresClientRestart() bool {
 	return p.TopicData.RequiresLossConsent() || len(p.Clients.GroupsAhead) > 0
 }
 
-// mayRestoreCredentials reports whether the recovered metadata may predate a revocation.
-func (p *Plan) mayRestoreCredentials() bool {
+// MayRestoreCredentials reports whether the recovered metadata may predate a revocation.
+func (p *Plan) MayRestoreCredentials() bool {
 	return p.Rebuild == nil && (!p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain)
 }
 
-const whyRestartClients = "Some clients fail permanently or stop reading after a partition has lost records."
-
-// maxListedGroups bounds the positions in the text of a plan. The JSON report lists all of them.
-const maxListedGroups = 10
-
-// writeClients writes the section on producers and consumers, if the recovery affects them.
-func (w *planWriter) writeClients(p *Plan) {
-	var items sentences
-	if ahead := p.Clients.GroupsAhead; len(ahead) > 0 {
-		items = append(items, describeGroupsAhead(ahead))
-	}
-	if p.Clients.HasUnreadGroups {
-		items.addf("Not all committed offsets could be read. Consumer groups that are beyond the new end of a " +
-			"partition will skip new records. Keep the producers stopped until 'kraftctl recover verify' has listed " +
-			"those groups.")
-	}
-	if p.requiresClientRestart() {
-		items.addf("Restart all clients after the recovery. " + whyRestartClients)
-	}
-	items = append(items, describeFeatures(p)...)
-	if p.mayRestoreCredentials() {
-		items.addf("Passwords, delegation tokens and ACLs that were revoked after the source log ends will work again.")
-	}
-	w.writeList("Clients", items)
-}
-
-// describeGroupsAhead returns a list item with the groups and the commands that reset them.
-func describeGroupsAhead(ahead []remote.GroupOffset) string {
-	listed := ahead[:min(maxListedGroups, len(ahead))]
-
-	lines := []string{"These groups would skip NEW records. Reset them after the brokers start, with their " +
-		"consumers stopped, and before producers resume:"}
-	for _, offset := range listed {
-		lines = append(lines, "# "+disks.DescribeGroupAhead(offset))
-	}
-	for _, command := range disks.ResetGroups(listed, []string{"--bootstrap-server", "HOST:PORT"}).Commands() {
-		lines = append(lines, command.String())
-	}
-	if more := len(ahead) - len(listed); more > 0 {
-		lines = append(lines, fmt.Sprintf("# 'kraftctl recover verify' also prints the commands for %s",
-			text.Count(more, "more offset")))
-	}
-	return strings.Join(lines, "\n    ")
-}
+const WhyRestartClients = "Some clients fail permanently or stop reading after a partition has lost records."

@@ -16,7 +16,7 @@ type Cluster struct {
 	// State is the metadata at the end of the leader's log.
 	State *image.Image
 
-	// Offsets is nil until an [Observer] has queried the brokers.
+	// Offsets is nil until an [verification.Observer] has queried the brokers.
 	Offsets *ReportedOffsets
 }
 
@@ -47,7 +47,7 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 	epoch := max(state.Leader.Epoch, state.Provenance.Epoch)
 	isPastSeed := epoch > p.Seed.Epoch && state.Provenance.Offset >= p.Seed.EndOffset
 	if !isPastSeed || !hasSeedBatches {
-		hasSourceLog := lastSourceBatch != nil && lastSourceBatch.LeaderEpoch == p.sourceLog().LastEpoch
+		hasSourceLog := lastSourceBatch != nil && lastSourceBatch.LeaderEpoch == p.SourceLog().LastEpoch
 		return nil, p.refuseLeader(status.LeaderID, epoch, state.Provenance.Offset, hasSourceLog)
 	}
 	return &Cluster{Status: status, State: state}, nil
@@ -92,27 +92,27 @@ func batchAt(log *metalog.Log, offset int64) (*metalog.Batch, error) {
 	return nil, nil
 }
 
-// isActiveVoter reports whether the node is a voter that follows the leader.
-func (c *Cluster) isActiveVoter(id int32) bool {
+// IsActiveVoter reports whether the node is a voter that follows the leader.
+func (c *Cluster) IsActiveVoter(id int32) bool {
 	voter := c.Voter(id)
 	return voter != nil && voter.IsCaughtUp()
 }
 
-// isFenced reports whether a broker is fenced or has never registered.
-func (c *Cluster) isFenced(id int32) bool {
+// IsFenced reports whether a broker is fenced or has never registered.
+func (c *Cluster) IsFenced(id int32) bool {
 	broker := c.State.Brokers[id]
 	return broker == nil || broker.Fenced
 }
 
-// hasRegisteredSince reports whether a broker has registered at or after a metadata offset.
+// HasRegisteredSince reports whether a broker has registered at or after a metadata offset.
 // A broker's epoch is the offset of its registration.
-func (c *Cluster) hasRegisteredSince(id int32, offset int64) bool {
+func (c *Cluster) HasRegisteredSince(id int32, offset int64) bool {
 	broker := c.State.Brokers[id]
 	return broker != nil && broker.Epoch >= offset
 }
 
-// assignedBrokers returns the set of the brokers that have a replica.
-func (c *Cluster) assignedBrokers() map[int32]bool {
+// AssignedBrokers returns the set of the brokers that have a replica.
+func (c *Cluster) AssignedBrokers() map[int32]bool {
 	assigned := map[int32]bool{}
 	for _, partition := range c.State.Topics.All() {
 		for _, id := range partition.Replicas {

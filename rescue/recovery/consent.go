@@ -39,7 +39,7 @@ func (p *Plan) RequiredConsent() Consent {
 // is still open, or the given consent does not cover the plan's risks.
 func (p *Plan) CheckApplicable(hash string, given Consent) error {
 	required := p.RequiredConsent()
-	undecidedCount := p.Replicas.countUndecided()
+	undecidedCount := p.Replicas.CountUndecided()
 	running := p.ControllerLogsInUse()
 
 	switch {

@@ -9,7 +9,7 @@ import (
 
 func TestAcceptedLosses(t *testing.T) {
 	plan := &Plan{
-		Seed: Seed{NodeID: 1, Epoch: epochStep, EndOffset: 110},
+		Seed: Seed{NodeID: 1, Epoch: EpochStep, EndOffset: 110},
 		TopicData: TopicData{Losses: []reconcile.Loss{
 			{Risk: reconcile.Risk{Cause: reconcile.OutOfSync, RequiresConsent: true}, Partitions: []string{"lost-0"}},
 			{Risk: reconcile.Risk{Cause: reconcile.NoReplica}, Partitions: []string{"deleted-0"}},

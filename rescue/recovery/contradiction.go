@@ -32,7 +32,7 @@ type localReplica struct {
 
 // findContradiction returns a contradiction between the disks of machine and the plan, or
 // nil. A newer metadata log takes precedence over any difference in the replicas.
-func (p *Plan) findContradiction(machine *Machine) *contradiction {
+func (p Rollout) findContradiction(machine *Machine) *contradiction {
 	// The data of a reset node is given up.
 	_, isReset := p.FindReset(machine.Node.NodeID)
 	if isReset && machine.Disk != Recovered {
@@ -59,7 +59,7 @@ func (p *Plan) findContradiction(machine *Machine) *contradiction {
 
 // findReplicaContradiction returns a contradiction between the replicas of a stopped broker
 // and the plan, or nil.
-func (p *Plan) findReplicaContradiction(machine *Machine) *contradiction {
+func (p Rollout) findReplicaContradiction(machine *Machine) *contradiction {
 	brokerID := machine.Node.NodeID
 	expectedEmpty := p.partitionsWithoutReplica()
 
@@ -94,7 +94,7 @@ func (p *Plan) findReplicaContradiction(machine *Machine) *contradiction {
 // findShorterReplicas returns the partitions for which a broker can become leader
 // although it no longer has the records that the plan found. The broker must not have
 // joined the recovered cluster, in which replicas are legitimately truncated, moved and deleted.
-func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
+func (p Rollout) findShorterReplicas(machine *Machine) []localReplica {
 	brokerID := machine.Node.NodeID
 	data := &p.TopicData
 
@@ -130,11 +130,11 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 // longestReplicas returns the replicas of a broker by partition name. If a partition is in
 // several log directories, the replica with the highest end offset is returned. Replicas
 // whose topic ID differs from the plan's are ignored.
-func (p *Plan) longestReplicas(machine *Machine) map[string]localReplica {
+func (p Rollout) longestReplicas(machine *Machine) map[string]localReplica {
 	longest := map[string]localReplica{}
 	for _, dir := range machine.LogDirs {
 		for replica := range dir.Contents.Value.Replicas.All() {
-			if p.hasOtherID(replica.Topic, replica.TopicID) {
+			if p.HasOtherID(replica.Topic, replica.TopicID) {
 				continue
 			}
 			if best, exists := longest[replica.Name]; !exists || replica.EndOffset > best.EndOffset {
@@ -150,10 +150,10 @@ func (p *Plan) longestReplicas(machine *Machine) map[string]localReplica {
 //
 // Only the records count. A running broker writes the new epoch to quorum-state as soon as
 // it hears of the leader, and then exits because it would have to truncate its log.
-func (p *Plan) isUnknownNewerLog(nodeID int32, end metalog.OffsetAndEpoch) bool {
+func (p Rollout) isUnknownNewerLog(nodeID int32, end metalog.OffsetAndEpoch) bool {
 	isFromRecovery := end.Epoch >= p.Seed.Epoch || p.isAbandoned(end.Epoch)
 	isEmpty := end.Offset == 0
-	if isEmpty || isFromRecovery || end.Compare(logEndOf(p.sourceLog())) <= 0 {
+	if isEmpty || isFromRecovery || end.Compare(logEndOf(p.SourceLog())) <= 0 {
 		return false
 	}
 
@@ -185,14 +185,14 @@ func logEndOf(log RankedCopy) metalog.OffsetAndEpoch {
 }
 
 // hasFollowedSeed reports whether a broker has been part of the recovered cluster.
-func (p *Plan) hasFollowedSeed(machine *Machine) bool {
+func (p Rollout) hasFollowedSeed(machine *Machine) bool {
 	// The first leader of the recovered log is elected in a later epoch than the seed's.
 	if machine.LogEnd.Epoch > p.Seed.Epoch {
 		return true
 	}
 
 	// The metadata log may have been removed since, but the advanced leader epochs remain.
-	firstAdvancedEpoch := int64(p.Seed.Epoch/epochStep) * epochMargin
+	firstAdvancedEpoch := int64(p.Seed.Epoch/EpochStep) * epochMargin
 	for _, dir := range machine.LogDirs {
 		for replica := range dir.Contents.Value.Replicas.All() {
 			if int64(max(replica.LatestEpoch, replica.LastBatchEpoch)) >= firstAdvancedEpoch {
@@ -204,7 +204,7 @@ func (p *Plan) hasFollowedSeed(machine *Machine) bool {
 }
 
 // usableReplicas returns the replicas with records that a new plan would take into account.
-func (p *Plan) usableReplicas(machine *Machine) []localReplica {
+func (p Rollout) usableReplicas(machine *Machine) []localReplica {
 	var replicas []localReplica
 	for _, dir := range machine.LogDirs {
 		if id := dir.Meta.Value.DirectoryID; id != nil && slices.Contains(p.Replicas.DeadDirectories, id.String()) {
@@ -231,17 +231,17 @@ func (p *Plan) hasPartition(replica *facts.Replica) bool {
 	if index, isAdopted := slices.BinarySearchFunc(p.TopicData.Adoptions, replica.Topic, byTopic); isAdopted {
 		partitionCount = p.TopicData.Adoptions[index].Count
 	}
-	return int(replica.Partition) < partitionCount && !p.hasOtherID(replica.Topic, replica.TopicID)
+	return int(replica.Partition) < partitionCount && !p.HasOtherID(replica.Topic, replica.TopicID)
 }
 
-// hasOtherID reports whether the plan knows a topic of the same name with a different ID.
-func (p *Plan) hasOtherID(topic string, id clusterid.ID) bool {
+// HasOtherID reports whether the plan knows a topic of the same name with a different ID.
+func (p *Plan) HasOtherID(topic string, id clusterid.ID) bool {
 	planned, isKnown := p.TopicData.TopicIDs[topic]
 	return isKnown && planned != id.String()
 }
 
 // hasExamined reports whether the plan was created with the replicas of a log directory.
-func (p *Plan) hasExamined(brokerID int32, dir *facts.Directory) bool {
+func (p Rollout) hasExamined(brokerID int32, dir *facts.Directory) bool {
 	return slices.ContainsFunc(p.Brokers, func(examined disks.Comparison) bool {
 		if examined.NodeID != brokerID {
 			return false
@@ -253,7 +253,7 @@ func (p *Plan) hasExamined(brokerID int32, dir *facts.Directory) bool {
 }
 
 // partitionsWithoutReplica returns the partitions that the plan expects to be empty.
-func (p *Plan) partitionsWithoutReplica() map[string]bool {
+func (p Rollout) partitionsWithoutReplica() map[string]bool {
 	partitions := map[string]bool{}
 	for _, loss := range p.TopicData.Losses {
 		if loss.Cause != reconcile.NoReplica {
@@ -268,7 +268,7 @@ func (p *Plan) partitionsWithoutReplica() map[string]bool {
 
 // wouldTruncate reports whether a stopped broker's replica has records that the partition's
 // next leader lacks. isExpectedEmpty is true if the plan found no replica of the partition.
-func (p *Plan) wouldTruncate(brokerID int32, replica *facts.Replica, isExpectedEmpty bool) bool {
+func (p Rollout) wouldTruncate(brokerID int32, replica *facts.Replica, isExpectedEmpty bool) bool {
 	data := &p.TopicData
 	keptRunning := func(id int32) bool { return slices.Contains(data.RunningBrokers, id) }
 	if keptRunning(brokerID) {

@@ -16,7 +16,7 @@ import (
 
 // refuseDisks returns the error for a contradiction between a node's disks and the plan.
 // Its hint is the command that creates a new plan that includes those disks.
-func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
+func (p Rollout) refuseDisks(machine *Machine, found *contradiction) error {
 	var refusal *fault.Error
 	if found.reason == NewerMetadataLog {
 		refusal = p.refuseNewerLog(machine)
@@ -32,7 +32,7 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 
 // refuseNewerLog returns the error for a node whose metadata log is more recent than the
 // log that the plan recovers from.
-func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
+func (p Rollout) refuseNewerLog(machine *Machine) *fault.Error {
 	node := machine.Node
 
 	refusal := conflictError(p.foundMetadataHint(machine),
@@ -50,7 +50,7 @@ func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
 }
 
 // refuseReplicas returns the error for a broker whose replicas contradict the plan.
-func (p *Plan) refuseReplicas(machine *Machine, found *contradiction) *fault.Error {
+func (p Rollout) refuseReplicas(machine *Machine, found *contradiction) *fault.Error {
 	const (
 		ifJoined    = "If this broker joined the recovered cluster, "
 		howToGiveUp = "To give up those records instead, move these directories out of the log directory and " +
@@ -86,8 +86,8 @@ func (p *Plan) refuseReplicas(machine *Machine, found *contradiction) *fault.Err
 }
 
 // describeSourceEnd returns a sentence about where the plan's source log ends.
-func (p *Plan) describeSourceEnd() string {
-	source := p.sourceLog()
+func (p Rollout) describeSourceEnd() string {
+	source := p.SourceLog()
 	if source.EndOffset <= 0 {
 		return "The plan was created without a metadata log."
 	}
@@ -95,7 +95,7 @@ func (p *Plan) describeSourceEnd() string {
 }
 
 // listReplicas returns one line for each of the first replicas of a contradiction.
-func (p *Plan) listReplicas(found *contradiction) []string {
+func (p Rollout) listReplicas(found *contradiction) []string {
 	const maxListed = 10
 
 	var lines []string
@@ -119,7 +119,7 @@ func describeReplica(replica localReplica) string {
 
 // describeMismatch returns a suffix for the result of describeReplica that shows how the
 // replica differs from the plan.
-func (p *Plan) describeMismatch(replica localReplica, reason Reason) string {
+func (p Rollout) describeMismatch(replica localReplica, reason Reason) string {
 	end, hasLeader := p.TopicData.endOf(replica.Name)
 	expected := end.Position()
 
@@ -137,13 +137,13 @@ func (p *Plan) describeMismatch(replica localReplica, reason Reason) string {
 }
 
 // replanHint returns the instruction to create a plan that includes the disks of a node.
-func (p *Plan) replanHint(machine *Machine) string {
+func (p Rollout) replanHint(machine *Machine) string {
 	return describeReplan(p.Arguments, p.replanArguments(machine))
 }
 
 // replanArguments returns the arguments that a plan with the disks of a node needs in addition
 // to those of p.
-func (p *Plan) replanArguments(machine *Machine) []string {
+func (p Rollout) replanArguments(machine *Machine) []string {
 	// The sources precede the flags. A file that was passed with --config has supplied no disks.
 	isPassed := func(argument string) bool {
 		i := slices.Index(p.Arguments, argument)
@@ -169,7 +169,7 @@ func describeReplan(original, added []string) string {
 
 // nextOutDir returns the --out directory for a plan that replaces p. recover apply does not
 // overwrite a directory, so each attempt gets its own: seed, seed-2, seed-3 and so on.
-func (p *Plan) nextOutDir() string {
+func (p Rollout) nextOutDir() string {
 	attempt := len(p.AbandonedEpochs) + 1
 	current := filepath.Clean(cmp.Or(p.Out, DefaultOut))
 	base := strings.TrimSuffix(current, fmt.Sprintf("-%d", attempt))

@@ -17,7 +17,7 @@ import (
 // Action is what happens to a node.
 type Action string
 
-// The actions that [Plan.Decide] can choose.
+// The actions that [Rollout.Decide] can choose.
 const (
 	Install      Action = "install"       // install the seed, and format the lost disks
 	Join         Action = "join"          // move the old log aside and format the lost disks, to follow the leader
@@ -48,7 +48,7 @@ const (
 	OldSnapshot      Reason = "old-snapshot"       // the node has returned with a snapshot of the old quorum
 )
 
-// Decision is the result of [Plan.Decide]. Reason is set only for [Refuse].
+// Decision is the result of [Rollout.Decide]. Reason is set only for [Refuse].
 type Decision struct {
 	Action Action
 	Reason Reason
@@ -90,14 +90,14 @@ func (s *Situation) ProvesLeader() bool {
 }
 
 // hadLeader reports whether the recovered quorum must be assumed to have elected a leader.
-func (p *Plan) hadLeader(s *Situation) bool {
+func (p Rollout) hadLeader(s *Situation) bool {
 	// A sole voter wins its first election. This is no proof, because a controller that runs with its
 	// old log can learn the seed's epoch, and raise it as a candidate.
 	return s.ProvesLeader() || p.Mode == Standalone && s.Quorum.IsPastSeed
 }
 
 // Decide returns what to do with one of s.Nodes. It is a pure function.
-func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
+func (p Rollout) Decide(s *Situation, node *NodeState) Decision {
 	isUsable := node.Problem == nil || node.Problem.Reason != Unusable
 	switch {
 	case isUsable && !node.Running && p.hasLostSeed(s, node):
@@ -128,14 +128,14 @@ func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
 // allowsSecondQuorum reports whether a controller with the given static voters can be elected without a
 // majority of the original voters, as when it lists only itself. The other voters could then elect a
 // second leader. voters is empty if the list is unknown.
-func (p *Plan) allowsSecondQuorum(voters []int32) bool {
+func (p Rollout) allowsSecondQuorum(voters []int32) bool {
 	return p.Mode == Static && len(voters) > 0 && majority.Of(len(voters)) < majority.Of(len(p.Quorum.Voters))
 }
 
 // hasLostSeed reports whether a node no longer has the recovered log that it once had. With the seed,
 // it could vote twice in an epoch, or elect itself in an epoch that the cluster has already used. The
 // other nodes then stop with a fatal error (observed on 4.3.1).
-func (p *Plan) hasLostSeed(s *Situation, node *NodeState) bool {
+func (p Rollout) hasLostSeed(s *Situation, node *NodeState) bool {
 	wasFirstLeader := p.Mode == Standalone && node.ID == p.Seed.NodeID && p.hadLeader(s)
 
 	// A broker that has returned with its old disk can register without ever having had the seed.
@@ -149,7 +149,7 @@ func (p *Plan) hasLostSeed(s *Situation, node *NodeState) bool {
 }
 
 // mayKeepRunning reports whether a running node can follow the recovered quorum as it is.
-func (p *Plan) mayKeepRunning(s *Situation, node *NodeState) bool {
+func (p Rollout) mayKeepRunning(s *Situation, node *NodeState) bool {
 	switch {
 	case node.Disk == Recovered:
 		return true
@@ -167,12 +167,12 @@ func (p *Plan) mayKeepRunning(s *Situation, node *NodeState) bool {
 
 // mustTruncate reports whether a node's old log goes beyond the records that the seed keeps. A running
 // broker exits instead of truncating records that it knows to be committed.
-func (p *Plan) mustTruncate(node *NodeState) bool {
-	return node.LogEnd.Offset > p.Loss.Kept || node.LogEnd.Epoch > p.sourceLog().LastEpoch
+func (p Rollout) mustTruncate(node *NodeState) bool {
+	return node.LogEnd.Offset > p.Loss.Kept || node.LogEnd.Epoch > p.SourceLog().LastEpoch
 }
 
 // decideStopped decides about a stopped node that agrees with the plan, and has not rejoined yet.
-func (p *Plan) decideStopped(s *Situation, node *NodeState) Decision {
+func (p Rollout) decideStopped(s *Situation, node *NodeState) Decision {
 	isSeedNode := node.ID == p.Seed.NodeID
 	wasLeftRunning := !node.IsController && slices.Contains(p.TopicData.RunningBrokers, node.ID)
 
@@ -204,12 +204,12 @@ func (p *Plan) decideStopped(s *Situation, node *NodeState) Decision {
 }
 
 // voterIDs returns the voters of the recovered quorum.
-func (p *Plan) voterIDs() []int32 {
+func (p Rollout) voterIDs() []int32 {
 	return idsOf(p.Seed.Voters, func(voter Voter) int32 { return voter.ID })
 }
 
-// ExplainRefusal returns the error for a node that [Plan.Decide] has refused.
-func (p *Plan) ExplainRefusal(node *NodeState, reason Reason) error {
+// ExplainRefusal returns the error for a node that [Rollout.Decide] has refused.
+func (p Rollout) ExplainRefusal(node *NodeState, reason Reason) error {
 	const otherwise = "If they cannot elect a leader, create a new plan from the current disks of all nodes"
 
 	switch reason {

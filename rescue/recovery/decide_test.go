@@ -233,22 +233,22 @@ func (s *decisionScenario) topicID(digit string) clusterid.ID {
 
 // run returns the decisions, and the text that the operator would see.
 func (s *decisionScenario) run() string {
-	s.situation.Nodes = sliceutil.Map(s.machines, s.plan.describeMachine)
+	s.situation.Nodes = sliceutil.Map(s.machines, s.plan.Rollout().describeMachine)
 
 	var lines []string
 	var done []NodeOutcome
 	for _, node := range s.situation.Nodes {
-		decision := s.plan.Decide(&s.situation, &node)
+		decision := s.plan.Rollout().Decide(&s.situation, &node)
 		done = append(done, NodeOutcome{ID: node.ID, Action: decision.Action})
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%d: %s %s", node.ID, decision.Action, decision.Reason)))
 		if decision.Action == Refuse {
-			refusal := mustRefusal(s.t, s.plan.ExplainRefusal(&node, decision.Reason))
+			refusal := mustRefusal(s.t, s.plan.Rollout().ExplainRefusal(&node, decision.Reason))
 			lines = slices.Concat(lines, []string{refusal.Error()}, refusal.Details, []string{"hint: " + refusal.Hint})
 		}
 	}
 
 	if s.showsSteps {
-		steps := s.plan.Conclude(&s.situation, done, Access{Out: DefaultOut}).NextSteps
+		steps := s.plan.Rollout().Conclude(&s.situation, done, Access{Out: DefaultOut}).NextSteps
 		for _, prohibition := range steps.Forbids {
 			lines = append(lines, prohibition.Text)
 		}

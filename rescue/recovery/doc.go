@@ -5,9 +5,9 @@
 // the recovered metadata log, with which one node can be elected leader. [Plan.Work]
 // returns the files of the seed for package stage to write.
 //
-// The seed is then installed on every stopped node. [Plan.ReadMachine] and [Plan.Examine] reduce a
-// node's disks to a [NodeState], [Plan.Decide] chooses what happens to each node, [Plan.Stage] and
-// [Plan.Commit] change the disks, and [Plan.Conclude] says which nodes may start. Package install
+// The seed is then installed on every stopped node. [Rollout.ReadMachine] and [Rollout.Examine] reduce a
+// node's disks to a [NodeState], [Rollout.Decide] chooses what happens to each node, [Rollout.Stage] and
+// [Rollout.Commit] change the disks, and [Rollout.Conclude] says which nodes may start. Package install
 // connects these steps, and docs/contributing/recovery-design.md explains them.
 //
 // # Where to start reading
@@ -18,9 +18,9 @@
 //   - Planning: source_log.go chooses the log, quorum.go and voters.go form the new quorum, and
 //     recovered_log.go builds the seed. Package reconcile decides about the partitions.
 //   - Planning without any metadata log: rebuild.go, then rebuild_*.go.
-//   - Reviewing: text.go prints the plan, and consent.go lists the risks to accept.
+//   - Reviewing: package plantext prints the plan, and consent.go lists the risks to accept.
 //   - Applying: machine.go, node_state.go, decide.go, install.go and outcome.go, in that order.
-//   - Verifying: verify.go.
+//   - Verifying: package verification.
 //
 // # Why returning nodes can safely follow the seed
 //

@@ -16,7 +16,7 @@ const (
 	epochStepsPerRecovery = 2
 
 	// maxEstimatedEpoch keeps an estimated Raft epoch far from overflowing an int32.
-	maxEstimatedEpoch = 1000 * epochStep
+	maxEstimatedEpoch = 1000 * EpochStep
 )
 
 // earlierRecoveries is what the brokers' disks show about the recoveries that followed the
@@ -75,6 +75,6 @@ func marginsAhead(state *image.Image, replica *facts.Replica) int32 {
 // latestRaftEpoch returns an upper estimate of the Raft epoch in which the last of the
 // recoveries began, given the last epoch of the log that they followed.
 func (r earlierRecoveries) latestRaftEpoch(logEpoch int32) int32 {
-	estimated := int64(logEpoch) + int64(r.count)*epochStepsPerRecovery*epochStep
+	estimated := int64(logEpoch) + int64(r.count)*epochStepsPerRecovery*EpochStep
 	return max(logEpoch, int32(min(estimated, maxEstimatedEpoch))) //nolint:gosec // the minimum fits
 }

@@ -50,18 +50,18 @@ func checkReplayable(e *evidence) error {
 		return nil
 	}
 
-	details := sentences{fatal.message}
+	details := Sentences{fatal.message}
 	if fatal.isUnknown {
-		details.addf("If your Kafka version is newer than kraftctl, upgrade kraftctl and create the plan again.")
-		details.addf("If you run a fork of Kafka, use its own tools, and do not discard the record.")
+		details.Addf("If your Kafka version is newer than kraftctl, upgrade kraftctl and create the plan again.")
+		details.Addf("If you run a fork of Kafka, use its own tools, and do not discard the record.")
 	} else {
-		details.addf("A controller exits when it replays this record. To list all such records, run: %s",
+		details.Addf("A controller exits when it replays this record. To list all such records, run: %s",
 			finding.NewCommand("kraftctl", "inspect", "verify", "--replay", e.source.Name))
 	}
 
 	hint := "pass another node's metadata log or a backup, and select it with --copy"
 	if _, err := endSourceLog(e.source, fatal.offset); err == nil {
-		details.addf("If another node's metadata log or a backup is intact, you can select it with --copy.")
+		details.Addf("If another node's metadata log or a backup is intact, you can select it with --copy.")
 		flag := []string{"--end-offset", fmt.Sprint(fatal.offset)}
 		action := "add " + finding.Command{Args: flag}.String()
 		if len(e.opts.Arguments) > 0 && e.opts.EndOffset == nil {
@@ -126,8 +126,8 @@ func withDiscardedRecords(loss Loss, e *evidence) Loss {
 
 	// The earlier explanation assumes that the last records are kept. Only the description of
 	// diverged logs still applies.
-	var words sentences
-	words.addf("--end-offset discards the metadata records at %s, even if they were committed.",
+	var words Sentences
+	words.Addf("--end-offset discards the metadata records at %s, even if they were committed.",
 		formatOffsets(kept, end))
 	if e.logs.Conflict != nil {
 		words = append(words, e.logs.Explain()...)

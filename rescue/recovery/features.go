@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -28,17 +27,18 @@ type UsedFeature struct {
 // String returns NAME=LEVEL.
 func (f UsedFeature) String() string { return fmt.Sprintf("%s=%d", f.Name, f.Level) }
 
-func (f UsedFeature) upgradeCommand(connection ...string) finding.Command {
+// UpgradeCommand returns the command that enables the feature. connection has the flags for a broker.
+func (f UsedFeature) UpgradeCommand(connection ...string) finding.Command {
 	return finding.NewCommand("kafka-features.sh", connection...).With("upgrade", "--feature", f.String())
 }
 
-// featureHistory has the first Kafka version that can write the records of each feature, and the
+// FeatureHistory has the first Kafka version that can write the records of each feature, and the
 // first that has the feature itself. In between, a setting enabled an early access version.
-var featureHistory = map[string]struct{ records, feature release.Release }{
-	coordinator.GroupFeature:       {records: release.V3_7, feature: release.V4_0},
-	coordinator.ShareFeature:       {records: release.V4_0, feature: release.V4_1},
-	coordinator.StreamsFeature:     {records: release.V4_1, feature: release.V4_1},
-	coordinator.TransactionFeature: {records: release.V4_0, feature: release.V4_0},
+var FeatureHistory = map[string]struct{ records, Feature release.Release }{
+	coordinator.GroupFeature:       {records: release.V3_7, Feature: release.V4_0},
+	coordinator.ShareFeature:       {records: release.V4_0, Feature: release.V4_1},
+	coordinator.StreamsFeature:     {records: release.V4_1, Feature: release.V4_1},
+	coordinator.TransactionFeature: {records: release.V4_0, Feature: release.V4_0},
 }
 
 // findUsedFeatures returns the levels above those in state that clients have used after the time
@@ -48,7 +48,7 @@ func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.I
 	oldestPossible := oldestReleaseFor(state)
 	for _, log := range newestCoordinatorLogs(inventories) {
 		for name, use := range log.Features {
-			history, isKnown := featureHistory[name]
+			history, isKnown := FeatureHistory[name]
 			if isKnown && use.Time > since && use.Level > state.Features[name] {
 				levels[name] = max(levels[name], use.Level)
 				oldestPossible = max(oldestPossible, history.records)
@@ -60,7 +60,7 @@ func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.I
 	var used []UsedFeature
 	for _, name := range sliceutil.SortedKeys(levels) {
 		feature := UsedFeature{Name: name, Level: levels[name]}
-		feature.IsRestored = oldestPossible >= featureHistory[name].feature || allNodesSupport(state, feature)
+		feature.IsRestored = oldestPossible >= FeatureHistory[name].Feature || AllNodesSupport(state, feature)
 		used = append(used, feature)
 	}
 	return used
@@ -81,8 +81,8 @@ func oldestReleaseFor(state *image.Image) release.Release {
 	return release.All()[0]
 }
 
-// allNodesSupport reports whether every registration includes a level, as Kafka requires for an upgrade.
-func allNodesSupport(state *image.Image, feature UsedFeature) bool {
+// AllNodesSupport reports whether every registration includes a level, as Kafka requires for an upgrade.
+func AllNodesSupport(state *image.Image, feature UsedFeature) bool {
 	for _, broker := range state.Brokers {
 		if broker.Features[feature.Name].Max < feature.Level {
 			return false
@@ -111,29 +111,4 @@ func restoreFeatures(e *evidence, tail *Tail) []UsedFeature {
 		}
 	}
 	return used
-}
-
-// describeFeatures returns what the plan says about feature levels.
-func describeFeatures(p *Plan) sentences {
-	var items sentences
-	var restored []string
-	for _, feature := range p.Clients.Features {
-		if feature.IsRestored {
-			restored = append(restored, feature.String())
-			continue
-		}
-		items.addf("Clients use a feature that the recovered metadata lacks. On Kafka %s or later, enable it after "+
-			"the brokers start, and before the consumers do:\n    %s",
-			featureHistory[feature.Name].feature, feature.upgradeCommand("--bootstrap-server", "HOST:PORT"))
-	}
-
-	if len(restored) > 0 {
-		items.addf("The recovery keeps the feature levels that the brokers' disks show to be in use: %s. "+
-			"Replacement nodes must run the same Kafka version as the brokers.", text.And(restored))
-	}
-	if p.TopicData.MetadataLoss == reconcile.Certain && !p.TopicData.hasOnlyStoppedBrokers() {
-		items.addf("Feature levels that were upgraded after the source log ends go back, which stops their clients. " +
-			"To keep those in use, create the plan with the disks of all brokers, while they are stopped.")
-	}
-	return items
 }

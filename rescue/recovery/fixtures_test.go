@@ -341,3 +341,10 @@ func mustPlanCopies(t *testing.T, sources []*copies.Copy, opts Options) *Plan {
 	}
 	return p
 }
+
+// Package plantext imports this package, so plantext_test.go has to supply its functions.
+var (
+	SummarizeRisk   func(*Plan) string
+	PlanText        func(*Plan) string
+	VerbosePlanText func(*Plan, int) string
+)

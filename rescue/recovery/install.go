@@ -23,23 +23,23 @@ import (
 
 // OldLogPath returns the path under which a node's old metadata log is kept after it has
 // been replaced or set aside.
-func (p *Plan) OldLogPath(machine *Machine) string {
+func (p Rollout) OldLogPath(machine *Machine) string {
 	return filepath.Join(machine.Node.MetadataLogDir, p.swap(machine).Before)
 }
 
 // SeedReader opens a file of the seed (the recovered metadata log) by its path in [Plan.Files].
 type SeedReader func(path string) (io.ReadCloser, error)
 
-// StagingOrder returns the files of the seed in the order in which [Plan.Stage] opens them. It opens
+// StagingOrder returns the files of the seed in the order in which [Rollout.Stage] opens them. It opens
 // each file at most once, so that the files can arrive in a stream.
-func (p *Plan) StagingOrder() []stage.File {
+func (p Rollout) StagingOrder() []stage.File {
 	isInLog := func(file stage.File) bool { return strings.HasPrefix(file.Path, metadataFolder) }
 	return slices.Concat(
 		p.seedFiles(metaprops.Name, nil), p.seedFiles(metalog.BootstrapName, nil), sliceutil.Filter(p.Files, isInLog))
 }
 
 // seedFiles returns the files of the seed whose paths begin with prefix.
-func (p *Plan) seedFiles(prefix string, open SeedReader) []stage.File {
+func (p Rollout) seedFiles(prefix string, open SeedReader) []stage.File {
 	var files []stage.File
 	for _, file := range p.Files {
 		if strings.HasPrefix(file.Path, prefix) {
@@ -58,7 +58,7 @@ func (m *Machine) needsSwap() bool {
 
 // Stage writes the seed next to a node's metadata log, and replaces nothing. random supplies the
 // directory ID of a new disk.
-func (p *Plan) Stage(ctx context.Context, machine *Machine, open SeedReader, random io.Reader) error {
+func (p Rollout) Stage(ctx context.Context, machine *Machine, open SeedReader, random io.Reader) error {
 	if !machine.needsSwap() {
 		return nil
 	}
@@ -95,12 +95,12 @@ func (p *Plan) Stage(ctx context.Context, machine *Machine, open SeedReader, ran
 
 // needsPlannedID reports whether a node's new disk gets the meta.properties of the seed. A static
 // quorum does not depend on that ID, which may be that of a lost disk.
-func (p *Plan) needsPlannedID(nodeID int32) bool {
+func (p Rollout) needsPlannedID(nodeID int32) bool {
 	return nodeID == p.Seed.NodeID && (p.Mode != Static || p.Seed.NewDirectoryID)
 }
 
-// Commit atomically replaces a node's metadata log with the files that [Plan.Stage] has written.
-func (p *Plan) Commit(ctx context.Context, machine *Machine) error {
+// Commit atomically replaces a node's metadata log with the files that [Rollout.Stage] has written.
+func (p Rollout) Commit(ctx context.Context, machine *Machine) error {
 	if !machine.needsSwap() {
 		return nil
 	}
@@ -108,7 +108,13 @@ func (p *Plan) Commit(ctx context.Context, machine *Machine) error {
 }
 
 // FormatDataDirectory formats the replacement of a lost log directory.
-func (p *Plan) FormatDataDirectory(ctx context.Context, disk fsx.FS, nodeID int32, dir string, random io.Reader) error {
+func (p Rollout) FormatDataDirectory(
+	ctx context.Context,
+	disk fsx.FS,
+	nodeID int32,
+	dir string,
+	random io.Reader,
+) error {
 	properties, err := p.newProperties(nodeID, random)
 	if err != nil {
 		return err
@@ -117,18 +123,18 @@ func (p *Plan) FormatDataDirectory(ctx context.Context, disk fsx.FS, nodeID int3
 }
 
 // newProperties returns a meta.properties file for a new log directory of a node.
-func (p *Plan) newProperties(nodeID int32, random io.Reader) (stage.File, error) {
+func (p Rollout) newProperties(nodeID int32, random io.Reader) (stage.File, error) {
 	directoryID, err := clusterid.NewDirectory(random)
 	if err != nil {
 		return stage.File{}, fmt.Errorf("cannot generate a directory ID: %w", err)
 	}
 	properties := metaprops.Properties{Version: 1, ClusterID: p.ClusterID, NodeID: nodeID, DirectoryID: &directoryID}
-	written := time.UnixMilli(max(int64(p.sourceLog().LastTime), 0)).UTC()
+	written := time.UnixMilli(max(int64(p.SourceLog().LastTime), 0)).UTC()
 	return stage.Bytes(metaprops.Name, stage.Secret, properties.Marshal(release.Newest(), written)), nil
 }
 
 // swapToSeed returns the swap that installs the seed. It takes paths within __cluster_metadata-0.
-func (p *Plan) swapToSeed(machine *Machine, open SeedReader) *stage.Swap {
+func (p Rollout) swapToSeed(machine *Machine, open SeedReader) *stage.Swap {
 	swap := p.swap(machine)
 	for _, file := range p.seedFiles(metadataFolder, open) {
 		file.Path = strings.TrimPrefix(file.Path, metadataFolder)
@@ -138,18 +144,18 @@ func (p *Plan) swapToSeed(machine *Machine, open SeedReader) *stage.Swap {
 }
 
 // SetAsideLog renames a node's metadata log, so that the node fetches the leader's log.
-func (p *Plan) SetAsideLog(machine *Machine) error {
+func (p Rollout) SetAsideLog(machine *Machine) error {
 	return p.swap(machine).MoveOldAside(machine.FS)
 }
 
 // oldLogName returns the name under which this plan keeps a metadata log that it has replaced.
-func (p *Plan) oldLogName() string {
+func (p Rollout) oldLogName() string {
 	return copies.OldLogName(fmt.Sprintf("%.8s", p.Hash), p.metadataVersion())
 }
 
 // swap describes the replacement of a node's metadata log. The new log is prepared in a
 // -future directory, which Kafka skips as it does the old log; see [copies.OldLogName].
-func (p *Plan) swap(machine *Machine) *stage.Swap {
+func (p Rollout) swap(machine *Machine) *stage.Swap {
 	return &stage.Swap{
 		Dir:    machine.Node.MetadataLogDir,
 		Name:   metalog.PartitionDir,

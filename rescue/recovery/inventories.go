@@ -68,7 +68,7 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss) *reconcile.Input {
 
 	// The recovery restarts every controller, and with it the broker of a combined node.
 	for _, id := range sliceutil.SortedKeys(e.state.Brokers) {
-		if slices.Contains(rolesOf(e, id, seedNode, nil), roleController) {
+		if slices.Contains(rolesOf(e, id, seedNode, nil), RoleController) {
 			in.RestartingBrokers = append(in.RestartingBrokers, id)
 		}
 	}

@@ -39,7 +39,7 @@ type Machine struct {
 
 	// Directories has the meta.properties of each directory.
 	Directories metaprops.Ensemble
-	// LogDirs are a broker's log directories with their replicas. Only [Plan.Examine] reads them.
+	// LogDirs are a broker's log directories with their replicas. Only [Rollout.Examine] reads them.
 	LogDirs []*facts.Directory
 
 	Running       bool // a process has locked one of the directories
@@ -62,7 +62,7 @@ const (
 
 // ReadMachine examines the directories of a node. It returns an error if they belong to
 // another node or cluster.
-func (p *Plan) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
+func (p Rollout) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	isRunning, err := source.IsInUse(fsys, node.Directories()...)
 	if err != nil {
 		return nil, stage.WrapError("look at", err)
@@ -111,7 +111,7 @@ func (m *Machine) metadataDirectory() metaprops.Directory {
 }
 
 // readMetadataLog sets the fields of machine that describe its metadata log.
-func (p *Plan) readMetadataLog(machine *Machine) error {
+func (p Rollout) readMetadataLog(machine *Machine) error {
 	dir := machine.Node.MetadataLogDir
 	name := path.Join(filepath.ToSlash(dir), metalog.PartitionDir)
 	log, err := metalog.OpenLog(fsx.Dir(machine.FS, dir), metalog.PartitionDir, name)
@@ -141,7 +141,7 @@ func (p *Plan) readMetadataLog(machine *Machine) error {
 
 // checkDirectories returns an error if a log directory belongs to another node or cluster,
 // or if the metadata log is not in the configured directory.
-func (p *Plan) checkDirectories(machine *Machine, ensemble metaprops.Ensemble) error {
+func (p Rollout) checkDirectories(machine *Machine, ensemble metaprops.Ensemble) error {
 	node := machine.Node
 
 	// Only the first conflict is reported.
@@ -171,7 +171,7 @@ func refuseSupersededPlan(node *config.Node) error {
 
 // classifyLog returns the state of a metadata log. It returns an error if the log belongs to
 // another recovery that must not be undone.
-func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
+func (p Rollout) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	node := machine.Node
 	end := machine.LogEnd
 	if end.Offset == 0 {
@@ -240,7 +240,7 @@ func addCRC(sum uint32, batch *record.Batch) uint32 {
 }
 
 // readLogDirs lists the replicas of a stopped broker.
-func (p *Plan) readLogDirs(machine *Machine) ([]*facts.Directory, error) {
+func (p Rollout) readLogDirs(machine *Machine) ([]*facts.Directory, error) {
 	// The plan ignores the records after an invalid batch, so those records must not make a
 	// replica count as longer than planned. To keep a normal start fast, the batches are
 	// validated only in the replicas that seem longer.

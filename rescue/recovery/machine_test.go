@@ -19,10 +19,10 @@ import (
 func newTestMachine(t *testing.T, id, roles string, disk Disk) *Machine {
 	t.Helper()
 	var listeners []string
-	if strings.Contains(roles, roleBroker) {
+	if strings.Contains(roles, RoleBroker) {
 		listeners = append(listeners, "PLAINTEXT://c:9092")
 	}
-	if strings.Contains(roles, roleController) {
+	if strings.Contains(roles, RoleController) {
 		listeners = append(listeners, "C://c:9093")
 	}
 
@@ -114,7 +114,7 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	leader.elect(first.Seed.Epoch+1, 1, 1, 2, 3)
 	leaderLog := leader.open(t) // also adds the segment to leader.files
 
-	machine := newTestMachine(t, "1", roleController, PreRecovery)
+	machine := newTestMachine(t, "1", RoleController, PreRecovery)
 	machine.Node.MetadataLogDir = t.TempDir()
 	if err := os.CopyFS(machine.Node.MetadataLogDir, leader.files); err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	if _, err := first.ReadCluster(status, leaderLog); err != nil {
 		t.Errorf("first plan: ReadCluster failed: %v", err)
 	}
-	if _, err := first.ReadMachine(machine.Node, fsx.OS{}); err != nil {
+	if _, err := first.Rollout().ReadMachine(machine.Node, fsx.OS{}); err != nil {
 		t.Errorf("first plan: ReadMachine failed: %v", err)
 	}
 
@@ -132,7 +132,7 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	if _, err := second.ReadCluster(status, leaderLog); err == nil || err.Error() != want {
 		t.Errorf("second plan: ReadCluster error = %v, want %q", err, want)
 	}
-	if _, err := second.ReadMachine(machine.Node, fsx.OS{}); err == nil {
+	if _, err := second.Rollout().ReadMachine(machine.Node, fsx.OS{}); err == nil {
 		t.Error("second plan: ReadMachine succeeded, want an error")
 	}
 }

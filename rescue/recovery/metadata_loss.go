@@ -37,8 +37,8 @@ func refuteCompleteness(loss Loss) Loss {
 
 // explainMetadataLoss returns the sentences that describe loss to the operator. The other
 // arguments are those of assessMetadataLoss.
-func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss, isOverridden bool) sentences {
-	explanation := sentences{}
+func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss, isOverridden bool) Sentences {
+	explanation := Sentences{}
 	if isOverridden {
 		explanation = append(explanation, explainSkippedRecords(logs.Best(), loss)...)
 	}
@@ -49,7 +49,7 @@ func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss
 
 	mayHaveUnseenLeader := hasUncertainEnd && logs.Conflict == nil
 	if mayLoseRecords && mayHaveUnseenLeader {
-		explanation.addf("The voters whose logs are missing or incomplete may have elected a leader that %s "+
+		explanation.Addf("The voters whose logs are missing or incomplete may have elected a leader that %s "+
 			"did not follow. If that leader committed different records at %s, those records will be lost.",
 			source.Title(), formatOffsets(loss.CertainEnd, loss.Kept))
 	}
@@ -57,12 +57,12 @@ func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss
 	// If the operator selected the source, explainSkippedRecords has named this offset.
 	divergesBeforeCertainEnd := loss.From < min(loss.CertainEnd, loss.Kept)
 	if mayLoseRecords && divergesBeforeCertainEnd && !isOverridden {
-		explanation.addf("Another metadata log diverges from the recovered log at offset %d. "+
+		explanation.Addf("Another metadata log diverges from the recovered log at offset %d. "+
 			"It is unknown which of the two logs has the committed records.", loss.From)
 	}
 
 	if hasUncertainEnd {
-		explanation.addf("The metadata at %s may not have been committed. The new leader will commit it, "+
+		explanation.Addf("The metadata at %s may not have been committed. The new leader will commit it, "+
 			"so a change that was never acknowledged may take effect.", formatOffsets(loss.CertainEnd, loss.Kept))
 	}
 	if mayLoseRecords {
@@ -72,23 +72,23 @@ func explainMetadataLoss(logs *copies.Assessment, source *copies.Copy, loss Loss
 }
 
 // explainSkippedRecords describes what is lost by not recovering from the best log.
-func explainSkippedRecords(best *copies.Copy, loss Loss) sentences {
-	var explanation sentences
-	explanation.addf("The log selected with --copy does not contain all records in the metadata log of %s. "+
+func explainSkippedRecords(best *copies.Copy, loss Loss) Sentences {
+	var explanation Sentences
+	explanation.Addf("The log selected with --copy does not contain all records in the metadata log of %s. "+
 		"Those records, up to offset %d, may have been committed. The two logs are identical before offset %d.",
 		best.Title(), best.End-1, loss.From)
 
 	skipsCommittedRecords := !loss.Safe && loss.From < loss.CertainEnd
 	if skipsCommittedRecords {
-		explanation.addf("WARNING: Metadata records were committed at %s. Any of them that the selected log "+
+		explanation.Addf("WARNING: Metadata records were committed at %s. Any of them that the selected log "+
 			"lacks will be permanently lost.", formatOffsets(loss.From, loss.CertainEnd))
 	}
 	return explanation
 }
 
 // explainWhyLossIsUnlikely lists the signs that the source log is complete. None is a proof.
-func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sentences {
-	var explanation sentences
+func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) Sentences {
+	var explanation Sentences
 
 	isUndisputed := source.Tail == nil && logs.Conflict == nil
 	if isUndisputed && len(source.Epochs) > 0 {
@@ -96,7 +96,7 @@ func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sent
 		wasLastLeader := last.Leader == source.NodeID && last.Epoch == logs.CurrentEpoch()
 		// A leader may have written more records after its backup was taken.
 		if wasLastLeader && !source.Backup {
-			explanation.addf("%s was the leader in epoch %d, the latest epoch in any of the given logs. "+
+			explanation.Addf("%s was the leader in epoch %d, the latest epoch in any of the given logs. "+
 				"A leader has every record committed in its epoch. Records are missing only if the other voters "+
 				"elected a new leader after %s failed.",
 				capitalize(source.Title()), last.Epoch, source.Title())
@@ -110,7 +110,7 @@ func explainWhyLossIsUnlikely(logs *copies.Assessment, source *copies.Copy) sent
 			continue
 		}
 		if copies.CompareRecency(source, log) >= 0 {
-			explanation.addf("The log of %s, an observer, ends at offset %d and is not ahead of the recovered log. "+
+			explanation.Addf("The log of %s, an observer, ends at offset %d and is not ahead of the recovered log. "+
 				"If that node was running until the quorum failed, it is less likely that records are missing.",
 				log.Title(), log.End-1)
 		}

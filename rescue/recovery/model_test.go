@@ -373,17 +373,17 @@ func (m *model) examine(controllers []*controller) *Situation {
 		if err != nil {
 			m.fatalf("ReadCluster failed with leader %d: %v", m.leader.id, err)
 		}
-		s.Quorum = m.plan.DescribeQuorum(cluster)
+		s.Quorum = m.plan.Rollout().DescribeQuorum(cluster)
 	}
 	for _, c := range controllers {
-		s.Nodes = append(s.Nodes, m.plan.Examine(c.read()))
+		s.Nodes = append(s.Nodes, m.plan.Rollout().Examine(c.read()))
 	}
 	m.receipts.HadLeader = s.ProvesLeader()
 	return s
 }
 
 func (c *controller) read() *Machine {
-	machine, err := c.model.plan.ReadMachine(c.conf, c.disk)
+	machine, err := c.model.plan.Rollout().ReadMachine(c.conf, c.disk)
 	if err != nil {
 		c.model.fatalf("node %d: %v", c.id, err)
 	}
@@ -396,7 +396,7 @@ func (m *model) apply(controllers []*controller, hasFaults bool) bool {
 	s := m.examine(controllers)
 	var done []NodeOutcome
 	for i, c := range controllers {
-		decision := m.plan.Decide(s, &s.Nodes[i])
+		decision := m.plan.Rollout().Decide(s, &s.Nodes[i])
 		m.logf("node %d: %v", c.id, decision)
 		if decision.Action == Refuse {
 			m.followRefusal(c, decision.Reason)
@@ -428,7 +428,7 @@ func (m *model) apply(controllers []*controller, hasFaults bool) bool {
 		}
 	}
 
-	for _, step := range m.plan.Conclude(s, done, Access{}).NextSteps.Steps() {
+	for _, step := range m.plan.Rollout().Conclude(s, done, Access{}).NextSteps.Steps() {
 		for _, id := range step.Action.NodeIDs {
 			m.controllers[id-1].isHeldBack = false
 			m.controllers[id-1].start()
@@ -459,21 +459,27 @@ func (m *model) stage(c *controller, machine *Machine, action Action) error {
 		return nil
 	}
 	open := func(path string) (io.ReadCloser, error) { return m.seed.Open(path) }
-	return m.plan.Stage(m.t.Context(), machine, open, rand.NewChaCha8([32]byte{byte(c.id)}))
+	return m.plan.Rollout().Stage(m.t.Context(), machine, open, rand.NewChaCha8([32]byte{byte(c.id)}))
 }
 
 func (m *model) commit(c *controller, machine *Machine, action Action) error {
 	switch {
 	case action == Install:
-		err := m.plan.Commit(m.t.Context(), machine)
+		err := m.plan.Rollout().Commit(m.t.Context(), machine)
 		if err == nil {
 			m.receipts.Installed = union(m.receipts.Installed, []int32{c.id})
 		}
 		return err
 	case action == Join && machine.Disk != NoLog:
-		return m.plan.SetAsideLog(machine)
+		return m.plan.Rollout().SetAsideLog(machine)
 	case action == Join && machine.DirectoryID == "":
-		return m.plan.FormatDataDirectory(m.t.Context(), c.disk, c.id, "/data", rand.NewChaCha8([32]byte{byte(c.id)}))
+		return m.plan.Rollout().FormatDataDirectory(
+			m.t.Context(),
+			c.disk,
+			c.id,
+			"/data",
+			rand.NewChaCha8([32]byte{byte(c.id)}),
+		)
 	default:
 		return nil
 	}
@@ -554,7 +560,7 @@ func (m *model) checkSeedIsSpent() {
 	victim := m.randomController()
 	victim.disk = crash.New()
 	s := m.examine([]*controller{victim})
-	if decision := m.plan.Decide(s, &s.Nodes[0]); decision.Action != Refuse {
+	if decision := m.plan.Rollout().Decide(s, &s.Nodes[0]); decision.Action != Refuse {
 		m.fatalf("the decision for the new disk of node %d is %v, want a refusal", victim.id, decision)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// NodeState is all that [Plan.Decide] knows about a node. It is computed on the node's machine, and
+// NodeState is all that [Rollout.Decide] knows about a node. It is computed on the node's machine, and
 // travels as JSON.
 type NodeState struct {
 	ID           int32
@@ -94,7 +94,7 @@ func (p *Problem) Err() error {
 const otherMachineHint = "If the node is on another machine, pass it as ssh://HOST/PATH"
 
 // Examine compares a node's disks with the plan.
-func (p *Plan) Examine(machine *Machine) NodeState {
+func (p Rollout) Examine(machine *Machine) NodeState {
 	var err error
 	hasRejoined := machine.LogEnd.Epoch > p.Seed.Epoch
 	if machine.Node.IsBroker() && !hasRejoined && !machine.Running {
@@ -108,8 +108,8 @@ func (p *Plan) Examine(machine *Machine) NodeState {
 	return state
 }
 
-// describeMachine is the part of [Plan.Examine] that follows the reading.
-func (p *Plan) describeMachine(machine *Machine) NodeState {
+// describeMachine is the part of [Rollout.Examine] that follows the reading.
+func (p Rollout) describeMachine(machine *Machine) NodeState {
 	node := machine.Node
 	state := NodeState{
 		ID:              node.NodeID,
@@ -142,7 +142,7 @@ func (p *Plan) describeMachine(machine *Machine) NodeState {
 
 // checkIdentified refuses a directory that needs its meta.properties repaired. The metadata refers to
 // the ID of a directory with replicas, so such a directory must not get a new ID.
-func (p *Plan) checkIdentified(machine *Machine) error {
+func (p Rollout) checkIdentified(machine *Machine) error {
 	const hint = "run 'kraftctl doctor' with the node's configuration file, follow its fix, and create a new plan"
 	if dir := machine.metadataDirectory(); dir.State == metaprops.Unreadable {
 		return conflictError(hint, "cannot read %s: %v", metaprops.FileIn(dir.Path), dir.Err)
@@ -158,7 +158,7 @@ func (p *Plan) checkIdentified(machine *Machine) error {
 
 // checkMounted returns an error unless every unformatted directory replaces a disk that the plan
 // calls lost. A disk that is not mounted also looks empty.
-func (p *Plan) checkMounted(machine *Machine) error {
+func (p Rollout) checkMounted(machine *Machine) error {
 	id := machine.Node.NodeID
 	node := p.findNode(id)
 	if node == nil {
@@ -188,7 +188,7 @@ func (p *Plan) checkMounted(machine *Machine) error {
 }
 
 // HasLostDisk reports whether the plan expects a node to have replaced any of its disks.
-func (p *Plan) HasLostDisk(machine *Machine) bool {
+func (p Rollout) HasLostDisk(machine *Machine) bool {
 	node := p.findNode(machine.Node.NodeID)
 	isListed := node != nil && (node.Dead || node.PartlyLost || len(node.DeadDirectories) > 0)
 	return isListed || p.hasLostMetadataDisk(machine)
@@ -196,7 +196,7 @@ func (p *Plan) HasLostDisk(machine *Machine) bool {
 
 // hasLostMetadataDisk reports whether the plan expects an empty metadata.log.dir on a node that is not
 // in --dead: a controller with a new ID, or a broker of which the plan found only the topic data.
-func (p *Plan) hasLostMetadataDisk(machine *Machine) bool {
+func (p Rollout) hasLostMetadataDisk(machine *Machine) bool {
 	node := machine.Node
 	switch {
 	case p.hasLogOf(node.NodeID):
@@ -210,7 +210,7 @@ func (p *Plan) hasLostMetadataDisk(machine *Machine) bool {
 }
 
 // hasLogOf reports whether the plan has compared a usable metadata log of a node.
-func (p *Plan) hasLogOf(nodeID int32) bool {
+func (p Rollout) hasLogOf(nodeID int32) bool {
 	return slices.ContainsFunc(p.Copies, func(log RankedCopy) bool {
 		return log.belongsTo(nodeID) && log.EndOffset > 0
 	})
@@ -219,13 +219,13 @@ func (p *Plan) hasLogOf(nodeID int32) bool {
 // SettingsOfDirectories returns the settings of a node of which only log directories were passed. It
 // returns nil if the node can be recovered only with its configuration file: the directories of a lost
 // node may be salvaged copies, and a broker with tiered topics must pass the checks of ensure.
-func (p *Plan) SettingsOfDirectories(nodeID int32, metadataLogDir string, dirs []string) *config.Node {
+func (p Rollout) SettingsOfDirectories(nodeID int32, metadataLogDir string, dirs []string) *config.Node {
 	node := p.findNode(nodeID)
 	if node == nil || node.Dead || node.PartlyLost || len(node.DeadDirectories) > 0 {
 		return nil
 	}
 
-	roles := config.Roles{Broker: p.isBroker(node), Controller: slices.Contains(node.Roles, roleController)}
+	roles := config.Roles{Broker: p.isBroker(node), Controller: slices.Contains(node.Roles, RoleController)}
 	examined := sliceutil.Filter(p.Brokers, func(dir disks.Comparison) bool { return dir.NodeID == nodeID })
 	mayHaveOtherDisks := len(examined) > len(dirs) || slices.Contains(p.TopicData.UnseenBrokers, nodeID)
 	if roles.Broker && (mayHaveOtherDisks || len(p.TopicData.TieredTopics) > 0) {
@@ -248,14 +248,14 @@ type QuorumState struct {
 }
 
 // DescribeQuorum summarizes the result of [Plan.ReadCluster].
-func (p *Plan) DescribeQuorum(cluster *Cluster) QuorumState {
+func (p Rollout) DescribeQuorum(cluster *Cluster) QuorumState {
 	return QuorumState{
 		HasLeader: true,
 		Voters:    idsOf(cluster.Voters, func(voter quorum.Replica) int32 { return voter.ID }),
 		Following: selectNodes(p.Nodes, func(node *Node) bool { return cluster.Follower(node.ID) != nil }),
 		Replaced:  selectNodes(p.Nodes, func(node *Node) bool { return p.isReplaced(cluster, node) }),
 		Registered: selectNodes(p.Nodes, func(node *Node) bool {
-			return cluster.hasRegisteredSince(node.ID, p.Seed.EndOffset)
+			return cluster.HasRegisteredSince(node.ID, p.Seed.EndOffset)
 		}),
 	}
 }

@@ -157,11 +157,11 @@ func rolesOf(e *evidence, id, seedNode int32, assigned []int32) []string {
 
 	switch {
 	case isBroker && isController:
-		return []string{roleBroker, roleController}
+		return []string{RoleBroker, RoleController}
 	case isBroker:
-		return []string{roleBroker}
+		return []string{RoleBroker}
 	default:
-		return []string{roleController}
+		return []string{RoleController}
 	}
 }
 

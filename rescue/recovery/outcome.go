@@ -58,7 +58,7 @@ type Access struct {
 }
 
 // Conclude returns the outcome after the decisions about s were carried out. It is a pure function.
-func (p *Plan) Conclude(s *Situation, done []NodeOutcome, access Access) *Outcome {
+func (p Rollout) Conclude(s *Situation, done []NodeOutcome, access Access) *Outcome {
 	ready, held := p.sortByReadiness(s, done)
 	unseen := p.unseenNodes(s)
 	seeded, needed := p.countSeededVoters(s, held)
@@ -102,7 +102,7 @@ func (p *Plan) Conclude(s *Situation, done []NodeOutcome, access Access) *Outcom
 }
 
 // sortByReadiness returns the stopped nodes that can start, and the examined nodes that must not.
-func (p *Plan) sortByReadiness(s *Situation, done []NodeOutcome) (ready, held []int32) {
+func (p Rollout) sortByReadiness(s *Situation, done []NodeOutcome) (ready, held []int32) {
 	for _, node := range done {
 		switch {
 		case node.Hazard != "":
@@ -122,18 +122,18 @@ func (p *Plan) sortByReadiness(s *Situation, done []NodeOutcome) (ready, held []
 }
 
 // unseenNodes returns the nodes that must be compared with the plan before they start.
-func (p *Plan) unseenNodes(s *Situation) []int32 {
+func (p Rollout) unseenNodes(s *Situation) []int32 {
 	settled := union(s.Receipts.Installed, s.Quorum.Following, s.Quorum.Registered, p.TopicData.RunningBrokers)
 	return selectNodes(p.Nodes, func(node *Node) bool {
 		_, isExamined := s.find(node.ID)
-		isUnaffected := !slices.Contains(node.Roles, roleController) && (node.Decommissioned || p.Mode == Endpoints)
+		isUnaffected := !slices.Contains(node.Roles, RoleController) && (node.Decommissioned || p.Mode == Endpoints)
 		return !isExamined && !isUnaffected && !slices.Contains(settled, node.ID)
 	})
 }
 
 // countSeededVoters returns how many voters have the seed and may run, and how many are a majority.
 // Every election then includes a voter that rejects a candidate without the seed.
-func (p *Plan) countSeededVoters(s *Situation, held []int32) (seeded, needed int) {
+func (p Rollout) countSeededVoters(s *Situation, held []int32) (seeded, needed int) {
 	voters := p.voterIDs()
 	if seedNode, _ := s.find(p.Seed.NodeID); p.Mode == Static && len(seedNode.StaticVoters) > 0 {
 		voters = seedNode.StaticVoters
@@ -161,12 +161,12 @@ func ownerSteps(done []NodeOutcome) finding.Fix {
 }
 
 // startSteps returns the steps that start the given nodes.
-func (p *Plan) startSteps(s *Situation, ids []int32, pods Pods) finding.Fix {
+func (p Rollout) startSteps(s *Situation, ids []int32, pods Pods) finding.Fix {
 	if len(ids) == 0 {
 		return finding.Fix{}
 	}
 	if pods != nil {
-		return pods.StartSteps(p)
+		return pods.StartSteps(p.Plan)
 	}
 
 	var files []string
@@ -196,7 +196,7 @@ func (p *Plan) startSteps(s *Situation, ids []int32, pods Pods) finding.Fix {
 }
 
 // hazardSteps returns the steps for the nodes that ensure would block.
-func (p *Plan) hazardSteps(s *Situation, done []NodeOutcome) finding.Fix {
+func (p Rollout) hazardSteps(s *Situation, done []NodeOutcome) finding.Fix {
 	var steps finding.Fix
 	for _, outcome := range done {
 		if node, _ := s.find(outcome.ID); outcome.Hazard != "" {
@@ -216,7 +216,7 @@ func (p *Plan) hazardSteps(s *Situation, done []NodeOutcome) finding.Fix {
 }
 
 // unseenSteps returns the steps that apply the saved plan to more nodes.
-func (p *Plan) unseenSteps(ids []int32, access Access) finding.Fix {
+func (p Rollout) unseenSteps(ids []int32, access Access) finding.Fix {
 	if len(ids) == 0 {
 		return finding.Fix{}
 	}
@@ -233,20 +233,20 @@ func (p *Plan) unseenSteps(ids []int32, access Access) finding.Fix {
 }
 
 // applyTo returns the command that applies the saved plan to some nodes.
-func (p *Plan) applyTo(access Access, nodes ...string) finding.Command {
+func (p Rollout) applyTo(access Access, nodes ...string) finding.Command {
 	return applyCommandStart.With(nodes...).With("--out", access.Out, "--hash", p.Hash)
 }
 
 // verifySteps returns the last step. The check for strays needs the disks of every surviving broker,
 // including those that another run has prepared. The check for returned nodes may need those of others.
-func (p *Plan) verifySteps(s *Situation, access Access) finding.Fix {
+func (p Rollout) verifySteps(s *Situation, access Access) finding.Fix {
 	omitted := selectNodes(p.Nodes, func(node *Node) bool {
 		_, isExamined := s.find(node.ID)
-		isSurvivingBroker := !node.Dead && !node.Decommissioned && slices.Contains(node.Roles, roleBroker)
+		isSurvivingBroker := !node.Dead && !node.Decommissioned && slices.Contains(node.Roles, RoleBroker)
 		mayHaveReturned := node.Dead && slices.Contains(s.Quorum.Following, node.ID)
 		return !isExamined && (isSurvivingBroker || mayHaveReturned)
 	})
-	if len(omitted) == 0 || access.Pods != nil || !p.affectsTopicData() {
+	if len(omitted) == 0 || access.Pods != nil || !p.AffectsTopicData() {
 		return finding.Fixf("Check the result.").Run(p.verifyCommand(access))
 	}
 	return finding.Fixf("Check the result. Add the configuration file or ssh:// address of %s to this command.",
@@ -254,7 +254,7 @@ func (p *Plan) verifySteps(s *Situation, access Access) finding.Fix {
 }
 
 // verifyCommand returns the command that checks the recovered cluster.
-func (p *Plan) verifyCommand(access Access) finding.Command {
+func (p Rollout) verifyCommand(access Access) finding.Command {
 	nodes := access.Nodes
 	if !access.HasConfig && access.Pods == nil {
 		addresses := cmp.Or(strings.Join(p.voterAddresses(), ","), strings.Join(p.ControllerAddresses, ","))

@@ -254,8 +254,8 @@ func (p *Plan) LosesData() bool {
 	return !p.Loss.Safe || len(p.TopicData.Losses) > 0 || len(p.DroppedFields) > 0
 }
 
-// sourceLog returns the chosen copy. Its LastEpoch is -1 if no metadata log survived.
-func (p *Plan) sourceLog() RankedCopy {
+// SourceLog returns the chosen copy. Its LastEpoch is -1 if no metadata log survived.
+func (p *Plan) SourceLog() RankedCopy {
 	for _, log := range p.Copies {
 		if log.Name == p.Chosen.Name {
 			return log
@@ -265,11 +265,11 @@ func (p *Plan) sourceLog() RankedCopy {
 }
 
 // Work returns the files that create the seed in the directory out, and reports whose
-// paths begin with prefix. The copies of the log must stay open until the files are
-// written.
-func (p *Plan) Work(out, prefix string) stage.Work {
+// paths begin with prefix. planText is the plan as the text report shows it. The copies of the
+// log must stay open until the files are written.
+func (p *Plan) Work(out, prefix, planText string) stage.Work {
 	report := fmt.Sprintf("Directory %q has the recovered metadata log of this plan.\n\n%s\nPlan %s\n",
-		out, VerboseText(p, 0), p.Hash)
+		out, planText, p.Hash)
 	return stage.Work{
 		Dir:          out,
 		RequireEmpty: true,

@@ -506,7 +506,7 @@ func checkReport(t *testing.T, plan *Plan) {
 func summarizePlan(plan *Plan, state *image.Image) string {
 	var out strings.Builder
 	data := &plan.TopicData
-	fmt.Fprintf(&out, "summary: %s\n", summarizeRisk(plan))
+	fmt.Fprintf(&out, "summary: %s\n", SummarizeRisk(plan))
 	fmt.Fprintf(&out, "loss: metadata=%s records=%s\n", data.MetadataLoss, data.RecordLoss)
 	fmt.Fprintf(&out, "consent: %v\n", plan.RequiredConsent().Flags())
 	fmt.Fprintf(&out, "brokers: leading=%v unseen=%v\n", data.LeadingBrokers, data.UnseenBrokers)

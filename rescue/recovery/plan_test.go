@@ -451,7 +451,7 @@ func TestHashCoversInputs(t *testing.T) {
 // seed must then be complete, or be completed by applying the plan again.
 func TestSeedSurvivesPowerCuts(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, dynamicQuorumOfThree()...)
-	work := p.Work("/seed", "/seed")
+	work := p.Work("/seed", "/seed", VerbosePlanText(p, 0))
 	disk := crash.New()
 	const (
 		sampleCount = 6
@@ -496,7 +496,7 @@ func checkSeedComplete(t *testing.T, disk *crash.Disk, p *Plan) {
 
 // isSuspension reports whether path is a retention setting that the plan lists as suspended.
 func isSuspension(p *Plan, path string) bool {
-	return slices.ContainsFunc(p.Retention.topics(), func(topic string) bool {
+	return slices.ContainsFunc(p.Retention.Topics(), func(topic string) bool {
 		return strings.HasPrefix(path, "/configs/topic/"+topic+"/retention.")
 	})
 }

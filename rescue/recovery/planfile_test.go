@@ -243,7 +243,7 @@ func TestPlanWithUnusualPathVerifies(t *testing.T) {
 // readJSONReport returns the plan file that applying plan would write.
 func readJSONReport(t *testing.T, plan *Plan) []byte {
 	t.Helper()
-	reports := plan.Work("seed", "seed").Reports
+	reports := plan.Work("seed", "seed", VerbosePlanText(plan, 0)).Reports
 	report, err := reports[len(reports)-1].Open() // the JSON report comes last
 	if err != nil {
 		t.Fatal(err)

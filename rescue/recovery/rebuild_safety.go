@@ -1,9 +1,5 @@
 package recovery
 
-// This file determines which protections a cluster loses together with its metadata. Users, ACLs
-// and topic settings exist only in the metadata log, so the nodes' configuration files decide what
-// applies afterward.
-
 import (
 	"slices"
 	"strconv"
@@ -42,7 +38,7 @@ func (s nodeSettings) missingIDs(ids []int32) []int32 {
 // lostProtectionWarnings returns the warnings about the users, ACLs and safety settings that a
 // recovery without metadata loses. configs may lack some of the brokers. For partial, see
 // [Options.PartialConfigs].
-func lostProtectionWarnings(configs map[int32]config.Node, partial, brokers []int32) sentences {
+func lostProtectionWarnings(configs map[int32]config.Node, partial, brokers []int32) Sentences {
 	known := nodeSettings{}
 	withSecurity := nodeSettings{}
 	for id, node := range configs {
@@ -59,7 +55,7 @@ func lostProtectionWarnings(configs map[int32]config.Node, partial, brokers []in
 	warnings := slices.Concat(lostUserWarnings(withSecurity), lostACLWarnings(withSecurity))
 	unknownBrokers := withSecurity.missingIDs(brokers)
 	if len(unknownBrokers) > 0 {
-		warnings.addf("kraftctl cannot tell whether the configuration of %s depends on the lost SCRAM users, or "+
+		warnings.Addf("kraftctl cannot tell whether the configuration of %s depends on the lost SCRAM users, or "+
 			"allows every client now that the ACLs are lost. To find out, pass each broker's configuration file "+
 			"with -c and create the plan again.", text.Nodes("broker", unknownBrokers))
 	}
@@ -69,13 +65,13 @@ func lostProtectionWarnings(configs map[int32]config.Node, partial, brokers []in
 }
 
 // lostUserWarnings returns a warning for each kind of connection between nodes that uses SCRAM.
-func lostUserWarnings(nodes nodeSettings) sentences {
-	var warnings sentences
+func lostUserWarnings(nodes nodeSettings) Sentences {
+	var warnings Sentences
 	replicating := nodes.selectIDs(func(n *config.Node) bool {
 		return n.IsBroker() && connectsWithSCRAM(n, n.InterBrokerListenerName)
 	})
 	if len(replicating) > 0 {
-		warnings.addf("REPLICATION WILL FAIL on %s, because it authenticates with a lost SCRAM user. Before you "+
+		warnings.Addf("REPLICATION WILL FAIL on %s, because it authenticates with a lost SCRAM user. Before you "+
 			"start a broker, set sasl.mechanism.inter.broker.protocol to another mechanism, and enable that "+
 			"mechanism on the inter-broker listener.", text.Nodes("broker", replicating))
 	}
@@ -84,7 +80,7 @@ func lostUserWarnings(nodes nodeSettings) sentences {
 		return n.IsBroker() && connectsWithSCRAM(n, n.ControllerListenerName())
 	})
 	if len(registering) > 0 {
-		warnings.addf("REGISTRATION WILL FAIL on %s, because it authenticates with a lost SCRAM user. Before you "+
+		warnings.Addf("REGISTRATION WILL FAIL on %s, because it authenticates with a lost SCRAM user. Before you "+
 			"start any node, set sasl.mechanism.controller.protocol to another mechanism, and enable that "+
 			"mechanism on the controller listener.", text.Nodes("broker", registering))
 	}
@@ -99,7 +95,7 @@ func connectsWithSCRAM(n *config.Node, listener string) bool {
 }
 
 // lostACLWarnings describes what the authorizers decide when there are no ACLs.
-func lostACLWarnings(nodes nodeSettings) sentences {
+func lostACLWarnings(nodes nodeSettings) Sentences {
 	// Other authorizers may keep their rules outside the metadata log.
 	usesACLs := func(n *config.Node) bool {
 		class, _ := n.Text(authorizerKey)
@@ -110,15 +106,15 @@ func lostACLWarnings(nodes nodeSettings) sentences {
 		return strings.EqualFold(strings.TrimSpace(value), "true")
 	}
 
-	var warnings sentences
+	var warnings Sentences
 	if open := nodes.selectIDs(func(n *config.Node) bool { return usesACLs(n) && allowsEveryone(n) }); len(open) > 0 {
-		warnings.addf("EVERY CLIENT WILL HAVE FULL ACCESS, because the ACLs are lost and %s is true on %s. Block "+
+		warnings.Addf("EVERY CLIENT WILL HAVE FULL ACCESS, because the ACLs are lost and %s is true on %s. Block "+
 			"the clients' network access until you have created the ACLs again.",
 			allowEveryoneKey, text.Nodes("node", open))
 	}
 	closed := nodes.selectIDs(func(n *config.Node) bool { return usesACLs(n) && !allowsEveryone(n) })
 	if len(closed) > 0 {
-		warnings.addf("The ACLs are lost, so the authorizer on %s will deny everyone except super users. Before "+
+		warnings.Addf("The ACLs are lost, so the authorizer on %s will deny everyone except super users. Before "+
 			"you start any node, make sure that super.users has the principals of all brokers and controllers, and "+
 			"of the client that will create the ACLs again.", text.Nodes("node", closed))
 	}

@@ -1,15 +1,10 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // lostWithMetadata lists what only the metadata log stores.
@@ -30,30 +25,9 @@ var rebuildWarnings = []string{
 	"A topic that was deleted while a broker was down will exist again if that broker still has its directories.",
 }
 
-// describeSource returns the text of the plan's "Source" line. If no metadata log survived,
-// the text has a second line with the feature levels.
-func describeSource(p *Plan) string {
-	if p.Rebuild == nil {
-		if p.Chosen.Shortened {
-			return fmt.Sprintf("%s, up to offset %d", p.Chosen.Name, p.Loss.Kept-1)
-		}
-		return fmt.Sprintf("%s, last written %s", p.Chosen.Name, p.describeSourceTime())
-	}
-
-	levels := []string{release.MetadataVersionFeature + " " + p.Quorum.MetadataVersion}
-	for _, name := range slices.Sorted(maps.Keys(p.Rebuild.FeatureLevels)) {
-		if name != release.MetadataVersionFeature {
-			levels = append(levels, fmt.Sprintf("%s %d", name, p.Rebuild.FeatureLevels[name]))
-		}
-	}
-	return fmt.Sprintf("topic data on %s; no metadata log survived\nFeatures %s (from %s)",
-		text.Nodes("broker", p.TopicData.StoppedBrokers), strings.Join(levels, ", "),
-		cmp.Or(p.Rebuild.FeatureSource, "--release-version"))
-}
-
 // foundMetadataHint is like replanHint for a node on which a newer metadata log has turned up.
 // It replaces the flags of a recovery without metadata with the flags that they implied.
-func (p *Plan) foundMetadataHint(machine *Machine) string {
+func (p Rollout) foundMetadataHint(machine *Machine) string {
 	if p.Rebuild == nil {
 		return p.replanHint(machine)
 	}

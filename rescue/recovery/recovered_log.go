@@ -21,11 +21,11 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// epochStep is the distance between the Raft epochs of successive seeds (recovered metadata
+// EpochStep is the distance between the Raft epochs of successive seeds (recovered metadata
 // logs). It is large because the lost voters may have reached epochs that no surviving log
 // shows, and their records must not be mistaken for the seed's. Up to Kafka 3.9, a voter
 // without a majority starts a new epoch every second.
-const epochStep = timeline.RecoveryEpochStep
+const EpochStep = timeline.RecoveryEpochStep
 
 // metadataFolder is the prefix of the paths of the metadata log's files in a log directory.
 const metadataFolder = metalog.PartitionDir + "/"

@@ -74,8 +74,8 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 	return replicas
 }
 
-// countUndecided returns the number of partitions for which no leader can be chosen without more disks.
-func (r *Replicas) countUndecided() int {
+// CountUndecided returns the number of partitions for which no leader can be chosen without more disks.
+func (r *Replicas) CountUndecided() int {
 	return len(sliceutil.Filter(r.Stale, func(stale StalePartition) bool { return stale.Leader == image.NoLeader }))
 }
 

@@ -82,8 +82,8 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 		if err := p.CheckApplicable(p.Hash, Consent{DataLoss: true, UnseenBrokers: true}); err == nil {
 			t.Error("CheckApplicable succeeded, want an error")
 		}
-		if want := "t-0 (survives on brokers 4, 5 and 1)"; !strings.Contains(Text(p), want) {
-			t.Errorf("the plan lacks %q:\n%s", want, Text(p))
+		if want := "t-0 (survives on brokers 4, 5 and 1)"; !strings.Contains(PlanText(p), want) {
+			t.Errorf("the plan lacks %q:\n%s", want, PlanText(p))
 		}
 	})
 
@@ -107,8 +107,8 @@ func TestFurthestSurvivorLeads(t *testing.T) {
 		if !p.RequiredConsent().DataLoss {
 			t.Error("RequiredConsent().DataLoss = false, want true")
 		}
-		if want := "t-0 (new leader: broker 5)"; !strings.Contains(Text(p), want) {
-			t.Errorf("the plan lacks %q:\n%s", want, Text(p))
+		if want := "t-0 (new leader: broker 5)"; !strings.Contains(PlanText(p), want) {
+			t.Errorf("the plan lacks %q:\n%s", want, PlanText(p))
 		}
 	})
 }
@@ -215,7 +215,7 @@ func TestStoppedSurvivorLeads(t *testing.T) {
 	if plan.RequiredConsent().DataLoss {
 		t.Error("RequiredConsent().DataLoss = true, want false")
 	}
-	if !plan.TopicData.hasLoss("out-of-sync") {
+	if !plan.TopicData.HasLoss("out-of-sync") {
 		t.Errorf("losses = %v, want the cause out-of-sync", plan.TopicData.Losses)
 	}
 	if after.Leader >= 0 {

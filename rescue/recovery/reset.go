@@ -142,10 +142,10 @@ func separateLaterDirectories(
 }
 
 // resetWarnings describes the data of a later cluster that the plan gives up.
-func resetWarnings(plan *Plan) sentences {
-	var warnings sentences
+func resetWarnings(plan *Plan) Sentences {
+	var warnings Sentences
 	if len(plan.Resets) > 0 {
-		warnings.addf("A new cluster with the same ID was bootstrapped on %s. Its topics and records will not be "+
+		warnings.Addf("A new cluster with the same ID was bootstrapped on %s. Its topics and records will not be "+
 			"in the recovered cluster. The recovery renames its files, and does not delete them.",
 			text.Nodes("node", idsOf(plan.Resets, func(reset Reset) int32 { return reset.NodeID })))
 	}

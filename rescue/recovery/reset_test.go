@@ -61,7 +61,7 @@ func TestLaterClusterIsMovedAside(t *testing.T) {
 		t.Errorf("Resets = %+v, want %+v", plan.Resets, want)
 	}
 	if len(plan.Copies) != 1 || plan.TopicData.TopicIDs["t"] == laterTopic.String() || !plan.findNode(2).Dead {
-		t.Errorf("the plan uses data of the later cluster:\n%s", VerboseText(plan, 0))
+		t.Errorf("the plan uses data of the later cluster:\n%s", VerbosePlanText(plan, 0))
 	}
 
 	// A repeated run must not move the directory that has taken the place of the old one.

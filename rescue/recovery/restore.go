@@ -105,11 +105,11 @@ func knownBrokers(state *image.Image) []int32 {
 }
 
 // restoreWarnings returns the warnings for a plan whose source log is a backup.
-func restoreWarnings(e *evidence) sentences {
-	var warnings sentences
+func restoreWarnings(e *evidence) Sentences {
+	var warnings Sentences
 	if isSavedBackup(e.source) && len(e.opts.Inventories) == 0 {
 		// With the brokers' disks, findEarlierRecoveries would detect an earlier use of the backup.
-		warnings.addf("Take a new backup as soon as the cluster is running. If you restore this backup again, " +
+		warnings.Addf("Take a new backup as soon as the cluster is running. If you restore this backup again, " +
 			"the cluster can reuse producer IDs and leader epochs.")
 	}
 	return warnings

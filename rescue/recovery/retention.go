@@ -275,7 +275,7 @@ func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
 // checkTieredTopics finds the tiered topics in the source log whose retention may be limited.
 func (p *retentionPlanner) checkTieredTopics(tiered []reconcile.TieredTopic) {
 	for _, topic := range tiered {
-		if p.state.Topics.ByName(topic.Topic) != nil && !hasUnlimitedRetention(p.state, topic.Topic) {
+		if p.state.Topics.ByName(topic.Topic) != nil && !HasUnlimitedRetention(p.state, topic.Topic) {
 			var anyDefaults retentionPolicy // the policy is not used
 			p.examineTopic(topic.Topic, anyDefaults).suspend(HasRemoteData)
 		}
@@ -304,8 +304,8 @@ func (p *retentionPlanner) result() Retention {
 		configs := topicConfigs(p.state, topic)
 		key := groupKey{
 			reason:       examined.reason,
-			milliseconds: configs[retentionMsKey],
-			bytes:        configs[retentionBytesKey],
+			milliseconds: configs[RetentionMsKey],
+			bytes:        configs[RetentionBytesKey],
 		}
 
 		index, exists := groupIndex[key]
@@ -322,8 +322,8 @@ func (p *retentionPlanner) result() Retention {
 	return retention
 }
 
-// topics returns the names of all suspended topics, sorted.
-func (r *Retention) topics() []string {
+// Topics returns the names of all suspended topics, sorted.
+func (r *Retention) Topics() []string {
 	var topics []string
 	for _, group := range r.Suspended {
 		topics = append(topics, group.Topics...)
@@ -332,16 +332,16 @@ func (r *Retention) topics() []string {
 	return topics
 }
 
-// stillSuspended returns the suspended topics whose retention is unlimited in state, sorted.
+// StillSuspended returns the suspended topics whose retention is unlimited in state, sorted.
 // The operator has resumed the retention of the others, or has deleted them.
-func (r *Retention) stillSuspended(state *image.Image) []string {
-	return sliceutil.Filter(r.topics(), func(topic string) bool { return hasUnlimitedRetention(state, topic) })
+func (r *Retention) StillSuspended(state *image.Image) []string {
+	return sliceutil.Filter(r.Topics(), func(topic string) bool { return HasUnlimitedRetention(state, topic) })
 }
 
-// hasUnlimitedRetention reports whether a topic overrides both limits with -1.
-func hasUnlimitedRetention(state *image.Image, topic string) bool {
+// HasUnlimitedRetention reports whether a topic overrides both limits with -1.
+func HasUnlimitedRetention(state *image.Image, topic string) bool {
 	configs := topicConfigs(state, topic)
-	return configs[retentionMsKey] == unlimitedRetention && configs[retentionBytesKey] == unlimitedRetention
+	return configs[RetentionMsKey] == unlimitedRetention && configs[RetentionBytesKey] == unlimitedRetention
 }
 
 // records yields the framed metadata records that suspend the retention. Both keys are set,
@@ -349,8 +349,8 @@ func hasUnlimitedRetention(state *image.Image, topic string) bool {
 func (r *Retention) records(yield func([]byte) bool) {
 	change := &metadata.ConfigRecord{ResourceType: image.TopicConfig, Value: metadata.Str(unlimitedRetention)}
 	var framed []byte
-	for _, topic := range r.topics() {
-		for _, key := range []string{retentionBytesKey, retentionMsKey} {
+	for _, topic := range r.Topics() {
+		for _, key := range []string{RetentionBytesKey, RetentionMsKey} {
 			change.ResourceName = topic
 			change.Name = key
 			framed = metadata.AppendFramed(framed[:0], change, 0)

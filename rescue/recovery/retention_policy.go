@@ -18,8 +18,8 @@ import (
 // The topic settings that determine retention. The brokers' defaults have the prefix "log.".
 const (
 	cleanupPolicyKey  = "cleanup.policy"
-	retentionMsKey    = "retention.ms"
-	retentionBytesKey = "retention.bytes"
+	RetentionMsKey    = "retention.ms"
+	RetentionBytesKey = "retention.bytes"
 
 	unlimitedRetention = "-1"
 )
@@ -61,11 +61,11 @@ func (p retentionPolicy) with(configs map[string]string, prefix string) retentio
 	if policy, isSet := configs[prefix+cleanupPolicyKey]; isSet {
 		p.deletes = strings.Contains(policy, "delete")
 	}
-	if milliseconds, isSet := integerConfig(configs, prefix+retentionMsKey); isSet {
+	if milliseconds, isSet := integerConfig(configs, prefix+RetentionMsKey); isSet {
 		p.milliseconds = milliseconds
 		p.isTimeAssumed = false
 	}
-	if bytes, isSet := integerConfig(configs, prefix+retentionBytesKey); isSet {
+	if bytes, isSet := integerConfig(configs, prefix+RetentionBytesKey); isSet {
 		p.bytes = bytes
 		p.isSizeAssumed = false
 	}
@@ -105,11 +105,11 @@ func (e *evidence) retentionDefaults(brokerID int32) retentionPolicy {
 func staticRetention(node *config.Node) retentionPolicy {
 	cleanup, _ := node.Text("log." + cleanupPolicyKey)
 	policy := retentionPolicy{deletes: strings.Contains(cleanup, "delete"), bytes: -1}
-	if bytes, isValid := node.Int("log." + retentionBytesKey); isValid {
+	if bytes, isValid := node.Int("log." + RetentionBytesKey); isValid {
 		policy.bytes = bytes
 	}
 
-	if milliseconds, isSet := node.Int("log." + retentionMsKey); isSet {
+	if milliseconds, isSet := node.Int("log." + RetentionMsKey); isSet {
 		policy.milliseconds = milliseconds
 	} else if minutes, isSet := node.Int("log.retention.minutes"); isSet {
 		policy.milliseconds = minutes * time.Minute.Milliseconds()
@@ -123,11 +123,11 @@ func staticRetention(node *config.Node) retentionPolicy {
 		policy.deletes = true
 		policy.hasUnresolvedDefault = true
 	}
-	if node.Unresolved("log." + retentionBytesKey) {
+	if node.Unresolved("log." + RetentionBytesKey) {
 		policy.bytes = 0
 		policy.hasUnresolvedDefault = true
 	}
-	timeKeys := []string{"log." + retentionMsKey, "log.retention.minutes", "log.retention.hours"}
+	timeKeys := []string{"log." + RetentionMsKey, "log.retention.minutes", "log.retention.hours"}
 	if slices.ContainsFunc(timeKeys, node.Unresolved) {
 		policy.milliseconds = 0
 		policy.hasUnresolvedDefault = true

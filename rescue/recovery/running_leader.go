@@ -1,12 +1,10 @@
 package recovery
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -29,9 +27,9 @@ func (l *RunningLeader) ActiveVoters() []int32 {
 	})
 }
 
-// nodesToStop returns the nodes that must stop before the leader's quorum can be replaced. A broker
+// NodesToStop returns the nodes that must stop before the leader's quorum can be replaced. A broker
 // that has fetched another history cannot follow the recovered log without a restart.
-func (l *RunningLeader) nodesToStop() []int32 {
+func (l *RunningLeader) NodesToStop() []int32 {
 	ids := l.ActiveVoters()
 	for _, observer := range l.Status.Observers {
 		if l.Inclusion.LacksHistory() && !l.Status.IsSilent(observer.ID) {
@@ -39,26 +37,6 @@ func (l *RunningLeader) nodesToStop() []int32 {
 		}
 	}
 	return sortedDistinct(ids)
-}
-
-// describe returns the paragraph that precedes the plan.
-func (l *RunningLeader) describe() string {
-	leader := fmt.Sprintf("node %d", l.Status.LeaderID)
-	comparison := "the log of " + leader + " could not be compared with the surviving logs"
-	if l.Node != "" {
-		comparison = l.Inclusion.Describe(leader, l.Node)
-	}
-
-	conclusion := "Check whether the cluster needs a recovery at all."
-	switch {
-	case l.Inclusion.LacksHistory():
-		conclusion = fmt.Sprintf("To recover the metadata of %s, first stop %s.",
-			l.Node, text.Nodes("node", l.nodesToStop()))
-	case l.Inclusion.HasHistory():
-		conclusion = "The cluster probably does not need a recovery."
-	}
-	return text.Escapef("THE QUORUM HAS A LEADER: %s (reached through %s).\n%s\n%s\n\n",
-		leader, l.Status.Answered, text.Sentence(comparison), conclusion)
 }
 
 // confirmationSteps keeps the operator from killing a cluster that has the metadata.
@@ -75,3 +53,6 @@ func (l *RunningLeader) confirmationSteps() finding.Fix {
 			"To replace a single lost disk, see 'kraftctl help lost-controller-disk'.")
 	}
 }
+
+// RunningLeader returns the leader that answered during the planning, or nil. A plan file does not have it.
+func (p *Plan) RunningLeader() *RunningLeader { return p.runningLeader }

@@ -81,7 +81,7 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 		return steps.Thenf("Compare the diverged logs.").Run(compareCommand(names, opts)).
 			Thenf("Create the plan again. Replace NODE with the node whose log you want to keep.").
 			Run(planCommand(opts).With("--copy", "NODE"))
-	case plan.lacksDisks(opts.Consent):
+	case plan.LacksDisks(opts.Consent):
 		return steps.Then(missingDisksSteps(plan, opts))
 	}
 
@@ -90,9 +90,9 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 		Run(applyCommand(plan, opts))
 }
 
-// lacksDisks reports whether the operator must pass more disks before the plan can be applied.
-func (p *Plan) lacksDisks(given Consent) bool {
-	return p.RequiredConsent().UnseenBrokers && !given.UnseenBrokers || p.Replicas.countUndecided() > 0
+// LacksDisks reports whether the operator must pass more disks before the plan can be applied.
+func (p *Plan) LacksDisks(given Consent) bool {
+	return p.RequiredConsent().UnseenBrokers && !given.UnseenBrokers || p.Replicas.CountUndecided() > 0
 }
 
 // findObstacle returns what must happen to the nodes before plan can be applied, or nil.
@@ -108,7 +108,7 @@ func findObstacle(plan *Plan, opts *Options) *Obstacle {
 		leader := plan.runningLeader
 		return &Obstacle{
 			Problem: "the quorum has a leader",
-			Fix:     leader.confirmationSteps().Then(killSteps(plan, union(running, leader.nodesToStop()))),
+			Fix:     leader.confirmationSteps().Then(killSteps(plan, union(running, leader.NodesToStop()))),
 		}
 	case len(running) > 0:
 		return &Obstacle{
@@ -162,7 +162,7 @@ func missingDisksSteps(plan *Plan, opts *Options) finding.Fix {
 	}
 
 	steps = steps.Casef("If a broker is permanently lost").Thenf("Add its ID to --dead.")
-	if plan.Replicas.countUndecided() > 0 {
+	if plan.Replicas.CountUndecided() > 0 {
 		return steps
 	}
 	return steps.Casef("If you cannot read the disks, and accept that their topic records may be deleted").
@@ -186,7 +186,7 @@ func backupSteps(plan *Plan, opts *Options, brokers []int32) finding.Fix {
 
 // unseenDirectoryAdvice explains what to do first about the unseen brokers of which some log
 // directories were examined. Another backup alone may show the same directories again.
-func unseenDirectoryAdvice(plan *Plan) sentences {
+func unseenDirectoryAdvice(plan *Plan) Sentences {
 	var ids []string
 	var withoutIDs []int32 // the metadata does not list the directories of these brokers
 	for _, id := range plan.TopicData.UnseenBrokers {
@@ -199,16 +199,16 @@ func unseenDirectoryAdvice(plan *Plan) sentences {
 		}
 	}
 
-	var advice sentences
+	var advice Sentences
 	if len(ids) > 0 {
 		// A replacement disk with the ID of a lost disk would stay in the ISRs without any records.
-		advice.addf("Some registered log directories were not found (IDs: %s). If such a directory still exists, "+
+		advice.Addf("Some registered log directories were not found (IDs: %s). If such a directory still exists, "+
 			"first mount its disk and list it in log.dirs.", text.And(ids))
-		advice.addf("If the directory is permanently lost or was removed on purpose, add its ID to --dead. " +
+		advice.Addf("If the directory is permanently lost or was removed on purpose, add its ID to --dead. " +
 			"Never copy these IDs to another disk.")
 	}
 	if len(withoutIDs) > 0 {
-		advice.addf("Some log directories of %s are missing, unformatted or formatted for another node. "+
+		advice.Addf("Some log directories of %s are missing, unformatted or formatted for another node. "+
 			"First mount the correct disks.", text.Nodes("broker", withoutIDs))
 	}
 	return advice
@@ -219,7 +219,7 @@ func rolesInPlan(plan *Plan, brokerID int32) []string {
 	if node := plan.findNode(brokerID); node != nil {
 		return node.Roles
 	}
-	return []string{roleBroker}
+	return []string{RoleBroker}
 }
 
 // missingVotersSteps asks for replacements if the known nodes are not a majority of a static quorum.

@@ -65,7 +65,7 @@ func TestStepsOmitUnsafeHostNames(t *testing.T) {
 	p := mustPlan(t, lostMajority(), staticQuorumOfThree()[0].addLatestVersion(1, controller))
 
 	seeded := &Situation{Receipts: Receipts{Installed: []int32{2, 3}}}
-	commands := p.NextSteps.Text + p.Conclude(seeded, nil, Access{}).NextSteps.Text
+	commands := p.NextSteps.Text + p.Rollout().Conclude(seeded, nil, Access{}).NextSteps.Text
 	if strings.Contains(commands, "id)") {
 		t.Errorf("the commands contain the unsafe host:\n%s", commands)
 	}
@@ -81,7 +81,7 @@ func TestOutageIsConfirmedBeforeControllersAreKilled(t *testing.T) {
 	}
 
 	// The quorum of an abandoned recovery may well have a leader.
-	plan.AbandonedEpochs = []int32{epochStep}
+	plan.AbandonedEpochs = []int32{EpochStep}
 	if got := findObstacle(plan, &Options{}).lines()[0]; !strings.HasPrefix(got, "Stop any service") {
 		t.Errorf("first step with --abandon-epoch = %q, want the services to be stopped", got)
 	}
@@ -126,7 +126,7 @@ func TestConfigPathOfOtherNodes(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			if got := configFileOf(&Node{ID: 2, Roles: []string{roleController}}, test.configs); got != test.want {
+			if got := configFileOf(&Node{ID: 2, Roles: []string{RoleController}}, test.configs); got != test.want {
 				t.Errorf("configFileOf(node 2) = %s, want %s", got, test.want)
 			}
 		})
@@ -160,10 +160,10 @@ func TestUnfinishedRecovery(t *testing.T) {
 	}
 
 	p := mustPlan(t, opts, n)
-	if got, want := p.unseenNodes(&Situation{}), []int32{1, 3, 4}; !slices.Equal(got, want) {
+	if got, want := p.Rollout().unseenNodes(&Situation{}), []int32{1, 3, 4}; !slices.Equal(got, want) {
 		t.Errorf("unseenNodes() = %v, want %v", got, want)
 	}
-	if roles := p.Nodes[1].Roles; !slices.Equal(roles, []string{roleBroker, roleController}) {
+	if roles := p.Nodes[1].Roles; !slices.Equal(roles, []string{RoleBroker, RoleController}) {
 		t.Errorf("roles of node 3 = %v, want broker and controller", roles)
 	}
 }
@@ -203,30 +203,4 @@ func TestRunningNodes(t *testing.T) {
 			t.Errorf("commands = %q, want %q", got, want)
 		}
 	})
-}
-
-// TestNodeTableCollapsesBrokers checks that consecutive brokers with identical columns
-// share a row, and that controllers do not.
-func TestNodeTableCollapsesBrokers(t *testing.T) {
-	var list []Node
-	for id := range int32(14) {
-		list = append(list, Node{ID: id, Roles: []string{"broker"}, Dead: id > 11, Task: "waits"})
-	}
-	for _, id := range []int32{14, 15} {
-		list = append(list, Node{ID: id, Roles: []string{"controller"}, Task: "waits"})
-	}
-
-	var out planWriter
-	out.writeNodes(list)
-
-	want := `
-NODE   ROLES       STATE     ACTION
-0-11   broker      survives  waits
-12-13  broker      dead      waits
-14     controller  survives  waits
-15     controller  survives  waits
-`
-	if out.String() != want {
-		t.Errorf("got:%s\nwant:%s", out.String(), want)
-	}
 }

@@ -42,7 +42,7 @@ type Tail struct {
 
 // nextSeedEpoch returns the Raft epoch of a recovery, given the latest known epoch.
 func nextSeedEpoch(last int32) (int32, error) {
-	if last > math.MaxInt32-2*epochStep {
+	if last > math.MaxInt32-2*EpochStep {
 		return 0, conflictError("omit the metadata log that has this epoch from the arguments; the value is corrupt "+
 			"or was edited manually",
 			"cannot start a new epoch because epoch %d is too close to the maximum", last)
@@ -50,9 +50,9 @@ func nextSeedEpoch(last int32) (int32, error) {
 
 	// Round up to a multiple of epochStep, leaving room for the elections that the lost
 	// voters may have held after last.
-	const minGap = epochStep / 10
-	steps := (max(last, 0)+minGap)/epochStep + 1
-	return steps * epochStep, nil
+	const minGap = EpochStep / 10
+	steps := (max(last, 0)+minGap)/EpochStep + 1
+	return steps * EpochStep, nil
 }
 
 // leaderChange returns the control record with which leader starts an epoch.

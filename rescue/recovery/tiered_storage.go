@@ -7,12 +7,11 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// tieredTopicNames returns the names of the tiered topics that are in one of the states.
-func (d *TopicData) tieredTopicNames(states ...reconcile.TieringChange) []string {
+// TieredTopicNames returns the names of the tiered topics that are in one of the states.
+func (d *TopicData) TieredTopicNames(states ...reconcile.TieringChange) []string {
 	var names []string
 	for _, topic := range d.TieredTopics {
 		if slices.Contains(states, topic.State) {
@@ -22,80 +21,10 @@ func (d *TopicData) tieredTopicNames(states ...reconcile.TieringChange) []string
 	return names
 }
 
-// writeTieredStorage writes the section on tiered topics, if there are any.
-func (w *planWriter) writeTieredStorage(p *Plan) {
-	data := &p.TopicData
-	if len(data.TieredTopics) == 0 {
-		return
-	}
-	w.section("Tiered storage")
-
-	if kept := data.tieredTopicNames(reconcile.TieringKept); len(kept) > 0 {
-		w.item("The source log already has %s=true for %s: %s.",
-			facts.RemoteStorageKey, text.Count(len(kept), "topic"), text.JoinFirstTen(kept))
-	}
-	if restored := data.tieredTopicNames(reconcile.TieringRestored); len(restored) > 0 {
-		w.item("The recovery sets %s=true for %s that used tiered storage: %s. Without that "+
-			"setting, Kafka would discard the records in remote storage. The brokers' disks will grow until you "+
-			"set local.retention.ms or local.retention.bytes again.",
-			facts.RemoteStorageKey, text.Count(len(restored), "topic"), text.JoinFirstTen(restored))
-	}
-	w.writeTieringDoubts(data.TieredTopics)
-
-	w.item("Every broker and controller must start with %s=true, and every broker with its previous remote.log.*, "+
-		"rsm.config.* and rlmm.config.* settings. A broker without them discards the records in remote storage. "+
-		"A controller without that setting rejects changes to tiered topics.", facts.RemoteStorageSystemKey)
-
-	for _, adoption := range data.Adoptions {
-		if adoption.Topic == coordinator.RemoteLogTopic {
-			w.item("%s is recovered with %s. The brokers will exit unless that number equals "+
-				"rlmm.config.remote.log.metadata.topic.num.partitions (50 by default). If the number is too low, "+
-				"pass the missing log directories and create the plan again.",
-				adoption.Topic, text.Count(adoption.Count, "partition"))
-		}
-	}
-}
-
-// writeTieringDoubts writes one item for each assumption, open question or changed policy.
-func (w *planWriter) writeTieringDoubts(topics []reconcile.TieredTopic) {
-	// Topics that differ only in their names share an item.
-	var groups []reconcile.TieredTopic
-	names := map[reconcile.TieredTopic][]string{}
-	for _, topic := range topics {
-		group := reconcile.TieredTopic{
-			State:        topic.State,
-			Assumption:   topic.Assumption,
-			FormerPolicy: topic.FormerPolicy,
-		}
-		if names[group] == nil {
-			groups = append(groups, group)
-		}
-		names[group] = append(names[group], topic.Topic)
-	}
-
-	for _, group := range groups {
-		list := text.JoinFirstTen(names[group])
-		switch {
-		case group.State == reconcile.TieringUnknown:
-			w.item("kraftctl cannot tell whether these topics have records in remote storage, because %s: %s. "+
-				"If any of them was tiered, DO NOT APPLY THIS PLAN. Create the plan again, and add --tiered-topic "+
-				"TOPIC for each tiered topic. If you set %s=true after a broker has started, Kafka deletes the "+
-				"remote records.",
-				group.Assumption, list, facts.RemoteStorageKey)
-		case group.FormerPolicy != "":
-			w.item("The recovery changes cleanup.policy from %s to delete for these topics, because a compacted "+
-				"topic cannot be tiered: %s.", group.FormerPolicy, list)
-		case group.Assumption != "":
-			w.item("No remote segment was found for these topics: %s. The plan assumes that %s.",
-				list, group.Assumption)
-		}
-	}
-}
-
 // tieredStorageWarnings returns a warning for each kind of node whose configuration was passed
 // and lacks tiered storage, if the recovered metadata has tiered topics.
-func tieredStorageWarnings(data *TopicData, configs map[int32]config.Node) sentences {
-	if len(data.tieredTopicNames(reconcile.TieringKept, reconcile.TieringRestored)) == 0 {
+func tieredStorageWarnings(data *TopicData, configs map[int32]config.Node) Sentences {
+	if len(data.TieredTopicNames(reconcile.TieringKept, reconcile.TieringRestored)) == 0 {
 		return nil
 	}
 
@@ -112,14 +41,14 @@ func tieredStorageWarnings(data *TopicData, configs map[int32]config.Node) sente
 		}
 	}
 
-	var warnings sentences
+	var warnings Sentences
 	if len(brokers) > 0 {
-		warnings.addf("%s is not true in the configuration of %s. Restore the tiered storage settings before you "+
+		warnings.Addf("%s is not true in the configuration of %s. Restore the tiered storage settings before you "+
 			"start any broker, or Kafka will delete records in remote storage.",
 			facts.RemoteStorageSystemKey, text.Nodes("broker", brokers))
 	}
 	if len(controllers) > 0 {
-		warnings.addf("Add %s=true to the configuration of %s. Otherwise, Kafka will reject every change to the "+
+		warnings.Addf("Add %s=true to the configuration of %s. Otherwise, Kafka will reject every change to the "+
 			"settings of a tiered topic.", facts.RemoteStorageSystemKey, text.Nodes("controller", controllers))
 	}
 	return warnings

@@ -52,14 +52,9 @@ func (d *TopicData) RequiresLossConsent() bool {
 	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.RequiresConsent })
 }
 
-// hasLoss reports whether any partition may lack records for a cause.
-func (d *TopicData) hasLoss(cause reconcile.Cause) bool {
-	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause == cause })
-}
-
-// distinctLosses keeps each partition only under its first, most serious cause. For example,
+// DistinctLosses keeps each partition only under its first, most serious cause. For example,
 // a tiered partition can lose both its local and its remote records.
-func distinctLosses(losses []reconcile.Loss) []reconcile.Loss {
+func DistinctLosses(losses []reconcile.Loss) []reconcile.Loss {
 	var distinct []reconcile.Loss
 	isCounted := map[string]bool{}
 	for _, loss := range losses {
@@ -135,4 +130,14 @@ func metadataLossLevel(result *reconcile.Result, logLoss *Loss) reconcile.Level 
 	default:
 		return reconcile.Possible
 	}
+}
+
+// HasLoss reports whether any partition may lack records for a cause.
+func (d *TopicData) HasLoss(cause reconcile.Cause) bool {
+	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause == cause })
+}
+
+// AffectsTopicData is false for a change of addresses that has examined no broker.
+func (p *Plan) AffectsTopicData() bool {
+	return p.Mode != Endpoints || len(p.Brokers) > 0
 }

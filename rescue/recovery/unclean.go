@@ -36,13 +36,13 @@ func disableUncleanElections(
 			Value:        metadata.Str("false"),
 		}
 		records = append(records, metadata.AppendFramed(nil, change, 0))
-		entities = append(entities, entityFlag(resource))
+		entities = append(entities, EntityFlag(resource))
 	}
 	return records, entities
 }
 
-// entityFlag returns the flag of kafka-configs.sh that selects resource.
-func entityFlag(resource image.Resource) string {
+// EntityFlag returns the flag of kafka-configs.sh that selects resource.
+func EntityFlag(resource image.Resource) string {
 	switch {
 	case resource.Name == "":
 		return "--broker-defaults"

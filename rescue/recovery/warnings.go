@@ -10,19 +10,19 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// sentences is a list of items for one section of the plan.
-type sentences []string
+// Sentences is a list of items for one section of the plan.
+type Sentences []string
 
-// addf appends a formatted item.
-func (s *sentences) addf(format string, args ...any) {
+// Addf appends a formatted item.
+func (s *Sentences) Addf(format string, args ...any) {
 	*s = append(*s, fmt.Sprintf(format, args...))
 }
 
 // listWarnings returns the risks that the operator should know before applying plan.
 func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
-	warnings := sentences{}
+	warnings := Sentences{}
 	if existing.propertiesError != nil {
-		warnings.addf("The meta.properties file of %s is unusable (%v), so the recovery generates a new file.",
+		warnings.Addf("The meta.properties file of %s is unusable (%v), so the recovery generates a new file.",
 			existing.propertiesOwner, existing.propertiesError)
 	}
 
@@ -37,7 +37,7 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 		tieredStorageWarnings(&plan.TopicData, e.opts.Configs),
 	)...)
 	if e.openTransaction >= 0 {
-		warnings.addf("The metadata transaction that begins at offset %d is incomplete, so the recovery aborts it. "+
+		warnings.Addf("The metadata transaction that begins at offset %d is incomplete, so the recovery aborts it. "+
 			"Repeat the interrupted operation (for example, creating a topic with many partitions) after the recovery.",
 			e.openTransaction)
 	}
@@ -45,12 +45,12 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 }
 
 // splitBrainWarnings describes how the old quorum could continue next to the new one.
-func splitBrainWarnings(plan *Plan) sentences {
-	var warnings sentences
+func splitBrainWarnings(plan *Plan) Sentences {
+	var warnings Sentences
 	for _, log := range plan.Copies {
 		// A node that runs on a replacement disk has an empty log, and its old disk is indeed lost.
 		if log.InUse != "" && log.Dead && log.EndOffset > 0 {
-			warnings.addf("Node %d is listed in --dead, but its log directory %s is in use %s. "+
+			warnings.Addf("Node %d is listed in --dead, but its log directory %s is in use %s. "+
 				"If that is its original disk, remove the node from --dead.", *log.NodeID, log.Name, log.InUse)
 		}
 	}
@@ -58,14 +58,14 @@ func splitBrainWarnings(plan *Plan) sentences {
 	others := otherOldVoters(plan)
 	switch {
 	case plan.Mode == Endpoints:
-		warnings.addf("Stop all voters before you copy their logs, and keep them stopped until the node with the " +
+		warnings.Addf("Stop all voters before you copy their logs, and keep them stopped until the node with the " +
 			"recovered metadata log starts. Otherwise the recovered log will lack any records committed in the " +
 			"meantime, and the other voters will delete those records.")
 	case len(others) == 1 && plan.Quorum.Majority == 1:
-		warnings.addf("Never start node %d with its old metadata log. The node could elect itself, and the "+
+		warnings.Addf("Never start node %d with its old metadata log. The node could elect itself, and the "+
 			"two clusters could not be merged (split brain).", others[0])
 	case len(others) >= plan.Quorum.Majority:
-		warnings.addf("Never start %s with their old metadata logs. They could elect their own leader, and the "+
+		warnings.Addf("Never start %s with their old metadata logs. They could elect their own leader, and the "+
 			"two clusters could not be merged (split brain).", text.Nodes("node", others))
 	}
 	return warnings
@@ -73,8 +73,8 @@ func splitBrainWarnings(plan *Plan) sentences {
 
 // seedNodeWarnings returns the warnings about the identity of the node that receives the
 // seed (the recovered metadata log).
-func seedNodeWarnings(e *evidence, seed *Seed) sentences {
-	var warnings sentences
+func seedNodeWarnings(e *evidence, seed *Seed) Sentences {
+	var warnings Sentences
 	id := seed.NodeID
 	oldVoter := e.state.Voters[id]
 
@@ -84,16 +84,16 @@ func seedNodeWarnings(e *evidence, seed *Seed) sentences {
 
 	switch {
 	case seed.NewDirectoryID:
-		warnings.addf("None of the given paths contains the meta.properties file of node %d, so the recovery "+
+		warnings.Addf("None of the given paths contains the meta.properties file of node %d, so the recovery "+
 			"generates a new file with directory ID %s. Never start node %d with its old log directory again.",
 			id, cmp.Or(seed.DirectoryID, "none"), id)
 	case isDiskReplaced:
-		warnings.addf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties "+
+		warnings.Addf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties "+
 			"contains %s. The recovery uses the ID from meta.properties.", id, oldVoter.Directory, seed.DirectoryID)
 	}
 
 	if e.state.Brokers[id] != nil && !e.isVoter(id) {
-		warnings.addf("Node %d is registered as a broker, so it can become a controller only in combined mode "+
+		warnings.Addf("Node %d is registered as a broker, so it can become a controller only in combined mode "+
 			"(process.roles=broker,controller). A dedicated controller needs a different node ID.", id)
 	}
 	return warnings
@@ -101,10 +101,10 @@ func seedNodeWarnings(e *evidence, seed *Seed) sentences {
 
 // endpointWarnings returns the warnings about the addresses that were passed with
 // --set-endpoint.
-func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) sentences {
-	var warnings sentences
+func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) Sentences {
+	var warnings Sentences
 	if mode == Static && len(endpoints) > 0 {
-		warnings.addf("--set-endpoint has no effect on a static quorum. Set the new addresses in %s on every node.",
+		warnings.Addf("--set-endpoint has no effect on a static quorum. Set the new addresses in %s on every node.",
 			votersKey)
 		return warnings
 	}
@@ -113,7 +113,7 @@ func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) sente
 		previous := recordedEndpoints(state, endpoint.Voter)
 		isKnown := slices.ContainsFunc(previous, func(old Endpoint) bool { return old.Listener == endpoint.Listener })
 		if len(previous) > 0 && !isKnown {
-			warnings.addf("--set-endpoint gives node %d the new listener name %s (previous endpoint: %s). "+
+			warnings.Addf("--set-endpoint gives node %d the new listener name %s (previous endpoint: %s). "+
 				"Other nodes can reach that listener only if it is in controller.listener.names on every node.",
 				endpoint.Voter, endpoint.Listener, previous[0])
 		}
@@ -123,16 +123,16 @@ func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) sente
 
 // replicaWarnings returns the warnings about lost and unexamined replicas. isRebuild is true
 // if the plan is made from a generated log; see [Rebuild].
-func replicaWarnings(plan *Plan, isRebuild bool) sentences {
-	var warnings sentences
+func replicaWarnings(plan *Plan, isRebuild bool) Sentences {
+	var warnings Sentences
 	if entities := plan.Replicas.Unclean; len(entities) > 0 {
-		warnings.addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
+		warnings.Addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
 			"elected leader. After all nodes have rejoined, enable it again with: %s", enableUncleanCommand(entities))
 	}
 
 	for _, node := range plan.Nodes {
 		if len(node.Unseen) > 0 {
-			warnings.addf("Broker %d has log directories that were not passed (IDs: %s). "+
+			warnings.Addf("Broker %d has log directories that were not passed (IDs: %s). "+
 				"If any of these directories is lost, add its ID to --dead. "+
 				"Otherwise an empty replica could be elected leader and erase its partition.",
 				node.ID, text.And(node.Unseen))

@@ -16,7 +16,8 @@ type HighWatermarks map[string][]int64
 
 const noWatermark = -1
 
-func (w HighWatermarks) find(topic string, number int32) (offset int64, isKnown bool) {
+// Find returns the high watermark of a partition.
+func (w HighWatermarks) Find(topic string, number int32) (offset int64, isKnown bool) {
 	if number < 0 || int(number) >= len(w[topic]) {
 		return noWatermark, false
 	}
@@ -65,7 +66,7 @@ func readHighWatermarks(
 		}
 		for _, name := range loss.Partitions {
 			topic, number, _ := splitPartitionName(name)
-			if _, isKnown := watermarks.find(topic, number); isKnown {
+			if _, isKnown := watermarks.Find(topic, number); isKnown {
 				watermarks[topic][number] = noWatermark
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/rescue/planning"
+	"github.com/kraftctl/kraftctl/rescue/plantext"
 	"github.com/kraftctl/kraftctl/rescue/pods"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 	"github.com/kraftctl/kraftctl/source"
@@ -289,13 +290,13 @@ func printPlan(app *cli.App, plan *recovery.Plan, given recovery.Consent) error 
 	ending := "\nPlan " + plan.Hash + "\nNothing was written."
 
 	var report string
-	switch missing := recovery.MissingInputText(plan, given); {
+	switch missing := plantext.MissingInputText(plan, given); {
 	case app.IsVerbose():
-		report = recovery.VerboseText(plan, app.TableWidth()) + steps + ending + "\n"
+		report = plantext.Verbose(plan, app.TableWidth()) + steps + ending + "\n"
 	case missing != "":
 		report = missing + steps
 	default:
-		report = recovery.Text(plan) + steps + ending + " Add --verbose to see the reasoning behind this plan.\n"
+		report = plantext.Review(plan) + steps + ending + " Add --verbose to see the reasoning behind this plan.\n"
 	}
 	return cli.Verdict(app.Print(plan.Report(), cli.Text(report)), !plan.LosesData())
 }

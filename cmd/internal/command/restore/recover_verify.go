@@ -16,7 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/planfile"
-	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/rescue/verification"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
@@ -98,12 +98,12 @@ func (o *recoverVerifyOptions) run(cmd *cobra.Command, app *cli.App, seed string
 		if err != nil {
 			return err
 		}
-		if isLast || report.Verdict != recovery.CheckPending {
+		if isLast || report.Verdict != verification.CheckPending {
 			return printRecoveryVerification(app, report)
 		}
 
-		pending, _ := sliceutil.Find(report.Checks, func(c recovery.CheckResult) bool {
-			return c.Verdict == recovery.CheckPending
+		pending, _ := sliceutil.Find(report.Checks, func(c verification.CheckResult) bool {
+			return c.Verdict == verification.CheckPending
 		})
 		if pending.Message != lastMessage {
 			app.Logf("kraftctl: pending: %s\n", text.Escape(pending.Message))
@@ -116,7 +116,7 @@ func (o *recoverVerifyOptions) run(cmd *cobra.Command, app *cli.App, seed string
 	}
 }
 
-func newRecoveryObserver(app *cli.App, seed string, names []string) (*recovery.Observer, error) {
+func newRecoveryObserver(app *cli.App, seed string, names []string) (*verification.Observer, error) {
 	const hint = "pass the --out directory of 'kraftctl recover apply', followed by the nodes"
 	if len(names) == 0 {
 		return nil, cli.UsageError(errors.New("recover verify requires a seed and at least one node or address"), hint)
@@ -126,7 +126,7 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*recovery.O
 		return nil, err
 	}
 
-	return &recovery.Observer{
+	return &verification.Observer{
 		Plan:  plan,
 		Names: names,
 		Now:   app.Now,
@@ -142,7 +142,7 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*recovery.O
 }
 
 // printRecoveryVerification prints the report, and returns an error that carries the exit code.
-func printRecoveryVerification(app *cli.App, report *recovery.Verification) error {
+func printRecoveryVerification(app *cli.App, report *verification.Report) error {
 	renderer := app.Renderer()
 	var b strings.Builder
 	for line := range strings.Lines(report.Text()) {

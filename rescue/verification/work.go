@@ -1,4 +1,4 @@
-package recovery
+package verification
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 // remainingWork is what the operator has to do after a recovery.
@@ -34,7 +35,7 @@ func (w *remainingWork) advise(steps finding.Fix) { w.steps = w.steps.Then(steps
 
 // listWork returns the remaining work, the most urgent first. It omits the work that the cluster shows
 // to be done.
-func (v *verifier) listWork(report *Verification) *remainingWork {
+func (v *verifier) listWork(report *Report) *remainingWork {
 	work := &remainingWork{}
 	v.addClientWork(work, report.GroupsAhead)
 	if slices.ContainsFunc(report.Findings, isHangingTransaction) {
@@ -45,8 +46,8 @@ func (v *verifier) listWork(report *Verification) *remainingWork {
 		return work
 	}
 
-	lost := v.selectNodes(func(node *Node) bool {
-		isNeeded := v.plan.mustBeVoter(node) || v.assigned[node.ID]
+	lost := v.selectNodes(func(node *recovery.Node) bool {
+		isNeeded := mustBeVoter(v.plan, node) || v.assigned[node.ID]
 		return isNeeded && v.Cluster.Follower(node.ID) == nil && !v.hasJoinedWithNewDisk(node)
 	})
 	if len(lost) > 0 {
@@ -76,12 +77,12 @@ func (v *verifier) connection() []string {
 // consumer groups, because a negative lag disappears when producers have written enough.
 func (v *verifier) findGroupsAhead() []remote.GroupOffset {
 	var ahead []remote.GroupOffset
-	ends := v.plan.TopicData.newEnds()
+	ends := v.plan.TopicData.NewEnds()
 	for _, current := range v.Groups {
 		if current.Offset <= current.EndOffset {
 			continue
 		}
-		if end, isKnown := ends.find(current.TopicPartition()); isKnown {
+		if end, isKnown := ends.Find(current.TopicPartition()); isKnown {
 			current.EndOffset = min(current.EndOffset, end)
 		}
 		ahead = append(ahead, current)
@@ -106,9 +107,10 @@ func (v *verifier) findGroupsAhead() []remote.GroupOffset {
 
 func (v *verifier) addClientWork(work *remainingWork, ahead []remote.GroupOffset) {
 	for _, feature := range v.plan.Clients.Features {
-		if v.Cluster.State.Features[feature.Name] < feature.Level && allNodesSupport(v.Cluster.State, feature) {
+		if v.Cluster.State.Features[feature.Name] < feature.Level &&
+			recovery.AllNodesSupport(v.Cluster.State, feature) {
 			work.require(finding.Fixf("Enable %s, then restart the clients that use it.", feature.Name).
-				Run(feature.upgradeCommand(v.connection()...)))
+				Run(feature.UpgradeCommand(v.connection()...)))
 		}
 	}
 
@@ -125,8 +127,8 @@ func (v *verifier) addClientWork(work *remainingWork, ahead []remote.GroupOffset
 		work.advise(finding.Fixf("Before producers resume, reset the share groups of the partitions that lost " +
 			"records. Their offsets were not all checked.").See("clients-after-recovery"))
 	}
-	if len(ahead) > 0 || v.plan.requiresClientRestart() {
-		work.advise(finding.Fixf("Restart all clients. " + whyRestartClients))
+	if len(ahead) > 0 || v.plan.RequiresClientRestart() {
+		work.advise(finding.Fixf("Restart all clients. " + recovery.WhyRestartClients))
 	}
 }
 
@@ -140,14 +142,14 @@ func (v *verifier) hasNotMoved(position remote.GroupOffset) bool {
 // voterWork adds the controllers to a dynamic quorum, except those whose metadata is in doubt. With
 // such metadata, a controller must never become the leader.
 func (v *verifier) voterWork(problems []finding.Finding) finding.Fix {
-	if v.plan.Mode == Static || v.Health == nil || len(v.returned) > 0 {
+	if v.plan.Mode == recovery.Static || v.Health == nil || len(v.returned) > 0 {
 		return finding.Fix{}
 	}
-	observers := v.selectNodes(func(node *Node) bool {
+	observers := v.selectNodes(func(node *recovery.Node) bool {
 		isAbout := func(f finding.Finding) bool { return f.NodeID != nil && *f.NodeID == node.ID }
 		isInDoubt := slices.ContainsFunc(problems, isAbout) || v.needsExamination(node)
-		isObserver := v.Cluster.Follower(node.ID) != nil && !v.Cluster.isActiveVoter(node.ID)
-		return v.plan.mustBeVoter(node) && isObserver && !isInDoubt && !v.Nodes[node.ID].JoinsByItself
+		isObserver := v.Cluster.Follower(node.ID) != nil && !v.Cluster.IsActiveVoter(node.ID)
+		return mustBeVoter(v.plan, node) && isObserver && !isInDoubt && !v.Nodes[node.ID].JoinsByItself
 	})
 
 	var work finding.Fix
@@ -164,7 +166,7 @@ func (v *verifier) metadataWork() finding.Fix {
 	switch {
 	case v.plan.Rebuild != nil:
 		return finding.Fixf("Create the users, ACLs, quotas and dynamic broker settings again.")
-	case v.plan.mayRestoreCredentials():
+	case v.plan.MayRestoreCredentials():
 		return finding.Fixf("Repeat any lost changes to topics, users, ACLs, quotas, configurations and feature " +
 			"levels. Passwords and delegation tokens that were revoked after the source log ended work again.")
 	default:
@@ -178,11 +180,11 @@ func (v *verifier) addTopicWork(work *remainingWork) {
 	var unconfigured, underReplicated []string
 	for _, adoption := range v.plan.TopicData.Adoptions {
 		topic := state.Topics.ByName(adoption.Topic)
-		if topic == nil || v.plan.hasOtherID(topic.Name, topic.ID) {
+		if topic == nil || v.plan.HasOtherID(topic.Name, topic.ID) {
 			continue
 		}
 		isNew := adoption.PreviousCount == 0 && !reconcile.IsInternalTopic(topic.Name)
-		if isNew && hasUnlimitedRetention(state, topic.Name) {
+		if isNew && recovery.HasUnlimitedRetention(state, topic.Name) {
 			unconfigured = append(unconfigured, topic.Name)
 		}
 
@@ -204,7 +206,7 @@ func (v *verifier) addTopicWork(work *remainingWork) {
 		work.require(finding.Fixf("Restore the configuration of these topics, which have unlimited retention and no "+
 			"compaction: %s.", text.JoinFirstTen(unconfigured)))
 	}
-	if tiered := v.plan.TopicData.tieredTopicNames(reconcile.TieringRestored); len(tiered) > 0 {
+	if tiered := v.plan.TopicData.TieredTopicNames(reconcile.TieringRestored); len(tiered) > 0 {
 		work.advise(finding.Fixf("Set local.retention.ms or local.retention.bytes again, and keep "+
 			"remote.storage.enable=true, for these topics: %s.", text.JoinFirstTen(tiered)))
 	}
@@ -215,7 +217,7 @@ func (v *verifier) uncleanElectionWork() finding.Fix {
 	isDisabled := map[string]bool{}
 	for resource, configs := range v.Cluster.State.Configs {
 		if configs[impact.Unclean] == "false" {
-			isDisabled[entityFlag(resource)] = true
+			isDisabled[recovery.EntityFlag(resource)] = true
 		}
 	}
 
@@ -233,13 +235,13 @@ func (v *verifier) uncleanElectionWork() finding.Fix {
 
 // retentionWork deliberately omits the values in the source log, which could delete the records.
 func (v *verifier) retentionWork() finding.Fix {
-	topics := v.plan.Retention.stillSuspended(v.Cluster.State)
+	topics := v.plan.Retention.StillSuspended(v.Cluster.State)
 	if len(topics) == 0 {
 		return finding.Fix{}
 	}
 
 	command := finding.NewCommand("kafka-configs.sh", v.connection()...).With("--alter", "--topic", topics[0],
-		"--add-config", retentionMsKey+"=MILLISECONDS,"+retentionBytesKey+"=BYTES")
+		"--add-config", recovery.RetentionMsKey+"=MILLISECONDS,"+recovery.RetentionBytesKey+"=BYTES")
 	return finding.Fixf("Retention is still suspended, so the disks will grow. Find out which retention these "+
 		"topics had just before the failure: %s.", text.JoinFirstTen(topics)).
 		Casef("When you know the retention").

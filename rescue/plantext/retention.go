@@ -1,4 +1,4 @@
-package recovery
+package plantext
 
 import (
 	"cmp"
@@ -6,14 +6,15 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 // suspensionReasons describes the effect that the settings in the source log would have.
-var suspensionReasons = map[SuspensionReason]string{
-	RecordsExpire:  "would delete surviving records within a day",
-	HasRemoteData:  "could delete records in remote storage",
-	ReplicaUnknown: "could delete records on a disk that was not examined",
-	DefaultUnknown: "could delete records, because a broker's default is an unresolved ${...} reference",
+var suspensionReasons = map[recovery.SuspensionReason]string{
+	recovery.RecordsExpire:  "would delete surviving records within a day",
+	recovery.HasRemoteData:  "could delete records in remote storage",
+	recovery.ReplicaUnknown: "could delete records on a disk that was not examined",
+	recovery.DefaultUnknown: "could delete records, because a broker's default is an unresolved ${...} reference",
 }
 
 // maxListedSuspensions bounds the table of suspended topics. The JSON report lists all of them.
@@ -21,34 +22,38 @@ const maxListedSuspensions = 50
 
 // retentionWarnings names the topics whose retention is suspended, and what was assumed about
 // the others.
-func retentionWarnings(retention *Retention) sentences {
-	var warnings sentences
-	if topics := retention.topics(); len(topics) > 0 {
-		warnings.addf("The recovery suspends the retention of %s, because the settings in the source log may be "+
+func retentionWarnings(retention *recovery.Retention) recovery.Sentences {
+	var warnings recovery.Sentences
+	if topics := retention.Topics(); len(topics) > 0 {
+		warnings.Addf("The recovery suspends the retention of %s, because the settings in the source log may be "+
 			"outdated: %s. The disks will grow until you set the retention again.",
 			text.Count(len(topics), "topic"), text.JoinFirstTen(topics))
 	}
 	if brokers := retention.UnconfiguredBrokers; len(brokers) > 0 {
-		warnings.addf("The plan assumes Kafka's default retention (7 days, no size limit) on %s. If a broker "+
+		warnings.Addf("The plan assumes Kafka's default retention (7 days, no size limit) on %s. If a broker "+
 			"keeps less, also pass its configuration file.", text.Nodes("broker", brokers))
 	}
 	return warnings
 }
 
 // writeSuspensions writes the section on the topics whose retention is suspended, if there are any.
-func (w *planWriter) writeSuspensions(retention *Retention) {
-	topics := retention.topics()
+func (w *planWriter) writeSuspensions(retention *recovery.Retention) {
+	topics := retention.Topics()
 	if len(topics) == 0 {
 		return
 	}
 	w.section("Suspended retention")
 	w.writeSuspensionTable(retention.Suspended, len(topics))
-	w.item("The recovery sets %s and %s of these topics to -1 (unlimited).", retentionMsKey, retentionBytesKey)
+	w.item(
+		"The recovery sets %s and %s of these topics to -1 (unlimited).",
+		recovery.RetentionMsKey,
+		recovery.RetentionBytesKey,
+	)
 	w.item("After the recovery, %s", howToResumeRetention(topics[0]))
 }
 
 // writeSuspensionTable writes the table of the suspended topics, of which there are count.
-func (w *planWriter) writeSuspensionTable(groups []SuspendedTopics, count int) {
+func (w *planWriter) writeSuspensionTable(groups []recovery.SuspendedTopics, count int) {
 	const inherited = "broker default"
 	t := table.Table{Indent: "  ", Columns: table.Columns(
 		"TOPIC", "RETENTION.MS IN SOURCE LOG", "RETENTION.BYTES IN SOURCE LOG", "EFFECT OF THESE SETTINGS")}
@@ -75,5 +80,5 @@ func howToResumeRetention(topic string) string {
 		"older records as soon as you set it. Then run this command for each topic: "+
 		"kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic %s --add-config %s=MILLISECONDS,%s=BYTES "+
 		"(or pass --delete-config %[2]s,%[3]s to use the brokers' defaults)",
-		text.ShellQuote(topic), retentionMsKey, retentionBytesKey)
+		text.ShellQuote(topic), recovery.RetentionMsKey, recovery.RetentionBytesKey)
 }

@@ -1,19 +1,19 @@
-package recovery
-
-// This file writes the sections that only [VerboseText] has.
+package plantext
 
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 // writeReasoning writes how the plan follows from the metadata logs and the brokers' disks.
-func (w *planWriter) writeReasoning(p *Plan, width int) {
+func (w *planWriter) writeReasoning(p *recovery.Plan, width int) {
 	w.writeDecisions(p)
 	if p.Rebuild == nil {
 		w.writeCopies(p.Copies, width)
@@ -24,7 +24,7 @@ func (w *planWriter) writeReasoning(p *Plan, width int) {
 }
 
 // writeDecisions writes the values that the recovery has chosen.
-func (w *planWriter) writeDecisions(p *Plan) {
+func (w *planWriter) writeDecisions(p *recovery.Plan) {
 	lost := "none"
 	if len(p.Quorum.Dead) > 0 {
 		lost = text.IDList(p.Quorum.Dead)
@@ -40,13 +40,13 @@ func (w *planWriter) writeDecisions(p *Plan) {
 		copies.FormatOffsets(seed.StartOffset, seed.EndOffset), seed.Epoch)
 	fmt.Fprintf(w, "Loss     of metadata changes: %s\n", describeMetadataLoss(p))
 	fmt.Fprintf(w, "         of topic records: %s\n", describeRecordLoss(&p.TopicData))
-	if p.Advance != (Advance{}) {
+	if p.Advance != (recovery.Advance{}) {
 		fmt.Fprintf(w, "Counters %s\n", p.Advance)
 	}
 }
 
 // writeCopies writes the table of the compared metadata logs, followed by their problems.
-func (w *planWriter) writeCopies(logs []RankedCopy, width int) {
+func (w *planWriter) writeCopies(logs []recovery.RankedCopy, width int) {
 	w.section("Metadata logs that were compared (most recent first)")
 	t := table.Table{Indent: "  ", Columns: []table.Column{
 		{Heading: "NODE"},
@@ -58,7 +58,7 @@ func (w *planWriter) writeCopies(logs []RankedCopy, width int) {
 		{Heading: "PATH", IsElastic: true},
 	}}
 	for _, log := range logs {
-		t.Add(log.cells()...)
+		t.Add(copyCells(&log)...)
 	}
 	w.WriteString(t.Fit(width))
 
@@ -67,8 +67,8 @@ func (w *planWriter) writeCopies(logs []RankedCopy, width int) {
 	}
 }
 
-// cells returns the row of the log in the table of writeCopies.
-func (c *RankedCopy) cells() []any {
+// copyCells returns the row of the log in the table of writeCopies.
+func copyCells(c *recovery.RankedCopy) []any {
 	node := "?"
 	if c.NodeID != nil {
 		node = fmt.Sprint(*c.NodeID)
@@ -94,22 +94,24 @@ func (c *RankedCopy) cells() []any {
 }
 
 // explainCommitted returns the argument from Raft's rules about which records the plan keeps.
-func explainCommitted(loss *Loss) sentences {
-	var explanation sentences
+func explainCommitted(loss *recovery.Loss) recovery.Sentences {
+	var explanation recovery.Sentences
 	if loss.From > 0 {
-		explanation.addf("All committed metadata records before offset %d are present.", loss.From)
+		explanation.Addf("All committed metadata records before offset %d are present.", loss.From)
 	}
 	return append(explanation, loss.Words...)
 }
 
 // explainReplicas describes which replicas the plan has compared, and which it removes from the ISRs.
-func explainReplicas(p *Plan) sentences {
-	var explanation sentences
+func explainReplicas(p *recovery.Plan) recovery.Sentences {
+	var explanation recovery.Sentences
 	data := &p.TopicData
 
-	examined := union(data.StoppedBrokers, data.RunningBrokers)
+	examined := slices.Concat(data.StoppedBrokers, data.RunningBrokers)
+	slices.Sort(examined)
+	examined = slices.Compact(examined)
 	if len(examined) > 0 {
-		explanation.addf("kraftctl compared the replicas on %s. Of the replicas on stopped brokers, only the most "+
+		explanation.Addf("kraftctl compared the replicas on %s. Of the replicas on stopped brokers, only the most "+
 			"up-to-date ones can become leader.", text.Nodes("broker", examined))
 	}
 	for _, loss := range data.Losses {
@@ -118,17 +120,17 @@ func explainReplicas(p *Plan) sentences {
 		}
 	}
 	if dead := p.Replicas.DeadBrokers; len(dead) > 0 {
-		explanation.addf("The recovery fences %s and removes the lost replicas from the ISRs. A broker that rejoins "+
+		explanation.Addf("The recovery fences %s and removes the lost replicas from the ISRs. A broker that rejoins "+
 			"with empty disks copies its data from the surviving replicas.", text.Nodes("broker", dead))
 	}
 	if dead := p.Replicas.DeadDirectories; len(dead) > 0 {
-		explanation.addf("The recovery removes the replicas in these lost log directories from the ISRs: %s.",
+		explanation.Addf("The recovery removes the replicas in these lost log directories from the ISRs: %s.",
 			text.And(dead))
 	}
 
 	brokerCount := len(examined) + len(data.UnseenBrokers) + len(p.Replicas.DeadBrokers)
 	if brokerCount == 0 && len(data.Losses) == 0 {
-		explanation.addf("No broker has any replicas.")
+		explanation.Addf("No broker has any replicas.")
 	}
 	return explanation
 }

@@ -1,4 +1,4 @@
-package recovery
+package verification
 
 import (
 	"encoding/json"
@@ -25,6 +25,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 var updateVerifications = flag.Bool("update-verify", false, "rewrite the expected results in testdata/verify.txtar")
@@ -58,7 +59,7 @@ func TestVerifyScenarios(t *testing.T) {
 
 type verifyScenario struct {
 	t     *testing.T
-	plan  Plan
+	plan  recovery.Plan
 	seen  Observation
 	state *image.Builder
 }
@@ -69,7 +70,7 @@ func runVerifyScenario(t *testing.T, collected string) string {
 	s := &verifyScenario{t: t, state: image.NewBuilder(image.Options{})}
 	s.apply(&metadata.TopicRecord{Name: "orders", TopicId: clusterid.ID{4}})
 	s.seen.Nodes = map[int32]PassedNode{}
-	s.seen.Cluster = &Cluster{State: s.state.Image(), Offsets: &ReportedOffsets{}}
+	s.seen.Cluster = &recovery.Cluster{State: s.state.Image(), Offsets: &recovery.ReportedOffsets{}}
 	s.seen.Disks = map[int32][]*facts.Directory{}
 	s.seen.Health = &check.Report{}
 	for _, t := range health.RunningConditions {
@@ -81,7 +82,7 @@ func runVerifyScenario(t *testing.T, collected string) string {
 		}
 	}
 
-	report := s.plan.Verify(&s.seen)
+	report := Verify(&s.plan, &s.seen)
 	fixes.CheckReport(t, []finding.Finding{{Rule: "verify", Fix: report.NextSteps}})
 	report.Checks = sliceutil.Reject(report.Checks, func(c CheckResult) bool { return c.Verdict == CheckPassed })
 	lines := []string{strings.TrimSpace(strings.ReplaceAll(report.Text(), "\n\n", "\n"))}
@@ -151,7 +152,7 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		cluster.Offsets.Starts = map[string]int64{"orders-0": s.offset(args[0])}
 		cluster.Offsets.Ends = map[string]int64{"orders-0": s.offset(args[1])}
 	case "no-offsets":
-		cluster.Offsets = &ReportedOffsets{Failure: "connection refused"}
+		cluster.Offsets = &recovery.ReportedOffsets{Failure: "connection refused"}
 	case "group":
 		s.seen.Groups = append(s.seen.Groups, remote.GroupOffset{
 			Group: args[0], Topic: "orders", Offset: s.offset(args[1]), EndOffset: cluster.Offsets.Ends["orders-0"],

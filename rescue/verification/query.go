@@ -1,4 +1,4 @@
-package recovery
+package verification
 
 import (
 	"cmp"
@@ -20,12 +20,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// An Observer gathers the facts for [Plan.Verify], once or repeatedly.
+// An Observer gathers the facts for [Verify], once or repeatedly.
 type Observer struct {
-	Plan  *Plan
+	Plan  *recovery.Plan
 	Names []string // the nodes and addresses that the operator passed
 
 	// Scope returns an opener that has not cached any host, and a function that closes its files.
@@ -41,7 +42,7 @@ type Observer struct {
 
 // Verify checks the recovery once. Unless isLast is true, it does not read the disks while it waits for
 // the quorum or a broker. An error means that an argument cannot be used.
-func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, error) {
+func (o *Observer) Verify(ctx context.Context, isLast bool) (*Report, error) {
 	opener, end := o.Scope()
 	defer end()
 
@@ -53,7 +54,7 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, erro
 	if err != nil {
 		return nil, err
 	}
-	report := o.Plan.Verify(seen)
+	report := Verify(o.Plan, seen)
 	isWaiting := slices.ContainsFunc(report.Checks, func(result CheckResult) bool {
 		return result.Verdict == CheckPending && result.Name != healthCheck
 	})
@@ -63,7 +64,7 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, erro
 
 	// A broker marks its strays when it starts, so the disks are read after it was seen running.
 	o.examine(ctx, route, seen)
-	return o.Plan.Verify(seen), nil
+	return Verify(o.Plan, seen), nil
 }
 
 // examine sets the fields of seen that describe the disks and the health of the cluster.
@@ -140,13 +141,16 @@ func (o *Observer) queryCluster(
 		return online.BrokerQuery{}, err
 	}
 	if len(routes) == 0 && len(problems) == 0 {
-		return online.BrokerQuery{}, usageError("also pass a node's server.properties, or kafka://HOST:PORT",
-			"none of the arguments has the address of a controller")
+		return online.BrokerQuery{}, fault.New(
+			fault.Usage,
+			"also pass a node's server.properties, or kafka://HOST:PORT",
+			"none of the arguments has the address of a controller",
+		)
 	}
 
 	seen.Failure = facts.Reason{Cause: facts.Unreachable, Message: "no node can be reached", Details: problems}
 	for i, route := range routes {
-		cluster, cause, err := o.Plan.queryLeader(ctx, opener, route.Controllers)
+		cluster, cause, err := queryLeader(ctx, o.Plan, opener, route.Controllers)
 		if err == nil {
 			seen.Cluster = cluster
 			route.State = cluster.State
@@ -243,9 +247,9 @@ func describePassedNode(settings *config.Node, file string) PassedNode {
 }
 
 // queryLeader returns the cluster according to the quorum leader, or else an error and its cause.
-func (p *Plan) queryLeader(
-	ctx context.Context, connector online.Connector, controllers remote.Options,
-) (*Cluster, facts.Cause, error) {
+func queryLeader(
+	ctx context.Context, p *recovery.Plan, connector online.Connector, controllers remote.Options,
+) (*recovery.Cluster, facts.Cause, error) {
 	client, err := connector.Connect(controllers)
 	if err != nil {
 		return nil, facts.ClientSettings, err
@@ -265,7 +269,7 @@ func (p *Plan) queryLeader(
 		return nil, facts.NoLeader, errors.New("the new leader has not committed any record yet")
 	}
 
-	var cluster *Cluster
+	var cluster *recovery.Cluster
 	err = connector.ReadClusterLog(controllers, func(log *metalog.Log) (err error) {
 		cluster, err = p.ReadCluster(status, log)
 		return err
@@ -287,10 +291,10 @@ func causeOfClientError(err error) facts.Cause {
 
 // queryBrokers sets the offsets of the partitions and of the groups in seen.
 func (o *Observer) queryBrokers(connector online.Connector, route online.BrokerQuery, seen *Observation) {
-	reported := &ReportedOffsets{}
+	reported := &recovery.ReportedOffsets{}
 	seen.Cluster.Offsets = reported
 
-	queries := o.Plan.OffsetQueries(seen.Cluster)
+	queries := OffsetQueries(o.Plan, seen.Cluster)
 	needsGroups := len(o.Plan.TopicData.Losses)+len(o.Plan.Clients.GroupsAhead) > 0
 	if len(queries) == 0 && !needsGroups {
 		return

@@ -1,4 +1,4 @@
-package recovery
+package plantext
 
 import (
 	"cmp"
@@ -8,33 +8,34 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// Text returns what the operator must review: the summary, what is lost, and the warnings that
+// Review returns what the operator must review: the summary, what is lost, and the warnings that
 // apply to this cluster. Text that comes from logs or disks is escaped.
-func Text(plan *Plan) string {
+func Review(plan *recovery.Plan) string {
 	return formatPlan(plan, (*planWriter).writeReview)
 }
 
-// VerboseText is like [Text], but also explains how the plan was derived from the metadata logs
+// Verbose is like [Review], but also explains how the plan was derived from the metadata logs
 // and the disks. The table of those logs is fitted to width, unless width is 0. The other tables
 // have instructions and data loss warnings, so they are always complete.
-func VerboseText(plan *Plan, width int) string {
-	return formatPlan(plan, func(w *planWriter, p *Plan) {
+func Verbose(plan *recovery.Plan, width int) string {
+	return formatPlan(plan, func(w *planWriter, p *recovery.Plan) {
 		w.writeReview(p)
 		w.writeReasoning(p, width)
 	})
 }
 
 // MissingInputText says which disks the plan lacks, or returns "" if it can be reviewed. It replaces
-// [Text], whose losses and warnings would change with those disks.
-func MissingInputText(plan *Plan, given Consent) string {
+// [Review], whose losses and warnings would change with those disks.
+func MissingInputText(plan *recovery.Plan, given recovery.Consent) string {
 	// The steps deal with diverged logs and running controllers first.
-	hasRunningControllers := plan.runningLeader != nil || len(plan.ControllerLogsInUse()) > 0
-	if !plan.lacksDisks(given) || plan.Chosen.Undecided || hasRunningControllers {
+	hasRunningControllers := plan.RunningLeader() != nil || len(plan.ControllerLogsInUse()) > 0
+	if !plan.LacksDisks(given) || plan.Chosen.Undecided || hasRunningControllers {
 		return ""
 	}
-	return formatPlan(plan, func(w *planWriter, p *Plan) {
+	return formatPlan(plan, func(w *planWriter, p *recovery.Plan) {
 		fmt.Fprintf(w, "No plan yet. The disks of %s were not examined, so a recovery could delete topic records.\n",
 			text.Nodes("broker", p.TopicData.UnseenBrokers))
 		for _, sentence := range describeStaleBackups(p) {
@@ -50,7 +51,7 @@ func MissingInputText(plan *Plan, given Consent) string {
 }
 
 // formatPlan returns the text that write produces.
-func formatPlan(plan *Plan, write func(*planWriter, *Plan)) string {
+func formatPlan(plan *recovery.Plan, write func(*planWriter, *recovery.Plan)) string {
 	// Escaping copies the plan. Drop the fields that the text does not show, because they
 	// can have a million entries.
 	shown := *plan
@@ -61,15 +62,15 @@ func formatPlan(plan *Plan, write func(*planWriter, *Plan)) string {
 	escaped := text.Escaped(&shown)
 
 	var w planWriter
-	if plan.runningLeader != nil {
-		w.WriteString(plan.runningLeader.describe())
+	if plan.RunningLeader() != nil {
+		w.WriteString(describeRunningLeader(plan.RunningLeader()))
 	}
 	write(&w, escaped)
 	return w.String()
 }
 
 // writeReview writes the sections on which the operator's decision depends.
-func (w *planWriter) writeReview(p *Plan) {
+func (w *planWriter) writeReview(p *recovery.Plan) {
 	w.writeSummary(p)
 	w.writeNodes(p.Nodes)
 	w.writeList("What is lost", slices.Concat(listDroppedFields(p), listMetadataLosses(p), listRecordLosses(p)))
@@ -100,20 +101,20 @@ func (w *planWriter) writeList(title string, items []string) {
 }
 
 // writeSummary writes the title of the plan and the overview of its decisions.
-func (w *planWriter) writeSummary(p *Plan) {
+func (w *planWriter) writeSummary(p *recovery.Plan) {
 	fmt.Fprintf(w, "Recovery plan for cluster %s\n", cmp.Or(p.ClusterID, "unknown"))
-	fmt.Fprintf(w, "Summary  %s\n", summarizeRisk(p))
+	fmt.Fprintf(w, "Summary  %s\n", SummarizeRisk(p))
 	fmt.Fprintf(w, "Source   %s\n", describeSource(p))
 	fmt.Fprintf(w, "Quorum   %s\n", describeMode(p))
 }
 
 // describeMode returns the text of the plan's "Quorum" line.
-func describeMode(p *Plan) string {
+func describeMode(p *recovery.Plan) string {
 	voters := "voters " + text.IDList(p.Quorum.Voters)
 	switch p.Mode {
-	case Static:
-		return fmt.Sprintf("static, with %s; do not change the IDs in %s", voters, votersKey)
-	case Endpoints:
+	case recovery.Static:
+		return fmt.Sprintf("static, with %s; do not change the IDs in controller.quorum.voters", voters)
+	case recovery.Endpoints:
 		return fmt.Sprintf("dynamic, with %s, which move to new addresses", voters)
 	default:
 		return fmt.Sprintf("dynamic, with %s; node %d becomes the only voter at first", voters, p.Seed.NodeID)
@@ -121,21 +122,21 @@ func describeMode(p *Plan) string {
 }
 
 // damagedLogWarnings returns the problems of the source log, and names the other logs that have any.
-func damagedLogWarnings(p *Plan) sentences {
-	var warnings sentences
+func damagedLogWarnings(p *recovery.Plan) recovery.Sentences {
+	var warnings recovery.Sentences
 	var others []string
 	for _, log := range p.Copies {
 		switch {
 		case log.Name == p.Chosen.Name:
 			for _, trouble := range log.Troubles {
-				warnings.addf("Source log: %s", trouble)
+				warnings.Addf("Source log: %s", trouble)
 			}
 		case len(log.Troubles) > 0:
 			others = append(others, log.Name)
 		}
 	}
 	if len(others) > 0 {
-		warnings.addf("Add --verbose to see the problems with the metadata log in %s.", text.JoinFirstTen(others))
+		warnings.Addf("Add --verbose to see the problems with the metadata log in %s.", text.JoinFirstTen(others))
 	}
 	return warnings
 }
@@ -154,12 +155,13 @@ func groupConsecutive[T any](items []T, belongTogether func(a, b T) bool) [][]T 
 
 // writeNodes writes the table of nodes, which must be sorted by ID. Each controller has its own
 // row, and brokers with consecutive IDs and identical columns share one.
-func (w *planWriter) writeNodes(nodes []Node) {
+func (w *planWriter) writeNodes(nodes []recovery.Node) {
 	if len(nodes) == 0 {
 		return
 	}
-	shareRow := func(a, b Node) bool {
-		return b.ID == a.ID+1 && slices.Equal(a.cells(), b.cells()) && !slices.Contains(a.Roles, roleController)
+	shareRow := func(a, b recovery.Node) bool {
+		return b.ID == a.ID+1 && slices.Equal(nodeCells(&a), nodeCells(&b)) &&
+			!slices.Contains(a.Roles, recovery.RoleController)
 	}
 
 	t := table.Table{Title: "\n", Columns: table.Columns("NODE", "ROLES", "STATE", "ACTION")}
@@ -168,13 +170,13 @@ func (w *planWriter) writeNodes(nodes []Node) {
 		if len(row) > 1 {
 			ids += fmt.Sprintf("-%d", row[len(row)-1].ID)
 		}
-		t.AddStrings(append([]string{ids}, row[0].cells()...))
+		t.AddStrings(append([]string{ids}, nodeCells(&row[0])...))
 	}
 	w.WriteString(t.String())
 }
 
-// cells returns the roles, state and action of the node.
-func (n *Node) cells() []string {
+// nodeCells returns the roles, state and action of the node.
+func nodeCells(n *recovery.Node) []string {
 	state := "survives"
 	switch {
 	case n.Dead:

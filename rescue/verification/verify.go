@@ -1,4 +1,4 @@
-package recovery
+package verification
 
 import (
 	"cmp"
@@ -14,12 +14,33 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/rescue/plantext"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// This file decides whether a recovery has succeeded. It has the checks that need the plan;
-// verify_health.go adds those of doctor. verify_query.go gathers the facts, and verify_work.go lists
-// the work that remains.
+// mustBeVoter reports whether a node has to be a voter when the recovery is complete.
+//
+// That applies to the voters from before the disaster. Any other controller had been
+// removed on purpose, unless the cluster has been recovered before: an earlier recovery
+// may have taken its vote away.
+func mustBeVoter(p *recovery.Plan, node *recovery.Node) bool {
+	if !slices.Contains(node.Roles, recovery.RoleController) {
+		return false
+	}
+	return slices.Contains(p.Quorum.Voters, node.ID) || followsEarlierRecovery(p)
+}
+
+// followsEarlierRecovery reports whether the cluster has been recovered before.
+func followsEarlierRecovery(p *recovery.Plan) bool {
+	if p.SourceLog().LastEpoch >= recovery.EpochStep {
+		return true
+	}
+
+	// The first recovery of a cluster starts in epoch epochStep. A later epoch indicates an
+	// earlier recovery, unless abandoned attempts account for it.
+	return p.Seed.Epoch > recovery.EpochStep && len(p.AbandonedEpochs) == 0
+}
 
 // CheckVerdict is the result of one check of a recovery, or of all of them.
 type CheckVerdict string
@@ -42,7 +63,7 @@ var verdictOrder = []CheckVerdict{CheckPassed, CheckSkipped, CheckPending, Check
 // Observation is what is known about a cluster after its recovery.
 type Observation struct {
 	// Cluster is nil unless the quorum has a leader that continues the seed. If it is nil, see Failure.
-	Cluster        *Cluster
+	Cluster        *recovery.Cluster
 	Failure        facts.Reason
 	HasWrongLeader bool // a leader has answered, but does not continue the seed
 
@@ -92,8 +113,8 @@ func (r CheckResult) with(fix finding.Fix, evidence ...string) CheckResult {
 	return r
 }
 
-// Verification is the report of 'kraftctl recover verify'.
-type Verification struct {
+// Report is the report of 'kraftctl recover verify'.
+type Report struct {
 	Version int           `json:"version"`
 	Verdict CheckVerdict  `json:"verdict"`
 	Message string        `json:"message"`
@@ -116,7 +137,7 @@ type Verification struct {
 	hasFormerDisks bool
 }
 
-func (v *Verification) add(name string, result CheckResult) {
+func (v *Report) add(name string, result CheckResult) {
 	result.Name = name
 	v.Checks = append(v.Checks, result)
 	v.NextSteps = v.NextSteps.Then(result.fix)
@@ -125,40 +146,41 @@ func (v *Verification) add(name string, result CheckResult) {
 	}
 }
 
-// verifier holds the inputs of [Plan.Verify] for a cluster that has the right leader.
+// verifier holds the inputs of [Verify] for a cluster that has the right leader.
 type verifier struct {
 	*Observation
-	plan     *Plan
+	plan     *recovery.Plan
 	assigned map[int32]bool // the brokers that have a replica
 	returned []int32        // the dead nodes that have metadata of the old quorum
 }
 
 // Verify compares a cluster with the plan of its recovery. It is a pure function.
-func (p *Plan) Verify(seen *Observation) *Verification {
-	report := &Verification{Version: 1, Verdict: CheckPassed, HasAnswer: true}
+func Verify(p *recovery.Plan, seen *Observation) *Report {
+	report := &Report{Version: 1, Verdict: CheckPassed, HasAnswer: true}
 	if seen.Cluster == nil {
 		cause := seen.Failure.Cause
 		report.HasAnswer = cause != facts.Unreachable && cause != facts.ClientSettings
-		report.add("quorum", p.explainMissingCluster(seen))
+		report.add("quorum", explainMissingCluster(p, seen))
 		report.add("topic data", CheckSkipped.resultf("this check requires the metadata of the recovered quorum"))
 		report.Message = conclusions[report.Verdict]
 		return report
 	}
 
-	v := &verifier{Observation: seen, plan: p, assigned: seen.Cluster.assignedBrokers()}
-	v.returned = sortedDistinct(idsOf(v.findingsOfReturnedNodes(), func(f finding.Finding) int32 { return *f.NodeID }))
+	v := &verifier{Observation: seen, plan: p, assigned: seen.Cluster.AssignedBrokers()}
+	returned := sliceutil.Map(v.findingsOfReturnedNodes(), func(f finding.Finding) int32 { return *f.NodeID })
+	v.returned = slices.Compact(slices.Sorted(slices.Values(returned)))
 	report.hasFormerDisks = len(v.selectNodes(v.runsWithFormerDisk)) > 0
 	report.Findings = v.findProblems()
 
 	report.add("quorum", v.checkQuorum())
 	report.add("brokers", v.checkBrokers())
-	if slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.Dead }) {
+	if slices.ContainsFunc(p.Nodes, func(node recovery.Node) bool { return node.Dead }) {
 		report.add("returned nodes", v.checkReturnedNodes())
 	}
 	health := v.checkHealth(report.Findings)
 	report.add(healthCheck, health)
-	if p.affectsTopicData() {
-		offsets := p.compareOffsets(p.OffsetQueries(seen.Cluster), seen.Cluster.Offsets)
+	if p.AffectsTopicData() {
+		offsets := compareOffsets(p, OffsetQueries(p, seen.Cluster), seen.Cluster.Offsets)
 		report.Short = offsets.short
 		report.Trimmed = offsets.trimmed
 		report.add("end offsets", v.checkOffsets(&offsets))
@@ -173,7 +195,7 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 	}
 
 	report.GroupsAhead = v.findGroupsAhead()
-	report.Notes = p.announcedLosses()
+	report.Notes = announcedLosses(p)
 	work := v.listWork(report)
 	if report.Verdict == CheckPassed && !work.isUnfinished {
 		report.Verdict = Complete
@@ -193,7 +215,7 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 const healthCheck = "health"
 
 // IsVerified reports whether every check has run and passed. Some work may remain.
-func (v *Verification) IsVerified() bool { return v.Verdict == CheckPassed || v.Verdict == Complete }
+func (v *Report) IsVerified() bool { return v.Verdict == CheckPassed || v.Verdict == Complete }
 
 var conclusions = map[CheckVerdict]string{
 	Complete:     "The recovery is complete. Create a backup now with 'kraftctl backup'.",
@@ -203,12 +225,7 @@ var conclusions = map[CheckVerdict]string{
 	CheckFailed:  "The recovery FAILED a check.",
 }
 
-// affectsTopicData is false for a change of addresses that has examined no broker.
-func (p *Plan) affectsTopicData() bool {
-	return p.Mode != Endpoints || len(p.Brokers) > 0
-}
-
-func (p *Plan) explainMissingCluster(seen *Observation) CheckResult {
+func explainMissingCluster(p *recovery.Plan, seen *Observation) CheckResult {
 	verdict := CheckPending
 	fix := finding.Fixf("Follow the steps that 'recover apply' printed, and check the controllers' server logs.")
 	switch {
@@ -225,7 +242,7 @@ func (p *Plan) explainMissingCluster(seen *Observation) CheckResult {
 	}
 
 	// Dead voters that return can answer first, although the recovered quorum has a leader too.
-	if seen.HasWrongLeader && slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.Dead }) {
+	if seen.HasWrongLeader && slices.ContainsFunc(p.Nodes, func(node recovery.Node) bool { return node.Dead }) {
 		fix = finding.Casef("If dead nodes have returned, and you want to keep the recovery").
 			Thenf("Stop every dead node that runs with its old disks.").Does(finding.Stop()).
 			Thenf("Run this command again.").See("returned-nodes").
@@ -235,7 +252,7 @@ func (p *Plan) explainMissingCluster(seen *Observation) CheckResult {
 }
 
 // selectNodes returns the IDs of the plan's nodes that match.
-func (v *verifier) selectNodes(matches func(*Node) bool) []int32 {
+func (v *verifier) selectNodes(matches func(*recovery.Node) bool) []int32 {
 	var ids []int32
 	for i := range v.plan.Nodes {
 		if node := &v.plan.Nodes[i]; matches(node) {
@@ -248,20 +265,22 @@ func (v *verifier) selectNodes(matches func(*Node) bool) []int32 {
 // isExpected reports whether a node should be running. The operator may never replace a lost node,
 // and still needs to know whether the records are there.
 // A returned node has to be stopped.
-func (v *verifier) isExpected(node *Node) bool {
+func (v *verifier) isExpected(node *recovery.Node) bool {
 	_, isPassed := v.Nodes[node.ID]
 	return (isPassed || !node.Dead || v.hasJoinedWithNewDisk(node)) && !slices.Contains(v.returned, node.ID)
 }
 
 // absentNodes returns the lost nodes that have not rejoined, and that no check waits for.
 func (v *verifier) absentNodes() []int32 {
-	return v.selectNodes(func(node *Node) bool { return !v.isExpected(node) && v.Cluster.Follower(node.ID) == nil })
+	return v.selectNodes(
+		func(node *recovery.Node) bool { return !v.isExpected(node) && v.Cluster.Follower(node.ID) == nil },
+	)
 }
 
 // isServing reports whether a broker is up. A new leader takes some time to fence the brokers that
 // are down, but only running brokers fetch its log.
 func (v *verifier) isServing(id int32) bool {
-	return !v.Cluster.isFenced(id) && v.Cluster.Follower(id) != nil
+	return !v.Cluster.IsFenced(id) && v.Cluster.Follower(id) != nil
 }
 
 // awaitNodes does not advise a start, because only 'recover apply' knows whether a node's disks permit it.
@@ -273,9 +292,9 @@ func awaitNodes(role string, ids []int32) CheckResult {
 
 func (v *verifier) checkQuorum() CheckResult {
 	cluster := v.Cluster
-	missing := v.selectNodes(func(node *Node) bool {
-		isJoining := v.plan.Mode != Static && v.Nodes[node.ID].JoinsByItself && !cluster.isActiveVoter(node.ID)
-		return v.plan.mustBeVoter(node) && v.isExpected(node) && (cluster.Follower(node.ID) == nil || isJoining)
+	missing := v.selectNodes(func(node *recovery.Node) bool {
+		isJoining := v.plan.Mode != recovery.Static && v.Nodes[node.ID].JoinsByItself && !cluster.IsActiveVoter(node.ID)
+		return mustBeVoter(v.plan, node) && v.isExpected(node) && (cluster.Follower(node.ID) == nil || isJoining)
 	})
 	switch {
 	case len(missing) > 0:
@@ -289,10 +308,10 @@ func (v *verifier) checkQuorum() CheckResult {
 }
 
 func (v *verifier) checkBrokers() CheckResult {
-	missing := v.selectNodes(func(node *Node) bool {
+	missing := v.selectNodes(func(node *recovery.Node) bool {
 		// Kafka keeps the registration of a decommissioned broker, which has no replicas.
 		_, isPassed := v.Nodes[node.ID]
-		isNeeded := v.assigned[node.ID] || (isPassed && slices.Contains(node.Roles, roleBroker))
+		isNeeded := v.assigned[node.ID] || (isPassed && slices.Contains(node.Roles, recovery.RoleBroker))
 		return isNeeded && v.isExpected(node) && !v.isServing(node.ID)
 	})
 	if len(missing) > 0 {
@@ -352,7 +371,7 @@ func (v *verifier) countUnseenPartitions() int {
 		if !slices.ContainsFunc(partition.Replicas, isUnseen) || data.TopicIDs[topic.Name] != topic.ID.String() {
 			continue
 		}
-		if _, isKnown := v.plan.expectedEnd(topic.Name, partition.ID); !isKnown {
+		if _, isKnown := expectedEnd(v.plan, topic.Name, partition.ID); !isKnown {
 			count++
 		}
 	}
@@ -360,8 +379,8 @@ func (v *verifier) countUnseenPartitions() int {
 }
 
 func (v *verifier) checkStrays() CheckResult {
-	survivors := v.selectNodes(func(node *Node) bool {
-		return !node.Dead && (v.assigned[node.ID] || !v.Cluster.isFenced(node.ID))
+	survivors := v.selectNodes(func(node *recovery.Node) bool {
+		return !node.Dead && (v.assigned[node.ID] || !v.Cluster.IsFenced(node.ID))
 	})
 
 	var strays []string
@@ -437,27 +456,27 @@ func findNewStrays(brokerID int32, dirs []*facts.Directory, examined []disks.Com
 }
 
 // announcedLosses repeats the losses of topic records that the plan reported.
-func (p *Plan) announcedLosses() []string {
+func announcedLosses(p *recovery.Plan) []string {
 	// A replica without leader epochs was repaired before its broker could start, and Kafka drops
 	// uncommitted records without a recovery too.
 	isHarmless := func(loss reconcile.Loss) bool {
 		return loss.Cause == reconcile.RemoteEpochsMissing || loss.Level == reconcile.None
 	}
 
-	var notes sentences
-	for _, loss := range distinctLosses(sliceutil.Reject(p.TopicData.Losses, isHarmless)) {
+	var notes recovery.Sentences
+	for _, loss := range recovery.DistinctLosses(sliceutil.Reject(p.TopicData.Losses, isHarmless)) {
 		verb := "may have been lost"
 		if loss.Level == reconcile.Certain {
 			verb = "were lost"
 		}
-		notes.addf("As the plan reported, topic records %s in %s: %s.",
-			verb, text.Count(loss.Count, "partition"), affectedPartitions(&loss, nil))
+		notes.Addf("As the plan reported, topic records %s in %s: %s.",
+			verb, text.Count(loss.Count, "partition"), plantext.AffectedPartitions(&loss, nil))
 	}
 	return notes
 }
 
 // Text returns the report for the terminal, without the next steps.
-func (v *Verification) Text() string {
+func (v *Report) Text() string {
 	const maxEvidence = 10
 
 	var b strings.Builder

@@ -1,4 +1,4 @@
-package recovery
+package plantext
 
 import (
 	"cmp"
@@ -7,12 +7,13 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// summarizeRisk returns the one line that tells a harmless recovery from a harmful one. It uses
+// SummarizeRisk returns the one line that tells a harmless recovery from a harmful one. It uses
 // capitals only if the operator has something to decide.
-func summarizeRisk(p *Plan) string {
-	isUndecided := p.Chosen.Undecided || p.Replicas.countUndecided() > 0
+func SummarizeRisk(p *recovery.Plan) string {
+	isUndecided := p.Chosen.Undecided || p.Replicas.CountUndecided() > 0
 	if isUndecided || len(p.ControllerLogsInUse()) > 0 {
 		return `DO NOT APPLY THIS PLAN. The section "Steps" explains how to create a usable plan.`
 	}
@@ -20,7 +21,7 @@ func summarizeRisk(p *Plan) string {
 }
 
 // summarizeRecordRisk returns the sentence of the summary that is about topic records.
-func summarizeRecordRisk(p *Plan) string {
+func summarizeRecordRisk(p *recovery.Plan) string {
 	data := &p.TopicData
 	required := p.RequiredConsent()
 
@@ -38,13 +39,13 @@ func summarizeRecordRisk(p *Plan) string {
 	case required.UnseenBrokers:
 		return fmt.Sprintf("TOPIC RECORDS ARE NOT VERIFIED without the disks of %s.",
 			text.Nodes("broker", data.UnseenBrokers))
-	case len(data.tieredTopicNames(reconcile.TieringUnknown)) > 0:
+	case len(data.TieredTopicNames(reconcile.TieringUnknown)) > 0:
 		return `RECORDS IN REMOTE STORAGE MAY BE LOST; see the section "Tiered storage".`
-	case data.hasLoss(reconcile.RemoteEpochsMissing):
+	case data.HasLoss(reconcile.RemoteEpochsMissing):
 		return `RECORDS IN REMOTE STORAGE MAY BE LOST; see the section "What is lost".`
 	case data.RecordLoss == reconcile.Possible:
 		return "The surviving topic records are kept, but others may be missing."
-	case data.hasLoss(reconcile.Diverged):
+	case data.HasLoss(reconcile.Diverged):
 		return "No committed topic records are lost" + condition + "."
 	default:
 		return "No topic records are lost" + condition + "."
@@ -52,7 +53,7 @@ func summarizeRecordRisk(p *Plan) string {
 }
 
 // summarizeMetadataRisk returns the sentence of the summary that is about metadata.
-func summarizeMetadataRisk(p *Plan) string {
+func summarizeMetadataRisk(p *recovery.Plan) string {
 	switch {
 	case p.Rebuild != nil:
 		return "ALL METADATA IS LOST."
@@ -71,12 +72,12 @@ func summarizeMetadataRisk(p *Plan) string {
 
 // describeMetadataLoss returns the summary of the metadata changes that are or may be
 // lost.
-func describeMetadataLoss(p *Plan) string {
+func describeMetadataLoss(p *recovery.Plan) string {
 	if p.Rebuild != nil {
 		return "CERTAIN; all users, ACLs, quotas and topic settings are lost"
 	}
 	sourceEnd := fmt.Sprintf("the source log ends at offset %d (written %s)",
-		p.Loss.Kept-1, p.describeSourceTime())
+		p.Loss.Kept-1, describeSourceTime(p))
 	if p.Chosen.Shortened {
 		sourceEnd = fmt.Sprintf("--end-offset discards the metadata records after offset %d", p.Loss.Kept-1)
 	}
@@ -92,14 +93,14 @@ func describeMetadataLoss(p *Plan) string {
 }
 
 // describeSourceTime returns when the last record of the source log was written.
-func (p *Plan) describeSourceTime() string {
-	return cmp.Or(text.FormatTime(int64(p.sourceLog().LastTime)), "at an unknown time")
+func describeSourceTime(p *recovery.Plan) string {
+	return cmp.Or(text.FormatTime(int64(p.SourceLog().LastTime)), "at an unknown time")
 }
 
 // describeRecordLoss returns the summary of the topic records that are or may be lost.
-func describeRecordLoss(data *TopicData) string {
+func describeRecordLoss(data *recovery.TopicData) string {
 	counts := map[reconcile.Level]int{}
-	for _, loss := range distinctLosses(data.Losses) {
+	for _, loss := range recovery.DistinctLosses(data.Losses) {
 		counts[loss.Level] += loss.Count
 	}
 
@@ -113,10 +114,10 @@ func describeRecordLoss(data *TopicData) string {
 	if len(parts) > 0 {
 		return strings.Join(parts, ", ")
 	}
-	if data.hasLoss(reconcile.NewerOnLostDisks) {
+	if data.HasLoss(reconcile.NewerOnLostDisks) {
 		return "possible in partitions that existed only on lost disks"
 	}
-	if unknown := data.tieredTopicNames(reconcile.TieringUnknown); len(unknown) > 0 {
+	if unknown := data.TieredTopicNames(reconcile.TieringUnknown); len(unknown) > 0 {
 		return "possible in the remote storage of " + text.Count(len(unknown), "topic")
 	}
 	if len(data.UnseenBrokers) > 0 {

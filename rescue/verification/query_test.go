@@ -1,4 +1,4 @@
-package recovery
+package verification
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 // directConnector connects with the given options, and supports nothing else.
@@ -36,9 +37,9 @@ func TestVerifyWaitsForPortForward(t *testing.T) {
 				return nil, &remote.TunnelError{Reason: test.reason}
 			},
 		}
-		plan := &Plan{}
-		_, cause, err := plan.queryLeader(t.Context(), directConnector{}, controllers)
-		if got := plan.Verify(&Observation{Failure: facts.ReasonOf(cause, err)}).Verdict; got != test.want {
+		plan := &recovery.Plan{}
+		_, cause, err := queryLeader(plan, t.Context(), directConnector{}, controllers)
+		if got := Verify(plan, &Observation{Failure: facts.ReasonOf(cause, err)}).Verdict; got != test.want {
 			t.Errorf("after %q, the verdict is %v, want %v", err, got, test.want)
 		}
 	}
