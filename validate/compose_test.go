@@ -110,7 +110,7 @@ func TestComposeNetwork(t *testing.T) {
 	}{
 		{name: "no client", want: ""},
 		{name: "a client", app: "environment: ['BROKERS=PLAINTEXT://kafka:9092']", want: sentToLocalhost},
-		{name: "a client at another port", app: "environment: {BROKERS: 'kafka:9999'}", want: ""},
+		{name: "a client at another port", app: "environment: {JMX: 'kafka:9999'}", want: ""},
 		{name: "a tool", app: "command: kafka-topics.sh --bootstrap-server kafka:9092 --list", want: sentToLocalhost},
 		{name: "a script that waits for the port", app: "command: ./wait-for-it.sh kafka:9092", want: ""},
 		{

@@ -95,6 +95,7 @@ func (t *topology) compareVoterEntries(ch channel) []mismatch {
 			m.message = fmt.Sprintf("%s has port %d for controller %d, but its listener uses port %d",
 				votersKey, s.listed.Port, s.id, s.advertised.Port)
 			m.other = reference{s.node, s.advertisedKey, "the controller listener is defined here"}
+			m.fix = s.adviseVoterPort()
 			if ch.mayBeBehindGateway(s) || ch.mayAllBeForwarded() {
 				m.isCertain = false
 				m.why = "Other nodes will not reach this controller unless the port is forwarded."
@@ -268,8 +269,13 @@ func (ch channel) findOddBinds() []mismatch {
 			return isPort(s.bound.Port) && (bindsAll || s.bound.Host == s.address().Host)
 		})
 	}
-	if odd == nil {
+	if odd == nil || odd.node != nil && odd.node.hasInvalidListeners() {
 		return nil
+	}
+	if odd.node != nil && odd.listed.Host == "" && odd.bound.Port != odd.advertised.Port {
+		m := odd.portMismatch([]int{peer.bound.Port})
+		m.other = reference{peer.node, listenersKey, "the other nodes listen on the address that they advertise"}
+		return []mismatch{m}
 	}
 
 	bound := odd.bound.String()

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // This file compares the listeners, protocols and mechanisms at the two ends of each connection.
@@ -24,6 +25,11 @@ type mismatch struct {
 	message  string
 	why, fix string // empty if the rule's text applies
 	other    reference
+
+	edit     addressEdit // the correction of key, if it is known; it takes the place of fix
+	evidence string
+	related  finding.Related  // a Service, a published port or a client, if one is involved
+	client   *manifest.Client // set if the wrong setting is the client's rather than the node's
 }
 
 // A reference points to the setting that a mismatch was compared with.
@@ -50,8 +56,17 @@ func reportMismatches(c *cluster, r *Rule) {
 
 		f := r.at(m.at.node, m.key, "%s", m.message).because(cmp.Or(m.why, r.Why))
 		f.Severity = m.severity()
-		if m.fix != "" {
-			f.advise("%s", m.fix)
+		if fix := cmp.Or(m.adviseEdits(c.mismatches), m.fix); fix != "" {
+			f.advise("%s", fix)
+		}
+		if m.evidence != "" {
+			f.evidence("%s", m.evidence)
+		}
+		if m.related.Message != "" {
+			f.addRelated(m.related.Place, m.related.Message)
+		}
+		if m.client != nil {
+			f.Place = m.client.Place
 		}
 		switch m.key {
 		case votersKey:

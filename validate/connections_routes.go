@@ -103,7 +103,7 @@ func (t *topology) compareRoutesToVoter(routes []route) []mismatch {
 				r.ID, r.HostPort, usual.HostPort)
 			m.isCertain = len(group) == 1 || hasOnlyOtherPort || leadsToOtherVoter
 			m.why = fmt.Sprintf("Unless both addresses lead to controller %d, some nodes will not reach it.", r.ID)
-			m.fix = fmt.Sprintf("Use %d@%s in %s.", r.ID, usual.HostPort, votersKey)
+			m.edit = addressEdit{entry: voterEntry(r.Voter), from: r.HostPort, to: usual.HostPort}
 			mismatches = append(mismatches, m)
 		}
 	}

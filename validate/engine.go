@@ -190,7 +190,7 @@ func (c *cluster) check() {
 	for _, n := range c.nodes {
 		n.peers = c.nodes
 	}
-	c.mismatches = c.topology().compare()
+	c.mismatches = c.followAddresses(c.topology().compare())
 
 	for _, rule := range Rules() {
 		if rule.cluster != nil && rule.appliesTo(c.release, c.profile) {

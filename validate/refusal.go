@@ -87,6 +87,10 @@ func explainRefusal(f *draft, problem *config.Problem) {
 		f.Fix = finding.Advice(text.Sentence(release.HideSecrets(problem.Hint)))
 	}
 
+	if fix := f.node.adviseSharedPort(); fix != "" && problem.Key == listenersKey {
+		f.advise("%s", fix)
+	}
+
 	// Kafka's messages do not always name the key. The quoted line shows the key, unless the key
 	// is not set, or a malformed escape is on a continuation line.
 	quotesKey := problem.Pos.Line > 0 && problem.Code != config.BadEscape

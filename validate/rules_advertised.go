@@ -1,14 +1,9 @@
 package validate
 
 import (
-	"slices"
-
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // This file has the rules about the addresses that nodes advertise.
@@ -31,9 +26,12 @@ func checkAdvertisedUnroutable(n *node, r *Rule) {
 	for _, e := range endpoints {
 		// An empty host stands for the machine's own host name; see advertised-missing.
 		if e.Host != "" && config.IsWildcard(e.Host) {
-			r.at(n, n.advertisedBy, "this node advertises the wildcard address %s", e).
+			f := r.at(n, n.advertisedBy, "this node advertises the wildcard address %s", e).
 				pointAt(listenerEntry(e.Name)).
 				severityIf(e.Host != "0.0.0.0", finding.Warning)
+			if fix := n.adviseInsteadOfWildcards(); fix != "" {
+				f.advise("%s", fix)
+			}
 		}
 	}
 }
@@ -94,38 +92,4 @@ func (o addressOwners) claim(address config.HostPort, n *node) *node {
 		o[address] = n
 	}
 	return o[address]
-}
-
-// checkClientsSentToLocalhost reports listeners that advertise a loopback address although
-// other containers connect to them.
-func checkClientsSentToLocalhost(n *node, r *Rule) {
-	for _, listener := range n.brokerEndpoints(n.listeners) {
-		advertised, isAdvertised := findEndpoint(n.advertised, listener.Name)
-		if !isAdvertised || !isLoopback(advertised.Host) {
-			continue
-		}
-
-		clients := sliceutil.Filter(n.src.Container.Network.Clients, func(c manifest.Client) bool {
-			return c.Port == listener.Port
-		})
-		if len(clients) == 0 {
-			continue
-		}
-
-		var names []string
-		for _, c := range clients {
-			if !slices.Contains(names, c.Name) {
-				names = append(names, c.Name)
-			}
-		}
-
-		address := config.HostPort{Host: clients[0].Host, Port: listener.Port}
-		r.at(n, n.advertisedBy, "listener %s advertises %s, which other containers cannot reach",
-			listener.Name, advertised.HostPort).
-			evidence("services that connect to %s: %s", address, text.JoinFirstTen(names)).
-			pointAt(listenerEntry(listener.Name)).
-			advise("Use %s://%s in advertised.listeners. For clients on the host, add a listener on a "+
-				"separate port, such as HOST://localhost:29092.", listener.Name, address).
-			addRelated(clients[0].Place, "a client that uses this listener")
-	}
 }

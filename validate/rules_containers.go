@@ -141,7 +141,7 @@ func reportOrderedPods(r *Rule, pods []*node, quorumSize int) {
 func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
 	unpublished := sliceutil.Filter(pods, func(n *node) bool {
 		voter, _ := ref.voter(n.id)
-		route := n.src.Container.Routes[voter.Host]
+		route := n.resolve(voter.Host)
 		needsOnlyItself := quorumSize == 1 && route.InOwnHostsFile
 		return route.Service != nil && !route.Service.PublishesNotReady && !needsOnlyItself
 	})
@@ -157,7 +157,7 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
 
 	first := unpublished[0]
 	voter, _ := ref.voter(first.id)
-	route := first.src.Container.Routes[voter.Host]
+	route := first.resolve(voter.Host)
 	settings := "publishNotReadyAddresses: true"
 	if route.Pod != "" && !route.Service.Headless {
 		settings = "clusterIP: None and " + settings
@@ -170,87 +170,6 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
 		pointAt(voterEntry(voter)).
 		advise("Set %s in Service %s.", settings, route.Service.Name).
 		addRelated(route.Service.Place, "the Service is defined here")
-}
-
-// checkVoterUnreachable reports voter addresses that a container cannot reach. Each voter
-// is reported once per cluster, on the first node that cannot reach it.
-func checkVoterUnreachable(c *cluster, r *Rule) {
-	handled := map[string]bool{} // by voter entry
-	for _, n := range c.nodes {
-		for _, v := range n.voters {
-			if v.ID == n.id && !n.broker {
-				continue // a dedicated controller does not connect to itself
-			}
-
-			reason := c.whyUnresolvable(n, v)
-			route := n.src.Container.Routes[v.Host]
-			isKubernetesRoute := route.Service != nil || route.WhyUnresolvable != ""
-			needsCheck := reason != "" || isKubernetesRoute
-			if !needsCheck || handled[v.String()] {
-				continue
-			}
-			handled[v.String()] = true
-
-			if reason != "" {
-				r.at(n, votersKey, "this container cannot resolve host %s in controller.quorum.voters", v.Host).
-					evidence("%s", reason).
-					pointAt(voterEntry(v)).
-					advise("Use the service name of controller %d as its host, and put both services on "+
-						"the same network.", v.ID)
-
-				// A node shows only one finding per key, so leave the other voters to later nodes.
-				break
-			}
-			checkKubernetesRoute(n, r, v)
-		}
-	}
-}
-
-// whyUnresolvable returns the reason why the container n cannot resolve the host of a voter
-// on its Docker networks. It returns "" if the host may resolve.
-func (c *cluster) whyUnresolvable(n *node, v config.Voter) string {
-	target := c.ids[v.ID]
-	if target == nil || target.src.Deployment != n.src.Deployment {
-		return "" // a voter outside the deployment may run on a machine of that name
-	}
-	return n.src.Container.Network.UnresolvableHosts[v.Host]
-}
-
-// checkKubernetesRoute reports a voter whose host does not exist, or whose Service does
-// not lead to it.
-func checkKubernetesRoute(n *node, r *Rule, v config.Voter) {
-	route := n.src.Container.Routes[v.Host]
-	if route.WhyUnresolvable != "" {
-		r.at(n, votersKey, "host %s in controller.quorum.voters does not exist", v.Host).
-			evidence("%s", route.WhyUnresolvable).
-			pointAt(voterEntry(v))
-		return
-	}
-
-	service := route.Service
-	if route.InOwnHostsFile || service.Headless {
-		return
-	}
-
-	// If the Service waits for readiness that needs a quorum, pods-never-ready applies instead.
-	isDeadlocked := !service.PublishesNotReady && n.readinessNeedsQuorum()
-
-	isPodName := route.Pod != "" // otherwise the host is the name of the Service
-	switch {
-	case !isPodName && !slices.Contains(service.Ports, v.Port):
-		r.at(n, votersKey, "Service %s does not expose port %d of controller %d", service.Name, v.Port, v.ID).
-			evidence("controller.quorum.voters contains %s", v).
-			pointAt(voterEntry(v)).
-			advise("Add port %d to Service %s.", v.Port, service.Name).
-			addRelated(service.Place, "the Service is defined here")
-	case isPodName && !isDeadlocked:
-		r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
-			because("Kubernetes guarantees DNS names for pods only under a headless Service.").
-			pointAt(voterEntry(v)).
-			warn().
-			advise("Set clusterIP: None in Service %s.", service.Name).
-			addRelated(service.Place, "the Service is defined here")
-	}
 }
 
 // checkDataInPod reports data that is lost when Kubernetes recreates a pod.

@@ -122,7 +122,7 @@ func checkVoterNotAController(c *cluster, r *Rule) {
 		if ref.src.Deployment != nil && isIP(v.Host) {
 			continue // another file may start the voter on that machine
 		}
-		if ref.src.Container.Routes[v.Host].WhyUnresolvable != "" {
+		if ref.src.Container.InPod && ref.resolve(v.Host).IsCertain {
 			continue // reported by voter-address-has-no-controller
 		}
 		if c.ids[v.ID] == nil && !slices.Contains(missing, v.ID) {

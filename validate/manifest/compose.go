@@ -11,7 +11,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // project is a Compose file together with its override file.
@@ -109,23 +108,14 @@ func (p *project) addOverride(override *Result) {
 func (p *project) read() {
 	p.loadDotenv()
 	services := p.mergeServices()
-	clients := clientsByHost(services)
+	p.connect(services)
 	resolveStartOrder(services)
 	proxied := proxiedPorts(services)
 
 	for _, s := range services {
 		s.Network.Names = s.hostNames()
 		s.Network.Proxied = proxied
-		s.Network.Clients = s.selectClients(clients)
 		s.health.awaited = s.health.script != "" && s.isAwaited(services)
-		s.whyUnresolvable = func(voter config.Voter) string {
-			// A host that the file does not contain is the value of a variable, or stands
-			// in for an unknown value. Nothing can be said about such a host.
-			if !p.fileContains(voter.Host) {
-				return ""
-			}
-			return s.whyHostNotFound(services, voter)
-		}
 		s.services = services
 		s.missingScript = p.findMissingScript(&s.container)
 

@@ -16,7 +16,9 @@ type service struct {
 	names        []string // the host names in addition to the service name
 	networks     []string
 	replicas     int
-	hasLinks     bool // links or extra_hosts may define additional host names
+	networkMode  string
+	linkedNames  []string // the names in links and extra_hosts
+	hasOwnDNS    bool     // dns or dns_search is set
 	dependencies []dependency
 	configs      []*node  // the entries of the service's configs section
 	envFiles     []*node  // the env_file entries, in ascending precedence

@@ -51,9 +51,6 @@ type container struct {
 	probe  []string // the words of the commands in health checks and probes
 	health healthCheck
 
-	// whyUnresolvable returns why the container cannot resolve a voter's host, or "" if it
-	// may. It is nil outside of Compose.
-	whyUnresolvable func(config.Voter) string
 	// hasExtraHosts is true if the container's /etc/hosts has additional entries.
 	hasExtraHosts bool
 	// composeFile returns the file that Compose mounts at a path, or nil. It is nil outside
@@ -81,6 +78,7 @@ func (w *workspace) readContainer(r *Result, c container) {
 	if c.PrecedesOldestRelease {
 		c.addOutdated(r)
 	}
+	c.Templates = templatesOf(c.env)
 	cmd := c.interpret(r, c.startsKafka)
 
 	// The command may pass a file to kafka-server-start, which works with any image.
@@ -194,7 +192,7 @@ func (w *workspace) addNode(r *Result, c *container) {
 }
 
 // checkDeployment compares the container's properties with the way it is deployed. It
-// records the JVM options, routes and storage, and reports faults of health checks and
+// records the JVM options and storage, and reports faults of health checks and
 // volumes. It returns the parsed properties.
 func (c *container) checkDeployment() *config.Node {
 	verdict := config.Check(c.Text, config.Options{Release: c.effectiveRelease(), Unknown: c.Unknown})
@@ -204,7 +202,6 @@ func (c *container) checkDeployment() *config.Node {
 	c.JavaOptions = c.javaOptions()
 	c.checkProbeBootstrapPort(node)
 	c.checkHealth(node)
-	c.resolveVoters(node.Voters)
 	c.checkStorage(node)
 	return node
 }

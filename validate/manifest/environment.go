@@ -63,6 +63,7 @@ func (p *project) readEnvFile(entry *node, s *service) {
 	for _, a := range assignments {
 		if variable, ok := p.evaluate(a, lookup); ok {
 			variable.place = newPlace(path, lines, a.line, 1)
+			variable.isFromSharedSource = true
 			s.env.set(variable)
 		}
 	}
@@ -110,7 +111,7 @@ var essentialVariable = text.LazyRegexp(
 func (p *project) evaluate(a assignment, lookup lookupFunc) (setting, bool) {
 	if !a.inherited {
 		value, unset := p.result.interpolate(a.value, lookup)
-		variable := setting{name: a.name, value: value}
+		variable := setting{name: a.name, value: value, template: a.value}
 		if unset != "" {
 			variable.whyUnknown = "$" + unset + " is not set in .env and has no default"
 		}

@@ -41,6 +41,8 @@ func (w *workspace) collectResources(r *Result) {
 		for _, item := range items {
 			res := resource{workspace: w, node: item, result: r}
 			w.resources = append(w.resources, res)
+			w.byName[res.name()] = append(w.byName[res.name()], res)
+			w.namespaces[res.namespace()] = true
 			if item.text("kind") == "Service" {
 				w.services = append(w.services, res)
 			}
@@ -66,7 +68,11 @@ func (res resource) is(kind, name, namespace string) bool {
 
 // findResources returns the candidates for a reference from res to a kind and name.
 func (res resource) findResources(kind, name string) []resource {
-	return res.nearest(func(other resource) bool { return other.is(kind, name, res.namespace()) })
+	candidates := res.resources
+	if name != "" {
+		candidates = res.byName[name]
+	}
+	return res.nearestAmong(candidates, func(other resource) bool { return other.is(kind, name, res.namespace()) })
 }
 
 // findResource resolves a reference from res to a kind and name. If there is no unique
@@ -86,9 +92,14 @@ func (res resource) findResource(kind, name string) (found resource, problem str
 // from the closest directories. Repositories often repeat the same names in one directory
 // per environment.
 func (res resource) nearest(matches func(resource) bool) []resource {
+	return res.nearestAmong(res.resources, matches)
+}
+
+// nearestAmong is like nearest for some of the resources.
+func (res resource) nearestAmong(candidates []resource, matches func(resource) bool) []resource {
 	var found []resource
 	best := -1
-	for _, other := range res.resources {
+	for _, other := range candidates {
 		if !matches(other) {
 			continue
 		}

@@ -4,14 +4,12 @@ package manifest
 
 import (
 	"slices"
-	"strconv"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // Network describes how a container can be reached.
@@ -22,11 +20,10 @@ type Network struct {
 	Addresses []string
 	// Published lists the container's ports to which the host forwards connections.
 	Published []int
-	// Clients are the other containers that connect to this one by name.
-	Clients []Client
-	// UnresolvableHosts maps the host of a voter to the reason why the container cannot resolve it.
-	// The reason is empty if the name may be defined outside of the file.
-	UnresolvableHosts map[string]string
+	// Site resolves addresses. It is nil unless the node is a Compose service or a pod.
+	Site Site
+	// HasSidecar is true if other containers of the pod may listen on further ports.
+	HasSidecar bool
 
 	// Names are the host names of a Docker container in its networks.
 	Names []string
@@ -39,18 +36,11 @@ type Network struct {
 	Proxied map[int]bool
 }
 
-// Client is a container that connects to a node.
-type Client struct {
-	Name          string // the name of the client's service
-	Host          string // the host that it connects to
-	Port          int
-	finding.Place // where the address is configured
-}
-
 // applyNetworkOptions merges the network options of a service definition into s.
 func (p *project) applyNetworkOptions(definition *node, s *service) {
 	if mode := definition.text("network_mode"); mode != "" {
 		s.Network.Host = mode != "bridge"
+		s.networkMode = mode
 	}
 	for _, key := range []string{"container_name", "hostname"} {
 		if name := definition.text(key); name != "" {
@@ -72,10 +62,18 @@ func (p *project) applyNetworkOptions(definition *node, s *service) {
 
 	if definition.get("extra_hosts") != nil {
 		s.hasExtraHosts = true
-		s.hasLinks = true
 	}
-	if definition.get("links") != nil || definition.get("external_links") != nil {
-		s.hasLinks = true
+	for _, f := range definition.pairs("extra_hosts") {
+		s.linkedNames = append(s.linkedNames, f.key.value)
+	}
+	for _, key := range []string{"extra_hosts", "links", "external_links"} {
+		for _, entry := range definition.texts(key) {
+			isSeparator := func(c rune) bool { return c == ':' || c == '=' }
+			s.linkedNames = append(s.linkedNames, strings.FieldsFunc(p.substitute(entry), isSeparator)...)
+		}
+	}
+	if definition.get("dns") != nil || definition.get("dns_search") != nil {
+		s.hasOwnDNS = true
 	}
 	p.publishPorts(definition, s)
 }
@@ -98,97 +96,145 @@ func (s *service) sharesNetworkWith(other *service) bool {
 	return slices.ContainsFunc(other.joinedNetworks(), func(name string) bool { return slices.Contains(own, name) })
 }
 
-// hostAndPort matches an address with a host name and a port, such as kafka-1:9092.
-var hostAndPort = text.LazyRegexp(`([A-Za-z][\w.-]*):(\d{2,5})\b`)
+// composeNetwork has the services of a project by their host names.
+type composeNetwork struct {
+	*project
+	sites   []*serviceSite
+	byHost  map[string][]*serviceSite
+	clients func() []*Client
 
-// clientsByHost finds each HOST:PORT in the variables and commands of the services, and
-// groups these references by host. Services without a network of their own are skipped.
-func clientsByHost(services []service) map[string][]Client {
-	clients := map[string][]Client{}
-	for _, s := range services {
-		if s.Network.Host {
-			continue
-		}
-
-		// A command such as "wait-for-it kafka:9092" only tests a port, and is not a client.
-		sources := slices.Clone(s.env)
-		if command := s.commandLine(); !strings.Contains(command, "wait") {
-			sources = append(sources, setting{value: command, place: s.place})
-		}
-
-		for _, source := range sources {
-			for _, client := range clientsIn(source, s.title()) {
-				clients[client.Host] = append(clients[client.Host], client)
-			}
-		}
-	}
-	return clients
+	hasUnknownNames bool // the name of a container depends on a variable that is not set
 }
 
-// clientsIn returns a Client for each HOST:PORT in a variable or command of the named
-// service, except for URLs of the form tcp://HOST:PORT.
-func clientsIn(source setting, serviceName string) []Client {
-	at := source.place
-	at.Excerpt = "" // the line may contain a password that is not recognized as one
-
-	var clients []Client
-	for _, span := range hostAndPort().FindAllStringIndex(source.value, -1) {
-		start := span[0]
-		end := span[1]
-		if strings.HasSuffix(source.value[:start], "tcp://") {
-			continue
-		}
-		host, digits, _ := strings.Cut(source.value[start:end], ":")
-		port, _ := strconv.Atoi(digits) // the pattern matches only digits
-		clients = append(clients, Client{Name: serviceName, Host: host, Port: port, Place: at})
-	}
-	return clients
+// serviceSite is the [Site] of a Compose service.
+type serviceSite struct {
+	*service
+	network *composeNetwork
 }
 
-// selectClients returns the clients, other than s itself, that connect to a name of s.
-func (s *service) selectClients(byHost map[string][]Client) []Client {
-	if s.Network.Host {
-		return nil
-	}
-	var clients []Client
-	for _, name := range s.hostNames() {
-		for _, client := range byHost[name] {
-			if client.Name != s.title() {
-				clients = append(clients, client)
-			}
-		}
-	}
-	return clients
-}
-
-// whyHostNotFound returns why s cannot resolve the host of a voter, or "" if the host may
-// be resolvable.
-func (s *service) whyHostNotFound(services []service, voter config.Voter) string {
-	isServiceName := voter.Host != "" && voter.Host != "localhost" && !strings.ContainsAny(voter.Host, ".:")
-	if s.Network.Host || s.hasLinks || !isServiceName {
-		return ""
-	}
-
-	existsInOtherNetwork := false
+// connect sets the site of each service.
+func (p *project) connect(services []service) {
+	network := &composeNetwork{project: p, byHost: map[string][]*serviceSite{}}
+	network.clients = sync.OnceValue(network.findClients)
 	for i := range services {
-		other := &services[i]
-		if slices.Contains(other.Network.Published, voter.Port) {
-			return "" // the voter may be reached through the name of the Docker host
-		}
+		site := &serviceSite{service: &services[i], network: network}
+		site.Network.Site = site
+		network.sites = append(network.sites, site)
 
-		// Compose names a container PROJECT-SERVICE-1 by default.
-		isContainerName := strings.HasSuffix(voter.Host, "-"+other.title()+"-1")
-		if !isContainerName && !slices.Contains(other.hostNames(), voter.Host) {
-			continue
+		for _, template := range slices.Concat(site.hostNames(), site.Network.Addresses) {
+			name, unset := p.result.interpolate(template, p.lookup)
+			if unset != "" && site.mayRunBroker() {
+				network.hasUnknownNames = true
+			}
+			if host := strings.ToLower(name); host != "" && unset == "" {
+				network.byHost[host] = append(network.byHost[host], site)
+			}
 		}
-		if other.Network.Host || s.sharesNetworkWith(other) {
-			return ""
-		}
-		existsInOtherNetwork = true
 	}
-
-	if existsInOtherNetwork {
-		return "this service does not share a network with " + s.title()
-	}
-	return "no Compose service has this name"
 }
+
+// findClients returns the clients in all services that do not run a broker.
+func (n *composeNetwork) findClients() []*Client {
+	var clients []*Client
+	for _, site := range n.sites {
+		if !site.mayRunBroker() {
+			clients = append(clients, site.clients(site)...)
+		}
+	}
+	return clients
+}
+
+// seesOtherProjects reports whether the service can resolve names that other files define.
+func (s *serviceSite) seesOtherProjects() bool {
+	return s.hasOwnDNS || slices.ContainsFunc(s.network.docs, func(doc *node) bool {
+		isExternal := func(name string) bool {
+			return doc.get("networks", name, "external") != nil && doc.text("networks", name, "external") != "false"
+		}
+		return doc.get("include") != nil || slices.ContainsFunc(s.joinedNetworks(), isExternal)
+	})
+}
+
+// replicaSuffix matches the end of a container's default name, PROJECT-SERVICE-1.
+var replicaSuffix = text.LazyRegexp(`[-_]\d+$`)
+
+// sitesNamed returns the services that have a host name in some network.
+func (n *composeNetwork) sitesNamed(host string) []*serviceSite {
+	if sites := n.byHost[host]; sites != nil || !replicaSuffix().MatchString(host) {
+		return sites
+	}
+	name := replicaSuffix().ReplaceAllString(host, "")
+	for i, c := range name {
+		if (c == '-' || c == '_') && n.byHost[name[i+1:]] != nil {
+			return n.byHost[name[i+1:]]
+		}
+	}
+	return nil
+}
+
+// Resolve implements [Site].
+func (s *serviceSite) Resolve(host string) Route {
+	switch {
+	case host == "host.docker.internal", isLocalhost(host) && s.networkMode == "host":
+		return Route{ToMachine: true}
+	case s.Network.Host:
+		return Route{}
+	case isLocalhost(host):
+		return Route{sites: []Site{s}}
+	}
+
+	var route Route
+	named := s.network.sitesNamed(host)
+	for _, other := range named {
+		if other.Network.Host {
+			return Route{}
+		}
+		if s.sharesNetworkWith(other.service) {
+			route.sites = append(route.sites, other)
+		}
+	}
+
+	isServiceName := s.network.result.isKnownName(host) && !strings.Contains(host, ".")
+	mayBeDefined := slices.Contains(s.linkedNames, host) || s.network.hasUnknownNames
+	if len(route.sites) > 0 || !isServiceName || mayBeDefined {
+		return route
+	}
+
+	route.WhyUnresolvable = "no Compose service has this name"
+	if len(named) > 0 {
+		route.WhyUnresolvable = "service " + named[0].title() + " does not share a network with " + s.title()
+		route.IsOutOfScope = true
+	}
+
+	// A host that the file does not contain is the value of a variable, which the user may override.
+	route.IsCertain = !s.seesOtherProjects() && s.network.fileContains(host)
+	return route
+}
+
+// Receives implements [Site].
+func (s *serviceSite) Receives(route Route, port int) (arrivesAt int, ok bool) {
+	if route.ToMachine {
+		return receivePublished(s, port)
+	}
+	return port, slices.Contains(route.sites, Site(s))
+}
+
+// HostsFrom implements [Site].
+func (s *serviceSite) HostsFrom(other Site, like string) []string {
+	var hosts []string
+	for _, name := range append([]string{s.title()}, s.names...) {
+		host := strings.ToLower(name)
+		sites := slices.Compact(other.Resolve(host).sites)
+		if len(sites) == 1 && sites[0] == Site(s) {
+			hosts = append(hosts, host)
+		}
+	}
+	return closestFirst(hosts, like)
+}
+
+// Published implements [Site].
+func (s *serviceSite) Published() (mappings []PortMapping, isComplete bool) {
+	return s.Network.Mappings, !s.Network.Host && !s.Network.HasUnknownPorts
+}
+
+// Clients implements [Site].
+func (s *serviceSite) Clients() []*Client { return s.network.clients() }

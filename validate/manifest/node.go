@@ -77,6 +77,9 @@ type Node struct {
 	// Resolved maps each value that was taken from the environment to its reference, such
 	// as "${HOST}". Output should show the reference instead of the value.
 	Resolved map[string]string
+	// Templates maps the values of the variables with addresses to their text in the file, which
+	// may refer to other variables.
+	Templates map[string]string
 	// Unknown lists the keys whose values are not in the files.
 	Unknown []string
 	// Extensions lists the prefixes of keys that the image reads in addition to Kafka's.
@@ -105,9 +108,6 @@ type Node struct {
 	// Ordered is the position that makes a StatefulSet create each pod only after the
 	// previous pod is ready. It is the zero Place if all pods are created at once.
 	Ordered finding.Place
-	// Routes describes how the voters' host names resolve in Kubernetes. The keys are in
-	// lower case and have no trailing dot.
-	Routes map[string]Route
 
 	// Assumptions are the guesses on which the configuration rests.
 	Assumptions []Assumption

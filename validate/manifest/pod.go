@@ -65,15 +65,24 @@ func (p pod) newContainer(spec *node, title string) container {
 		c.setMount(p.readVolumeMount(entry))
 	}
 
-	// Entries of env override those of envFrom and may refer to them.
+	site := newPodSite(p)
+	site.isNode = true
+	c.Network.Site = site
+	c.Network.HasSidecar = len(p.spec.list("containers")) > 1
+
 	c.serviceLinks = p.serviceLinks()
-	for _, entry := range spec.list("envFrom") {
-		p.readEnvFrom(entry, &c)
-	}
-	for _, entry := range spec.list("env") {
-		p.readEnv(entry, &c)
-	}
+	p.readVariables(&c)
 	return c
+}
+
+// readVariables sets the environment of c. Entries of env override those of envFrom and may refer to them.
+func (p pod) readVariables(c *container) {
+	for _, entry := range c.spec.list("envFrom") {
+		p.readEnvFrom(entry, c)
+	}
+	for _, entry := range c.spec.list("env") {
+		p.readEnv(entry, c)
+	}
 }
 
 // serviceLinks returns the NAME_PORT variables that Kubernetes sets for the Services in the
@@ -115,6 +124,7 @@ func (p pod) readEnvFrom(entry *node, c *container) {
 
 	for _, f := range configMap.pairs("data") {
 		variable := setting{name: entry.text("prefix") + f.key.value, value: f.value.value, place: f.key.Place}
+		variable.isFromSharedSource = true
 		c.checkVariableType(variable.name, f.value)
 		c.recordConfigMapReferences(variable)
 		c.env.set(variable)
@@ -134,6 +144,7 @@ func (p pod) readEnv(entry *node, c *container) {
 		c.recordConfigMapReferences(variable) // no other source has a known value with a reference
 	} else if value := entry.get("value"); value != nil && !value.null {
 		variable.place = value.Place
+		variable.template = value.value
 		variable.value, variable.whyUnknown = c.expandVariable(variable, value.value)
 		c.checkVariableType(variable.name, value)
 	}

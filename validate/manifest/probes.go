@@ -157,25 +157,14 @@ func (c *container) advertisedAt(node *config.Node, address config.HostPort) (co
 // serviceAwaitingReadiness returns the Service through which host leads to the container's
 // workload only once a pod is ready, or nil.
 func (c *container) serviceAwaitingReadiness(host string) *Service {
-	p := c.pod
-	host = strings.ToLower(strings.TrimSuffix(host, "."))
-	isAlias := slices.ContainsFunc(p.spec.list("hostAliases"), func(alias *node) bool {
-		return slices.Contains(alias.texts("hostnames"), host)
-	})
-	route := p.route(host)
-	inHostsFile := route.InOwnHostsFile || isAlias || host == p.spec.text("hostname")
-	if inHostsFile || route.Service == nil || route.Service.PublishesNotReady {
+	route := c.Network.Site.Resolve(strings.ToLower(strings.TrimSuffix(host, ".")))
+	if route.InOwnHostsFile || route.Service == nil || route.Service.PublishesNotReady {
 		return nil
 	}
 
 	// A Service that selects other pods, such as those of a proxy, does not wait for this pod.
-	service, _ := p.findResource("Service", route.Service.Name)
-	labels := cmp.Or(p.get("spec", "template"), p.node).get("metadata", "labels")
-	for _, f := range service.pairs("spec", "selector") {
-		selectsByName := f.key.value == "statefulset.kubernetes.io/pod-name" && p.isNamed(f.value.value)
-		if !selectsByName && labels.text(f.key.value) != f.value.value {
-			return nil
-		}
+	if !c.pod.isSelectedBy(route.Service.definition) {
+		return nil
 	}
 	return route.Service
 }

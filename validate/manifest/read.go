@@ -6,6 +6,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -84,6 +85,8 @@ type Result struct {
 	parsed     *document // nil if the file was not parsed
 	scriptWork int       // the work spent on the commands of the file's containers
 
+	madeUpHosts map[string]bool // see [madeUpHost]
+
 	budget         *Budget // that of the run
 	generatedBytes int     // the cost of Nodes
 }
@@ -145,6 +148,11 @@ type workspace struct {
 	resources []resource          // the Kubernetes resources of all files
 	services  []resource          // the Services among resources, which every container searches
 
+	byName         map[string][]resource    // the resources of all kinds
+	namespaces     map[string]bool          // the namespaces of the resources
+	overlayEffects map[string]overlayEffect // by file
+	podClients     func() podClients        // computed only if a pod runs a broker
+
 	// uncheckedOwners maps a ConfigMap value to a workload that mounts it and was not checked.
 	uncheckedOwners map[*node]string
 }
@@ -159,10 +167,14 @@ func Read(files []File, around Surroundings) []Result {
 		resolved: map[string]string{},
 		used:     map[*node]bool{},
 
+		byName:          map[string][]resource{},
+		namespaces:      map[string]bool{},
 		uncheckedOwners: map[*node]string{},
 	}
 	budget := cmp.Or(around.Budget, &Budget{})
 	overlays := readOverlays(files, around)
+	w.overlayEffects = overlays.effectsOnAddresses()
+	w.podClients = sync.OnceValue(w.indexPodClients)
 
 	// All files are parsed first, so that references between them can be resolved.
 	results := make([]Result, len(files))

@@ -1,50 +1,28 @@
 package manifest
 
+// This file resolves host names as the DNS of Kubernetes does.
+
 import (
+	"cmp"
 	"fmt"
+	"path"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// Route describes how a host name resolves in Kubernetes. If the files do not determine
-// that, Service is nil and WhyUnresolvable is empty.
-type Route struct {
-	Service         *Service // the Service that provides the name
-	Pod             string   // the pod that the name refers to; empty for the Service's own name
-	InOwnHostsFile  bool     // the name is in the pod's own hosts file
-	WhyUnresolvable string   // why the name does not exist; empty if it may exist
+// podSite is the [Site] of a pod.
+type podSite struct {
+	pod
+	isNode      bool // the pod runs Kafka
+	ownServices func() []*Service
 }
 
-// Service is a Kubernetes Service.
-type Service struct {
-	Name string
-	finding.Place
-	Headless          bool // the Service has no cluster IP, so its name resolves to the pods
-	PublishesNotReady bool // publishNotReadyAddresses is set
-	Ports             []int
-}
-
-// resolveVoters records how the container resolves the host of each voter.
-func (c *container) resolveVoters(voters []config.Voter) {
-	c.Routes = map[string]Route{}
-	c.Network.UnresolvableHosts = map[string]string{}
-	for _, voter := range voters {
-		if c.whyUnresolvable != nil {
-			c.Network.UnresolvableHosts[voter.Host] = c.whyUnresolvable(voter)
-			continue
-		}
-
-		// The kubelet puts the pod's name in /etc/hosts, which takes precedence over a Service.
-		host := strings.ToLower(strings.TrimSuffix(voter.Host, "."))
-		isOwnName := host == c.hostname && !c.Network.Host
-		if c.InPod && !isOwnName {
-			c.Routes[host] = c.pod.route(host)
-		}
-	}
+func newPodSite(p pod) *podSite {
+	return &podSite{pod: p, ownServices: sync.OnceValue(p.findOwnServices)}
 }
 
 // dnsName is a host name of the form [POD.]SERVICE[.NAMESPACE][.svc[.DOMAIN]].
@@ -52,86 +30,211 @@ type dnsName struct {
 	pod       string
 	service   string
 	namespace string
-
-	hasPod       bool
-	hasNamespace bool
-	hasDomain    bool
+	suffix    string // ".svc" and the domain, if present
 }
 
-// parseDNSName parses a host name that is used in ownNamespace. It returns false if the
-// name has too many labels.
-func parseDNSName(host, ownNamespace string) (name dnsName, ok bool) {
-	// With a final dot, ".svc." is also found at the end of the host.
-	prefix, domain, hasSvcLabel := strings.Cut(host+".", ".svc.")
-	labels := strings.Split(strings.TrimSuffix(prefix, "."), ".")
+const clusterDomain = ".cluster.local"
 
-	name.hasDomain = domain != ""
-	switch len(labels) {
-	case 1: // SERVICE
-	case 2: // SERVICE.NAMESPACE or POD.SERVICE
-		name.hasNamespace = hasSvcLabel || labels[1] == ownNamespace
-		name.hasPod = !name.hasNamespace
-	case 3: // POD.SERVICE.NAMESPACE
-		name.hasPod = true
-		name.hasNamespace = true
+// topLevelDomain matches the usual last labels of names outside of the cluster.
+var topLevelDomain = text.LazyRegexp(
+	`^(\w\w|com|net|org|dev|app|cloud|local\w*|internal|intra\w*|corp|home|lan|test|example)$`)
+
+// parseDNSName returns false if host may belong to a domain outside of the cluster.
+func (p pod) parseDNSName(host string) (name dnsName, ok bool) {
+	// With a final dot, ".svc." is also found at the end of the host.
+	prefix, _, hasSvcLabel := strings.Cut(host+".", ".svc.")
+	prefix = strings.TrimSuffix(prefix, ".")
+	labels := strings.Split(prefix, ".")
+	last := labels[len(labels)-1]
+	endsInNamespace := hasSvcLabel || last == "default" || p.namespaces[last]
+
+	switch {
+	case len(labels) == 1:
+		return dnsName{service: last, suffix: host[len(prefix):]}, true
+	case len(labels) == 2 && !hasSvcLabel && p.isPodUnderService(labels[0], last):
+		return dnsName{pod: labels[0], service: last}, true
+	case len(labels) == 2:
+		name = dnsName{service: labels[0], namespace: last}
+	case len(labels) == 3:
+		name = dnsName{pod: labels[0], service: labels[1], namespace: last}
 	default:
 		return dnsName{}, false
 	}
-
-	if name.hasPod {
-		name.pod = labels[0]
-		labels = labels[1:]
-	}
-	name.service = labels[0]
-	if name.hasNamespace {
-		name.namespace = labels[1]
-	}
-	return name, true
+	name.suffix = host[len(prefix):]
+	return name, endsInNamespace || p.looksLikeService(name.service) && !topLevelDomain().MatchString(last)
 }
 
-// route resolves a host name from the pod's point of view.
-func (p pod) route(host string) Route {
-	name, ok := parseDNSName(host, p.namespace())
+// isPodUnderService tells POD.SERVICE from SERVICE.NAMESPACE.
+func (p pod) isPodUnderService(first, second string) bool {
+	_, _, hasOrdinal := splitPodName(first)
+	if len(p.lookUp("Service", first, second)) > 0 {
+		return hasOrdinal && second == p.text("spec", "serviceName") && second != p.namespace()
+	}
+	return hasOrdinal && p.looksLikeService(second) || len(p.lookUp("Service", second, "")) > 0 && !p.namespaces[second]
+}
+
+// looksLikeService reports whether a label is probably meant as the name of a Service.
+func (p pod) looksLikeService(label string) bool {
+	return len(p.lookUp("Service", label, "")) > 0 || Resembles(label, p.text("spec", "serviceName")) ||
+		strings.HasPrefix(label, p.resource.name()) || strings.Contains(label, "headless")
+}
+
+// lookUp returns the nearest resources with a kind and a name that may be deployed in a namespace.
+// An empty namespace matches any.
+func (p pod) lookUp(kind, name, namespace string) []resource {
+	return p.nearestAmong(p.byName[name], func(res resource) bool {
+		return res.text("kind") == kind && (res.is(kind, name, namespace) || res.effectiveNamespace() == "")
+	})
+}
+
+// Resolve implements [Site].
+func (p *podSite) Resolve(host string) Route {
+	// The kubelet puts the pod's name in /etc/hosts, which takes precedence over a Service.
+	isOwnName := p.isNamed(host) || host == p.spec.text("hostname") || isLocalhost(host)
+	if isOwnName && p.spec.text("hostNetwork") != "true" {
+		if isLocalhost(host) && len(p.spec.list("containers")) > 1 {
+			return Route{} // a sidecar may be a proxy
+		}
+		return Route{InOwnHostsFile: true, sites: []Site{p}}
+	}
+
+	isAlias := slices.ContainsFunc(p.spec.list("hostAliases"), func(alias *node) bool {
+		return slices.Contains(alias.texts("hostnames"), host)
+	})
+	if isAlias || isLocalhost(host) || !p.result.isKnownName(host) {
+		return Route{}
+	}
+
+	route := p.queryDNS(host)
+	mayHaveOtherNames := p.around.AreDeployed || p.overlayEffect().changesServices ||
+		p.spec.get("dnsConfig", "searches") != nil || !plainName().MatchString(p.name)
+	if route.WhyUnresolvable != "" && !route.IsCertain && mayHaveOtherNames {
+		return Route{}
+	}
+	return route
+}
+
+func unresolvable(format string, args ...any) Route {
+	return Route{WhyUnresolvable: fmt.Sprintf(format, args...)}
+}
+
+// queryDNS resolves a name that is not in the pod's hosts file.
+func (p *podSite) queryDNS(host string) Route {
+	name, ok := p.parseDNSName(host)
+	isMalformed := !ok || name.namespace == "" || name.suffix == ""
+	if isMalformed && strings.HasSuffix(host, clusterDomain) && !strings.HasSuffix(host, ".pod"+clusterDomain) {
+		return unresolvable("a full name must have the form [POD.]SERVICE.NAMESPACE.svc%s", clusterDomain)
+	}
 	if !ok {
 		return Route{}
 	}
-	if name.hasPod {
-		return p.routeToPod(name)
+
+	namespace := cmp.Or(name.namespace, p.effectiveNamespace())
+	if reason := p.whyPodHasNoName(name, namespace); reason != "" {
+		return Route{WhyUnresolvable: reason, IsCertain: true}
 	}
-	return Route{
-		Service:        p.findService(name),
-		InOwnHostsFile: p.isNamed(name.service) && !name.hasNamespace,
+
+	services := p.lookUp("Service", name.service, namespace)
+	if len(services) == 0 {
+		return p.routeWithoutService(name, namespace)
 	}
+	if services[0].File != services[len(services)-1].File {
+		return Route{} // the files describe several environments
+	}
+
+	service := services[0].asService()
+	setName, _, _ := splitPodName(name.pod)
+	if name.pod != "" && len(p.lookUp("StatefulSet", setName, namespace)) == 0 {
+		// Any pod can get a name under a Service by setting its subdomain.
+		if service == nil || p.spec.get("subdomain") != nil {
+			return Route{}
+		}
+		return unresolvable("no StatefulSet in the given files has a pod named %s", name.pod)
+	}
+
+	// The kubelet writes only the fully qualified name.
+	hasDomain := strings.HasPrefix(name.suffix, ".svc.")
+	return Route{Service: service, Pod: name.pod, InOwnHostsFile: p.isNamed(name.pod) && hasDomain}
 }
 
-// routeToPod resolves the name of a pod of a StatefulSet.
-func (p pod) routeToPod(name dnsName) Route {
+// routeWithoutService explains a name whose Service is not in the files.
+func (p *podSite) routeWithoutService(name dnsName, namespace string) Route {
+	if others := p.lookUp("Service", name.service, ""); len(others) > 0 {
+		route := unresolvable("Service %s is in namespace %s, not in %s", name.service, others[0].namespace(), namespace)
+		route.IsOutOfScope = true
+		return route
+	}
+
+	// If the files have no Service for a broker, its Services are evidently defined elsewhere.
+	if p.isNode && len(p.ownServices()) == 0 {
+		return Route{}
+	}
+	route := unresolvable("the given files do not define a Service named %s", name.service)
+	setName, _, _ := splitPodName(name.pod)
+	if sets := p.lookUp("StatefulSet", setName, namespace); len(sets) == 1 && name.pod != "" {
+		route.MissingService = name.service
+		route.InOwnHostsFile = p.isNamed(name.pod) && strings.HasPrefix(name.suffix, ".svc.")
+	}
+	return route
+}
+
+// whyPodHasNoName returns why the pod of a StatefulSet in the files does not have a name, or "".
+func (p pod) whyPodHasNoName(name dnsName, namespace string) string {
 	setName, ordinal, ok := splitPodName(name.pod)
-	if !ok {
-		return Route{}
+	sets := p.lookUp("StatefulSet", setName, namespace)
+	if !ok || len(sets) != 1 {
+		return ""
 	}
-	set, _ := p.findResource("StatefulSet", setName) // a missing set has no serviceName
+
+	set := sets[0]
 	serviceName := set.text("spec", "serviceName")
-	if serviceName == "" {
-		return Route{}
-	}
-	if serviceName != name.service {
-		reason := fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", set.name(), serviceName)
-		return Route{WhyUnresolvable: reason}
+	if plainName().MatchString(serviceName) && serviceName != name.service {
+		return fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", setName, serviceName)
 	}
 
 	// If the manifest has no replica count, assume the largest count that is supported.
 	replicas := set.number(maxReplicas, "spec", "replicas")
-	firstOrdinal := set.number(0, "spec", "ordinals", "start")
-	if ordinal >= firstOrdinal+replicas {
-		reason := fmt.Sprintf("StatefulSet %s has only %s", set.name(), text.Count(replicas, "replica"))
-		return Route{WhyUnresolvable: reason}
+	if ordinal >= set.number(0, "spec", "ordinals", "start")+replicas {
+		return fmt.Sprintf("StatefulSet %s has only %s", setName, text.Count(replicas, "replica"))
 	}
-	return Route{
-		Service:        p.findService(name),
-		Pod:            name.pod,
-		InOwnHostsFile: p.isNamed(name.pod) && name.hasDomain, // the kubelet writes only the fully qualified name
+	return ""
+}
+
+// HostsFrom implements [Site].
+func (p *podSite) HostsFrom(other Site, like string) []string {
+	from, isPod := other.(*podSite)
+	if !isPod {
+		return nil
 	}
+
+	model, _ := from.parseDNSName(like)
+	if strings.HasSuffix(like, clusterDomain) {
+		model.suffix = ".svc" + clusterDomain
+	}
+	qualifier := ""
+	needsNamespace := model.namespace != "" || model.suffix != "" || from.namespace() != p.namespace()
+	if namespace := cmp.Or(p.effectiveNamespace(), model.namespace); needsNamespace && namespace != "" {
+		qualifier = "." + namespace + model.suffix
+	}
+
+	var hosts []string
+	for _, service := range p.ownServices() {
+		if service.Headless && service.Name == p.text("spec", "serviceName") {
+			hosts = append(hosts, p.name+"."+service.Name+qualifier)
+		}
+		hosts = append(hosts, service.Name+qualifier)
+	}
+	return closestFirst(hosts, like)
+}
+
+// Clients implements [Site].
+func (p *podSite) Clients() []*Client {
+	index := p.podClients()
+	clients := slices.Clone(index.byDir[path.Dir(p.File)])
+	for _, service := range p.ownServices() {
+		clients = append(clients, index.byService[service.definition.node]...)
+	}
+	return clients
 }
 
 // splitPodName splits the name of a StatefulSet's pod, which has the form SET-ORDINAL.
@@ -150,26 +253,4 @@ func splitPodName(name string) (set string, ordinal int, ok bool) {
 // isNamed reports whether the pod certainly has the given name.
 func (p pod) isNamed(name string) bool {
 	return !p.hasRandomName && p.name == name
-}
-
-// findService returns the Service that provides a name. It returns nil if the Service is in
-// another namespace, is not in the files, or does not select pods.
-func (p pod) findService(name dnsName) *Service {
-	inOtherNamespace := name.hasNamespace && p.namespace() != "" && name.namespace != p.namespace()
-	res, _ := p.findResource("Service", name.service) // a missing Service selects no pods
-	selectsPods := res.get("spec", "selector") != nil && res.text("spec", "type") != "ExternalName"
-	if inOtherNamespace || !selectsPods {
-		return nil
-	}
-
-	service := &Service{
-		Name:              name.service,
-		Place:             res.get("spec").Place,
-		Headless:          res.text("spec", "clusterIP") == "None",
-		PublishesNotReady: res.text("spec", "publishNotReadyAddresses") == "true",
-	}
-	for _, port := range res.list("spec", "ports") {
-		service.Ports = append(service.Ports, port.number(0, "port"))
-	}
-	return service
 }

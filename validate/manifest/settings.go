@@ -19,6 +19,11 @@ type setting struct {
 	// empty if the value is known. Otherwise, value holds at most a fragment, which
 	// madeUpHost uses to tell hosts apart, or the text with its placeholders.
 	whyUnknown string
+
+	// template is the value before references to other variables were expanded, if it is known.
+	template string
+	// isFromSharedSource is true for a variable from env_file or envFrom.
+	isFromSharedSource bool
 }
 
 // settings is an ordered list of settings with unique names.

@@ -83,6 +83,7 @@ func (s substitutions) apply(r *Result, marked string) (value, whyUnknown string
 			inserted = variable.value
 		case surroundsHost(result.String(), marked[position+size:]):
 			inserted = madeUpHost(variable)
+			r.noteMadeUpHost(inserted)
 		case index < firstUnknown:
 			firstUnknown = index
 			whyUnknown = variable.whyUnknown
@@ -106,4 +107,12 @@ func surroundsHost(before, after string) bool {
 // known part of the value is appended, which keeps the hosts of different pods distinct.
 func madeUpHost(variable setting) string {
 	return strings.ToLower(strings.ReplaceAll(variable.name, "_", "-")) + variable.value
+}
+
+// noteMadeUpHost records that a host stands in for an unknown value, so that it is not resolved.
+func (r *Result) noteMadeUpHost(host string) {
+	if r.madeUpHosts == nil {
+		r.madeUpHosts = map[string]bool{}
+	}
+	r.madeUpHosts[host] = true
 }

@@ -1,0 +1,247 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// This file turns corrected addresses into fixes that give the whole value of a setting.
+
+// An addressEdit replaces the address in one entry of a list. The zero value is no edit.
+type addressEdit struct {
+	entry    func(string) bool
+	from, to config.HostPort
+}
+
+func (s *server) advertise(address config.HostPort) addressEdit {
+	return addressEdit{entry: listenerEntry(s.listener), from: s.advertised, to: address}
+}
+
+func (s *server) bindTo(port int) addressEdit {
+	address := config.HostPort{Host: s.bound.Host, Port: port}
+	return addressEdit{entry: listenerEntry(s.listener), from: s.bound, to: address}
+}
+
+// apply edits an entry as it is written. It returns false if the part that changes comes from a variable.
+func (e addressEdit) apply(written string) (string, bool) {
+	from := e.from.String()
+	to := e.to.String()
+
+	// Leading labels that do not change may be references, as in $(POD_NAME).kafka:9092.
+	for {
+		if prefix, found := strings.CutSuffix(written, from); found {
+			return prefix + to, true
+		}
+		length := strings.IndexAny(from[1:], ".:") + 1
+		isSameLabel := strings.HasPrefix(to, from[:length]+".") || strings.HasPrefix(to, from[:length]+":")
+		if length == 0 || !isSameLabel {
+			break
+		}
+		from = from[length:]
+		to = to[length:]
+	}
+
+	// So may trailing labels, as in kafka.$(NAMESPACE).svc:9092.
+	for {
+		start := strings.LastIndexAny(from, ".:")
+		if start <= 0 || !strings.HasSuffix(to, from[start:]) {
+			return strings.Replace(written, from, to, 1), strings.Count(written, from) == 1
+		}
+		to = strings.TrimSuffix(to, from[start:])
+		from = from[:start]
+	}
+}
+
+// adviseValue returns the fix that applies edits to a list. written is the list with its references to
+// variables, which the fix keeps, or "" if the list is not written in one place.
+func adviseValue(name, value, written string, edits []addressEdit) string {
+	if len(edits) == 0 {
+		return ""
+	}
+
+	entries := sliceutil.Map(strings.Split(value, ","), strings.TrimSpace)
+	result := sliceutil.Map(strings.Split(written, ","), strings.TrimSpace)
+	isEditable := written != "" && len(entries) == len(result)
+	for _, e := range edits {
+		i := slices.IndexFunc(entries, e.entry)
+		isEditable = isEditable && i >= 0
+		if isEditable {
+			result[i], isEditable = e.apply(result[i])
+		}
+	}
+	if isEditable {
+		return fmt.Sprintf("Set %s=%s.", name, strings.Join(result, ","))
+	}
+
+	changes := sliceutil.Map(edits, func(e addressEdit) string { return fmt.Sprintf("%s with %s", e.from, e.to) })
+	return fmt.Sprintf("Replace %s in %s.", text.And(changes), name)
+}
+
+// written returns the value of a key as it is written, or "" if a script or the image provides it.
+func (n *node) written(key string) string {
+	value := n.text(key)
+	if template := n.src.Container.Templates[value]; template != "" {
+		return template
+	}
+	if !n.src.isGenerated() || strings.Contains(n.place(key).Excerpt, value) {
+		return value
+	}
+	return ""
+}
+
+// adviseAddresses returns the fix that applies edits to a key of the node, or "" if there are none.
+func (n *node) adviseAddresses(key string, edits ...addressEdit) string {
+	return adviseValue(key, n.text(key), n.written(key), edits)
+}
+
+// adviseNewListener returns the fix that adds a listener for containers, and keeps the one that clients
+// on the host use. It returns "" if the listener would need security settings or changes to other nodes.
+func (v visit) adviseNewListener() string {
+	const name = "CONTAINERS"
+
+	n := v.node
+	listeners := n.written(listenersKey)
+	advertised := n.written(advertisedKey)
+	hosts := n.site().HostsFrom(v.client.Site, v.address.Host)
+	isSimple := len(n.peers) == 1 && n.protocol(v.listener) == "PLAINTEXT" && n.protocol(name) == ""
+	if !isSimple || listeners == "" || advertised == "" || len(hosts) == 0 {
+		return ""
+	}
+
+	address := config.HostPort{Host: hosts[0], Port: 29092}
+	for n.listenerAt(address.Port) != "" {
+		address.Port++
+	}
+	protocols := sliceutil.Map(n.listeners, func(l config.Endpoint) string { return l.Name + ":" + l.Protocol })
+	return strings.Join([]string{
+		fmt.Sprintf("Set %s=%s,%s://:%d.", listenersKey, listeners, name, address.Port),
+		fmt.Sprintf("Set %s=%s,%s://%s.", advertisedKey, advertised, name, address),
+		fmt.Sprintf("Set %s=%s,%s:PLAINTEXT.", protocolsKey,
+			cmp.Or(n.written(protocolsKey), strings.Join(protocols, ",")), name),
+		fmt.Sprintf("Connect %s and any other containers to %s.", v.client.Name, address),
+	}, "\n")
+}
+
+// adviseVoters is like adviseAddresses for the voter list, which other nodes may repeat.
+func (n *node) adviseVoters(edits ...addressEdit) string {
+	fix := n.adviseAddresses(votersKey, edits...)
+	isRepeated := slices.ContainsFunc(n.peers, func(peer *node) bool {
+		return peer.place(votersKey) != n.place(votersKey) && slices.Equal(peer.voters, n.voters)
+	})
+	if fix != "" && isRepeated {
+		fix += " Make the same change on the other nodes."
+	}
+	return fix
+}
+
+// adviseEdits returns the fix for m if it has an edit. A setting gets only one finding for each rule,
+// so the fix includes the edits of all mismatches in the same setting.
+func (m mismatch) adviseEdits(all []mismatch) string {
+	if m.edit.entry == nil {
+		return ""
+	}
+
+	var edits []addressEdit
+	for i := range all {
+		other := &all[i]
+		isSameOwner := other.client == m.client && (m.client != nil || other.at.node == m.at.node)
+		if !isSameOwner || other.key != m.key || other.edit.entry == nil {
+			continue
+		}
+		if !slices.ContainsFunc(edits, func(e addressEdit) bool { return e.from == other.edit.from }) {
+			edits = append(edits, other.edit)
+		}
+	}
+	if client := m.client; client != nil {
+		return adviseValue(cmp.Or(client.Variable, "the command of "+client.Name), client.Value, client.Template, edits)
+	}
+	return m.at.node.adviseAddresses(m.key, edits...)
+}
+
+// adviseUnresolvable returns the fix for a name that lacks only its Service, or "".
+func adviseUnresolvable(route manifest.Route) string {
+	if route.MissingService == "" {
+		return ""
+	}
+	return fmt.Sprintf("Define a Service named %s that has clusterIP: None and selects the pods.", route.MissingService)
+}
+
+// adviseVoterPort returns the fix for a controller whose own voter entry has another port than its listener.
+func (s *server) adviseVoterPort() string {
+	n := s.node
+	if s.bound.Port == s.listed.Port {
+		return n.adviseAddresses(advertisedKey, s.advertise(config.HostPort{Host: s.advertised.Host, Port: s.bound.Port}))
+	}
+
+	// The list is more likely right if it has the port of the other voters, or else the usual port.
+	isUsual := func(port int) bool {
+		return slices.ContainsFunc(n.voters, func(v config.Voter) bool { return v.ID != s.id && v.Port == port })
+	}
+	isListRight := isUsual(s.listed.Port) || s.listed.Port == usualControllerPort && !isUsual(s.bound.Port)
+	if isListRight && s.advertisedKey == listenersKey && n.listenerAt(s.listed.Port) == "" {
+		return n.adviseAddresses(listenersKey, s.bindTo(s.listed.Port))
+	}
+
+	var edits []addressEdit
+	for _, peer := range sliceutil.Filter(n.peers, isController) {
+		voter, isVoter := n.voter(peer.id)
+		if _, own, ok := peer.controllerEndpoint(); ok && isVoter && isPort(own.Port) && own.Port != voter.Port {
+			correct := config.HostPort{Host: voter.Host, Port: own.Port}
+			edits = append(edits, addressEdit{entry: voterEntry(voter), from: voter.HostPort, to: correct})
+		}
+	}
+	return n.adviseVoters(edits...)
+}
+
+// adviseInsteadOfWildcards returns the fix for a container that advertises wildcard addresses. It
+// returns "" if such a listener is published, because the files do not show where its clients run.
+func (n *node) adviseInsteadOfWildcards() string {
+	if n.site() == nil || n.src.Container.InPod {
+		return ""
+	}
+
+	var edits []addressEdit
+	for _, e := range n.advertised {
+		if e.Host == "" || !config.IsWildcard(e.Host) {
+			continue
+		}
+		s := n.server(e.Name, e.Name)
+		correct, ok := s.addressFrom(n.site(), config.HostPort{Port: e.Port})
+		if !ok || !n.hasAdvertised || slices.Contains(n.src.Container.Network.Published, s.bound.Port) {
+			return ""
+		}
+		edits = append(edits, s.advertise(correct))
+	}
+	return n.adviseAddresses(advertisedKey, edits...)
+}
+
+// adviseSharedPort returns the fix for two listeners that bind to one port, if exactly one of them is
+// contacted on another port that is free. Otherwise, it returns "".
+func (n *node) adviseSharedPort() string {
+	var edits []addressEdit
+	for _, sharing := range sliceutil.GroupBy(n.listeners, func(l config.Endpoint) int { return l.Port }) {
+		if len(sharing) != 2 {
+			continue
+		}
+		for _, l := range sharing {
+			port := n.remoteAddress(l.Name).Port
+			if published := follow(manifest.Route{ToMachine: true}, port, n); published.node != nil {
+				port = published.port
+			}
+			if isPort(port) && n.listenerAt(port) == "" {
+				edits = append(edits, n.server(l.Name, l.Name).bindTo(port))
+			}
+		}
+	}
+	if len(edits) != 1 {
+		return ""
+	}
+	return n.adviseAddresses(listenersKey, edits...)
+}
