@@ -15,8 +15,8 @@ import (
 // outside of the files could make any address work, so all findings are warnings.
 
 var (
-	advertisedAddressUnreachable = &Rule{Rule: warning("advertised-address-unreachable"), cluster: reportMismatches}
-	advertisedPortNotPublished   = &Rule{Rule: warning("advertised-port-not-published"), cluster: reportMismatches}
+	advertisedHasNoListener    = &Rule{Rule: warning("advertised-address-has-no-listener"), cluster: reportMismatches}
+	advertisedPortNotPublished = &Rule{Rule: warning("advertised-port-not-published"), cluster: reportMismatches}
 )
 
 const (
@@ -138,7 +138,7 @@ func (s *server) followRoute(from manifest.Site, route manifest.Route, visits []
 		return mismatch{}
 	}
 
-	m := mismatch{rule: advertisedAddressUnreachable, at: &s.end, key: advertisedKey}
+	m := mismatch{rule: advertisedHasNoListener, at: &s.end, key: advertisedKey}
 	m.message = fmt.Sprintf("the advertised address of listener %s does not lead to that listener", s.listener)
 	if correct, ok := s.addressFrom(from, s.advertised); ok {
 		m.edit = s.advertise(correct)
@@ -265,8 +265,8 @@ func (s *server) worksFromMachine() bool {
 	isSameHost := next.Host == s.advertised.Host || isLoopback(next.Host) && isLoopback(s.advertised.Host)
 
 	// A port that another container publishes may be a proxy for this node.
-	mayBeProxied := s.node.src.Container.Network.Proxied[s.advertised.Port] || reached.node != nil && reached.isUnclear()
-	return isSameHost || mayBeProxied
+	mayBeProxied := s.node.src.Container.Network.Proxied[s.advertised.Port]
+	return isSameHost || mayBeProxied || reached.node != nil && reached.isUnclear()
 }
 
 // followFromMachine checks an address that leads through a published port.
@@ -289,18 +289,12 @@ func (s *server) followFromMachine() mismatch {
 	}
 
 	// A listener that is not published may be meant for tools inside the container. It is reported
-	// only if no listener works from the machine, although a port for clients is published.
+	// only if its advertised port leads elsewhere and no listener works from the machine.
 	hasWorkingListener := slices.ContainsFunc(n.advertisedServers(), func(other *server) bool {
 		isContainerName := slices.Contains(n.src.Container.Network.Names, other.advertised.Host)
 		return !isContainerName && other.worksFromMachine()
 	})
 	mapping, found := sliceutil.Find(mappings, func(m manifest.PortMapping) bool { return m.Host == s.advertised.Port })
-	if !found && !n.src.Container.InPod && s.listener != n.interBroker {
-		mapping, found = sliceutil.Find(mappings, func(m manifest.PortMapping) bool {
-			listener := n.listenerAt(m.Container)
-			return listener != "" && !n.isControllerName(listener)
-		})
-	}
 	if hasWorkingListener || !found {
 		return mismatch{}
 	}

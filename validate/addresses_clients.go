@@ -15,8 +15,8 @@ import (
 // This file checks the addresses with which other containers in the files connect to the brokers.
 
 var (
-	clientsSentToLocalhost   = &Rule{Rule: warning("clients-sent-to-localhost"), cluster: reportMismatches}
-	clientAddressUnreachable = &Rule{Rule: warning("client-address-unreachable"), cluster: reportMismatches}
+	clientsSentToLocalhost = &Rule{Rule: warning("clients-sent-to-localhost"), cluster: reportMismatches}
+	clientHasNoBroker      = &Rule{Rule: warning("client-address-has-no-broker"), cluster: reportMismatches}
 )
 
 // A visit is the first connection of a client to one of its addresses.
@@ -94,14 +94,14 @@ func (v visit) isBrokersFault() bool {
 			return false
 		}
 		m := s.followAdvertised([]visit{v})
-		return m.key == listenersKey || m.rule == advertisedAddressUnreachable && m.edit.entry == nil
+		return m.key == listenersKey || m.rule == advertisedHasNoListener && m.edit.entry == nil
 	})
 }
 
 // mismatch returns a fault of the client's setting, with the broker's address for containers as its
 // correction. The listener must have the given protocol, unless that is empty.
 func (v visit) mismatch(broker *node, protocol string) mismatch {
-	m := mismatch{rule: clientAddressUnreachable, at: &end{node: broker}, client: v.client}
+	m := mismatch{rule: clientHasNoBroker, at: &end{node: broker}, client: v.client}
 	m.key = cmp.Or(strings.ReplaceAll(v.client.Variable, ".", "_"), "command") // never the name of a property
 	m.message = fmt.Sprintf("%s cannot reach a broker at its bootstrap address", v.client.Name)
 	m.other = reference{broker, broker.advertisedBy, "the broker's addresses are set here"}

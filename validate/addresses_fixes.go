@@ -59,6 +59,15 @@ func (e addressEdit) apply(written string) (string, bool) {
 	}
 }
 
+// describe returns "OLD with NEW". It omits an unchanged first label, which a script usually computes.
+func (e addressEdit) describe() string {
+	label, rest, hasDomain := strings.Cut(e.from.String(), ".")
+	if newRest, isSame := strings.CutPrefix(e.to.String(), label+"."); hasDomain && isSame && !isIP(e.from.Host) {
+		return fmt.Sprintf(".%s with .%s", rest, newRest)
+	}
+	return fmt.Sprintf("%s with %s", e.from, e.to)
+}
+
 // adviseValue returns the fix that applies edits to a list. written is the list with its references to
 // variables, which the fix keeps, or "" if the list is not written in one place.
 func adviseValue(name, value, written string, edits []addressEdit) string {
@@ -80,7 +89,7 @@ func adviseValue(name, value, written string, edits []addressEdit) string {
 		return fmt.Sprintf("Set %s=%s.", name, strings.Join(result, ","))
 	}
 
-	changes := sliceutil.Map(edits, func(e addressEdit) string { return fmt.Sprintf("%s with %s", e.from, e.to) })
+	changes := slices.Compact(sliceutil.Map(edits, addressEdit.describe))
 	return fmt.Sprintf("Replace %s in %s.", text.And(changes), name)
 }
 
@@ -177,7 +186,8 @@ func adviseUnresolvable(route manifest.Route) string {
 func (s *server) adviseVoterPort() string {
 	n := s.node
 	if s.bound.Port == s.listed.Port {
-		return n.adviseAddresses(advertisedKey, s.advertise(config.HostPort{Host: s.advertised.Host, Port: s.bound.Port}))
+		correct := config.HostPort{Host: s.advertised.Host, Port: s.bound.Port}
+		return n.adviseAddresses(advertisedKey, s.advertise(correct))
 	}
 
 	// The list is more likely right if it has the port of the other voters, or else the usual port.

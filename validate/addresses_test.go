@@ -13,8 +13,8 @@ import (
 
 // The findings about addresses, as "severity rule".
 const (
-	badAdvertised = "warning advertised-address-unreachable"
-	badClient     = "warning client-address-unreachable"
+	badAdvertised = "warning advertised-address-has-no-listener"
+	badClient     = "warning client-address-has-no-broker"
 	badPort       = "warning listener-address-mismatch"
 	badPublished  = "warning advertised-port-not-published"
 	badListener   = "warning clients-sent-to-localhost"
@@ -84,7 +84,8 @@ func runAddressTests(t *testing.T, valid string, tests []addressTest) {
 			fix := faults[0].Fix.Text
 			fixed := applySetInstructions(text, faults[0])
 			if !strings.Contains(fix, test.fix) || test.fix == "" && fixed != valid {
-				t.Fatalf("after %q: got fix %q, want %q or, if that is empty, the valid value", test.edits, fix, test.fix)
+				t.Fatalf("after %q: got fix %q, want %q or, if that is empty, the valid value",
+					test.edits, fix, test.fix)
 			}
 			if _, left := faultsIn(t, fixed); left != "" && setInstruction.MatchString(fix) {
 				t.Errorf("after %q and the fix %q: got findings %q, want none", test.edits, fix, left)
@@ -146,7 +147,7 @@ func TestComposeAddresses(t *testing.T) {
 		{"host port", "localhost:9092 => localhost:9094", badPublished, ""},
 		{"bound port for the host", "//:9092 => //:9094", badPublished, "9092:9094"},
 		{"wrong listener published", "9092:9092 => 9092:29092", badPublished, "9092:9092"},
-		{"internal port published", "9092:9092 => 29092:29092", badPublished, "9092:9092"},
+		{"listener for tools in the container", "9092:9092 => 29092:29092", "", ""},
 		{"port at an IP address", "localhost:9092 => 192.0.2.1:9094", badPublished, "192.0.2.1:9092."},
 		{"port at the Docker host", "localhost:9092 => host.docker.internal:9094", badPublished, "internal:9092."},
 		{"translated port", "localhost:9092 => localhost:9094 | '9092: => '9094:", "", ""},
@@ -175,6 +176,10 @@ func TestComposeAddresses(t *testing.T) {
 		{"voter on an external network", "1@kafka => 1@broker" + external, doubtfulVoter, "=1@kafka:9093."},
 		{"voter port", "@kafka:9093 => @kafka:9092", "error voter-endpoint-mismatch", ""},
 		{"controller port", "//:9093 => //:9094", "error voter-endpoint-mismatch", ""},
+		{
+			"bootstrap server", "VOTERS: '1@kafka => BOOTSTRAP_SERVERS: 'kafak | apache/ => example/",
+			doubtfulVoter, "=kafka:9093.",
+		},
 		{"shared port", "//:29092 => //:9092", "error kafka-rejects", ""},
 	})
 }
@@ -197,13 +202,6 @@ func TestAddressesOfTwoServices(t *testing.T) {
 		{"host port between brokers", "//second:29092 => //second:9094", badPort, ""},
 		{"client of both host listeners", "29092,second:29092 => 9092,second:9092", badListener, ""},
 		{"client of both host ports", "kafka:29092,second:29092 => localhost:9092,localhost:9094", badClient, ""},
-		{
-			"bootstrap server",
-			"ID: 2 => ID: 2\n      KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'kafak:9093' | " +
-				"KAFKA_CONTROLLER_QUORUM_VOTERS: '1@ => KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: ' | " +
-				"apache/kafka:4.1.0 => example/kafka",
-			doubtfulVoter, "=kafka:9093.",
-		},
 		{"client with one typo", ",second => ,secnod", badClient, ""},
 	})
 }
@@ -294,6 +292,10 @@ func TestStatefulSetAddresses(t *testing.T) {
 		{"namespace omitted", ".data.svc => .svc", badAdvertised, ""},
 		{"svc omitted", ".data.svc => .data", badAdvertised, ""},
 		{"references are kept", ").kafka-headless.data => ).kafka.$(NS)", badAdvertised, ").kafka-headless.$(NS).svc"},
+		{
+			"value from a script", "; exec =>  KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://$POD.kafka.data:9092; exec",
+			badAdvertised, "Replace .kafka.data:9092 with .kafka-headless.data:9092",
+		},
 		{"bare pod name", podHost + " => $(POD)" + together, badAdvertised, "$(POD).kafka-headless:9092."},
 		{"short name", ".data.svc.cluster.local => ", badAdvertised, "$(POD).kafka-headless.data:9092."},
 		{"advertised port", "local:9092 => local:9094", badPort, ""},

@@ -42,6 +42,8 @@ func (w *workspace) collectResources(r *Result) {
 			res := resource{workspace: w, node: item, result: r}
 			w.resources = append(w.resources, res)
 			w.byName[res.name()] = append(w.byName[res.name()], res)
+			local := localName{path.Dir(item.File), res.name()}
+			w.byLocalName[local] = append(w.byLocalName[local], res)
 			w.namespaces[res.namespace()] = true
 			if item.text("kind") == "Service" {
 				w.services = append(w.services, res)

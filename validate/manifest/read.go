@@ -148,7 +148,8 @@ type workspace struct {
 	resources []resource          // the Kubernetes resources of all files
 	services  []resource          // the Services among resources, which every container searches
 
-	byName         map[string][]resource    // the resources of all kinds
+	byName         map[string][]resource // the resources of all kinds
+	byLocalName    map[localName][]resource
 	namespaces     map[string]bool          // the namespaces of the resources
 	overlayEffects map[string]overlayEffect // by file
 	podClients     func() podClients        // computed only if a pod runs a broker
@@ -168,6 +169,7 @@ func Read(files []File, around Surroundings) []Result {
 		used:     map[*node]bool{},
 
 		byName:          map[string][]resource{},
+		byLocalName:     map[localName][]resource{},
 		namespaces:      map[string]bool{},
 		uncheckedOwners: map[*node]string{},
 	}

@@ -82,10 +82,19 @@ func (p pod) looksLikeService(label string) bool {
 // lookUp returns the nearest resources with a kind and a name that may be deployed in a namespace.
 // An empty namespace matches any.
 func (p pod) lookUp(kind, name, namespace string) []resource {
-	return p.nearestAmong(p.byName[name], func(res resource) bool {
+	matches := func(res resource) bool {
 		return res.text("kind") == kind && (res.is(kind, name, namespace) || res.effectiveNamespace() == "")
-	})
+	}
+
+	// A repository may repeat a name in many environments, so avoid ranking all of them.
+	if found := p.nearestAmong(p.byLocalName[localName{path.Dir(p.File), name}], matches); len(found) > 0 {
+		return found
+	}
+	return p.nearestAmong(p.byName[name], matches)
 }
+
+// localName is the name of a resource together with the directory of its file.
+type localName struct{ dir, name string }
 
 // Resolve implements [Site].
 func (p *podSite) Resolve(host string) Route {
@@ -160,7 +169,8 @@ func (p *podSite) queryDNS(host string) Route {
 // routeWithoutService explains a name whose Service is not in the files.
 func (p *podSite) routeWithoutService(name dnsName, namespace string) Route {
 	if others := p.lookUp("Service", name.service, ""); len(others) > 0 {
-		route := unresolvable("Service %s is in namespace %s, not in %s", name.service, others[0].namespace(), namespace)
+		route := unresolvable("Service %s is in namespace %s, not in %s",
+			name.service, others[0].namespace(), namespace)
 		route.IsOutOfScope = true
 		return route
 	}
@@ -231,6 +241,9 @@ func (p *podSite) HostsFrom(other Site, like string) []string {
 func (p *podSite) Clients() []*Client {
 	index := p.podClients()
 	clients := slices.Clone(index.byDir[path.Dir(p.File)])
+	if len(index.byService) == 0 {
+		return clients // spares the search for the Services
+	}
 	for _, service := range p.ownServices() {
 		clients = append(clients, index.byService[service.definition.node]...)
 	}

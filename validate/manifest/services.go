@@ -81,18 +81,26 @@ func (p pod) isSelectedBy(service resource) bool {
 			return false
 		}
 	}
-	return service.is("Service", "", p.effectiveNamespace())
+	return service.is("Service", "", p.effectiveNamespace()) || service.effectiveNamespace() == ""
 }
 
-// findOwnServices returns the Services that select the pod.
+// findOwnServices returns the Services that select the pod. Of those with the same name, only the
+// nearest one counts.
 func (p pod) findOwnServices() []*Service {
 	var services []*Service
+	seen := map[string]bool{}
 	for _, res := range p.services {
-		if !p.isSelectedBy(res) {
+		name := res.name()
+		if seen[name] || !p.isSelectedBy(res) {
 			continue
 		}
-		nearest, _ := p.findResource("Service", res.name())
-		if service := res.asService(); service != nil && nearest.node == res.node {
+		seen[name] = true
+
+		nearest := p.lookUp("Service", name, p.effectiveNamespace())
+		if len(nearest) == 0 || !p.isSelectedBy(nearest[0]) {
+			continue
+		}
+		if service := nearest[0].asService(); service != nil {
 			services = append(services, service)
 		}
 	}
