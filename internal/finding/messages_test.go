@@ -29,7 +29,7 @@ var maySearchMessages = map[string]string{
 	"check/health/strimzi.go":          "the conditions of Strimzi",
 	"check/health/strimzi_progress.go": "the conditions of Strimzi",
 	"explain/explain.go":               "the catalogue of Kafka's messages",
-	"kraft/config/headlines.go":        "a listener's name in Kafka's message",
+	"kraft/config/listener_mistakes.go":        "a listener's name in Kafka's message",
 	"kraft/remote/kerberos/errors.go":  "the errors of gokrb5",
 	"kraft/remote/rejection.go":        "the alerts of crypto/tls",
 	"kraft/remote/token_endpoint.go":   "the errors of net/http",
