@@ -84,12 +84,12 @@ func verdictsFromAllAnswers(p *faultPlan, moment clusterMoment) []string {
 
 // trueVerdict returns the verdict of an observer who sees everything in a settled cluster.
 func trueVerdict(p *faultPlan, clientsFail bool) string {
-	// An isolated broker keeps serving the partitions that the controller has marked offline.
-	hasSoleReplicas := p.replicas == 1 || p.setting == soleReplica
-	hasOfflinePartition := p.event.effect == isolatesNode && p.isBroker(p.targetIDs[0]) && hasSoleReplicas
+	// An isolated broker keeps acting as the leader of its former partitions. That affects only the clients
+	// that get their metadata from it, which those of the test may not do.
+	misleadsClients := p.event.effect == isolatesNode && p.isBroker(p.targetIDs[0])
 
 	switch {
-	case clientsFail || hasOfflinePartition || p.losesQuorum():
+	case clientsFail || misleadsClients || p.losesQuorum():
 		return verdictUnhealthy
 	case slices.Contains([]eventEffect{silencesNode, isolatesNode, stallsBroker, failsDisk}, p.event.effect):
 		return verdictDegraded

@@ -201,34 +201,54 @@ func examineBrokers(p *check.Pass) {
 		c.Problems = []string{"no broker is available"}
 	}
 
-	c.Problems = append(c.Problems, expiredListeners(p, metadata)...)
+	requireCertificates(p, metadata, &c)
 	for _, listener := range table.SilentListeners {
 		c.Caveats = append(c.Caveats, "no broker is reachable from here on listener "+listener.Name)
 	}
 
-	// Clients keep working with such a broker until a topic or a leader changes.
-	isStale := func(n nodestate.Node) bool { return n.State == nodestate.CutOff || n.State == nodestate.Stalled }
-	if slices.ContainsFunc(brokers, isStale) {
-		c.Caveats = append(c.Caveats, "some clients may get stale metadata")
+	// Clients keep working with a broker that has stale metadata until a leader changes. Fencing the
+	// broker is such a change: it keeps accepting writes that no follower fetches (seen on 4.3.1).
+	for _, node := range brokers {
+		broker := metadata.Brokers[node.ID]
+		hasLostLeadership := broker.Fenced && !broker.InControlledShutdown
+		switch {
+		case node.State == nodestate.CutOff && hasLostLeadership && metadata.Topics.HasReplicaOn(node.ID):
+			c.Problems = append(c.Problems, fmt.Sprintf("broker %d serves stale metadata to its clients", node.ID))
+		case node.State == nodestate.CutOff, node.State == nodestate.Stalled:
+			c.Caveats = append(c.Caveats, "some clients may get stale metadata")
+		}
 	}
 	p.Conclude(c)
 }
 
-// expiredListeners returns a clause if a listener of an unfenced broker serves an expired certificate.
-func expiredListeners(p *check.Pass, metadata *image.Image) []string {
+// requireCertificates adds to c the certificates of the unfenced brokers that clients would reject. A
+// client can turn off the verification of the host name, so a wrong name is only a caveat.
+func requireCertificates(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
 	var findings []finding.Finding
 	for _, listener := range p.Cluster.TLSListeners {
 		broker := metadata.Brokers[listener.NodeID]
-		isOfListener := func(endpoint image.Endpoint) bool { return strings.EqualFold(endpoint.Name, listener.Name) }
-		isInUse := broker != nil && !broker.Fenced && slices.ContainsFunc(broker.Endpoints, isOfListener)
-		if served := listener.Certificate; isInUse && served.Known() && p.Cluster.Time.After(served.Value.NotAfter) {
-			findings = append(findings, servedCertificateFinding(listener, start.CertificateExpired, finding.Place{}))
+		if broker == nil || broker.Fenced || !listener.Certificate.Known() {
+			continue
+		}
+		endpoint, isAdvertised := sliceutil.Find(broker.Endpoints, func(e image.Endpoint) bool {
+			return strings.EqualFold(e.Name, listener.Name)
+		})
+		contact := p.Cluster.Contact(broker.ID)
+		isAccepted := contact.HasAnswered() && contact.Address == endpoint.Address()
+
+		served := listener.Certificate.Value
+		switch validity := start.ValidityAt(p.Cluster.Time, served.NotBefore, served.NotAfter, 0); {
+		case !isAdvertised:
+		case validity == start.CertificateExpired || validity == start.CertificateNotYetValid:
+			findings = append(findings, servedCertificateFinding(listener, validity, finding.Place{}))
+		case served.Parsed != nil && !isAccepted && !remote.MatchesHost(served.Parsed, endpoint.Host):
+			c.Caveats = append(c.Caveats,
+				"clients that verify host names will reject a certificate of listener "+endpoint.Name)
 		}
 	}
-	if len(findings) == 0 {
-		return nil
+	if problem := summarizeFindings(findings, finding.Error); problem != "" {
+		c.Problems = append(c.Problems, problem)
 	}
-	return []string{summarizeFindings(findings, finding.Error)}
 }
 
 // unfencedBrokers returns the brokers to which clients may be sent. There must be [assessedMetadata].
@@ -262,7 +282,7 @@ func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Nod
 		contact := p.Cluster.Contact(node.ID)
 		gap := verdict.Gap{}
 		gap.What = fmt.Sprintf("whether clients can use broker %d", node.ID)
-		gap.Fix = finding.Fixf("Check advertised.listeners on broker %d, and any firewall.", node.ID)
+		gap.Fix = finding.Fixf("If broker %d is running, check its advertised.listeners and any firewall.", node.ID)
 
 		switch {
 		case node.State == nodestate.Down, node.State == nodestate.ShuttingDown:

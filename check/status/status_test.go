@@ -1,6 +1,7 @@
 package status_test
 
 import (
+	"crypto/x509"
 	"slices"
 	"strings"
 	"testing"
@@ -227,6 +228,15 @@ func TestSummarize(t *testing.T) {
 			verdict.Degraded, "node 4 is stalled (not applying metadata)",
 		},
 		{
+			"isolated broker",
+			all(withPartition(image.Partition{Leader: 3, Replicas: []int32{4, 3}, ISR: []int32{3}}), func(f fixture) {
+				f.leader.Observers[0].FetchedAgo = longAgo
+				f.state.Brokers[4].Fenced = true
+			}),
+			verdict.Unhealthy, "broker 4 serves stale metadata to its clients; node 4 is cut off from the quorum " +
+				"leader; 1 partition is under-replicated",
+		},
+		{
 			"no offsets topic", withSetting("offsets.topic.replication.factor", "3"), verdict.Unhealthy,
 			"consumer groups cannot work, because offsets.topic.replication.factor is 3, but the cluster has only " +
 				"2 brokers",
@@ -378,6 +388,12 @@ func TestConclusionStatesItsLimits(t *testing.T) {
 		"kraftctl did not contact 1 broker": func(f fixture) { f.Contacts = f.Contacts[:1] },
 		"no broker is reachable from here on listener PUBLIC": func(f fixture) {
 			f.AdvertisedHosts = []*facts.AdvertisedHost{{NodeID: 3, Listener: "PUBLIC", Unreachable: "refused"}}
+		},
+		"clients that verify host names will reject a certificate of listener CLIENT": func(f fixture) {
+			expireCertificate(f)
+			f.Time = f.Time.AddDate(-1, 0, 0)
+			f.state.Brokers[4].Endpoints[0].Host = "kafka4"
+			f.TLSListeners[0].Certificate.Value.Parsed = &x509.Certificate{DNSNames: []string{"kafka3"}}
 		},
 		"producer_byte_rate is 1 for user alice, which is too low": func(f fixture) {
 			f.state.Quotas["user alice"] = &image.Quota{Values: map[string]float64{"producer_byte_rate": 1}}

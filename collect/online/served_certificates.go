@@ -173,5 +173,6 @@ func readCertificate(connector Connector, server string, dial remote.DialFunc) f
 		NotBefore:   certificate.NotBefore,
 		NotAfter:    certificate.NotAfter,
 		Fingerprint: facts.Fingerprint(certificate),
+		Parsed:      certificate,
 	})
 }

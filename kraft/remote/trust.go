@@ -58,7 +58,7 @@ func NewStores(own, anchors []*x509.Certificate, hasTruststore, anyName bool) *S
 }
 
 // MatchesHost reports whether the node's certificate is valid for host. Own must not be empty.
-func (s *Stores) MatchesHost(host string) bool { return matchesHost(s.Own[0], host) }
+func (s *Stores) MatchesHost(host string) bool { return MatchesHost(s.Own[0], host) }
 
 // VerifyPeer returns why the node would reject the certificate of other for the given usage, or nil
 // if it would accept it. Host names are not checked. Validity periods are compared with now,
@@ -104,7 +104,7 @@ func (t *trust) verify(chain []*x509.Certificate, host string) error {
 	if err := t.verifyChain(chain, x509.ExtKeyUsageServerAuth, systemClock); err != nil {
 		return err
 	}
-	if !t.AnyName && !matchesHost(chain[0], host) {
+	if !t.AnyName && !MatchesHost(chain[0], host) {
 		return x509.HostnameError{Certificate: chain[0], Host: host}
 	}
 	return nil
@@ -161,9 +161,9 @@ func (t *trust) rootPool() *x509.CertPool {
 	return pool
 }
 
-// matchesHost reports whether cert is valid for host according to Java's HostnameChecker,
+// MatchesHost reports whether cert is valid for host according to Java's HostnameChecker,
 // which falls back to the common name if the certificate has no DNS names.
-func matchesHost(cert *x509.Certificate, host string) bool {
+func MatchesHost(cert *x509.Certificate, host string) bool {
 	if net.ParseIP(host) != nil {
 		return cert.VerifyHostname(host) == nil
 	}
