@@ -185,7 +185,8 @@ func printNextRestart(app *cli.App, address string, flags restartFlags) error {
 		return err
 	}
 
-	restart := &rollingRestart{restartFlags: flags, app: app, address: address, down: map[int32]bool{}}
+	restart := &rollingRestart{restartFlags: flags, app: app, address: address}
+	restart.progress = impact.RestartProgress{Skip: flags.skip, Parallel: flags.parallel}
 	if err := restart.resolveStartTime(); err != nil {
 		return err
 	}

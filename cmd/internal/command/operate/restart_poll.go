@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"syscall"
 	"time"
 
@@ -17,14 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
-const (
-	// pollInterval is the pause between two polls of the cluster.
-	pollInterval = 2 * time.Second
-
-	// sessionPolls is enough polls for the session of a killed broker to expire.
-	// broker.session.timeout.ms is 9 seconds by default.
-	sessionPolls = 10
-)
+// pollInterval is the pause between two polls of the cluster.
+const pollInterval = impact.RestartPollInterval
 
 // rollingRestart is one run of "restart-order --next". It polls the cluster until it can select a
 // node, and remembers what earlier polls have observed.
@@ -35,11 +27,8 @@ type rollingRestart struct {
 
 	startTime time.Time // the value of --from; zero if that is absent or an offset
 
-	initial  *image.Image   // the metadata when the restart began; nil until it is loaded
-	current  *image.Image   // the metadata at the last poll
-	down     map[int32]bool // nodes that were seen down, and count as restarted once they return
-	previous []int32        // the nodes that the previous poll selected
-	polls    int            // the number of successful polls
+	progress impact.RestartProgress
+	current  *image.Image // the metadata at the last poll
 
 	// brokerValues are the settings that the brokers have reported. If none has answered yet,
 	// it is nil, and brokerErr is the last failure.
@@ -111,7 +100,7 @@ func (r *rollingRestart) stopOnImpact(next *impact.Next) *impact.Next {
 }
 
 // pollUntilConfirmed polls the cluster until a poll fails, selects no node, or selects nodes
-// that [rollingRestart.isConfirmed] accepts. It is not limited by --wait.
+// that [impact.RestartProgress.Confirm] accepts. It is not limited by --wait.
 func (r *rollingRestart) pollUntilConfirmed() (*impact.Next, error) {
 	for {
 		next, err := r.poll()
@@ -119,29 +108,13 @@ func (r *rollingRestart) pollUntilConfirmed() (*impact.Next, error) {
 			r.needsRefresh = true
 			return nil, err
 		}
-		r.polls++
 		r.needsRefresh = len(next.Nodes) == 0
 
-		isFinal := len(next.Nodes) == 0 || r.isConfirmed(next.Nodes)
-		r.previous = next.Nodes
-		if isFinal {
+		if r.progress.Confirm(next.Nodes, r.refusesConnections) {
 			return next, nil
 		}
 		time.Sleep(pollInterval)
 	}
-}
-
-// isConfirmed reports whether the nodes that the last poll has selected can be printed
-// without polling again.
-func (r *rollingRestart) isConfirmed(nodes []int32) bool {
-	// A controller that has just restarted follows the leader before it registers, so a
-	// single poll could select it a second time.
-	if !slices.Equal(r.previous, nodes) {
-		return false
-	}
-
-	// A killed broker counts as running until its session expires, but refuses connections.
-	return r.polls >= sessionPolls || !slices.ContainsFunc(nodes, r.refusesConnections)
 }
 
 // refusesConnections reports whether the first listener of a broker refuses connections.
@@ -174,11 +147,11 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 	}
 
 	// The metadata at --from does not change, so it is loaded only once.
-	if r.initial == nil && r.since != "" {
+	if r.progress.Initial == nil && r.since != "" {
 		// A restart that has just begun is often newer than the last record, which needs no warning.
 		atStart := investigate.StateFlags{At: r.since, SkipPartitions: true, LocatesQuietly: true}
 		keep := func(_ *investigate.StateLoader, img *image.Image) error {
-			r.initial = img
+			r.progress.Initial = img
 			return nil
 		}
 		if err := investigate.WithState(r.app, r.address, &atStart, keep); err != nil {
@@ -217,13 +190,13 @@ func (r *rollingRestart) evaluate(loader *investigate.StateLoader, img *image.Im
 	}
 
 	// The brokers are not queried while there is a reason to wait, such as a stopped broker.
-	next := r.selectNext(cluster)
+	next := r.progress.SelectNext(cluster)
 	if len(next.Nodes) > 0 && r.config == "" && cluster.LacksMinISR() {
 		if r.brokerValues == nil {
 			r.brokerValues, r.brokerErr = investigate.QueryBrokerValues(r.app, r.address, img, live.Quorum)
 		}
 		cluster.UseBrokerValues(r.brokerValues)
-		next = r.selectNext(cluster)
+		next = r.progress.SelectNext(cluster)
 	}
 	r.adviseOnVoters(next, live.Quorum)
 	if !live.Progress.Works() {
@@ -255,31 +228,6 @@ func (r *rollingRestart) checkStartTime(clusterNow int64) error {
 	clock := text.FormatTime(clusterNow)
 	return cli.UsageError(fmt.Errorf("--from %s is in the future; the controllers' clock shows %s", r.since, clock),
 		"check the clocks of this machine and the controllers, then pass a --from time in the past")
-}
-
-// selectNext returns the next step, and records the nodes that are currently down.
-func (r *rollingRestart) selectNext(cluster *impact.Cluster) *impact.Next {
-	// A node counts as restarted if it has registered again, or was down in an earlier poll.
-	registered := map[int32]bool{}
-	if r.initial != nil {
-		registered = impact.Restarted(r.initial, cluster.State)
-	}
-	for _, id := range r.skip {
-		registered[id] = true
-	}
-	restarted := maps.Clone(registered)
-	maps.Copy(restarted, r.down)
-	for _, id := range cluster.Silent {
-		r.down[id] = true
-	}
-
-	next := cluster.Next(restarted, r.parallel)
-	if next.Done {
-		// A node may have been unresponsive without restarting, so only new registrations
-		// prove that the rolling restart is complete.
-		next = cluster.Next(registered, r.parallel)
-	}
-	return next
 }
 
 // adviseOnVoters appends to next.Reason how to remove a voter that may never return, if next

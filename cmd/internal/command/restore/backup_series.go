@@ -83,12 +83,12 @@ func (s *backupSeries) parseTimestamp(name string) (string, bool) {
 
 // prune deletes the oldest backups and their reports until s.keep backups remain, and
 // returns the paths of the deleted archives. latest and latestTimestamp describe the backup
-// that was just written. Archives that the latest backup does not supersede are neither
-// counted nor deleted. A backup without an intact metadata log supersedes nothing.
+// that was just written.
 func (s *backupSeries) prune(
 	app *cli.App, latestTimestamp string, latest *backup.Details,
 ) (removed []string, err error) {
-	if s.keep == 0 || !latest.HasIntactLog() {
+	retention := backup.NewRetention(latest, s.keep)
+	if retention.KeepsAll() {
 		return nil, nil
 	}
 	entries, err := fsx.OS{}.ReadDir(filepath.Dir(s.pattern.Out))
@@ -97,57 +97,46 @@ func (s *backupSeries) prune(
 	}
 
 	// The entries are sorted by name, so this loop visits the newest backup first.
-	kept := 1 // the latest backup
 	for _, entry := range slices.Backward(entries) {
 		timestamp, isInSeries := s.parseTimestamp(entry.Name())
 		if !isInSeries || timestamp == latestTimestamp || !entry.Type().IsRegular() {
 			continue
 		}
 
-		old := s.pathsAt(timestamp)
-		if !confirmSuperseded(app, old.Out, latest) {
+		paths := s.pathsAt(timestamp)
+		old, err := readBackupDetails(app, paths.Out)
+		if err != nil {
+			app.Logf("kraftctl: note: %v; --keep will not delete this file\n", err)
 			continue
 		}
-		if kept < s.keep {
-			kept++
+		if decision := retention.Decide(old); decision != backup.Delete {
+			explainKept(app, decision, paths.Out, old, latest)
 			continue
 		}
 
-		for _, name := range append(stage.ReportPaths(old.ReportPrefix()), old.Out) {
+		for _, name := range append(stage.ReportPaths(paths.ReportPrefix()), paths.Out) {
 			if err := stage.RemoveIfExists(fsx.OS{}, name); err != nil {
 				return removed, err
 			}
 		}
-		removed = append(removed, old.Out)
+		removed = append(removed, paths.Out)
 	}
 	return removed, nil
 }
 
-// confirmSuperseded reports whether the latest backup makes the archive at path
-// redundant. If it does not, the reason is printed to standard error.
-func confirmSuperseded(app *cli.App, path string, latest *backup.Details) bool {
-	old, err := readBackupDetails(app, path)
-	switch {
-	case err != nil:
-		app.Logf("kraftctl: note: %v; --keep will not delete this file\n", err)
-		return false
-	case !old.HasIntactLog():
-		// The archive must not displace an intact backup, and may be the only evidence of the damage.
+// explainKept prints why the archive at path does not count toward --keep, if it does not.
+func explainKept(app *cli.App, decision backup.Decision, path string, old, latest *backup.Details) {
+	switch decision {
+	case backup.KeepDamaged:
 		app.Logf("kraftctl: note: %s has no intact metadata log; --keep will not count or delete this file\n", path)
-		return false
-	case old.ClusterID != latest.ClusterID:
+	case backup.KeepOtherCluster:
 		app.Logf("kraftctl: note: %s is from another cluster (%s); --keep will not delete this file\n",
 			path, old.ClusterID)
-		return false
-	case old.EndOffset > latest.EndOffset:
-		// The older backup may be the only remaining copy of the lost records. The message
-		// names the last offsets, which are one less than the end offsets.
+	case backup.KeepLonger:
+		// The message names the last offsets, which are one less than the end offsets.
 		app.Logf("kraftctl: warning: the cluster may have lost metadata: the new backup ends at "+
 			"offset %d, but an older backup reached offset %d (%s); --keep will not delete the older backup\n",
 			latest.EndOffset-1, old.EndOffset-1, path)
-		return false
-	default:
-		return true
 	}
 }
 
