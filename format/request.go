@@ -17,6 +17,10 @@ import (
 
 // Request holds the arguments of `kafka-storage format`. Release, Node, ClusterID, Now and Rand
 // are required. Node must come from a configuration that [config.Check] has accepted.
+//
+// The values keep Kafka's syntax until [NewPlan] parses them. The syntax depends on Release, Kafka reports
+// a mistake only after its checks of the configuration, and a node that needs no formatting must start
+// in spite of one.
 type Request struct {
 	Release         release.Release // the Kafka version to imitate
 	Node            *config.Node    // the log directories are read from Node.Disk

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -113,7 +114,7 @@ func (c *comparison) checkVoters(p nodePair) {
 		current, _ := p.after.voter(old.ID)
 		return isNamed(old.Host) && isNamed(current.Host) && hostsDiffer(old.Host, current.Host)
 	})
-	if len(oldIDs) > 1 && 2*len(moved) >= len(oldIDs) {
+	if len(oldIDs) > 1 && majority.Needs(len(moved), len(oldIDs)) {
 		hosts := sliceutil.Map(moved, func(v config.Voter) string { return v.Host })
 		c.add(unsafeChange, p.after, votersKey, strings.Join(sortedSet(hosts), ","),
 			"%d of the %d static voters change their hosts", len(moved), len(oldIDs)).

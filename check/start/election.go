@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -81,7 +82,7 @@ func useOwnCopy(p *check.Pass) {
 
 	// The metadata of one cluster says nothing about the replicas of another.
 	isOfOtherCluster := func(n *check.Node) bool {
-		return n.Facts.ClusterID() != "" && n.Facts.ClusterID() != best.Facts.ClusterID()
+		return identity.ClustersDiffer(n.Facts.ClusterID(), best.Facts.ClusterID())
 	}
 	if !slices.ContainsFunc(p.Nodes, isOfOtherCluster) {
 		p.Metadata = best.Log.State.Image

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -270,7 +271,7 @@ func (s replacementSigns) decide() (verdict diskVerdict, evidence string) {
 func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 	status := leaderStatus(p, n)
 	id := n.Facts.ClusterID()
-	if !n.HasMetadataRecords() || status != nil && status.ClusterID != "" && id != "" && id != status.ClusterID {
+	if !n.HasMetadataRecords() || status != nil && identity.ClustersDiffer(id, status.ClusterID) {
 		return replacementSigns{}
 	}
 

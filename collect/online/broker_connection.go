@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -179,7 +180,7 @@ func (c *Cluster) verifyBroker(ctx context.Context, conn *remote.Cluster, server
 	if err != nil {
 		return err
 	}
-	if wantID := c.ClusterID(); wantID != "" && described.ClusterID != wantID {
+	if identity.ClustersDiffer(described.ClusterID, c.ClusterID()) {
 		return fmt.Errorf("%s belongs to a different cluster", server)
 	}
 	if node := c.localNode(id); node != nil && node.isRespondingBroker() {

@@ -263,5 +263,5 @@ func (c *Cluster) needsLocalController(r *Route) bool {
 	servers := r.Options.Servers
 	controllers := sliceutil.Filter(formatted, func(n *Node) bool { return n.Settings().IsController() })
 	localCount := max(len(controllers), len(sliceutil.Filter(servers, facts.IsLoopback)))
-	return !majority.Reached(len(servers)-localCount, len(servers))
+	return majority.Needs(localCount, len(servers))
 }

@@ -42,7 +42,7 @@ func (a *Assessment) isDead(id int32) bool { return slices.Contains(a.Dead, id) 
 // majority of the new set (KIP-853). For example, voter 2 of [1,2] can remove voter 1.
 func (a *Assessment) canCommitAlone(subset, voters []int32) bool {
 	if a.HasDynamicQuorum {
-		return 2*len(subset) >= len(voters)
+		return majority.Needs(len(subset), len(voters))
 	}
 	return majority.Reached(len(subset), len(voters))
 }

@@ -5,6 +5,9 @@
 // controller, is an [Owner]. [Compare] is the only comparison of two owners. If no source is
 // authoritative, [Claims] determines which ID to expect. The callers choose the sources and
 // word the result.
+//
+// Code that only groups or looks up values by their cluster ID uses ==, because an unknown ID must not
+// match a known one there.
 package identity
 
 import (

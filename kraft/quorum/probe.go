@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -221,7 +222,7 @@ func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, s *Sta
 
 // HasOtherClusterID reports whether s and other have different cluster IDs, which are both known.
 func (s *Status) HasOtherClusterID(other *Status) bool {
-	return s.ClusterID != "" && other.ClusterID != "" && s.ClusterID != other.ClusterID
+	return identity.ClustersDiffer(s.ClusterID, other.ClusterID)
 }
 
 // commitInterval is a time within which an idle leader commits a record. By default, it writes

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -24,7 +25,7 @@ type Cluster struct {
 // continue the seed (the recovered metadata log), because a node that follows such a leader
 // deletes the recovered records.
 func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
-	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
+	if identity.Compare(identity.Cluster(status.ClusterID), identity.Of(&p.ClusterID, nil)).IsOtherCluster {
 		return nil, conflictError("pass the configuration file of a node in the recovered cluster",
 			"the running controllers belong to cluster %s, but the recovery plan is for cluster %s",
 			status.ClusterID, p.ClusterID)
