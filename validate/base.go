@@ -30,6 +30,8 @@ type Base struct {
 	currentRoot string
 	hint        string // a note for the report if root seems to be the wrong directory
 
+	changedFiles []changedFile
+
 	oldSettings, newSettings settingsFile // see [Base.ReadSettings]
 }
 
@@ -128,6 +130,7 @@ func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name st
 	found.Sources = sliceutil.Filter(found.Sources, func(s Source) bool { return s.Err == nil })
 	found.Sources = append(found.Sources, found.outdated...)
 	base.Found = *found
+	base.findChangedFiles(fsys, current, basePaths, paths)
 	return base, nil
 }
 

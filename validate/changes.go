@@ -93,7 +93,7 @@ func (r *Report) addChanges(nodes []*node, opts Options) {
 	}
 	oldNodes := readNodes(base.Sources, baseOpts)
 	review := newReview(oldNodes, nodes, r.Files, opts)
-	notChecked := review.unreadInBase()
+	notChecked := slices.Concat(review.unreadInBase(), review.changedOverlays(oldNodes))
 	for _, old := range sliceutil.Filter(oldNodes, review.isIncompleteAndChanged) {
 		notChecked = append(notChecked, review.uncomparedNode(old, "the previous configuration is incomplete"))
 	}

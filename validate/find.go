@@ -28,7 +28,8 @@ type Found struct {
 	NotChecked []finding.Skipped // nodes, settings and files that could not be checked
 	Partial    bool              // the only path is a file with one node, so other nodes may exist
 
-	outdated []Source // the nodes that are too old to be checked; see [manifest.Result.Outdated]
+	outdated []Source        // the nodes that are too old to be checked; see [manifest.Result.Outdated]
+	covered  map[string]bool // files that were checked or reported, possibly through another file
 }
 
 // Stdin is the path that stands for standard input.
@@ -54,11 +55,11 @@ func FindWithSettings(
 	fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, paths []string, settings *Settings,
 ) (*Found, error) {
 	f := &finder{
+		Found:    Found{covered: map[string]bool{}},
 		fsys:     fsys,
 		env:      env,
 		named:    map[string]*inputFile{},
 		consumed: map[string]bool{},
-		covered:  map[string]bool{},
 		edits:    map[string][]manifest.Assumption{},
 	}
 
@@ -127,7 +128,6 @@ type finder struct {
 	strimziVersion   string // see [Settings.StrimziVersion]
 
 	unchecked []finding.Skipped // whole files that are not checked
-	covered   map[string]bool   // files that were checked or reported, possibly through another file
 }
 
 // allNames returns the names of the candidates, followed by those of the named files.

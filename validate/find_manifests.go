@@ -88,10 +88,7 @@ func (f *finder) newOperatorSearch() func() []manifest.StrimziOperator {
 	return sync.OnceValue(func() []manifest.StrimziOperator {
 		var operators []manifest.StrimziOperator
 		for _, name := range sortedSet(names) {
-			if info, err := f.fsys.Stat(name); err != nil || !info.Mode().IsRegular() {
-				continue // a pipe cannot be read twice
-			}
-			data, _, _ := readFile(f.fsys, nil, name) // other steps report unreadable files
+			data := readIfRegular(f.fsys, name)
 			operators = append(operators, manifest.FindStrimziOperators(manifest.File{Name: name, Data: data})...)
 		}
 		return operators

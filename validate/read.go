@@ -100,3 +100,13 @@ func withoutPath(err error) error {
 		return pathErr.Err
 	}
 }
+
+// readIfRegular reads a file for the second time, which is impossible for a pipe. It returns nil on
+// failure, because the first attempt reports the error.
+func readIfRegular(fsys fsx.Reader, name string) []byte {
+	if info, err := fsys.Stat(name); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	data, _, _ := readFile(fsys, nil, name)
+	return data
+}

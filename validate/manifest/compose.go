@@ -158,3 +158,38 @@ func (p *project) requiredProfile(profiles []string) string {
 	}
 	return profiles[0]
 }
+
+// ComposeLinks describes how a Compose file may affect the services of other files.
+type ComposeLinks struct {
+	Services []string // the services that the file may override, in the form of [Node.Name]
+	Includes []string // the paths of the included files
+	// IsProjectWide is true if the file has no services, but sets the project's name or volumes.
+	IsProjectWide bool
+}
+
+// ReadComposeLinks returns the zero value for a file that is not a Compose file.
+func ReadComposeLinks(file File) ComposeLinks {
+	var links ComposeLinks
+	parsed, err := parse(file.Name, file.Data)
+	if err != nil || len(parsed.docs) == 0 {
+		return links
+	}
+
+	doc := parsed.docs[0]
+	dir, name := filepath.Split(file.Name)
+	for _, entry := range doc.list("include") {
+		for _, included := range append(entry.texts("path"), entry.value) {
+			links.Includes = append(links.Includes, filepath.ToSlash(filepath.Join(dir, included)))
+		}
+	}
+	if composeName().MatchString(name) && MentionsKafka(file.Data) {
+		return links // Read merges the default files
+	}
+
+	for _, f := range doc.pairs("services") {
+		links.Services = append(links.Services, "service "+f.key.value)
+	}
+	links.IsProjectWide = strings.Contains(name, "compose") && links.Services == nil && links.Includes == nil &&
+		(doc.get("name") != nil || doc.get("volumes") != nil)
+	return links
+}
