@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -158,4 +159,12 @@ func (c *cluster) followAddresses(mismatches []mismatch) []mismatch {
 
 func relatedService(service *manifest.Service) finding.Related {
 	return finding.Related{Place: service.Place, Message: "the Service is defined here"}
+}
+
+// blameSelector completes m for an address whose Service selects no pod.
+func (m *mismatch) blameSelector(service *manifest.Service) {
+	m.evidence = fmt.Sprintf("the selector of Service %s matches no pod in the given files", service.Name)
+	m.fix = fmt.Sprintf("Use the labels of the Kafka pod as the selector of Service %s.", service.Name)
+	m.edit = addressEdit{}
+	m.related = relatedService(service)
 }

@@ -151,16 +151,14 @@ func (s *server) followRoute(from manifest.Site, route manifest.Route, visits []
 	case route.WhyUnresolvable != "":
 		m.message = fmt.Sprintf("listener %s advertises a host that other containers cannot resolve", s.listener)
 		m.evidence = route.WhyUnresolvable
-		m.fix = adviseUnresolvable(route)
+		m.fix = route.Fix
 	case service != nil && service.MayBePatched:
 		return mismatch{}
 	case reached.node == nil:
 		if other := follow(route, s.advertised.Port, s.node.peers...).node; other != nil {
 			m.evidence = "the host belongs to " + other.src.Container.Name
 		} else if service != nil && service.SelectsNothing() {
-			m.evidence = fmt.Sprintf("the selector of Service %s matches no pod in the given files", service.Name)
-			m.fix = fmt.Sprintf("Use the labels of the pod as the selector of Service %s.", service.Name)
-			m.edit = addressEdit{}
+			m.blameSelector(service)
 		} else {
 			return mismatch{} // the host may be a proxy
 		}
@@ -278,7 +276,7 @@ func (s *server) followFromMachine() mismatch {
 	}
 
 	m := mismatch{rule: advertisedPortNotPublished, at: &s.end, key: advertisedKey}
-	m.fix = fmt.Sprintf("Publish the port as %d:%d.", s.advertised.Port, s.bound.Port)
+	m.fix = fmt.Sprintf("Replace the port mapping with %d:%d.", s.advertised.Port, s.bound.Port)
 	if n.src.Container.InPod {
 		m.fix = fmt.Sprintf("In the Service, use nodePort: %d with targetPort: %d.", s.advertised.Port, s.bound.Port)
 	}
@@ -317,8 +315,10 @@ func (s *server) describeWrongHostPort(m mismatch, mapping manifest.PortMapping)
 		// The replicas share one value, so the Service is easier to correct.
 	case s.listener == s.node.interBroker && isLoopback(s.advertised.Host) && mapping.Host != s.bound.Port:
 		// The broker and the tools in its container connect to the advertised port, too.
-		m.fix = fmt.Sprintf("Use port %d for listener %s in both listeners and advertised.listeners, "+
-			"and publish the port as %[1]d:%[1]d.", mapping.Host, s.listener)
+		address := config.HostPort{Host: s.advertised.Host, Port: mapping.Host}
+		m.fix = fmt.Sprintf("%s\n%s\nReplace the port mapping with %d:%[3]d.",
+			s.node.adviseAddresses(listenersKey, s.bindTo(mapping.Host)),
+			s.node.adviseAddresses(advertisedKey, s.advertise(address)), mapping.Host)
 	default:
 		m.edit = s.advertise(config.HostPort{Host: s.advertised.Host, Port: mapping.Host})
 	}

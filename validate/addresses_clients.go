@@ -136,9 +136,18 @@ func (v visit) isOwnLoopback(host string) bool {
 	return isOwn && isLoopback(host)
 }
 
-// checkRedirection reports a listener that accepts the client, and then sends it to localhost.
+// checkRedirection reports a listener that accepts the client, and then sends it to localhost or nowhere.
 func (v visit) checkRedirection() mismatch {
 	s := v.node.server(v.listener, v.listener)
+	if s.isHidden && v.node.verdict.Refusal == nil {
+		m := v.mismatch(v.node, s.protocol)
+		m.message = fmt.Sprintf("%s uses listener %s, which is not advertised", v.client.Name, s.listener)
+		m.evidence = fmt.Sprintf("%s connects to %s", v.client.Name, v.address)
+		m.why = "The client will connect, but will not receive this broker's address for producing and consuming."
+		m.fix = fmt.Sprintf("Add %s://HOST:%d to %s, where HOST is the name by which the client reaches this broker.",
+			s.listener, v.address.Port, advertisedKey)
+		return m
+	}
 	if !v.isOwnLoopback(s.advertised.Host) {
 		return mismatch{}
 	}
@@ -156,10 +165,12 @@ func (v visit) checkRedirection() mismatch {
 	m.message = fmt.Sprintf("listener %s advertises %s, which other containers cannot reach", s.listener, s.advertised)
 	m.related = finding.Related{Place: v.client.Place, Message: "a client that uses this listener"}
 	switch {
-	case v.node.src.Container.InPod && len(v.node.peers) > 1:
+	case v.node.src.Container.InPod && len(v.node.peers) > 1 && !s.servesMachine():
 		m.fix = "In advertised.listeners, use the name of each pod under the headless Service."
-	case slices.Contains(v.node.src.Container.Network.Published, s.bound.Port):
-		m.fix = v.adviseNewListener()
+	case s.servesMachine():
+		if steps, address := s.adviseNewListener(v.client.Site, v.address.Host); steps != "" && len(v.node.peers) == 1 {
+			m.fix = fmt.Sprintf("%s\nConnect %s and any other containers to %s.", steps, v.client.Name, address)
+		}
 	default:
 		m.edit = s.advertise(v.address.HostPort)
 	}
@@ -207,6 +218,12 @@ func (v visit) isMeantFor(broker *node) bool {
 	switch {
 	case v.isOwnLoopback(v.address.Host):
 		return !v.client.MayBeUnused // programs on the host may read the same file
+	case route.Service != nil:
+		isReported := slices.ContainsFunc(broker.advertised, func(e config.Endpoint) bool {
+			service := broker.resolve(e.Host).Service
+			return service != nil && service.Place == route.Service.Place
+		})
+		return !isReported && !broker.sharesFaultWithVoters(route) && route.Service.SelectsNothing()
 	case route.WhyUnresolvable == "":
 		return false
 	case route.IsOutOfScope && !broker.src.Container.InPod:
@@ -226,6 +243,11 @@ func (v visit) isMeantFor(broker *node) bool {
 // describeWrongHost describes an address whose host does not lead to the broker for which it is meant.
 func (v visit) describeWrongHost(broker *node) mismatch {
 	m := v.mismatch(broker, "")
+	if service := v.address.Route.Service; service != nil {
+		m.blameSelector(service)
+		return m
+	}
+
 	m.evidence = fmt.Sprintf("%s: %s", v.address,
 		cmp.Or(v.address.Route.WhyUnresolvable, "in a container, a loopback address is the container itself"))
 	if v.address.Route.IsOutOfScope && !broker.src.Container.InPod {

@@ -93,13 +93,14 @@ func adviseValue(name, value, written string, edits []addressEdit) string {
 	return fmt.Sprintf("Replace %s in %s.", text.And(changes), name)
 }
 
-// written returns the value of a key as it is written, or "" if a script or the image provides it.
+// written returns the value of a key as it is written, or "" if a script provides it.
 func (n *node) written(key string) string {
 	value := n.text(key)
 	if template := n.src.Container.Templates[value]; template != "" {
 		return template
 	}
-	if !n.src.isGenerated() || strings.Contains(n.place(key).Excerpt, value) {
+	if !n.src.isGenerated() || n.isImageDefault(key) || key == listenersKey && !n.IsSet(key) ||
+		strings.Contains(n.place(key).Excerpt, value) {
 		return value
 	}
 	return ""
@@ -110,18 +111,21 @@ func (n *node) adviseAddresses(key string, edits ...addressEdit) string {
 	return adviseValue(key, n.text(key), n.written(key), edits)
 }
 
-// adviseNewListener returns the fix that adds a listener for containers, and keeps the one that clients
-// on the host use. It returns "" if the listener would need security settings or changes to other nodes.
-func (v visit) adviseNewListener() string {
-	const name = "CONTAINERS"
+// containersListener is the name of the listener that [server.adviseNewListener] adds.
+const containersListener = "CONTAINERS"
 
-	n := v.node
+// adviseNewListener returns the steps that add a listener for the containers at a site, and its address.
+// The clients on the host keep s. The steps are empty if the listener would need security settings.
+func (s *server) adviseNewListener(from manifest.Site, like string) (string, config.HostPort) {
+	const name = containersListener
+
+	n := s.node
 	listeners := n.written(listenersKey)
 	advertised := n.written(advertisedKey)
-	hosts := n.site().HostsFrom(v.client.Site, v.address.Host)
-	isSimple := len(n.peers) == 1 && n.protocol(v.listener) == "PLAINTEXT" && n.protocol(name) == ""
+	hosts := n.site().HostsFrom(from, like)
+	isSimple := !n.src.Container.InPod && s.protocol == "PLAINTEXT" && n.protocol(name) == ""
 	if !isSimple || listeners == "" || advertised == "" || len(hosts) == 0 {
-		return ""
+		return "", config.HostPort{}
 	}
 
 	address := config.HostPort{Host: hosts[0], Port: 29092}
@@ -134,8 +138,52 @@ func (v visit) adviseNewListener() string {
 		fmt.Sprintf("Set %s=%s,%s://%s.", advertisedKey, advertised, name, address),
 		fmt.Sprintf("Set %s=%s,%s:PLAINTEXT.", protocolsKey,
 			cmp.Or(n.written(protocolsKey), strings.Join(protocols, ",")), name),
-		fmt.Sprintf("Connect %s and any other containers to %s.", v.client.Name, address),
-	}, "\n")
+	}, "\n"), address
+}
+
+// servesMachine reports whether the listener advertises a loopback address that may work on the machine.
+func (s *server) servesMachine() bool {
+	reached := follow(manifest.Route{ToMachine: true}, s.advertised.Port, s.node)
+	network := s.node.src.Container.Network
+	mayBePublished := network.HasUnknownPorts || slices.Contains(network.Published, s.bound.Port)
+	return isLoopback(s.advertised.Host) && (reached.listener == s.listener || mayBePublished)
+}
+
+// adviseOtherInterBroker returns the fix for an inter-broker listener that advertises a loopback address
+// to the clients on the machine, which must keep that address. For any other listener, it returns "".
+func (s *server) adviseOtherInterBroker() string {
+	n := s.node
+	if n == nil || n.site() == nil || !s.servesMachine() {
+		return ""
+	}
+
+	brokers := sliceutil.Filter(n.peers, (*node).servesClients)
+	reachableOn := func(listener string) []*node {
+		return sliceutil.Filter(brokers, func(broker *node) bool {
+			other := broker.server(listener, listener)
+			reached := follow(n.resolve(other.advertised.Host), other.advertised.Port, broker)
+			isCompatible := other.protocol == s.protocol || other.protocol == "PLAINTEXT"
+			return isNamed(other.advertised.Host) && reached.listener == listener && isCompatible
+		})
+	}
+	switchTo := func(listener string) string {
+		fix := fmt.Sprintf("Set %s=%s.", interBrokerKey, listener)
+		if n.IsSet(interProtocolKey) {
+			fix += " Remove " + interProtocolKey + "."
+		}
+		return fix + " All brokers must use this listener."
+	}
+
+	for _, l := range n.brokerEndpoints(n.listeners) {
+		if len(reachableOn(l.Name)) == len(brokers) {
+			return switchTo(l.Name)
+		}
+	}
+	if steps, _ := s.adviseNewListener(n.site(), ""); steps != "" && len(reachableOn(s.listener)) == 0 {
+		return steps + "\n" + switchTo(containersListener)
+	}
+	return fmt.Sprintf("In %s, give listener %s a host name that the other brokers can reach.\n"+
+		"Keep %s for the clients on the host, on a separate listener.", advertisedKey, s.listener, s.advertised)
 }
 
 // adviseVoters is like adviseAddresses for the voter list, which other nodes may repeat.
@@ -172,14 +220,6 @@ func (m mismatch) adviseEdits(all []mismatch) string {
 		return adviseValue(cmp.Or(client.Variable, "the command of "+client.Name), client.Value, client.Template, edits)
 	}
 	return m.at.node.adviseAddresses(m.key, edits...)
-}
-
-// adviseUnresolvable returns the fix for a name that lacks only its Service, or "".
-func adviseUnresolvable(route manifest.Route) string {
-	if route.MissingService == "" {
-		return ""
-	}
-	return fmt.Sprintf("Define a Service named %s that has clusterIP: None and selects the pods.", route.MissingService)
 }
 
 // adviseVoterPort returns the fix for a controller whose own voter entry has another port than its listener.

@@ -18,6 +18,7 @@ const (
 	badPort       = "warning listener-address-mismatch"
 	badPublished  = "warning advertised-port-not-published"
 	badListener   = "warning clients-sent-to-localhost"
+	badBind       = "error listener-unreachable"
 	badVoter      = "error voter-address-has-no-controller"
 	doubtfulVoter = "warning voter-address-has-no-controller"
 )
@@ -141,12 +142,19 @@ func TestComposeAddresses(t *testing.T) {
 		{"hosts file of the machine", "localhost:9092 => kafka:19092 | '9092: => '19092:", "", ""},
 		{"wildcard", "//kafka: => //0.0.0.0:", "error advertised-unroutable", ""},
 
+		{"bound hosts", "//:29092 => //broker:29092 | //:9093 => //broker:9093", badBind, ""},
+		{"bound host, external network", "//:9093 => //b:9093" + external, "warning listener-unreachable", "//:9093."},
+		{"bound to the host name", "//:9093 => //Broker:9093 | #broker => hostname: broker", "", ""},
+		{"not advertised", ",HOST://localhost:9092 =>  | 'kafka:29092 => 'kafka:9092", badClient, "=kafka:29092."},
+		{"printed address", "#client => command: sh -c 'echo use --bootstrap-server localhost:9092'", "", ""},
+		{"tool after echo", "#client => command: sh -c 'echo a|kcat -b kafka:9092'", badListener, "kafka:29092"},
+
 		{"advertised port", "//kafka:29092 => //kafka:29093", badPort, ""},
 		{"port of another listener", "//kafka:29092 => //kafka:9092", badPort, ""},
 		{"bound port", "//:29092 => //:29093", badPort, ""},
 		{"host port", "localhost:9092 => localhost:9094", badPublished, ""},
 		{"bound port for the host", "//:9092 => //:9094", badPublished, "9092:9094"},
-		{"wrong listener published", "9092:9092 => 9092:29092", badPublished, "9092:9092"},
+		{"wrong listener published", "9092:9092 => 9092:29092", badPublished, "mapping with 9092:9092"},
 		{"listener for tools in the container", "9092:9092 => 29092:29092", "", ""},
 		{"port at an IP address", "localhost:9092 => 192.0.2.1:9094", badPublished, "192.0.2.1:9092."},
 		{"port at the Docker host", "localhost:9092 => host.docker.internal:9094", badPublished, "internal:9092."},
@@ -204,6 +212,22 @@ func TestAddressesOfTwoServices(t *testing.T) {
 		{"client of both host ports", "kafka:29092,second:29092 => localhost:9092,localhost:9094", badClient, ""},
 		{"client with one typo", ",second => ,secnod", badClient, ""},
 	})
+
+	t.Run("inter-broker listener of the host", func(t *testing.T) {
+		withInternal := strings.NewReplacer("NAME: IN", "NAME: 'HOST'", "kafka:29092,second:29092", "").Replace(valid)
+		withoutInternal := regexp.MustCompile(`IN://\w*:29092,`).ReplaceAllString(withInternal, "")
+		for want, text := range map[string]string{"'IN'": withInternal, "'CONTAINERS'": withoutInternal} {
+			faults, _ := faultsIn(t, text)
+			for _, f := range faults {
+				f.Line-- // the listeners precede the advertised listeners
+				text = applySetInstructions(text, f)
+			}
+			_, left := faultsIn(t, text)
+			if left != "" || !strings.Contains(text, want) || strings.Count(text, "HOST://localhost") != 2 {
+				t.Errorf("got findings %q, want none, listener %s and an unchanged HOST in:\n%s", left, want, text)
+			}
+		}
+	})
 }
 
 // TestListenerForContainers verifies that the fix keeps a broker's only listener for the clients on the host.
@@ -213,6 +237,10 @@ func TestListenerForContainers(t *testing.T) {
 	faults, got := faultsIn(t, text)
 	if got != badListener {
 		t.Fatalf("got findings %q, want %q for:\n%s", got, badListener, text)
+	}
+
+	if steps := faults[0].Fix.Steps(); len(steps) != 4 {
+		t.Errorf("got steps %v, want 4", steps)
 	}
 
 	fixed := strings.Replace(applySetInstructions(text, faults[0]), "'kafka:9092", "'kafka:29092", 1)
@@ -312,6 +340,13 @@ func TestStatefulSetAddresses(t *testing.T) {
 		{"selector", "None, selector: {app: kafka} => None, selector: {app: kafak}", doubtfulVoter, "selector"},
 		{"no headless Service", "{name: kafka-headless => {name: pods", doubtfulVoter, "named kafka-headless"},
 
+		{"selector for the client", "kafka}, ports => kafak}, ports", badClient, "selector of Service events"},
+		{"bound to a Service", "//:9092 => //events:9092", "warning listener-unreachable", ""},
+		{"bound to the pod", "//:9092 => //" + podHost + ":9092", "", ""},
+		{
+			"serviceName", "serviceName: kafka-headless => serviceName: kafka",
+			badAdvertised + ", " + badVoter, "serviceName: kafka-headless",
+		},
 		{"client without namespace", "events.data => events", badClient, ""},
 		{"client with wrong namespace", "events.data => events.default", badClient, ""},
 		{"client with wrong port", "data:9092 => data:29092", badClient, ""},

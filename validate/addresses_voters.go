@@ -90,7 +90,7 @@ func (c *cluster) reportUnresolvableVoter(n *node, r *Rule, v config.Voter, rout
 		evidence("%s", route.WhyUnresolvable).
 		pointAt(voterEntry(v)).
 		severityIf(!isCertain, finding.Warning)
-	if fix := cmp.Or(n.adviseVoters(edits...), adviseUnresolvable(route)); fix != "" {
+	if fix := cmp.Or(n.adviseVoters(edits...), route.Fix); fix != "" {
 		f.advise("%s", fix)
 	}
 }

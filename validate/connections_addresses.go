@@ -190,6 +190,7 @@ func (t *topology) findLoopbackAddresses(ch channel) []mismatch {
 			isSuspect = isContactedByName
 		case slices.ContainsFunc(ch.clients, func(c *client) bool { return c.name() == s.name() }):
 			m.message = "inter-broker " + m.message
+			m.fix = s.adviseOtherInterBroker()
 			m.isCertain = hasRemoteFollowers
 			isSuspect = t.hasRemoteBrokers
 		default:

@@ -57,7 +57,7 @@ func reportMismatches(c *cluster, r *Rule) {
 		f := r.at(m.at.node, m.key, "%s", m.message).because(cmp.Or(m.why, r.Why))
 		f.Severity = m.severity()
 		if fix := cmp.Or(m.adviseEdits(c.mismatches), m.fix); fix != "" {
-			f.advise("%s", fix)
+			f.Fix = finding.Lines(fix)
 		}
 		if m.evidence != "" {
 			f.evidence("%s", m.evidence)

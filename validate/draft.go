@@ -150,7 +150,7 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 
 	f.Message = maskAll(maskOwn(f.Message)) // Rule.add has hidden the other secrets
 	f.Why = mask(f.Why)
-	f.Fix = f.rule.withCaution(f.Fix).Mask(mask).MapText(f.spellKeys)
+	f.Fix = f.rule.withCaution(f.node.withImageValues(f.Fix)).Mask(mask).MapText(f.spellKeys)
 	f.Evidence = text.FormatEach(f.Evidence, mask)
 	for i := range f.Related {
 		f.Related[i].Message = release.HideSecrets(mask(f.Related[i].Message))

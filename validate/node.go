@@ -146,6 +146,8 @@ func readingOptions(src *Source, opts Options) config.Options {
 	var reading config.Options
 	if opts.Reading != nil && !src.isGenerated() {
 		reading = opts.Reading(src.Path)
+	} else if opts.Reading != nil && src.hasPropertiesFile() {
+		reading.Overrides = opts.Reading(src.Path).Overrides
 	}
 
 	reading.Overrides = slices.Concat(reading.Overrides, src.trial)
@@ -234,7 +236,8 @@ func (n *node) isOverridden(key string) bool {
 
 // isImageDefault reports whether the value of key comes from the container's image.
 func (n *node) isImageDefault(key string) bool {
-	return n.src.isGenerated() && n.place(key) == n.src.Container.VersionPlace
+	isDerived := slices.Contains(n.src.Container.Derived, key)
+	return isDerived || n.src.isGenerated() && n.IsSet(key) && n.place(key) == n.src.Container.VersionPlace
 }
 
 // text returns the configured or default value of key. It returns "" if the value is

@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -87,6 +88,7 @@ func checkListenerUnreachable(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		if n.canBeCheckedBy(r) {
 			reportUnreachableListeners(n, r, mayHaveProxies)
+			reportForeignHostNames(n, r)
 		}
 	}
 }
@@ -124,6 +126,31 @@ func reportUnreachableListeners(n *node, r *Rule, mayHaveProxies bool) {
 				advise("Use %s://:%d in listeners.", l.Name, l.Port)
 		}
 	}
+}
+
+// reportForeignHostNames reports the listeners that bind to a name which is not their container's.
+func reportForeignHostNames(n *node, r *Rule) {
+	var edits []addressEdit
+	for _, l := range n.listeners {
+		route := n.resolve(l.Host)
+		isClusterIP := route.Service != nil && !route.Service.Headless && route.Pod == ""
+		if isNamed(l.Host) && !route.InOwnHostsFile && (route.WhyUnresolvable != "" || isClusterIP) {
+			anyHost := config.HostPort{Port: l.Port}
+			edits = append(edits, addressEdit{entry: listenerEntry(l.Name), from: l.HostPort, to: anyHost})
+		}
+	}
+	if len(edits) == 0 {
+		return
+	}
+
+	first := edits[0]
+	route := n.resolve(first.from.Host)
+	r.at(n, listenersKey, "a listener binds to %s, which is not a name of the container", first.from.Host).
+		evidence("%s", cmp.Or(route.WhyUnresolvable, "the name resolves to the cluster IP of a Service")).
+		pointAt(first.entry).
+		severityIf(!route.IsCertain, finding.Warning).
+		because("Kafka will exit with \"Unresolved address\" or \"Cannot assign requested address\".").
+		advise("%s", n.adviseAddresses(listenersKey, edits...))
 }
 
 // hasOwnNetwork reports whether the node runs in a container with its own network interfaces.

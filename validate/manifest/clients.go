@@ -49,6 +49,8 @@ var (
 	// bootstrapOption captures the brokers in the command line of a Kafka tool.
 	bootstrapOption = text.LazyRegexp(
 		`(?:--(?:bootstrap-servers?|broker-list|brokers|kafka\.server)|kafka-ready -b|k(?:afka)?cat -b)[\s=]+(\S+)`)
+	// printedText matches a command that only prints its arguments, up to any command substitution.
+	printedText = text.LazyRegexp(`\b(?:echo|printf) (?:'[^']*'|"[^"$\x60]*"|\$[^(]|[^;&|\n$\x60])*`)
 	// bootstrapVariable matches the usual names of the variables that list brokers.
 	bootstrapVariable = text.LazyRegexp(`(?i)(BOOTSTRAP|BROKERS?|KAFKA)[_.-]*` +
 		`(SERVERS?|HOSTS?|LIST|UR[LI]S?|ADDR(S|ESS|ESSES)?|ENDPOINTS?)?$|BROKERCONNECT$`)
@@ -85,7 +87,7 @@ func (c *container) clients(site Site) []*Client {
 		add(client, v.value)
 	}
 
-	command := c.commandLine()
+	command := printedText().ReplaceAllString(c.commandLine(), "")
 	if strings.Contains(command, "docker exec") || strings.Contains(command, "kubectl ") {
 		return clients // the addresses are used in another container
 	}
@@ -131,7 +133,7 @@ func (c *container) mayRunBroker() bool {
 // podClients is an index of the clients in all Kubernetes workloads.
 type podClients struct {
 	byService map[*node][]*Client  // by the Service that an address refers to
-	byDir     map[string][]*Client // by the workload's directory, if an address refers to no Service
+	byDir     map[string][]*Client // by the directory of that Service, or else of the workload
 }
 
 // jobPaths is like podPaths for the workloads that can run only clients.
@@ -146,10 +148,12 @@ func (w *workspace) indexPodClients() podClients {
 	for _, res := range w.resources {
 		for _, client := range res.readClients() {
 			for _, address := range client.Addresses {
+				dir := path.Dir(res.File)
 				if service := address.Route.Service; service != nil {
 					index.byService[service.definition.node] = append(index.byService[service.definition.node], client)
-				} else if client.IsBootstrap {
-					dir := path.Dir(res.File)
+					dir = path.Dir(service.File)
+				}
+				if client.IsBootstrap {
 					index.byDir[dir] = append(index.byDir[dir], client)
 				}
 			}

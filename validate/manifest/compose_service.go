@@ -119,6 +119,7 @@ func (p *project) applyProcessOptions(definition *node, s *service) {
 	if user := definition.text("user"); user != "" {
 		s.user = user
 	}
+	s.hasExtraGroups = s.hasExtraGroups || definition.get("group_add") != nil
 	if hostname := definition.text("hostname"); hostname != "" {
 		s.hostname, _ = p.result.interpolate(hostname, p.lookup)
 	}

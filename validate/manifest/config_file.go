@@ -127,6 +127,7 @@ func (w *workspace) composeConfigFile(c *container, name string) *configFile {
 
 // writeConfig sets the node's text, and notes the unknown values in r.
 func (w *workspace) writeConfig(r *Result, c *container, config imageConfig) {
+	c.UsesDefaultFile = config.isDefault
 	file := config.file
 	if file == nil {
 		title := c.Name

@@ -51,6 +51,8 @@ type container struct {
 	probe  []string // the words of the commands in health checks and probes
 	health healthCheck
 
+	// hasExtraGroups is true if the user has supplementary groups.
+	hasExtraGroups bool
 	// hasExtraHosts is true if the container's /etc/hosts has additional entries.
 	hasExtraHosts bool
 	// composeFile returns the file that Compose mounts at a path, or nil. It is nil outside

@@ -60,6 +60,7 @@ func scriptProperties(env settings, _ finding.Place) settings {
 		listeners := advertised
 		listeners.name = "listeners"
 		listeners.value = advertisedHost().ReplaceAllString(advertised.value, "://0.0.0.0:")
+		listeners.isDerived = true
 		props.set(listeners)
 	}
 

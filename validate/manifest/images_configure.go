@@ -30,6 +30,7 @@ type imageInput struct {
 type imageConfig struct {
 	file      *configFile // nil if the image uses no mounted file
 	generated settings
+	isDefault bool // generated is the image's default file
 }
 
 // configure returns the configuration with which an image starts Kafka. The result of
@@ -64,6 +65,7 @@ func (f *family) configure(in imageInput) imageConfig {
 	}
 	if out.isEmpty() {
 		out.generated = shippedProperties(f.defaultFile, in.at)
+		out.isDefault = true
 	}
 	return out
 }

@@ -87,6 +87,7 @@ func addDebeziumListeners(props *settings, env settings, pattern string, at find
 	placeholders := strings.NewReplacer("HOST", host.value, "CONTROLLER_PORT", controllerPort.value, "PORT", port.value)
 	props.setDefault(setting{
 		name:       "listeners",
+		isDerived:  true,
 		value:      placeholders.Replace(pattern),
 		place:      host.place,
 		whyUnknown: cmp.Or(host.whyUnknown, port.whyUnknown, controllerPort.whyUnknown),
@@ -96,6 +97,7 @@ func addDebeziumListeners(props *settings, env settings, pattern string, at find
 	port = env.firstSet(setting{value: "9092"}, "KAFKA_ADVERTISED_PORT", "ADVERTISED_PORT")
 	props.setDefault(setting{
 		name:       "advertised.listeners",
+		isDerived:  true,
 		value:      "PLAINTEXT://" + host.value + ":" + port.value,
 		place:      host.place,
 		whyUnknown: cmp.Or(host.whyUnknown, port.whyUnknown),

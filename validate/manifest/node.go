@@ -65,6 +65,10 @@ type Node struct {
 	Prefix string
 	// Variables maps a key to its variable if the name does not follow from Prefix.
 	Variables map[string]string
+	// UsesDefaultFile is true if Text is the image's default file, which any variable for a property disables.
+	UsesDefaultFile bool
+	// Derived lists the keys whose values the image computes from other variables.
+	Derived []string
 
 	// Faults are problems of the container rather than of the properties. The rules of
 	// package validate report them. The Key of a fault is a variable or a YAML field, and
@@ -159,6 +163,9 @@ func (n *Node) appendProperties(props settings, r *Result) {
 		if property.whyUnknown != "" {
 			n.markUnknown(property, r)
 			property.value = unknownValue
+		}
+		if property.isDerived {
+			n.Derived = append(n.Derived, property.name)
 		}
 		n.appendProperty(property)
 	}

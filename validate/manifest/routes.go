@@ -139,8 +139,8 @@ func (p *podSite) queryDNS(host string) Route {
 	}
 
 	namespace := cmp.Or(name.namespace, p.effectiveNamespace())
-	if reason := p.whyPodHasNoName(name, namespace); reason != "" {
-		return Route{WhyUnresolvable: reason, IsCertain: true}
+	if reason, fix := p.whyPodHasNoName(name, namespace); reason != "" {
+		return Route{WhyUnresolvable: reason, Fix: fix, IsCertain: true}
 	}
 
 	services := p.lookUp("Service", name.service, namespace)
@@ -183,31 +183,40 @@ func (p *podSite) routeWithoutService(name dnsName, namespace string) Route {
 	setName, _, _ := splitPodName(name.pod)
 	if sets := p.lookUp("StatefulSet", setName, namespace); len(sets) == 1 && name.pod != "" {
 		route.MissingService = name.service
+		route.Fix = "Define a Service named " + name.service + " that has clusterIP: None and selects the pods."
 		route.InOwnHostsFile = p.isNamed(name.pod) && strings.HasPrefix(name.suffix, ".svc.")
 	}
 	return route
 }
 
 // whyPodHasNoName returns why the pod of a StatefulSet in the files does not have a name, or "".
-func (p pod) whyPodHasNoName(name dnsName, namespace string) string {
+// fix is the value for [Route.Fix].
+func (p pod) whyPodHasNoName(name dnsName, namespace string) (reason, fix string) {
 	setName, ordinal, ok := splitPodName(name.pod)
 	sets := p.lookUp("StatefulSet", setName, namespace)
 	if !ok || len(sets) != 1 {
-		return ""
+		return "", ""
 	}
 
 	set := sets[0]
 	serviceName := set.text("spec", "serviceName")
 	if plainName().MatchString(serviceName) && serviceName != name.service {
-		return fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", setName, serviceName)
+		fix = fmt.Sprintf("In the host names, replace .%s with .%s, which must be a headless Service.",
+			name.service, serviceName)
+		isHeadless := func(res resource) bool { return res.text("spec", "clusterIP") == "None" }
+		if slices.ContainsFunc(p.lookUp("Service", name.service, namespace), isHeadless) {
+			fix = fmt.Sprintf("In StatefulSet %s, use serviceName: %s. The field is immutable, "+
+				"so recreate an existing StatefulSet, and keep its volumes.", setName, name.service)
+		}
+		return fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", setName, serviceName), fix
 	}
 
 	// If the manifest has no replica count, assume the largest count that is supported.
 	replicas := set.number(maxReplicas, "spec", "replicas")
 	if ordinal >= set.number(0, "spec", "ordinals", "start")+replicas {
-		return fmt.Sprintf("StatefulSet %s has only %s", setName, text.Count(replicas, "replica"))
+		return fmt.Sprintf("StatefulSet %s has only %s", setName, text.Count(replicas, "replica")), ""
 	}
-	return ""
+	return "", ""
 }
 
 // HostsFrom implements [Site].

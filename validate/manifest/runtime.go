@@ -73,6 +73,9 @@ var passwordFiles = []struct {
 // VariableName returns the variable that sets a property in an image with the given prefix.
 // Images spell "." as "_", "_" as "__" and "-" as "___".
 func VariableName(prefix, key string) string {
+	if prefix == "KAFKA_CFG_" {
+		key = strings.ReplaceAll(key, "_", ".") // Bitnami has no escapes; see bitnamiKey
+	}
 	escaped := strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(key)
 	return prefix + strings.ToUpper(escaped)
 }

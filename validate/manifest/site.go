@@ -47,6 +47,8 @@ type Route struct {
 	IsOutOfScope bool
 	// MissingService is the serviceName of a StatefulSet, if the name lacks only that Service.
 	MissingService string
+	// Fix is the change that would make an unresolvable name exist, if one is known.
+	Fix string
 
 	// ToMachine is true if the name leads to the machine that runs the containers, and from there
 	// through the published ports.

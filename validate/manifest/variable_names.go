@@ -10,7 +10,7 @@ import (
 )
 
 // settingName matches the words of a sentence that may be keys, together with the preceding word.
-var settingName = text.LazyRegexp(`(?i)(\b(?:in|to|from|of|both|set) )?([\w/$-]+(?:\.[\w-]+)*)(=\S*)?`)
+var settingName = text.LazyRegexp(`(?i)(\b(?:in both|in|to|from|of|both|set) )?([\w/$-]+(?:\.[\w-]+)*)(=\S*)?`)
 
 // ReplaceKeys returns a sentence in which replace was applied to each key of server.properties.
 // isCustom identifies the keys that Kafka does not define, and may be nil.

@@ -67,6 +67,15 @@ func (w *workspace) whyUnwritable(c *container, key, dir string) *finding.Findin
 		return w.bindMountFault(c, m, dir)
 	case c.isNewVolumeUnwritable(m, dir):
 		return c.newVolumeFault(m, key, dir)
+	case m.isNew && slices.Contains(c.family.ownedDirs, m.target) && c.runsAsForeignUser() && !c.mayBePrepared(m):
+		return &finding.Finding{
+			Severity: finding.Warning,
+			Place:    m.place,
+			Message:  fmt.Sprintf("user %s cannot write to a new volume for %s", c.user, key),
+			Evidence: []string{"Docker copies the owner of " + m.target + " from " + c.image.name},
+			Fix: finding.Fixf("Remove 'user: %s', so that Kafka runs as user %d.", c.user, c.family.user).
+				Thenf("If the volume already has data, make user %d the owner of the files.", c.family.user),
+		}
 	case m.target == "" && c.lacksOwnedDir("/", dir):
 		return c.imageDirFault(key, dir)
 	}
@@ -84,6 +93,15 @@ func (c *container) runsAsImageUser() bool {
 	}
 	user, _, _ := strings.Cut(c.user, ":")
 	return user == "" || user == "appuser" || user == strconv.Itoa(c.family.user)
+}
+
+// runsAsForeignUser reports whether Kafka certainly runs neither as root, nor as the user of a known
+// image, nor in group 0, which can write to the image's data directory.
+func (c *container) runsAsForeignUser() bool {
+	var user, group int
+	_, err := fmt.Sscanf(c.user, "%d:%d", &user, &group) // without a group, Docker uses group 0
+	isKnown := err == nil && c.hasKnownImage && !c.hasUnknownLayout && !c.hasExtraGroups
+	return isKnown && user != 0 && user != c.family.user && group != 0
 }
 
 // lacksOwnedDir reports whether the image certainly has no directory between top and dir, both

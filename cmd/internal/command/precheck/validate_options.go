@@ -124,6 +124,10 @@ func (o *validateOptions) newReadingOptions(
 	byPath := map[string]config.Options{}
 	if o.resolve {
 		for _, source := range found.Sources {
+			if file := source.Container.HostFile; file != "" && config.HasReference(string(source.Text)) {
+				found.Notes = append(found.Notes, file+": ${...} references were not resolved, because "+
+					source.Container.Name+" has its own variables and files; to resolve them here, pass only this file")
+			}
 			byPath[source.Path] = app.Opener.ReferenceOptions(source.Authority)
 			if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
 				found.Notes = append(found.Notes, source.Path+
@@ -145,9 +149,9 @@ func (o *validateOptions) newReadingOptions(
 	}
 }
 
-// isFromManifest reports whether a source was derived from a Compose file or a manifest.
+// isFromManifest reports whether a source was derived only from a Compose file or a manifest.
 func isFromManifest(source validate.Source) bool {
-	return source.Container.Lines != nil
+	return source.Container.Lines != nil && source.Container.HostFile == ""
 }
 
 // detectRelease returns the Kafka version to check against. If none is found, the result is
