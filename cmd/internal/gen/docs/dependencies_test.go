@@ -21,12 +21,12 @@ func TestArchitectureListsDirectDependencies(t *testing.T) {
 	}
 	required := findModules("go.mod", `(?m)^\t(\S+) v`)
 	indirect := findModules("go.mod", `(?m)^\t(\S+) v\S+ // indirect`)
-	listed := findModules("docs/architecture.md", "(?m)^\\| `(\\w+\\.[^`]+)` \\|")
+	listed := findModules("docs/contributing/releasing.md", "(?m)^\\| `(\\w+\\.[^`]+)` \\|")
 
 	for _, module := range slices.Concat(required, listed) {
 		isDirect := slices.Contains(required, module) && !slices.Contains(indirect, module)
 		if isListed := slices.Contains(listed, module); isListed != isDirect {
-			t.Errorf("docs/architecture.md lists %s: %t, want %t according to go.mod", module, isListed, isDirect)
+			t.Errorf("releasing.md lists %s: %t, want %t according to go.mod", module, isListed, isDirect)
 		}
 	}
 }
