@@ -1,5 +1,6 @@
 // Package docs embeds the runbooks and guides, which "kraftctl help TOPIC" prints. A page is not
 // read until it is needed, so the package adds no work to the start of the program.
+// It also assigns each rule to a page.
 package docs
 
 import (
@@ -53,6 +54,7 @@ var Topics = []Topic{
 	{Name: "ci", Page: "how-to/ci.md"},
 	{Name: "review-change", Page: "how-to/ci.md", Anchor: "review-a-change-to-a-running-cluster"},
 	{Name: "sql", Page: "how-to/sql.md"},
+	{Name: "verdicts", Page: "reference/health.md"},
 	{Name: "glossary", Page: "reference/glossary.md"},
 	{Name: "guarantees", Page: "reference/guarantees.md"},
 	{Name: "inputs", Page: "reference/inputs.md"},

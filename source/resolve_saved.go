@@ -97,7 +97,7 @@ func (r *Resolver) setSavedFlag(saved *savedCluster, name string) error {
 	for _, value := range values {
 		if r.Flags.Set(name, value) != nil {
 			return fault.AsUsage(fmt.Errorf("%s: invalid value %q for %s.%s", saved.File, value, saved.Name, name),
-				"use a value that --"+name+" accepts; see 'kraftctl help connection'")
+				"use a value that --"+name+" accepts; see 'kraftctl help connect'")
 		}
 	}
 	return nil

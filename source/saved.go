@@ -24,7 +24,7 @@ const (
 	savedPrefix = "@"
 
 	addressKey = "address"
-	savedHint  = "run 'kraftctl help connection' for the format of the file"
+	savedHint  = "run 'kraftctl help connect' for the format of the file"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 )
 
-// Rule describes a kind of finding. "kraftctl explain" prints it, and each rule has a page
+// Rule describes a kind of finding. "kraftctl explain" prints it, and each rule has a section
 // in docs/rules. Its JSON form is stable: fields may be added, but not changed.
 type Rule struct {
 	Slug     string   `json:"rule"`     // the unique name, such as "disk-full"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/docs"
 )
 
 // sharedMeanings has the one meaning of each flag whose help differs between commands, as a pattern
@@ -157,13 +158,14 @@ func TestHiddenFlagsAreInConnectionHelp(t *testing.T) {
 		}
 	}
 
+	topic, _ := docs.Lookup("connect")
 	var described []string
-	for _, match := range regexp.MustCompile(`(?m)^  --([a-z-]+)`).FindAllStringSubmatch(command.ConnectionHelp, -1) {
+	for _, match := range regexp.MustCompile(`(?m)^  --([a-z-]+)`).FindAllStringSubmatch(topic.Markdown(), -1) {
 		described = append(described, match[1])
 	}
 	slices.Sort(described)
 	if !slices.Equal(described, hidden) {
-		t.Errorf("'kraftctl help connection' describes %v, want the hidden flags %v", described, hidden)
+		t.Errorf("'kraftctl help connect' describes %v, want the hidden flags %v", described, hidden)
 	}
 }
 

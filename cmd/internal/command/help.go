@@ -48,7 +48,7 @@ func usage(cmd *cobra.Command) string {
 		return cmd.UsageString()
 	}
 	hideConnectionFlags(cmd)
-	return cmd.UsageString() + "\nFor connection flags, such as --command-config, run 'kraftctl help connection'.\n"
+	return cmd.UsageString() + "\nFor connection flags, such as --command-config, run 'kraftctl help connect'.\n"
 }
 
 // printBriefHelp implements --help.

@@ -15,7 +15,6 @@ var (
 // helpTopics has the topics of "kraftctl help TOPIC" that are not in package docs. usage.tmpl
 // lists them in the top-level help.
 var helpTopics = map[string]string{
-	"connection":  ConnectionHelp,
 	"exit-codes":  exitCodesHelp,
 	"environment": environmentHelp,
 	"ssh":         sshHelp,
@@ -55,7 +54,7 @@ Default cluster:
                           file or directory, and then print a note. All other commands ignore it.
   KRAFTCTL_COMMAND_CONFIG Client properties file for that cluster, unless it is a saved one. If the file has
                           bootstrap.servers, KRAFTCTL_ADDRESS is optional. --command-config overrides it.
-  XDG_CONFIG_HOME         Directory that contains kraftctl/clusters.properties (see 'kraftctl help connection').
+  XDG_CONFIG_HOME         Directory that contains kraftctl/clusters.properties (see 'kraftctl help connect').
 
 Kafka installation:
   KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides the version in .kraftctl.yaml.

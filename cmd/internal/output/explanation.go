@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -16,7 +17,7 @@ const projectURL = "https://github.com/kraftctl/kraftctl"
 
 // RulePage returns the URL of a rule's documentation.
 func RulePage(slug string) string {
-	return projectURL + "/blob/main/docs/rules/" + slug + ".md"
+	return projectURL + "/blob/main/docs/" + docs.PageOfRule(slug).Path + "#" + slug
 }
 
 // Explanation is the output of "kraftctl explain". Scripts depend on its JSON form, so

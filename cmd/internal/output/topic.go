@@ -178,9 +178,8 @@ func (w *topicWriter) describeTarget(label, link string) string {
 		}
 	}
 
-	slug := strings.TrimSuffix(strings.TrimPrefix(target.Page, "rules/"), ".md")
-	if _, isRule := finding.Lookup(slug); isRule {
-		return fmt.Sprintf("'kraftctl explain %s'", slug)
+	if _, isRule := finding.Lookup(anchor); isRule && target.Page == docs.PageOfRule(anchor).Path {
+		return fmt.Sprintf("'kraftctl explain %s'", anchor)
 	}
 	return projectURL + path.Join("/blob/main/docs", path.Dir(w.topic.Page), link)
 }

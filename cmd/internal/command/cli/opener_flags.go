@@ -58,7 +58,7 @@ func (app *App) registerHelpers(flags *pflag.FlagSet) {
 		"do not ask before adding an ephemeral container or a temporary pod to access a pod's volumes")
 }
 
-// ConnectionFlags lists the flags that 'kraftctl help connection' describes. Most commands have them, so
+// ConnectionFlags lists the flags that 'kraftctl help connect' describes. Most commands have them, so
 // the help of a command refers to that topic instead of listing them.
 var ConnectionFlags = []string{
 	"bootstrap-controller", "bootstrap-server", "command-config", "broker-command-config",

@@ -32,7 +32,7 @@ The commands usually read DIR, a node's log directory. You can also pass:
   - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT] or k8s://NAMESPACE/NAME
 
 If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process on this machine (see
-'kraftctl help connection'). For a segment or a snapshot, 'inspect FILE' means 'inspect dump FILE'.`,
+'kraftctl help connect'). For a segment or a snapshot, 'inspect FILE' means 'inspect dump FILE'.`,
 		Example: `  kraftctl inspect timeline /var/lib/kafka
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,

@@ -58,7 +58,7 @@ such as a lagging voter, a controller whose directory ID differs from its voter 
 cluster with the same cluster ID.
 
 Pass a node's configuration file with -c, or the address of any broker or controller. The default is
-$KRAFTCTL_ADDRESS, or else the Kafka process on this machine (see 'kraftctl help connection').
+$KRAFTCTL_ADDRESS, or else the Kafka process on this machine (see 'kraftctl help connect').
 
 How the command reports a controller that it cannot reach depends on what you pass:
   -c FILE     The controller always counts as a problem.

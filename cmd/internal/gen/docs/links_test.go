@@ -6,14 +6,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 var (
 	// relativeLink captures the path and the anchor of a link that has no scheme,
 	// such as "[text](../page.md#usage)".
 	relativeLink = regexp.MustCompile(`\]\(([^)#:\s]*)(#[^)\s]+)?\)`)
-	// heading captures the title of a heading such as "## Usage".
-	heading = regexp.MustCompile("(?m)^#+ (.*)$")
 	// notInAnchor matches the characters that GitHub drops from a heading's anchor.
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
@@ -23,13 +24,7 @@ func TestLinks(t *testing.T) {
 	patterns := []string{
 		"*.md",
 		"docs/*.md",
-		"docs/start/*.md",
-		"docs/how-to/*.md",
-		"docs/runbooks/*.md",
-		"docs/reference/*.md",
-		"docs/contributing/*.md",
-		"docs/rules/README.md",
-		"docs/errors/README.md",
+		"docs/*/*.md",
 		"findings/*.md",
 		"testdata/*/*/*.md",
 	}
@@ -84,11 +79,27 @@ func hasHeading(t *testing.T, page, anchor string) bool {
 		t.Fatal(err)
 	}
 
-	for _, match := range heading.FindAllStringSubmatch(string(text), -1) {
-		title := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
-		if strings.ReplaceAll(title, " ", "-") == anchor {
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "#") && anchorOf(strings.Trim(line, "# \n")) == anchor {
 			return true
 		}
 	}
 	return false
+}
+
+// anchorOf returns the fragment with which GitHub links to a heading.
+func anchorOf(title string) string {
+	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+}
+
+// TestRuleURLs checks the links in SARIF reports and in the output of "kraftctl explain".
+func TestRuleURLs(t *testing.T) {
+	for _, rule := range finding.Rules() {
+		url := output.RulePage(rule.Slug)
+		_, link, _ := strings.Cut(url, "/blob/main/")
+		path, anchor, _ := strings.Cut(link, "#")
+		if anchor != rule.Slug || !hasHeading(t, filepath.Join(repoDir, path), anchor) {
+			t.Errorf("%s does not lead to the heading %q", url, rule.Slug)
+		}
+	}
 }

@@ -25,9 +25,9 @@ var (
 )
 
 // generatedDirs lists the subdirectories of docsDir that contain only generated pages.
-var generatedDirs = []string{"commands", "rules", "errors", "json"}
+var generatedDirs = []string{"commands", "rules", "json"}
 
-// TestPages checks that the pages about commands, rules, errors and JSON keys are up to date.
+// TestPages checks that the pages about commands, rules and JSON keys are up to date.
 func TestPages(t *testing.T) {
 	pages, err := renderPages(command.Tree())
 	if err != nil {

@@ -7,21 +7,20 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 	"text/template"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/cobra/doc"
+	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/keys"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/docs"
-	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
-	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
 )
 
 const (
@@ -39,9 +38,12 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"generalFix":  output.GeneralFix,
 	"cell":        escapeTableCell,
 	"example":     formatExample,
-	"limits":      formatLimits,
 	"reportedBy":  reportedBy,
 	"ruleExample": newRuleExample,
+	"base":        path.Base,
+	"anchor":      anchorOf,
+	"connects":    command.HasConnectionFlags,
+	"flags":       formatOwnFlags,
 }).Parse(templateText))
 
 // renderPages returns all generated pages by their slash-separated paths below docs/.
@@ -56,7 +58,6 @@ func renderPages(root *cobra.Command) (map[string][]byte, error) {
 		addCommandPages(pages, root),
 		addRulePages(pages),
 		addPage(pages, "rules/risky-procedures.md", "risky", procedures.All()),
-		addErrorPages(pages),
 		addPage(pages, "json/README.md", "keys", keys.Table),
 		addSettingsSchema(pages),
 	)
@@ -73,112 +74,85 @@ func addPage(pages map[string][]byte, path, templateName string, data any) error
 	return nil
 }
 
-// addCommandPages adds a page for cmd and for every visible command below it.
-func addCommandPages(pages map[string][]byte, cmd *cobra.Command) error {
-	cmd.DisableAutoGenTag = true
-	name := strings.ReplaceAll(cmd.CommandPath(), " ", "-")
+// commandPage describes one group of the top-level help.
+type commandPage struct {
+	Title    string
+	Path     string
+	Commands []*cobra.Command
+}
 
-	// Cobra links to kraftctl_format.md, but the page is called kraftctl-format.md.
-	rewriteLink := func(link string) string { return strings.ReplaceAll(link, "_", "-") }
-	var page bytes.Buffer
-	if err := doc.GenMarkdownCustom(cmd, &page, rewriteLink); err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	markdown := page.String()
-	if command.HasConnectionFlags(cmd) {
-		const nextHeading = "### SEE ALSO"
-		const link = "The command also accepts [connection flags](connection.md).\n\n"
-		markdown = strings.Replace(markdown, nextHeading, link+nextHeading, 1)
-	}
-	pages["commands/"+name+".md"] = trimWhitespace(markdown)
-	if !cmd.HasParent() {
-		pages["commands/connection.md"] = []byte("## Connection flags\n\n```\n" + command.ConnectionHelp + "```\n")
+// addCommandPages adds a page for each group of commands, and an index. The index also
+// describes the commands that belong to no group.
+func addCommandPages(pages map[string][]byte, root *cobra.Command) error {
+	byGroup := map[string][]*cobra.Command{}
+	for _, cmd := range root.Commands() {
+		byGroup[cmd.GroupID] = append(byGroup[cmd.GroupID], visibleCommands(cmd)...)
 	}
 
+	var groups []commandPage
+	for _, group := range root.Groups() {
+		title := strings.TrimSuffix(group.Title, ":")
+		page := commandPage{Title: title, Path: "commands/" + anchorOf(title) + ".md", Commands: byGroup[group.ID]}
+		if err := addPage(pages, page.Path, "commandGroup", page); err != nil {
+			return err
+		}
+		groups = append(groups, page)
+	}
+
+	index := map[string]any{"Root": root, "Groups": groups, "Others": byGroup[""]}
+	return addPage(pages, "commands/README.md", "commands", index)
+}
+
+// visibleCommands returns cmd and all commands below it, except for the hidden ones.
+func visibleCommands(cmd *cobra.Command) []*cobra.Command {
+	if !cmd.IsAvailableCommand() {
+		return nil
+	}
+
+	commands := []*cobra.Command{cmd}
 	for _, sub := range cmd.Commands() {
-		if !sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() {
-			continue
-		}
-		if err := addCommandPages(pages, sub); err != nil {
-			return err
-		}
+		commands = append(commands, visibleCommands(sub)...)
 	}
-	return nil
+	return commands
 }
 
-// addRulePages adds a page for each rule, and an index that lists the rules of package
-// validate first.
+// formatOwnFlags returns the help for the flags of cmd, without --help.
+func formatOwnFlags(cmd *cobra.Command) string {
+	flags := pflag.NewFlagSet(cmd.Name(), pflag.ContinueOnError)
+	flags.SortFlags = cmd.Flags().SortFlags
+	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+		if flag.Name != "help" {
+			flags.AddFlag(flag)
+		}
+	})
+	flags.AddFlagSet(cmd.InheritedFlags())
+	return flags.FlagUsages()
+}
+
+// rulePage is a page with its rules, which are sorted by name.
+type rulePage struct {
+	docs.RulePage
+	Rules []output.RuleInfo
+}
+
+// addRulePages adds a page of rules for each subject, and an index.
 func addRulePages(pages map[string][]byte) error {
-	var rules []output.RuleInfo
-	for _, rule := range validate.Rules() {
-		rules = append(rules, output.NewRuleInfo(&rule.Rule))
-	}
+	byPage := map[docs.RulePage][]output.RuleInfo{}
 	for _, rule := range finding.Rules() {
-		if _, isValidateRule := validate.Lookup(rule.Slug); !isValidateRule {
-			rules = append(rules, output.NewRuleInfo(rule))
-		}
+		page := docs.PageOfRule(rule.Slug)
+		byPage[page] = append(byPage[page], output.NewRuleInfo(rule))
 	}
 
-	for _, rule := range rules {
-		if err := addPage(pages, "rules/"+rule.Slug+".md", "rule", rule); err != nil {
+	// The index begins with the most general subject.
+	var index []rulePage
+	for _, subject := range slices.Backward(docs.RulePages) {
+		page := rulePage{RulePage: subject, Rules: byPage[subject]}
+		if err := addPage(pages, page.Path, "ruleGroup", page); err != nil {
 			return err
 		}
+		index = append(index, page)
 	}
-	return addPage(pages, "rules/README.md", "rules", rules)
-}
-
-// errorPages maps each section of the message catalog to its page in docs/errors.
-// The file names are fixed so that links keep working when a title is reworded.
-var errorPages = map[string]string{
-	"before Kafka starts":                         "before-Kafka-runs.md",
-	"while loading the configuration":             "while-the-configuration-is-read.md",
-	"during node startup":                         "while-the-node-starts.md",
-	"while the node is running":                   "while-the-node-runs.md",
-	"during administrative operations":            "when-somebody-changes-the-cluster.md",
-	"in clients and in connections between nodes": "in-clients-and-in-nodes-that-connect-to-others.md",
-	"while formatting storage":                    "when-storage-is-formatted.md",
-}
-
-// errorSection holds the messages that Kafka logs in one phase, such as node startup.
-type errorSection struct {
-	When   string              // the phase
-	File   string              // the name of its page
-	Causes [][]explain.Message // the messages, grouped by cause
-}
-
-// addErrorPages adds a page for each section of the message catalog, and an index.
-func addErrorPages(pages map[string][]byte) error {
-	phaseOf := func(m explain.Message) string { return m.When }
-	causeOf := func(m explain.Message) string { return m.Cause }
-
-	var sections []errorSection
-	for _, messages := range groupAdjacent(explain.Messages(), phaseOf) {
-		phase := messages[0].When
-		file, ok := errorPages[phase]
-		if !ok {
-			return fmt.Errorf("section %q of messages.txt is missing from errorPages", phase)
-		}
-
-		section := errorSection{When: phase, File: file, Causes: groupAdjacent(messages, causeOf)}
-		if err := addPage(pages, "errors/"+file, "part", section); err != nil {
-			return err
-		}
-		sections = append(sections, section)
-	}
-	return addPage(pages, "errors/README.md", "errors", sections)
-}
-
-// groupAdjacent splits items into runs of consecutive elements that have the same key.
-func groupAdjacent[T any](items []T, keyOf func(T) string) [][]T {
-	var groups [][]T
-	for i, item := range items {
-		if i == 0 || keyOf(items[i-1]) != keyOf(item) {
-			groups = append(groups, nil)
-		}
-		last := len(groups) - 1
-		groups[last] = append(groups[last], item)
-	}
-	return groups
+	return addPage(pages, "rules/README.md", "rules", index)
 }
 
 // trimWhitespace removes trailing spaces from each line, and ends text with one newline.
@@ -188,16 +162,6 @@ func trimWhitespace(text string) []byte {
 		lines[i] = strings.TrimRight(line, " \t")
 	}
 	return []byte(strings.Join(lines, "\n") + "\n")
-}
-
-// formatLimits returns the Kafka versions and the profile to which a rule is limited, or
-// "" if it always applies.
-func formatLimits(rule output.RuleInfo) string {
-	// Applicability starts with the versions and may continue with ", " and a profile. The
-	// versions are not a limit if they include the oldest supported release and all later ones.
-	allVersions := "Kafka " + release.Oldest().String() + "+"
-	limits := strings.TrimPrefix(rule.Applicability(), allVersions)
-	return strings.TrimPrefix(limits, ", ")
 }
 
 // formatFix returns the Markdown that follows the label of a fix. A single step stays on the label's line.

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -241,12 +242,13 @@ func TestValidateRulePagesHaveExamples(t *testing.T) {
 			t.Errorf("catalogue/%s.txtar has no \"Example:\" paragraph", rule.Slug)
 		}
 
-		page := string(pages["rules/"+rule.Slug+".md"])
-		showsConfig := strings.Contains(page, "\n```properties\n") || strings.Contains(page, "\n```yaml\n")
+		_, section, _ := strings.Cut(string(pages[docs.PageOfRule(rule.Slug).Path]), "\n## "+rule.Slug+"\n")
+		section, _, _ = strings.Cut(section, "\n## ")
+		showsConfig := strings.Contains(section, "\n```properties\n") || strings.Contains(section, "\n```yaml\n")
 		if !showsConfig {
 			t.Errorf("the page of %s does not show the incorrect configuration", rule.Slug)
 		}
-		if !strings.Contains(page, "\n```diff\n") {
+		if !strings.Contains(section, "\n```diff\n") {
 			t.Errorf("the page of %s does not show the fix", rule.Slug)
 		}
 	}
