@@ -354,6 +354,7 @@ linters:
         - { pattern: '^os\.(Stdin|Stdout|Stderr|Args)$', msg: "streams and arguments are passed in as values" }
         - { pattern: '^os\.(Getenv|LookupEnv|Environ|Setenv)$', msg: "the environment is passed in as a value" }
         - { pattern: '^time\.(Now|Since|Until)$', msg: "the clock is passed in as a value" }
+        - { pattern: '^net\.(DefaultResolver|Lookup.*)$', msg: "use the remote.HostResolver that tests can replace" }
         - { pattern: '^os\.(Open|OpenRoot|OpenInRoot|ReadFile|ReadDir|DirFS)$', msg: "internal/fsx opens files: as root, it reads with the rights of whoever decides what a path leads to" }
         - { pattern: '^os\.(Create|CreateTemp|WriteFile|OpenFile|CopyFS|Rename|Truncate|Remove(All)?|Mkdir(All|Temp)?|Link|Symlink|Chmod|L?[Cc]hown)$', msg: "internal/stage writes files" }
         - { pattern: '^metaprops\.Read$', msg: "it has the permissions of the process; pass the node's disk to format.LoadDirectories" }

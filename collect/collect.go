@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -211,6 +212,14 @@ func newCollector(set *source.Set, needs Needs) *collector {
 	return c
 }
 
+// hosts returns the resolver for host names.
+func (c *collector) hosts() remote.HostResolver {
+	if c.Connector == nil {
+		return nil
+	}
+	return c.Connector.HostResolver()
+}
+
 // startSession makes all queries share one connection to each server.
 func (c *collector) startSession() {
 	if c.Opener != nil {
@@ -357,7 +366,7 @@ func (c *collector) readFiles(cluster *online.Cluster) {
 			node.DynamicStores = ondisk.OpenDynamicStores(node, state)
 		}
 		if c.needs.Kinds.Has(facts.KindNetwork) {
-			node.Network = online.ProbeNetwork(node.Settings(), node.ConfigInEffect(state).Listeners())
+			node.Network = online.ProbeNetwork(c.hosts(), node.Settings(), node.ConfigInEffect(state).Listeners())
 		}
 	}
 	if c.needs.Kinds.Has(facts.KindLogComparison) {

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -78,6 +79,8 @@ func (p *fakeProcess) ReadClusterLog(options remote.Options, _ func(*metalog.Log
 }
 
 func (p *fakeProcess) AllUnreachable([]string) bool { return true }
+
+func (p *fakeProcess) HostResolver() remote.HostResolver { return simulate.LookupHost }
 
 func (p *fakeProcess) Note(message string, _ ...string) { p.notes = append(p.notes, message) }
 

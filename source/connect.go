@@ -36,12 +36,16 @@ func (o *Opener) WithSession() *Opener {
 // RefreshSession calls [remote.Session.Refresh]. o must be a result of [Opener.WithSession].
 func (o *Opener) RefreshSession() { o.session.Refresh() }
 
+// HostResolver returns the resolver for host names.
+func (o *Opener) HostResolver() remote.HostResolver { return o.env.Hosts }
+
 // Connect returns a client for the cluster that opts describes. The flags take precedence
 // over opts. The client does not use the network until its first request.
 func (o *Opener) Connect(opts remote.Options) (*remote.Cluster, error) {
 	opts.Timeout = o.Connection.Timeout
 	opts.Session = o.session
 	opts.Network = o.env.Network
+	opts.Hosts = o.env.Hosts
 	opts.OnDial = o.env.Console.LogDial
 	opts.OnQuery = func(server string) func() { return o.env.Console.BeginStep("Querying " + server) }
 

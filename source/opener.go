@@ -22,6 +22,9 @@ type Env struct {
 	// Network is nil except in tests; see [remote.Options.Network].
 	Network remote.DialFunc
 
+	// Hosts is nil except in tests.
+	Hosts remote.HostResolver
+
 	// Console may be nil, in which case nothing is reported, and no helper container is allowed.
 	Console Console
 

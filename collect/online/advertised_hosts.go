@@ -68,7 +68,7 @@ func connect(h *facts.AdvertisedHost, connector Connector) {
 // lookUp reports whether the host resolves, and sets IsOnThisMachine. The fact is unknown if the lookup fails for
 // another reason than an unknown name, or if the user has mapped the name.
 func lookUp(ctx context.Context, h *facts.AdvertisedHost, connector Connector) facts.Fact[bool] {
-	addresses, err := net.DefaultResolver.LookupIPAddr(ctx, h.Host)
+	addresses, err := connector.HostResolver().Lookup(ctx, h.Host)
 	if err == nil {
 		h.IsOnThisMachine = h.IsLocalNode && slices.ContainsFunc(addresses, isInterfaceAddress)
 		return facts.Observe(true)

@@ -28,6 +28,8 @@ type Connector interface {
 	// AllUnreachable reports whether none of the servers accepts connections. It works
 	// even if the security settings are unusable.
 	AllUnreachable(servers []string) bool
+	// HostResolver returns the resolver for host names.
+	HostResolver() remote.HostResolver
 }
 
 // QueryControllers returns the cluster metadata according to the active controller, which
@@ -187,7 +189,7 @@ func QueryOtherControllers(c *facts.Cluster, connector Connector, logs map[*fact
 		if ids := QueryClusterIDs(connector, node.Settings()); ids.Known() || ids.Reason.IsFailure() {
 			c.ReportedClusterIDs = ids
 		}
-		probeAddedListeners(c)
+		probeAddedListeners(c, connector.HostResolver())
 		QueryReplicaEnds(c, connector)
 		CompareWithLeader(c, connector)
 		FetchLeaderSnapshot(c, connector, quorum.ControllerOptions(node.Settings()))

@@ -28,6 +28,8 @@ type testConnector struct {
 	onRead  func()            // called instead of reading the metadata log
 }
 
+func (testConnector) HostResolver() remote.HostResolver { return simulate.LookupHost }
+
 func (c testConnector) ReadClusterLog(remote.Options, func(*metalog.Log) error) error {
 	c.onRead()
 	return io.EOF

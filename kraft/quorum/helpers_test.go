@@ -29,7 +29,7 @@ var threeVoters = []simulate.Replica{replica(1, 'a', 0), replica(2, 'b', 400), r
 // connect returns a client that is closed at the end of the test.
 func connect(t *testing.T, servers ...string) *remote.Cluster {
 	t.Helper()
-	cluster, err := remote.Connect(remote.Options{Servers: servers, Timeout: time.Second})
+	cluster, err := remote.Connect(remote.Options{Servers: servers, Timeout: time.Second, Hosts: simulate.LookupHost})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Cluster is a client for a running cluster. It keeps its connections open, and is safe for
@@ -78,9 +79,11 @@ func (c *Cluster) Split(ctx context.Context) []*Cluster {
 	var clusters []*Cluster
 	for _, server := range c.options.Servers {
 		host, port, _ := net.SplitHostPort(c.options.addressOf(server)) // validated by Connect
-		addresses, err := net.DefaultResolver.LookupHost(ctx, host)
-		if err != nil {
-			addresses = []string{host} // the first request will report the failure
+
+		// If the lookup fails, the first request will report the failure.
+		addresses := []string{host}
+		if found, err := c.options.Hosts.Lookup(ctx, host); err == nil {
+			addresses = text.FormatEach(found, func(address net.IPAddr) string { return address.String() })
 		}
 
 		for _, address := range addresses {

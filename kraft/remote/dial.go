@@ -36,7 +36,7 @@ func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
 	case c.options.Network != nil:
 		raw, err = c.options.Network(attempt, key.address)
 	default:
-		raw, err = new(net.Dialer).DialContext(attempt, "tcp", key.address)
+		raw, err = c.options.Hosts.Dial(attempt, key.address)
 	}
 	if c.options.OnDial != nil {
 		c.options.OnDial(server, key.address, err)

@@ -60,6 +60,9 @@ type Options struct {
 	// lets a test simulate servers.
 	Network DialFunc
 
+	// Hosts looks up the host names of the servers. It may be nil.
+	Hosts HostResolver
+
 	// Timeout limits the time to connect, and the time for which each response may stall. Zero
 	// means DefaultTimeout.
 	Timeout time.Duration

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
 // repoPath returns a path in the repository, relative to this package's directory.
@@ -24,6 +25,7 @@ func newCapturingApp() (app *cli.App, stdout, stderr *bytes.Buffer) {
 	stdout = new(bytes.Buffer)
 	stderr = new(bytes.Buffer)
 	app = cli.System()
+	app.Hosts = simulate.LookupHost
 	app.ProcDir = "" // ignore a real Kafka on this machine
 	app.In = strings.NewReader("")
 	app.Out = stdout
@@ -47,6 +49,7 @@ func runExpanded(t *testing.T, invocation string, vars map[string]string) (code 
 	}
 	var out bytes.Buffer
 	app := cli.System()
+	app.Hosts = simulate.LookupHost
 	app.ProcDir = "" // ignore a real Kafka on this machine
 	app.In = strings.NewReader("")
 	app.Out = &out

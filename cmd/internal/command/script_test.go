@@ -39,6 +39,7 @@ func TestMain(m *testing.M) {
 	executable := os.Args[0]
 	run := func() {
 		app := cli.System()
+		app.Hosts = simulate.LookupHost
 		app.Executable = executable
 		app.ProcDir = os.Getenv("PROC_DIR") // a real Kafka on this machine must not affect the scripts
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
 // testdataDir holds the recorded runs of Kafka's tools. Each subdirectory has an ORIGIN.md.
@@ -45,6 +46,7 @@ func (tl tool) run(args ...string) result {
 		Err:        &stderr,
 		Now:        time.Now,
 		Rand:       rand.Reader,
+		Hosts:      simulate.LookupHost,
 		Executable: strings.TrimSuffix(tl.name, ".sh"),
 		LookupEnv:  tl.lookupEnv,
 	}

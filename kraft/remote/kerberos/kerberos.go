@@ -131,6 +131,7 @@ func (l *Login) startSession(ctx context.Context, c *client.Client, host string)
 	}
 
 	// Kafka's client looks up the name of an address, even with rdns = false.
+	//nolint:forbidigo // gokrb5 also uses the machine's resolver, so the tests name only localhost
 	names, _ := net.DefaultResolver.LookupAddr(ctx, host) // without a name, the first error applies
 	for _, name := range names {
 		session, message, err = l.searchRealms(ctx, c, canonicalHost(name))

@@ -23,7 +23,8 @@ type App struct {
 	Environ   func() []string
 	Now       func() time.Time
 	Rand      io.Reader
-	Network   remote.DialFunc // connects to Kafka; nil for TCP
+	Network   remote.DialFunc     // connects to Kafka; nil for TCP
+	Hosts     remote.HostResolver // looks up host names; nil for the machine's resolver
 
 	// Executable is the path with which the process was started. For a drop-in, it is the
 	// path of the replaced script, and locates the jars of that Kafka installation.

@@ -22,6 +22,7 @@ func (app *App) sourceEnv() source.Env {
 		Now:           app.Now,
 		Rand:          app.Rand,
 		Network:       app.Network,
+		Hosts:         app.Hosts,
 		Console:       console{app.Notes()},
 		Interruptible: withInterrupt,
 		CloseOnSignal: closeOnSignal,

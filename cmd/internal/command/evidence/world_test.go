@@ -4,9 +4,7 @@ package evidence
 
 import (
 	"bytes"
-	"context"
 	"io/fs"
-	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -37,11 +35,10 @@ var startTime = time.Date(2026, time.June, 1, 12, 0, 0, 0, time.UTC)
 var saboteurs sync.Map
 
 func TestMain(m *testing.M) {
-	// These packages create global channels on their first use, which must not belong to a bubble.
+	// Package signal creates global channels on its first use, which must not belong to a bubble.
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt)
 	signal.Stop(signals)
-	_, _ = net.DefaultResolver.LookupHost(context.Background(), "localhost")
 
 	debug.SetGCPercent(400) // the heap is small, and each command allocates several megabytes
 	fsx.InjectFaults(errorOfFile)
@@ -206,6 +203,7 @@ func inBubble(t *testing.T, now time.Time, f func()) {
 func (w *world) runCommand(line string, network *simulate.Network) result {
 	var output bytes.Buffer
 	app := cli.System()
+	app.Hosts = simulate.LookupHost
 	app.In = strings.NewReader("")
 	app.Out = &output
 	app.Err = &output
