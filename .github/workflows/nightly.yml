@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [conformance-all, conformance-kubernetes, disasters DISASTERS=1-100, fuzz, vuln VULN_REQUIRED=true]
+        target: [conformance-all, disasters DISASTERS=1-100, fuzz, vuln VULN_REQUIRED=true]
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -33,3 +33,24 @@ jobs:
           .ci/kerberos "$RUNNER_TEMP/kerberos"
           echo "$RUNNER_TEMP/kerberos/launchers" >>"$GITHUB_PATH"
       - run: make ${{ matrix.target }}
+
+  # GitHub's runners cannot start the cluster, so this job is skipped unless the variable names
+  # a runner that can; see CONTRIBUTING.md.
+  kubernetes:
+    if: vars.KUBERNETES_RUNNER != ''
+    runs-on: ${{ vars.KUBERNETES_RUNNER }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+          fetch-depth: 0 # the version comes from the tags
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version-file: go.mod
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0, for real Kafka
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+          cache-dependency-path: conformance/pom/pom.xml
+      - run: make conformance-kubernetes KUBERNETES_REQUIRED=true
