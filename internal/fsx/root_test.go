@@ -33,7 +33,7 @@ const secretContent = "TOP SECRET"
 func setUpAsRoot(t *testing.T) (dir, userDir, secret string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("!!! NOT TESTED: only root has rights that others could use")
+		t.Skip("requires root; run make test-root")
 	}
 
 	dir = t.TempDir()

@@ -106,7 +106,7 @@ func TestNewFileRefusesAPlantedTemporaryFile(t *testing.T) {
 			}
 			err := plant(target+partSuffix, victim)
 			if errors.Is(err, fs.ErrPermission) {
-				t.Skip("only root can change the owner of a file")
+				t.Skip("requires root; run make test-root")
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -135,7 +135,7 @@ func TestReplaceKeepsTheOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := os.Chown(name, otherUID, otherGID); err != nil {
-		t.Skip("only root can change the owner of a file")
+		t.Skip("requires root; run make test-root")
 	}
 
 	if err := stage.Replace(fsx.OS{}, name, []byte("a=1\n"), []byte("a=2\n")); err != nil {

@@ -274,7 +274,7 @@ func FuzzCheck(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte, r int8) {
 		if r < 0 || r > int8(release.Newest()) {
-			t.Skip()
+			t.Skip("the number is not a Kafka version")
 		}
 
 		env := func(string) (string, bool) { return "v", true }

@@ -72,7 +72,9 @@ func TestScripts(t *testing.T) {
 	// $NO_LEADER is a controller that knows no leader.
 	noLeader := new(simulate.Controllers).Serve(t)
 
-	testscript.Run(t, testscript.Params{
+	deadline, _ := t.Deadline() // zero without a timeout
+	testscript.RunT(scriptT{t}, testscript.Params{
+		Deadline:           deadline,
 		Dir:                repoPath("testdata/scripts"),
 		UpdateScripts:      *update,
 		RequireUniqueNames: true,
@@ -100,6 +102,16 @@ func TestScripts(t *testing.T) {
 			"faultycontroller": serveFaultyController,
 		},
 	})
+}
+
+// scriptT keeps the scripts quiet under "go test -json", which "make test" uses. That flag
+// implies -v, with which a failing script would also print all its successful phases.
+type scriptT struct{ *testing.T }
+
+func (t scriptT) Verbose() bool { return flag.Lookup("test.v").Value.String() == "true" }
+
+func (t scriptT) Run(name string, test func(testscript.T)) {
+	t.T.Run(name, func(t *testing.T) { test(scriptT{t}) })
 }
 
 // serveHealthyQuorum returns the address of the leader of a quorum with the voters 1 to 3 and

@@ -69,7 +69,7 @@ func TestStorageReplay(t *testing.T) {
 	for _, c := range readCases[storageCase](t, path) {
 		t.Run(c.ID, func(t *testing.T) {
 			if len(c.Modes) > 0 && os.Geteuid() == 0 {
-				t.Skip("NOT RUN: file modes do not restrict root; run the tests as another user")
+				t.Skip("file modes do not restrict root; run the tests as another user")
 			}
 			if strings.Contains(c.ID, "metadata-log-dir-empty") {
 				t.Skip("Kafka writes to the root of the file system, which kraftctl deliberately refuses")

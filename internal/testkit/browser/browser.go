@@ -30,7 +30,7 @@ func findChromium(t *testing.T) string {
 			return path
 		}
 	}
-	t.Skip("NOT TESTED IN A BROWSER: there is no chromium on PATH (apt-get install chromium)")
+	t.Skip("there is no chromium on PATH (apt-get install chromium)")
 	return ""
 }
 

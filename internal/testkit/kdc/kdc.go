@@ -60,7 +60,7 @@ func StartRealm(t *testing.T, realm string, principals ...string) *KDC {
 	t.Helper()
 	for _, program := range []string{"krb5kdc", "kdb5_util", "kadmin.local", "kinit"} {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("!!! SKIPPED, KERBEROS NOT PROVEN: %s is not on PATH; see .ci/kerberos", program)
+			t.Skipf("%s is not on PATH; see .ci/kerberos", program)
 		}
 	}
 

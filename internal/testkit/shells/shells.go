@@ -14,7 +14,7 @@ func Each(t *testing.T, test func(t *testing.T, shell string)) {
 		t.Run(name, func(t *testing.T) {
 			path, err := exec.LookPath(name)
 			if err != nil {
-				t.Skipf("!!! NOT TESTED: %v", err)
+				t.Skipf("%s is not installed", name)
 			}
 			test(t, path)
 		})
