@@ -596,9 +596,7 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 			unchecked = append(unchecked, "the ACLs", "the quotas")
 		}
 	}
-	if len(unchecked) > 0 {
-		c.Caveats = append(c.Caveats, text.And(unchecked)+" were not checked")
-	}
+	c.Unchecked = unchecked
 }
 
 // examineDisks concludes [verdict.DisksUsable].
@@ -625,7 +623,7 @@ func examineDisks(p *check.Pass) {
 		case slices.ContainsFunc(dirs.Value, isFull):
 			full = append(full, broker.ID)
 		case !dirs.Known() && p.Cluster.Contact(broker.ID).HasAnswered():
-			c.Caveats = append(c.Caveats, "the disks were not checked")
+			c.Unchecked = []string{"the disks"}
 		}
 	}
 	if len(offline) > 0 {
@@ -683,7 +681,7 @@ func hangingTransactions(report finding.Report) verdict.Condition {
 		case skipped.IsFailure:
 			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: skipped})
 		default:
-			c.Caveats = []string{"not all transactions were checked"}
+			c.Unchecked = []string{"some transactions"}
 		}
 	}
 	return c

@@ -87,9 +87,19 @@ type Condition struct {
 	Evidence []string // the details of the first problem
 	Gaps     []Gap
 
-	// Caveats are lowercase clauses about what was not checked, although that does not affect
-	// the status. For example, Kafka has denied a supplementary request.
+	// Caveats are lowercase clauses that limit the condition, although they do not affect its status.
 	Caveats []string
+	// Unchecked are plural noun phrases, such as "the disks", for the supplementary requests that Kafka
+	// has denied. They do not affect the status either.
+	Unchecked []string
+}
+
+// Limits returns the caveats, followed by one clause for everything that was not checked.
+func (c Condition) Limits() []string {
+	if len(c.Unchecked) == 0 {
+		return c.Caveats
+	}
+	return append(slices.Clip(c.Caveats), text.And(c.Unchecked)+" were not checked")
 }
 
 // Gap is missing evidence that keeps a condition from being proved.
@@ -140,6 +150,7 @@ func (c *Condition) add(other Condition) {
 	}
 	c.Problems = appendNew(c.Problems, other.Problems)
 	c.Caveats = appendNew(c.Caveats, other.Caveats)
+	c.Unchecked = appendNew(c.Unchecked, other.Unchecked)
 	for _, gap := range other.Gaps {
 		if !slices.ContainsFunc(c.Gaps, func(listed Gap) bool { return listed.Duplicates(gap.Skipped) }) {
 			c.Gaps = append(c.Gaps, gap)
@@ -168,7 +179,7 @@ func (c Condition) result() Result {
 	for _, gap := range c.Gaps {
 		clauses = append(clauses, gap.Because)
 	}
-	return Result{Type: c.Type, Status: c.Status(), Message: strings.Join(append(clauses, c.Caveats...), "; ")}
+	return Result{Type: c.Type, Status: c.Status(), Message: strings.Join(append(clauses, c.Limits()...), "; ")}
 }
 
 // Assessment is a verdict together with its reasons. The zero value has no verdict.
@@ -246,10 +257,10 @@ func (a Assessment) Conclusion() string {
 // Caveats continues a verdict with its limits, as in ", but no broker could be checked". It is
 // empty if there are none.
 func (a Assessment) Caveats() string {
-	if len(a.Reasons.Caveats) == 0 {
+	if len(a.Reasons.Limits()) == 0 {
 		return ""
 	}
-	return ", but " + strings.Join(a.Reasons.Caveats, ", and ")
+	return ", but " + strings.Join(a.Reasons.Limits(), ", and ")
 }
 
 // HasProblems reports whether the verdict is [Degraded] or [Unhealthy].

@@ -38,7 +38,7 @@ func TestVerifyWaitsForPortForward(t *testing.T) {
 			},
 		}
 		plan := &recovery.Plan{}
-		_, cause, err := queryLeader(plan, t.Context(), directConnector{}, controllers)
+		_, cause, err := queryLeader(t.Context(), plan, directConnector{}, controllers)
 		if got := Verify(plan, &Observation{Failure: facts.ReasonOf(cause, err)}).Verdict; got != test.want {
 			t.Errorf("after %q, the verdict is %v, want %v", err, got, test.want)
 		}
