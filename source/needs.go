@@ -21,8 +21,9 @@ type Needs struct {
 	// times that look like an address, as in User:1000.
 	OneBareAddress bool
 
-	// TakesNames means that the arguments after the source are names, such as those of topics.
-	TakesNames bool
+	// Names specifies what the arguments other than the one source are. The command receives the
+	// source first, wherever the user has put it.
+	Names NameKind
 
 	// ObjectTypes has the words that can precede the source, and whether names can follow each one.
 	ObjectTypes map[string]bool
@@ -32,6 +33,17 @@ type Needs struct {
 	// UnsavedFlags never take their values from a saved cluster, because they refer to another one.
 	UnsavedFlags []string
 }
+
+// NameKind specifies which names a command takes, and thus how they differ from a source.
+type NameKind int
+
+// The kinds of names.
+const (
+	NoNames      NameKind = iota // every argument is a source
+	TopicNames                   // names, IDs or globs of topics, which never contain a slash or a colon
+	AnyNames                     // can resemble a path or an address, as /brokers and User:1000 do
+	CommandWords                 // a command and its arguments, which can also be relative paths in the metadata
+)
 
 // Default specifies where to look for a target if the command line has none. Each value includes
 // the places of the values before it.
@@ -83,9 +95,15 @@ var (
 
 	// NeedsLogAndNames is for a command that looks up names or paths in one metadata log.
 	NeedsLogAndNames = Needs{
-		Default: FromLocalNode, Volumes: SinglePodVolumes, OnlyReads: true, OneBareAddress: true, TakesNames: true,
+		Default: FromLocalNode, Volumes: SinglePodVolumes, OnlyReads: true, OneBareAddress: true, Names: AnyNames,
 	}
 )
+
+// WithNames returns a copy of n for a command that takes names of the given kind.
+func (n Needs) WithNames(kind NameKind) Needs {
+	n.Names = kind
+	return n
+}
 
 // FirstSource returns the index of the first argument that is a source.
 func (n Needs) FirstSource() int {
@@ -117,10 +135,10 @@ func (n Needs) lacksSource(args []string) bool {
 	case len(args) == 0:
 		return true
 	case n.ObjectTypes == nil:
-		return n.TakesNames && !mayBeSource(args[0])
+		return n.Names != NoNames && !mayBeSource(args[0]) && !n.isSource(args[0])
 	case len(args) == 1:
 		return n.startsWithObjectType(args) && !HasMetadataLog(args[0])
 	default:
-		return n.ObjectTypes[args[0]] && !mayBeSource(args[1])
+		return n.ObjectTypes[args[0]] && !mayBeSource(args[1]) && !n.isSource(args[1])
 	}
 }

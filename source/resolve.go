@@ -33,7 +33,7 @@ type Resolver struct {
 // does not use the network, so it can run before the arguments are validated. Call it only once,
 // because it sets flags.
 func (r *Resolver) Resolve(args []string) ([]string, error) {
-	args, err := r.AddExplicitTarget(args)
+	args, err := r.AddExplicitTarget(r.Needs.moveSourceFirst(args))
 	hasTargetInFlag := r.Needs.Config == ConfigIsTarget && r.Flags.Changed("config")
 	if err == nil && !hasTargetInFlag && r.Needs.lacksSource(args) {
 		args, err = r.addDefaultTarget(args)
@@ -41,7 +41,15 @@ func (r *Resolver) Resolve(args []string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return args, RejectPasswords(args...)
+	if err := RejectPasswords(args...); err != nil {
+		return nil, err
+	}
+
+	// With DIR, --bootstrap-server is probably meant as the target of an export, which the command explains.
+	if r.Needs.ObjectTypes != nil && r.Flags.Changed("bootstrap-server") {
+		return args, nil
+	}
+	return args, r.Needs.rejectSecondSource(args)
 }
 
 // flag returns the value of a flag, or "" if the command does not have it.
@@ -112,7 +120,7 @@ func (r *Resolver) addNamespace(args []string) ([]string, error) {
 				err := fmt.Errorf("--namespace %s conflicts with the address %s", namespace, arg)
 				return nil, fault.AsUsage(err, "remove --namespace")
 			}
-		case !r.Needs.TakesNames && mayBeWorkloadName(arg):
+		case r.Needs.Names == NoNames && mayBeWorkloadName(arg):
 			args[i] = namespaceAddress(namespace, arg)
 		}
 	}

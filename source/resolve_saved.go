@@ -35,7 +35,7 @@ func (r *Resolver) expandSaved(args []string) ([]string, error) {
 	var clusters []*savedCluster
 	for i, arg := range args {
 		switch {
-		case r.Needs.TakesNames && i > r.Needs.FirstSource():
+		case r.Needs.Names != NoNames && i > r.Needs.FirstSource():
 		case isSaved(arg):
 			saved, err := r.Opener.findSaved(arg)
 			if err != nil {

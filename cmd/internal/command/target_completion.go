@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // completeTargets returns a completion for saved clusters and k8s:// addresses. It leaves all other
@@ -21,7 +22,7 @@ func (r *targetResolver) completeTargets(next cobra.CompletionFunc) cobra.Comple
 		}
 
 		resolver := r.newResolver()
-		if r.namespace != "" && len(args) == 0 && !resolver.Needs.TakesNames {
+		if r.namespace != "" && len(args) == 0 && resolver.Needs.Names == source.NoNames {
 			return offer(r.app.Opener.ClusterNames(r.namespace), typed)
 		}
 

@@ -134,7 +134,7 @@ func exportNeeds() source.Needs {
 	return source.Needs{
 		Default:      source.FromLocalNode,
 		OnlyReads:    true,
-		TakesNames:   true,
+		Names:        source.TopicNames,
 		ObjectTypes:  takesTopics,
 		UnsavedFlags: []string{"kafka-version"}, // the version of the cluster that will import the objects
 	}

@@ -60,7 +60,7 @@ If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process o
 	app.RegisterHosts(cmd.PersistentFlags())
 
 	// The group itself reads nothing, but its error repeats the target that the user has passed.
-	needs := source.NeedsLogAndNames
+	needs := source.NeedsLogAndNames.WithNames(source.CommandWords)
 	needs.Default = source.NoDefault
 	app.Declare(cmd, needs)
 	return cmd

@@ -87,7 +87,8 @@ DIR is a node's log directory, a metadata snapshot, a backup archive, or a runni
 an earlier state, pass an offset or a time with --at.
 
 To filter the list, pass one or more NAME arguments, which can contain the wildcards * and ?.
-NAME is ` + v.nameHelp + `.` + partitionHelp + `
+NAME is ` + v.nameHelp + `.
+The exit code is 1 if a NAME matches nothing.` + partitionHelp + `
 
 With --output json, the list is in the "rows" array. Each row has these keys:
   ` + strings.Join(v.keys(), ", ")
@@ -134,7 +135,11 @@ func newInspectView(app *cli.App, v *view) *cobra.Command {
 	if v.hasEffectiveFlag {
 		addEffectiveFlag(app, cmd, &flags)
 	}
-	app.Declare(cmd, source.NeedsLogAndNames)
+	needs := source.NeedsLogAndNames
+	if v.hasPartitionFilters {
+		needs.Names = source.TopicNames
+	}
+	app.Declare(cmd, needs)
 	return cmd
 }
 
@@ -154,8 +159,8 @@ func (v *view) withEmptyColumns(keys []string) *view {
 	return &partial
 }
 
-// printView prints the rows of v that flags select. The exit code is 1 if there are NAME
-// arguments and no row matches.
+// printView prints the rows of v that flags select. The exit code is 1 if a NAME argument
+// matches nothing.
 func printView(app *cli.App, loader *StateLoader, img *image.Image, v *view, flags *viewFlags) error {
 	flags.resolveNames(img, v)
 
@@ -175,6 +180,8 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *view, fla
 	var err error
 	if !hasRows {
 		err = reportNoRows(app, img, v, flags)
+	} else if len(flags.names) > 1 {
+		err = unmatchedError(img, v, flags.unmatchedNames(img, v))
 	}
 	if !v.hasTopicFilter {
 		return err
@@ -230,17 +237,25 @@ func (v *view) topicSelectors(flags *viewFlags) []string {
 	}
 }
 
+// unmatchedError returns the error for NAME arguments that select no row, or nil if names is empty.
+func unmatchedError(img *image.Image, v *view, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	quoted := text.Or(sliceutil.Map(names, strconv.Quote))
+	return &cli.ExitError{
+		Code: cli.ExitFindings,
+		Err:  fmt.Errorf("no %s match %s in the metadata as of offset %d", v.noun, quoted, img.Provenance.Offset),
+		Hint: "omit the name to list all " + v.noun,
+	}
+}
+
 // reportNoRows explains an empty list.
 func reportNoRows(app *cli.App, img *image.Image, v *view, flags *viewFlags) error {
 	noun := v.noun
 	offset := img.Provenance.Offset
 	if len(flags.names) > 0 {
-		names := text.Or(sliceutil.Map(flags.names, strconv.Quote))
-		return &cli.ExitError{
-			Code: cli.ExitFindings,
-			Err:  fmt.Errorf("no %s match %s in the metadata as of offset %d", noun, names, offset),
-			Hint: "omit the name to list all " + noun,
-		}
+		return unmatchedError(img, v, flags.names)
 	}
 
 	// A script that passes --no-headers may count the lines, so it must not get any.

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/selector"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -142,6 +143,22 @@ func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 	if v.listsACLs {
 		f.namedACLs = aclsFor(img, f.names)
 	}
+}
+
+// unmatchedNames returns the NAME arguments that select no row of v. It ignores the other filters,
+// because the name of a healthy topic is not a mistake in a search for offline partitions.
+func (f *viewFlags) unmatchedNames(img *image.Image, v *view) []string {
+	var pending []*viewFlags
+	for _, name := range f.names {
+		single := &viewFlags{names: []string{name}}
+		single.resolveNames(img, v)
+		pending = append(pending, single)
+	}
+
+	v.rows(img, &viewFlags{StateFlags: f.StateFlags, broker: noNodeID}, func(row ...any) {
+		pending = slices.DeleteFunc(pending, func(single *viewFlags) bool { return single.matchesRow(row) })
+	})
+	return sliceutil.Map(pending, func(single *viewFlags) string { return single.names[0] })
 }
 
 // aclsFor returns the IDs of the ACLs that apply to any of names.
