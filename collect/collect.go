@@ -52,10 +52,6 @@ type Needs struct {
 	// checks or loads at startup is read, unless that turns out to be corrupt.
 	VerifyAllSegments bool
 
-	// ConfigOfCopies describes the logs that were passed without their nodes' configuration. It
-	// may be nil.
-	ConfigOfCopies *source.ConfigFile
-
 	// LeaderLogs are the logs of running clusters to survey; see [Result.LeaderLogs].
 	LeaderLogs []*metalog.Log
 
@@ -167,7 +163,7 @@ func (c *collector) finish(ctx context.Context, disks []*ondisk.Disks) *Result {
 	c.addPods(disks)
 	c.addNodePods()
 
-	result := &Result{LeaderLogs: surveyLeaderLogs(&c.needs), collector: c}
+	result := &Result{LeaderLogs: surveyLeaderLogs(&c.needs, c.set.ConfigOfClusterLogs), collector: c}
 	for _, cluster := range c.clusters {
 		result.Clusters = append(result.Clusters, cluster.Facts)
 	}
@@ -414,7 +410,6 @@ func (n *Needs) readOptions() ondisk.Options {
 		Now:                   n.now,
 		Overrides:             n.Overrides,
 		ClassPaths:            n.ClassPaths,
-		ConfigOfCopies:        n.ConfigOfCopies,
 		VerifyAllSegments:     n.VerifyAllSegments,
 		KeepRunningReplicas:   n.KeepRunningReplicas,
 		SkipUnchangedReplicas: n.SkipUnchangedReplicas,

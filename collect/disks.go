@@ -27,7 +27,7 @@ func (c *collector) findDisks() []*ondisk.Disks {
 			}
 		case node.Config == nil:
 			if dirs := c.claimDirectories(node.Dirs); len(dirs) > 0 {
-				all = append(all, ondisk.BareDisks(dirs))
+				all = append(all, ondisk.BareDisks(dirs, node.CopiedConfig))
 			}
 		}
 	}

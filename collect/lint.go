@@ -55,12 +55,12 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.
 }
 
 // linterInput returns the configurations that were found in the targets, together with
-// those of the local nodes. For a file that is in both, the local node's text is used.
+// those that were passed. For a file that is in both, the passed text is used.
 func (c *collector) linterInput() *validate.Found {
 	input := c.set.Lint
 	input.Sources = slices.Clone(input.Sources)
 
-	for _, file := range c.set.Configs() {
+	for _, file := range c.set.AllConfigs() {
 		path := file.Name
 		isSameFile := func(other validate.Source) bool { return other.Path == path }
 		input.Sources = slices.DeleteFunc(input.Sources, isSameFile)

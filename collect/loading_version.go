@@ -25,10 +25,7 @@ func (r *Result) NewestLoadingVersion() (version release.Release, found bool) {
 		return needs.Version.Value, true
 	}
 
-	files := r.collector.set.Configs()
-	if needs.ConfigOfCopies != nil {
-		files = append(slices.Clip(files), needs.ConfigOfCopies)
-	}
+	files := r.collector.set.AllConfigs()
 	for _, older := range slices.Backward(release.All()) {
 		isRejected := func(file *source.ConfigFile) bool { return file.Check(older, needs.Overrides...).Refusal != nil }
 		if older >= needs.Version.Value || slices.ContainsFunc(files, isRejected) {
@@ -59,7 +56,7 @@ func (r *Result) surveyedLogs() []*surveyedLog {
 			if log == nil || !node.MetadataLog.Known() {
 				continue
 			}
-			file := c.needs.ConfigOfCopies
+			file := copiedConfigOf(c.set, log)
 			if node.HasConfigFile() {
 				isOwn := func(file *source.ConfigFile) bool { return file.Name == node.Settings().File }
 				file, _ = sliceutil.Find(c.set.Configs(), isOwn)
@@ -73,10 +70,21 @@ func (r *Result) surveyedLogs() []*surveyedLog {
 	for i, surveyed := range r.LeaderLogs {
 		if surveyed.Known() {
 			loads := loadsCompletely(surveyed.Value, nil)
-			logs = append(logs, &surveyedLog{log: c.needs.LeaderLogs[i], config: c.needs.ConfigOfCopies, loads: loads})
+			file := c.set.ConfigOfClusterLogs
+			logs = append(logs, &surveyedLog{log: c.needs.LeaderLogs[i], config: file, loads: loads})
 		}
 	}
 	return logs
+}
+
+// copiedConfigOf returns [source.Node.CopiedConfig] of the node that has log, or nil.
+func copiedConfigOf(set *source.Set, log *metalog.Log) *source.ConfigFile {
+	for _, node := range set.Nodes {
+		if slices.ContainsFunc(node.Dirs, func(dir source.Dir) bool { return dir.Log == log }) {
+			return node.CopiedConfig
+		}
+	}
+	return nil
 }
 
 // loadsOn reads the log again, and reports whether version loads it.
@@ -102,13 +110,13 @@ func loadsCompletely(surveyed *survey.Result, state *image.Image) bool {
 	return surveyed.Verdict == survey.Loads || recoversFromDamage
 }
 
-// surveyLeaderLogs returns the value of [Result.LeaderLogs].
-func surveyLeaderLogs(needs *Needs) []facts.Fact[*survey.Result] {
+// surveyLeaderLogs returns the value of [Result.LeaderLogs]. file may be nil.
+func surveyLeaderLogs(needs *Needs, file *source.ConfigFile) []facts.Fact[*survey.Result] {
 	return sliceutil.Map(needs.LeaderLogs, func(log *metalog.Log) facts.Fact[*survey.Result] {
 		return facts.Gather(func() (*survey.Result, error) {
 			options := survey.Options{Release: needs.Version.Value, IsTarget: needs.IsVersionTarget}
-			if needs.ConfigOfCopies != nil {
-				options.Config = needs.ConfigOfCopies.Check(options.Release, needs.Overrides...)
+			if file != nil {
+				options.Config = file.Check(options.Release, needs.Overrides...)
 			}
 			surveyed, _, err := survey.Take(log, options)
 			return surveyed, err

@@ -75,27 +75,35 @@ const (
 	AllVolumes
 )
 
-// ConfigRole specifies what the flag --config means to a command.
+// ConfigRole specifies what a configuration file, as in --config, means to a command.
 type ConfigRole int
 
-// The meanings of --config.
+// The meanings of a configuration file.
 const (
-	ConfigIsSettings ConfigRole = iota // a file that only supplements the target, if the flag exists
-	ConfigIsTarget                     // a node to examine, so that no default is needed
-	ConfigIsBroker                     // the brokers' settings, from a file or from a running broker
+	ConfigIsSettings  ConfigRole = iota // a file that only supplements the target, if the flag exists
+	ConfigIsTarget                      // a node to examine, so that no default is needed
+	ConfigIsBroker                      // the brokers' settings, from a file or from a running broker
+	ConfigLocatesLogs                   // only an argument that stands for its log directories, or their copies
 )
 
 // The needs that the commands for browsing metadata logs share.
 var (
 	// NeedsLogs is for a command that reads one metadata log of each cluster among its arguments.
-	NeedsLogs = Needs{Default: FromLocalNode, Volumes: SinglePodVolumes, OnlyReads: true, OneBareAddress: true}
+	NeedsLogs = Needs{
+		Default: FromLocalNode, Volumes: SinglePodVolumes, OnlyReads: true, OneBareAddress: true,
+		Config: ConfigLocatesLogs,
+	}
 
 	// NeedsAllCopies is for a command that reads each node's own copy of the metadata log.
-	NeedsAllCopies = Needs{Default: FromLocalNode, Volumes: AllVolumes, OnlyReads: true, OneBareAddress: true}
+	NeedsAllCopies = Needs{
+		Default: FromLocalNode, Volumes: AllVolumes, OnlyReads: true, OneBareAddress: true,
+		Config: ConfigLocatesLogs,
+	}
 
 	// NeedsLogAndNames is for a command that looks up names or paths in one metadata log.
 	NeedsLogAndNames = Needs{
 		Default: FromLocalNode, Volumes: SinglePodVolumes, OnlyReads: true, OneBareAddress: true, Names: AnyNames,
+		Config: ConfigLocatesLogs,
 	}
 )
 

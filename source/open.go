@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -27,6 +28,13 @@ const ArgsHint = "pass a configuration file, a log directory, a server log, or k
 type Args struct {
 	Names   []string // paths, addresses, or "-" for standard input
 	Configs []string // known to be configuration files, such as the values of --config
+
+	// Overrides apply to every configuration, and can change its node ID and its log directories.
+	Overrides []config.Property
+
+	// CopiesClusterLogs is for a command that examines the log of a running cluster like a copied
+	// disk; see [Set.ConfigOfClusterLogs].
+	CopiesClusterLogs bool
 
 	// OnlyNodes is for a command that has no use for server logs, Kubernetes manifests and the
 	// states of pods. Every text file is then a configuration or a Compose file, every other path
@@ -83,6 +91,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	if err := b.addConfiguredNodes(shouldDiscover); err != nil {
 		return nil, err
 	}
+	b.matchCopies(args)
 	b.addClusters()
 
 	if b.set.isEmpty() {

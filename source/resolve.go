@@ -33,6 +33,10 @@ type Resolver struct {
 // does not use the network, so it can run before the arguments are validated. Call it only once,
 // because it sets flags.
 func (r *Resolver) Resolve(args []string) ([]string, error) {
+	if r.Needs.Config == ConfigLocatesLogs {
+		args = r.Opener.withoutCopiedConfigs(args)
+	}
+
 	args, err := r.AddExplicitTarget(r.Needs.moveSourceFirst(args))
 	hasTargetInFlag := r.Needs.Config == ConfigIsTarget && r.Flags.Changed("config")
 	if err == nil && !hasTargetInFlag && r.Needs.lacksSource(args) {

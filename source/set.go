@@ -19,6 +19,14 @@ type Set struct {
 	// such as a configuration file and an archive, is listed once for each form.
 	Nodes []*Node
 
+	// CopiedConfigs are the configurations that were passed with copies of their nodes' disks, and
+	// none of whose own log directories exists on this machine. They are not nodes of their own.
+	CopiedConfigs []*ConfigFile
+
+	// ConfigOfClusterLogs is the element of CopiedConfigs with which the logs of Clusters would be
+	// loaded, or nil. It requires [Args.CopiesClusterLogs], and must be the only configuration.
+	ConfigOfClusterLogs *ConfigFile
+
 	// Clusters are the running clusters. [Open] does not connect to them.
 	Clusters []*Cluster
 
@@ -67,6 +75,11 @@ func (s *Set) Configs() []*ConfigFile {
 	return files
 }
 
+// AllConfigs returns [Set.Configs], followed by [Set.CopiedConfigs].
+func (s *Set) AllConfigs() []*ConfigFile {
+	return append(s.Configs(), s.CopiedConfigs...)
+}
+
 // A Node is a Kafka node whose files can be read. It has one of three forms:
 //
 //   - a configuration file on this machine: Config is set
@@ -80,6 +93,9 @@ type Node struct {
 	// Config is the node's configuration file. Dirs is then empty, because the directories
 	// depend on the overrides with which the file is parsed.
 	Config *ConfigFile
+
+	// CopiedConfig is the element of [Set.CopiedConfigs] that has the node ID of Dirs, or nil.
+	CopiedConfig *ConfigFile
 
 	// Collection is the verified archive. Package collect decodes the facts in it. Dirs then
 	// has only the copy of the directory with the metadata log, if that is formatted.

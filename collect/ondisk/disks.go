@@ -27,6 +27,8 @@ type Disks struct {
 	dirs       []source.Dir // not read yet
 	Collection *Collection  // read on the node's own machine
 
+	copiedConfig *source.ConfigFile // see [source.Node.CopiedConfig]
+
 	// The node's identity. They are "" and unknownNodeID if no meta.properties has them.
 	ClusterID string
 	NodeID    int32
@@ -40,14 +42,15 @@ type Disks struct {
 	IsStrimzi bool // the disks are the volumes of a pod that Strimzi manages
 }
 
-// BareDisks returns the disks that consist of the given directories of one node.
-func BareDisks(dirs []source.Dir) *Disks {
+// BareDisks returns the disks that consist of the given directories of one node. copiedConfig may be nil.
+func BareDisks(dirs []source.Dir, copiedConfig *source.ConfigFile) *Disks {
 	main, hasLog := sliceutil.Find(dirs, holdsMetadataLog)
 	if !hasLog {
 		main = dirs[0]
 	}
 
 	disks := &Disks{Name: main.Path, dirs: dirs, NodeID: facts.UnknownNodeID, log: facts.Observe(main.Log)}
+	disks.copiedConfig = copiedConfig
 	if properties, err := main.Log.LogDir().Properties(); err == nil {
 		disks.ClusterID = properties.ClusterID
 		if !properties.NoNodeID {
@@ -78,11 +81,12 @@ func DecodeDisks(node *source.Node) (*Disks, error) {
 	}
 
 	disks := &Disks{
-		Name:       node.Name,
-		Collection: collection,
-		ClusterID:  collection.Node.ClusterID(),
-		NodeID:     collection.Node.StoredNodeID(),
-		log:        facts.Observe[*metalog.Log](nil),
+		Name:         node.Name,
+		Collection:   collection,
+		copiedConfig: node.CopiedConfig,
+		ClusterID:    collection.Node.ClusterID(),
+		NodeID:       collection.Node.StoredNodeID(),
+		log:          facts.Observe[*metalog.Log](nil),
 	}
 	if collection.LogError != "" {
 		message := fmt.Sprintf("%s: cannot read the metadata log: %s", archive.DisplayPath, collection.LogError)
@@ -130,6 +134,16 @@ func (d *Disks) Read(version release.Release, opts Options) (*facts.Node, *metal
 		node = d.collectedNode(version, opts.Overrides)
 	} else {
 		node = d.readDirectories(version, opts)
+	}
+
+	if d.copiedConfig != nil {
+		opts.copiedConfig = d.copiedConfig
+		node.Config = facts.NotKnown[*facts.Config](facts.Reason{
+			Cause:   facts.NotProvided,
+			Subject: "the listeners and certificates of " + node.Settings().Title(),
+			Message: "none of the log directories in " + d.copiedConfig.Name + " exists on this machine",
+			Hint:    "run the command on the node's host",
+		})
 	}
 
 	if node.Running && !opts.KeepRunningReplicas {

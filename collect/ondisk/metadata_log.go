@@ -83,7 +83,7 @@ func ReadMetadataLog(node *facts.Node, log *metalog.Log, opts *Options) (*facts.
 		result.InconsistentOffset = failure.Offset
 	}
 	setSurvey(result, node, *surveyed)
-	if !node.HasConfigFile() && opts.ConfigOfCopies == nil {
+	if !node.HasConfigFile() && opts.copiedConfig == nil {
 		result.Survey.ConfigFile = "" // the layout of the directories is not a file
 	}
 	if err := checkDistribution(result, log); err != nil {
@@ -97,8 +97,8 @@ func ReadMetadataLog(node *facts.Node, log *metalog.Log, opts *Options) (*facts.
 
 // settingsForSurvey returns the configuration with which the log of node is loaded, or nil.
 func settingsForSurvey(node *facts.Node, opts *Options) *config.Verdict {
-	if !node.HasConfigFile() && opts.ConfigOfCopies != nil {
-		return opts.ConfigOfCopies.Check(node.Settings().Release, opts.Overrides...)
+	if !node.HasConfigFile() && opts.copiedConfig != nil {
+		return opts.copiedConfig.Check(node.Settings().Release, opts.Overrides...)
 	}
 
 	// The directories alone do not show a node's roles reliably enough to excuse a fault.

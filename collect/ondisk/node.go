@@ -23,9 +23,8 @@ type Options struct {
 	IsVersionTarget bool
 	Now             func() time.Time
 
-	Overrides      []config.Property
-	ClassPaths     map[string]facts.Fact[[]string]
-	ConfigOfCopies *source.ConfigFile
+	Overrides  []config.Property
+	ClassPaths map[string]facts.Fact[[]string]
 
 	VerifyAllSegments     bool
 	KeepRunningReplicas   bool
@@ -33,6 +32,8 @@ type Options struct {
 
 	// Changes is nil unless the recent changes of the cluster are needed.
 	Changes *ChangeFinder
+
+	copiedConfig *source.ConfigFile // set by [Disks.Read]; see [source.Node.CopiedConfig]
 }
 
 // ReadConfigured adds the facts from the files that a node's configuration names, which are read with the

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -32,6 +34,17 @@ func (f *ClusterFlags) Register(app *App, cmd *cobra.Command) {
 	app.Declare(cmd, source.Needs{Default: source.FromEnvironment, OnlyReads: true, Config: source.ConfigIsTarget})
 }
 
+// Open calls [source.Open] with args and the values of --config and --set.
+func (f *ClusterFlags) Open(ctx context.Context, app *App, args source.Args) (*source.Set, error) {
+	overrides, err := f.overrides.Properties()
+	if err != nil {
+		return nil, err
+	}
+	args.Configs = f.Configs
+	args.Overrides = overrides
+	return source.Open(ctx, args, app.Opener)
+}
+
 // Needs describes what to collect about set, and detects the Kafka version for it.
 func (f *ClusterFlags) Needs(app *App, set *source.Set, kinds facts.Kinds) (collect.Needs, error) {
 	overrides, err := f.overrides.Properties()
@@ -51,7 +64,7 @@ func (f *ClusterFlags) Needs(app *App, set *source.Set, kinds facts.Kinds) (coll
 
 	return collect.Needs{
 		Kinds:        kinds,
-		Version:      VersionFact(detected, set.Configs(), overrides),
+		Version:      VersionFact(detected, set.AllConfigs(), overrides),
 		Now:          app.Now,
 		Opener:       app.Opener,
 		Overrides:    overrides,

@@ -109,7 +109,7 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 	}
 
 	app.Opener.Kubernetes.StartTimeout = helperStartTimeout
-	set, err := source.Open(ctx, source.Args{Names: args, Configs: o.Configs}, app.Opener)
+	set, err := o.Open(ctx, app, source.Args{Names: args})
 	if err != nil {
 		return err
 	}

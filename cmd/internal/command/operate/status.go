@@ -173,8 +173,8 @@ func (o *statusOptions) summarize(
 			}
 		}
 	}
-	sources := source.Args{Names: args, Configs: o.Configs, OnlyNodes: true, SkipVolumes: true, Quiet: isRepeated}
-	set, err := source.Open(ctx, sources, scope.Opener)
+	sources := source.Args{Names: args, OnlyNodes: true, SkipVolumes: true, Quiet: isRepeated}
+	set, err := o.Open(ctx, scope, sources)
 	if err != nil {
 		return nil, err
 	}

@@ -109,11 +109,11 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	if err != nil {
 		return err
 	}
-	set, err := o.open(ctx, app, args)
+	set, err := o.open(ctx, app, args, overrides)
 	if err != nil {
 		return err
 	}
-	if files := set.Configs(); len(files) == 1 {
+	if files := set.AllConfigs(); len(files) == 1 {
 		app.WarnAboutIgnoredVariables(files[0], overrides)
 	}
 
@@ -137,7 +137,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	for _, cluster := range facts.Clusters {
 		check.NameVariables(report.Findings, cluster.Nodes)
 	}
-	if file := needs.ConfigOfCopies; file != nil {
+	for _, file := range set.CopiedConfigs {
 		report.NotChecked = append(report.NotChecked, finding.Skipped{
 			What:    "the start of the node configured in " + file.Name,
 			Because: "none of its log directories exists on this machine",
@@ -156,13 +156,18 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 
 // open opens the arguments. Unlike doctor, preflight fails if one of them cannot be read,
 // because a prediction without that node could be wrong.
-func (o *preflightOptions) open(ctx context.Context, app *cli.App, args []string) (*source.Set, error) {
+func (o *preflightOptions) open(
+	ctx context.Context, app *cli.App, args []string, overrides []config.Property,
+) (*source.Set, error) {
 	if len(args) == 0 && len(o.configs) == 0 {
 		return nil, cli.UsageError(errors.New("missing configuration file or log directory"),
 			"pass the configuration file of each node to start, or a log directory: "+
 				"kraftctl preflight -c server.properties")
 	}
-	set, err := source.Open(ctx, source.Args{Names: args, Configs: o.configs, OnlyNodes: true}, app.Opener)
+	sources := source.Args{
+		Names: args, Configs: o.configs, Overrides: overrides, OnlyNodes: true, CopiesClusterLogs: true,
+	}
+	set, err := source.Open(ctx, sources, app.Opener)
 	if err != nil {
 		return nil, err
 	}
@@ -203,16 +208,14 @@ func (o *preflightOptions) collectFacts(
 	if err != nil {
 		return nil, collect.Needs{}, err
 	}
-	version := cli.VersionFact(detected, set.Configs(), overrides)
+	version := cli.VersionFact(detected, set.AllConfigs(), overrides)
 	hasPassedLogs := len(leaderLogs)+len(logsInDirectories(set)) > 0
 	if hasPassedLogs && detected.Guess == "" && detected.From != kafkaversion.Flag && !version.Value.IsFuture() {
 		app.Logf("kraftctl: note: checking against Kafka %s (from %s)\n", detected.Release, detected.From)
 	}
 
-	configOfCopies := takeConfigOfCopies(set, overrides)
 	collectFor := func(version facts.Fact[release.Release]) (*collect.Result, collect.Needs) {
 		needs := preflightNeeds(app, set, checks, version, overrides)
-		needs.ConfigOfCopies = configOfCopies
 		needs.LeaderLogs = leaderLogs
 		return collect.Collect(ctx, set, needs), needs
 	}

@@ -3,8 +3,6 @@
 package precheck
 
 import (
-	"errors"
-	"io/fs"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -16,10 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -34,37 +29,6 @@ func fetchLeaderLogs(app *cli.App, set *source.Set) ([]*metalog.Log, error) {
 		logs = append(logs, fetched...)
 	}
 	return logs, distribution.CheckLogs(logs...)
-}
-
-// takeConfigOfCopies removes a configuration from set and returns it, if it was evidently passed
-// to describe copies of the node's log. That is the case if it is the only one, and none of its
-// own log directories exists here.
-func takeConfigOfCopies(set *source.Set, overrides []config.Property) *source.ConfigFile {
-	if len(set.Configs()) != 1 {
-		return nil
-	}
-	file := set.Configs()[0]
-	settings := file.Check(release.Newest(), overrides...).Node // the directories do not depend on the version
-
-	hasLogs := len(set.Clusters) > 0
-	for _, node := range set.Nodes {
-		for _, dir := range node.Dirs {
-			if dir.IsOneOf(settings) {
-				return nil
-			}
-			hasLogs = true
-		}
-	}
-	mayExist := func(dir string) bool {
-		_, err := file.Disk.Stat(dir)
-		return !errors.Is(err, fs.ErrNotExist)
-	}
-	if !hasLogs || slices.ContainsFunc(settings.Directories(), mayExist) {
-		return nil
-	}
-
-	set.Nodes = sliceutil.Reject(set.Nodes, func(node *source.Node) bool { return node.Config == file })
-	return file
 }
 
 // requireLogs returns an error if a log that was passed as an argument could not be read. Such an
