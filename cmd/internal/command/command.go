@@ -53,6 +53,9 @@ func execute(app *cli.App, args []string) int {
 	args = cli.AddImpliedDump(root, args)
 	if isArgumentCompletion(args) {
 		registerFlagCompletions(app, root)
+		cli.AcceptSynonyms(root, args[1:])
+	} else {
+		cli.AcceptSynonyms(root, args)
 	}
 
 	cmd := root

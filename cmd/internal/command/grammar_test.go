@@ -42,7 +42,7 @@ var sharedMeanings = map[string]string{
 	"watch":                "^keep (running|printing)",
 }
 
-// synonyms maps flags to other names for the same meaning, which no command may use.
+// synonyms maps flags to other names for the same meaning, which no command may declare.
 var synonyms = map[string][]string{
 	"at":            {"offset", "time", "when", "as-of"},
 	"config":        {"properties", "server-properties"},

@@ -30,8 +30,9 @@ type doctorOptions struct {
 func NewDoctor(app *cli.App) *cobra.Command {
 	var o doctorOptions
 	cmd := &cobra.Command{
-		Use:   "doctor [FILE | PATH | kafka://HOST:PORT | k8s://NAMESPACE/NAME]...",
-		Short: "Find out why a node or cluster is not working",
+		Use:     "doctor [FILE | PATH | kafka://HOST:PORT | k8s://NAMESPACE/NAME]...",
+		Aliases: []string{"diagnose"},
+		Short:   "Find out why a node or cluster is not working",
 		Long: `Find out why a node or cluster is not working. The command lists the problems that it finds,
 starting with the root cause, and shows the evidence and a suggested fix for each. It does not
 change anything.

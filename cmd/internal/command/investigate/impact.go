@@ -31,8 +31,9 @@ type impactFlags struct {
 func newInspectImpact(app *cli.App) *cobra.Command {
 	var flags impactFlags
 	cmd := &cobra.Command{
-		Use:   "impact DIR [CONFIG] --down NODE...",
-		Short: "Predict the impact of stopping nodes",
+		Use:     "impact DIR [CONFIG] --down NODE...",
+		Aliases: []string{"what-if"},
+		Short:   "Predict the impact of stopping nodes",
 		Long: `Predict what would happen if you stopped some nodes. Use this command before maintenance. It does
 not stop any node. To plan a restart of all nodes, use 'kraftctl restart-order'.
 

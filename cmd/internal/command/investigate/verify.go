@@ -24,8 +24,9 @@ type verifyFlags struct {
 func newInspectVerify(app *cli.App) *cobra.Command {
 	var flags verifyFlags
 	cmd := &cobra.Command{
-		Use:   "verify PATH...",
-		Short: "Check metadata logs and snapshots for corruption",
+		Use:     "verify PATH...",
+		Aliases: []string{"fsck"},
+		Short:   "Check metadata logs and snapshots for corruption",
 		Long: `Check a node's metadata log for corruption. PATH is a log directory, a segment or snapshot file, or
 an archive.
 

@@ -51,8 +51,9 @@ type statusJSON struct {
 func newStatus(app *cli.App) *cobra.Command {
 	t := &target{isUsable: namesControllers}
 	cmd := &cobra.Command{
-		Use:   "status -c FILE | kafka://HOST:PORT[,HOST:PORT] | k8s://NAMESPACE/NAME",
-		Short: "Show the quorum leader, replication lag and fault tolerance",
+		Use:     "status -c FILE | kafka://HOST:PORT[,HOST:PORT] | k8s://NAMESPACE/NAME",
+		Aliases: []string{"describe"},
+		Short:   "Show the quorum leader, replication lag and fault tolerance",
 		Long: `Show the leader, voters and observers of the controller quorum. The command also reports problems,
 such as a lagging voter, a controller whose directory ID differs from its voter entry, or a second
 cluster with the same cluster ID.

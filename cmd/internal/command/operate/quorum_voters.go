@@ -22,8 +22,9 @@ import (
 func newAddController(app *cli.App) *cobra.Command {
 	f := &changeFlags{}
 	cmd := &cobra.Command{
-		Use:   "add-controller -c FILE",
-		Short: "Add a running controller as a voter, or re-add it after a disk replacement",
+		Use:     "add-controller -c FILE",
+		Aliases: []string{"add-voter"},
+		Short:   "Add a running controller as a voter, or re-add it after a disk replacement",
 		Long: `Add a running controller as a voter of a dynamic quorum. Run this command on that controller's
 machine, and pass its configuration file with -c.
 
@@ -91,8 +92,9 @@ type removeFlags struct {
 func newRemoveController(app *cli.App) *cobra.Command {
 	f := &removeFlags{}
 	cmd := &cobra.Command{
-		Use:   "remove-controller -c FILE | (kafka://HOST:PORT | k8s://NAMESPACE/NAME) --node ID",
-		Short: "Remove a controller from the voters of a dynamic quorum",
+		Use:     "remove-controller -c FILE | (kafka://HOST:PORT | k8s://NAMESPACE/NAME) --node ID",
+		Aliases: []string{"remove-voter"},
+		Short:   "Remove a controller from the voters of a dynamic quorum",
 		Long: `Remove a controller from the voters of a dynamic quorum. Use this command before you decommission a
 controller, or after one is permanently lost. A removed controller that is still running becomes an
 observer.

@@ -39,8 +39,9 @@ type statusOptions struct {
 func NewStatus(app *cli.App) *cobra.Command {
 	var o statusOptions
 	cmd := &cobra.Command{
-		Use:   "status [kafka://HOST:PORT | k8s://NAMESPACE/NAME | FILE | DIR]...",
-		Short: "Show whether a cluster is healthy",
+		Use:     "status [kafka://HOST:PORT | k8s://NAMESPACE/NAME | FILE | DIR]...",
+		Aliases: []string{"health"},
+		Short:   "Show whether a cluster is healthy",
 		Long: `Show whether a cluster is healthy. The overview has the active controller, the role, state and lag of
 each node, and the number of offline and under-replicated partitions. To find the cause of a problem,
 run 'kraftctl doctor'.

@@ -51,8 +51,9 @@ type validateOptions struct {
 func NewValidate(app *cli.App) *cobra.Command {
 	var o validateOptions
 	cmd := &cobra.Command{
-		Use:   "validate PATH...",
-		Short: "Check Kafka configuration files for errors and inconsistencies",
+		Use:     "validate PATH...",
+		Aliases: []string{"lint"},
+		Short:   "Check Kafka configuration files for errors and inconsistencies",
 		Long: `Check Kafka configuration files before you deploy them, for example in CI. The command checks each
 node's configuration against its Kafka version, and then compares the nodes of each cluster with
 each other.

@@ -24,8 +24,9 @@ import (
 func newBackupLs(app *cli.App) *cobra.Command {
 	var withReplicas bool
 	cmd := &cobra.Command{
-		Use:   "ls FILE...",
-		Short: "List the contents of backup archives",
+		Use:     "ls FILE...",
+		Aliases: []string{"list"},
+		Short:   "List the contents of backup archives",
 		Long: `List the contents of archives that 'kraftctl backup' created. Pass - as FILE to read an archive from
 standard input.
 

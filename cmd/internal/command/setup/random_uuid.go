@@ -13,8 +13,9 @@ import (
 func NewRandomUUID(app *cli.App) *cobra.Command {
 	var count int
 	cmd := &cobra.Command{
-		Use:   "random-uuid",
-		Short: "Generate a random cluster ID or directory ID",
+		Use:     "random-uuid",
+		Aliases: []string{"uuid"},
+		Short:   "Generate a random cluster ID or directory ID",
 		Long: `Generate random IDs in Kafka's UUID format (22 base64url characters).
 
 To create a cluster, generate one ID and pass it to 'kraftctl format --cluster-id' on every node.
