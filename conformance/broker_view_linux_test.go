@@ -155,7 +155,7 @@ func (c *hiddenCluster) verifyHealthy(t *testing.T) {
 	c.expect(t, "oncall", 4, "quorum status", 0, "fault tolerance: 1")
 	c.expect(t, "oncall", 4, "ready", 0, "broker ready")
 	c.expect(t, "oncall", 4, "inspect topics", 0, "audit .* ledger .* orders")
-	c.expect(t, "oncall", 4, "inspect brokers", 0, "6 - active")
+	c.expect(t, "oncall", 4, "inspect brokers", 0, "6 - up")
 	c.expect(t, "oncall", 4, "inspect voters", 0, "1 - CONTROLLER://.* 3 - CONTROLLER://")
 	c.expect(t, "app", 4, "inspect features", 0, `metadata.version \d+`)
 	c.expect(t, "oncall", 4, "inspect impact --down 4", 0)

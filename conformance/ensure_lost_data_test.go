@@ -287,7 +287,7 @@ func TestReadyOfFencedBroker(t *testing.T) {
 			shell.expect(t, exitProblem, "broker 12 is fenced", "ready",
 				fmt.Sprintf("kafka://localhost:%d", fenced.brokerPort))
 			shell.expect(t, exitOK, "broker ready", "ready", "kafka://"+healthy.address())
-			shell.expect(t, exitOK, "broker unclear", "ready", fmt.Sprintf("kafka://localhost:%d", healthy.brokerPort))
+			shell.expect(t, exitOK, "broker unknown", "ready", fmt.Sprintf("kafka://localhost:%d", healthy.brokerPort))
 
 			controller.set("num.io.threads", "eight")
 			controller.writeConf(t)

@@ -132,7 +132,7 @@ func (f inputs) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	node.IsLocallyDown = f.isLocallyDown(id)
 
 	// A leader that lists no observer at all may have just been elected, so the absence of an
-	// unfenced broker proves nothing. The state is then Unfenced rather than Up: the only evidence is
+	// unfenced broker proves nothing. Unless it answers, its state is then Unknown: the only evidence is
 	// a heartbeat within broker.session.timeout.ms.
 	isUnlistedByNewLeader := replica == nil && f.leader != nil && len(f.leader.Observers) == 0 &&
 		broker != nil && !broker.Fenced && !node.Fetches
@@ -140,6 +140,7 @@ func (f inputs) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	route, isUnreachable := f.failedRoute(id)
 	node.State = decide(signs{
 		broker:        broker,
+		isStored:      f.LeaderQuery() == nil && !f.LiveMetadata.Known(),
 		hasQuorum:     f.leader != nil && !isUnlistedByNewLeader,
 		fetches:       node.Fetches,
 		isBehind:      f.fetches(replica) && !replica.IsCaughtUp(),
@@ -172,7 +173,8 @@ func (f inputs) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 
 // signs are the observations about one node.
 type signs struct {
-	broker *image.Broker // nil unless the node is a registered broker
+	broker   *image.Broker // nil unless the node is a registered broker
+	isStored bool          // no cluster was queried, so the state is that at the end of a stored log
 
 	// The next three fields are the view of the quorum leader, and are false unless hasQuorum is true.
 	hasQuorum    bool
@@ -223,10 +225,12 @@ func decide(s signs) State {
 		return Unreachable
 	case s.hasQuorum:
 		return Up
-	case s.broker != nil:
-		return Unfenced
+	// Without a leader, no controller fences a broker that has stopped, so the metadata alone describes
+	// only the past.
+	case s.broker != nil && (s.answers || s.isStored):
+		return Up
 	default:
-		return NotRecorded
+		return Unknown
 	}
 }
 

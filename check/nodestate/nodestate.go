@@ -25,7 +25,7 @@ type State string
 
 // The states of a node.
 const (
-	Up           State = "up"            // caught up with the metadata log and, if it is a broker, unfenced
+	Up           State = "up"            // runs, is not known to lag and, if it is a broker, is unfenced
 	Down         State = "down"          // does not fetch the metadata log, and does not answer
 	CutOff       State = "cut-off"       // answers requests, but does not fetch the metadata log
 	Starting     State = "starting"      // has registered and fetches the log, but was not unfenced yet
@@ -35,8 +35,7 @@ const (
 	Lagging      State = "lagging"       // fetches the metadata log, but has not caught up
 	ReplacedDisk State = "replaced-disk" // a voter that runs with another disk than the voter set has
 	Unreachable  State = "unreachable"   // an unfenced broker that, unlike others, does not answer here
-	Unfenced     State = "unfenced"      // a broker that is not fenced, and whose lag is unknown
-	NotRecorded  State = "unknown"       // a controller in a stored log, which does not show whether it ran
+	Unknown      State = "unknown"       // nothing shows whether the node runs, as for a controller in a stored log
 )
 
 // Faults are the states of a needed node that keep a cluster from being healthy, the most serious first.

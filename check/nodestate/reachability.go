@@ -138,7 +138,7 @@ func (f inputs) noContact(nodes []Node) *NoContact {
 	}
 	for _, node := range nodes {
 		contact := f.Contact(node.ID)
-		shouldAnswer := node.IsBroker() && !contact.WasFenced && (node.State == Up || node.State == Unfenced)
+		shouldAnswer := node.IsBroker() && !contact.WasFenced && (node.State == Up || node.State == Unknown)
 		if shouldAnswer && contact.Failure != nil {
 			return &NoContact{
 				NodeID:     node.ID,

@@ -53,7 +53,7 @@ func TestOwnAddressMustWorkUnlessItIsBehindNAT(t *testing.T) {
 		isOnThisMachine bool
 		want            State
 	}{
-		{name: "a public address behind NAT", want: Unfenced},
+		{name: "a public address behind NAT", want: Unknown},
 		{name: "an address of this machine", isOnThisMachine: true, want: Unreachable},
 	}
 	for _, test := range tests {

@@ -17,7 +17,7 @@ import (
 // order of listeners. It returns an error only if waiting will not help.
 //
 // If one role is down and kraftctl cannot use the security settings of another listener, that
-// listener's result is [quorum.Unclear] instead of an error.
+// listener's result is [quorum.Unknown] instead of an error.
 func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.Check, error) {
 	checks := make([]quorum.Check, len(listeners))
 	errs := make([]error, len(listeners))
@@ -46,7 +46,7 @@ func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.
 		if !isTolerable {
 			return nil, err
 		}
-		checks[i].State = quorum.Unclear
+		checks[i].State = quorum.Unknown
 		checks[i].Reason = "the listener accepts connections, but could not be queried: " + err.Error()
 		checks[i].Hint = facts.ReasonOf(facts.ClientSettings, err).Hint
 	}

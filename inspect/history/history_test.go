@@ -95,7 +95,7 @@ func TestHistoryOfEachKindOfObject(t *testing.T) {
 		{
 			log:  quorum,
 			path: "/image/cluster/brokers/11",
-			want: `~ /brokers/11: state "active" → "shutting-down", inControlledShutdown false → true`,
+			want: `~ /brokers/11: state "up" → "shutting-down", inControlledShutdown false → true`,
 		},
 		{log: quorum, path: "quorum", want: "~ /quorum: leader 1 → 2, epoch 3 → 4, since 62 → 127"},
 		{

@@ -119,7 +119,7 @@ func TestInteractiveSession(t *testing.T) {
 				{
 					line: "diff 1",
 					want: "from " + offset1 + "  to " + offset0 +
-						"~ /brokers/1: state \"active\" → \"fenced\", fenced false → true\n",
+						"~ /brokers/1: state \"up\" → \"fenced\", fenced false → true\n",
 				},
 			},
 		},

@@ -220,7 +220,7 @@ type Broker struct {
 	IsNew bool
 }
 
-// State returns "fenced", "shutting-down" or "active".
+// State returns "fenced", "shutting-down" or "up".
 func (b *Broker) State() string {
 	switch {
 	case b.Fenced:
@@ -228,7 +228,7 @@ func (b *Broker) State() string {
 	case b.InControlledShutdown:
 		return "shutting-down"
 	}
-	return "active"
+	return "up"
 }
 
 // Controller is the registration of a controller.

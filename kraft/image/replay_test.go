@@ -478,8 +478,8 @@ func TestBrokerLifecycle(t *testing.T) {
 	}
 
 	builder.apply(&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 5})
-	if b.State() != "active" {
-		t.Errorf("after unfencing: State() = %q, want active", b.State())
+	if b.State() != "up" {
+		t.Errorf("after unfencing: State() = %q, want up", b.State())
 	}
 
 	builder.apply(&metadata.BrokerRegistrationChangeRecord{

@@ -24,7 +24,7 @@ type State string
 const (
 	Ready    State = "ready"
 	NotReady State = "not ready"
-	Unclear  State = "unclear" // the node responds, but its readiness could not be verified
+	Unknown  State = "unknown" // the node responds, but its readiness could not be verified
 )
 
 // Check is the result of checking one role of a node.
@@ -145,7 +145,7 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	status, err := queryStatus(ctx, c, server)
 	switch {
 	case remote.IsClientError(err):
-		return newCheck(Unclear, "the broker responds, but its replication status could not be checked: %v", err), nil
+		return newCheck(Unknown, "the broker responds, but its replication status could not be checked: %v", err), nil
 	case remote.IsLate(err):
 		return Check{}, err
 	case err != nil:
@@ -175,7 +175,7 @@ func possiblyFenced(status *Status, isUnfenced func(id int32) bool) []Replica {
 // checkUnlistedBroker checks a broker whose address no unfenced broker advertises. Either the
 // broker has another name, such as localhost, or it is one of suspects and thus fenced.
 func checkUnlistedBroker(ctx context.Context, c *remote.Cluster, server string, suspects []Replica) Check {
-	unidentified := newCheck(Unclear, "the broker responds and reaches the quorum leader, but its ID is "+
+	unidentified := newCheck(Unknown, "the broker responds and reaches the quorum leader, but its ID is "+
 		"unknown because no broker advertises %s", server)
 	if len(suspects) == 0 {
 		return unidentified
@@ -249,7 +249,7 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 		self.ID = voterIDAt(status.Voters, server)
 	}
 	if self.ID < 0 {
-		return newCheck(Unclear,
+		return newCheck(Unknown,
 			"the controller responds, but its ID is unknown because no voter has the endpoint %s", server), nil
 	}
 

@@ -123,7 +123,7 @@ func TestCheckListener(t *testing.T) {
 			name:       "follower by address",
 			server:     follower,
 			self:       unknown,
-			want:       quorum.Unclear,
+			want:       quorum.Unknown,
 			wantReason: "its ID is unknown because no voter",
 		},
 		{
@@ -158,7 +158,7 @@ func TestCheckListener(t *testing.T) {
 			name:       "broker that denies access",
 			server:     &simulate.Controllers{Denied: true, Brokers: []int32{11}},
 			self:       member(11, 'k'),
-			want:       quorum.Unclear,
+			want:       quorum.Unknown,
 			wantReason: "lacks the Describe permission",
 		},
 		{
@@ -174,7 +174,7 @@ func TestCheckListener(t *testing.T) {
 				Leader: 1, Voters: threeVoters, Observers: observers[1:], Brokers: []int32{11, 12},
 			},
 			self:       unknown,
-			want:       quorum.Unclear,
+			want:       quorum.Unknown,
 			wantReason: "its ID is unknown because no broker",
 		},
 		{
@@ -202,7 +202,7 @@ func TestCheckListener(t *testing.T) {
 			name:       "broker by address while another is fenced",
 			server:     brokerNextToFenced(12),
 			self:       unknown,
-			want:       quorum.Unclear,
+			want:       quorum.Unknown,
 			wantReason: "its ID is unknown because no broker",
 		},
 		{

@@ -53,7 +53,7 @@ Select the node in one of these ways:
 The command needs only the roles, listeners, controller addresses and credentials in FILE. Any other
 invalid setting causes a warning, so that a typo does not make a running node unready.
 
-If no unfenced broker advertises HOST:PORT, the state is "unclear" unless the broker is fenced. To
+If no unfenced broker advertises HOST:PORT, the state is "unknown" unless the broker is fenced. To
 find that out, kraftctl needs the DescribeConfigs permission on the cluster. Without that permission,
 such a broker is not ready while any running broker is fenced.
 
@@ -71,11 +71,11 @@ Use this command as a readiness probe. Do not use it for these probes:
     and restarting it only delays the election.
 
 kraftctl needs the Describe permission on the cluster. Without that permission:
-  - A broker that has not caught up can pass the check, with the state "unclear".
+  - A broker that has not caught up can pass the check, with the state "unknown".
   - Checking a controller fails with exit code 2.
 
 Exit codes:
-  0  the node is ready, or its state is "unclear"
+  0  the node is ready, or its state is "unknown"
   1  the node is not ready
   2  invalid arguments, listeners or security settings`,
 		Example: `  kraftctl ready -c /etc/kafka/server.properties
@@ -219,5 +219,5 @@ func newPodListener(role string, listener kube.Listener, options remote.Options)
 // uncheckedBroker returns the result for a pod whose broker role cannot be checked.
 func uncheckedBroker(member *kube.Member, cause string) quorum.Check {
 	reason := fmt.Sprintf("pod %s was not checked because %s", member.Name(), cause)
-	return quorum.Check{Role: "broker", State: quorum.Unclear, Reason: reason}
+	return quorum.Check{Role: "broker", State: quorum.Unknown, Reason: reason}
 }
