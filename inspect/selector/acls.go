@@ -19,7 +19,7 @@ func ACLsFor(img *image.Image, name string) func(*image.ACL) bool {
 	isUnknown := !isUser && len(resourceTypes) == 0 && !isValueOfACL(img, name)
 
 	return func(acl *image.ACL) bool {
-		appliesToUser := (isUser || isUnknown) && coversUser(acl.Principal, name)
+		appliesToUser := (isUser || isUnknown) && CoversUser(acl.Principal, name)
 		appliesToResource := (resourceTypes[acl.ResourceType] || isUnknown) && CoversName(acl, name)
 		return appliesToUser || appliesToResource
 	}

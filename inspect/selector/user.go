@@ -19,8 +19,8 @@ func UserName(user string) string { return strings.TrimPrefix(user, userPrefix) 
 // MatchUser is like [MatchName] for a user. Both arguments can be a name or a principal.
 func MatchUser(pattern, user string) bool { return MatchName(UserName(pattern), UserName(user)) }
 
-// coversUser reports whether an ACL for principal applies to a user that matches pattern.
-func coversUser(principal, pattern string) bool {
+// CoversUser reports whether an ACL for principal applies to a user that matches pattern.
+func CoversUser(principal, pattern string) bool {
 	return principal == allUsers || MatchUser(pattern, principal)
 }
 
@@ -35,9 +35,9 @@ func ConcernsUser(rec metadata.Record, pattern string) bool {
 	case *metadata.DelegationTokenRecord:
 		return matches(r.Owner) || matches(r.Requester) || slices.ContainsFunc(r.Renewers, matches)
 	case *metadata.AccessControlEntryRecord:
-		return coversUser(r.Principal, pattern)
+		return CoversUser(r.Principal, pattern)
 	case *metadata.AccessControlRecord:
-		return coversUser(r.Principal, pattern)
+		return CoversUser(r.Principal, pattern)
 	case *metadata.ClientQuotaRecord:
 		return slices.ContainsFunc(r.Entity, func(e metadata.QuotaEntity) bool {
 			return e.EntityType == "user" && e.EntityName.Valid && matches(e.EntityName.String)

@@ -18,7 +18,7 @@ import (
 // that every help text of that flag must match. If a new flag does not fit, give it another name.
 var sharedMeanings = map[string]string{
 	"allow-unseen-brokers": "without the disks of some surviving brokers$",
-	"broker":               "^show only .* the broker with this ID",
+	"broker":               "^show only .*the broker with this ID",
 	"cluster-id":           "^cluster ID(, the same on every node| of the nodes)|^require this cluster ID",
 	"config":               `configuration (file|FILE)|server\.properties|^check this file`,
 	"dead":                 "IDs of permanently lost ",
@@ -32,12 +32,14 @@ var sharedMeanings = map[string]string{
 	"offline":              "^show only .*partitions without a leader",
 	"out":                  "^write |file to create|^directory that .* creates",
 	"output":               "^output format",
+	"partition":            "^(select|show only .*) this partition",
 	"reassigning":          "^show only .*partitions that are being reassigned",
 	"release-version":      `metadata\.version|feature levels`,
 	"show-secrets":         "^(print|include) .*secret",
 	"to":                   "^(stop after|compare up to) this",
 	"topic":                "^(select|show only .*) this topic",
 	"under-replicated":     "^show only .*partitions with an out-of-sync replica",
+	"user":                 "^show only .* this user",
 	"wait":                 "^(maximum time|how long) to wait",
 	"watch":                "^keep (running|printing)",
 }

@@ -33,6 +33,7 @@ type diffFlags struct {
 // newInspectDiff returns the "inspect diff" command.
 func newInspectDiff(app *cli.App) *cobra.Command {
 	var flags diffFlags
+	var resource resourceFlags
 	cmd := &cobra.Command{
 		Use:   "diff DIR --from POINT [--to POINT] | diff A B",
 		Short: "Show metadata differences between two points in time or two nodes",
@@ -61,14 +62,18 @@ As in 'kraftctl inspect history', the --path of a topic or broker includes its c
 			if err != nil {
 				return err
 			}
+			if flags.path, err = resource.pathOr(flags.path); err != nil {
+				return err
+			}
 			return runDiff(app, from, to, &flags)
 		},
 	}
 
 	flags.registerVersionAndSecrets(cmd)
+	resource.register(cmd)
 	app.RegisterOutput(cmd, outputUnified)
-	cmd.Flags().StringVar(&flags.from, "from", "", "compare from this `point`: "+cli.PointForms)
-	cmd.Flags().StringVar(&flags.to, "to", "", "compare up to this `point` (default: the end of the log)")
+	cmd.Flags().StringVar(&flags.from, "from", "", "compare from this `position`: "+cli.PointForms)
+	cmd.Flags().StringVar(&flags.to, "to", "", "compare up to this `position` (default: the end of the log)")
 	cmd.Flags().StringVar(&flags.path, "path", "",
 		"compare only the metadata under this `path`, such as /brokers or topic/orders")
 	cmd.Flags().BoolVar(&flags.exitCode, "exit-code", false, "exit with code 1 if there are differences")

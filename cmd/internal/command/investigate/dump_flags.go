@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
@@ -184,22 +182,10 @@ var uncommittedRequirement = source.Requirement{
 }
 
 // parsePartition applies --partition, which is a number or TOPIC-PARTITION.
-func (f *dumpFlags) parsePartition() error {
-	if number, err := strconv.ParseInt(f.partition, 10, 32); err == nil {
-		f.Filter.Partition = new(int32(number))
-		return nil
+func (f *dumpFlags) parsePartition() (err error) {
+	if f.partition == "" {
+		return invalidPartitionError(f.partition)
 	}
-
-	topic, partition, ok := history.SplitTopicPartition(f.partition)
-	if !ok {
-		err := fmt.Errorf("invalid value %q for --partition: must be a number or TOPIC-PARTITION", f.partition)
-		return cli.UsageError(err, "for example, pass --partition 0 or --partition orders-0")
-	}
-	if f.topic != "" && f.topic != topic {
-		err := fmt.Errorf("--partition %s conflicts with --topic %s", f.partition, f.topic)
-		return cli.UsageError(err, "remove --topic, or pass only the partition number to --partition")
-	}
-	f.topic = topic
-	f.Filter.Partition = &partition
-	return nil
+	f.topic, f.Filter.Partition, err = parsePartition(f.topic, f.partition)
+	return err
 }

@@ -56,7 +56,7 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 	var file string
 	cmd.Flags().StringVar(&file, "effective", "",
 		"show the values that a broker will use after its next start; pass its configuration `file`")
-	cmd.MarkFlagsMutuallyExclusive("effective", "topic")
+	cmd.MarkFlagsMutuallyExclusive("effective", "topic", "broker")
 	cmd.Long += effectiveHelp
 	cmd.Example += "\n  kraftctl inspect configs kafka://controller1:9093 --effective server.properties 'log.*'"
 

@@ -24,6 +24,7 @@ const outputTable = "table"
 // newInspectState returns the "inspect state" command.
 func newInspectState(app *cli.App) *cobra.Command {
 	var flags StateFlags
+	var resource resourceFlags
 	cmd := &cobra.Command{
 		Use:   "state DIR [PATH]",
 		Short: "Show the cluster metadata at any offset or time",
@@ -58,10 +59,18 @@ command reports them on standard error.`,
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: completeFromState(app, completeStatePath),
 		RunE: func(_ *cobra.Command, args []string) error {
+			path, err := resource.pathOr(strings.Join(args[1:], "/"))
+			if err != nil {
+				return err
+			}
+			if path != "" {
+				args = []string{args[0], path}
+			}
 			return runState(app, args, &flags)
 		},
 	}
 	flags.register(cmd)
+	resource.register(cmd)
 	app.RegisterOutput(cmd, outputTable)
 	app.Declare(cmd, source.NeedsLogAndNames)
 	return cmd

@@ -39,9 +39,10 @@ type view struct {
 	listsACLs       bool // each row ends with the ID of an ACL
 	brokerCanSupply bool // the rows can come from a broker instead of the metadata log
 
-	hasTopicFilter      bool // the command has --topic
-	hasPartitionFilters bool // the command has --broker, --offline and similar flags
-	hasEffectiveFlag    bool // the command has --effective
+	hasTopicFilter      bool   // the command has --topic
+	hasPartitionFilters bool   // the command has --broker, --offline and similar flags
+	brokerUsage         string // the help of --broker, if the command has it without the other partition filters
+	hasEffectiveFlag    bool   // the command has --effective
 }
 
 // A column is one of the values in each row of a view.
@@ -108,6 +109,12 @@ func newInspectView(app *cli.App, v *view) *cobra.Command {
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: completeFromState(app, v.completeName),
 		RunE: func(_ *cobra.Command, args []string) error {
+			var err error
+			flags.topic, flags.partition, err = parsePartition(flags.topic, flags.partitionFlag)
+			if err != nil {
+				return err
+			}
+
 			flags.names = args[1:]
 			flags.SkipPartitions = !v.needsPartitions
 			flags.acceptsBrokerView = v.brokerCanSupply
@@ -264,8 +271,7 @@ func reportNoRows(app *cli.App, img *image.Image, v *view, flags *viewFlags) err
 		return nil
 	}
 
-	filtersPartitions := v.hasPartitionFilters && flags.hasPartitionFilter()
-	if flags.topic != "" || filtersPartitions {
+	if flags.topic != "" || flags.user != "" || flags.hasPartitionFilter() {
 		noun = "matching " + noun
 	}
 	_, err := fmt.Fprintf(app.Out, "no %s in the metadata as of offset %d\n", noun, offset)

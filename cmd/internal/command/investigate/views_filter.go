@@ -23,11 +23,14 @@ const topicUsage = "select this `topic` by name, ID or glob, such as 'orders-*'"
 // viewFlags holds the flags and arguments of a view.
 type viewFlags struct {
 	StateFlags
-	noHeaders bool
+	noHeaders     bool
+	partitionFlag string // --partition, as it was passed
 
-	topic    string                         // --topic
-	broker   int32                          // --broker, or noNodeID
-	required [len(partitionConditions)]bool // whether the flag of each condition was passed
+	topic     string                         // --topic
+	partition *int32                         // the number in --partition, or nil
+	user      string                         // --user
+	broker    int32                          // --broker, or noNodeID
+	required  [len(partitionConditions)]bool // whether the flag of each condition was passed
 
 	names           []string                  // the NAME arguments
 	namedPartitions []metadata.TopicPartition // the NAME arguments of the form TOPIC-PARTITION
@@ -82,6 +85,18 @@ func (f *viewFlags) registerFilters(cmd *cobra.Command, v *view) {
 	if v.hasTopicFilter {
 		cmd.Flags().StringVar(&f.topic, "topic", "", topicUsage)
 	}
+	if v.listsACLs {
+		cmd.Flags().StringVar(&f.topic, "topic", "", "show only the ACLs that apply to this `topic` (name, ID or glob)")
+	}
+	if v.listsACLs || slices.ContainsFunc(v.columns, func(c column) bool { return c.hasUsers }) {
+		cmd.Flags().StringVar(&f.user, "user", "", "show only the "+v.noun+" for this `user` (name, User:NAME or glob)")
+	}
+	if v.listsPartitions {
+		cmd.Flags().StringVar(&f.partitionFlag, "partition", "", "select this `partition` (a number, or TOPIC-PARTITION)")
+	}
+	if v.brokerUsage != "" {
+		cli.RegisterNodeID(cmd.Flags(), &f.broker, "broker", v.brokerUsage)
+	}
 	if !v.hasPartitionFilters {
 		return
 	}
@@ -102,7 +117,7 @@ func (f *viewFlags) registerFilters(cmd *cobra.Command, v *view) {
 
 // hasPartitionFilter reports whether --broker or a flag for a condition was passed.
 func (f *viewFlags) hasPartitionFilter() bool {
-	return f.broker >= 0 || slices.Contains(f.required[:], true)
+	return f.broker >= 0 || f.partition != nil || slices.Contains(f.required[:], true)
 }
 
 // requires reports whether the flag for the condition with the given name was passed.
@@ -117,6 +132,9 @@ func (f *viewFlags) matchesPartition(p *image.Partition) bool {
 		if f.required[i] && !condition.applies(p) {
 			return false
 		}
+	}
+	if f.partition != nil && p.ID != *f.partition {
+		return false
 	}
 	return f.broker < 0 || slices.Contains(p.Replicas, f.broker)
 }
@@ -175,8 +193,12 @@ func aclsFor(img *image.Image, names []string) map[string]bool {
 	return ids
 }
 
-// matchesRow reports whether a NAME argument selects row, or there are no such arguments.
+// matchesRow reports whether row passes --user and, if there are NAME arguments, has one of them.
 func (f *viewFlags) matchesRow(row []any) bool {
+	if f.user != "" && len(f.userCells) > 0 && !f.rowHasUser(row, f.user) {
+		return false
+	}
+
 	// There are named partitions only if the rows start with a topic and a partition number.
 	const topicCell, partitionCell = 0, 1
 	for _, named := range f.namedPartitions {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -28,7 +29,7 @@ func cellIf[T any](value T, isPresent bool) any {
 }
 
 // brokerRows adds a row for each registered broker.
-func brokerRows(img *image.Image, _ *viewFlags, add func(...any)) {
+func brokerRows(img *image.Image, f *viewFlags, add func(...any)) {
 	leaderCounts := map[int32]int{}
 	replicaCounts := map[int32]int{}
 	for id := range img.Topics.IDs() {
@@ -41,6 +42,9 @@ func brokerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 	}
 
 	for _, id := range sliceutil.SortedKeys(img.Brokers) {
+		if f.broker >= 0 && id != f.broker {
+			continue
+		}
 		b := img.Brokers[id]
 		add(b.ID, b.Epoch, b.State(), cellIf(b.Rack.String, b.Rack.Valid), text.Strings(b.Endpoints),
 			len(b.Directories), leaderCounts[id], replicaCounts[id],
@@ -78,6 +82,11 @@ func configRows(img *image.Image, f *viewFlags, add func(...any)) {
 		for _, name := range resources.Sorted() {
 			isSelectedTopic := kind == "topic" && selector.MatchName(f.topic, name)
 			if f.topic != "" && !isSelectedTopic {
+				continue
+			}
+
+			isSelectedBroker := kind == "broker" && (name == strconv.Itoa(int(f.broker)) || name == "<default>")
+			if f.broker >= 0 && !isSelectedBroker {
 				continue
 			}
 
@@ -125,8 +134,14 @@ func userRows(img *image.Image, f *viewFlags, add func(...any)) {
 }
 
 // aclRows adds a row for each ACL.
-func aclRows(img *image.Image, _ *viewFlags, add func(...any)) {
+func aclRows(img *image.Image, f *viewFlags, add func(...any)) {
 	for _, acl := range slices.SortedFunc(maps.Values(img.ACLs), compareACLs) {
+		if f.topic != "" && !selector.CoversTopic(acl, f.topic) {
+			continue
+		}
+		if f.user != "" && !selector.CoversUser(acl.Principal, f.user) {
+			continue
+		}
 		add(acl.Principal, acl.Permission, acl.Operation,
 			acl.ResourceType, acl.ResourceName, acl.PatternType, acl.Host, acl.ID.String())
 	}
