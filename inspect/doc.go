@@ -13,6 +13,7 @@
 // These packages work on the cluster state that package image builds from the records:
 //
 //   - tree presents the state as a tree of paths, and compares two states.
+//   - views lists topics, brokers and other resources, and filters the lists.
 //   - shell browses that tree, like kafka-metadata-shell.
 //   - export writes topics, configurations, users and ACLs as YAML, JSON or commands.
 //   - timeline derives events, such as the election of a controller.

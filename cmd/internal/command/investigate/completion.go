@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/inspect/views"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -90,9 +91,9 @@ func completeShellLine(img *image.Image, line []string, word string) []string {
 }
 
 // completeName offers the values in the first column of the view.
-func (v *view) completeName(img *image.Image, _ []string, _ string) []string {
+func (v *viewCommand) completeName(img *image.Image, _ []string, _ string) []string {
 	var names []string
-	noFilters := &viewFlags{broker: noNodeID}
-	v.rows(img, noFilters, func(row ...any) { names = append(names, fmt.Sprint(row[0])) })
+	noFilters := views.NewFilter()
+	v.Rows(img, &noFilters, func(row ...any) { names = append(names, fmt.Sprint(row[0])) })
 	return slices.Compact(names) // adjacent rows can have the same name, such as a topic's partitions
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/collect/ondisk"
+	"github.com/kraftctl/kraftctl/inspect/views"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -65,7 +66,7 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 		if file == "" {
 			return listDynamicConfigs(cmd, args)
 		}
-		flags.names = args[1:]
+		flags.Names = args[1:]
 		flags.SkipPartitions = true
 		return WithState(app, args[0], &flags.StateFlags, func(loader *StateLoader, state *image.Image) error {
 			effective, err := resolveBroker(app, file, loader.Release, state)
@@ -128,7 +129,7 @@ func noteMissingSnapshot(app *cli.App, broker *facts.Node, dir string) {
 }
 
 // effectiveView returns the view of a broker's effective configuration, sorted by key.
-func effectiveView(effective *config.Effective) *view {
+func effectiveView(effective *config.Effective) *views.View {
 	type row struct {
 		config.Setting
 		state string // one of the states in effectiveHelp
@@ -151,19 +152,19 @@ func effectiveView(effective *config.Effective) *view {
 	}
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.Key, b.Key) })
 
-	return &view{
-		name: "effective-configs",
-		noun: "effective configurations",
-		columns: []column{
-			{heading: "KEY", key: "key"},
-			{heading: "SOURCE", key: "source", hideOrder: 1, isElastic: true},
-			{heading: "STATE", key: "state"},
-			{heading: "VALUE", key: "value", isElastic: true},
+	return &views.View{
+		Name: "effective-configs",
+		Noun: "effective configurations",
+		Columns: []views.Column{
+			{Heading: "KEY", Key: "key"},
+			{Heading: "SOURCE", Key: "source", HideOrder: 1, IsElastic: true},
+			{Heading: "STATE", Key: "state"},
+			{Heading: "VALUE", Key: "value", IsElastic: true},
 		},
-		rows: func(_ *image.Image, flags *viewFlags, add func(...any)) {
+		Rows: func(_ *image.Image, filter *views.Filter, add func(...any)) {
 			for _, r := range rows {
 				value := r.Value
-				if !flags.showSecrets {
+				if !filter.RevealsSecrets {
 					written, isResolved := effective.Node.AsWritten(r.Key)
 					if isResolved && r.Source == config.FromFile {
 						value = written

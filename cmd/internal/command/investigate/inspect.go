@@ -51,8 +51,8 @@ If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process o
 		newInspectDump(app), newInspectLs(app), newInspectState(app), newInspectShell(app))
 
 	var lists []*cobra.Command
-	for i := range views {
-		lists = append(lists, newInspectView(app, &views[i]))
+	for i := range viewCommands {
+		lists = append(lists, newInspectView(app, &viewCommands[i]))
 	}
 	addGroup(cmd, "List cluster resources:", lists...)
 

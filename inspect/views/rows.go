@@ -1,4 +1,4 @@
-package investigate
+package views
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ import (
 
 // This file has the row functions of the views of nodes, configurations and security. Each
 // function passes the cells of a row to add in the order of the view's columns in
-// views_table.go. A nil cell is empty.
+// table.go. A nil cell is empty.
 
 // cellIf returns value if isPresent is true, and an empty cell otherwise.
 func cellIf[T any](value T, isPresent bool) any {
@@ -29,7 +29,7 @@ func cellIf[T any](value T, isPresent bool) any {
 }
 
 // brokerRows adds a row for each registered broker.
-func brokerRows(img *image.Image, f *viewFlags, add func(...any)) {
+func brokerRows(img *image.Image, f *Filter, add func(...any)) {
 	leaderCounts := map[int32]int{}
 	replicaCounts := map[int32]int{}
 	for id := range img.Topics.IDs() {
@@ -42,7 +42,7 @@ func brokerRows(img *image.Image, f *viewFlags, add func(...any)) {
 	}
 
 	for _, id := range sliceutil.SortedKeys(img.Brokers) {
-		if f.broker >= 0 && id != f.broker {
+		if f.Broker >= 0 && id != f.Broker {
 			continue
 		}
 		b := img.Brokers[id]
@@ -53,7 +53,7 @@ func brokerRows(img *image.Image, f *viewFlags, add func(...any)) {
 }
 
 // controllerRows adds a row for each registered controller.
-func controllerRows(img *image.Image, _ *viewFlags, add func(...any)) {
+func controllerRows(img *image.Image, _ *Filter, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Controllers) {
 		c := img.Controllers[id]
 		role := "standby"
@@ -66,7 +66,7 @@ func controllerRows(img *image.Image, _ *viewFlags, add func(...any)) {
 }
 
 // voterRows adds a row for each voter of the controller quorum.
-func voterRows(img *image.Image, _ *viewFlags, add func(...any)) {
+func voterRows(img *image.Image, _ *Filter, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Voters) {
 		v := img.Voters[id]
 		directory := cellIf(v.Directory.String(), v.Directory != clusterid.Zero) // static voters have none
@@ -75,32 +75,32 @@ func voterRows(img *image.Image, _ *viewFlags, add func(...any)) {
 }
 
 // configRows adds a row for each key of each dynamic configuration.
-func configRows(img *image.Image, f *viewFlags, add func(...any)) {
+func configRows(img *image.Image, f *Filter, add func(...any)) {
 	configs := tree.Root(img).Child("configs")
 	for _, kind := range configs.Sorted() {
 		resources := configs.Child(kind)
 		for _, name := range resources.Sorted() {
-			isSelectedTopic := kind == "topic" && selector.MatchName(f.topic, name)
-			if f.topic != "" && !isSelectedTopic {
+			isSelectedTopic := kind == "topic" && selector.MatchName(f.Topic, name)
+			if f.Topic != "" && !isSelectedTopic {
 				continue
 			}
 
-			isSelectedBroker := kind == "broker" && (name == strconv.Itoa(int(f.broker)) || name == "<default>")
-			if f.broker >= 0 && !isSelectedBroker {
+			isSelectedBroker := kind == "broker" && (name == strconv.Itoa(int(f.Broker)) || name == "<default>")
+			if f.Broker >= 0 && !isSelectedBroker {
 				continue
 			}
 
 			keys := resources.Child(name)
 			for _, key := range keys.Sorted() {
 				value := keys.Child(key).Fields()[0] // the node of a key has exactly one field
-				add(kind, name, key, value.Text(f.showSecrets))
+				add(kind, name, key, value.Text(f.RevealsSecrets))
 			}
 		}
 	}
 }
 
 // quotaRows adds a row for each quota of each entity, such as a user or a client ID.
-func quotaRows(img *image.Image, _ *viewFlags, add func(...any)) {
+func quotaRows(img *image.Image, _ *Filter, add func(...any)) {
 	for _, key := range sliceutil.SortedKeys(img.Quotas) {
 		q := img.Quotas[key]
 		cells := map[string]any{} // the name for each type of entity
@@ -118,14 +118,14 @@ func quotaRows(img *image.Image, _ *viewFlags, add func(...any)) {
 }
 
 // userRows adds a row for each SCRAM credential, sorted by user name and mechanism.
-func userRows(img *image.Image, f *viewFlags, add func(...any)) {
+func userRows(img *image.Image, f *Filter, add func(...any)) {
 	// The NUL separator makes a name sort before longer names that start with it.
 	sortKey := func(u image.User) string { return u.Name + "\x00" + image.Mechanisms[u.Mechanism] }
 	users := slices.SortedFunc(maps.Keys(img.Users), func(a, b image.User) int {
 		return strings.Compare(sortKey(a), sortKey(b))
 	})
 
-	secret := func(key []byte) string { return tree.Field{Value: key, Secret: true}.Text(f.showSecrets) }
+	secret := func(key []byte) string { return tree.Field{Value: key, Secret: true}.Text(f.RevealsSecrets) }
 	for _, user := range users {
 		credential := img.Users[user]
 		add(user.Name, image.Mechanisms[user.Mechanism], credential.Iterations,
@@ -134,12 +134,12 @@ func userRows(img *image.Image, f *viewFlags, add func(...any)) {
 }
 
 // aclRows adds a row for each ACL.
-func aclRows(img *image.Image, f *viewFlags, add func(...any)) {
+func aclRows(img *image.Image, f *Filter, add func(...any)) {
 	for _, acl := range slices.SortedFunc(maps.Values(img.ACLs), compareACLs) {
-		if f.topic != "" && !selector.CoversTopic(acl, f.topic) {
+		if f.Topic != "" && !selector.CoversTopic(acl, f.Topic) {
 			continue
 		}
-		if f.user != "" && !selector.CoversUser(acl.Principal, f.user) {
+		if f.User != "" && !selector.CoversUser(acl.Principal, f.User) {
 			continue
 		}
 		add(acl.Principal, acl.Permission, acl.Operation,
@@ -159,7 +159,7 @@ func compareACLs(a, b *image.ACL) int {
 }
 
 // featureRows adds a row for each feature that is finalized or that some node supports.
-func featureRows(img *image.Image, _ *viewFlags, add func(...any)) {
+func featureRows(img *image.Image, _ *Filter, add func(...any)) {
 	var brokers, controllers []map[string]image.Range
 	for _, b := range img.Brokers {
 		brokers = append(brokers, b.Features)
@@ -204,7 +204,7 @@ func commonLevels(nodes []map[string]image.Range, name string) any {
 }
 
 // tokenRows adds a row for each delegation token.
-func tokenRows(img *image.Image, _ *viewFlags, add func(...any)) {
+func tokenRows(img *image.Image, _ *Filter, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Tokens) {
 		t := img.Tokens[id]
 		add(t.ID, t.Owner, t.Requester, t.Renewers, t.Issued.String(), t.Expires.String(), t.Max.String())

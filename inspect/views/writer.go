@@ -1,4 +1,4 @@
-package investigate
+package views
 
 import (
 	"io"
@@ -13,37 +13,35 @@ import (
 
 // This file writes a view as a table.
 
-// outputWide is the table format that includes every column.
-const outputWide = "wide"
-
-// needsCompleteValues reports whether the table is neither fitted to the terminal nor wrapped.
-// Scripts, which pass --no-headers, need complete values. So does a user who has asked for secrets.
-func (f *viewFlags) needsCompleteValues(format string) bool {
-	return format == outputWide || f.noHeaders || f.showSecrets
+// TableOptions selects the parts of a table.
+type TableOptions struct {
+	IsWide             bool // include the columns that the default table has no room for
+	ShowsReassignments bool // include the columns that describe a reassignment
+	NoHeaders          bool // omit the column headings
 }
 
-// visibleColumns returns the indexes of the columns that the table has in an --output format.
-func (v *view) visibleColumns(format string, flags *viewFlags) []int {
+// visibleColumns returns the indexes of the columns that the table has.
+func (v *View) visibleColumns(opts TableOptions) []int {
 	var visible []int
-	for i, c := range v.columns {
-		if c.describesReassignment && !flags.requires(reassigning) {
+	for i, c := range v.Columns {
+		if c.describesReassignment && !opts.ShowsReassignments {
 			continue
 		}
-		if format == outputWide || !c.wideOnly {
+		if opts.IsWide || !c.wideOnly {
 			visible = append(visible, i)
 		}
 	}
 	return visible
 }
 
-// writeTable writes the rows as a table that is fitted to width. It writes nothing if there are no rows.
-func (v *view) writeTable(out io.Writer, width int, format string, flags *viewFlags, rows rowSource) error {
-	visible := v.visibleColumns(format, flags)
+// WriteTable writes the rows as a table that is fitted to width. It writes nothing if there are no rows.
+func (v *View) WriteTable(out io.Writer, width int, opts TableOptions, rows RowSource) error {
+	visible := v.visibleColumns(opts)
 	t := table.Table{AppendCell: appendCell}
-	if !flags.noHeaders {
+	if !opts.NoHeaders {
 		t.Columns = sliceutil.Map(visible, func(i int) table.Column {
-			c := v.columns[i]
-			return table.Column{Heading: c.heading, HideOrder: c.hideOrder, IsElastic: c.isElastic}
+			c := v.Columns[i]
+			return table.Column{Heading: c.Heading, HideOrder: c.HideOrder, IsElastic: c.IsElastic}
 		})
 	}
 

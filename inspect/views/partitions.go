@@ -1,4 +1,4 @@
-package investigate
+package views
 
 import (
 	"fmt"
@@ -7,17 +7,18 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // This file has the row functions of the views of topics and partitions. Each function passes
-// the cells of a row to add in the order of the view's columns in views_table.go.
+// the cells of a row to add in the order of the view's columns in table.go.
 
 // topicRows adds a row for each topic. With a partition filter, it adds only the topics that
 // have a matching partition.
-func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
+func topicRows(img *image.Image, f *Filter, add func(...any)) {
 	var p image.Partition // declared here so that it is not allocated for each partition
-	for _, topic := range topicsNamed(img, f.topic) {
+	for _, topic := range selector.NewTopic(f.Topic).In(img) {
 		var counts image.PartitionCounts
 		minReplicas := math.MaxInt
 		maxReplicas := 0
@@ -28,7 +29,7 @@ func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
 			maxReplicas = max(maxReplicas, len(p.Replicas))
 			hasMatch = hasMatch || f.matchesPartition(&p)
 		}
-		if f.hasPartitionFilter() && !hasMatch {
+		if f.HasPartitionFilter() && !hasMatch {
 			continue
 		}
 
@@ -43,14 +44,14 @@ func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
 }
 
 // partitionRows adds a row for each partition that passes the filters.
-func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
+func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 	// There can be millions of rows. To avoid allocations, all rows share p and row, the topic
 	// name is stored in row once per topic, and the lists are passed as pointers into p.
 	const columns = 13
 	var p image.Partition
 	row := make([]any, columns)
 
-	for _, topic := range topicsNamed(img, f.topic) {
+	for _, topic := range selector.NewTopic(f.Topic).In(img) {
 		row[0] = topic.Name
 		for p = range topic.Partitions() {
 			if !f.matchesPartition(&p) {
@@ -71,9 +72,9 @@ func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
 // interface, so that the usual constant result needs no allocation.
 func partitionState(p *image.Partition) any {
 	var state []string
-	for i := range partitionConditions {
-		if partitionConditions[i].applies(p) {
-			state = append(state, partitionConditions[i].name)
+	for i := range PartitionConditions {
+		if PartitionConditions[i].applies(p) {
+			state = append(state, PartitionConditions[i].Name)
 		}
 	}
 

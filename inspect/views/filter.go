@@ -1,0 +1,229 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/selector"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// A Filter selects the rows of a view. Create it with [NewFilter]. A view ignores the fields that do not
+// apply to its rows.
+type Filter struct {
+	Topic     string                         // a name, an ID or a glob; empty for all topics
+	Partition *int32                         // nil for all partitions
+	User      string                         // a name, a principal or a glob; empty for all users
+	Broker    int32                          // negative for all brokers
+	Required  [len(PartitionConditions)]bool // whether a partition must have each condition
+
+	// Names are globs, one of which must match a cell of the row. If there are none, every row passes.
+	Names []string
+
+	RevealsSecrets bool // the cells have secrets instead of masks
+
+	namedPartitions []metadata.TopicPartition // the names of the form TOPIC-PARTITION
+
+	// namedACLs has the IDs of the ACLs that apply to a name, in the list of ACLs.
+	namedACLs map[string]bool
+
+	userCells []int // the indexes of the cells that have users
+}
+
+// NewFilter returns the filter that selects all rows.
+func NewFilter() Filter { return Filter{Broker: -1} }
+
+// A PartitionCondition is an abnormal state of a partition.
+type PartitionCondition struct {
+	Name    string // in the STATE column, and as the name of the filter flag
+	applies func(*image.Partition) bool
+
+	// FilterHelp completes the flag's help "show only partitions ...". If it is empty, the
+	// condition has no flag.
+	FilterHelp string
+}
+
+// Reassigning is the name of the condition of a partition that is being reassigned.
+const Reassigning = "reassigning"
+
+// PartitionConditions lists the conditions in the order of the STATE column.
+var PartitionConditions = [...]PartitionCondition{
+	{
+		Name:       "offline",
+		FilterHelp: "without a leader",
+		applies:    (*image.Partition).Offline,
+	},
+	{
+		Name:       "under-replicated",
+		FilterHelp: "with an out-of-sync replica",
+		applies:    (*image.Partition).UnderReplicated,
+	},
+	{
+		Name:       Reassigning,
+		FilterHelp: "that are being reassigned",
+		applies:    (*image.Partition).Reassigning,
+	},
+	{
+		Name:    "recovering",
+		applies: isRecovering,
+	},
+}
+
+// isRecovering reports whether p's leader is recovering from an unclean election.
+func isRecovering(p *image.Partition) bool { return p.Recovery == image.Recovering }
+
+// HasPartitionFilter reports whether f has a broker, a partition or a condition.
+func (f *Filter) HasPartitionFilter() bool {
+	return f.Broker >= 0 || f.Partition != nil || slices.Contains(f.Required[:], true)
+}
+
+// Requires reports whether a partition must have the condition with the given name.
+func (f *Filter) Requires(name string) bool {
+	i := slices.IndexFunc(PartitionConditions[:], func(c PartitionCondition) bool { return c.Name == name })
+	return f.Required[i]
+}
+
+// matchesPartition reports whether p passes f.Broker, f.Partition and f.Required.
+func (f *Filter) matchesPartition(p *image.Partition) bool {
+	for i, condition := range PartitionConditions {
+		if f.Required[i] && !condition.applies(p) {
+			return false
+		}
+	}
+	if f.Partition != nil && p.ID != *f.Partition {
+		return false
+	}
+	return f.Broker < 0 || slices.Contains(p.Replicas, f.Broker)
+}
+
+// resolveNames replaces topic IDs in f.Topic and the names with topic names, and
+// sets f.namedPartitions, f.namedACLs and f.userCells.
+func (f *Filter) resolveNames(img *image.Image, v *View) {
+	f.Topic = resolveTopicID(img, f.Topic)
+	for i, name := range f.Names {
+		name = resolveTopicID(img, name)
+		f.Names[i] = name
+
+		// A name such as orders-0 means a partition only if no topic has that name.
+		topic, partition, ok := history.SplitTopicPartition(name)
+		if ok && v.ListsPartitions && img.Topics.ByName(name) == nil {
+			f.namedPartitions = append(f.namedPartitions, metadata.TopicPartition{Topic: topic, Partition: partition})
+		}
+	}
+	for i, column := range v.Columns {
+		if column.hasUsers {
+			f.userCells = append(f.userCells, i)
+		}
+	}
+	if v.ListsACLs {
+		f.namedACLs = aclsFor(img, f.Names)
+	}
+}
+
+// UnmatchedNames returns the names that select no row. It ignores the other filters,
+// because the name of a healthy topic is not a mistake in a search for offline partitions.
+func (s *Selection) UnmatchedNames() []string {
+	var pending []*Filter
+	for _, name := range s.filter.Names {
+		single := &Filter{Names: []string{name}}
+		single.resolveNames(s.img, s.view)
+		pending = append(pending, single)
+	}
+
+	unfiltered := NewFilter()
+	unfiltered.RevealsSecrets = s.filter.RevealsSecrets
+	s.view.Rows(s.img, &unfiltered, func(row ...any) {
+		pending = slices.DeleteFunc(pending, func(single *Filter) bool { return single.matchesRow(row) })
+	})
+	return sliceutil.Map(pending, func(single *Filter) string { return single.Names[0] })
+}
+
+// aclsFor returns the IDs of the ACLs that apply to any of names.
+func aclsFor(img *image.Image, names []string) map[string]bool {
+	ids := map[string]bool{}
+	for _, name := range names {
+		applies := selector.ACLsFor(img, name)
+		for id, acl := range img.ACLs {
+			if applies(acl) {
+				ids[id.String()] = true
+			}
+		}
+	}
+	return ids
+}
+
+// matchesRow reports whether row passes f.User and, if there are names, has one of them.
+func (f *Filter) matchesRow(row []any) bool {
+	if f.User != "" && len(f.userCells) > 0 && !f.rowHasUser(row, f.User) {
+		return false
+	}
+
+	// There are named partitions only if the rows start with a topic and a partition number.
+	const topicCell, partitionCell = 0, 1
+	for _, named := range f.namedPartitions {
+		if row[topicCell] == named.Topic && row[partitionCell] == named.Partition {
+			return true
+		}
+	}
+
+	// The row of an ACL ends with its ID.
+	if id, isString := row[len(row)-1].(string); isString && f.namedACLs[id] {
+		return true
+	}
+
+	if len(f.Names) == 0 {
+		return true
+	}
+	return slices.ContainsFunc(f.Names, func(name string) bool {
+		return rowHasName(row, name) || f.rowHasUser(row, name)
+	})
+}
+
+// rowHasUser reports whether row has a user that matches pattern, as a name or as a principal.
+func (f *Filter) rowHasUser(row []any, pattern string) bool {
+	matches := func(user string) bool { return selector.MatchUser(pattern, user) }
+	return slices.ContainsFunc(f.userCells, func(i int) bool {
+		switch cell := row[i].(type) {
+		case string:
+			return matches(cell)
+		case []string:
+			return slices.ContainsFunc(cell, matches)
+		}
+		return false
+	})
+}
+
+// rowHasName reports whether the glob pattern matches the first cell or any string cell of
+// row. A malformed pattern is compared literally with the string cells.
+func rowHasName(row []any, pattern string) bool {
+	// The first cell can be a number, such as a node ID.
+	if _, isString := row[0].(string); !isString && selector.MatchName(pattern, fmt.Sprint(row[0])) {
+		return true
+	}
+
+	return slices.ContainsFunc(row, func(cell any) bool {
+		value, isString := cell.(string)
+		return isString && selector.MatchName(pattern, value)
+	})
+}
+
+// resolveTopicID returns the name of the topic whose ID is s, or s if there is no such topic.
+func resolveTopicID(img *image.Image, s string) string {
+	if topic := topicWithID(img, s); topic != nil {
+		return topic.Name
+	}
+	return s
+}
+
+// topicWithID returns the topic whose ID is s, or nil.
+func topicWithID(img *image.Image, s string) *image.Topic {
+	id, err := clusterid.Parse(s)
+	if err != nil {
+		return nil
+	}
+	return img.Topics.ByID(id)
+}

@@ -1,0 +1,194 @@
+package views
+
+// This file defines the views. Each Rows function must produce its cells in the order of the columns.
+
+// Topics lists the topics.
+var Topics = &View{
+	Name:                "topics",
+	Noun:                "topics",
+	Rows:                topicRows,
+	NeedsPartitions:     true,
+	BrokerCanSupply:     true,
+	HasTopicFilter:      true,
+	HasPartitionFilters: true,
+	Columns: []Column{
+		{Heading: "TOPIC", Key: "topic"},
+		{Heading: "ID", Key: "topicId", HideOrder: 1},
+		{Heading: "PARTITIONS", Key: "partitionCount"},
+		{Heading: "REPLICATION", Key: "replication"},
+		{Heading: "OFFLINE", Key: "offlineCount"},
+		{Heading: "UNDER REPLICATED", Key: "underReplicatedCount"},
+		{Heading: "REASSIGNING", Key: "reassigningCount", HideOrder: 3},
+		{Heading: "CONFIGS", Key: "configCount", HideOrder: 2},
+	},
+}
+
+// Partitions lists the partitions.
+var Partitions = &View{
+	Name:                "partitions",
+	Noun:                "partitions",
+	Rows:                partitionRows,
+	ListsPartitions:     true,
+	NeedsPartitions:     true,
+	BrokerCanSupply:     true,
+	HasTopicFilter:      true,
+	HasPartitionFilters: true,
+	Columns: []Column{
+		{Heading: "TOPIC", Key: "topic"},
+		{Heading: "PARTITION", Key: "partition"},
+		{Heading: "LEADER", Key: "leader"},
+		{Heading: "LEADER EPOCH", Key: "leaderEpoch", HideOrder: 1},
+		{Heading: "REPLICAS", Key: "replicas"},
+		{Heading: "ISR", Key: "isr"},
+		{Heading: "ELR", Key: "elr"},
+		{Heading: "ADDING", Key: "adding", wideOnly: true},
+		{Heading: "REMOVING", Key: "removing", wideOnly: true},
+		{Heading: "STATE", Key: "state"},
+		{Heading: "FROM", Key: "fromReplicas", HideOrder: 2, describesReassignment: true},
+		{Heading: "TO", Key: "toReplicas", HideOrder: 3, describesReassignment: true},
+		{Heading: "WAITS FOR", Key: "waitsFor", describesReassignment: true},
+	},
+}
+
+// Brokers lists the brokers.
+var Brokers = &View{
+	Name:            "brokers",
+	Noun:            "brokers",
+	Rows:            brokerRows,
+	NeedsPartitions: true,
+	BrokerCanSupply: true,
+	Columns: []Column{
+		{Heading: "ID", Key: "nodeId"},
+		{Heading: "EPOCH", Key: "brokerEpoch"},
+		{Heading: "STATE", Key: "state"},
+		{Heading: "RACK", Key: "rack"},
+		{Heading: "LISTENERS", Key: "listeners", IsElastic: true},
+		{Heading: "DIRECTORIES", Key: "directoryCount", HideOrder: 1},
+		{Heading: "LEADS", Key: "leaderCount"},
+		{Heading: "REPLICAS", Key: "replicaCount"},
+		{Heading: "METADATA VERSIONS", Key: "metadataVersions", wideOnly: true},
+		{Heading: "INCARNATION", Key: "incarnation", wideOnly: true},
+	},
+}
+
+// Controllers lists the controllers.
+var Controllers = &View{
+	Name: "controllers",
+	Noun: "controllers",
+	Rows: controllerRows,
+	Columns: []Column{
+		{Heading: "ID", Key: "nodeId"},
+		{Heading: "STATE", Key: "state"},
+		{Heading: "LISTENERS", Key: "listeners", IsElastic: true},
+		{Heading: "METADATA VERSIONS", Key: "metadataVersions"},
+		{Heading: "MIGRATION READY", Key: "migrationReady", HideOrder: 1},
+		{Heading: "INCARNATION", Key: "incarnation", wideOnly: true},
+	},
+}
+
+// Voters lists the voters.
+var Voters = &View{
+	Name:            "voters",
+	Noun:            "voters",
+	Rows:            voterRows,
+	BrokerCanSupply: true,
+	Columns: []Column{
+		{Heading: "ID", Key: "nodeId"},
+		{Heading: "DIRECTORY", Key: "directoryId"},
+		{Heading: "ENDPOINTS", Key: "endpoints", IsElastic: true},
+		{Heading: "KRAFT VERSIONS", Key: "kraftVersions"},
+		{Heading: "LEADER", Key: "isLeader"},
+	},
+}
+
+// Configs lists the dynamic configurations.
+var Configs = &View{
+	Name:           "configs",
+	Noun:           "dynamic configurations",
+	Rows:           configRows,
+	HasTopicFilter: true,
+	Columns: []Column{
+		{Heading: "TYPE", Key: "type"},
+		{Heading: "RESOURCE", Key: "resource"},
+		{Heading: "KEY", Key: "key"},
+		{Heading: "VALUE", Key: "value", IsElastic: true},
+	},
+}
+
+// Quotas lists the quotas.
+var Quotas = &View{
+	Name: "quotas",
+	Noun: "quotas",
+	Rows: quotaRows,
+	Columns: []Column{
+		{Heading: "USER", Key: "user", hasUsers: true},
+		{Heading: "CLIENT", Key: "client"},
+		{Heading: "IP", Key: "ip"},
+		{Heading: "QUOTA", Key: "quota"},
+		{Heading: "VALUE", Key: "value", IsElastic: true},
+	},
+}
+
+// Users lists the SCRAM users.
+var Users = &View{
+	Name: "users",
+	Noun: "SCRAM users",
+	Rows: userRows,
+	Columns: []Column{
+		{Heading: "USER", Key: "user", hasUsers: true},
+		{Heading: "MECHANISM", Key: "scramMechanism"},
+		{Heading: "ITERATIONS", Key: "iterations"},
+		{Heading: "SALT", Key: "salt"},
+		{Heading: "STORED KEY", Key: "storedKey"},
+		{Heading: "SERVER KEY", Key: "serverKey"},
+	},
+}
+
+// ACLs lists the ACLs.
+var ACLs = &View{
+	Name:      "acls",
+	Noun:      "ACLs",
+	Rows:      aclRows,
+	ListsACLs: true,
+	Columns: []Column{
+		{Heading: "PRINCIPAL", Key: "principal"},
+		{Heading: "PERMISSION", Key: "permission"},
+		{Heading: "OPERATION", Key: "operation"},
+		{Heading: "TYPE", Key: "type"},
+		{Heading: "RESOURCE", Key: "resource"},
+		{Heading: "PATTERN", Key: "pattern"},
+		{Heading: "HOST", Key: "host"},
+		{Heading: "ID", Key: "aclId", wideOnly: true},
+	},
+}
+
+// Features lists the features.
+var Features = &View{
+	Name:            "features",
+	Noun:            "features",
+	Rows:            featureRows,
+	BrokerCanSupply: true,
+	Columns: []Column{
+		{Heading: "FEATURE", Key: "feature"},
+		{Heading: "LEVEL", Key: "level"},
+		{Heading: "METADATA VERSION", Key: "metadataVersion"},
+		{Heading: "BROKERS", Key: "brokerLevels"},
+		{Heading: "CONTROLLERS", Key: "controllerLevels"},
+	},
+}
+
+// Tokens lists the delegation tokens.
+var Tokens = &View{
+	Name: "tokens",
+	Noun: "delegation tokens",
+	Rows: tokenRows,
+	Columns: []Column{
+		{Heading: "ID", Key: "tokenId"},
+		{Heading: "OWNER", Key: "owner", hasUsers: true},
+		{Heading: "REQUESTER", Key: "requester", hasUsers: true, wideOnly: true},
+		{Heading: "RENEWERS", Key: "renewers", hasUsers: true},
+		{Heading: "ISSUED", Key: "issued", HideOrder: 1},
+		{Heading: "EXPIRES", Key: "expires"},
+		{Heading: "MAX", Key: "latestExpiry", wideOnly: true},
+	},
+}

@@ -1,0 +1,142 @@
+// Package views lists the resources in the cluster metadata, such as topics, brokers and ACLs.
+//
+// A [View] defines the columns of a list and derives its rows from an image. [View.Select] applies a
+// [Filter]. The rows are never stored, because there can be millions: [View.WriteTable] and
+// [View.Objects] read them from a [RowSource].
+package views
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// A View is a list of cluster resources. Its rows can be written as a table or as JSON objects.
+type View struct {
+	Name string // a plural noun that identifies the view
+	Noun string // the plural noun that messages use for the rows
+
+	Columns []Column
+
+	// Rows calls add for each row, without regard to [Filter.Names]. The cells are valid only during the call.
+	Rows func(img *image.Image, f *Filter, add func(row ...any))
+
+	NeedsPartitions bool // the rows depend on the partitions of topics
+	ListsPartitions bool // each row starts with a topic name and a partition number
+	ListsACLs       bool // each row ends with the ID of an ACL
+	BrokerCanSupply bool // the rows can come from a broker instead of the metadata log
+
+	HasTopicFilter      bool // [Filter.Topic] selects the rows of existing topics
+	HasPartitionFilters bool // [Filter.Broker] and [Filter.Required] select rows by their partitions
+}
+
+// A Column is one of the values in each row of a view.
+type Column struct {
+	Heading string // in a table
+	Key     string // in a JSON object
+
+	hasUsers bool // the cells have user names or principals
+
+	// These fields apply if the table is too wide for the terminal; see [table.Column].
+	HideOrder int
+	IsElastic bool
+
+	// wideOnly hides the column unless [TableOptions.IsWide] is set, so that the default table fits
+	// in 120 columns.
+	wideOnly bool
+
+	// describesReassignment hides the column unless [TableOptions.ShowsReassignments] is set.
+	// Its cells are empty for a partition that is not being reassigned.
+	describesReassignment bool
+}
+
+// A RowSource calls visit for each selected row of a view. It can be called repeatedly.
+type RowSource func(visit func(row []any))
+
+// A Selection is the rows of a view that pass a filter.
+type Selection struct {
+	view    *View
+	img     *image.Image
+	filter  *Filter
+	hasRows bool
+}
+
+// Select returns the rows of v that pass f. It replaces the topic IDs in f with topic names.
+func (v *View) Select(img *image.Image, f *Filter) *Selection {
+	f.resolveNames(img, v)
+	return &Selection{view: v, img: img, filter: f}
+}
+
+// Rows is a [RowSource].
+func (s *Selection) Rows(visit func(row []any)) {
+	s.view.Rows(s.img, s.filter, func(row ...any) {
+		if s.filter.matchesRow(row) {
+			s.hasRows = true
+			visit(row)
+		}
+	})
+}
+
+// HasRows reports whether an earlier call of [Selection.Rows] has found a row.
+func (s *Selection) HasRows() bool { return s.hasRows }
+
+// HasUserFilter reports whether [Filter.User] applies to v.
+func (v *View) HasUserFilter() bool {
+	return v.ListsACLs || slices.ContainsFunc(v.Columns, func(c Column) bool { return c.hasUsers })
+}
+
+// WithEmptyColumns returns a copy of v whose rows have no values in the columns with the given keys.
+func (v *View) WithEmptyColumns(keys []string) *View {
+	partial := *v
+	partial.Rows = func(img *image.Image, f *Filter, add func(row ...any)) {
+		v.Rows(img, f, func(row ...any) {
+			for i, column := range v.Columns {
+				if slices.Contains(keys, column.Key) {
+					row[i] = nil
+				}
+			}
+			add(row...)
+		})
+	}
+	return &partial
+}
+
+// TopicSelectors returns the arguments that can only mean a topic.
+func (v *View) TopicSelectors(f *Filter) []string {
+	switch {
+	case !v.HasTopicFilter:
+		return nil
+	case v.NeedsPartitions:
+		return append([]string{f.Topic}, f.Names...)
+	default: // in the list of configurations, a name is usually a key
+		return []string{f.Topic}
+	}
+}
+
+// Objects returns the rows as JSON objects with sorted keys. Empty cells are omitted.
+func (v *View) Objects(rows RowSource) encode.Items {
+	keys := v.Keys()
+	var sortedColumns []int // the indexes of the columns, in the order of their keys
+	for _, key := range slices.Sorted(slices.Values(keys)) {
+		sortedColumns = append(sortedColumns, slices.Index(keys, key))
+	}
+
+	return func(addItem func(any)) {
+		rows(func(row []any) {
+			addItem(encode.Members(func(addMember func(string, any)) {
+				for _, i := range sortedColumns {
+					if row[i] != nil {
+						addMember(keys[i], row[i])
+					}
+				}
+			}))
+		})
+	}
+}
+
+// Keys returns the JSON key of each column.
+func (v *View) Keys() []string {
+	return sliceutil.Map(v.Columns, func(c Column) string { return c.Key })
+}
