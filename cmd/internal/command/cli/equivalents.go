@@ -36,8 +36,8 @@ const (
 	quorumStatusHint = "run 'kraftctl quorum status kafka://HOST:PORT' to show the leader, the voters and their lag"
 	addHint          = "to add a voter, run 'kraftctl quorum add-controller -c FILE' on the controller's machine"
 	removeHint       = "to remove a voter, run 'kraftctl quorum remove-controller kafka://HOST:PORT --node ID'"
-	dumpHint         = "run 'kraftctl inspect dump PATH...' to print the records of a metadata log or an internal topic; " +
-		"the decoder is selected automatically"
+	dumpHint         = "run 'kraftctl inspect dump PATH...' to print the records of a metadata log or an " +
+		"internal topic; the decoder is selected automatically"
 	verifyHint  = "run 'kraftctl inspect verify DIR' to check a metadata log and its indexes for corruption"
 	restoreHint = "run 'kraftctl recover plan BACKUP' to plan the restore of a backup; it changes nothing"
 	shellHint   = "run 'kraftctl inspect shell DIR', where DIR is a log directory or a snapshot file"

@@ -150,7 +150,9 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.Vie
 }
 
 // printRows prints rows in the format that --output selects.
-func printRows(app *cli.App, loader *StateLoader, img *image.Image, v *views.View, flags *viewFlags, rows views.RowSource) error {
+func printRows(
+	app *cli.App, loader *StateLoader, img *image.Image, v *views.View, flags *viewFlags, rows views.RowSource,
+) error {
 	if app.Output == cli.OutputLines {
 		return encode.Lines(app.Out, v.Objects(rows))
 	}

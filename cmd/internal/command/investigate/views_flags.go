@@ -30,7 +30,8 @@ func (f *viewFlags) registerFilters(cmd *cobra.Command, v *viewCommand) {
 		cmd.Flags().StringVar(&f.User, "user", "", "show only the "+v.Noun+" for this `user` (name, User:NAME or glob)")
 	}
 	if v.ListsPartitions {
-		cmd.Flags().StringVar(&f.partitionFlag, "partition", "", "select this `partition` (a number, or TOPIC-PARTITION)")
+		cmd.Flags().StringVar(&f.partitionFlag, "partition", "",
+			"select this `partition` (a number, or TOPIC-PARTITION)")
 	}
 	if v.brokerUsage != "" {
 		cli.RegisterNodeID(cmd.Flags(), &f.Broker, "broker", v.brokerUsage)
