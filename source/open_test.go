@@ -34,6 +34,9 @@ func summarize(set *Set) []string {
 			continue
 		}
 		paths := text.FormatEach(node.Dirs, func(dir Dir) string { return filepath.ToSlash(dir.Path) })
+		if node.CopiedConfig != nil {
+			paths = append(paths, "with", node.CopiedConfig.Name)
+		}
 		lines = append(lines, "dirs "+strings.Join(paths, " "))
 	}
 	for _, cluster := range set.Clusters {
@@ -55,7 +58,8 @@ func TestOpen(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	writeFiles(t, map[string]string{
-		"kafka.conf":            "process.roles=broker\nnode.id=1\nlog.dirs=/data\n",
+		"kafka.conf":            "process.roles=broker\nnode.id=3\nlog.dirs=/data\n",
+		"copied.conf":           "process.roles=broker\nnode.id=1\nlog.dirs=/no/such/disk\n",
 		"saved":                 "[2026-06-01 12:00:00,000] ERROR Exiting Kafka (kafka.Kafka$)\n",
 		"broken.tar.zst":        "\x28\xb5\x2f\xfd\x04\x00",
 		"disk1/meta.properties": meta(1),
@@ -85,6 +89,11 @@ func TestOpen(t *testing.T) {
 			name: "a copy of the metadata log is not another disk",
 			args: []string{"disk1", "copy"},
 			want: []string{"dirs disk1", "dirs copy"},
+		},
+		{
+			name: "a configuration describes the copied disks of its node",
+			args: []string{"other", "disk1", "disk2", "copied.conf"},
+			want: []string{"dirs other", "dirs disk1 disk2 with copied.conf"},
 		},
 		{
 			name: "repeated arguments count once",
