@@ -224,3 +224,23 @@ func denyAllFinding(acl *image.ACL, place finding.Place, metadata *image.Image) 
 	}
 	return f
 }
+
+// describeImplicitDenials returns a clause for the topics and for the groups if an ACL covers all of them, but
+// none lets a client use any. Such an ACL, even one that only allows, overrides allow.everyone.if.no.acl.found.
+func describeImplicitDenials(metadata *image.Image) []string {
+	var clauses []string
+	for _, resourceType := range []string{"TOPIC", "GROUP"} {
+		var coversAll, allowsUse bool
+		for _, acl := range metadata.ACLs {
+			if acl.ResourceType == resourceType {
+				isUse := slices.Contains([]string{"ALL", "READ", "WRITE"}, acl.Operation)
+				coversAll = coversAll || acl.ResourceName == "*" && acl.PatternType == "LITERAL"
+				allowsUse = allowsUse || isUse && acl.Permission == "ALLOW"
+			}
+		}
+		if coversAll && !allowsUse {
+			clauses = append(clauses, "the ACLs allow only super users to use a "+strings.ToLower(resourceType))
+		}
+	}
+	return clauses
+}

@@ -211,8 +211,9 @@ func examineBrokers(p *check.Pass) {
 	for _, node := range brokers {
 		broker := metadata.Brokers[node.ID]
 		hasLostLeadership := broker.Fenced && !broker.InControlledShutdown
+		isUnaware := node.State == nodestate.CutOff && p.Cluster.Contact(node.ID).Progress != facts.Applying
 		switch {
-		case node.State == nodestate.CutOff && hasLostLeadership && metadata.Topics.HasReplicaOn(node.ID):
+		case isUnaware && hasLostLeadership && metadata.Topics.HasReplicaOn(node.ID):
 			c.Problems = append(c.Problems, fmt.Sprintf("broker %d serves stale metadata to its clients", node.ID))
 		case node.State == nodestate.CutOff, node.State == nodestate.Stalled:
 			c.Caveats = append(c.Caveats, "some clients may get stale metadata")
@@ -490,6 +491,8 @@ func examineSettings(p *check.Pass) {
 	if problem := summarizeFindings(blocking, finding.Error); problem != "" {
 		c.Problems = append(c.Problems, problem)
 	}
+
+	c.Caveats = append(c.Caveats, describeImplicitDenials(metadata)...)
 
 	// This is the default with fewer than three brokers, and most such clusters never need transactions.
 	factors := reportedSettings(p, transactionsTopic.factorKey)

@@ -123,6 +123,9 @@ func (f inputs) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	}
 
 	contact := f.Contact(id)
+	if f.SecondLook != nil && slices.Contains(f.SecondLook.StoppedBrokers, id) {
+		contact = facts.Contact{} // its answer is outdated
+	}
 
 	// A new leader does not list an observer until its first fetch, but current metadata proves
 	// that the observer has fetched.
@@ -238,7 +241,7 @@ func (f inputs) isInTransition(node Node) bool {
 	switch node.State {
 	case Down:
 		return node.IsBroker() && !f.metadata.Brokers[node.ID].Fenced
-	case Starting, ShuttingDown, Lagging, Unreachable:
+	case Starting, ShuttingDown, Lagging, Unreachable, CutOff:
 		return node.IsBroker()
 	case Fenced:
 		return node.RunsWithoutServing

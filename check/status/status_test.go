@@ -237,6 +237,14 @@ func TestSummarize(t *testing.T) {
 				"leader; 1 partition is under-replicated",
 		},
 		{
+			"broker that stopped after its answer",
+			func(f fixture) {
+				f.leader.Observers[0].FetchedAgo = longAgo
+				f.SecondLook = &facts.SecondLook{Quorum: facts.Observe(f.leader), StoppedBrokers: []int32{4}}
+			},
+			verdict.Degraded, "node 4 is down",
+		},
+		{
 			"no offsets topic", withSetting("offsets.topic.replication.factor", "3"), verdict.Unhealthy,
 			"consumer groups cannot work, because offsets.topic.replication.factor is 3, but the cluster has only " +
 				"2 brokers",
@@ -394,6 +402,12 @@ func TestConclusionStatesItsLimits(t *testing.T) {
 			f.Time = f.Time.AddDate(-1, 0, 0)
 			f.state.Brokers[4].Endpoints[0].Host = "kafka4"
 			f.TLSListeners[0].Certificate.Value.Parsed = &x509.Certificate{DNSNames: []string{"kafka3"}}
+		},
+		"the ACLs allow only super users to use a group": func(f fixture) {
+			f.state.ACLs[metadata.UUID{1}] = &image.ACL{
+				ResourceType: "GROUP", PatternType: "LITERAL", ResourceName: "*",
+				Principal: "User:monitor", Operation: "DESCRIBE", Permission: "ALLOW",
+			}
 		},
 		"producer_byte_rate is 1 for user alice, which is too low": func(f fixture) {
 			f.state.Quotas["user alice"] = &image.Quota{Values: map[string]float64{"producer_byte_rate": 1}}

@@ -156,6 +156,9 @@ type SecondLook struct {
 	Metadata Fact[*Metadata]      `json:"-"`
 	Quorum   Fact[*quorum.Status] `json:"quorum,omitzero"`
 
+	// StoppedBrokers had answered, but now neither fetch the metadata log nor answer.
+	StoppedBrokers []int32 `json:"stoppedBrokers,omitempty"`
+
 	// BrokerConfigs covers both local and remote brokers.
 	BrokerConfigs BrokerConfigs `json:"brokerConfigs,omitempty"`
 

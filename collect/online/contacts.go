@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/once"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -211,4 +212,34 @@ func watchOffset(ctx context.Context, conn *remote.Cluster, server string, enoug
 		watch.advances = watch.offset > first
 	}
 	return watch, err
+}
+
+// findStoppedBrokers returns [facts.SecondLook.StoppedBrokers]. Their earlier answers would make them look
+// like running brokers that are cut off from the leader.
+func (q *Querier) findStoppedBrokers(cluster *Cluster, status *quorum.Status) []int32 {
+	fetches := func(id int32) bool {
+		return slices.ContainsFunc(slices.Concat(status.Voters, status.Observers), func(r quorum.Replica) bool {
+			return r.ID == id && !r.HasStopped() && r.FetchedAgo < facts.SettlingTime.Milliseconds()
+		})
+	}
+	var targets []*brokerTarget
+	for _, contact := range cluster.Facts.Contacts {
+		broker := cluster.Metadata.Value.Brokers[contact.NodeID]
+		if broker != nil && contact.HasAnswered() && !fetches(broker.ID) {
+			targets = append(targets, &brokerTarget{BrokerProbe: &facts.BrokerProbe{NodeID: broker.ID}, broker: broker})
+		}
+	}
+
+	access := once.Value(func() brokerAccess { return q.findBrokerAccess(cluster, q.Connector) })
+	forEachProbe(targets, func(target *brokerTarget) {
+		err := cluster.connectToBroker(q.Connector, target, access)
+		if err == nil {
+			target.conn.Close()
+		} else if remote.IsUnreachable(err) || remote.IsClosedByServer(err) {
+			target.Failure = new(QueryErrorReason(err))
+		}
+	})
+
+	stopped := sliceutil.Filter(targets, func(target *brokerTarget) bool { return target.Failure != nil })
+	return sliceutil.Map(stopped, func(target *brokerTarget) int32 { return target.NodeID })
 }

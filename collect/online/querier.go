@@ -49,6 +49,7 @@ func (q *Querier) contact(ctx context.Context, cluster *Cluster) {
 	group.Go(func() {
 		ForEachQuery(cluster.Routes, func(r *Route) {
 			r.queryStatus(q.Connector, q.Now)
+			q.awaitElection(ctx, r)
 			r.watchProgress(q.Connector)
 		})
 	})
@@ -189,6 +190,16 @@ func (q *Querier) TakeSecondLook(cluster *Cluster, readFiles func(*facts.SecondL
 	cluster.Facts.SecondLook = look
 	if leader.Status.Known() { // otherwise, the query could wait for another timeout
 		look.Quorum = describeQuorum(q.Connector, leader.Options)
+
+		// A leader that was elected during the pause may not have heard from its followers yet.
+		if look.Quorum.Known() && look.Quorum.Value.LeaderEpoch != leader.Status.Value.LeaderEpoch {
+			time.Sleep(facts.SettlingTime)
+			q.Opener.RefreshSession()
+			look.Quorum = describeQuorum(q.Connector, leader.Options)
+		}
+	}
+	if look.Quorum.Known() {
+		look.StoppedBrokers = q.findStoppedBrokers(cluster, look.Quorum.Value)
 	}
 	switch {
 	case q.IsStateOnly:
@@ -211,5 +222,22 @@ func Sleep(ctx context.Context, duration time.Duration) bool {
 		return false
 	case <-time.After(duration):
 		return true
+	}
+}
+
+// awaitElection repeats a query to which a controller has answered that it is not the leader. That is
+// normal for a moment whenever the active controller is restarted.
+func (q *Querier) awaitElection(ctx context.Context, r *Route) {
+	const attempts = 4
+
+	defer func() { r.Options.Fresh = false }()
+	r.Options.Fresh = true
+	for range attempts {
+		// A server that hangs has already cost more time than an election takes.
+		mayBeElecting := r.Status.Reason.Cause == facts.NoLeader && !r.isUnanswered && !r.Status.Reason.IsSilent
+		if !mayBeElecting || !Sleep(ctx, facts.SettlingTime/attempts) {
+			return
+		}
+		r.queryStatus(q.Connector, q.Now)
 	}
 }

@@ -84,6 +84,7 @@ func (r *Route) describeQuorum(connector Connector) facts.Fact[*quorum.Status] {
 		r.broker, _ = sliceutil.Find(options.Servers, conn.IsKRaftBroker)
 		return facts.NotKnown[*quorum.Status](quorumErrorReason(err))
 	}
+	r.SilentServers = nil
 	r.broker, _ = sliceutil.Find(slices.Concat([]string{status.Answered}, options.Servers), conn.IsKRaftBroker)
 	return facts.Observe(status)
 }
