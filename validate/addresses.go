@@ -161,6 +161,15 @@ func relatedService(service *manifest.Service) finding.Related {
 	return finding.Related{Place: service.Place, Message: "the Service is defined here"}
 }
 
+func relatedPort(service *manifest.Service, port int) finding.Related {
+	related := relatedService(service)
+	related.Place = service.PortPlace(port)
+	return related
+}
+
+// recreateService follows each fix that changes the clusterIP of a Service.
+const recreateService = " The clusterIP field is immutable, so you must recreate an existing Service."
+
 // blameSelector completes m for an address whose Service selects no pod.
 func (m *mismatch) blameSelector(service *manifest.Service) {
 	m.evidence = fmt.Sprintf("the selector of Service %s matches no pod in the given files", service.Name)

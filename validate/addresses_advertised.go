@@ -16,7 +16,7 @@ import (
 
 var (
 	advertisedHasNoListener    = &Rule{Rule: warning("advertised-address-has-no-listener"), cluster: reportMismatches}
-	advertisedPortNotPublished = &Rule{Rule: warning("advertised-port-not-published"), cluster: reportMismatches}
+	advertisedPortNotPublished = &Rule{Rule: warning("advertised-port-not-published"), cluster: checkPublishedPorts}
 )
 
 const (
@@ -145,6 +145,9 @@ func (s *server) followRoute(from manifest.Site, route manifest.Route, visits []
 	}
 
 	service := route.Service
+	if service != nil {
+		m.related = relatedService(service)
+	}
 	switch {
 	case s.node.sharesFaultWithVoters(route):
 		return mismatch{}
@@ -164,13 +167,14 @@ func (s *server) followRoute(from manifest.Site, route manifest.Route, visits []
 		}
 	case needsHeadlessService(route):
 		m.evidence = "Kubernetes guarantees DNS names for pods only under a headless Service"
-		m.fix = fmt.Sprintf("Set clusterIP: None in Service %s.", service.Name)
+		m.fix = fmt.Sprintf("Set clusterIP: None in Service %s."+recreateService, service.Name)
 		m.edit = addressEdit{}
 	case reached.isUnclear():
 		return mismatch{}
 	case reached.port == s.advertised.Port:
 		return s.portMismatch(s.expectedPorts(route, visits))
 	case service != nil:
+		m.related = relatedPort(service, s.advertised.Port)
 		m.evidence = describeServicePort(service, s.advertised.Port, reached)
 		m.fix = fmt.Sprintf("In Service %s, define port %d with targetPort: %d.",
 			service.Name, s.advertised.Port, s.bound.Port)
@@ -180,9 +184,6 @@ func (s *server) followRoute(from manifest.Site, route manifest.Route, visits []
 	}
 
 	m.evidence = fmt.Sprintf("%s: %s", s.advertised, m.evidence)
-	if service != nil {
-		m.related = relatedService(service)
-	}
 	return m
 }
 
@@ -248,7 +249,8 @@ func (s *server) portMismatch(expected []int) mismatch {
 	m.edit = s.advertise(config.HostPort{Host: s.advertised.Host, Port: s.bound.Port})
 
 	isIntended := slices.Contains(expected, s.advertised.Port) || s.advertised.Port == usualBrokerPort
-	if isIntended && !slices.Contains(expected, s.bound.Port) && s.node.listenerAt(s.advertised.Port) == "" {
+	isInUse := slices.Contains(expected, s.bound.Port) || s.isProbed()
+	if isIntended && !isInUse && s.node.listenerAt(s.advertised.Port) == "" {
 		m.key = listenersKey
 		m.edit = s.bindTo(s.advertised.Port)
 	}
@@ -276,51 +278,73 @@ func (s *server) followFromMachine() mismatch {
 	}
 
 	m := mismatch{rule: advertisedPortNotPublished, at: &s.end, key: advertisedKey}
-	m.fix = fmt.Sprintf("Replace the port mapping with %d:%d.", s.advertised.Port, s.bound.Port)
-	if n.src.Container.InPod {
-		m.fix = fmt.Sprintf("In the Service, use nodePort: %d with targetPort: %d.", s.advertised.Port, s.bound.Port)
-	}
-
 	leadsToListener := func(mapping manifest.PortMapping) bool { return mapping.Container == s.bound.Port }
 	if mapping, found := sliceutil.Find(mappings, leadsToListener); found {
 		return s.describeWrongHostPort(m, mapping)
 	}
 
 	// A listener that is not published may be meant for tools inside the container. It is reported
-	// only if its advertised port leads elsewhere and no listener works from the machine.
+	// only if a peer publishes it, or if its advertised port leads elsewhere and no listener works
+	// from the machine.
 	hasWorkingListener := slices.ContainsFunc(n.advertisedServers(), func(other *server) bool {
 		isContainerName := slices.Contains(n.src.Container.Network.Names, other.advertised.Host)
 		return !isContainerName && other.worksFromMachine()
 	})
 	mapping, found := sliceutil.Find(mappings, func(m manifest.PortMapping) bool { return m.Host == s.advertised.Port })
-	if hasWorkingListener || !found {
+	switch {
+	case found && !hasWorkingListener:
+		m.fix = s.adviseMapping(mapping)
+		isExpected := slices.Contains(n.src.Container.ProbedPorts, mapping.Container)
+		if isExpected && !s.isProbed() && n.listenerAt(mapping.Container) == "" {
+			m.fix = n.adviseAddresses(listenersKey, s.bindTo(mapping.Container)) // the health check needs that port
+		}
+		m.related.Place = mapping.Place
+		m.related.Message = fmt.Sprintf("host port %d is forwarded to container port %d instead",
+			mapping.Host, mapping.Container)
+	case !n.src.Container.InPod && s.isPublishedByPeer():
+		m.evidence = "another broker publishes this listener, and clients need to reach every broker"
+		m.fix = fmt.Sprintf("Add the port mapping %d:%d to %s.", s.advertised.Port, s.bound.Port, n.src.Container.Name)
+		if s.isHostPortTaken() {
+			m.fix = s.adviseFreeHostPort()
+		}
+	default:
 		return mismatch{}
 	}
 
 	m.message = fmt.Sprintf("listener %s advertises %s, but its container port %d is not published",
 		s.listener, s.advertised, s.bound.Port)
-	m.related.Place = mapping.Place
-	m.related.Message = fmt.Sprintf("host port %d is forwarded to container port %d instead",
-		mapping.Host, mapping.Container)
 	return m
 }
 
 // describeWrongHostPort completes m for a listener that is published on a port other than the advertised one.
 func (s *server) describeWrongHostPort(m mismatch, mapping manifest.PortMapping) mismatch {
+	n := s.node
+	if _, _, isShared := n.src.Container.Network.Rival(mapping); isShared {
+		return mismatch{} // see port-conflict
+	}
+
+	// The broker, its health check and the tools in its container connect to the advertised port, too.
+	worksInside := isLoopback(s.advertised.Host) && s.advertised.Port == s.bound.Port
+	edit := s.advertise(config.HostPort{Host: s.advertised.Host, Port: mapping.Host})
+
+	m.fix = s.adviseMapping(mapping)
 	published := fmt.Sprint("port ", mapping.Host)
 	switch {
 	case mapping.Host == randomHostPort:
 		published = "a random port"
-	case s.node.src.Container.InPod && len(s.node.peers) > 1:
+	case n.src.Container.InPod && len(n.peers) > 1:
 		// The replicas share one value, so the Service is easier to correct.
-	case s.listener == s.node.interBroker && isLoopback(s.advertised.Host) && mapping.Host != s.bound.Port:
-		// The broker and the tools in its container connect to the advertised port, too.
-		address := config.HostPort{Host: s.advertised.Host, Port: mapping.Host}
-		m.fix = fmt.Sprintf("%s\n%s\nReplace the port mapping with %d:%[3]d.",
-			s.node.adviseAddresses(listenersKey, s.bindTo(mapping.Host)),
-			s.node.adviseAddresses(advertisedKey, s.advertise(address)), mapping.Host)
+	case worksInside && !s.isHostPortTaken():
+		// Correcting the mapping keeps those connections working.
+		m.fix += fmt.Sprintf(" Clients on the host must then use port %d, as in advertised.listeners.",
+			s.advertised.Port)
+	case worksInside && (s.isProbed() || s.listener == n.interBroker) && n.listenerAt(mapping.Host) == "":
+		m.fix = fmt.Sprintf("%s\n%s\nReplace the port mapping with %s.\n"+
+			"Replace port %d with %d in any health check or client that connects to this container.",
+			n.adviseAddresses(listenersKey, s.bindTo(mapping.Host)), n.adviseAddresses(advertisedKey, edit),
+			mapping.WithPorts(mapping.Host, mapping.Host), s.bound.Port, mapping.Host)
 	default:
-		m.edit = s.advertise(config.HostPort{Host: s.advertised.Host, Port: mapping.Host})
+		m.edit = edit
 	}
 
 	m.message = fmt.Sprintf("listener %s advertises %s, but is published on %s of the host",

@@ -164,13 +164,19 @@ func (v visit) checkRedirection() mismatch {
 	m = mismatch{rule: clientsSentToLocalhost, at: &s.end, key: s.advertisedKey, evidence: m.evidence}
 	m.message = fmt.Sprintf("listener %s advertises %s, which other containers cannot reach", s.listener, s.advertised)
 	m.related = finding.Related{Place: v.client.Place, Message: "a client that uses this listener"}
+	service := v.address.Route.Service
 	switch {
 	case v.node.src.Container.InPod && len(v.node.peers) > 1 && !s.servesMachine():
 		m.fix = "In advertised.listeners, use the name of each pod under the headless Service."
 	case s.servesMachine():
-		if steps, address := s.adviseNewListener(v.client.Site, v.address.Host); steps != "" && len(v.node.peers) == 1 {
+		// If another fix sets advertised.listeners, a second value would undo it.
+		steps, address := s.adviseNewListener(v.client.Site, v.address.Host)
+		if steps != "" && len(v.node.peers) == 1 && s.followFromMachine().edit.entry == nil {
 			m.fix = fmt.Sprintf("%s\nConnect %s and any other containers to %s.", steps, v.client.Name, address)
 		}
+	case s.isProbed() && service != nil && !service.PublishesNotReady:
+		m.fix = fmt.Sprintf("%s\nIf a probe runs a Kafka tool, set publishNotReadyAddresses: true in Service %s.",
+			v.node.adviseAddresses(m.key, s.advertise(v.address.HostPort)), service.Name)
 	default:
 		m.edit = s.advertise(v.address.HostPort)
 	}
@@ -196,7 +202,7 @@ func (v visit) checkPort() mismatch {
 		reason = fmt.Sprintf("listener %s is a controller listener, which does not serve clients", v.listener)
 	} else if service != nil && v.port != v.address.Port {
 		reason = describeServicePort(service, v.address.Port, v.arrival)
-		m.related = relatedService(service)
+		m.related = relatedPort(service, v.address.Port)
 		if slices.Contains(service.Ports, v.address.Port) && m.edit.to.Host != v.address.Host {
 			m.fix = fmt.Sprintf("In Service %s, use the port of a broker listener as the targetPort of port %d.",
 				service.Name, v.address.Port)

@@ -29,6 +29,11 @@ func (s *server) bindTo(port int) addressEdit {
 	return addressEdit{entry: listenerEntry(s.listener), from: s.bound, to: address}
 }
 
+// isProbed reports whether a health check or a readiness probe connects to the listener's port.
+func (s *server) isProbed() bool {
+	return slices.Contains(s.node.src.Container.ProbedPorts, s.bound.Port)
+}
+
 // apply edits an entry as it is written. It returns false if the part that changes comes from a variable.
 func (e addressEdit) apply(written string) (string, bool) {
 	from := e.from.String()
@@ -146,7 +151,8 @@ func (s *server) servesMachine() bool {
 	reached := follow(manifest.Route{ToMachine: true}, s.advertised.Port, s.node)
 	network := s.node.src.Container.Network
 	mayBePublished := network.HasUnknownPorts || slices.Contains(network.Published, s.bound.Port)
-	return isLoopback(s.advertised.Host) && (reached.listener == s.listener || mayBePublished)
+	hasWrongTarget := reached.node != nil && reached.listener == ""
+	return isLoopback(s.advertised.Host) && (reached.listener == s.listener || hasWrongTarget || mayBePublished)
 }
 
 // adviseOtherInterBroker returns the fix for an inter-broker listener that advertises a loopback address
@@ -235,7 +241,7 @@ func (s *server) adviseVoterPort() string {
 		return slices.ContainsFunc(n.voters, func(v config.Voter) bool { return v.ID != s.id && v.Port == port })
 	}
 	isListRight := isUsual(s.listed.Port) || s.listed.Port == usualControllerPort && !isUsual(s.bound.Port)
-	if isListRight && s.advertisedKey == listenersKey && n.listenerAt(s.listed.Port) == "" {
+	if isListRight && !s.isProbed() && s.advertisedKey == listenersKey && n.listenerAt(s.listed.Port) == "" {
 		return n.adviseAddresses(listenersKey, s.bindTo(s.listed.Port))
 	}
 

@@ -18,6 +18,7 @@ const (
 	badPort       = "warning listener-address-mismatch"
 	badPublished  = "warning advertised-port-not-published"
 	badListener   = "warning clients-sent-to-localhost"
+	badMapping    = "warning port-conflict"
 	badBind       = "error listener-unreachable"
 	badVoter      = "error voter-address-has-no-controller"
 	doubtfulVoter = "warning voter-address-has-no-controller"
@@ -31,16 +32,26 @@ type addressTest struct {
 	fix   string // a part of the fix; empty if the fix must restore the valid file
 }
 
+var mappingInstruction = regexp.MustCompile(`Replace the port mapping with (\S+)\.`)
+
 var setInstruction = regexp.MustCompile(`Set ([\w.]+)=(\S+)\.`)
 
 // applySetInstructions follows each "Set KEY=VALUE." of a fix in the first such variable from a line on.
+// It also replaces a port mapping.
 func applySetInstructions(text string, f finding.Finding) string {
 	lines := strings.SplitAfter(text, "\n")
+	if match := mappingInstruction.FindStringSubmatch(f.Fix.Text); match != nil {
+		line := f.Line
+		if f.Key != "ports" {
+			line = f.Related[0].Line
+		}
+		lines[line-1] = "    ports: ['" + match[1] + "']\n"
+	}
 	for _, match := range setInstruction.FindAllStringSubmatch(f.Fix.Text, -1) {
 		name := strings.ToUpper(strings.ReplaceAll(match[1], ".", "_"))
 		variable := regexp.MustCompile(`\b(?:KAFKA_)?` + name + `(?:, value)?: '([^']*)'`)
 		for offset := range lines {
-			i := (f.Line - 1 + offset) % len(lines)
+			i := (f.Line - 2 + offset) % len(lines) // the listeners precede the advertised listeners
 			if span := variable.FindStringSubmatchIndex(lines[i]); span != nil {
 				lines[i] = lines[i][:span[2]] + match[2] + lines[i][span[3]:]
 				break
@@ -88,7 +99,15 @@ func runAddressTests(t *testing.T, valid string, tests []addressTest) {
 				t.Fatalf("after %q: got fix %q, want %q or, if that is empty, the valid value",
 					test.edits, fix, test.fix)
 			}
-			if _, left := faultsIn(t, fixed); left != "" && setInstruction.MatchString(fix) {
+			for _, f := range faults[1:] {
+				if f.Rule == faults[0].Rule {
+					fixed = applySetInstructions(fixed, f)
+				}
+			}
+			if strings.Contains(fix, "9092 with 9094 in any health check") {
+				fixed = strings.Replace(fixed, "localhost 9092", "localhost 9094", 1)
+			}
+			if _, left := faultsIn(t, fixed); left != "" && (fixed != text || setInstruction.MatchString(fix)) {
 				t.Errorf("after %q and the fix %q: got findings %q, want none", test.edits, fix, left)
 			}
 		})
@@ -121,6 +140,7 @@ const composeWithClient = `services:
 func TestComposeAddresses(t *testing.T) {
 	const (
 		copied   = "//kafka: => //broker:"
+		probe    = " | #broker => healthcheck: {test: nc -z localhost 9094}"
 		external = " | #end => networks: {default: {external: true}}"
 	)
 	runAddressTests(t, composeWithClient, []addressTest{
@@ -154,6 +174,11 @@ func TestComposeAddresses(t *testing.T) {
 		{"bound port", "//:29092 => //:29093", badPort, ""},
 		{"host port", "localhost:9092 => localhost:9094", badPublished, ""},
 		{"bound port for the host", "//:9092 => //:9094", badPublished, "9092:9094"},
+		{"remapped port", "'9092: => '127.0.0.1:19092:", badPublished, "mapping with 127.0.0.1:9092:9092."},
+		{"no published port", "'9092:9092' => ", "", ""},
+		{"probed controller port", "//:9093 => //:9094" + probe, "error voter-endpoint-mismatch", "1@kafka:9094."},
+		{"probed port", "IN://:29092 => IN://:9094 | 'kafka:29092 => ' | kafka:29092 => kafka:9092 | HOST://:9092, =>  | " +
+			",HOST://localhost:9092 => " + probe, badPort, "IN://kafka:9094."},
 		{"wrong listener published", "9092:9092 => 9092:29092", badPublished, "mapping with 9092:9092"},
 		{"listener for tools in the container", "9092:9092 => 29092:29092", "", ""},
 		{"port at an IP address", "localhost:9092 => 192.0.2.1:9094", badPublished, "192.0.2.1:9092."},
@@ -207,6 +232,25 @@ func TestAddressesOfTwoServices(t *testing.T) {
 		{"valid", "", "", ""},
 		{"host of the peer", "//second => //kafka", "error " + validate.AdvertisedCollision.Slug, ""},
 		{"host port of the peer", "localhost:9094 => localhost:9092", badPublished, ""},
+		{"second mapping copied", "'9094: => '9092:", badMapping, "mapping with 9094:9092."},
+		{"first mapping copied", "'9092: => '9094:", badMapping, "mapping with 9092:9092."},
+		{"mapping and address copied", "9094 => 9092", badMapping, "unused port for listener HOST"},
+		{"shared metrics port", "9092'] => 9092', '9101:9101']", badMapping, "host port 9101"},
+		{"two host addresses", "['9092 => ['127.0.0.1:80:80', '9092 | ['9094 => ['127.0.0.2:80:80', '9094", "", ""},
+		{
+			"container port advertised twice", "localhost:9094 => localhost:9092 | '9092: => '9095:",
+			badPublished + ", " + badPublished, "localhost:9095.",
+		},
+		{"mapping omitted", "'9094:9092' => ", badPublished, "mapping 9094:9092 to service second"},
+		{
+			"probed listener with the peer's port",
+			"localhost:9094 => localhost:9092 | ports: ['9094 => healthcheck: {test: nc -z localhost 9092}\n" +
+				"    ports: ['9094", badPublished, "9092 with 9094 in any health check",
+		},
+		{
+			"shared volume",
+			"    ports: =>     volumes: ['data:/tmp']\n    ports:", "error data-dir-shared", "volume in service second",
+		},
 		{"host port between brokers", "//second:29092 => //second:9094", badPort, ""},
 		{"client of both host listeners", "29092,second:29092 => 9092,second:9092", badListener, ""},
 		{"client of both host ports", "kafka:29092,second:29092 => localhost:9092,localhost:9094", badClient, ""},
@@ -219,7 +263,6 @@ func TestAddressesOfTwoServices(t *testing.T) {
 		for want, text := range map[string]string{"'IN'": withInternal, "'CONTAINERS'": withoutInternal} {
 			faults, _ := faultsIn(t, text)
 			for _, f := range faults {
-				f.Line-- // the listeners precede the advertised listeners
 				text = applySetInstructions(text, f)
 			}
 			_, left := faultsIn(t, text)
@@ -246,6 +289,19 @@ func TestListenerForContainers(t *testing.T) {
 	fixed := strings.Replace(applySetInstructions(text, faults[0]), "'kafka:9092", "'kafka:29092", 1)
 	if _, left := faultsIn(t, fixed); left != "" || !strings.Contains(fixed, "HOST://localhost:9092") {
 		t.Errorf("got findings %q, want none and an unchanged listener HOST in:\n%s", left, fixed)
+	}
+}
+
+func TestPublishedContainerName(t *testing.T) {
+	for host, want := range map[string]bool{"kafka": true, "localhost": false, "kafka.example.com": false} {
+		text := strings.Replace(composeWithClient, "localhost", host, 1)
+		report := checkFiles(t, filesOf("-- kafka.yaml --\n"+text), validate.Options{Release: release.V4_1})
+		_, got := sliceutil.Find(report.Findings, func(f finding.Finding) bool {
+			return f.Severity == finding.Info && strings.Contains(f.Fix.Text, "'127.0.0.1 kafka'")
+		})
+		if got != want {
+			t.Errorf("advertised host %s: got suggestion %t, want %t", host, got, want)
+		}
 	}
 }
 

@@ -141,12 +141,14 @@ func (c *cluster) checkVoterService(n *node, r *Rule, v config.Voter, route mani
 	isDeadlocked := !service.PublishesNotReady && n.readinessNeedsQuorum()
 
 	var f *draft
+	related := relatedService(service)
 	switch {
 	case usesServicePorts && !mayExposePort:
 		f = r.at(n, votersKey, "Service %s does not expose port %d of controller %d", service.Name, v.Port, v.ID).
 			evidence("controller.quorum.voters contains %s", v).
 			advise("Add port %d to Service %s.", v.Port, service.Name)
 	case !reached.isUnclear() && reached.port != v.Port && !reached.node.isControllerName(reached.listener):
+		related = relatedPort(service, v.Port)
 		f = r.at(n, votersKey, "Service %s does not lead to the listener of controller %d", service.Name, v.ID).
 			evidence("%s", describeServicePort(service, v.Port, reached)).
 			warn().
@@ -160,10 +162,10 @@ func (c *cluster) checkVoterService(n *node, r *Rule, v config.Voter, route mani
 		f = r.at(n, votersKey, "host %s in controller.quorum.voters may not resolve", v.Host).
 			because("Kubernetes guarantees DNS names for pods only under a headless Service.").
 			warn().
-			advise("Set clusterIP: None in Service %s.", service.Name)
+			advise("Set clusterIP: None in Service %s."+recreateService, service.Name)
 	default:
 		return
 	}
 	f.pointAt(voterEntry(v))
-	f.Related = append(f.Related, relatedService(service))
+	f.Related = append(f.Related, related)
 }

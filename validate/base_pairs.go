@@ -22,13 +22,14 @@ type pairing map[*node]*node
 type nodeMark func(*node) string
 
 // pairNodes pairs the nodes that have the same disk, because Kafka stores a node's identity
-// there. A node whose disk is new or unknown is recognized by its name or by its file.
+// there. A node whose disk is new or unknown is recognized by its name or by its file. A container
+// that keeps both its name and its ID is the same node, whatever it mounts.
 func pairNodes(before, after []*node) pairing {
 	// Copies of a manifest, such as those for two environments, name the same disks.
 	tieBreakers := []nodeMark{dirMark, nameMark, idMark, fileMark, quorumOf, folderMark}
 
 	pairs := pairing{}
-	for _, mark := range []nodeMark{diskMark, nameMark, fileMark} {
+	for _, mark := range []nodeMark{containerMark, diskMark, nameMark, fileMark} {
 		pairs.addByMark(before, after, mark, tieBreakers)
 	}
 	return pairs
@@ -70,6 +71,14 @@ func indexNodes(nodes []*node, mark nodeMark) map[string][]*node {
 		}
 	}
 	return index
+}
+
+// containerMark identifies a container by its file, its project or namespace, its name and its node ID.
+func containerMark(n *node) string {
+	if n.isPropertiesFile() || idMark(n) == "" {
+		return ""
+	}
+	return fmt.Sprintln(fileMark(n), n.locationOf(n.MetadataLogDir).Scope, n.src.Container.Name)
 }
 
 // diskMark identifies the persistent directory that has the node's metadata log.

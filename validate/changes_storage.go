@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -154,7 +155,64 @@ func (c *comparison) reportAbandoned(p nodePair, abandoned []string) {
 		ch.placeAt(container.Workload.NamePlace)
 	case newDir == oldDir:
 		ch.placeAt(container.Storage[newDir].Place) // the directory is the same, so its mount has changed
+		if p.after.dirAt(old) != "" {
+			ch.Fix = finding.Fixf("Restore the mount, so that %s is at %s again.", oldName, oldDir)
+		}
+		c.explainForeignDisk(ch, p, newDir)
+	default:
+		if dirs := p.dirsWithOldData(key); dirs != "" {
+			ch.Fix = finding.Fixf("Set %s=%s. To use another directory, move the data before you deploy this change.",
+				key, dirs).See("move-log-directory")
+		}
 	}
+}
+
+// explainForeignDisk corrects a change after which a directory is on the disk of another node.
+func (c *comparison) explainForeignDisk(ch *change, p nodePair, dir string) {
+	current := p.after.locationOf(dir)
+	owner, found := sliceutil.Find(c.before, func(n *node) bool {
+		return n != p.before && current.IsKnownToPersist() && slices.Contains(n.locations(), current)
+	})
+	if !found {
+		return
+	}
+
+	oldName, newName := describeLocations(p.before.locationOf(dir), current)
+	ch.explain(fmt.Sprintf("The node will fail to start, because %s has the data of node %d.", newName, owner.id),
+		finding.Fixf("Restore the mount, so that %s uses %s again.", p.after.src.Container.Name, oldName))
+	ch.unused = nil
+	ch.isPerNode = true
+}
+
+// dirsWithOldData returns the value of key with which the container finds its old data through its
+// current mounts, or "" if there is none.
+func (p nodePair) dirsWithOldData(key string) string {
+	if p.before.src.Container.InPod && p.before.written(key) != p.before.text(key) {
+		return "" // the value may differ between the replicas
+	}
+
+	dirs := p.before.LogDirs
+	if key == metadataDirKey {
+		dirs = []string{p.before.MetadataLogDir}
+	}
+	dirs = sliceutil.Map(dirs, func(dir string) string { return p.after.dirAt(p.before.locationOf(dir)) })
+	if slices.Contains(dirs, "") {
+		return ""
+	}
+	return strings.Join(dirs, ",")
+}
+
+// dirAt returns the path of a location in the node's container, or "" if the location is not mounted.
+func (n *node) dirAt(location manifest.Location) string {
+	mounts := n.src.Container.Mounts
+	for _, target := range sliceutil.SortedKeys(mounts) {
+		mounted := n.qualify(mounts[target])
+		rest, isBelow := strings.CutPrefix(location.ID()+"/", mounted.ID()+"/")
+		if isBelow && mounted.IsKnownToPersist() {
+			return path.Join(target, rest)
+		}
+	}
+	return ""
 }
 
 // effectOfAbandoning returns the consequence for a node that starts without some of its directories.

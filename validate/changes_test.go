@@ -521,3 +521,35 @@ func TestChanges(t *testing.T) {
 		})
 	}
 }
+
+func TestStorageFixesUndoTheChange(t *testing.T) {
+	one := composeCluster.edit("@localhost", "@kafka")
+	service, _, _ := strings.Cut(one["compose.yaml"], "\nvolumes:")
+	second := strings.NewReplacer("  kafka:", "  second:", "ID: 1", "ID: 2", "store", "other",
+		",controller", "", ",CONTROLLER://:9093", "").Replace(service)
+	two := one.edit("services:", second)
+
+	const restore = "Set KAFKA_LOG_DIRS=/var/lib/kafka/data."
+	tests := []struct {
+		name string
+		base memoryFS
+		edit []string
+		want []string // a part of each fix
+	}{
+		{"subdirectory", one, []string{"data\n", "data/x\n"}, []string{restore}},
+		{"moved mount", one, []string{"store:/var/lib/kafka", "store:"}, []string{"is at /var/lib/kafka/data again"}},
+		{"variable removed", one, []string{"KAFKA_LOG_DIRS", "#"}, []string{restore}},
+		{
+			"swapped volumes", two,
+			[]string{"[store", "[other", "[other", "[store"},
+			[]string{"second uses volume other", "kafka uses volume store"},
+		},
+	}
+	for _, test := range tests {
+		got := findChanges(t, test.base, test.base.edit(test.edit...))
+		hasFix := func(f finding.Finding, fix string) bool { return strings.Contains(f.Fix.Text, fix) }
+		if !slices.EqualFunc(got, test.want, hasFix) {
+			t.Errorf("%s: got %v, want the fixes %q", test.name, got, test.want)
+		}
+	}
+}

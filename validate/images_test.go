@@ -57,6 +57,12 @@ func TestImageModel(t *testing.T) {
 		{name: "no volume", edits: []string{mount, "", dataDir, "/data"}, rule: unwritable},
 		{name: "read-only", edits: []string{"data']", "data:ro']"}, rule: unwritable},
 		{name: "native", edits: []string{image, "apache/kafka-native:4.3.1"}, rule: unwritable, fix: "chown 1000"},
+		{
+			name:  "two new volumes",
+			edits: []string{mount, "'a:/a', 'b:/b'", dataDir, "/a,/b"},
+			rule:  unwritable,
+			fix:   "chown 1000 /b",
+		},
 		{name: "tmpfs", edits: []string{mount, "", dataDir, "/data", "#OPTION", "tmpfs: /data"}},
 		{name: "root", edits: with(elsewhere, "#OPTION", "user: root")},
 		{name: "built image", edits: with(elsewhere, "#OPTION", "build: .")},

@@ -158,9 +158,9 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
 	first := unpublished[0]
 	voter, _ := ref.voter(first.id)
 	route := first.resolve(voter.Host)
-	settings := "publishNotReadyAddresses: true"
+	settings := "publishNotReadyAddresses: true in Service " + route.Service.Name + "."
 	if route.Pod != "" && !route.Service.Headless {
-		settings = "clusterIP: None and " + settings
+		settings = "clusterIP: None and " + settings + recreateService
 	}
 
 	r.at(first, votersKey, "the pods will never become ready because the controllers cannot reach each other").
@@ -168,7 +168,7 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
 		because("The Service routes only to ready pods, but a pod becomes ready only after it reaches "+
 			"the controllers.").
 		pointAt(voterEntry(voter)).
-		advise("Set %s in Service %s.", settings, route.Service.Name).
+		advise("Set %s", settings).
 		addRelated(route.Service.Place, "the Service is defined here")
 }
 

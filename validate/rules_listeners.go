@@ -198,6 +198,7 @@ func (c *cluster) machineOf(n *node, e config.Endpoint) string {
 func checkPortConflict(c *cluster, r *Rule) {
 	owners := addressOwners{}
 	for _, n := range c.nodes {
+		reportSharedHostPorts(n, r)
 		if !n.servesClients() && !n.IsSet(listenersKey) {
 			continue // a controller without listeners fails before it opens the default port
 		}

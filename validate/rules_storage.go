@@ -183,8 +183,9 @@ const volumeMachine = "volume"
 type storageUse struct {
 	location    storageLocation
 	node        *node
-	key         string // the key that selects the location
-	description string // the location as it appears in messages
+	key         string        // the key that selects the location
+	description string        // the location as it appears in messages
+	mount       finding.Place // the zero Place unless the location is a volume
 }
 
 // checkDataDirShared reports nodes that use the same volume, or the same directory of one machine.
@@ -196,11 +197,29 @@ func checkDataDirShared(c *cluster, r *Rule) {
 			if !isTaken {
 				firstUses[use.location] = use
 			} else if first.node != n {
-				r.at(n, use.key, "%s is also used by %s", use.description, first.node.src.Path).
-					advise("Set %s to a separate directory for each node.", use.key).
-					compareWith(first.node, first.key, "the other node that uses this directory")
+				reportSharedStorage(r, use, first)
 			}
 		}
+	}
+}
+
+// reportSharedStorage reports the second use of a location.
+func reportSharedStorage(r *Rule, use, first storageUse) {
+	n := use.node
+	f := r.at(n, use.key, "%s is also used by %s", use.description, first.node.src.Path).
+		advise("Set %s to a separate directory for each node.", use.key)
+	f.compareWith(first.node, first.key, "the other node that uses this directory")
+	if use.mount.Line == 0 {
+		return
+	}
+
+	// Another directory of the same volume could end up inside the first node's log directory.
+	f.Place = use.mount
+	f.Related = []finding.Related{{Place: first.mount, Message: "the other node mounts the storage here"}}
+	f.advise("Mount a separate volume in %s. If %s already has that node's data, change the mount of %s instead.",
+		n.src.Container.Name, use.description, first.node.src.Container.Name)
+	if n.src.Container.InPod && use.mount == first.mount {
+		f.advise("Give each pod its own volume, with volumeClaimTemplates in a StatefulSet.")
 	}
 }
 
@@ -215,6 +234,7 @@ func (c *cluster) storageUses(n *node) []storageUse {
 				node:        n,
 				key:         logDirsKey,
 				description: "storage " + source,
+				mount:       n.src.Container.Storage[dir].Place,
 			})
 		}
 	}

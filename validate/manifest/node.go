@@ -91,6 +91,8 @@ type Node struct {
 
 	// Storage maps each data directory to the volume that holds it.
 	Storage map[string]Volume
+	// Mounts maps each mount point to where its content persists.
+	Mounts map[string]Location
 	// HasPersistentMount is true if a volume outlives the container, whether or not Kafka uses it.
 	HasPersistentMount bool
 	// ProbedPorts lists the ports that must respond before the container is ready or healthy.

@@ -1,6 +1,8 @@
 package manifest
 
 import (
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +14,44 @@ type PortMapping struct {
 	Host      int // 0 if Docker picks a free port
 	Container int
 	Place     finding.Place
+
+	address string // the address of the host; empty for all addresses
+	isUDP   bool
+}
+
+// Rival returns the first mapping with which another Kafka service of the Compose project takes the host
+// port of m. isEarlier is true if that service precedes this one.
+func (n *Network) Rival(m PortMapping) (rival PortMapping, isEarlier, found bool) {
+	own, isService := n.Site.(*serviceSite)
+	if !isService || m.Host == 0 {
+		return PortMapping{}, false, false
+	}
+
+	isEarlier = true
+	for _, other := range own.network.sites {
+		if other == own {
+			isEarlier = false
+			continue
+		}
+
+		// Services with different profiles may be alternatives.
+		mappings, isComplete := other.Published()
+		i := slices.IndexFunc(mappings, m.overlaps)
+		if i >= 0 && isComplete && slices.Equal(own.profiles, other.profiles) && other.mayRunBroker() {
+			return mappings[i], isEarlier, true
+		}
+	}
+	return PortMapping{}, false, false
+}
+
+func (m PortMapping) overlaps(other PortMapping) bool {
+	sharesAddress := m.address == other.address || m.address == "" || other.address == ""
+	return m.Host == other.Host && m.isUDP == other.isUDP && sharesAddress
+}
+
+// WithPorts returns the mapping with other ports in Docker's syntax. It keeps the address of the host.
+func (m PortMapping) WithPorts(host, container int) string {
+	return strings.TrimPrefix(fmt.Sprintf("%s:%d:%d", m.address, host, container), ":")
 }
 
 // These limits bound the work for a container that publishes many ports.
@@ -23,7 +63,7 @@ const (
 // publish adds the mappings of a port specification in Docker's syntax,
 // [[ADDRESS:]HOST:]CONTAINER[/PROTOCOL]. HOST and CONTAINER are ports or ranges of ports.
 func (n *Network) publish(spec string, at finding.Place) {
-	hostPorts, containerPorts := splitPortSpec(spec)
+	address, hostPorts, containerPorts := splitPortSpec(spec)
 	firstContainerPort, count := portRange(containerPorts)
 	if count == 0 || len(n.Mappings) > maxMappings {
 		n.HasUnknownPorts = true
@@ -36,6 +76,10 @@ func (n *Network) publish(spec string, at finding.Place) {
 	}
 	for i := range count {
 		mapping := PortMapping{Container: firstContainerPort + i, Place: at}
+		mapping.isUDP = strings.HasSuffix(spec, "/udp")
+		if address != "0.0.0.0" {
+			mapping.address = address
+		}
 		if firstHostPort != 0 {
 			mapping.Host = firstHostPort + i
 		}
@@ -44,16 +88,16 @@ func (n *Network) publish(spec string, at finding.Place) {
 	}
 }
 
-// splitPortSpec returns the HOST and CONTAINER parts of a port specification. HOST is empty
+// splitPortSpec returns the parts of a port specification. ADDRESS and HOST are empty
 // if the specification has none.
-func splitPortSpec(spec string) (hostPorts, containerPorts string) {
+func splitPortSpec(spec string) (address, hostPorts, containerPorts string) {
 	withoutProtocol, _, _ := strings.Cut(spec, "/")
 	parts := strings.Split(withoutProtocol, ":")
 	last := len(parts) - 1
 	if last == 0 {
-		return "", parts[last]
+		return "", "", parts[last]
 	}
-	return parts[last-1], parts[last]
+	return strings.Join(parts[:last-1], ":"), parts[last-1], parts[last]
 }
 
 // portRange parses PORT or FIRST-LAST. The count is 0 if the text is invalid or the range
@@ -79,7 +123,8 @@ func (p *project) publishPorts(definition *node, s *service) {
 	for _, port := range definition.list("ports") {
 		template := port.value
 		if template == "" {
-			template = port.text("published") + ":" + port.text("target")
+			template = fmt.Sprintf("%s:%s:%s/%s",
+				port.text("host_ip"), port.text("published"), port.text("target"), port.text("protocol"))
 		}
 		spec, unsetVariable := p.result.interpolate(template, p.lookup)
 		if unsetVariable != "" {

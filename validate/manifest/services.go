@@ -44,6 +44,16 @@ func (res resource) asService() *Service {
 	return service
 }
 
+// PortPlace returns where the target of a port is set, or else the place of the Service.
+func (s *Service) PortPlace(port int) finding.Place {
+	i := slices.Index(s.Ports, port)
+	if i < 0 {
+		return s.Place
+	}
+	entry := s.definition.list("spec", "ports")[i]
+	return cmp.Or(entry.get("targetPort"), entry).Place
+}
+
 // SelectsNothing reports whether the selector matches no pod in the files.
 func (s *Service) SelectsNothing() bool {
 	return !s.MayBePatched && !slices.ContainsFunc(s.definition.resources, func(res resource) bool {

@@ -16,6 +16,10 @@ import (
 // checkStorage records the volume of each data directory. It reports a container that has
 // a volume for data but stores no data on any volume.
 func (c *container) checkStorage(node *config.Node) {
+	c.Mounts = map[string]Location{}
+	for _, m := range c.mounts {
+		c.Mounts[m.target] = m.location
+	}
 	c.HasPersistentMount = c.hasPersistentMount()
 
 	// The default data directory of an unknown image is unknown, too.

@@ -32,10 +32,23 @@ func (w *workspace) checkWritable(c *container, node *config.Node) {
 		if !slices.Contains(node.LogDirs, dir) {
 			key = "metadata.log.dir"
 		}
-		if fault := w.whyUnwritable(c, key, path.Clean(dir)); fault != nil {
-			fault.Rule = BindMountOwner
-			fault.Key = key
+		fault := w.whyUnwritable(c, key, path.Clean(dir))
+		if fault == nil {
+			continue
+		}
+		fault.Rule = BindMountOwner
+		fault.Key = key
+
+		// A line gets only one finding for each key, so that finding must cover all directories.
+		i := slices.IndexFunc(c.Faults, func(f finding.Finding) bool {
+			return f.Rule == fault.Rule && f.Key == key && f.File == fault.File && f.Line == fault.Line
+		})
+		if i < 0 {
 			c.Faults = append(c.Faults, *fault)
+		} else if first := &c.Faults[i]; first.Message != fault.Message || first.Fix.Text != fault.Fix.Text {
+			first.Severity = max(first.Severity, fault.Severity)
+			first.Evidence = append(first.Evidence, "directory "+dir+" is not writable either")
+			first.Fix = first.Fix.Then(fault.Fix)
 		}
 	}
 }
