@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -36,19 +37,19 @@ func (c Cluster) isDiskless(topic string) bool {
 }
 
 // isTiered reports whether a partition may have records in remote storage.
-func (c Cluster) isTiered(p toolPartition) bool {
+func (c Cluster) isTiered(p kafkatool.Partition) bool {
 	return c.MayHaveRemoteData(c.Metadata.Topics.ByName(p.Topic), p.Partition)
 }
 
 // placementOf returns the state of a partition, which must exist in c.Metadata.
-func (c Cluster) placementOf(p toolPartition) *image.Partition {
+func (c Cluster) placementOf(p kafkatool.Partition) *image.Partition {
 	partition, _ := c.Metadata.Topics.ByName(p.Topic).Partition(p.Partition)
 	return &partition
 }
 
 // electionFacts returns what is known about an unclean election for some partitions.
-func (c Cluster) electionFacts(partitions []toolPartition) risky.Observed {
-	mayElectEmptyTieredReplica := func(p toolPartition) bool {
+func (c Cluster) electionFacts(partitions []kafkatool.Partition) risky.Observed {
+	mayElectEmptyTieredReplica := func(p kafkatool.Partition) bool {
 		return len(c.placementOf(p).Adding) > 0 && c.isTiered(p)
 	}
 	return risky.Observed{
@@ -58,8 +59,8 @@ func (c Cluster) electionFacts(partitions []toolPartition) risky.Observed {
 }
 
 // cancellationFacts returns what is known about canceling the reassignment of some partitions.
-func (c Cluster) cancellationFacts(moves []toolPartition) risky.Observed {
-	wouldLoseISR := func(p toolPartition) bool { return !hasOriginalReplicaInSync(c.placementOf(p)) }
+func (c Cluster) cancellationFacts(moves []kafkatool.Partition) risky.Observed {
+	wouldLoseISR := func(p kafkatool.Partition) bool { return !hasOriginalReplicaInSync(c.placementOf(p)) }
 	return risky.Observed{
 		risky.AssignmentsAreCurrent:   c.IsLive,
 		risky.OriginalReplicaIsInSync: !slices.ContainsFunc(moves, wouldLoseISR),
@@ -79,7 +80,7 @@ func (c Cluster) UncleanElectionFix() finding.Fix {
 	if len(partitions) == 0 {
 		return finding.Fix{}
 	}
-	return c.electionFix(image.NoLeader, sliceutil.Map(partitions, toolPartition.id),
+	return c.electionFix(image.NoLeader, sliceutil.Map(partitions, partitionID),
 		"If you accept that the partitions in this command may lose acknowledged records, run:")
 }
 

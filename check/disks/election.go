@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -61,17 +62,17 @@ func (c Cluster) IsServing(id int32, partition *image.Partition) bool {
 
 // An electionPlan makes the most up-to-date replica of each of some partitions the leader.
 type electionPlan struct {
-	elections []toolPartition
+	elections []kafkatool.Partition
 
 	// reordered has the assignments that put the right replica first, and original has those that
 	// they replace. kafka-reassign-partitions.sh rejects a broker that is not running, so the
 	// reordered assignments omit the brokers in removed.
-	reordered, original []toolPartition
+	reordered, original []kafkatool.Partition
 	removed             []int32
 
 	// These brokers keep some partitions from being part of elections.
 	mustStart, mustStop []int32
-	afterStop           []toolPartition // the partitions that wait for mustStop
+	afterStop           []kafkatool.Partition // the partitions that wait for mustStop
 
 	// These brokers have replicas that could be ahead of those that will be elected.
 	unknownRunning, unknownStopped []int32
@@ -106,7 +107,7 @@ func (plan *electionPlan) add(topic string, partition *image.Partition, peers Pe
 	}
 
 	// An empty replica is no better than an unknown one.
-	current := toolPartition{Topic: topic, Partition: partition.ID, Replicas: partition.Replicas}
+	current := kafkatool.Partition{Topic: topic, Partition: partition.ID, Replicas: partition.Replicas}
 	if best != nil && best.EndOffset > 0 && best.Broker != peers.Running[0] {
 		i := slices.Index(peers.Running, best.Broker)
 		if partition.Reassigning() {
@@ -191,7 +192,7 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 	}
 
 	if len(plan.reordered) == 0 {
-		fix = fix.Thenf("%s", instruction).Run(formatUncleanElection(plan.elections, c.Metadata))
+		fix = fix.Thenf("%s", instruction).Run(BrokerConnection(c.Metadata).ElectUnclean(plan.elections))
 		if len(plan.mustStart)+len(plan.mustStop) > 0 {
 			fix = fix.Thenf("Run this command again for the remaining partitions.")
 		}
@@ -200,8 +201,8 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 
 	// The election must not run if the reassignment has failed.
 	fix = fix.Thenf("Move the most up-to-date replicas to the front of their assignments, and elect them.").
-		Run(finding.Sequence(formatReassignment(plan.reordered, c.Metadata, "--additional"),
-			formatUncleanElection(plan.elections, c.Metadata)))
+		Run(finding.Sequence(BrokerConnection(c.Metadata).ReassignAdditional(plan.reordered),
+			BrokerConnection(c.Metadata).ElectUnclean(plan.elections)))
 	if len(plan.removed) > 0 {
 		fix = fix.Thenf("Save the next command, because the reassignment has removed %s from %s.",
 			text.Nodes("broker", plan.removed), text.Count(len(plan.reordered), "partition")).
@@ -210,7 +211,7 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 	}
 
 	// Without --additional, the tool refuses to run until the first reassignment is complete.
-	fix = fix.Thenf("Restore the original assignments.").Run(formatReassignment(plan.original, c.Metadata))
+	fix = fix.Thenf("Restore the original assignments.").Run(BrokerConnection(c.Metadata).Reassign(plan.original))
 	if len(plan.removed) > 0 {
 		fix = fix.Thenf("A removed broker can keep its old replicas as *-stray directories. To reclaim the space, " +
 			"read 'kraftctl help stray-replicas'.")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -108,14 +109,14 @@ func (c Cluster) LostBrokerAdvice(broker int32) finding.Fix {
 
 // replicatedAdvice is the part of [Cluster.LostBrokerAdvice] for the partitions that have
 // replicas on other brokers. It advises no election for the excluded partitions.
-func (c Cluster) replicatedAdvice(broker int32, excluded []toolPartition) finding.Fix {
+func (c Cluster) replicatedAdvice(broker int32, excluded []kafkatool.Partition) finding.Fix {
 	// If only the new replica was in sync, the partition needs an election first.
 	movesToBroker := func(partition *image.Partition) bool {
 		return slices.Contains(partition.Adding, broker) && hasOriginalReplicaInSync(partition)
 	}
 	if moves := selectPartitions(c.Metadata, movesToBroker); len(moves) > 0 {
 		cancel := finding.Fixf("First cancel the reassignment of %s to broker %d.",
-			text.Count(len(moves), "partition"), broker).Run(formatCancelReassignment(moves, c.Metadata))
+			text.Count(len(moves), "partition"), broker).Run(BrokerConnection(c.Metadata).CancelReassignment(moves))
 		return riskyOrExplained(cancel, risky.CancelReassignment, c.cancellationFacts(moves),
 			"The reassignment of "+listPartitions(moves)+" will never complete.")
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -25,7 +26,7 @@ func (c Cluster) onlyReplicaAdvice(broker int32) finding.Fix {
 		hasOtherCandidate := slices.ContainsFunc(partition.Candidates(), isBeingAdded)
 		return partition.Offline() && slices.Equal(original, []int32{broker}) && !hasOtherCandidate
 	}
-	isDiskless := func(partition toolPartition) bool { return c.isDiskless(partition.Topic) }
+	isDiskless := func(partition kafkatool.Partition) bool { return c.isDiskless(partition.Topic) }
 	partitions := sliceutil.Reject(selectPartitions(c.Metadata, hasOnlyReplica), isDiskless)
 	if len(partitions) == 0 {
 		return finding.Fix{}
@@ -73,10 +74,10 @@ func (c Cluster) onlyReplicaAdvice(broker int32) finding.Fix {
 
 // formatEmptyRestart returns a command that gives each partition a new, empty replica on one of
 // the target brokers, and elects that replica as leader.
-func formatEmptyRestart(partitions []toolPartition, targets []int32, metadata *image.Image) finding.Command {
+func formatEmptyRestart(partitions []kafkatool.Partition, targets []int32, metadata *image.Image) finding.Command {
 	isTarget := func(id int32) bool { return slices.Contains(targets, id) }
 
-	var moves []toolPartition
+	var moves []kafkatool.Partition
 	for _, p := range partitions {
 		isAlreadyMoving := slices.ContainsFunc(p.Replicas, isTarget)
 		if !isAlreadyMoving {
@@ -85,13 +86,13 @@ func formatEmptyRestart(partitions []toolPartition, targets []int32, metadata *i
 		}
 	}
 
-	election := formatUncleanElection(partitions, metadata)
+	election := BrokerConnection(metadata).ElectUnclean(partitions)
 	if len(moves) == 0 {
 		return election
 	}
 
 	// Without --additional, the tool fails if any other reassignment is in progress.
-	return finding.Sequence(formatReassignment(moves, metadata, "--additional"), election)
+	return finding.Sequence(BrokerConnection(metadata).ReassignAdditional(moves), election)
 }
 
 // activeBrokers returns the sorted IDs of the brokers that are neither fenced nor shutting down.
@@ -102,6 +103,6 @@ func activeBrokers(metadata *image.Image) []int32 {
 }
 
 // listPartitions returns the names of the first few partitions.
-func listPartitions(partitions []toolPartition) string {
+func listPartitions(partitions []kafkatool.Partition) string {
 	return text.JoinFirstTen(text.Strings(partitions))
 }

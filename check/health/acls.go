@@ -7,9 +7,11 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -158,7 +160,7 @@ func restoreClusterActionCommands(
 	for _, acl := range denyRules(metadata) {
 		isDenied := func(principal string) bool { return start.DeniesClusterAction(acl, principal) }
 		if slices.ContainsFunc(principals, isDenied) {
-			commands = append(commands, ACLCommand(connection, acl, "--remove", "--force"))
+			commands = append(commands, connection.RemoveACL(toolACL(acl)))
 		}
 	}
 	if len(commands) > 0 {
@@ -166,7 +168,7 @@ func restoreClusterActionCommands(
 	}
 
 	for _, principal := range principals {
-		grant := &image.ACL{
+		grant := kafkatool.ACL{
 			ResourceType: "CLUSTER",
 			PatternType:  "LITERAL",
 			Principal:    principal,
@@ -174,7 +176,7 @@ func restoreClusterActionCommands(
 			Operation:    "CLUSTER_ACTION",
 			Permission:   "ALLOW",
 		}
-		commands = append(commands, ACLCommand(connection, grant, "--add"))
+		commands = append(commands, connection.AddACL(grant))
 	}
 	return "Grant ClusterAction to the brokers.", commands
 }
@@ -219,7 +221,7 @@ func denyAllFinding(acl *image.ACL, place finding.Place, metadata *image.Image) 
 	const maxNameLength = 40
 	f := everyoneDenied.At(place, "an ACL denies %s to all principals on %s %q (%s pattern)",
 		acl.Operation, acl.ResourceType, text.Truncate(acl.ResourceName, maxNameLength), acl.PatternType)
-	if command := ACLCommand(brokerConnection(metadata), acl, "--remove", "--force"); !command.IsZero() {
+	if command := disks.BrokerConnection(metadata).RemoveACL(toolACL(acl)); !command.IsZero() {
 		f.Fix = finding.Advice("Remove the ACL.").Run(command)
 	}
 	return f

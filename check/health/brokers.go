@@ -281,9 +281,7 @@ func unusedBrokerFinding(id int32, place finding.Place, health *brokerHealth) fi
 		return f
 	}
 
-	unregister := finding.NewCommand("kafka-cluster.sh", "unregister").
-		With(disks.BrokerConnection(health.metadata, "--config")...).
-		With("--id", fmt.Sprint(id))
+	unregister := disks.BrokerConnection(health.metadata).UnregisterBroker(id)
 	f.Fix = finding.Fixf("If broker %d was removed permanently, unregister it.", id).Run(unregister).
 		Risky(risky.UnregisterBroker, risky.Observed{
 			risky.AssignmentsAreCurrent: health.advice.IsLive,

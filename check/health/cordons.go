@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -182,7 +183,7 @@ func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) find
 		resource := image.Resource{Type: image.BrokerConfig, Name: strconv.Itoa(int(id))}
 		_, isDynamic := metadata.Configs[resource][cordonKey]
 		if isDynamic && !metadata.Brokers[id].Fenced && len(commands) < missing {
-			command := setValueCommand(brokerConnection(metadata), configEntity(resource), cordonKey, nil)
+			command := disks.BrokerConnection(metadata).SetConfig(configEntity(resource), cordonKey, nil)
 			commands = append(commands, command)
 		}
 	}

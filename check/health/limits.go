@@ -301,7 +301,7 @@ func withValueFix(
 	}
 
 	connection := connectionFor(stored.key, metadata)
-	if command := setValueCommand(connection, stored.entity, stored.key, target); !command.IsZero() {
+	if command := connection.SetConfig(stored.entity, stored.key, target); !command.IsZero() {
 		f.Fix = finding.Advice(advice).Run(command)
 	}
 	return f

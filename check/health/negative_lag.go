@@ -61,13 +61,13 @@ func checkNegativeLag(p *check.Pass) {
 		f.AddTopics(offset.Topic)
 	}
 
-	connection := brokerConnection(p.Cluster.LiveMetadata.Value.Image)
+	connection := disks.BrokerConnection(p.Cluster.LiveMetadata.Value.Image)
 	f.Fix = finding.Fixf("Pause the producers. If they have written since the loss, replace each offset below with " +
 		"the offset of their first new record.").
 		Then(disks.ResetGroups(listed, connection)).See("clients-after-recovery")
 	if more := len(ahead) - len(listed); more > 0 {
 		f.Fix = f.Thenf("Find the remaining %s with a negative lag, and reset each one.", text.Count(more, "offset")).
-			Run(finding.NewCommand("kafka-consumer-groups.sh", connection...).With("--describe", "--all-groups"))
+			Run(connection.DescribeGroups())
 	}
 	p.Report(f)
 }

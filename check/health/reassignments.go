@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -254,7 +255,7 @@ func raiseThrottlesCommand(throttles []throttle, metadata *image.Image) finding.
 	var commands []finding.Command
 	for _, quota := range throttles {
 		setting := fmt.Sprintf("%s=%d", quota.key, suggestedRate)
-		commands = append(commands, alterBrokerConfigs(metadata, quota.entity).With("--add-config", setting))
+		commands = append(commands, alterBrokerConfigs(metadata, quota.entity).With(kafkatool.AddConfig(setting)...))
 	}
 	return sortedSequence(commands)
 }

@@ -3,12 +3,12 @@ package health
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -90,7 +90,7 @@ func deleteBrokerConfigsCommand(
 		}
 
 		alter := alterBrokerConfigs(metadata, resource.Name)
-		commands = append(commands, alter.With("--delete-config", strings.Join(setKeys, ",")))
+		commands = append(commands, alter.With(kafkatool.DeleteConfig(setKeys...)...))
 	}
 	return sortedSequence(commands)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -40,11 +41,12 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 		f.Fix = finding.Fixf("Change the dynamic config %s in steps, starting with %d. "+
 			"Broker %d will then apply its other dynamic configs again, without a restart.",
 			rejection.Key, rejection.Nearest, b.id).
-			Run(alter.With("--add-config", fmt.Sprintf("%s=%d", rejection.Key, rejection.Nearest))).
+			Run(alter.With(kafkatool.AddConfig(fmt.Sprintf("%s=%d", rejection.Key, rejection.Nearest))...)).
 			Thenf("When you reach %d, put that value in the configuration file too.", rejection.Wanted)
 	} else {
 		f.Fix = finding.Fixf("Remove the cordon of broker %d. %s.", b.id, start.CordonKeyNote).
-			Run(alter.With("--delete-config", rejection.Key, "--add-config", b.harmlessSetting()))
+			Run(alter.With(kafkatool.DeleteConfig(rejection.Key)...).
+				With(kafkatool.AddConfig(b.harmlessSetting())...))
 	}
 	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
 }
@@ -65,7 +67,7 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 	}
 	f.Fix = finding.Fixf("Set a harmless config and leave it set. Any %s dynamic config makes broker %d drop the "+
 		"deleted values.", start.ScopeOf(deleted[0].Source), b.id).
-		Run(start.AlterThroughBroker(b.metadata, b.id, deleted[0].Source).With("--add-config", b.harmlessSetting()))
+		Run(start.AlterThroughBroker(b.metadata, b.id, deleted[0].Source).With(kafkatool.AddConfig(b.harmlessSetting())...))
 	return f
 }
 
@@ -81,7 +83,7 @@ func (b runningBroker) ignoredFinding(ignored []mismatch) finding.Finding {
 		const maxReasonLength = 2 * start.MaxShownValue
 		f = f.WithEvidence(text.Truncate(reason, maxReasonLength))
 		f.Fix = finding.Advice("Set a valid value, or delete the dynamic config.").
-			Run(start.AlterThroughBroker(b.metadata, b.id, first.Source).With("--delete-config", first.Key))
+			Run(start.AlterThroughBroker(b.metadata, b.id, first.Source).With(kafkatool.DeleteConfig(first.Key)...))
 	}
 	return f
 }

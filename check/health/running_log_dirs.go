@@ -9,10 +9,12 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -173,9 +175,8 @@ func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir) fin
 		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
 			continue
 		}
-		halve := finding.NewCommand("kafka-configs.sh", brokerConnection(metadata)...).
-			With("--alter", "--entity-type", "topics", "--entity-name", replica.Topic).
-			With("--add-config", fmt.Sprintf("retention.bytes=%d", replica.Bytes/2))
+		halve := disks.BrokerConnection(metadata).AlterConfigs(kafkatool.NamedEntity("topics", replica.Topic)).
+			With(kafkatool.AddConfig(fmt.Sprintf("retention.bytes=%d", replica.Bytes/2))...)
 		return finding.Advice("Enlarge the disk, or reassign partitions to other brokers.").
 			Casef("Alternatively").
 			Thenf("Reduce the retention of topic %s, which permanently deletes its oldest records.", replica.Topic).

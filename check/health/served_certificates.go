@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -189,7 +190,7 @@ func reloadKeystoreCommand(p *check.Pass, listener *facts.TLSListener) (path str
 	}
 
 	alter := alterBrokerConfigs(p.Cluster.LiveMetadata.Value.Image, fmt.Sprint(listener.NodeID))
-	return path, alter.With("--add-config", key+"="+path)
+	return path, alter.With(kafkatool.AddConfig(kafkatool.Setting(key, path))...)
 }
 
 // isInternalListener reports whether a running broker uses a listener to communicate with

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -248,21 +249,19 @@ func hangingTransactionFinding(
 // A transaction hangs if a record arrives after the abort marker, or if the partition loses the
 // marker, which may be a commit marker. The coordinator keeps only the latest outcome.
 func hangingTransactionFix(p *check.Pass, open remote.OpenTransaction, state *remote.Transaction) finding.Fix {
-	partition := []string{"--topic", open.Topic, "--partition", fmt.Sprint(open.Partition)}
-	start := fmt.Sprint(open.StartOffset)
+	partition := kafkatool.Partition{Topic: open.Topic, Partition: open.Partition}
+	connection := disks.BrokerConnection(p.Cluster.LiveMetadata.Value.Image)
 
 	hasCommitted := state != nil && strings.HasSuffix(state.State, "Commit")
 	if !hasCommitted {
 		return finding.Advice("Aborting the transaction permanently hides its records from read_committed consumers, "+
 			"even if the producer committed them. If you accept that, run:").
-			Run(transactionsTool(p).With("abort").With(partition...).With("--start-offset", start)).
+			Run(connection.AbortTransaction(partition, open.StartOffset)).
 			Risky(risky.AbortTransaction, risky.Observed{risky.CoordinatorReportsNoCommit: true})
 	}
 
 	// Kafka has no tool that commits, but the producer's next marker ends all of its open records.
-	connection := disks.BrokerConnection(p.Cluster.LiveMetadata.Value.Image, "--consumer.config")
-	read := finding.NewCommand("kafka-console-consumer.sh", connection...).
-		With(partition...).With("--offset", start, "--timeout-ms", "10000")
+	read := connection.Consume(partition, open.StartOffset)
 	return finding.Forbidf(finding.Action{}, "Do not abort the transaction: the producer's last transaction was "+
 		"committed, so an abort can hide committed records.").
 		Thenf("Read the records.").Run(read).
@@ -293,16 +292,11 @@ func oldTransactionFinding(
 		return f
 	}
 	f.Fix = finding.Advice("Abort the transaction, which discards its records.").
-		Run(transactionsTool(p).With("forceTerminateTransaction", "--transactionalId", state.ID))
+		Run(disks.BrokerConnection(p.Cluster.LiveMetadata.Value.Image).TerminateTransaction(state.ID))
 	return f
 }
 
 func describeOpenTransaction(open remote.OpenTransaction) string {
 	return fmt.Sprintf("producer %d began the transaction at offset %d; its last record has the timestamp %s",
 		open.ProducerID, open.StartOffset, time.UnixMilli(open.LastTimestamp).UTC().Format(time.RFC3339))
-}
-
-// transactionsTool returns the start of a kafka-transactions.sh command for the cluster.
-func transactionsTool(p *check.Pass) finding.Command {
-	return finding.NewCommand("kafka-transactions.sh", brokerConnection(p.Cluster.LiveMetadata.Value.Image)...)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -36,7 +37,7 @@ func downgradeFix(r *survey.Result) finding.Fix {
 	facts := risky.Observed{risky.DowngradeKeepsRecordFormat: refusedDowngrades(r).IsEmpty()}
 	return finding.Advice(warnings...).
 		Thenf("Downgrade the feature levels while all nodes still run the newer Kafka version.%s", assurance).
-		Run(featuresTool.With("downgrade").With(flags...)).Risky(risky.DowngradeFeatures, facts)
+		Run(kafkatool.AnyBroker.DowngradeFeatures(flags...)).Risky(risky.DowngradeFeatures, facts)
 }
 
 // downgradeLosses lists the consequences of downgrading a feature below a level.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -131,7 +132,7 @@ func describeKind(r *survey.Result, o survey.Obstacle) finding.Finding {
 	case survey.InconsistentRecord:
 		return describeInconsistentRecord(r, o)
 	case survey.TopicConfig:
-		f := DescribeInvalidTopics(r.InvalidTopics, r.Release, placeholderConnection)
+		f := DescribeInvalidTopics(r.InvalidTopics, r.Release, kafkatool.AnyBroker)
 		f.Place = placeOf(o)
 		return f
 	default:

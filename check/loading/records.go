@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -126,10 +127,10 @@ func describeInconsistentRecord(r *survey.Result, o survey.Obstacle) finding.Fin
 	return f
 }
 
-// DescribeInvalidTopics returns a finding without a place. connection holds the flags with which
+// DescribeInvalidTopics returns a finding without a place. connection describes how
 // the command in its fix connects to a broker.
 func DescribeInvalidTopics(
-	invalid *survey.InvalidTopics, version release.Release, connection []string,
+	invalid *survey.InvalidTopics, version release.Release, connection kafkatool.Connection,
 ) finding.Finding {
 	const key = survey.SegmentBytesKey
 	topics := sliceutil.SortedKeys(invalid.Values)
@@ -150,14 +151,9 @@ const maxTopicsInFix = 50
 
 // setSegmentBytesCommand returns a shell command that sets segment.bytes to value for the
 // first maxTopicsInFix topics. There must be at least one topic.
-func setSegmentBytesCommand(connection, topics []string, value int64) finding.Command {
-	alter := finding.NewCommand("kafka-configs.sh", connection...).
-		With("--alter", "--entity-type", "topics", "--entity-name")
-	setting := fmt.Sprintf("%s=%d", survey.SegmentBytesKey, value)
-	if len(topics) == 1 {
-		return alter.With(topics[0], "--add-config", setting)
-	}
-
-	alter.Loop = &finding.Loop{Index: len(alter.Args), Values: topics[:min(len(topics), maxTopicsInFix)]}
-	return alter.With("topic", "--add-config", setting)
+func setSegmentBytesCommand(connection kafkatool.Connection, topics []string, value int64) finding.Command {
+	change := kafkatool.AddConfig(kafkatool.Setting(survey.SegmentBytesKey, fmt.Sprint(value)))
+	return kafkatool.ForEachTopic(topics[:min(len(topics), maxTopicsInFix)], func(topic string) finding.Command {
+		return connection.AlterConfigs(kafkatool.NamedEntity("topics", topic)).With(change...)
+	})
 }

@@ -10,17 +10,12 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// placeholderConnection stands for the flags that connect a Kafka tool to the cluster.
-var placeholderConnection = []string{"--bootstrap-server", "HOST:PORT"}
-
-// featuresTool is the start of every kafka-features.sh command in a step.
-var featuresTool = finding.NewCommand("kafka-features.sh", placeholderConnection...)
 
 // versionFix returns the procedure that lets the release read all records in r. It is the same
 // for every obstacle that it removes, and empty if it does not remove o.
@@ -81,7 +76,7 @@ func formatAgainFix(r *survey.Result, format finding.Fix) finding.Fix {
 
 func upgradeFix(level int16) finding.Fix {
 	return finding.Advice("Upgrade metadata.version while the cluster runs Kafka 3.3 to 3.9.").
-		Run(featuresTool.With("upgrade", "--feature", fmt.Sprintf("%s=%d", release.MetadataVersionFeature, level)))
+		Run(kafkatool.AnyBroker.UpgradeFeature(release.MetadataVersionFeature, level))
 }
 
 // obsoleteRecordsFix keeps the release from reading records that it rejects, through a downgrade,

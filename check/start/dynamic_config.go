@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -166,7 +167,8 @@ func rejectionFix(n *check.Node, effective *config.Effective) finding.Fix {
 			"command also sets a harmless key, so that the broker cannot reload the cordon from its snapshot.",
 			n.NodeID).
 			Run(alterThroughController(n, rejection.Source).
-				With("--delete-config", rejection.Key, "--add-config", harmlessSetting(n)))
+				With(kafkatool.DeleteConfig(rejection.Key)...).
+				With(kafkatool.AddConfig(harmlessSetting(n))...))
 	case config.UnusableStore:
 		return finding.Fixf("Restore the file that cannot be loaded, or correct the dynamic config %s of broker %d.",
 			rejection.Key, n.NodeID)
@@ -187,7 +189,7 @@ func threadCountFix(n *check.Node, effective *config.Effective) finding.Fix {
 			"accepts. The broker will then apply its other dynamic configs too.",
 			n.NodeID, rejection.Key, rejection.Nearest).
 			Run(alterThroughController(n, config.FromBroker).
-				With("--add-config", fmt.Sprintf("%s=%d", rejection.Key, rejection.Nearest)))
+				With(kafkatool.AddConfig(fmt.Sprintf("%s=%d", rejection.Key, rejection.Nearest))...))
 	}
 
 	line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
@@ -224,5 +226,5 @@ func revivedConfigsFinding(n *check.Node, deleted []config.Setting) finding.Find
 func replaceSnapshotValuesFix(n *check.Node, source config.Source) finding.Fix {
 	return finding.Fixf("Before you start broker %d, set a harmless %s dynamic config, and leave it set.",
 		n.NodeID, ScopeOf(source)).
-		Run(alterThroughController(n, source).With("--add-config", harmlessSetting(n)))
+		Run(alterThroughController(n, source).With(kafkatool.AddConfig(harmlessSetting(n))...))
 }

@@ -1,4 +1,4 @@
-// This file builds the kafka-configs.sh commands with which fixes change dynamic broker
+// This file selects the servers and the entities with which fixes change dynamic broker
 // configs.
 
 package start
@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -40,9 +41,9 @@ func alterThroughController(n *check.Node, source config.Source) finding.Command
 	return alterBrokerConfigs(connectionToVoters(n), n.NodeID, source)
 }
 
-// connectionToVoters returns the flags that connect a Kafka tool to the controllers in a
+// connectionToVoters returns how a Kafka tool connects to the controllers in a
 // node's configuration.
-func connectionToVoters(n *check.Node) []string {
+func connectionToVoters(n *check.Node) kafkatool.Connection {
 	const placeholder = "CONTROLLER:9093"
 	address := placeholder
 	if len(n.Voters) > 0 {
@@ -51,10 +52,10 @@ func connectionToVoters(n *check.Node) []string {
 		address = text.AddressOrPlaceholder(n.BootstrapServers[0], placeholder)
 	}
 
-	connection := []string{"--bootstrap-controller", address}
+	connection := kafkatool.Connection{Address: address, IsController: true}
 	protocol := n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())]
 	if protocol != "PLAINTEXT" {
-		connection = append(connection, "--command-config", "client.properties")
+		connection.ConfigFile = kafkatool.ClientFile
 	}
 	return connection
 }
@@ -65,28 +66,14 @@ func AlterThroughBroker(metadata *image.Image, brokerID int32, source config.Sou
 	if metadata == nil {
 		metadata = image.New()
 	}
-	return alterBrokerConfigs(disks.BrokerConnection(metadata, "--command-config"), brokerID, source)
+	return alterBrokerConfigs(disks.BrokerConnection(metadata), brokerID, source)
 }
 
 // alterBrokerConfigs returns the start of a kafka-configs.sh command for either one broker
 // or all brokers, depending on source.
-func alterBrokerConfigs(connection []string, brokerID int32, source config.Source) finding.Command {
-	alter := finding.NewCommand("kafka-configs.sh", connection...).With("--alter", "--entity-type", "brokers")
+func alterBrokerConfigs(connection kafkatool.Connection, brokerID int32, source config.Source) finding.Command {
 	if source.IsClusterWide() {
-		return alter.With("--entity-default")
+		return connection.AlterConfigs(kafkatool.DefaultEntity("brokers"))
 	}
-	return alter.With("--entity-name", fmt.Sprint(brokerID))
-}
-
-// addConfigArgument returns the argument of kafka-configs.sh --add-config. An empty
-// value becomes a placeholder for the operator to fill in.
-func addConfigArgument(key, value string) string {
-	switch {
-	case value == "":
-		value = "VALUE"
-	case strings.Contains(value, ","):
-		// kafka-configs.sh splits its argument at commas outside of brackets.
-		value = "[" + value + "]"
-	}
-	return key + "=" + value
+	return connection.AlterConfigs(kafkatool.NamedEntity("brokers", fmt.Sprint(brokerID)))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -39,7 +40,8 @@ func AttributeToDynamicConfig(p *check.Pass, n *check.Node, f finding.Finding, k
 	if n.Facts.Ready {
 		alter = AlterThroughBroker(p.Metadata, n.NodeID, setting.Source)
 	}
-	f.Fix = f.Fix.Thenf("Change the dynamic config.").Run(alter.With("--add-config", addConfigArgument(key, value)))
+	setting := kafkatool.Setting(key, cmp.Or(value, "VALUE"))
+	f.Fix = f.Fix.Thenf("Change the dynamic config.").Run(alter.With(kafkatool.AddConfig(setting)...))
 	return f
 }
 

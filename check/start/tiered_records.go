@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -114,13 +115,9 @@ func checkTieredSetting(p *check.Pass, n *check.Node) {
 
 // restoreTieringFix returns the advice to set remote.storage.enable=true for some topics again.
 func restoreTieringFix(p *check.Pass, n *check.Node, topics []string) finding.Fix {
-	enable := finding.NewCommand("kafka-configs.sh", connectionToVoters(n)...).
-		With("--alter", "--add-config", facts.RemoteStorageKey+"=true", "--topic", topics[0])
-	if len(topics) > 1 {
-		last := len(enable.Args) - 1
-		enable.Args[last] = "topic"
-		enable.Loop = &finding.Loop{Index: last, Values: topics}
-	}
+	enable := kafkatool.ForEachTopic(topics, func(topic string) finding.Command {
+		return connectionToVoters(n).EnableConfig(kafkatool.Topic(topic), facts.RemoteStorageKey)
+	})
 
 	startControllers := "Start only the controllers."
 	if n.IsController() {

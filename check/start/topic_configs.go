@@ -41,7 +41,7 @@ func checkTopicConfigs(p *check.Pass) {
 	if invalid == nil {
 		return
 	}
-	f := loading.DescribeInvalidTopics(invalid, p.Version, disks.BrokerConnection(p.Metadata, "--command-config"))
+	f := loading.DescribeInvalidTopics(invalid, p.Version, disks.BrokerConnection(p.Metadata))
 
 	// The config may have been corrected since the node's own copy was written. Under this
 	// assumption, no broker is predicted to exit, and the finding is only a warning. It remains an

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -145,12 +146,12 @@ func (s *script) recordLossBecause(reason *Reason, subject, explanation string) 
 }
 
 // writeCommand writes a call of one of Kafka's tools.
-func (s *script) writeCommand(tool string, args ...string) {
+func (s *script) writeCommand(tool kafkatool.Tool, args ...string) {
 	s.writeCommandWithInput("", tool, args...)
 }
 
 // writeCommandWithInput is like writeCommand, but pipes input to the tool unless it is empty.
-func (s *script) writeCommandWithInput(input, tool string, args ...string) {
+func (s *script) writeCommandWithInput(input string, tool kafkatool.Tool, args ...string) {
 	s.writePendingTitle()
 	if !s.hasUTF8Locale && slices.ContainsFunc(args, containsNonASCII) {
 		s.hasUTF8Locale = true
@@ -170,26 +171,9 @@ func (s *script) writeCommandWithInput(input, tool string, args ...string) {
 }
 
 // appendCommand appends the command line of a tool, with the connection flags before args.
-func (s *script) appendCommand(line []byte, tool string, args []string) []byte {
-	line = append(line, tool...)
-	if s.options.Bootstrap == "" {
-		line = append(line, ` --bootstrap-server "$BOOTSTRAP_SERVER"`...)
-	} else {
-		line = appendArguments(line, "--bootstrap-server", s.options.Bootstrap)
-	}
-	if s.options.CommandConfig != "" {
-		line = appendArguments(line, "--command-config", s.options.CommandConfig)
-	}
-	return appendArguments(line, args...)
-}
-
-// appendArguments appends each argument, preceded by a space and quoted for the shell.
-func appendArguments(line []byte, args ...string) []byte {
-	for _, arg := range args {
-		line = append(line, ' ')
-		line = append(line, text.ScriptQuote(arg)...)
-	}
-	return line
+func (s *script) appendCommand(line []byte, tool kafkatool.Tool, args []string) []byte {
+	connection := kafkatool.Connection{Address: s.options.Bootstrap, ConfigFile: s.options.CommandConfig}
+	return connection.AppendScriptLine(line, tool, args)
 }
 
 // describeNamed returns a phrase such as `topic "orders"`.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -29,16 +30,6 @@ const (
 	principalField
 	aclFieldCount
 )
-
-// resourceFlags maps each resource type to its flag of kafka-acls.sh.
-var resourceFlags = map[string]string{
-	"TOPIC":            "--topic",
-	"GROUP":            "--group",
-	"CLUSTER":          "--cluster",
-	"TRANSACTIONAL_ID": "--transactional-id",
-	"DELEGATION_TOKEN": "--delegation-token",
-	"USER":             "--user-principal",
-}
 
 // clusterResourceName is the name of the only resource of type CLUSTER
 // (org.apache.kafka.common.resource.Resource.CLUSTER_NAME).
@@ -89,7 +80,7 @@ func (s *script) writeACLGroups() {
 		s.writeComment("Warning: " + finding.FirstACLWarning + ".")
 	}
 	for _, group := range s.aclGroups {
-		s.writeCommand("kafka-acls.sh", group.args()...)
+		s.writeCommand(kafkatool.ACLs, group.args()...)
 	}
 }
 
@@ -155,7 +146,7 @@ func (g *aclGroup) args() []string {
 	}
 
 	for _, name := range g.values[resourceNameField] {
-		args = append(args, resourceFlags[g.ResourceType])
+		args = append(args, kafkatool.ACLResourceFlags[g.ResourceType])
 		if g.ResourceType != "CLUSTER" { // --cluster takes no name.
 			args = append(args, name)
 		}

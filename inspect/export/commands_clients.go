@@ -6,13 +6,11 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // This file writes the script sections for quotas, SCRAM users and delegation tokens.
-
-// quotaEntityTypes maps the entity types of quotas to values of --entity-type.
-var quotaEntityTypes = map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}
 
 // The quotas that kafka-configs.sh supports for users and clients, and for IP addresses.
 var (
@@ -44,7 +42,7 @@ func (q *quota) addTo(s *script) {
 	}
 
 	list, _ := formatAddConfig(settings) // Numbers are always valid in --add-config.
-	s.writeCommand("kafka-configs.sh", append(args, "--add-config", list)...)
+	s.writeCommand(kafkatool.Configs, append(args, "--add-config", list)...)
 }
 
 // describe returns a phrase that names one of the entity's quotas in a comment.
@@ -69,7 +67,7 @@ func (q *quota) entityArgs() (args []string, rejection string) {
 	// The parts of an entity are sorted by type, so the reverse order puts the user before
 	// the client ID.
 	for _, entity := range slices.Backward(q.Metadata.Entity) {
-		typeName, ok := quotaEntityTypes[entity.Type]
+		typeName, ok := kafkatool.QuotaEntityTypes[entity.Type]
 		switch {
 		case !ok:
 			return nil, "kafka-configs.sh does not support the entity type"
@@ -78,10 +76,10 @@ func (q *quota) entityArgs() (args []string, rejection string) {
 		case typeName == "ips" && len(q.Metadata.Entity) > 1:
 			return nil, "an IP address cannot be combined with another entity"
 		case entity.Default:
-			args = append(args, "--entity-type", typeName, "--entity-default")
+			args = append(args, kafkatool.DefaultEntity(typeName)...)
 		default:
 			// Only the default entity has no name.
-			args = append(args, "--entity-type", typeName, "--entity-name", *entity.Name)
+			args = append(args, kafkatool.NamedEntity(typeName, *entity.Name)...)
 		}
 	}
 	return args, ""
@@ -101,7 +99,7 @@ func (u *user) addTo(s *script) {
 
 		value := c.Mechanism + "=[iterations=" + strconv.Itoa(int(c.Iterations)) + ",password=…]"
 		args := []string{"--alter", "--entity-type", "users", "--entity-name", name, "--add-config", value}
-		s.writeComment("  if you know the password, run: " + string(s.appendCommand(nil, "kafka-configs.sh", args)))
+		s.writeComment("  if you know the password, run: " + string(s.appendCommand(nil, kafkatool.Configs, args)))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -190,7 +191,7 @@ func (s *script) alterConfigs(entity entityType, name string, settings []setting
 	}
 
 	if list, ok := formatAddConfig(settings); ok {
-		s.writeCommand("kafka-configs.sh", append(args, "--add-config", list)...)
+		s.writeCommand(kafkatool.Configs, append(args, "--add-config", list)...)
 		return
 	}
 
@@ -199,7 +200,7 @@ func (s *script) alterConfigs(entity entityType, name string, settings []setting
 		return java.EscapeKey(config.key, java.ToStream) + "=" + java.EscapeValue(config.value, java.ToStream)
 	})
 	args = append(args, "--add-config-file", "/dev/stdin")
-	s.writeCommandWithInput(strings.Join(lines, "\n"), "kafka-configs.sh", args...)
+	s.writeCommandWithInput(strings.Join(lines, "\n"), kafkatool.Configs, args...)
 }
 
 // formatAddConfig returns the value for --add-config. The boolean is false if the tool
@@ -212,10 +213,7 @@ func formatAddConfig(settings []setting) (string, bool) {
 		if hasBrackets || !isPlainValue(value) {
 			return "", false
 		}
-		if strings.ContainsAny(value, ",=") {
-			value = "[" + value + "]" // The tool does not split inside brackets.
-		}
-		pairs = append(pairs, config.key+"="+value)
+		pairs = append(pairs, kafkatool.Setting(config.key, value))
 	}
 
 	list := strings.Join(pairs, ",")

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -61,7 +62,7 @@ func (s *script) createTopic(t *topic, configArgs []string) {
 
 	if assignment, ok := t.replicaAssignment(); ok {
 		assignmentArgs := []string{"--replica-assignment", assignment}
-		s.writeCommand("kafka-topics.sh", slices.Concat(createArgs, assignmentArgs, configArgs)...)
+		s.writeCommand(kafkatool.Topics, slices.Concat(createArgs, assignmentArgs, configArgs)...)
 		return
 	}
 
@@ -142,7 +143,7 @@ func (s *script) createWithFactor(t *topic, createArgs []string, factor int, con
 	total := t.Spec.Partitions
 	count := min(total, maxPartitionsPerRequest)
 	sizeArgs := []string{"--partitions", strconv.Itoa(count), "--replication-factor", strconv.Itoa(factor)}
-	s.writeCommand("kafka-topics.sh", slices.Concat(createArgs, sizeArgs, configArgs)...)
+	s.writeCommand(kafkatool.Topics, slices.Concat(createArgs, sizeArgs, configArgs)...)
 
 	if count < total {
 		s.writeComment("A controller creates at most " + strconv.Itoa(maxPartitionsPerRequest) +
@@ -150,7 +151,7 @@ func (s *script) createWithFactor(t *topic, createArgs []string, factor int, con
 	}
 	for count < total {
 		count = min(total, count+maxPartitionsPerRequest)
-		s.writeCommand("kafka-topics.sh",
+		s.writeCommand(kafkatool.Topics,
 			"--alter", "--if-exists", "--topic", t.Metadata.Name, "--partitions", strconv.Itoa(count))
 	}
 }
@@ -181,7 +182,7 @@ func (s *script) reassignPartitions(t *topic) {
 		}
 
 		input, _ := json.Marshal(plan) // Strings and integers cannot fail to encode.
-		s.writeCommandWithInput(string(input), "kafka-reassign-partitions.sh",
+		s.writeCommandWithInput(string(input), kafkatool.ReassignPartitions,
 			"--reassignment-json-file", "/dev/stdin", "--execute", "--additional")
 	}
 }

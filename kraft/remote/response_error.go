@@ -2,13 +2,12 @@ package remote
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 )
 
 // ResponseError converts the error code and message of a response into an error, or nil for code 0.
@@ -47,14 +46,11 @@ func truncateMessage(message *string) string {
 // permissionError returns the error for a missing permission, with the command that grants it.
 func (c *Cluster) permissionError(server, operation string) error {
 	principal := c.securityFor(server).principal
-	command := []string{
-		"kafka-acls.sh", "--bootstrap-server", "BROKER:9092", "--command-config", "ADMIN.properties",
-		"--add", "--cluster", "--operation", operation, "--allow-principal", principal,
-	}
-	commandLine := strings.Join(text.FormatEach(command, text.ShellQuote), " ")
-	denied := fault.New(fault.Usage, finding.FirstACLWarning+"; then ask an administrator to run: "+commandLine,
+	admin := kafkatool.Connection{Address: "BROKER:9092", ConfigFile: "ADMIN.properties"}
+	grant := admin.GrantOnCluster(principal, operation)
+	denied := fault.New(fault.Usage, finding.FirstACLWarning+"; then ask an administrator to run: "+grant.String(),
 		"%s: %s lacks the %s permission on the cluster", server, principal, operation)
-	denied.HintCommand = command
+	denied.HintCommand = grant.Args
 	if operation == "ClusterAction" {
 		denied.Details = []string{
 			"A principal with ClusterAction can also act as a broker. Revoke the permission after use by running " +

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -43,7 +44,7 @@ func describeGroupsAhead(ahead []remote.GroupOffset) string {
 	for _, offset := range listed {
 		lines = append(lines, "# "+disks.DescribeGroupAhead(offset))
 	}
-	for _, command := range disks.ResetGroups(listed, []string{"--bootstrap-server", "HOST:PORT"}).Commands() {
+	for _, command := range disks.ResetGroups(listed, kafkatool.AnyBroker).Commands() {
 		lines = append(lines, command.String())
 	}
 	if more := len(ahead) - len(listed); more > 0 {

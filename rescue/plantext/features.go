@@ -1,6 +1,7 @@
 package plantext
 
 import (
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -17,7 +18,8 @@ func describeFeatures(p *recovery.Plan) recovery.Sentences {
 		}
 		items.Addf("Clients use a feature that the recovered metadata lacks. On Kafka %s or later, enable it after "+
 			"the brokers start, and before the consumers do:\n    %s",
-			recovery.FeatureHistory[feature.Name].Feature, feature.UpgradeCommand("--bootstrap-server", "HOST:PORT"))
+			recovery.FeatureHistory[feature.Name].Feature,
+			kafkatool.AnyBroker.UpgradeFeature(feature.Name, feature.Level))
 	}
 
 	if len(restored) > 0 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -78,7 +79,6 @@ func (w *planWriter) writeSuspensionTable(groups []recovery.SuspendedTopics, cou
 func howToResumeRetention(topic string) string {
 	return fmt.Sprintf("find out which retention each topic had just before the failure, because Kafka deletes "+
 		"older records as soon as you set it. Then run this command for each topic: "+
-		"kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic %s --add-config %s=MILLISECONDS,%s=BYTES "+
-		"(or pass --delete-config %[2]s,%[3]s to use the brokers' defaults)",
-		text.ShellQuote(topic), recovery.RetentionMsKey, recovery.RetentionBytesKey)
+		"%s (or pass --delete-config %s,%s to use the brokers' defaults)",
+		recovery.ResumeRetentionCommand(kafkatool.AnyBroker, topic), recovery.RetentionMsKey, recovery.RetentionBytesKey)
 }

@@ -3,7 +3,6 @@ package recovery
 import (
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -26,11 +25,6 @@ type UsedFeature struct {
 
 // String returns NAME=LEVEL.
 func (f UsedFeature) String() string { return fmt.Sprintf("%s=%d", f.Name, f.Level) }
-
-// UpgradeCommand returns the command that enables the feature. connection has the flags for a broker.
-func (f UsedFeature) UpgradeCommand(connection ...string) finding.Command {
-	return finding.NewCommand("kafka-features.sh", connection...).With("upgrade", "--feature", f.String())
-}
 
 // FeatureHistory has the first Kafka version that can write the records of each feature, and the
 // first that has the feature itself. In between, a setting enabled an early access version.

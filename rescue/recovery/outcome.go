@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -190,7 +191,7 @@ func (p Rollout) startSteps(s *Situation, ids []int32, pods Pods) finding.Fix {
 	}
 	steps = steps.Thenf("Start %s%s.", text.Nodes("node", ids), order).Does(finding.Start(ids...))
 	if files = slices.Compact(files); len(files) == 1 && files[0] != "" {
-		steps = steps.Run(finding.NewCommand("kafka-server-start.sh", "-daemon", files[0]))
+		steps = steps.Run(kafkatool.StartServer(files[0]))
 	}
 	return steps
 }

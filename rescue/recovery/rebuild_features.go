@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -46,8 +47,7 @@ func chooseFeatures(logs []*copies.Copy, releaseVersion string) (*Rebuild, error
 	if level := rebuild.FeatureLevels[elrFeature]; level > 0 {
 		delete(rebuild.FeatureLevels, elrFeature)
 		rebuild.warnings = append(rebuild.warnings, fmt.Sprintf("Eligible leader replicas will be disabled. To enable "+
-			"them after the recovery, run: kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature %s=%d",
-			elrFeature, level))
+			"them after the recovery, run: %s", kafkatool.AnyBroker.UpgradeFeature(elrFeature, level)))
 	}
 	return rebuild, nil
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -359,4 +361,11 @@ func (r *Retention) records(yield func([]byte) bool) {
 			}
 		}
 	}
+}
+
+// ResumeRetentionCommand returns the command that sets the retention of a topic, with placeholders
+// for the values.
+func ResumeRetentionCommand(connection kafkatool.Connection, topic string) finding.Command {
+	change := kafkatool.AddConfig(RetentionMsKey+"=MILLISECONDS", RetentionBytesKey+"=BYTES")
+	return connection.AlterConfigs(kafkatool.Topic(topic)).With(change...)
 }

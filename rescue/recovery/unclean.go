@@ -2,12 +2,13 @@ package recovery
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -64,11 +65,16 @@ func isReplacedTopic(resource image.Resource, adoptions []reconcile.Adoption) bo
 	})
 }
 
-// enableUncleanCommand returns the command that enables unclean leader election again.
+// EnableUncleanCommand returns the command that enables unclean leader election again. entity is a
+// result of [EntityFlag].
+func EnableUncleanCommand(connection kafkatool.Connection, entity string) finding.Command {
+	return connection.EnableConfig(strings.SplitN(entity, " ", 2), impact.Unclean)
+}
+
+// howToEnableUnclean returns the command for the first entity, followed by the other entities.
 // entities are flags of kafka-configs.sh, such as "--topic orders", and must not be empty.
-func enableUncleanCommand(entities []string) string {
-	command := fmt.Sprintf("kafka-configs.sh --bootstrap-server HOST:PORT --alter --add-config %s=true %s",
-		impact.Unclean, entities[0])
+func howToEnableUnclean(entities []string) string {
+	command := EnableUncleanCommand(kafkatool.AnyBroker, entities[0]).String()
 	if len(entities) > 1 {
 		command += "; repeat the command with " + text.JoinFirstTen(entities[1:])
 	}

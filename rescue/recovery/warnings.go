@@ -127,7 +127,7 @@ func replicaWarnings(plan *Plan, isRebuild bool) Sentences {
 	var warnings Sentences
 	if entities := plan.Replicas.Unclean; len(entities) > 0 {
 		warnings.Addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
-			"elected leader. After all nodes have rejoined, enable it again with: %s", enableUncleanCommand(entities))
+			"elected leader. After all nodes have rejoined, enable it again with: %s", howToEnableUnclean(entities))
 	}
 
 	for _, node := range plan.Nodes {

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -68,9 +68,9 @@ func (v *verifier) listWork(report *Report) *remainingWork {
 	return work
 }
 
-// connection returns the flags with which one of Kafka's tools connects to a running broker.
-func (v *verifier) connection() []string {
-	return disks.BrokerConnection(v.Cluster.State, "--command-config")
+// connection returns how one of Kafka's tools connects to a running broker.
+func (v *verifier) connection() kafkatool.Connection {
+	return disks.BrokerConnection(v.Cluster.State)
 }
 
 // findGroupsAhead returns the positions that must be reset. The plan's list is needed even for
@@ -110,7 +110,7 @@ func (v *verifier) addClientWork(work *remainingWork, ahead []remote.GroupOffset
 		if v.Cluster.State.Features[feature.Name] < feature.Level &&
 			recovery.AllNodesSupport(v.Cluster.State, feature) {
 			work.require(finding.Fixf("Enable %s, then restart the clients that use it.", feature.Name).
-				Run(feature.UpgradeCommand(v.connection()...)))
+				Run(v.connection().UpgradeFeature(feature.Name, feature.Level)))
 		}
 	}
 
@@ -224,8 +224,7 @@ func (v *verifier) uncleanElectionWork() finding.Fix {
 	var work finding.Fix
 	for _, entity := range v.plan.Replicas.Unclean {
 		if isDisabled[entity] {
-			command := finding.NewCommand("kafka-configs.sh", v.connection()...).
-				With("--alter", "--add-config", impact.Unclean+"=true").With(strings.SplitN(entity, " ", 2)...)
+			command := recovery.EnableUncleanCommand(v.connection(), entity)
 			work = work.Thenf("Enable unclean leader election again, which the recovery has disabled.").Run(command).
 				Risky(risky.ResumeUncleanElections, risky.Observed{risky.RecoveryIsComplete: true})
 		}
@@ -240,8 +239,7 @@ func (v *verifier) retentionWork() finding.Fix {
 		return finding.Fix{}
 	}
 
-	command := finding.NewCommand("kafka-configs.sh", v.connection()...).With("--alter", "--topic", topics[0],
-		"--add-config", recovery.RetentionMsKey+"=MILLISECONDS,"+recovery.RetentionBytesKey+"=BYTES")
+	command := recovery.ResumeRetentionCommand(v.connection(), topics[0])
 	return finding.Fixf("Retention is still suspended, so the disks will grow. Find out which retention these "+
 		"topics had just before the failure: %s.", text.JoinFirstTen(topics)).
 		Casef("When you know the retention").

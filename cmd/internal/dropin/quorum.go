@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -281,16 +281,14 @@ func (q *quorumTool) unregisterController(cluster *remote.Cluster, id int32) err
 // unregisterCommandLine returns the Kafka command that only unregisters a controller,
 // with the connection flags of this run.
 func (q *quorumTool) unregisterCommandLine(id int32) string {
-	flag := "--bootstrap-controller"
 	servers := q.controllers
 	if q.brokers != nil {
-		flag = "--bootstrap-server"
 		servers = q.brokers
 	}
-	command := fmt.Sprintf("kafka-cluster.sh unregister-controller %s %s --id %d",
-		flag, text.ShellQuote(strings.Join(servers, ",")), id)
-	if q.configPath != "" {
-		command += " --command-config " + text.ShellQuote(q.configPath)
+	connection := kafkatool.Connection{
+		Address:      strings.Join(servers, ","),
+		IsController: q.brokers == nil,
+		ConfigFile:   q.configPath,
 	}
-	return command
+	return connection.UnregisterController(id).String()
 }
