@@ -172,9 +172,11 @@ func (p *Pass) Supersede(f finding.Finding) {
 	p.Report(f)
 }
 
-// complete adds the subject and the assumption of the current check to f.
+// complete adds the subject and the assumption of the current check to f, and the way to reach
+// the controllers to its fix.
 func (p *Pass) complete(f finding.Finding) finding.Finding {
 	f = p.withSubject(f)
+	f.Fix = f.WithController(p.Cluster.ControllerArguments())
 	if p.Assumption != "" {
 		f.Severity = min(f.Severity, finding.Warning)
 		f = f.WithEvidence("this finding assumes that " + p.Assumption)
@@ -266,6 +268,7 @@ func (p *Pass) NeverReady(n *Node, f finding.Finding) {
 func (p *Pass) Hazard(h Hazard) {
 	isCertain := p.Assumption == ""
 	h.Finding = p.withSubject(h.Finding)
+	h.Fix = h.WithController(p.Cluster.ControllerArguments())
 	if isCertain && p.current != nil {
 		h.Fix = WithStartForbidden(h.Fix, p.current.Node)
 	}

@@ -145,6 +145,7 @@ type fileFault struct {
 var fileFaults = []fileFault{
 	{metalog.PartitionDir + "/quorum-state", "\x00\x00\x00", risky.RenameQuorumState},
 	{metalog.PartitionDir + "/leader-epoch-checkpoint", "garbage\n", risky.RenameMetadataEpochs},
+	{metalog.PartitionDir + "/partition.metadata", "", risky.RenameMetadataTopicID},
 	{metalog.PartitionDir + "/dump.log", "text\n", risky.RenameForeignFile},
 	{metalog.PartitionDir + "/old.checkpoint", "text\n", risky.RenameForeignFile},
 	{metalog.BootstrapName, "", risky.RenameBootstrapCheckpoint},
@@ -253,7 +254,7 @@ func TestFileFixesOnOnlyVoter(t *testing.T) {
 			l.bootstrapDynamic(t)
 
 			follows(t, risky.RenameQuorumState, risky.RenameMetadataEpochs, risky.RenameForeignFile,
-				risky.RenameBootstrapCheckpoint, risky.RecreateMetaProperties)
+				risky.RenameMetadataTopicID, risky.RenameBootstrapCheckpoint, risky.RecreateMetaProperties)
 			inTopic := fileFault{"topic00-0/dump.log", "text\n", risky.RenameForeignFile}
 			for _, fault := range sample(2, slices.Insert(slices.Clone(fileFaults), 1, inTopic)) {
 				l.runInOrder(t, filepath.Base(fault.file), func(t *testing.T) { l.repairFile(t, n, fault) })
@@ -274,7 +275,7 @@ func TestFileFixesOnLeader(t *testing.T) {
 	leader := func(t *testing.T) *node { return l.nodes[queryQuorumStatus(t, "-c", l.broker.conf).LeaderID-1] }
 
 	follows(t, risky.RenameQuorumState, risky.RenameMetadataEpochs, risky.RenameForeignFile,
-		risky.RenameBootstrapCheckpoint, risky.RecreateMetaProperties)
+		risky.RenameMetadataTopicID, risky.RenameBootstrapCheckpoint, risky.RecreateMetaProperties)
 	for _, fault := range fileFaults {
 		l.runInOrder(t, filepath.Base(fault.file), func(t *testing.T) { l.repairFile(t, leader(t), fault) })
 	}

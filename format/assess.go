@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -88,7 +89,7 @@ func (r *Request) assessFormatted(loaded metaprops.Directory, clusterID, mismatc
 		belongsToOtherNode := properties.DescribeMismatch(clusterID, r.Node.NodeID) != ""
 		if belongsToOtherNode {
 			dir.Hint = "mount the correct disk, or correct --cluster-id, node.id or log.dirs; " +
-				"'kraftctl info -c FILE' shows the IDs on disk"
+				"to see the IDs on disk, run: " + finding.NewCommand("kraftctl", "info", dir.Path).String()
 		}
 	default:
 		dir.State = StateFormatted

@@ -164,4 +164,4 @@ func (m *localMetadata) findOtherOwner(nodeID int32, partitions []datadir.Partit
 // misplacedReplicasHint is for a log directory whose partitions contradict the metadata. They
 // may be the only copies of their records, so it does not suggest removing them.
 const misplacedReplicasHint = "check that the correct disk is mounted, and that node.id is correct; " +
-	"'kraftctl inspect partitions' shows where each replica belongs"
+	"'kraftctl inspect partitions' on the running cluster shows where each replica belongs"

@@ -155,6 +155,8 @@ func isValidPoint(s string) bool {
 
 // SplitPoint splits an argument of the form DIR@POINT. The point is empty if the argument
 // has none, or if a file with the complete name exists.
+//
+// It also accepts DIR@POINT/PART, which is how messages and printed commands name a part of DIR.
 func SplitPoint(path string) (dir, point string) {
 	at := strings.LastIndexByte(path, '@')
 	if at <= 0 { // there is no "@", or no DIR before it
@@ -170,7 +172,22 @@ func SplitPoint(path string) (dir, point string) {
 	if IsHost(path) && !isValidPoint(suffix) {
 		return path, ""
 	}
+
+	if point, part, hasPart := strings.Cut(suffix, "/"); hasPart && isValidPoint(point) {
+		if _, err := os.Lstat(withPoint(path[:at], point)); err == nil {
+			return path, ""
+		}
+		return path[:at] + "/" + part, point
+	}
 	return path[:at], suffix
+}
+
+// WithoutPoint returns the argument for the present state of what path names.
+func WithoutPoint(path string) string {
+	if dir, point := SplitPoint(path); isValidPoint(point) {
+		return dir
+	}
+	return path
 }
 
 // withPoint reverses [SplitPoint].

@@ -183,7 +183,8 @@ func (o *Opener) rewindSource(src *inputfs.Source, dirs []metalog.LogDir, point 
 		}
 		earlier, err := rewind.Before(dir.Log, src.FS, end)
 		if err != nil {
-			return nil, fault.AsUsage(err, "run 'kraftctl inspect ls' to see the offsets and times that the log covers")
+			return nil, fault.AsUsage(err, "to see the offsets and times that the log covers, run: "+
+				"kraftctl inspect ls "+o.Arguments(src.DisplayPath))
 		}
 		o.CloseWithScope(earlier)
 		src.FS = earlier

@@ -170,7 +170,7 @@ func (c Cluster) electionFix(excluded int32, partitions []metadata.TopicPartitio
 // StopShorterReplicasFix is for running brokers that would win an election, where the order of the
 // assignment cannot prevent that.
 func StopShorterReplicasFix(brokers []int32) finding.Fix {
-	return finding.Fixf("Run 'kraftctl inspect impact' to see what else depends on %s.",
+	return finding.Fixf("Run 'kraftctl inspect impact' on the cluster to see what else depends on %s.",
 		text.Nodes("broker", brokers)).
 		Thenf("Stop %s, which Kafka would elect instead of the most up-to-date replica.",
 			text.Nodes("broker", brokers)).Does(finding.Stop(brokers...))

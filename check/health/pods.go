@@ -221,7 +221,7 @@ func explainSlowStart(pod *facts.Pod) podProblem {
 
 const whyEmptyVolumeWaits = "A node with an empty volume can start only while the controller quorum has a leader. " +
 	"If a majority of the controllers have lost their volumes, no leader can be elected. " +
-	"In that case, run 'kraftctl recover'."
+	"In that case, see 'kraftctl recover --help'."
 
 // checkLostVolumes reports a quorum in which too few voters still have a volume.
 func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {

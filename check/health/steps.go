@@ -36,8 +36,7 @@ func askControllerFix(health *brokerHealth) finding.Fix {
 	if health.lacksLeader { // only the leader serves the metadata log
 		return finding.Advice("Run this check again when the quorum has a leader.")
 	}
-	return finding.Advice("Get the next step from the metadata log.").
-		Run(finding.NewCommand("kraftctl", "doctor", "kafka://CONTROLLER:PORT"))
+	return finding.Advice("Get the next step from the metadata log.").Run(finding.QueryController)
 }
 
 // failedDiskFix is the advice for a running broker with an offline log directory.

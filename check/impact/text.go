@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // maxShownPartitions limits how many partitions the text lists for each effect.
@@ -32,8 +31,8 @@ func (r *Report) Text() string {
 	}
 
 	if escaped.Already > 0 {
-		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage; see 'kraftctl inspect partitions "+
-			"--under-replicated'.\n", text.CountWithVerb("other partition", escaped.Already))
+		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage.\n",
+			text.CountWithVerb("other partition", escaped.Already))
 	}
 	if escaped.Pausing > 0 {
 		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session "+
@@ -192,12 +191,12 @@ func (n *Next) listItem() string {
 
 // adviceBetweenSteps returns the checks to run before each restart.
 func adviceBetweenSteps(source Source) string {
-	// Some of the commands need a running cluster. If the state came from files, they show a
-	// placeholder for its address.
-	cluster := remote.Scheme + "HOST:PORT"
-	if source.IsCluster {
-		cluster = source.Arguments
+	// Files may be a copy, on which every check would keep passing. --next includes the checks.
+	if !source.IsCluster {
+		return "This order is based on files, and can change after each restart. Before you stop each node,\n" +
+			"run 'kraftctl restart-order --next' with the address of a running controller (kafka://HOST:PORT).\n"
 	}
+	cluster := source.Arguments
 
 	nextStep := "To get the next step from the live cluster, run 'kraftctl restart-order --next " + cluster + "'."
 	if source.LacksLog {
@@ -206,7 +205,7 @@ func adviceBetweenSteps(source Source) string {
 	return "Before you stop the next node, " +
 		"check that all nodes are back and no partitions are under-replicated:\n" +
 		"  kraftctl quorum status " + cluster + "\n" +
-		"  kraftctl inspect partitions " + source.Arguments + " --under-replicated\n" +
+		"  kraftctl inspect partitions " + cluster + " --under-replicated\n" +
 		"The order can change after each restart. " + nextStep + "\n"
 }
 

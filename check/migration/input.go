@@ -26,8 +26,8 @@ var inputChecks = []ruleCheck{
 func checkLogDamage(p *check.Pass, s *zkmigration.State) {
 	for _, problem := range s.Problems {
 		f := loading.Damage.At(s.LogPlace(), "a part of the metadata log cannot be replayed").WithEvidence(problem)
-		f.Fix = finding.Advice("Run 'kraftctl inspect verify' to locate the corruption, " +
-			"or run this command with another node's log directory.")
+		f.Fix = finding.Advice("Run this command with another node's log directory, or locate the corruption.").
+			Run(finding.NewCommand("kraftctl", "inspect", "verify", s.LogPlace().File))
 		p.Report(f)
 	}
 }

@@ -40,8 +40,8 @@ func AttributeToDynamicConfig(p *check.Pass, n *check.Node, f finding.Finding, k
 	if n.Facts.Ready {
 		alter = AlterThroughBroker(p.Metadata, n.NodeID, setting.Source)
 	}
-	setting := kafkatool.Setting(key, cmp.Or(value, "VALUE"))
-	f.Fix = f.Fix.Thenf("Change the dynamic config.").Run(alter.With(kafkatool.AddConfig(setting)...))
+	change := kafkatool.AddConfig(kafkatool.Setting(key, cmp.Or(value, "VALUE")))
+	f.Fix = f.Fix.Thenf("Change the dynamic config.").Run(alter.With(change...))
 	return f
 }
 

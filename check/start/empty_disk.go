@@ -23,7 +23,7 @@ var emptyDisk = finding.Register(finding.Rule{
 	Why: "A broker with an empty disk can become a partition's leader, and the other replicas then delete their " +
 		"records. A controller with an empty disk can help to elect a leader that lacks committed metadata.",
 	Fix: "Start the nodes that still have their data, then run 'kraftctl ensure' again.\n" +
-		"If at least half of the controllers have lost their metadata logs, use 'kraftctl recover'.",
+		"If at least half of the controllers have lost their metadata logs, see 'kraftctl recover --help'.",
 	HelpTopic: "lost-quorum",
 })
 
@@ -265,7 +265,7 @@ func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason, hasRun
 	fix := finding.Fixf("Start the nodes that still have their data, then run this command again.").
 		Does(finding.StartOthers(n.NodeID)).
 		Casef("If at least half of the controllers have lost their metadata logs").
-		Thenf("Recover the quorum with 'kraftctl recover'.").
+		Thenf("Recover the quorum as described in 'kraftctl recover --help'.").
 		See(emptyDisk.HelpTopic)
 	if hasRunBefore || p.Cluster.IsDeployed() {
 		fix = withOnlyVoterOption(p, n, fix)

@@ -106,8 +106,7 @@ func attributeListener(p *check.Pass, n *check.Node, f finding.Finding, listener
 
 	// A node that is needed for the quorum cannot wait for a change of the metadata.
 	if n.IsController() {
-		f = f.WithEvidence("a dynamic config can be changed only while the quorum has a leader; to check for a " +
-			"leader, run 'kraftctl quorum status'")
+		f = f.WithEvidence("a dynamic config can be changed only while the quorum has a leader")
 	}
 	return f
 }

@@ -169,6 +169,13 @@ func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 		Casef("If no copy survives")
 
 	rebuild := recovery.command().With("--without-metadata")
+
+	// Without a metadata log, only a controller's configuration has the addresses of the voters.
+	hasSettings := func(n *check.Node) bool { return !n.Facts.MayHaveOtherDirectories }
+	if !slices.ContainsFunc(controllersOf(p), hasSettings) && !slices.Contains(recovery.Sources, "CONFIG_FILE") {
+		fix = fix.Thenf("Replace CONFIG_FILE with the controller's configuration file. Repeat -c for each controller.")
+		rebuild = rebuild.With("-c", "CONFIG_FILE")
+	}
 	if slices.ContainsFunc(p.AllNodes, (*check.Node).IsBroker) {
 		fix = fix.Thenf(addBrokers)
 	} else {

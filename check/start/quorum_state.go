@@ -3,6 +3,7 @@ package start
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
@@ -52,7 +53,9 @@ func checkQuorumState(p *check.Pass, n *check.Node) {
 		f := QuorumStateContradicts.At(place,
 			"the quorum-state of %s conflicts with %s, which recorded node %d as leader of epoch %d",
 			n.Title(), other.Title(), otherState.LeaderID, otherState.LeaderEpoch)
-		f.Fix = finding.Fixf("Compare the logs with 'kraftctl inspect compare' to rule out a split brain.").
+		compare := finding.NewCommand("kraftctl", "inspect", "compare").
+			With(slices.Concat(n.Facts.Arguments(), other.Facts.Arguments(), p.Cluster.Access.Flags)...)
+		f.Fix = finding.Fixf("Compare the logs to rule out a split brain.").Run(compare).
 			Casef("If the logs have not diverged").Then(startAfterLeaderFix(n))
 		p.Exit(n, f, fmt.Sprintf(
 			"Received request or response with leader OptionalInt[%d] and epoch %d "+

@@ -38,7 +38,7 @@ func NewQuorumRecovery(cluster *facts.Cluster, voters, lost []int32) QuorumRecov
 			continue // the plan has nothing to read, and only a configuration file can be prepared
 		}
 
-		arguments := n.Arguments()
+		arguments := n.PresentArguments()
 		// The plan takes only the settings from the file of a lost controller.
 		isLostController := !survives(settings.NodeID) && !settings.IsBroker()
 		if isLostController && hasRecords && n.HasConfigFile() && !slices.Contains(arguments, settings.MetadataLogDir) {

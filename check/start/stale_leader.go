@@ -28,7 +28,7 @@ var StaleLeader = finding.Register(finding.Rule{
 })
 
 const findCompleteVoters = "Run 'kraftctl inspect compare' to see which nodes can start.\n" +
-	"If those nodes are not a majority of the voters, use 'kraftctl recover'."
+	"If those nodes are not a majority of the voters, see 'kraftctl recover --help'."
 
 var electedLogCheck = &check.Check{
 	Subject: "whether the controllers have all committed metadata records",

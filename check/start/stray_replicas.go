@@ -136,7 +136,8 @@ func recoverableStraysFinding(p *check.Pass, n *check.Node, strays []strayCandid
 	f := describeStrays(p, n, strays, verb)
 	f.Severity = finding.Warning
 	f.Why = why
-	f.Fix = finding.Advice("After the broker has started, run 'kraftctl doctor' to list any stray replicas.")
+	f.Fix = finding.Advice("After the broker has started, list any stray replicas.").
+		Run(finding.NewCommand("kraftctl", "doctor").With(n.Facts.PresentArguments()...).With(p.Cluster.Access.Flags...))
 	return f
 }
 

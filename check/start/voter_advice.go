@@ -338,7 +338,7 @@ func doctorCommand(p *check.Pass, n *check.Node) finding.Command {
 func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
 	f.Fix = finding.Fixf("Stop all nodes.").Does(finding.Stop()).
 		Thenf("Back up their log directories.").
-		Thenf("Compare the directories with 'kraftctl inspect compare'.").
+		Thenf("Run 'kraftctl inspect compare' on those directories.").
 		Thenf("Select the log to keep with 'kraftctl recover plan --copy'.")
 	if !p.Cluster.SplitBrain.Known() {
 		p.SkipUnknown("the metadata logs of the two leaders", p.Cluster.SplitBrain.Reason)

@@ -102,7 +102,7 @@ func reportSecondQuorum(p *check.Pass, n *check.Node, f finding.Finding) {
 		"They may also have committed metadata records that %s lacks.",
 		text.Nodes("controller", removedVoters(n)), n.Title())
 	f.Fix = finding.Advice("Restore the previous controller.quorum.voters.").
-		Casef("If the other controllers are permanently lost").Thenf("Use 'kraftctl recover' instead.").
+		Casef("If the other controllers are permanently lost").Thenf("See 'kraftctl recover --help' instead.").
 		Risky(risky.RestoreOldVoters, voterChangeOf(p, n).observed())
 	p.Hazard(check.Hazard{Finding: f, Affected: text.Strings(n.VoterIDs())})
 }

@@ -4,10 +4,12 @@
 package facts
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -37,6 +39,37 @@ func (n *Node) Arguments() []string {
 		exists := func(dir *Directory) bool { return !dir.Absent }
 		return sliceutil.Map(sliceutil.Filter(n.Directories, exists), func(dir *Directory) string { return dir.Path })
 	}
+}
+
+// PresentArguments is like [Node.Arguments], but selects the complete metadata log even if the node
+// was passed as DIR@POINT.
+func (n *Node) PresentArguments() []string { return sliceutil.Map(n.Arguments(), source.WithoutPoint) }
+
+// ControllerArguments returns the arguments with which doctor queries the cluster's controllers, or
+// nil if no address of a controller is known.
+func (c *Cluster) ControllerArguments() []string {
+	// A workload and a configuration file also provide the route and the credentials. They are of no
+	// use if they have just led to a broker only.
+	if c.BrokerView == nil {
+		if len(c.Pods) > 0 && c.Pods[0].Workload != "" {
+			return slices.Concat([]string{c.Pods[0].Workload}, c.Pods[0].ClusterFlags)
+		}
+		for _, n := range c.Nodes {
+			if n.HasConfigFile() && n.Config.Value.locatesDirectories() {
+				return slices.Concat([]string{n.Settings().File}, c.Access.Flags)
+			}
+		}
+	}
+
+	// The addresses on a copied disk are not used, because they can mean another cluster here.
+	if leader := c.LeaderQuery(); leader != nil {
+		for _, voter := range leader.Status.Value.Voters {
+			if servers := voter.Servers(); len(servers) > 0 && voter.ID == leader.Status.Value.LeaderID {
+				return slices.Concat([]string{remote.Scheme + servers[0]}, c.Access.Flags)
+			}
+		}
+	}
+	return nil
 }
 
 // locatesDirectories reports whether another command would find the node's directories in the file.

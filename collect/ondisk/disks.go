@@ -279,7 +279,7 @@ func (d *Disks) whyConfigWasNotCollected() facts.Reason {
 	return facts.Reason{
 		Cause:   facts.NotProvided,
 		Subject: "the configurations, certificates and server logs of the collected nodes",
-		Message: "'kraftctl backup' reads only a node's disks",
+		Message: "only a node's disks are collected",
 		Hint:    "run 'kraftctl doctor' on the node's host",
 	}
 }

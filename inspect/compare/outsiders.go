@@ -54,8 +54,8 @@ func (v *Verdict) adviseDiscard(quorum *copies.RunningQuorum, outsider copies.Ou
 		node, outsider.Inclusion.Describe(quorum.Leader.Title(), node))
 	if agreement := copies.Agree(quorum.Leader, outsider.Copy); agreement.Diverged {
 		reason += fmt.Sprintf(" The repair discards the records that only %s has, from offset %d onward. "+
-			"To see whether they change configurations or ACLs, run 'kraftctl inspect dump --from %[2]d' on %s.",
-			node, agreement.Until, outsider.Name)
+			"To see whether they change configurations or ACLs, run '%s'.",
+			node, agreement.Until, outsider.DumpCommand(agreement.Until))
 	}
 
 	rejoin := copies.Rejoin{

@@ -6,6 +6,7 @@ package copies
 import (
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -121,9 +122,10 @@ func (a *Assessment) describeOverwrittenCommits() []string {
 
 		line := fmt.Sprintf("The metadata log of %s is the most recent but lacks committed records. "+
 			"The log of %s is committed up to offset %d (%s), but %s has different records starting at offset %d. "+
-			"Compare the logs with 'kraftctl inspect diff', then select the log to keep with "+
+			"Compare the logs with '%s', then select the log to keep with "+
 			"'kraftctl recover plan --copy'.",
-			best.Title(), c.Title(), committed.Certain-1, committed.Why, best.Title(), agreement.At)
+			best.Title(), c.Title(), committed.Certain-1, committed.Why, best.Title(), agreement.At,
+			finding.NewCommand("kraftctl", "inspect", "diff", best.Name, c.Name))
 		lines = append(lines, line)
 	}
 	return lines
@@ -147,7 +149,7 @@ func (a *Assessment) describeLostTails() []string {
 		}
 		if len(tail.Topics) > 0 {
 			line += fmt.Sprintf(" Some lost records can still be decoded, and they affect %s. To list those records, "+
-				"run 'kraftctl inspect dump --from %d'.", FormatTopics(tail.Topics), bestEnd)
+				"run '%s'.", FormatTopics(tail.Topics), c.DumpCommand(bestEnd))
 		}
 		lines = append(lines, line)
 	}
@@ -260,4 +262,9 @@ func FormatTopics(names []string) string {
 		return "topic " + names[0]
 	}
 	return "topics " + text.JoinFirstTen(names)
+}
+
+// DumpCommand returns the command that prints the records of the copy from an offset on.
+func (c *Copy) DumpCommand(from int64) finding.Command {
+	return finding.NewCommand("kraftctl", "inspect", "dump", c.Name, "--from", fmt.Sprint(from))
 }

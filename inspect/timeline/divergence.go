@@ -67,7 +67,7 @@ func (t *Timeline) newDivergenceEvent(index int, terms []Term) *Event {
 	outcome := "the diverged records were never committed and will be truncated when a leader is available"
 	if !history.Trusted {
 		level = Bad
-		outcome = "both logs may contain committed records (run 'kraftctl inspect compare' for details)"
+		outcome = "both logs may contain committed records (run 'kraftctl inspect compare' on both for details)"
 	}
 	epochs := strings.Join(sliceutil.Map(terms, describeTerm), ", ")
 

@@ -208,12 +208,34 @@ func (f Fix) HelpCommand() Command {
 	return NewCommand("kraftctl", "help", f.HelpTopic)
 }
 
+// QueryController is the command that diagnoses a cluster through its active controller. The
+// framework of the checks replaces the placeholder if it can; see [Fix.WithController].
+var QueryController = NewCommand("kraftctl", "doctor", "kafka://CONTROLLER:PORT")
+
+// WithController returns f with arguments in place of the placeholder of [QueryController].
+func (f Fix) WithController(arguments []string) Fix {
+	isQuery := func(command Command) bool { return slices.Equal(command.Args, QueryController.Args) }
+	if len(arguments) == 0 || !slices.ContainsFunc(f.Commands(), isQuery) {
+		return f
+	}
+	return f.MapCommands(func(command Command) Command {
+		if isQuery(command) {
+			return NewCommand("kraftctl", "doctor").With(arguments...)
+		}
+		return command
+	})
+}
+
 // Risky marks f as advice to follow a procedure that can lose data. If a fact on which the
 // procedure relies has not been observed, Risky replaces the steps with one that explains how to find
 // out that fact. The prohibitions remain.
 func (f Fix) Risky(procedure *risky.Procedure, observed risky.Observed) Fix {
 	if fact := procedure.Unobserved(observed); fact != nil {
-		return Fix{Forbids: f.Forbids}.Then(Lines(fact.HowToFindOut))
+		findOut := Fix{Forbids: f.Forbids}.Then(Lines(fact.HowToFindOut))
+		if fact.NeedsController {
+			return findOut.Run(QueryController)
+		}
+		return findOut
 	}
 	f.Procedures = union(f.Procedures, []string{procedure.Name})
 	return f

@@ -24,6 +24,13 @@ var RenameMetadataEpochs = &Procedure{
 	ReliesOn: []*Fact{MetadataFileIsCorrupt},
 }
 
+// RenameMetadataTopicID applies only to the metadata log, whose topic ID is a constant.
+var RenameMetadataTopicID = &Procedure{
+	Name:     "rename-metadata-topic-id-file",
+	Action:   "Rename the corrupt partition.metadata of the metadata log, so that Kafka recreates the file.",
+	ReliesOn: []*Fact{MetadataFileIsCorrupt},
+}
+
 // RenameBootstrapCheckpoint discards the records with which a new cluster would start.
 var RenameBootstrapCheckpoint = &Procedure{
 	Name:     "rename-bootstrap-checkpoint",
@@ -253,20 +260,22 @@ var (
 	// NewVotersHaveNoLeader rules out that the old voters elect a second leader.
 	NewVotersHaveNoLeader = &Fact{
 		Statement: "No quorum leader that uses the new voters responds, or that leader has an unrelated log.",
-		HowToFindOut: "Before you start the node, run 'kraftctl quorum status' to see the leader's voters.\n" +
-			"Run 'kraftctl inspect diff' to see whether that leader has the node's metadata.",
+		HowToFindOut: "Before you start the node, run 'kraftctl quorum status' on the leader to see its voters.\n" +
+			"Run 'kraftctl inspect diff' on both nodes to see whether that leader has the node's metadata.",
 	}
 
 	// QuorumIsDynamic is enough for 'kraftctl quorum add-controller' and 'kraftctl quorum remove-controller', which
 	// check the majority themselves.
 	QuorumIsDynamic = &Fact{
-		Statement:    "The quorum is dynamic (kraft.version 1).",
-		HowToFindOut: "Run 'kraftctl quorum status' to see whether the quorum is dynamic, and which nodes are voters.",
+		Statement: "The quorum is dynamic (kraft.version 1).",
+		HowToFindOut: "Run 'kraftctl quorum status' on the cluster to see whether the quorum is dynamic, " +
+			"and which nodes are voters.",
 	}
 
 	// ControllersSupportConversion is checked by 'kraftctl quorum make-dynamic' itself.
 	ControllersSupportConversion = &Fact{
-		Statement:    "All controllers run Kafka 4.1 or later.",
-		HowToFindOut: "Run 'kraftctl quorum make-dynamic --dry-run' to see whether the quorum can be converted.",
+		Statement: "All controllers run Kafka 4.1 or later.",
+		HowToFindOut: "Run 'kraftctl quorum make-dynamic --dry-run' on the cluster to see whether the quorum " +
+			"can be converted.",
 	}
 )

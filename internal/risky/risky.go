@@ -45,6 +45,10 @@ type Fact struct {
 	// and must not itself be risky. It has one step per line. Such a step has no action that
 	// another finding could prohibit, so it must not tell the operator to start or stop a node.
 	HowToFindOut string
+
+	// NeedsController is true if doctor can observe the fact by querying the active controller. That
+	// command then follows HowToFindOut.
+	NeedsController bool
 }
 
 // Observed tells for each fact whether kraftctl has observed that it holds. A fact that is

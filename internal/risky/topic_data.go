@@ -10,8 +10,8 @@ var (
 	AssignmentsAreCurrent = &Fact{
 		Statement: "The replica assignments and ISRs come from the active controller, or from the controller that " +
 			"will be elected.",
-		HowToFindOut: "The metadata on a disk may be stale, so run 'kraftctl doctor kafka://CONTROLLER:PORT' to " +
-			"get the next step from the running cluster.",
+		HowToFindOut:    "The metadata on a disk may be stale, so get the next step when the quorum has a leader.",
+		NeedsController: true,
 	}
 
 	// PartitionHasNoRemoteData matters because a leader that lacks the partition's history deletes
@@ -41,7 +41,7 @@ var (
 	// BrokerHasNoReplicas makes the registration of a fenced broker dispensable.
 	BrokerHasNoReplicas = &Fact{
 		Statement:    "The broker is fenced, and no replica is assigned to it.",
-		HowToFindOut: "Run 'kraftctl inspect partitions' to see which replicas are assigned to the broker.",
+		HowToFindOut: "Run 'kraftctl inspect partitions' on the running cluster to see the broker's replicas.",
 	}
 
 	// OtherReplicaCanLead lets a broker start without its replica and copy it again.
@@ -53,13 +53,13 @@ var (
 	// BrokerCannotBeElected keeps an empty replica from becoming the leader.
 	BrokerCannotBeElected = &Fact{
 		Statement:    "The broker is stopped, and is not an eligible leader replica (ELR).",
-		HowToFindOut: "While the broker is stopped, run 'kraftctl inspect partitions'.",
+		HowToFindOut: "While the broker is stopped, run 'kraftctl inspect partitions' on the running cluster.",
 	}
 
 	// RetentionAppliesToTopic excludes the topics whose old records are state, or are not local.
 	RetentionAppliesToTopic = &Fact{
 		Statement:    "The topic is not internal or tiered, and its cleanup.policy includes delete.",
-		HowToFindOut: "Run 'kraftctl inspect configs' to see the settings of the topic.",
+		HowToFindOut: "Run 'kraftctl inspect configs' on the running cluster to see the settings of the topic.",
 	}
 )
 

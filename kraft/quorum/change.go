@@ -15,7 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-var errStaticQuorum = fault.New(fault.Usage, "convert the quorum with 'kraftctl quorum make-dynamic'",
+var errStaticQuorum = fault.New(fault.Usage, "run 'kraftctl quorum make-dynamic' on the same cluster first",
 	"cannot change the voters of a static quorum (controller.quorum.voters)")
 
 // Join adds a controller to the voters, and does nothing if it is already a voter. It waits
@@ -170,7 +170,7 @@ func planRemoval(ctx context.Context, c *remote.Cluster, s *Status, voter *Repli
 			"cannot remove node %d because it is the only voter", voter.ID)
 	case remaining.SpareVoters() < 0:
 		return nil, fault.New(fault.Conflict,
-			"start the voters that are down first; 'kraftctl quorum status' lists them",
+			"start the voters that are down first; 'kraftctl quorum status' on the same cluster lists them",
 			"cannot remove voter %d because too few of the remaining voters are caught up to form a majority", voter.ID)
 	}
 

@@ -127,8 +127,7 @@ func (l *leader) checkResponse(resp *kmsg.FetchResponseTopicPartition, offset in
 			l.server, offset, kerr.ErrorForCode(resp.ErrorCode))
 	case resp.HighWatermark < 0:
 		return fault.New(fault.Failure,
-			"make sure that a majority of the controllers are running and can reach the leader; see "+
-				"'kraftctl quorum status'",
+			"make sure that a majority of the controllers are running and can reach the leader",
 			"the quorum leader %s has not established a high watermark yet", l.server)
 	}
 	return nil

@@ -104,7 +104,7 @@ func Take(src *Source, opts Options, use func(*Plan) error) error {
 			return err
 		}
 	}
-	return fault.New(fault.Failure, "retry the backup; to check the metadata log, run 'kraftctl inspect verify'",
+	return fault.New(fault.Failure, "retry the backup",
 		"the node's files changed during each of %d backup attempts: %v", maxAttempts, err)
 }
 

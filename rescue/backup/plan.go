@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -241,7 +242,8 @@ func readIdentity(node *nodeReader) (*nodeIdentity, error) {
 			errors.New("cannot identify the node because meta.properties is missing"))
 	} else if identity.properties, err = parseIdentity(file.data); err != nil {
 		displayPath := node.displayPath(node.sourcePath(metaprops.Name))
-		identity.err = unusablePathError(displayPath, "run 'kraftctl inspect verify' for details", err)
+		verify := finding.NewCommand("kraftctl", "inspect", "verify", node.displayPath(node.Dir))
+		identity.err = unusablePathError(displayPath, "for details, run: "+verify.String(), err)
 	}
 
 	if identity.err != nil && node.Facts == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -166,8 +167,9 @@ func (r *Request) openLogs(env *Env, paths []string) (*source.Targets, []*metalo
 	if i := slices.IndexFunc(targets.List, isRewound); i >= 0 {
 		err := fmt.Errorf("cannot recover from %s: recovery needs the complete metadata log, not an "+
 			"earlier point in it", paths[i])
+		save := finding.NewCommand("kraftctl", "backup", paths[i], "--out", "earlier.tar.zst")
 		return nil, nil, fault.AsUsage(err,
-			"remove the @ suffix from the path; to save an earlier state as a backup, run 'kraftctl backup DIR@POINT'")
+			"remove the @ suffix from the path; to save an earlier state as a backup, run: "+save.String())
 	}
 
 	// Hiding records replaces the logs of the targets, so they are listed afterward.

@@ -160,8 +160,8 @@ func (p Rollout) replanArguments(machine *Machine) []string {
 // empty if the arguments of the current plan are unknown.
 func describeReplan(original, added []string) string {
 	if len(original) == 0 {
-		return "create a new plan with 'kraftctl recover', using the same metadata logs and --dead list as before, " +
-			"and these additional arguments: " + finding.Command{Args: added}.String()
+		return "create a new plan with 'kraftctl recover plan', using the same metadata logs and --dead list " +
+			"as before, and these additional arguments: " + finding.Command{Args: added}.String()
 	}
 	return "stop all nodes, then create a new plan that includes this node's disks: " +
 		planCommandStart.With(original...).With(added...).String()

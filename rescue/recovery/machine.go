@@ -195,7 +195,7 @@ func (p Rollout) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 		return "", refuseSupersededPlan(node)
 	default:
 		return "", conflictError(
-			"create a new recovery plan, and include this node's log directory in the arguments of 'kraftctl recover'",
+			"create a new recovery plan, and also pass this node's log directory to 'kraftctl recover plan'",
 			"node %d has taken part in a different recovery, and %s contains that recovery's log",
 			node.NodeID, node.MetadataLogDir)
 	}

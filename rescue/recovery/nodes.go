@@ -104,13 +104,18 @@ func hasLogInUse(e *evidence, nodeID int32) bool {
 
 // logDirOnHost returns the value of Node.logDir.
 func logDirOnHost(e *evidence, nodeID int32) string {
+	// The name of a log that was read from another host is an address.
+	if dir := e.opts.HostDirs[nodeID]; dir != "" {
+		return dir
+	}
+
 	// A directory that is not in use may be a copy, or a disk that was mounted elsewhere.
 	for _, log := range e.logs.Ranked {
 		if log.NodeID == nodeID && log.InUse != "" && !log.Backup {
 			return cmp.Or(strings.TrimSuffix(log.Name, metalog.PartitionDir), ".")
 		}
 	}
-	return cmp.Or(e.opts.Configs[nodeID].MetadataLogDir, e.opts.HostDirs[nodeID])
+	return e.opts.Configs[nodeID].MetadataLogDir
 }
 
 // isAheadOfSource reports whether a metadata log of the given node has records that are not

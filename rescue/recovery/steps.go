@@ -126,8 +126,8 @@ func confirmOutageSteps(plan *Plan) finding.Fix {
 	if len(plan.AbandonedEpochs) > 0 || len(plan.ControllerLogsInUse()) == 0 || plan.Mode == Endpoints {
 		return finding.Fix{}
 	}
-	return finding.Fixf("Confirm the outage with 'kraftctl status'. If the quorum has a leader and still has your " +
-		"topics, skip all further steps, because the cluster does not need a recovery.")
+	return finding.Fixf("Confirm the outage with 'kraftctl status' on a controller's host. If the quorum has a " +
+		"leader and still has your topics, skip all further steps, because the cluster does not need a recovery.")
 }
 
 // killSteps returns the steps that stop nodes while the quorum has no leader. A graceful shutdown of a

@@ -20,10 +20,10 @@ import (
 // An error from running a command becomes a [cli.ExitError], by default with the code for
 // a failure. That distinguishes it from cobra's own errors, which all concern the usage.
 // An error about the number of arguments is replaced with a more specific message.
-func wrapErrors(cmd *cobra.Command) {
+func wrapErrors(app *cli.App, cmd *cobra.Command) {
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			return withExitCode(cli.ExplainMissingBase(run(cmd, args)))
+			return withExitCode(app.ExplainMissingBase(run(cmd, args)))
 		}
 	}
 	if checkArgs := cmd.Args; checkArgs != nil {
@@ -33,7 +33,7 @@ func wrapErrors(cmd *cobra.Command) {
 	}
 
 	for _, sub := range cmd.Commands() {
-		wrapErrors(sub)
+		wrapErrors(app, sub)
 	}
 }
 

@@ -128,7 +128,7 @@ func addSharedBehavior(app *cli.App, root *cobra.Command) {
 
 	// Each of these calls wraps the hooks of the commands, so the last wrapper runs first.
 	// An address from a --bootstrap flag is thus in place before the arguments are counted.
-	wrapErrors(root)
+	wrapErrors(app, root)
 	resolveTargets(app, root)
 }
 

@@ -52,6 +52,7 @@ func All() []*risky.Procedure {
 		risky.RenameCoveredSegments,
 		risky.RenameForeignFile,
 		risky.RenameMetadataEpochs,
+		risky.RenameMetadataTopicID,
 		risky.RenameQuorumState,
 		risky.ResetGroup,
 		risky.RestartPartitionEmpty,

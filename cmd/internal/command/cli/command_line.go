@@ -46,6 +46,14 @@ func ConnectionArguments(cmd *cobra.Command) []string {
 	return Arguments(cmd, nil, others...)
 }
 
+// Suggest returns another kraftctl command for a hint, with the flags that reach the current target.
+// name is a command such as "inspect ls". target is a resolved argument of the current command, or a
+// part of one. Without a target, a pasted command would fail or read the default cluster.
+func (app *App) Suggest(name, target string, args ...string) finding.Command {
+	return finding.NewCommand("kraftctl", strings.Fields(name)...).With(target).With(args...).
+		With(app.ConnectionArguments...)
+}
+
 // flagWords returns the command-line words that set f to its current value.
 func flagWords(f *pflag.Flag) []string {
 	name := "--" + f.Name

@@ -31,22 +31,23 @@ func UsageError(err error, hint string) error { return fault.AsUsage(err, hint) 
 
 // ExplainMissingBase adds the exit code and the next step to a [*metalog.NoBaseError], which any
 // command that needs the cluster's state can meet. It returns other errors unchanged.
-func ExplainMissingBase(err error) error {
+func (app *App) ExplainMissingBase(err error) error {
 	noBase, ok := errors.AsType[*metalog.NoBaseError](err)
 	if _, hasCode := errors.AsType[*ExitError](err); !ok || hasCode {
 		return err
 	}
 
+	dump := app.Suggest("inspect dump", noBase.Path)
 	switch {
 	case noBase.Damage != nil:
 		return &ExitError{Code: ExitFindings, Err: err, Hint: "use another node's log directory or a backup; " +
 			"to see only the readable part of a snapshot, pass its .checkpoint file"}
 	case noBase.IsSingleFile:
 		return UsageError(err, "pass the log directory that contains the segment, or a snapshot (.checkpoint); "+
-			"to read only the segment's records, use 'kraftctl inspect dump'")
+			"to read only the segment's records, run: "+dump.String())
 	default:
 		return UsageError(err, "use a copy of the log that includes its newest snapshot (.checkpoint), another "+
-			"node's log directory or a backup; to read only the remaining records, use 'kraftctl inspect dump'")
+			"node's log directory or a backup; to read only the remaining records, run: "+dump.String())
 	}
 }
 

@@ -195,7 +195,7 @@ func noteIfBackwards(app *cli.App, from, to int64) {
 
 // timelineCommand returns the command that lists the events between two points, either of which may be "".
 func timelineCommand(app *cli.App, path, from, to string) finding.Command {
-	command := finding.NewCommand("kraftctl", "inspect", "timeline", path).With(app.ConnectionArguments...)
+	command := app.Suggest("inspect timeline", path)
 	if from != "" {
 		command = command.With("--from", from)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
@@ -57,7 +57,8 @@ func describeUnsearched(app *cli.App, files []string) []string {
 	if len(files) == 0 {
 		return nil
 	}
-	command := finding.NewCommand("kraftctl", "inspect", "dump").With(files...).With(app.ConnectionArguments...)
+	files = sliceutil.Map(files, source.WithoutPoint) // only a directory can be read at a point
+	command := app.Suggest("inspect dump", files[0], files[1:]...)
 	return []string{
 		"The search did not include " + text.Count(len(files), "segment") + " that Kafka has renamed to *.log.deleted.",
 		"To see the records:",

@@ -177,7 +177,7 @@ func (f *exportFlags) check(objectType string) error {
 	includesTopics := objectType == "topics" || objectType == "all"
 	if len(f.topics) > 0 && !includesTopics {
 		return cli.UsageError(fmt.Errorf("cannot export %s for specific topics", objectType),
-			"to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
+			fmt.Sprintf("remove the topics, or replace %q with \"topics\"", objectType))
 	}
 	if f.format != formatCommands {
 		return f.rejectScriptFlags()
@@ -259,7 +259,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 			Hint: "if your Kafka version is newer than kraftctl, upgrade kraftctl",
 		}
 	default:
-		return incompleteExportError(loader.Path)
+		return incompleteExportError(loader.app, loader.Path)
 	}
 }
 
@@ -283,13 +283,13 @@ func (f *exportFlags) newOptions(
 }
 
 // incompleteExportError returns the error for an export from the corrupt metadata at path.
-func incompleteExportError(path string) error {
+func incompleteExportError(app *cli.App, path string) error {
 	return &cli.ExitError{
 		Code: cli.ExitFindings,
 		Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so exported objects may be missing or stale",
 			path),
-		Hint: "run 'kraftctl inspect verify --replay' for details, or export from another node's log directory or a " +
-			"snapshot",
+		Hint: "export from another node's log directory or a snapshot; for details, run: " +
+			app.Suggest("inspect verify", path, "--replay").String(),
 	}
 }
 
@@ -324,7 +324,7 @@ func (f *exportFlags) selectObjects(
 				Code: cli.ExitFindings,
 				Err: fmt.Errorf("topic %q does not exist in the metadata as of offset %d",
 					name, img.Provenance.Offset),
-				Hint: "list the topics with 'kraftctl inspect topics DIR'",
+				Hint: "to list the topics, run: " + loader.app.Suggest("inspect topics", loader.Path).String(),
 			})
 		}
 		topics = append(topics, sliceutil.Map(found, func(t *image.Topic) string { return t.Name })...)

@@ -78,7 +78,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 	if len(flags.down) == 0 {
 		return cli.UsageError(errors.New("missing --down"),
 			"pass the nodes to treat as stopped, such as --down 3 or --down rack=b; "+
-				"to plan a rolling restart, run 'kraftctl restart-order'")
+				"to plan a rolling restart, run: "+app.Suggest("restart-order", args[0], args[1:]...).String())
 	}
 
 	path, brokerConfig, err := SplitImpactArguments(args, flags.config)
@@ -86,7 +86,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 		return err
 	}
 	return WithImpactCluster(app, path, brokerConfig, &flags.StateFlags, func(cluster *impact.Cluster, _ bool) error {
-		return printOutage(app, cluster, flags.down)
+		return printOutage(app, path, cluster, flags.down)
 	})
 }
 
@@ -137,13 +137,13 @@ func WithImpactCluster(
 }
 
 // printOutage prints the effect of stopping the nodes that the values of --down select.
-func printOutage(app *cli.App, cluster *impact.Cluster, selectors []string) error {
+func printOutage(app *cli.App, path string, cluster *impact.Cluster, selectors []string) error {
 	var nodes []int32
 	for _, selector := range selectors {
 		selected := selectNodes(cluster.State, selector)
 		if len(selected) == 0 {
 			return cli.UsageError(fmt.Errorf("invalid value %q for --down: no such node or rack", selector),
-				"pass node IDs or rack=NAME; run 'kraftctl inspect brokers' to list them")
+				"pass node IDs or rack=NAME; to list them, run: "+app.Suggest("inspect brokers", path).String())
 		}
 		nodes = append(nodes, selected...)
 	}

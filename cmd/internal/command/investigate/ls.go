@@ -79,7 +79,7 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 	for _, f := range files {
 		if f.DamageCount > 0 {
 			app.Logf("kraftctl: warning: the counts of %s may be wrong; "+
-				"to check the file, run: kraftctl inspect verify %s\n", f.Path, text.ShellQuote(f.Path))
+				"to check the file, run: %s\n", f.Path, app.Suggest("inspect verify", source.WithoutPoint(f.Path)))
 		}
 	}
 	return nil

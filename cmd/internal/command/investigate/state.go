@@ -89,7 +89,7 @@ func runState(app *cli.App, args []string, flags *StateFlags) error {
 	flags.SkipPartitions = !overlapsTopics
 	return WithState(app, args[0], flags, func(loader *StateLoader, img *image.Image) error {
 		if len(args) == 1 && app.Output == cli.OutputText {
-			app.Notes().Note("to see more, pass a path such as /brokers or /; for an overview, run 'kraftctl status'")
+			app.Notes().Note("to see more, pass a path such as /brokers or /")
 		}
 		node, nodePath, err := findNode(img, path)
 		if err != nil {

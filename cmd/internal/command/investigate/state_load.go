@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -98,8 +97,8 @@ func (l *StateLoader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
 		l.Path, len(logs), best.Name, best.LastEpoch, best.End)
 	if assessment.Conflict != nil {
 		l.app.Logf("kraftctl: warning: the metadata logs diverged at offset %d, "+
-			"so the selected log may be wrong; run kraftctl inspect compare %s\n",
-			assessment.Conflict.Offset, text.ShellQuote(l.Path))
+			"so the selected log may be wrong; run: %s\n",
+			assessment.Conflict.Offset, l.app.Suggest("inspect compare", l.Path))
 	}
 	return best.Log, nil
 }
@@ -126,7 +125,7 @@ func (l *StateLoader) locator() source.Locator {
 func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 	img, err := l.load(end)
 	if _, ok := errors.AsType[*metalog.NoBaseError](err); ok {
-		return nil, cli.ExplainMissingBase(err) // a later offset would not help
+		return nil, l.app.ExplainMissingBase(err) // a later offset would not help
 	}
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
@@ -184,12 +183,12 @@ func (l *StateLoader) noRecordsError() error {
 			Code: cli.ExitFindings,
 			Err:  fmt.Errorf("the metadata log in %s contains no readable records", l.Path),
 			Hint: "make sure that the file is a metadata log segment or snapshot, " +
-				"and check it with 'kraftctl inspect verify'",
+				"and check it with: " + l.app.Suggest("inspect verify", l.Path).String(),
 		}
 	}
 	return cli.UsageError(
 		fmt.Errorf("the metadata log in %s contains no records before the requested offset or time", l.Path),
-		"run 'kraftctl inspect ls' to see which offsets the log covers")
+		"to see which offsets the log covers, run: "+l.app.Suggest("inspect ls", l.Path).String())
 }
 
 // correctVoters replaces the voters of img, the state at the end of the log, if the newest snapshot has
@@ -291,8 +290,8 @@ func (l *StateLoader) Report(format string, args ...any) {
 	case count <= maxReported:
 		l.app.Logf("kraftctl: "+format+"\n", args...)
 	case count == maxReported+1:
-		fmt.Fprintln(l.app.Err,
-			"kraftctl: more problems were found; run 'kraftctl inspect verify --replay' to list them all")
+		l.app.Logf("kraftctl: more problems were found; to list them all, run: %s\n",
+			l.app.Suggest("inspect verify", l.Path, "--replay"))
 	}
 }
 

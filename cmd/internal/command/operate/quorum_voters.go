@@ -149,6 +149,6 @@ func (f *removeFlags) remove(ctx context.Context, cluster *remote.Cluster, node 
 		return quorum.Leave(ctx, cluster, node.NodeID, node, f.dryRun)
 	default:
 		return nil, cli.UsageError(errors.New("no controller to remove was specified"),
-			"pass --node ID; 'kraftctl quorum status' lists the voters")
+			"pass --node ID; 'kraftctl quorum status' on the same cluster lists the voters")
 	}
 }

@@ -228,7 +228,8 @@ func damageError(details *backup.Details) error {
 		Code:    fault.Findings,
 		Err:     errors.New(headline),
 		Details: details.Problems[:1],
-		Hint:    "keep your earlier backups, and also back up another node; to find the cause, run 'kraftctl doctor'",
+		Hint: "keep your earlier backups, and also back up another node; " +
+			"to find the cause, run 'kraftctl doctor' on the node's host",
 	}
 }
 
