@@ -67,7 +67,8 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 	}
 	f.Fix = finding.Fixf("Set a harmless config and leave it set. Any %s dynamic config makes broker %d drop the "+
 		"deleted values.", start.ScopeOf(deleted[0].Source), b.id).
-		Run(start.AlterThroughBroker(b.metadata, b.id, deleted[0].Source).With(kafkatool.AddConfig(b.harmlessSetting())...))
+		Run(start.AlterThroughBroker(b.metadata, b.id, deleted[0].Source).
+			With(kafkatool.AddConfig(b.harmlessSetting())...))
 	return f
 }
 

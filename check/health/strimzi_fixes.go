@@ -49,6 +49,11 @@ func adviseForStrimzi(findings []finding.Finding, pods []*facts.Pod) {
 		if check.HasRule(f, start.MetadataLost) {
 			findings[i].Fix = stopBeforeRecovery(findings[i], pods[0].Strimzi)
 		}
+
+		// Strimzi's pods have no kraftctl image with which a helper could read their volumes.
+		if start.PlansRecovery(findings[i]) {
+			findings[i].Fix = start.WithRecoveryImage(findings[i].Fix)
+		}
 	}
 }
 

@@ -117,7 +117,8 @@ func awaitVotersFinding(p *check.Pass, n *check.Node) finding.Finding {
 	f.Fix = finding.Casef("If a majority of the voters still have their metadata logs").
 		Thenf("Make sure that the node's configuration lists those voters, and start them first.").
 		Does(finding.StartOthers(n.NodeID)).
-		Casef("Otherwise").Thenf("Recover the quorum as described in 'kraftctl recover --help'.").See(emptyDisk.HelpTopic)
+		Casef("Otherwise").Thenf("Recover the quorum as described in 'kraftctl recover --help'.").
+		See(emptyDisk.HelpTopic)
 	return f.WithEvidence(evidenceOfExistingCluster(p))
 }
 

@@ -120,6 +120,18 @@ func isRecoveryPlan(command finding.Command) bool {
 		slices.Equal(command.Args[:len(recoverCommand.Args)], recoverCommand.Args)
 }
 
+// WithRecoveryImage returns fix with a placeholder for --image in the command of
+// [QuorumRecovery.Advice], unless that command already has the flag.
+func WithRecoveryImage(fix finding.Fix) finding.Fix {
+	return fix.MapSteps(func(step finding.Step) finding.Step {
+		if isRecoveryPlan(step.Command) && !slices.Contains(step.Command.Args, "--image") {
+			step.Text = "Replace IMAGE with a kraftctl image that the cluster can pull. " + step.Text
+			step.Command = step.Command.With("--image", "IMAGE")
+		}
+		return step
+	})
+}
+
 // WithRecoverySources returns fix with other sources in the command of [QuorumRecovery.Advice],
 // if fix has that command.
 func WithRecoverySources(fix finding.Fix, sources []string) finding.Fix {

@@ -137,7 +137,8 @@ func recoverableStraysFinding(p *check.Pass, n *check.Node, strays []strayCandid
 	f.Severity = finding.Warning
 	f.Why = why
 	f.Fix = finding.Advice("After the broker has started, list any stray replicas.").
-		Run(finding.NewCommand("kraftctl", "doctor").With(n.Facts.PresentArguments()...).With(p.Cluster.Access.Flags...))
+		Run(finding.NewCommand("kraftctl", "doctor").With(n.Facts.PresentArguments()...).
+			With(p.Cluster.Access.Flags...))
 	return f
 }
 

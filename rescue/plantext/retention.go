@@ -80,5 +80,6 @@ func howToResumeRetention(topic string) string {
 	return fmt.Sprintf("find out which retention each topic had just before the failure, because Kafka deletes "+
 		"older records as soon as you set it. Then run this command for each topic: "+
 		"%s (or pass --delete-config %s,%s to use the brokers' defaults)",
-		recovery.ResumeRetentionCommand(kafkatool.AnyBroker, topic), recovery.RetentionMsKey, recovery.RetentionBytesKey)
+		recovery.ResumeRetentionCommand(kafkatool.AnyBroker, topic),
+		recovery.RetentionMsKey, recovery.RetentionBytesKey)
 }

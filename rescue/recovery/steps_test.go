@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -203,4 +204,15 @@ func TestRunningNodes(t *testing.T) {
 			t.Errorf("commands = %q, want %q", got, want)
 		}
 	})
+}
+
+func TestKillCommandUsesDirectoryOnHost(t *testing.T) {
+	log := &copies.Copy{Name: "ssh://four/etc/server.properties", NodeID: 4, InUse: "by a running node"}
+	e := &evidence{
+		logs: &copies.Assessment{Ranked: []*copies.Copy{log}},
+		opts: Options{HostDirs: map[int32]string{4: "/data"}},
+	}
+	if got := logDirOnHost(e, 4); got != "/data" {
+		t.Errorf("logDirOnHost() = %q for %s, want /data", got, log.Name)
+	}
 }

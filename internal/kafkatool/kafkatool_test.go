@@ -1,0 +1,47 @@
+package kafkatool
+
+import (
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+func TestCommands(t *testing.T) {
+	plain := Connection{Address: "c:1", IsController: true}
+	secured := Connection{Address: "b:1", ConfigFile: "my file"}
+	enable := func(topic string) finding.Command { return plain.EnableConfig(Topic(topic), "k") }
+	const alter = "kafka-configs.sh --bootstrap-controller c:1 --alter "
+
+	tests := []struct {
+		name string
+		got  finding.Command
+		want string
+	}{
+		{"list", plain.SetConfig(Topic("t"), "k", new("a,b")), alter + "--topic t --add-config 'k=[a,b]'"},
+		{"empty value", plain.SetConfig(Topic("t"), "k", new("")), alter + "--topic t --add-config 'k=[]'"},
+		{"deletion", plain.SetConfig(Topic("t"), "k", nil), alter + "--topic t --delete-config k"},
+		{"brackets", plain.SetConfig(Topic("t"), "k", new("[a]")), ""},
+		{"two keys in one", plain.SetConfig(Topic("t"), "k,l", nil), ""},
+		{"control character", plain.SetConfig(Topic("t\n"), "k", nil), ""},
+		{"unknown resource type", plain.AddACL(ACL{ResourceType: "FUTURE"}), ""},
+		{"one topic", ForEachTopic([]string{"a"}, enable), alter + "--add-config k=true --topic a"},
+		{
+			"two topics", ForEachTopic([]string{"a", "b"}, enable),
+			"for topic in a b; do " + alter + `--add-config k=true --topic "$topic"; done`,
+		},
+		{
+			"unregister", secured.UnregisterBroker(4),
+			"kafka-cluster.sh unregister --bootstrap-server b:1 --config 'my file' --id 4",
+		},
+		{
+			"election", secured.ElectUnclean([]Partition{{Topic: "t", Replicas: []int32{1}}}),
+			`echo '{"partitions":[{"topic":"t","partition":0}]}' | kafka-leader-election.sh --election-type unclean ` +
+				"--bootstrap-server b:1 --admin.config 'my file' --path-to-json-file /dev/stdin",
+		},
+	}
+	for _, test := range tests {
+		if got := test.got.String(); got != test.want {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}
