@@ -191,9 +191,12 @@ func (n *Next) listItem() string {
 
 // adviceBetweenSteps returns the checks to run before each restart.
 func adviceBetweenSteps(source Source) string {
+	const checks = "Before you stop the next node, check that all nodes are back and no partitions are under-replicated"
+
 	// Files may be a copy, on which every check would keep passing. --next includes the checks.
 	if !source.IsCluster {
-		return "This order is based on files, and can change after each restart. Before you stop each node,\n" +
+		return checks + ".\n" +
+			"This order is based on files, and can change after each restart. To check, and to get the next step,\n" +
 			"run 'kraftctl restart-order --next' with the address of a running controller (kafka://HOST:PORT).\n"
 	}
 	cluster := source.Arguments
@@ -202,8 +205,7 @@ func adviceBetweenSteps(source Source) string {
 	if source.LacksLog {
 		nextStep = "Run this command again before you stop each node."
 	}
-	return "Before you stop the next node, " +
-		"check that all nodes are back and no partitions are under-replicated:\n" +
+	return checks + ":\n" +
 		"  kraftctl quorum status " + cluster + "\n" +
 		"  kraftctl inspect partitions " + cluster + " --under-replicated\n" +
 		"The order can change after each restart. " + nextStep + "\n"
