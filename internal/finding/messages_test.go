@@ -26,16 +26,16 @@ var searchFunctions = []string{
 // maySearchMessages has the files that may search such a field, with the reason.
 var maySearchMessages = map[string]string{
 	// These files search the text of other programs.
-	"check/health/strimzi.go":          "the conditions of Strimzi",
-	"check/health/strimzi_progress.go": "the conditions of Strimzi",
-	"explain/explain.go":               "the catalogue of Kafka's messages",
-	"kraft/config/listener_mistakes.go":        "a listener's name in Kafka's message",
-	"kraft/remote/kerberos/errors.go":  "the errors of gokrb5",
-	"kraft/remote/rejection.go":        "the alerts of crypto/tls",
-	"kraft/remote/token_endpoint.go":   "the errors of net/http",
-	"source/kube/logs.go":              "the logs of containers",
-	"source/kube/status.go":            "the events of Kubernetes",
-	"source/kube/strimzi.go":           "the conditions of Strimzi",
+	"check/health/strimzi.go":           "the conditions of Strimzi",
+	"check/health/strimzi_progress.go":  "the conditions of Strimzi",
+	"explain/explain.go":                "the catalogue of Kafka's messages",
+	"kraft/config/listener_mistakes.go": "a listener's name in Kafka's message",
+	"kraft/remote/kerberos/errors.go":   "the errors of gokrb5",
+	"kraft/remote/rejection.go":         "the alerts of crypto/tls",
+	"kraft/remote/token_endpoint.go":    "the errors of net/http",
+	"source/kube/logs.go":               "the logs of containers",
+	"source/kube/status.go":             "the events of Kubernetes",
+	"source/kube/strimzi.go":            "the conditions of Strimzi",
 
 	// These files search for a value that they would print, so any wording works.
 	"cmd/internal/command/cli/usage_errors.go": "the errors of cobra, and a flag's value in an error",
@@ -44,6 +44,9 @@ var maySearchMessages = map[string]string{
 	"source/pods.go":                           "does not repeat the name of a pod",
 	"validate/refusal.go":                      "does not repeat a key",
 	"validate/rule.go":                         "does not repeat a caution",
+
+	// This file rewords a fix, and decides nothing else.
+	"validate/image_values.go": "the keys that a fix names, to complete only its text",
 }
 
 // TestNoDecisionsFromMessages checks that rewording a message cannot change a decision. It goes by

@@ -110,6 +110,7 @@ type NewEnds struct {
 	isEmptied map[string]bool // by TOPIC-PARTITION
 }
 
+// NewEnds returns where the partitions will end after the recovery.
 func (d *TopicData) NewEnds() NewEnds {
 	ends := NewEnds{onDisks: d.Ends, isEmptied: map[string]bool{}}
 	for _, loss := range d.Losses {
@@ -123,6 +124,7 @@ func (d *TopicData) NewEnds() NewEnds {
 	return ends
 }
 
+// Find returns the end offset of a partition.
 func (e NewEnds) Find(partition metadata.TopicPartition) (offset int64, isKnown bool) {
 	if end, exists := e.onDisks.Find(partition.Topic, partition.Partition); exists {
 		return end.Position().EndOffset, true
