@@ -53,11 +53,14 @@ func (n *node) advertisedServers() []*server {
 // mismatch if the address may work. visits are the connections of clients to the node.
 func (s *server) followAdvertised(visits []visit) mismatch {
 	n := s.node
+	users := s.users(visits)
+	if m := s.compareWithPublishedPeers(); m.rule != nil && len(users) == 0 {
+		return m
+	}
 	if config.IsWildcard(s.advertised.Host) {
 		return mismatch{} // see advertised-unroutable
 	}
 
-	users := s.users(visits)
 	if s.isAdvertisedOnMachine(len(users) > 0) {
 		return s.followFromMachine()
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -100,6 +101,47 @@ func reportSharedHostPorts(n *node, r *Rule) {
 	}
 }
 
+// advertisesContainerName reports whether the listener advertises a name that only Docker resolves.
+func (s *server) advertisesContainerName() bool {
+	network := s.node.src.Container.Network
+	mayResolveOnHost := func(name string) bool { return isLoopback(name) || strings.Contains(name, ".") }
+	switch host := s.advertised.Host; {
+	case network.Host || len(network.Names) == 0:
+		return false
+	case host == "": // Kafka advertises the container's host name
+		return !slices.ContainsFunc(network.Names, mayResolveOnHost)
+	default:
+		return slices.Contains(network.Names, host) && !mayResolveOnHost(host)
+	}
+}
+
+// compareWithPublishedPeers returns a mismatch if a published listener advertises the container's name,
+// while it advertises a loopback address on all other brokers.
+func (s *server) compareWithPublishedPeers() mismatch {
+	n := s.node
+	mapping, isPublished := sliceutil.Find(n.src.Container.Network.Mappings, func(m manifest.PortMapping) bool {
+		return m.Container == s.bound.Port && m.Host != randomHostPort
+	})
+	if !isPublished || n.src.Container.Network.HasUnknownPorts || !s.advertisesContainerName() {
+		return mismatch{}
+	}
+
+	peers := sliceutil.Filter(n.peers, func(peer *node) bool { return peer != n && peer.servesClients() })
+	differs := func(peer *node) bool { return !peer.server(s.listener, s.listener).servesMachine() }
+	if len(peers) == 0 || slices.ContainsFunc(peers, differs) {
+		return mismatch{}
+	}
+
+	usual, _ := findEndpoint(peers[0].advertised, s.listener)
+	return mismatch{
+		rule: advertisedPortNotPublished, at: &s.end, key: advertisedKey,
+		message: fmt.Sprintf("listener %s is published, but advertises the container's name", s.listener),
+		why:     "Clients on the host will not reach this broker, unless the host can resolve that name.",
+		other:   reference{peers[0], advertisedKey, "the other brokers advertise " + usual.Host},
+		edit:    s.advertise(config.HostPort{Host: usual.Host, Port: mapping.Host}),
+	}
+}
+
 // checkPublishedPorts reports the listeners that clients on the host cannot use. If the brokers publish
 // ports but advertise only the names of their containers, the cluster gets one suggestion.
 func checkPublishedPorts(c *cluster, r *Rule) {
@@ -108,12 +150,15 @@ func checkPublishedPorts(c *cluster, r *Rule) {
 	var published []*server
 	for _, n := range c.brokers {
 		network := n.src.Container.Network
-		for _, s := range n.advertisedServers() {
-			host := s.advertised.Host
-			if network.Host || !slices.Contains(network.Names, host) || !isNamed(host) || strings.Contains(host, ".") {
+		for _, e := range n.brokerEndpoints(n.advertised) {
+			s := n.server(e.Name, e.Name)
+			if isLoopback(s.bound.Host) {
+				continue
+			}
+			if !s.advertisesContainerName() {
 				return
 			}
-			if slices.Contains(network.Published, s.bound.Port) && !n.isControllerName(s.listener) {
+			if slices.Contains(network.Published, s.bound.Port) {
 				published = append(published, s)
 			}
 		}
@@ -128,6 +173,10 @@ func checkPublishedPorts(c *cluster, r *Rule) {
 	})
 	message := fmt.Sprintf("listener %s is published, but advertises the container's name %s",
 		s.listener, s.advertised.Host)
+	if s.advertised.Host == "" {
+		message = fmt.Sprintf("listener %s is published, but advertises the container's host name by default",
+			s.listener)
+	}
 	f := r.add(s.node, "ports", mapping.Place, message).
 		because("Clients on the host will bootstrap and then fail, unless the host can resolve that name.")
 	f.Severity = finding.Info
@@ -136,7 +185,7 @@ func checkPublishedPorts(c *cluster, r *Rule) {
 		"and publish it in ports."
 	working := sliceutil.Filter(published, (*server).worksFromMachine)
 	hosts := sortedSet(sliceutil.Map(working, func(s *server) string { return s.advertised.Host }))
-	if len(hosts) >= len(c.brokers) {
+	if len(hosts) >= len(c.brokers) && !slices.Contains(hosts, "") {
 		fix += fmt.Sprintf(" Alternatively, add '127.0.0.1 %s' to the host's /etc/hosts.", strings.Join(hosts, " "))
 	}
 	f.Fix = finding.Advice(fix)

@@ -162,6 +162,12 @@ func TestComposeAddresses(t *testing.T) {
 		{"hosts file of the machine", "localhost:9092 => kafka:19092 | '9092: => '19092:", "", ""},
 		{"wildcard", "//kafka: => //0.0.0.0:", "error advertised-unroutable", ""},
 
+		{"voter on localhost", "1@kafka => 1@localhost | //:9093 => //kafka:9093", badBind, "CONTROLLER://:9093."},
+		{
+			"inter-broker address on localhost", "NAME: IN => NAME: HOST | //:9092 => //kafka:9092",
+			"warning listener-unreachable", "HOST://:9092,",
+		},
+		{"only the host uses localhost", "//:9092 => //kafka:9092", "", ""},
 		{"bound hosts", "//:29092 => //broker:29092 | //:9093 => //broker:9093", badBind, ""},
 		{"bound host, external network", "//:9093 => //b:9093" + external, "warning listener-unreachable", "//:9093."},
 		{"bound to the host name", "//:9093 => //Broker:9093 | #broker => hostname: broker", "", ""},
@@ -232,6 +238,8 @@ func TestAddressesOfTwoServices(t *testing.T) {
 		{"valid", "", "", ""},
 		{"host of the peer", "//second => //kafka", "error " + validate.AdvertisedCollision.Slug, ""},
 		{"host port of the peer", "localhost:9094 => localhost:9092", badPublished, ""},
+		{"service name for the host", "localhost:9094 => second:9094", badPublished, ""},
+		{"no name for the host", "localhost:9094 => :9092", badPublished, ""},
 		{"second mapping copied", "'9094: => '9092:", badMapping, "mapping with 9094:9092."},
 		{"first mapping copied", "'9092: => '9094:", badMapping, "mapping with 9092:9092."},
 		{"mapping and address copied", "9094 => 9092", badMapping, "unused port for listener HOST"},
@@ -301,6 +309,20 @@ func TestPublishedContainerName(t *testing.T) {
 		})
 		if got != want {
 			t.Errorf("advertised host %s: got suggestion %t, want %t", host, got, want)
+		}
+	}
+}
+
+func TestPublishedListenerWithoutHost(t *testing.T) {
+	for edit, want := range map[string]bool{
+		"localhost|":         true,
+		"KAFKA_ADVERTISED|#": true,
+		"localhost||#broker|hostname: kafka.example.com": false,
+	} {
+		text := strings.NewReplacer(strings.Split(edit, "|")...).Replace(composeWithClient)
+		report := checkFiles(t, filesOf("-- kafka.yaml --\n"+text), validate.Options{Release: release.V4_1})
+		if got := hasFinding(report, "advertised-port-not-published"); got != want {
+			t.Errorf("after %q: got suggestion %t, want %t", edit, got, want)
 		}
 	}
 }

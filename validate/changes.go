@@ -237,6 +237,9 @@ func (r *review) newComparison(before []*node) *comparison {
 
 // check records the changes of the cluster.
 func (c *comparison) check() {
+	for _, p := range c.pairs {
+		c.checkAnonymousVolume(p)
+	}
 	if !slices.ContainsFunc(c.before, (*node).keepsData) {
 		return
 	}

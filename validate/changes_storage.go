@@ -55,6 +55,27 @@ func (c *comparison) checkStorage(p nodePair) {
 	}
 }
 
+// checkAnonymousVolume reports data that stays behind in an anonymous volume when the node gets
+// persistent storage. Other changes treat such data as disposable.
+func (c *comparison) checkAnonymousVolume(p nodePair) {
+	abandoned := sliceutil.Filter(p.before.dataDirs(), func(dir string) bool {
+		return p.before.src.Container.Storage[dir].IsAnonymous && !p.after.src.Container.Storage[dir].IsAnonymous
+	})
+	newDir, found := sliceutil.Find(p.after.dataDirs(), func(dir string) bool {
+		return p.after.locationOf(dir).IsKnownToPersist() && !p.before.mayUse(p.after.locationOf(dir))
+	})
+	if len(abandoned) == 0 || !found {
+		return
+	}
+
+	fix := finding.Fixf("To keep the data, stop the container without removing it, and copy the contents of %s "+
+		"to the new storage before you deploy this change. Preserve the owner of the files.", text.And(abandoned))
+	c.add(unsafeChange, p.after, p.after.dataDirsKey(), abandoned[0],
+		"the node's storage changes from an anonymous volume to %s", p.after.locationOf(newDir).Describe()).
+		placeAt(p.after.src.Container.Storage[newDir].Place).
+		explain(effectOfAbandoning(p.before, abandoned), fix.See("move-log-directory"))
+}
+
 // checkNamespaces reports a node that leaves a namespace in which it has claims, and returns
 // whether it does. Overlays can deploy one manifest to several namespaces.
 func (c *comparison) checkNamespaces(p nodePair) bool {
@@ -95,7 +116,12 @@ func keepStorage(old manifest.Location, name string, current *node) finding.Fix 
 		return finding.Fixf("Set 'name: %s' at the top level of the Compose file, and do not override it with "+
 			"COMPOSE_PROJECT_NAME.", old.Scope)
 	}
-	return finding.Fixf("Keep %s, or move the data before you deploy this change.", name).See("move-log-directory")
+	return undoOrMove("Keep " + name)
+}
+
+// undoOrMove returns a fix that offers to move the data as the alternative to undo.
+func undoOrMove(undo string) finding.Fix {
+	return finding.Fixf("%s, or move the data before you deploy this change.", undo).See("move-log-directory")
 }
 
 // describeDisk returns a phrase that distinguishes a location of the node from those of its peers.
@@ -153,10 +179,15 @@ func (c *comparison) reportAbandoned(p nodePair, abandoned []string) {
 			"Remove a volume only after its data has been moved.", oldName)
 	case old.Kind == manifest.Claim && oldWorkload.Name != container.Workload.Name:
 		ch.placeAt(container.Workload.NamePlace)
+		if strings.HasSuffix(old.Name, fmt.Sprintf("-%s-%d", oldWorkload.Name, oldWorkload.Index)) {
+			ch.Fix = undoOrMove("Keep the StatefulSet's name " + oldWorkload.Name)
+		}
 	case newDir == oldDir:
 		ch.placeAt(container.Storage[newDir].Place) // the directory is the same, so its mount has changed
 		if p.after.dirAt(old) != "" {
 			ch.Fix = finding.Fixf("Restore the mount, so that %s is at %s again.", oldName, oldDir)
+		} else if old.Kind == manifest.Claim && old.Name == current.Name {
+			ch.Fix = undoOrMove("Revert the change to the subPath or mountPath of the volume mount")
 		}
 		c.explainForeignDisk(ch, p, newDir)
 	default:
@@ -235,7 +266,7 @@ func describeLocations(old, current manifest.Location) (oldName, newName string)
 		case l.Kind == manifest.Ephemeral:
 			return "temporary storage"
 		case old.FullName() != current.FullName():
-			return fmt.Sprintf("%s %s", l.Kind, l.FullName())
+			return l.Describe()
 		}
 		return l.String()
 	}

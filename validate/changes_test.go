@@ -337,7 +337,7 @@ func TestChanges(t *testing.T) {
 		},
 		{
 			name: "subdirectory", base: compose, edit: []string{"data\nvolumes", "data/kraft\nvolumes"},
-			want: "compose.yaml:12 the node's storage changes from volume store to volume store/kraft",
+			want: "compose.yaml:12 the node's storage changes from volume store to volume store (/kraft)",
 		},
 		{name: "moved mount", base: compose, edit: []string{"/var/lib/kafka/data", "/data"}},
 		{
@@ -352,6 +352,13 @@ func TestChanges(t *testing.T) {
 			name: "no volume", base: compose.edit("[store:/var/lib/kafka/data]", "[]"),
 			edit: []string{"q1Sh", "a1Sh", "4.1.0", "4.0.0", "ID: 1", "ID: 2", "1@", "2@"},
 		},
+		{
+			name: "first volume", base: compose.edit("[store:/var/lib/kafka/data]", "[]"), head: compose,
+			want: "compose.yaml:4 the node's storage changes from an anonymous volume to volume store",
+		},
+		{name: "hidden volume", base: compose.edit("/data]", "]"), head: compose, want: "compose.yaml:4 the node's"},
+		{name: "unnamed volume", base: compose.edit("[store:", "["), head: compose, want: "compose.yaml:4 the node's"},
+		{name: "tmpfs", base: compose.edit("volumes: [store:", "tmpfs: ["), head: compose},
 		{name: "listeners of the only node", base: compose, edit: []string{"9093", "9193"}},
 		{name: "downgrade", base: compose, edit: []string{"4.1.0", "4.0.0"}, want: "compose.yaml:3 the version"},
 		{name: "upgrade", base: compose, edit: []string{"4.1.0", "4.2.0"}},
@@ -403,7 +410,7 @@ func TestChanges(t *testing.T) {
 		{name: "claim template", base: pods, edit: []string{"store", "disk"}, want: "kafka.yaml:18 the node's storage"},
 		{
 			name: "name of the StatefulSet", base: pods, edit: []string{"name: kafka,", "name: broker,"},
-			want: "kafka.yaml:3 the node's storage changes from claim store-kafka-0/kraft to claim store-b",
+			want: "kafka.yaml:3 the node's storage changes from claim store-kafka-0 (/kraft) to claim store-b",
 		},
 		{name: "namespace", base: pods, edit: []string{"prod", "live"}, want: "kafka.yaml:3 the namespace"},
 		{
@@ -538,6 +545,8 @@ func TestStorageFixesUndoTheChange(t *testing.T) {
 	}{
 		{"subdirectory", one, []string{"data\n", "data/x\n"}, []string{restore}},
 		{"moved mount", one, []string{"store:/var/lib/kafka", "store:"}, []string{"is at /var/lib/kafka/data again"}},
+		{"StatefulSet", claimCluster, []string{"name: kafka", "name: kf"}, []string{"StatefulSet's name kafka,"}},
+		{"subPath", claimCluster, []string{"data}]", "data, subPath: k}]"}, []string{"change to the subPath"}},
 		{"variable removed", one, []string{"KAFKA_LOG_DIRS", "#"}, []string{restore}},
 		{
 			"swapped volumes", two,

@@ -146,8 +146,9 @@ func TestComposeNetwork(t *testing.T) {
 		},
 		{
 			name: "an address of the container",
-			from: listeners,
-			to:   "PLAINTEXT://192.0.2.1:9092,CONTROLLER://:9093\n    networks: {default: {ipv4_address: 192.0.2.1}}",
+			from: "localhost:9092\n      KAFKA_LISTENERS: " + listeners,
+			to: "192.0.2.1:9092\n      KAFKA_LISTENERS: " +
+				"PLAINTEXT://192.0.2.1:9092,CONTROLLER://:9093\n    networks: {default: {ipv4_address: 192.0.2.1}}",
 			want: "",
 		},
 		{
@@ -176,4 +177,30 @@ func TestComposeNetwork(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestVariablesWithAnotherImagesPrefix(t *testing.T) {
+	const (
+		ignored = "warning unknown-key"
+		add     = "&kafka => &kafka\n      "
+		bitnami = "apache/kafka:4.1.0 => bitnamilegacy/kafka:4.0.0 | KAFKA_ => KAFKA_CFG_ | "
+	)
+	runAddressTests(t, composeWithClient, []addressTest{
+		{"Apache", "KAFKA_ADV => KAFKA_CFG_ADV", ignored, "to KAFKA_ADVERTISED_LISTENERS."},
+		{"other value", add + "KAFKA_CFG_NODE_ID: 2", ignored, "Remove KAFKA_CFG_NODE_ID"},
+		{"same value", add + "KAFKA_CFG_NODE_ID: 1", "", ""},
+		{"log directory", add + "KAFKA_CFG_LOG_DIRS: /data", ignored, "move-log-directory"},
+		{"unknown image", "apache/ => example/ | KAFKA_ADV => KAFKA_CFG_ADV", "", ""},
+		{"Bitnami", bitnami + add + "KAFKA_BROKER_RACK: a", ignored, "to KAFKA_CFG_BROKER_RACK."},
+		{"Bitnami's alias", bitnami + "KAFKA_CFG_ADV => KAFKA_ADV", "", ""},
+		{"Bitnami's own variable", bitnami + add + "KAFKA_LOG_DIR: /logs", "", ""},
+	})
+}
+
+func TestMetadataFixUsesTheMountedVolume(t *testing.T) {
+	const edits = "#broker => volumes: ['data:/var/lib/kafka/data'] | &kafka => &kafka\n" +
+		"      KAFKA_LOG_DIRS: /var/lib/kafka/data\n      KAFKA_METADATA_LOG_DIR: '/tmp/m'"
+	runAddressTests(t, composeWithClient, []addressTest{
+		{"outside of the volume", edits, "error data-in-pod", "Set KAFKA_METADATA_LOG_DIR=/var/lib/kafka/data,"},
+	})
 }

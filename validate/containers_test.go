@@ -71,7 +71,7 @@ func TestHealthChecks(t *testing.T) {
 		listTopics   = "kafka-topics.sh --bootstrap-server localhost:9092 --list"
 		dependentApp = "  app: {image: example/app, depends_on: {kafka: {condition: service_healthy}}}\n"
 	)
-	bindToHostName := []string{"PLAINTEXT://:9092", "PLAINTEXT://kafka:9092"}
+	bindToHostName := []string{"PLAINTEXT://:9092", "PLAINTEXT://kafka:9092", "//localhost:", "//kafka:"}
 
 	tests := []struct {
 		name         string

@@ -110,6 +110,11 @@ func (n *node) blameMisspelledKey(f *draft) {
 			f.advise("Rename %s to %s.", unread.name, f.Key)
 		}
 	}
+	for _, v := range n.src.Container.Misprefixed {
+		if v.Key == f.Key {
+			f.advise("Rename %s to %s.", v.Name, f.Key)
+		}
+	}
 }
 
 // refineRefusalPlace moves f from its key to the exact position of the error, if that

@@ -201,7 +201,9 @@ func checkDataInPod(c *cluster, r *Rule) {
 				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+
 					"their data, will mark all replicas as stray.").
 					advise("Mount a persistent volume at %s.", dir)
-				if target := n.src.Container.Storage[dir].MountInstead; target != "" {
+				if logDir, found := sliceutil.Find(n.LogDirs, n.isPersistent); found {
+					f.advise("Set %s=%s, which is on a persistent volume.", metadataDirKey, logDir)
+				} else if target := n.src.Container.Storage[dir].MountInstead; target != "" {
 					f.advise("Mount a persistent volume at %s, and set %s to that directory.", target, key)
 				}
 				if n.src.Container.IsStrimzi {
@@ -240,5 +242,8 @@ func (n *node) isEphemeral(dir string) bool {
 
 // hasPersistentLogDir reports whether a log directory of the node outlives its container.
 func (n *node) hasPersistentLogDir() bool {
-	return slices.ContainsFunc(n.LogDirs, func(dir string) bool { return n.src.Container.Storage[dir].Source != "" })
+	return slices.ContainsFunc(n.LogDirs, n.isPersistent)
 }
+
+// isPersistent reports whether dir is known to outlive the node's container or pod.
+func (n *node) isPersistent(dir string) bool { return n.src.Container.Storage[dir].Source != "" }

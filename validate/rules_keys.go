@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // This file has the rules about keys that Kafka ignores or has deprecated.
@@ -28,7 +29,8 @@ func (n *node) unreadKeys() []unreadKey {
 	var keys []unreadKey
 	for _, e := range n.entries {
 		isWritten := e.Key != "" && !e.KeyPos.IsZero()
-		if !isWritten || n.readsKey(e.Key) {
+		isEntry := func(v manifest.MisprefixedVariable) bool { return v.Name == n.src.spelling(e.Key) }
+		if !isWritten || n.readsKey(e.Key) || slices.ContainsFunc(n.src.Container.Misprefixed, isEntry) {
 			continue
 		}
 
@@ -51,6 +53,7 @@ func (n *node) readsKey(key string) bool {
 
 // checkUnknownKey reports keys that look like a misspelling of a Kafka key.
 func checkUnknownKey(n *node, r *Rule) {
+	reportMisprefixed(n, r)
 	for _, unread := range n.unreadKeys() {
 		if unread.inOtherVersions {
 			continue
@@ -77,6 +80,23 @@ func checkUnknownKey(n *node, r *Rule) {
 		r.at(n, key, "unknown key %s; did you mean %s?", key, similar).
 			advise("Rename %s to %s.", key, similar).
 			warnOfDeletion(similar)
+	}
+}
+
+// reportMisprefixed reports the variables that have the prefix of another image.
+func reportMisprefixed(n *node, r *Rule) {
+	for _, v := range n.src.Container.Misprefixed {
+		correct := n.src.spelling(v.Key)
+		f := r.add(n, v.Name, v.Place, v.Name+" has the wrong prefix for this image").
+			because("The variable has no effect, because the image expects the prefix "+n.src.Container.Prefix+".").
+			advise("Rename %s to %s.", v.Name, correct).
+			warnOfDeletion(v.Key)
+		switch {
+		case n.IsSet(v.Key) && !n.isImageDefault(v.Key):
+			f.advise("Remove %s, because %s is already set.", v.Name, correct)
+		case v.Key == logDirsKey || v.Key == logDirKey || v.Key == metadataDirKey:
+			f.Fix = f.Fix.Then(finding.Advice(cautions["log directories"]))
+		}
 	}
 }
 

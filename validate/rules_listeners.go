@@ -89,6 +89,7 @@ func checkListenerUnreachable(c *cluster, r *Rule) {
 		if n.canBeCheckedBy(r) {
 			reportUnreachableListeners(n, r, mayHaveProxies)
 			reportForeignHostNames(n, r)
+			c.reportRefusedLoopback(n, r)
 		}
 	}
 }
@@ -150,6 +151,43 @@ func reportForeignHostNames(n *node, r *Rule) {
 		pointAt(first.entry).
 		severityIf(!route.IsCertain, finding.Warning).
 		because("Kafka will exit with \"Unresolved address\" or \"Cannot assign requested address\".").
+		advise("%s", n.adviseAddresses(listenersKey, edits...))
+}
+
+// reportRefusedLoopback reports a broker that connects to itself on a loopback address, although the
+// listener binds only to the container's name. With several voters or brokers, the loopback address
+// itself is the fault, which other rules report.
+func (c *cluster) reportRefusedLoopback(n *node, r *Rule) {
+	if !n.hasOwnNetwork() || !n.broker {
+		return
+	}
+
+	var edits []addressEdit
+	var failsToStart bool
+	for _, l := range n.listeners {
+		isOnlyVoter := l.Name == n.controllerName() && len(n.voters) == 1
+		isOnlyBroker := l.Name == n.interBroker && len(c.brokers) == 1
+		remote := n.remoteAddress(l.Name)
+		usesLoopback := (isOnlyVoter || isOnlyBroker) && isLoopback(remote.Host) && remote.Port == l.Port
+		if usesLoopback && isNamed(l.Host) && follow(n.resolve(l.Host), l.Port, n).node != nil {
+			anyHost := config.HostPort{Port: l.Port}
+			edits = append(edits, addressEdit{entry: listenerEntry(l.Name), from: l.HostPort, to: anyHost})
+			failsToStart = failsToStart || isOnlyVoter
+		}
+	}
+	if len(edits) == 0 {
+		return
+	}
+
+	// Both effects were seen on 3.9.2 and 4.3.1.
+	why := "The broker will start, but transactions will hang because it cannot reach its own inter-broker listener."
+	if failsToStart {
+		why = "The broker cannot register with the controller in controller.quorum.voters, so the node will exit."
+	}
+	r.at(n, listenersKey, "a listener binds only to %s, but the node connects to it on localhost", edits[0].from).
+		pointAt(edits[0].entry).
+		severityIf(!failsToStart || n.src.Container.Network.HasSidecar, finding.Warning).
+		because(why).
 		advise("%s", n.adviseAddresses(listenersKey, edits...))
 }
 

@@ -95,9 +95,17 @@ func (l Location) ID() string {
 	return string(l.Kind) + " " + name
 }
 
+// Describe returns a phrase without the scope, such as "claim data-kafka-0 (/logs)".
+func (l Location) Describe() string {
+	if l.Kind == HostDirectory || l.Path == "" {
+		return string(l.Kind) + " " + l.FullName()
+	}
+	return string(l.Kind) + " " + l.Name + " (" + l.Path + ")"
+}
+
 // String returns a phrase such as "claim data-kafka-0 in namespace prod".
 func (l Location) String() string {
-	phrase := string(l.Kind) + " " + l.FullName()
+	phrase := l.Describe()
 	switch {
 	case l.InProject:
 		return strings.TrimSpace(phrase + " of the Compose project " + l.Scope)

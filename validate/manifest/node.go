@@ -65,6 +65,8 @@ type Node struct {
 	Prefix string
 	// Variables maps a key to its variable if the name does not follow from Prefix.
 	Variables map[string]string
+	// Misprefixed lists the variables that have no effect because they have another image's prefix.
+	Misprefixed []MisprefixedVariable
 	// UsesDefaultFile is true if Text is the image's default file, which any variable for a property disables.
 	UsesDefaultFile bool
 	// Derived lists the keys whose values the image computes from other variables.

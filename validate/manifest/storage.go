@@ -3,6 +3,7 @@ package manifest
 // This file determines which volume holds each data directory of a node.
 
 import (
+	"cmp"
 	"path"
 	"strings"
 
@@ -17,6 +18,9 @@ type Volume struct {
 	Source string
 	// Location identifies the directory across versions of the manifest.
 	Location Location
+	// IsAnonymous is true for an anonymous Docker volume. Compose keeps such a volume when it
+	// recreates the container, but not after "docker compose down".
+	IsAnonymous bool
 	// Root is true if the directory is the root of a file system.
 	Root bool
 	// Size is the size of the disk in bytes, or 0 if unknown.
@@ -87,13 +91,13 @@ func (c *container) mountOf(name string) mount {
 // volumeOf returns where a directory of the container is stored.
 func (c *container) volumeOf(dir string) Volume {
 	m := c.mountOf(dir)
-	if c.anonymousVolumeBetween(m.target, dir) != "" {
-		return Volume{Place: m.place}
+	if c.anonymousVolumeBetween(cmp.Or(m.target, "/"), dir) != "" {
+		return Volume{Place: m.place, IsAnonymous: c.pod == nil && c.hasKnownImage}
 	}
 
 	subdirectory := strings.TrimPrefix(path.Clean(dir), m.target)
 	if m.source == "" {
-		volume := Volume{Location: m.location.below(subdirectory), Place: m.place}
+		volume := Volume{Location: m.location.below(subdirectory), Place: m.place, IsAnonymous: m.isNew}
 		if c.pod == nil && c.lacksOwnedDir(dir, dir) {
 			volume.MountInstead = c.family.dataDir
 		}

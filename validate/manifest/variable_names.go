@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -63,4 +64,39 @@ func (f *family) variablesOf(properties settings) map[string]string {
 		}
 	}
 	return variables
+}
+
+// A MisprefixedVariable is KAFKA_CFG_NAME where the image expects KAFKA_NAME, or the reverse.
+type MisprefixedVariable struct {
+	Name  string
+	Key   string // the property that the variable is meant to set
+	Place finding.Place
+}
+
+// findMisprefixed returns [Node.Misprefixed]. It omits a variable whose value is in effect anyway.
+func (c *container) findMisprefixed(props settings) []MisprefixedVariable {
+	if !c.hasKnownImage {
+		return nil
+	}
+
+	var found []MisprefixedVariable
+	for _, variable := range c.env {
+		suffix, isIgnored := strings.CutPrefix(variable.name, bitnamiFamily.prefix)
+		if c.family.is(bitnamiFamily) {
+			// In Bitnami's image, KAFKA_LOG_DIR is the directory of the server log.
+			suffix, isIgnored = strings.CutPrefix(variable.name, VariablePrefix)
+			isIgnored = isIgnored && bitnamiVariable(variable.name) == "" && suffix != "LOG_DIR"
+		}
+		if !isIgnored || strings.Contains(c.commandLine(), variable.name) {
+			continue
+		}
+
+		key := bitnamiKey(suffix)
+		_, isKafkaKey := release.LookupConfigKey(c.effectiveRelease(), key)
+		isInEffect := props.has(key) && props.value(key) == variable.value
+		if isKafkaKey && !isInEffect {
+			found = append(found, MisprefixedVariable{Name: variable.name, Key: key, Place: variable.place})
+		}
+	}
+	return found
 }
