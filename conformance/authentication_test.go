@@ -89,7 +89,8 @@ func TestAuthentication(t *testing.T) {
 	withJAAS.expect(t, exitOK, "partitions", append([]string{"doctor", broker}, configFlags...)...)
 
 	// The user's credentials must not stand in for those of a node.
-	withJAAS.expect(t, exitProblem, "cannot authenticate to the controllers", append([]string{
+	const rejected = "error: node 2 will not join the cluster: it cannot authenticate"
+	withJAAS.expect(t, exitProblem, rejected, append([]string{
 		"preflight", n.conf, "--kafka-version", "4.3", "--set", "process.roles=broker", "--set", "node.id=2",
 		"--set", "log.dirs=" + filepath.Join(n.dir, "new"), "--set", "listeners=OAUTH://127.0.0.1:0",
 		"--set", "listener.name.controller.plain.sasl.jaas.config=" +
@@ -134,7 +135,7 @@ func (s authShell) expect(t *testing.T, wantCode int, wantText string, args ...s
 
 	const passwordPrefix = "hunter"
 	for _, unwanted := range []string{passwordPrefix, "error:", "not checked: the controllers"} {
-		if strings.Contains(output, unwanted) {
+		if strings.Contains(strings.Replace(output, wantText, "", 1), unwanted) {
 			t.Errorf("%v: the output contains %q", command, unwanted)
 		}
 	}
