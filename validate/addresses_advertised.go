@@ -287,8 +287,8 @@ func (s *server) followFromMachine() mismatch {
 	}
 
 	// A listener that is not published may be meant for tools inside the container. It is reported
-	// only if a peer publishes it, or if its advertised port leads elsewhere and no listener works
-	// from the machine.
+	// only if a peer publishes it, if its advertised port leads elsewhere and no listener works
+	// from the machine, or if the published ports miss every listener.
 	hasWorkingListener := slices.ContainsFunc(n.advertisedServers(), func(other *server) bool {
 		isContainerName := slices.Contains(n.src.Container.Network.Names, other.advertised.Host)
 		return !isContainerName && other.worksFromMachine()
@@ -304,8 +304,11 @@ func (s *server) followFromMachine() mismatch {
 		m.related.Place = mapping.Place
 		m.related.Message = fmt.Sprintf("host port %d is forwarded to container port %d instead",
 			mapping.Host, mapping.Container)
-	case !n.src.Container.InPod && s.isPublishedByPeer():
-		m.evidence = "another broker publishes this listener, and clients need to reach every broker"
+	case !n.src.Container.InPod && (s.isPublishedByPeer() || s.isMissedBy(mappings)):
+		m.evidence = "none of the published ports leads to a listener"
+		if s.isPublishedByPeer() {
+			m.evidence = "another broker publishes this listener, and clients need to reach every broker"
+		}
 		m.fix = fmt.Sprintf("Add the port mapping %d:%d to %s.", s.advertised.Port, s.bound.Port, n.src.Container.Name)
 		if s.isHostPortTaken() {
 			m.fix = s.adviseFreeHostPort()

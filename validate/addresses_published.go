@@ -33,6 +33,15 @@ func (s *server) isPublishedByPeer() bool {
 	})
 }
 
+// isMissedBy reports whether the listener exists only for clients on localhost, and the container
+// publishes ports of which none leads to any listener.
+func (s *server) isMissedBy(mappings []manifest.PortMapping) bool {
+	hasListener := func(m manifest.PortMapping) bool { return s.node.listenerAt(m.Container) != "" }
+	isForHost := isLoopback(s.advertised.Host) && s.listener != s.node.interBroker &&
+		!s.node.isControllerName(s.listener)
+	return isForHost && len(mappings) > 0 && !slices.ContainsFunc(mappings, hasListener)
+}
+
 // adviseMapping returns the fix that makes a mapping forward the advertised port to the listener.
 func (s *server) adviseMapping(mapping manifest.PortMapping) string {
 	if s.node.src.Container.InPod {

@@ -81,7 +81,8 @@ func (ch *change) placeAt(place finding.Place) *change {
 	return ch
 }
 
-// addChanges compares nodes with opts.Base, and adds the findings to the report.
+// addChanges compares nodes with opts.Base, and adds the changes and the nodes' own findings to
+// the report. The comparison comes first, because it can correct the fixes of those findings.
 func (r *Report) addChanges(nodes []*node, opts Options) {
 	base := opts.Base
 	baseOpts := Options{
@@ -121,6 +122,7 @@ func (r *Report) addChanges(nodes []*node, opts Options) {
 		r.Notes = append(r.Notes, base.hint)
 	}
 	r.NotChecked = append(r.NotChecked, withoutIgnored(notChecked, opts.Settings)...)
+	r.Findings = append(collectFindings(nodes), r.Findings...)
 	slices.SortStableFunc(r.Findings, func(a, b finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
 	})

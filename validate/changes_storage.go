@@ -56,15 +56,28 @@ func (c *comparison) checkStorage(p nodePair) {
 }
 
 // checkAnonymousVolume reports data that stays behind in an anonymous volume when the node gets
-// persistent storage. Other changes treat such data as disposable.
+// persistent storage or its service is renamed. Other changes treat such data as disposable.
 func (c *comparison) checkAnonymousVolume(p nodePair) {
+	before := p.before.src.Container
+	after := p.after.src.Container
+	oldName, _, _ := strings.Cut(before.Name, "[") // without the index of a replica
+	newName, _, _ := strings.Cut(after.Name, "[")
+	isRenamed := oldName != newName
 	abandoned := sliceutil.Filter(p.before.dataDirs(), func(dir string) bool {
-		return p.before.src.Container.Storage[dir].IsAnonymous && !p.after.src.Container.Storage[dir].IsAnonymous
+		return before.Storage[dir].IsAnonymous && (isRenamed || !after.Storage[dir].IsAnonymous)
 	})
 	newDir, found := sliceutil.Find(p.after.dataDirs(), func(dir string) bool {
 		return p.after.locationOf(dir).IsKnownToPersist() && !p.before.mayUse(p.after.locationOf(dir))
 	})
-	if len(abandoned) == 0 || !found {
+	if len(abandoned) == 0 || !found && !isRenamed {
+		return
+	}
+	if !found {
+		c.add(unsafeChange, p.after, p.after.dataDirsKey(), abandoned[0],
+			"renaming %s to %s abandons its anonymous volume", oldName, newName).
+			placeAt(p.after.placeAt(1, 1)).
+			explain(effectOfAbandoning(p.before, abandoned), undoOrMove("Keep the name of "+oldName)).
+			isPerNode = true
 		return
 	}
 
@@ -194,6 +207,13 @@ func (c *comparison) reportAbandoned(p nodePair, abandoned []string) {
 		if dirs := p.dirsWithOldData(key); dirs != "" {
 			ch.Fix = finding.Fixf("Set %s=%s. To use another directory, move the data before you deploy this change.",
 				key, dirs).See("move-log-directory")
+
+			// Only the base shows where on an unused volume the data is.
+			for _, f := range p.after.findings {
+				if f.Rule == manifest.DataNotOnVolume {
+					f.advise("Set %s=%s.", key, dirs)
+				}
+			}
 		}
 	}
 }

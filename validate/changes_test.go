@@ -356,6 +356,10 @@ func TestChanges(t *testing.T) {
 			name: "first volume", base: compose.edit("[store:/var/lib/kafka/data]", "[]"), head: compose,
 			want: "compose.yaml:4 the node's storage changes from an anonymous volume to volume store",
 		},
+		{
+			name: "renamed service with an anonymous volume", base: compose.edit("[store:", "["),
+			edit: []string{"  kafka:", "  other:"}, want: "compose.yaml:2 renaming service kafka to service other",
+		},
 		{name: "hidden volume", base: compose.edit("/data]", "]"), head: compose, want: "compose.yaml:4 the node's"},
 		{name: "unnamed volume", base: compose.edit("[store:", "["), head: compose, want: "compose.yaml:4 the node's"},
 		{name: "tmpfs", base: compose.edit("volumes: [store:", "tmpfs: ["), head: compose},

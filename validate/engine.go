@@ -29,13 +29,14 @@ func Check(sources []Source, opts Options) *Report {
 		Release: opts.Release,
 		Profile: opts.Profile,
 		Files:   describeFiles(nodes, sources),
-		Report:  finding.Report{Findings: collectFindings(nodes)},
 	}
 	for _, c := range clusters {
 		report.Clusters = append(report.Clusters, c.summary())
 	}
 	if opts.Base != nil {
 		report.addChanges(nodes, opts)
+	} else {
+		report.Findings = collectFindings(nodes)
 	}
 
 	if base := opts.Base; base != nil {

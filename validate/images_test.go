@@ -42,6 +42,11 @@ func TestImageModel(t *testing.T) {
 	mounted := []string{mount, mount + ", './server.properties:/mnt/shared/config/server.properties'"}
 	bitnami := []string{image, "bitnamilegacy/kafka:3.9.0", "KAFKA_", "KAFKA_CFG_", mount, "'data:/bitnami'"}
 	ownDir := with(bitnami, dataDir, "/bitnami/kafka/logs", "CLUSTER_ID", "KAFKA_CLUSTER_ID")
+	aboveData := with(bitnami, dataDir, "/bitnami/kafka", "CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID")
+	forHost := []string{
+		"//:9092", "//:9092,HOST://:19094", "kafka:9092", "kafka:9092,HOST://localhost:19094",
+		"#END", "      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,HOST:PLAINTEXT",
+	}
 	dedicated := []string{"broker,", "", "PLAINTEXT://:9092,", "", "KAFKA_ADVERTISED", "#"}
 
 	tests := []struct {
@@ -69,6 +74,19 @@ func TestImageModel(t *testing.T) {
 		{name: "external volume", edits: with(elsewhere, "#END", "volumes: {data: {external: true}}")},
 		{name: "prepared volume", edits: with(elsewhere, "#END", "  init: {image: busybox, volumes: ['data:/d']}")},
 		{name: "volume above an owned directory", edits: with(bitnami, dataDir, "/bitnami/kafka/data")},
+
+		{name: "parent of a VOLUME", edits: []string{dataDir, "/var/lib/kafka"}, rule: "log-dir-overlap"},
+		{name: "controller above a VOLUME", edits: with(dedicated, dataDir, "/var/lib/kafka")},
+		{name: "copied subdirectory", edits: aboveData, rule: "log-dir-overlap", fix: "with /bitnami/kafka/data."},
+		{name: "hidden subdirectory", edits: with(aboveData, mount, "'/srv/kafka:/bitnami/kafka'")},
+
+		{name: "port of another listener", edits: with(forHost, "#OPTION", "ports: ['9092:9092']")},
+		{
+			name:  "port of no listener",
+			edits: with(forHost, "#OPTION", "ports: ['9094:9094']"),
+			rule:  "advertised-port-not-published",
+			fix:   "19094:19094",
+		},
 
 		{name: "ignored cluster ID", edits: ownDir, rule: "container-exits", fix: "KAFKA_KRAFT_CLUSTER_ID"},
 		{name: "cluster ID since 4.0", edits: with(ownDir, image, "bitnamilegacy/kafka:4.0.0")},

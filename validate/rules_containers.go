@@ -183,7 +183,6 @@ func checkDataInPod(c *cluster, r *Rule) {
 	quorumSize, _ := c.quorumSize() // if the size is unknown, one controller counts as a majority
 	losesOnlyMetadata := brokersKeepData && majority.Reached(len(ephemeral), quorumSize)
 
-	isDataNotOnVolume := func(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
 	for _, n := range c.nodes {
 		if slices.ContainsFunc(n.src.Container.Faults, isDataNotOnVolume) {
 			continue // the manifest reader has already reported the node's storage
@@ -200,11 +199,14 @@ func checkDataInPod(c *cluster, r *Rule) {
 				f.Severity = finding.Error
 				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+
 					"their data, will mark all replicas as stray.").
-					advise("Mount a persistent volume at %s.", dir)
-				if logDir, found := sliceutil.Find(n.LogDirs, n.isPersistent); found {
+					advise("%s", n.src.Container.Storage[dir].MountAdvice)
+
+				// The fix for an unwritable directory adds a volume, and the two fixes must agree.
+				isUnwritable := slices.ContainsFunc(n.src.Container.Faults, func(fault finding.Finding) bool {
+					return fault.Rule == manifest.BindMountOwner && fault.Key == key
+				})
+				if logDir, found := sliceutil.Find(n.LogDirs, n.isPersistent); found && !isUnwritable {
 					f.advise("Set %s=%s, which is on a persistent volume.", metadataDirKey, logDir)
-				} else if target := n.src.Container.Storage[dir].MountInstead; target != "" {
-					f.advise("Mount a persistent volume at %s, and set %s to that directory.", target, key)
 				}
 				if n.src.Container.IsStrimzi {
 					f.advise("Keep the metadata log on a volume of type persistent-claim. With JBOD storage, that " +
@@ -216,6 +218,8 @@ func checkDataInPod(c *cluster, r *Rule) {
 		})
 	}
 }
+
+func isDataNotOnVolume(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
 
 // reportEphemeralDir records and returns the finding for a directory that is deleted with its
 // pod or container. The finding is informational unless the node lists several voters.

@@ -52,6 +52,7 @@ func checkJBODUnsupported(n *node, r *Rule) {
 
 // checkLogDirOverlap reports log directories that are listed twice or nested in each other.
 func checkLogDirOverlap(n *node, r *Rule) {
+	reportImageDirs(n, r)
 	if !n.IsSet(logDirsKey) {
 		return
 	}
@@ -76,6 +77,29 @@ func checkLogDirOverlap(n *node, r *Rule) {
 
 	if !n.onlyController() {
 		reportNestedDir(n, r, metadataDirKey, n.text(metadataDirKey), asWritten)
+	}
+}
+
+// reportImageDirs reports a broker's log directory that contains a directory of its image.
+func reportImageDirs(n *node, r *Rule) {
+	key := n.dataDirsKey()
+	for _, dir := range n.LogDirs {
+		volume := n.src.Container.Storage[dir]
+		if !n.broker || volume.ImageDir == "" || slices.Contains(n.LogDirs, volume.ImageDir) {
+			continue
+		}
+		f := r.at(n, key, "log directory %s contains the image's directory %s", dir, volume.ImageDir).
+			severityIf(!volume.IsImageDirCertain, finding.Warning).
+			because("A broker will fail to start if a log directory has a subdirectory that is not a partition.").
+			advise("In %s, replace %s with %s. If the node already has data, first read "+
+				"'kraftctl help move-log-directory'.", key, dir, volume.UseInstead).
+			pointAt(exactEntry(dir))
+
+		// If the container has an unused volume, both findings must lead there.
+		unused, found := sliceutil.Find(n.src.Container.Faults, isDataNotOnVolume)
+		if found && len(n.LogDirs) == 1 && !n.IsSet(metadataDirKey) {
+			f.Fix = unused.Fix
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ package manifest
 import (
 	"cmp"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -27,8 +28,14 @@ type Volume struct {
 	Size int
 	// LostAndFound is how likely the directory is to contain lost+found when Kafka starts.
 	LostAndFound Likelihood
-	// MountInstead is where to mount a new Docker volume if root would own one at this directory.
-	MountInstead string
+	// ImageDir is a directory that the image puts inside this directory, or "".
+	ImageDir string
+	// IsImageDirCertain is true if neither the runtime nor a user can have removed ImageDir.
+	IsImageDirCertain bool
+	// UseInstead is a subdirectory on the same volume that does not contain ImageDir.
+	UseInstead string
+	// MountAdvice tells how to make the node's directories persistent. It is set if Source is empty.
+	MountAdvice string
 	// Place is the position of the mount, or the zero Place if nothing is mounted.
 	finding.Place
 }
@@ -97,11 +104,7 @@ func (c *container) volumeOf(dir string) Volume {
 
 	subdirectory := strings.TrimPrefix(path.Clean(dir), m.target)
 	if m.source == "" {
-		volume := Volume{Location: m.location.below(subdirectory), Place: m.place, IsAnonymous: m.isNew}
-		if c.pod == nil && c.lacksOwnedDir(dir, dir) {
-			volume.MountInstead = c.family.dataDir
-		}
-		return volume
+		return Volume{Location: m.location.below(subdirectory), Place: m.place, IsAnonymous: m.isNew}
 	}
 
 	volume := Volume{
@@ -119,6 +122,37 @@ func (c *container) volumeOf(dir string) Volume {
 		}
 	}
 	return volume
+}
+
+// imageDirInside returns the image's data directory if it appears inside dir, or else "". A bind
+// mount or a claim hides the image's directories, but the runtime creates each VOLUME on top of it.
+func (c *container) imageDirInside(dir string) (inner string, isCertain bool) {
+	inner = c.family.dataDir
+	if !c.hasKnownImage || c.hasUnknownLayout || inner == "" || path.Dir(inner) != path.Clean(dir) {
+		return "", false
+	}
+	if slices.Contains(c.family.volumes, inner) {
+		return inner, c.pod == nil
+	}
+	if m := c.mountOf(dir); m.target == "" || m.isNew {
+		return inner, false
+	}
+	return "", false
+}
+
+// logDirAt returns dir, or a subdirectory on the same volume if dir may contain other directories.
+func (c *container) logDirAt(dir string) string {
+	dataDir := c.family.dataDir
+	hasImageVolume := slices.ContainsFunc(c.family.volumes, func(inner string) bool {
+		return inner != dir && fsx.Within(inner, dir)
+	})
+	switch {
+	case !hasImageVolume && dataDir != "" && dataDir != dir && fsx.Within(dataDir, dir):
+		return dataDir
+	case hasImageVolume || c.mountOf(dir).isDisk:
+		return path.Join(dir, "kraft")
+	}
+	return dir
 }
 
 // anonymousVolumeBetween returns the VOLUME of the image that is below target and contains

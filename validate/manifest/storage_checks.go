@@ -3,6 +3,8 @@ package manifest
 // This file reports volumes that Kafka does not use.
 
 import (
+	"cmp"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -33,6 +35,18 @@ func (c *container) checkStorage(node *config.Node) {
 	c.Storage[node.MetadataLogDir] = c.volumeOf(node.MetadataLogDir)
 	c.HasPersistentMount = c.HasPersistentMount || c.persistsData()
 
+	// The advice for one directory depends on the volumes of all directories.
+	for dir, volume := range c.Storage {
+		volume.ImageDir, volume.IsImageDirCertain = c.imageDirInside(dir)
+		if volume.ImageDir != "" {
+			volume.UseInstead = c.logDirAt(path.Clean(dir))
+		}
+		if volume.Source == "" {
+			volume.MountAdvice = c.adviseMounts(node)
+		}
+		c.Storage[dir] = volume
+	}
+
 	if slices.Contains(c.Unknown, "log.dirs") {
 		return // the data may be on any volume
 	}
@@ -47,7 +61,7 @@ func (c *container) checkStorage(node *config.Node) {
 		return
 	}
 	if dataMount, found := sliceutil.Find(c.mounts, c.family.isDataMount); found {
-		c.reportUnusedVolume(dataMount, node.LogDirs[0])
+		c.reportUnusedVolume(dataMount, node)
 	}
 }
 
@@ -90,24 +104,62 @@ func (f *family) isDataMount(m mount) bool {
 	return m.isVolume || dataDirName().MatchString(m.target)
 }
 
-// reportUnusedVolume reports that logDir is not stored on the data volume m.
-func (c *container) reportUnusedVolume(m mount, logDir string) {
-	if anonymous := c.anonymousVolumeBetween(m.target, logDir); anonymous != "" {
-		c.addFault(DataNotOnVolume, "log.dirs", m.place,
-			describeHiddenMount(anonymous, m.target),
-			"Mount the volume at "+anonymous+" so that it holds log.dirs.")
-		return
+// reportUnusedVolume reports that no directory of the node is stored on the data volume m.
+func (c *container) reportUnusedVolume(m mount, node *config.Node) {
+	logDir := node.LogDirs[0]
+	message := "Kafka writes to " + logDir + ", but the volume is mounted at " + m.target
+	hiding := c.anonymousVolumeBetween(m.target, logDir)
+	if hiding != "" {
+		message = describeHiddenMount(hiding, m.target)
 	}
 
-	fix := "Set log.dirs to a directory under " + m.target + "."
-	if c.isNewVolumeUnwritable(m, m.target) {
-		fix += " " + c.adviseOwnerService(m)
-		if c.canMountAtDataDir() {
-			fix = adviseRemount(c.family.dataDir, "log.dirs", c.family.dataDir)
+	// An image without a known data directory may set log.dirs itself, as Debezium's does.
+	mayBeFixedDir := c.family.dataDir == "" && c.anonymousVolumeBetween("/", logDir) != ""
+
+	dir := c.logDirAt(m.target)
+	fix := "Set log.dirs=" + dir + ". If the volume already has a directory with meta.properties, use that directory."
+	switch {
+	case hiding != "" && len(c.Storage) == 1:
+		fix = "Mount the volume at " + hiding + " so that it holds log.dirs."
+	case mayBeFixedDir || !c.hasOnlyLogDir(node):
+		fix = "Remove the mount at " + m.target + ", and reuse its volume. " + c.adviseMounts(node)
+	case c.isNewVolumeUnwritable(m, dir) && c.canMountAtDataDir(node):
+		fix = adviseRemount(c.family.dataDir, "log.dirs", c.family.dataDir)
+	case c.isNewVolumeUnwritable(m, dir):
+		fix += " " + c.adviseOwnerService(m.target)
+	}
+	c.addFault(DataNotOnVolume, "log.dirs", m.place, message, fix)
+}
+
+// adviseMounts returns the fix that puts each temporary directory of the node on a writable volume.
+// If the node has several directories, their paths stay, because a new path could be inside another.
+func (c *container) adviseMounts(node *config.Node) string {
+	var targets []string
+	for _, dir := range sliceutil.SortedKeys(c.Storage) {
+		if c.Storage[dir].Source == "" {
+			targets = append(targets, cmp.Or(c.anonymousVolumeBetween(cmp.Or(c.mountOf(dir).target, "/"), dir), dir))
 		}
 	}
-	c.addFault(DataNotOnVolume, "log.dirs", m.place,
-		"Kafka writes to "+logDir+", but the volume is mounted at "+m.target, fix)
+
+	var steps []string
+	for _, target := range slices.Compact(targets) {
+		step := "Mount a persistent volume at " + target
+		switch {
+		case c.pod != nil:
+			step += ", with 'subPath: kraft'."
+		case !c.lacksOwnedDir(target, target):
+			step += "."
+		case c.canMountAtDataDir(node):
+			step = fmt.Sprintf("Mount a persistent volume at %s, and set log.dirs to %[1]s.", c.family.dataDir)
+		default:
+			step += ". " + c.adviseOwnerService(target)
+		}
+		steps = append(steps, step)
+	}
+	if c.pod != nil && c.runsAsImageUser() {
+		steps = append(steps, fmt.Sprintf("If the pod's securityContext has no fsGroup, set it to %d.", c.family.user))
+	}
+	return strings.Join(steps, " ")
 }
 
 // checkRollingUpdate reports a Deployment whose updates hang. By default, Kubernetes stops

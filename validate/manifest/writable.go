@@ -32,7 +32,7 @@ func (w *workspace) checkWritable(c *container, node *config.Node) {
 		if !slices.Contains(node.LogDirs, dir) {
 			key = "metadata.log.dir"
 		}
-		fault := w.whyUnwritable(c, key, path.Clean(dir))
+		fault := w.whyUnwritable(c, node, key, path.Clean(dir))
 		if fault == nil {
 			continue
 		}
@@ -48,7 +48,9 @@ func (w *workspace) checkWritable(c *container, node *config.Node) {
 		} else if first := &c.Faults[i]; first.Message != fault.Message || first.Fix.Text != fault.Fix.Text {
 			first.Severity = max(first.Severity, fault.Severity)
 			first.Evidence = append(first.Evidence, "directory "+dir+" is not writable either")
-			first.Fix = first.Fix.Then(fault.Fix)
+			if first.Fix.Text != fault.Fix.Text {
+				first.Fix = first.Fix.Then(fault.Fix)
+			}
 		}
 	}
 }
@@ -62,7 +64,7 @@ func (c *container) hasUnknownDirs() bool {
 
 // whyUnwritable returns the fault of a directory that the setting key names, or nil if Kafka may
 // be able to write there.
-func (w *workspace) whyUnwritable(c *container, key, dir string) *finding.Finding {
+func (w *workspace) whyUnwritable(c *container, node *config.Node, key, dir string) *finding.Finding {
 	m := c.mountOf(dir)
 	switch {
 	case !path.IsAbs(dir) || hasPlaceholder(dir) || c.anonymousVolumeBetween(m.target, dir) != "":
@@ -79,7 +81,7 @@ func (w *workspace) whyUnwritable(c *container, key, dir string) *finding.Findin
 	case m.isRelativeBind():
 		return w.bindMountFault(c, m, dir)
 	case c.isNewVolumeUnwritable(m, dir):
-		return c.newVolumeFault(m, key, dir)
+		return c.newVolumeFault(node, m, key, dir)
 	case m.isNew && slices.Contains(c.family.ownedDirs, m.target) && c.runsAsForeignUser() && !c.mayBePrepared(m):
 		return &finding.Finding{
 			Severity: finding.Warning,
@@ -90,7 +92,7 @@ func (w *workspace) whyUnwritable(c *container, key, dir string) *finding.Findin
 				Thenf("If the volume already has data, make user %d the owner of the files.", c.family.user),
 		}
 	case m.target == "" && c.lacksOwnedDir("/", dir):
-		return c.imageDirFault(key, dir)
+		return c.imageDirFault(node, key, dir)
 	}
 	return nil
 }
@@ -154,25 +156,30 @@ func (c *container) mountsSourceOf(m mount) bool {
 	})
 }
 
+// hasOnlyLogDir reports whether changing one entry of log.dirs moves all of the node's data.
+func (c *container) hasOnlyLogDir(node *config.Node) bool {
+	return len(c.Storage) == 1 && !node.IsSet("metadata.log.dir")
+}
+
 // canMountAtDataDir reports whether the image's data directory is free to hold all of the node's data.
-func (c *container) canMountAtDataDir() bool {
+func (c *container) canMountAtDataDir(node *config.Node) bool {
 	dataDir := c.family.dataDir
-	return dataDir != "" && len(c.Storage) == 1 && c.mountOf(dataDir).target != dataDir
+	return dataDir != "" && c.hasOnlyLogDir(node) && c.mountOf(dataDir).target != dataDir
 }
 
 func adviseRemount(target, key, dir string) string {
 	return fmt.Sprintf("Mount the volume at %s, and set %s to %s.", target, key, dir)
 }
 
-func (c *container) adviseOwnerService(m mount) string {
+func (c *container) adviseOwnerService(target string) string {
 	return fmt.Sprintf("Add a service that mounts the same named volume and runs 'chown %d %s' as root "+
-		"before Kafka starts.", c.family.user, m.target)
+		"before Kafka starts.", c.family.user, target)
 }
 
 // newVolumeFault describes a Docker volume that root will own.
-func (c *container) newVolumeFault(m mount, key, dir string) *finding.Finding {
-	fix := c.adviseOwnerService(m)
-	if c.canMountAtDataDir() {
+func (c *container) newVolumeFault(node *config.Node, m mount, key, dir string) *finding.Finding {
+	fix := c.adviseOwnerService(m.target)
+	if c.canMountAtDataDir(node) {
 		// The path within the volume stays the same, in case the volume already has data.
 		fix = adviseRemount(c.family.dataDir, key, path.Join(c.family.dataDir, m.pathInVolume(dir)))
 	}
@@ -187,13 +194,16 @@ func (c *container) newVolumeFault(m mount, key, dir string) *finding.Finding {
 }
 
 // imageDirFault describes a directory outside all mounts that only root can create.
-func (c *container) imageDirFault(key, dir string) *finding.Finding {
-	parent := cmp.Or(c.family.dataDir, c.family.ownedDirs[0])
-	fix := finding.Fixf("In %s, replace %s with %s.", key, dir, path.Join(parent, path.Base(dir)))
+func (c *container) imageDirFault(node *config.Node, key, dir string) *finding.Finding {
+	fix := finding.Advice(c.adviseMounts(node))
+	if c.hasOnlyLogDir(node) {
+		owned := cmp.Or(c.family.dataDir, path.Join(c.family.ownedDirs[0], "data"))
+		fix = finding.Fixf("In %s, replace %s with %s.", key, dir, owned)
+	}
 
 	// If the container has an unused volume, both findings must lead there.
 	isUnusedVolume := func(f finding.Finding) bool { return f.Rule == DataNotOnVolume }
-	if unused, found := sliceutil.Find(c.Faults, isUnusedVolume); found && unused.Key == key {
+	if unused, found := sliceutil.Find(c.Faults, isUnusedVolume); found && c.hasOnlyLogDir(node) {
 		fix = unused.Fix
 	}
 

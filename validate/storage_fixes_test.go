@@ -1,0 +1,142 @@
+package validate_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// storageLayout is the part of a Compose service that the storage fixes edit.
+type storageLayout struct {
+	logDirs, metadataDir string
+	mounts, chowned      []string // the targets of named volumes
+}
+
+// compose returns imageService with the layout.
+func (l storageLayout) compose(image string) []exampleFile {
+	volumes := func(targets []string) string {
+		var entries []string
+		for _, target := range slices.Compact(slices.Sorted(slices.Values(targets))) {
+			entries = append(entries, fmt.Sprintf("'v%s:%s'", strings.ReplaceAll(target, "/", "-"), target))
+		}
+		return strings.Join(entries, ", ")
+	}
+
+	dirs := l.logDirs
+	if l.metadataDir != "" {
+		dirs += "\n      KAFKA_METADATA_LOG_DIR: " + l.metadataDir
+	}
+	service := strings.NewReplacer(
+		"apache/kafka:4.3.1", image,
+		"'data:/var/lib/kafka/data'", volumes(l.mounts),
+		"/var/lib/kafka/data", dirs,
+		"#END", "  init: {image: busybox, volumes: ["+volumes(l.chowned)+"]}",
+	).Replace(imageService)
+
+	switch {
+	case strings.HasPrefix(image, "bitnami"):
+		service = strings.NewReplacer("KAFKA_", "KAFKA_CFG_", "CLUSTER_ID", "KAFKA_CLUSTER_ID").Replace(service)
+	case strings.HasPrefix(image, "debezium"):
+		service = strings.Replace(service, "KAFKA_NODE_ID", "NODE_ID", 1)
+	}
+	return []exampleFile{{Name: "compose.yaml", Text: service}}
+}
+
+// storageStep captures an instruction and its one or two paths.
+var storageStep = regexp.MustCompile(
+	`(the mount at|Mount the volume at|persistent volume at|chown|replace|LOG_DIRS|LOG_DIR)` +
+		`(?:=| | to | \d+ )(/[\w/-]+)(?: with (/[\w/-]+))?`)
+
+// apply follows a fix literally.
+func (l storageLayout) apply(fix string) storageLayout {
+	for _, step := range storageStep.FindAllStringSubmatch(fix, -1) {
+		switch dir := step[2]; step[1] {
+		case "the mount at":
+			l.mounts = slices.DeleteFunc(l.mounts, func(target string) bool { return target == dir })
+		case "Mount the volume at":
+			l.mounts[0] = dir
+		case "persistent volume at":
+			l.mounts = append(l.mounts, dir)
+		case "chown":
+			l.chowned = append(l.chowned, dir)
+		case "replace":
+			l.logDirs = strings.Replace(l.logDirs, dir, step[3], 1)
+		case "LOG_DIRS":
+			l.logDirs = dir
+		case "LOG_DIR":
+			l.metadataDir = dir
+		}
+	}
+	return l
+}
+
+func TestStorageFixes(t *testing.T) {
+	parents := map[string]string{ // of the data directory
+		"apache/kafka:4.0.0":                 "/var/lib/kafka",
+		"apache/kafka-native:4.0.0":          "/var/lib/kafka",
+		"confluentinc/cp-kafka:8.0.0":        "/var/lib/kafka",
+		"confluentinc/confluent-local:8.0.0": "/var/lib/kafka",
+		"bitnamilegacy/kafka:4.0.0":          "/bitnami/kafka",
+		"debezium/kafka:3.2":                 "/kafka",
+	}
+	applied := map[string]int{}
+	for image, parent := range parents {
+		data := parent + "/data"
+		layouts := []storageLayout{
+			{logDirs: data},
+			{logDirs: parent},
+			{logDirs: "/a"},
+			{logDirs: "/tmp/a"},
+			{logDirs: data + ",/b"},
+			{logDirs: "/a,/b"},
+			{logDirs: "/tmp/a," + data},
+			{logDirs: data + "/a," + data + "/b"},
+			{logDirs: data, metadataDir: "/meta"},
+			{logDirs: data, metadataDir: "/tmp/meta"},
+			{logDirs: "/a", metadataDir: "/meta"},
+			{logDirs: "/a", metadataDir: "/a"},
+			{logDirs: "/a", metadataDir: data},
+		}
+		for _, layout := range layouts {
+			for _, mounts := range [][]string{nil, {data}, {parent}, {"/a"}} {
+				layout.mounts = mounts
+				fixed := layout
+				fixed.mounts = slices.Clone(mounts)
+
+				var fixes []string
+				for _, f := range problemsIn(t, layout.compose(image)) {
+					fixed = fixed.apply(f.Fix.Text)
+					fixes = append(fixes, f.Fix.Text)
+					applied[f.Rule]++
+				}
+				for _, left := range problemsIn(t, fixed.compose(image)) {
+					t.Errorf("%s with %v: got %q, want no finding after %q", image, layout, left.Message, fixes)
+				}
+			}
+		}
+	}
+	for _, rule := range []string{"volume-owned-by-root", "data-not-on-volume", "data-in-pod", "log-dir-overlap"} {
+		if applied[rule] == 0 {
+			t.Errorf("applied no fix of %s, want at least one", rule)
+		}
+	}
+}
+
+func TestStorageFixesLeadToDataOfBase(t *testing.T) {
+	const data = "/var/lib/kafka/data"
+	base := storageLayout{logDirs: data + "/old", mounts: []string{data}}.compose("apache/kafka:4.0.0")
+	base[0].Name = "base/compose.yaml"
+	head := storageLayout{logDirs: "/tmp/a", mounts: []string{data}}
+
+	found := problemsIn(t, append(base, head.compose("apache/kafka:4.0.0")...))
+	if len(found) != 2 {
+		t.Fatalf("got %+v, want 2 findings", found)
+	}
+	for _, f := range found {
+		if head.apply(f.Fix.Text).logDirs != data+"/old" {
+			t.Errorf("%s: got fix %q, want the directory of the base", f.Rule, f.Fix.Text)
+		}
+	}
+}
