@@ -89,8 +89,8 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	switch coverageOf(p, n) {
 	case someDirectoriesMissing:
 		p.Skip("whether "+n.Title()+" is missing topic records", fmt.Sprintf(
-			"you passed only %d of the broker's %d log directories; pass all of them, or pass the broker's "+
-				"configuration file with -c", len(n.DataDirectories()), len(registeredDirectories(p, n))))
+			"you passed only %d of the broker's %d log directories; pass all of them",
+			len(n.DataDirectories()), len(registeredDirectories(p, n))))
 		return
 	case coverageUncertain:
 		// Unlike p.Assume, this replaces an earlier assumption.
@@ -100,7 +100,7 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	if mayBeCopyWithoutTopicData(p, n) {
 		p.Skip("the topic records of "+n.Title(), "no partition directory has any segment or index file, as in a copy "+
 			"that was made without topic data. If these are the node's real disks, run 'kraftctl preflight' "+
-			"before you start it")
+			"with only its configuration file on its host before you start it")
 	}
 
 	if needsComparison(p, n) {
@@ -152,7 +152,11 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 // indexes must be missing too, because a cleanup job that deletes *.log files leaves them behind.
 func mayBeCopyWithoutTopicData(p *check.Pass, n *check.Node) bool {
 	mayBeCopy := p.Cluster.Premises.MayBeCopies || n.Facts.MayHaveOtherDirectories
-	if !mayBeCopy || p.MetadataSource != check.FromOwnCopy || n.ReplicaCount() == 0 {
+
+	// Bare directories are no less likely to be copies if the controllers' disks were passed too.
+	isBare := n.Facts.MayHaveOtherDirectories && !n.Facts.IsRemote
+	isOffline := p.MetadataSource == check.FromOwnCopy || isBare && p.MetadataSource == check.FromElectedLeader
+	if !mayBeCopy || !isOffline || n.ReplicaCount() == 0 {
 		return false
 	}
 	for _, dir := range n.Facts.Directories {

@@ -116,7 +116,7 @@ func (c *Cluster) InferRoles(overrides []config.Property) {
 				Cause:   NotProvided,
 				Subject: fmt.Sprintf("the replicas of broker %d", node.StoredNodeID()),
 				Message: "the directories have a metadata log but no partitions, as in a backup",
-				Hint:    "if they are the broker's real disks, pass its configuration file",
+				Hint:    "if they are the broker's real disks, pass only its configuration file, on its host",
 			})
 		}
 	}
