@@ -63,6 +63,9 @@ func (c *collector) linterInput() *validate.Found {
 	for _, file := range c.set.AllConfigs() {
 		path := file.Name
 		isSameFile := func(other validate.Source) bool { return other.Path == path }
+		if slices.Contains(c.set.CopiedConfigs, file) && slices.ContainsFunc(input.Sources, isSameFile) {
+			continue // the source that was found has the limits on the file's ${...} references
+		}
 		input.Sources = slices.DeleteFunc(input.Sources, isSameFile)
 		input.Sources = append(input.Sources, validate.Source{Path: path, Text: file.Text})
 	}

@@ -41,6 +41,9 @@ type Args struct {
 	// must have a log directory, and the configurations may be pipes and keep their order.
 	OnlyNodes bool
 
+	// SkipFoundConfigs keeps the configurations inside directories from being matched with disks.
+	SkipFoundConfigs bool
+
 	// SkipVolumes makes k8s://NAMESPACE/NAME stand only for the running cluster, so that no helper
 	// container is needed.
 	SkipVolumes bool
@@ -92,6 +95,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 		return nil, err
 	}
 	b.matchCopies(args)
+	b.matchFoundConfigs(args)
 	b.addClusters()
 
 	if b.set.isEmpty() {

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // This file matches copied disks with their configurations, whose log.dirs still has the paths on the
@@ -47,7 +49,7 @@ func (b *setBuilder) matchCopies(args Args) {
 			filesOf[node] = append(filesOf[node], file)
 		}
 		if len(copies) > 0 {
-			b.opener.noteCopies(settings, sliceutil.Map(copies, func(node *Node) string { return node.Name }))
+			b.opener.noteCopies(settings, namesOfCopies(copies))
 		}
 		if describesClusters {
 			b.set.ConfigOfClusterLogs = file
@@ -62,6 +64,90 @@ func (b *setBuilder) matchCopies(args Args) {
 			node.CopiedConfig = candidates[0]
 		}
 	}
+}
+
+// namesOfCopies returns the name of each node, or its directories if it has several.
+func namesOfCopies(nodes []*Node) []string {
+	var names []string
+	for _, node := range nodes {
+		if len(node.Dirs) == 1 {
+			names = append(names, node.Name)
+			continue
+		}
+		names = append(names, sliceutil.Map(node.Dirs, func(dir Dir) string { return dir.Path })...)
+	}
+	return names
+}
+
+// matchFoundConfigs is like matchCopies for the configurations inside directory arguments. The user
+// has not chosen these files, so a file applies only if no other file or disk has its node ID.
+func (b *setBuilder) matchFoundConfigs(args Args) {
+	settingsOf := func(file *ConfigFile) *config.Node { return file.Check(release.Newest(), args.Overrides...).Node }
+	disks := sliceutil.Filter(b.set.Nodes, func(node *Node) bool { return len(node.Dirs) > 0 })
+	if len(disks) == 0 || args.SkipFoundConfigs {
+		return
+	}
+
+	files, unused := b.readFoundConfigs(args.Names)
+	fileCounts := map[int32]int{}
+	for _, file := range slices.Concat(files, b.set.AllConfigs()) {
+		fileCounts[settingsOf(file).NodeID]++
+	}
+
+	var used []string
+	for _, file := range files {
+		const acceptsUnidentified = false
+		settings := settingsOf(file)
+		copies := sliceutil.Filter(disks, func(node *Node) bool {
+			return isCopyOf(node.Dirs[0].Log, settings, acceptsUnidentified)
+		})
+		if len(copies) != 1 || fileCounts[settings.NodeID] > 1 || hasLocalDirectory(settings) {
+			unused = append(unused, file.Name)
+			continue
+		}
+		copies[0].CopiedConfig = file
+		b.set.CopiedConfigs = append(b.set.CopiedConfigs, file)
+		used = append(used, file.Name)
+	}
+
+	if len(used) > 0 && !b.quiet {
+		b.opener.env.Console.Note("matched " + text.JoinFirstTen(used) + " with the copied disks by node ID")
+	}
+	if len(unused) > 0 && !b.quiet {
+		b.opener.env.Console.Note("checking the disks without " + text.JoinFirstTen(unused) +
+			"; to use a configuration file, pass it as an argument")
+	}
+}
+
+// readFoundConfigs returns the properties files of nodes in the directories among names, except for
+// the files that are also arguments.
+func (b *setBuilder) readFoundConfigs(names []string) (files []*ConfigFile, unreadable []string) {
+	sources := b.set.Lint.Sources
+	if b.onlyNodes {
+		// Such a command does not lint directories, so they have not been searched yet.
+		dirs := sliceutil.Filter(names, func(name string) bool { return ClassifyPath(name) == Directory })
+		found, err := validate.Find(fsx.OS{}, nil, nil, dirs)
+		if err != nil {
+			b.opener.env.Console.WarnAbout(err, "The configuration files in the directories are not used.")
+			return nil, nil
+		}
+		sources = found.Sources
+	}
+
+	for _, found := range sources {
+		isPassed := slices.ContainsFunc(b.configs, func(name string) bool {
+			return fsx.Same(fsx.OS{}, name, found.Path)
+		})
+		if isPassed || found.Deployment != nil || ClassifyPath(found.Path) != Config {
+			continue
+		}
+		if read, err := b.opener.ReadNodeConfigs([]string{found.Path}); err == nil {
+			files = append(files, read...)
+		} else {
+			unreadable = append(unreadable, found.Path)
+		}
+	}
+	return files, unreadable
 }
 
 // withoutCopiedConfigs returns args without the configurations that describe copied disks among args.

@@ -19,7 +19,7 @@ type Set struct {
 	// such as a configuration file and an archive, is listed once for each form.
 	Nodes []*Node
 
-	// CopiedConfigs are the configurations that were passed with copies of their nodes' disks, and
+	// CopiedConfigs are the configurations that came with copies of their nodes' disks, and
 	// none of whose own log directories exists on this machine. They are not nodes of their own.
 	CopiedConfigs []*ConfigFile
 

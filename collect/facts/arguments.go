@@ -69,6 +69,13 @@ func (c *Cluster) ControllerArguments() []string {
 			}
 		}
 	}
+
+	// A copied configuration cannot be the argument, because its log directories would seem to be lost.
+	for _, n := range c.Nodes {
+		if len(n.CopiedControllers) > 0 {
+			return slices.Concat([]string{remote.Scheme + strings.Join(n.CopiedControllers, ",")}, c.Access.Flags)
+		}
+	}
 	return nil
 }
 

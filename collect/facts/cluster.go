@@ -162,6 +162,10 @@ type Node struct {
 	// configuration file is not available; see [NodeOfDirectories].
 	MayHaveOtherDirectories bool `json:"mayHaveOtherDirectories,omitempty"`
 
+	// CopiedControllers are the controllers' addresses in the configuration that came with a copy of
+	// the node's disks. They appear in suggested commands, but are never queried.
+	CopiedControllers []string `json:"-"`
+
 	// Running is true if a process held the lock of one of the directories while they were
 	// read. It is determined only if Config is unknown; otherwise, see Ready.
 	Running bool `json:"running,omitempty"`

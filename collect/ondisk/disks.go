@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -138,6 +139,7 @@ func (d *Disks) Read(version release.Release, opts Options) (*facts.Node, *metal
 
 	if d.copiedConfig != nil {
 		opts.copiedConfig = d.copiedConfig
+		node.CopiedControllers = quorum.ControllerOptions(d.copiedConfig.Check(version, opts.Overrides...).Node).Servers
 		node.Config = facts.NotKnown[*facts.Config](facts.Reason{
 			Cause:   facts.NotProvided,
 			Subject: "the listeners and certificates of " + node.Settings().Title(),
@@ -182,7 +184,7 @@ func (d *Disks) logOf(node *facts.Node) facts.Fact[*metalog.Log] {
 		Cause:   facts.NotProvided,
 		Subject: "the metadata log of " + node.Settings().Title(),
 		Message: fmt.Sprintf("directory %q was used by a broker but has no metadata log", brokerDirs[0].Path),
-		Hint:    "to check whether the log was deleted, pass the node's configuration with -c",
+		Hint:    "to check whether the log was deleted, pass the node's configuration with -c on its host",
 	})
 }
 

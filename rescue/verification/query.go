@@ -107,7 +107,7 @@ func openNodes(ctx context.Context, opener *source.Opener, names []string) (*sou
 	if len(names) == 0 {
 		return &source.Set{}, nil // Open would look for a node on this machine
 	}
-	set, err := source.Open(ctx, source.Args{Names: names, OnlyNodes: true}, opener)
+	set, err := source.Open(ctx, source.Args{Names: names, OnlyNodes: true, SkipFoundConfigs: true}, opener)
 	if err != nil {
 		return nil, err
 	}
