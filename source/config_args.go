@@ -58,6 +58,17 @@ func MultipleConfigsError(configs []string) error {
 		"specify only one configuration file")
 }
 
+// AppendConfigs returns args followed by files, the values of --config. It rejects a value that is
+// not a configuration file, which could otherwise be mistaken for a name.
+func AppendConfigs(args, files []string) ([]string, error) {
+	for _, file := range files {
+		if ClassifyPath(file) != Config {
+			return nil, unusableArgumentError(file, "a configuration file", "pass the node's server.properties with -c")
+		}
+	}
+	return slices.Concat(args, files), nil
+}
+
 // configsIn returns the paths of the files in dir that may configure a node. It returns nil if dir
 // is not a readable directory.
 func configsIn(dir string) []string {
@@ -81,4 +92,13 @@ func (o *Opener) OpenLogDirs(argument string) ([]*metalog.Log, error) {
 	}
 	_, logs, err := o.OpenLogs([]string{argument}, AllLogDirs)
 	return logs, err
+}
+
+// HasLocalLogs reports whether argument is a directory or an archive on this machine with log directories.
+func (o *Opener) HasLocalLogs(argument string) bool {
+	if kind := ClassifyPath(argument); kind != Directory && kind != Binary {
+		return false
+	}
+	logs, err := o.OpenLogDirs(argument)
+	return err == nil && len(logs) > 0
 }

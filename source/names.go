@@ -30,11 +30,29 @@ func (n Needs) moveSourceFirst(args []string) []string {
 	if i < 0 && n.Names != CommandWords && !mayBeSource(words[0]) {
 		// A mistyped path must result in an error about that path.
 		i = slices.IndexFunc(words, resemblesSource)
+		if i < 0 {
+			i = slices.IndexFunc(words, n.mayBeMistypedPath)
+		}
 	}
 	if i <= 0 {
 		return args
 	}
 	return slices.Concat(args[:first], words[i:i+1], words[:i], words[i+1:])
+}
+
+// moveObjectTypeFirst accepts an object type in the singular, and after the source.
+func (n Needs) moveObjectTypeFirst(args []string) []string {
+	if len(args) < 2 {
+		return args
+	}
+	for i, word := range args[:2] {
+		for _, name := range []string{word, word + "s"} {
+			if _, isType := n.ObjectTypes[name]; isType && (name == word || !n.isSource(word)) {
+				return slices.Concat([]string{name}, args[:i], args[i+1:])
+			}
+		}
+	}
+	return args
 }
 
 // rejectSecondSource returns a usage error if one of the names after the source is another source.
@@ -80,6 +98,12 @@ func (n Needs) isSource(argument string) bool {
 
 	kind := ClassifyPath(path)
 	return kind == Config || kind == Binary || kind == Directory && hasKafkaData(path)
+}
+
+// mayBeMistypedPath reports whether a name must not be looked up in the default cluster. Even a path
+// would be found there, because an ACL for the resource * applies to every name.
+func (n Needs) mayBeMistypedPath(argument string) bool {
+	return n.Names == ResourceNames && strings.Contains(argument, "/") && !isPlainName(argument)
 }
 
 // isPlainName reports whether an argument lacks the syntax of a path or an address. A principal such

@@ -21,6 +21,10 @@ type Needs struct {
 	// times that look like an address, as in User:1000.
 	OneBareAddress bool
 
+	// SkipsDataDirs omits a node's other log directories if the one with its metadata log is passed
+	// too. That is implied for a command that reads only one log.
+	SkipsDataDirs bool
+
 	// Names specifies what the arguments other than the one source are. The command receives the
 	// source first, wherever the user has put it.
 	Names NameKind
@@ -39,10 +43,11 @@ type NameKind int
 
 // The kinds of names.
 const (
-	NoNames      NameKind = iota // every argument is a source
-	TopicNames                   // names, IDs or globs of topics, which never contain a slash or a colon
-	AnyNames                     // can resemble a path or an address, as /brokers and User:1000 do
-	CommandWords                 // a command and its arguments, which can also be relative paths in the metadata
+	NoNames       NameKind = iota // every argument is a source
+	TopicNames                    // names, IDs or globs of topics, which never contain a slash or a colon
+	ResourceNames                 // rarely have a slash, so such a name requires an explicit source
+	AnyNames                      // can resemble a path or an address, as /brokers and User:1000 do
+	CommandWords                  // a command and its arguments, which can also be relative paths in the metadata
 )
 
 // Default specifies where to look for a target if the command line has none. Each value includes
@@ -142,6 +147,8 @@ func (n Needs) lacksSource(args []string) bool {
 	switch {
 	case len(args) == 0:
 		return true
+	case n.mayBeMistypedPath(args[0]):
+		return false
 	case n.ObjectTypes == nil:
 		return n.Names != NoNames && !mayBeSource(args[0]) && !n.isSource(args[0])
 	case len(args) == 1:

@@ -34,8 +34,13 @@ type Resolver struct {
 // because it sets flags.
 func (r *Resolver) Resolve(args []string) ([]string, error) {
 	if r.Needs.Config == ConfigLocatesLogs {
-		args = r.Opener.withoutCopiedConfigs(args)
+		args = r.Opener.WithoutRepeatedNodes(args)
 	}
+	readsOneLog := r.Needs.Names != NoNames || r.Needs.Config == ConfigIsBroker
+	if readsOneLog || r.Needs.SkipsDataDirs {
+		args = r.Opener.withoutDataDirs(args)
+	}
+	args = r.Needs.moveObjectTypeFirst(args)
 
 	args, err := r.AddExplicitTarget(r.Needs.moveSourceFirst(args))
 	hasTargetInFlag := r.Needs.Config == ConfigIsTarget && r.Flags.Changed("config")

@@ -50,7 +50,7 @@ func Main(argv []string, app *cli.App) int {
 // execute runs the command that args select, prints its error, and returns the exit code.
 func execute(app *cli.App, args []string) int {
 	root := newRootFor(app, args)
-	args = cli.AddImpliedDump(root, args)
+	args = cli.AddImpliedDump(root, cli.NormalizeCommand(root, args))
 	if isArgumentCompletion(args) {
 		registerFlagCompletions(app, root)
 		cli.AcceptSynonyms(root, args[1:])

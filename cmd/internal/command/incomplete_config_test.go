@@ -108,7 +108,9 @@ func TestConfigCommandsAreComplete(t *testing.T) {
 		listed := slices.ContainsFunc(configCommands, func(invocation string) bool {
 			return strings.HasPrefix(invocation, cmd.CommandPath()+" ")
 		})
-		if cmd.Flag("config") != nil && !listed {
+
+		// A hidden --config is only another way to pass an argument.
+		if flag := cmd.Flag("config"); flag != nil && !flag.Hidden && !listed {
 			t.Errorf("%s has a --config flag, but is missing from configCommands", cmd.CommandPath())
 		}
 	}

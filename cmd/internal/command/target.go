@@ -36,7 +36,8 @@ type targetResolver struct {
 	cmd   *cobra.Command
 	needs func() source.Needs
 
-	namespace string // the value of --namespace
+	namespace string   // the value of --namespace
+	configs   []string // the values of --config, if that is only another way to pass an argument
 
 	// The first hook resolves the arguments for all of them, because a hook can set flags.
 	args       []string
@@ -48,6 +49,10 @@ func (r *targetResolver) registerFlags() {
 	flags := r.cmd.Flags()
 	flags.StringVarP(&r.namespace, "namespace", "n", "",
 		"use the Kafka cluster in this Kubernetes `namespace` (same as the argument k8s://NAMESPACE)")
+	if r.needs().Config == source.ConfigLocatesLogs && flags.Lookup("config") == nil {
+		flags.StringArrayVarP(&r.configs, "config", "c", nil, "node configuration `file` (same as an argument)")
+		flags.Lookup("config").Hidden = true
+	}
 	if r.needs().OnlyDisks {
 		return
 	}
@@ -107,7 +112,11 @@ func (r *targetResolver) resolve(args []string) ([]string, error) {
 		return r.args, nil
 	}
 
-	args, err := r.newResolver().Resolve(args)
+	args, err := source.AppendConfigs(args, r.configs)
+	if err != nil {
+		return nil, err
+	}
+	args, err = r.newResolver().Resolve(args)
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,8 @@ func Arguments(cmd *cobra.Command, args []string, without ...string) []string {
 
 	words := slices.Clone(args)
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(without, f.Name) && !slices.Contains(addressFlags, f.Name) && !isShortcut(f) {
+		isInArgs := slices.Contains(addressFlags, f.Name) || f.Name == "config" && f.Hidden
+		if !slices.Contains(without, f.Name) && !isInArgs && !isShortcut(f) {
 			words = append(words, flagWords(f)...)
 		}
 	})

@@ -65,6 +65,9 @@ var equivalents = map[string][]equivalent{
 			hint:  "kraftctl only removes the voter; to also unregister the controller, use kafka-metadata-quorum.sh",
 		},
 	},
+	"kraftctl init": {
+		{words: "--out --output --output-dir --dir -o", hint: "remove the flag, and pass the directory as an argument"},
+	},
 	"kraftctl backup": {
 		{words: "restore", hint: restoreHint},
 	},

@@ -37,6 +37,49 @@ func RunGroupOr(onPath func(cmd *cobra.Command, path string) error) func(*cobra.
 	}
 }
 
+// impliedVerbs maps a command to the verb for what it does without a subcommand.
+var impliedVerbs = map[string]string{"backup": "create", "migration": "status"}
+
+// NormalizeCommand rewrites the forms of a command that can have only one meaning, such as "topics DIR",
+// "get topics DIR", "inspect DIR topics" and "migration status DIR". It returns other args unchanged.
+func NormalizeCommand(root *cobra.Command, args []string) []string {
+	if len(args) < 2 {
+		return args
+	}
+	if verb, found := impliedVerbs[args[0]]; found && args[1] == verb && !source.LooksLikePath(verb) {
+		return slices.Concat(args[:1], args[2:])
+	}
+
+	inspect := commandNamed(root.Commands(), "inspect")
+	if inspect == nil {
+		return args
+	}
+	isSubcommand := func(word string) bool { return commandNamed(inspect.Commands(), word) != nil }
+	if args[0] == "inspect" && len(args) > 2 {
+		isPath := source.LooksLikePath(args[1]) && !strings.HasPrefix(args[1], "-") && !isSubcommand(args[1])
+		if isPath && isSubcommand(args[2]) {
+			return slices.Concat([]string{"inspect", args[2], args[1]}, args[3:])
+		}
+	}
+	if commandNamed(root.Commands(), args[0]) != nil || findEquivalent(root, args[0], args) != "" {
+		return args
+	}
+
+	words := args
+	if slices.Contains(listingVerbs, args[0]) {
+		words = args[1:]
+	} else if slices.Contains(listingVerbs, args[1]) && !source.LooksLikePath(args[1]) {
+		words = slices.Concat(args[:1], args[2:])
+	}
+
+	// These words can also refer to a backup, a recovery, a configuration file or a running process.
+	isAmbiguous := slices.Contains([]string{"verify", "ls", "config", "broker", "controller"}, words[0])
+	if isAmbiguous || !isSubcommand(words[0]) {
+		return args
+	}
+	return slices.Concat([]string{"inspect"}, words)
+}
+
 // AddImpliedDump turns "inspect FILE" into "inspect dump FILE" if FILE is a segment or a snapshot.
 func AddImpliedDump(root *cobra.Command, args []string) []string {
 	if len(args) < 2 || args[0] != "inspect" {

@@ -15,16 +15,21 @@ import (
 // flagBySynonym maps a synonym to the flag that it stands for.
 var flagBySynonym = map[string]string{
 	"as-of":         "at",
+	"at-offset":     "at",
 	"broker-id":     "broker",
 	"config-file":   "config",
 	"fail-on":       "fail-level",
 	"format":        "output",
+	"from-offset":   "from",
 	"kind":          "type",
 	"kube-context":  "context",
+	"last":          "tail",
 	"node-id":       "node",
+	"offset":        "at",
 	"output-file":   "out",
 	"output-format": "output",
 	"since":         "from",
+	"to-offset":     "to",
 	"type":          "kind",
 	"until":         "to",
 
@@ -32,8 +37,30 @@ var flagBySynonym = map[string]string{
 	"broker-list":                 "bootstrap-server",
 	"max-messages":                "limit",
 	"override":                    "set",
+	"principal":                   "user",
 	"unavailable-partitions":      "offline",
 	"under-replicated-partitions": "under-replicated",
+}
+
+// synonymsByCommand has the synonyms that would be ambiguous in other commands. For example, --version
+// could also mean the metadata.version in format.
+var synonymsByCommand = map[string]map[string]string{
+	"kraftctl validate": {"target-version": "kafka-version", "version": "kafka-version"},
+	"kraftctl preflight": {
+		"target-version": "kafka-version", "to": "kafka-version", "to-version": "kafka-version",
+		"upgrade-to": "kafka-version", "version": "kafka-version",
+	},
+	"kraftctl doctor": {"version": "kafka-version"},
+	"kraftctl init":   {"version": "kafka-version"},
+	"kraftctl inspect impact": {
+		"broker": "down", "broker-id": "down", "brokers": "down", "controller": "down",
+		"node": "down", "node-id": "down", "nodes": "down", "stop": "down",
+	},
+	"kraftctl inspect brokers":    {"id": "broker", "node": "broker", "node-id": "broker"},
+	"kraftctl inspect dump":       {"head": "limit"},
+	"kraftctl inspect partitions": {"node": "broker", "node-id": "broker"},
+	"kraftctl inspect timeline":   {"last": "limit", "tail": "limit"},
+	"kraftctl inspect topics":     {"name": "topic", "node": "broker", "node-id": "broker"},
 }
 
 // A shortcut is a flag without a value that sets another flag.
@@ -63,9 +90,11 @@ func AcceptSynonyms(root *cobra.Command, args []string) {
 	}
 
 	accepted := map[string]string{}
-	for synonym, flag := range flagBySynonym {
-		if applies(synonym, flag) {
-			accepted[synonym] = flag
+	for _, synonyms := range []map[string]string{flagBySynonym, synonymsByCommand[cmd.CommandPath()]} {
+		for synonym, flag := range synonyms {
+			if applies(synonym, flag) {
+				accepted[synonym] = flag
+			}
 		}
 	}
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {

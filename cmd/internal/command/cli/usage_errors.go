@@ -199,6 +199,10 @@ func invalidValueError(cmd *cobra.Command, e *pflag.InvalidValueError) error {
 	if name == "output" && cmd.Flags().Lookup("out") != nil {
 		hint = "to write to a file, use --out " + text.ShellQuote(e.GetValue())
 	}
+	if (name == "controllers" || name == "brokers") && cmd.Flags().Lookup("host-pattern") != nil {
+		hint = fmt.Sprintf("pass the number of nodes, as in --%s %d, and set their host names with a pattern, "+
+			"as in --host-pattern '{role}{n}.example.com'", name, len(strings.Split(e.GetValue(), ",")))
+	}
 	return UsageError(parseError(e.GetFlag(), e.GetValue(), errors.Unwrap(e)), hint)
 }
 

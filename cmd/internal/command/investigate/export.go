@@ -135,6 +135,7 @@ func exportNeeds() source.Needs {
 		Default:      source.FromLocalNode,
 		OnlyReads:    true,
 		Names:        source.TopicNames,
+		Config:       source.ConfigLocatesLogs,
 		ObjectTypes:  takesTopics,
 		UnsavedFlags: []string{"kafka-version"}, // the version of the cluster that will import the objects
 	}

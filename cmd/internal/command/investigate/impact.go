@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -55,7 +56,7 @@ The exit code is 1 if the quorum would lose its majority, or if a partition woul
 writes or risk losing records. It is 2 if a broker's metadata cannot rule that out.`,
 		Example: `  kraftctl inspect impact /var/lib/kafka --down 3
   kraftctl inspect impact /var/lib/kafka --down rack=b -c server.properties`,
-		Args: cobra.RangeArgs(1, 2),
+		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runImpact(app, args, &flags)
 		},
@@ -73,17 +74,32 @@ writes or risk losing records. It is 2 if a broker's metadata cannot rule that o
 	return cmd
 }
 
-// runImpact predicts an outage. args are DIR and an optional CONFIG.
+// nodeList matches a value of --down.
+var nodeList = text.LazyRegexp(`^(\d+|rack=[^,]+)(,(\d+|rack=[^,]+))*$`)
+
+// runImpact predicts an outage. args are DIR, an optional CONFIG, and further values of --down.
 func runImpact(app *cli.App, args []string, flags *impactFlags) error {
-	if len(flags.down) == 0 {
-		return cli.UsageError(errors.New("missing --down"),
-			"pass the nodes to treat as stopped, such as --down 3 or --down rack=b; "+
-				"to plan a rolling restart, run: "+app.Suggest("restart-order", args[0], args[1:]...).String())
+	sources := []string{args[0]}
+	for _, arg := range args[1:] {
+		if nodeList().MatchString(arg) && !source.LooksLikePath(arg) {
+			flags.down = append(flags.down, strings.Split(arg, ",")...)
+		} else {
+			sources = append(sources, arg)
+		}
 	}
 
-	path, brokerConfig, err := SplitImpactArguments(args, flags.config)
+	path, brokerConfig, err := SplitImpactArguments(sources, flags.config)
 	if err != nil {
 		return err
+	}
+	if len(flags.down) == 0 {
+		restartOrder := app.Suggest("restart-order", path)
+		if brokerConfig != "" && brokerConfig != path {
+			restartOrder = restartOrder.With("--config", brokerConfig)
+		}
+		return cli.UsageError(errors.New("missing --down"),
+			"pass the nodes to treat as stopped, such as --down 3 or --down rack=b; "+
+				"to plan a rolling restart, run: "+restartOrder.String())
 	}
 	return WithImpactCluster(app, path, brokerConfig, &flags.StateFlags, func(cluster *impact.Cluster, _ bool) error {
 		return printOutage(app, path, cluster, flags.down)

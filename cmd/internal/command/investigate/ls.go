@@ -25,7 +25,7 @@ func newInspectLs(app *cli.App) *cobra.Command {
 	var allTypes bool
 	cmd := &cobra.Command{
 		Use:     "ls PATH...",
-		Aliases: []string{"segments"},
+		Aliases: []string{"segments", "snapshots"},
 		Short:   "List log segments and snapshots",
 		Long: `List the segment and snapshot files of a metadata log. For each file, the command shows the offsets,
 leader epochs and timestamps that it covers, and the number of batches and records.

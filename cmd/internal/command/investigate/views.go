@@ -97,6 +97,10 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 		},
 	}
 
+	if v.View == views.Voters {
+		cmd.Aliases = append(cmd.Aliases, "quorum")
+	}
+
 	flags.register(cmd)
 	flags.registerFilters(cmd, v)
 	cmd.Flags().BoolVar(&flags.noHeaders, "no-headers", false, "omit the column headings")
@@ -106,7 +110,7 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 	if v.hasEffectiveFlag {
 		addEffectiveFlag(app, cmd, &flags)
 	}
-	needs := source.NeedsLogAndNames
+	needs := source.NeedsLogAndNames.WithNames(source.ResourceNames)
 	if v.HasPartitionFilters {
 		needs.Names = source.TopicNames
 	}

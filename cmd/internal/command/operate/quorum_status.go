@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -98,6 +99,10 @@ func namesControllers(node *config.Node) bool {
 func runStatus(app *cli.App, t *target) error {
 	node, options, err := t.quorumOptions(app)
 	if err != nil {
+		if app.Opener.HasLocalLogs(t.File) {
+			return cli.UsageError(errors.New(err.Error()),
+				"to see the last state of the quorum on these disks, run: "+app.Suggest("status", t.File).String())
+		}
 		return err
 	}
 	opener := app.Opener.WithSession()

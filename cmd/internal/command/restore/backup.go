@@ -93,7 +93,7 @@ Exit codes (an archive is written only if the code is 0 or 1):
   kraftctl backup ls node1.tar.zst`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runBackup(app, args, &flags)
+			return runBackup(app, flags.dropRepeatedNode(app, args), &flags)
 		},
 	}
 

@@ -58,6 +58,20 @@ func (f *backupFlags) openSource(app *cli.App, args []string, checkDirs func(...
 	return backup.ReadNode(request)
 }
 
+// dropRepeatedNode handles a node that was passed both as a configuration file and as log directories.
+// It removes one of the two from f.configs or from args, and returns the remaining arguments.
+func (f *backupFlags) dropRepeatedNode(app *cli.App, args []string) []string {
+	// An override can move the log directories. openSource reports an invalid one.
+	if overrides, err := f.overrides.Properties(); err != nil || len(overrides) > 0 {
+		return args
+	}
+
+	kept := app.Opener.WithoutRepeatedNodes(slices.Concat(args, f.configs))
+	isKept := func(arg string) bool { return slices.Contains(kept, arg) }
+	f.configs = sliceutil.Filter(f.configs, isKept)
+	return sliceutil.Filter(args, isKept)
+}
+
 // checkBackupInputs returns a usage error unless the inputs are either one configuration
 // file with optional overrides, or other paths.
 func checkBackupInputs(configs, paths []string, overrides []config.Property) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // infoJSON is the JSON report of the info command.
@@ -40,14 +41,15 @@ type infoDirectoryJSON struct {
 // NewInfo returns the info command.
 func NewInfo(app *cli.App) *cobra.Command {
 	opts := &cli.ConfigOptions{}
+	var paths []string // the arguments and the value of --config
 	cmd := &cobra.Command{
-		Use:   "info FILE|DIR",
+		Use:   "info FILE|DIR...",
 		Short: "Show which cluster and node a log directory belongs to",
 		Long: `Show the cluster ID and node ID of a node's log directories, and report any problems. Use this
 command to check whether a node is formatted.
 
-Pass a node's configuration file (FILE) to check all of its log directories, or pass one log
-directory (DIR). DIR can also be an archive, or ssh://HOST/PATH (see 'kraftctl help ssh').
+Pass a node's configuration file (FILE) to check all of its log directories, or pass log
+directories (DIR). DIR can also be an archive, or ssh://HOST/PATH (see 'kraftctl help ssh').
 
 With FILE, the standard output is the same as that of 'kafka-storage info'. kraftctl also detects
 additional problems, such as a mismatched node ID, and prints them as warnings on standard error.
@@ -63,6 +65,14 @@ Exit codes:
   kraftctl info /var/lib/kafka
   kraftctl info server.properties --output json | jq -r '.directories[].clusterId'`,
 		RunE: func(_ *cobra.Command, args []string) error {
+			if len(paths) > 1 {
+				_, logs, err := app.Opener.OpenLogs(paths, source.AllLogDirs)
+				if err != nil {
+					return err
+				}
+				return printLogDirs(app, logs)
+			}
+
 			// A directory or an archive has no configuration to check, so it is only summarized.
 			logs, err := app.Opener.OpenLogDirs(opts.File)
 			if err != nil {
@@ -85,6 +95,29 @@ Exit codes:
 		},
 	}
 	opts.Register(cmd)
+	cmd.Args = cobra.ArbitraryArgs
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if opts.File != "" {
+			args = append([]string{opts.File}, args...)
+		}
+		paths = args
+		if !cmd.Flags().Changed("set") { // an override can move the log directories
+			paths = app.Opener.WithoutRepeatedNodes(args)
+		}
+
+		// The report on a configuration has another format, and a verdict.
+		_, configs := source.SplitNodeConfigs(paths)
+		switch {
+		case len(paths) == 0:
+			return nil // cobra reports the missing flag
+		case len(configs) > 1:
+			return source.MultipleConfigsError(configs)
+		case len(configs) == 1 && len(paths) > 1:
+			return cli.UsageError(fmt.Errorf("cannot combine %s with other paths", configs[0]),
+				"pass either one configuration file or log directories")
+		}
+		return cmd.Flags().Set("config", paths[0])
+	}
 	app.RegisterOutput(cmd)
 	app.RegisterHosts(cmd.Flags())
 	return cmd

@@ -14,7 +14,7 @@ func NewRandomUUID(app *cli.App) *cobra.Command {
 	var count int
 	cmd := &cobra.Command{
 		Use:     "random-uuid",
-		Aliases: []string{"uuid"},
+		Aliases: []string{"uuid", "generate-uuid"},
 		Short:   "Generate a random cluster ID or directory ID",
 		Long: `Generate random IDs in Kafka's UUID format (22 base64url characters).
 
