@@ -81,7 +81,7 @@ var nodeList = text.LazyRegexp(`^(\d+|rack=[^,]+)(,(\d+|rack=[^,]+))*$`)
 func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 	sources := []string{args[0]}
 	for _, arg := range args[1:] {
-		if nodeList().MatchString(arg) && !source.LooksLikePath(arg) {
+		if nodeList().MatchString(arg) && source.NeedsLogs.CountSources([]string{arg}) == 0 {
 			flags.down = append(flags.down, strings.Split(arg, ",")...)
 		} else {
 			sources = append(sources, arg)
