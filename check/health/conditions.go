@@ -202,6 +202,7 @@ func examineBrokers(p *check.Pass) {
 	}
 
 	requireCertificates(p, metadata, &c)
+	requireCommonListeners(p, metadata, &c)
 	for _, listener := range table.SilentListeners {
 		c.Caveats = append(c.Caveats, "no broker is reachable from here on listener "+listener.Name)
 	}
@@ -220,6 +221,36 @@ func examineBrokers(p *check.Pass) {
 		}
 	}
 	p.Conclude(c)
+}
+
+// requireCommonListeners adds to c the listeners that a broker with replicas lacks. Their clients get no
+// address for that broker. Only the listener that the user has passed is known to have clients.
+func requireCommonListeners(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
+	brokers := unfencedBrokers(p)
+	hasClients := map[string]bool{} // by listener name
+	for _, node := range brokers {
+		contact := p.Cluster.Contact(node.ID)
+		for _, endpoint := range metadata.Brokers[node.ID].Endpoints {
+			isPassed := contact.IsForClients && contact.Address == endpoint.Address()
+			hasClients[endpoint.Name] = hasClients[endpoint.Name] || isPassed
+		}
+	}
+
+	for _, name := range sliceutil.SortedKeys(hasClients) {
+		hasName := func(endpoint image.Endpoint) bool { return endpoint.Name == name }
+		lacking, found := sliceutil.Find(brokers, func(n nodestate.Node) bool {
+			return !slices.ContainsFunc(metadata.Brokers[n.ID].Endpoints, hasName) && metadata.Topics.HasReplicaOn(n.ID)
+		})
+		if !found || name == facts.UnnamedListener {
+			continue
+		}
+		clause := fmt.Sprintf("the clients of listener %s cannot reach broker %d, which lacks it", name, lacking.ID)
+		if hasClients[name] {
+			c.Problems = append(c.Problems, clause)
+		} else {
+			c.Caveats = append(c.Caveats, clause)
+		}
+	}
 }
 
 // requireCertificates adds to c the certificates of the unfenced brokers that clients would reject. A

@@ -245,6 +245,14 @@ func TestSummarize(t *testing.T) {
 			verdict.Degraded, "node 4 is down",
 		},
 		{
+			"broker without the listener that was passed",
+			all(withPartition(image.Partition{Leader: 4, Replicas: []int32{4}, ISR: []int32{4}}), func(f fixture) {
+				f.state.Brokers[3].Endpoints = []image.Endpoint{{Name: "CLIENT", Host: "c", Port: 9092}}
+				f.Contacts[0].IsForClients = true
+			}),
+			verdict.Unhealthy, "the clients of listener CLIENT cannot reach broker 4, which lacks it",
+		},
+		{
 			"no offsets topic", withSetting("offsets.topic.replication.factor", "3"), verdict.Unhealthy,
 			"consumer groups cannot work, because offsets.topic.replication.factor is 3, but the cluster has only " +
 				"2 brokers",

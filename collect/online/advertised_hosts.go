@@ -2,11 +2,14 @@ package online
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -97,5 +100,48 @@ func isInterfaceAddress(address net.IPAddr) bool {
 	return slices.ContainsFunc(own, func(candidate net.Addr) bool {
 		network, isIP := candidate.(*net.IPNet)
 		return isIP && network.IP.Equal(address.IP)
+	})
+}
+
+// verifyOtherListeners marks an address as unreachable if another broker answers there, as after swapped
+// port mappings. It covers the listeners that need no login, unless the user has chosen a listener.
+func (c *Cluster) verifyOtherListeners(connector Connector, hosts []*facts.AdvertisedHost, contacts []*facts.Contact) {
+	if len(contacts) < 2 ||
+		slices.ContainsFunc(contacts, func(other *facts.Contact) bool { return other.IsForClients }) {
+		return
+	}
+
+	forEachProbe(hosts, func(host *facts.AdvertisedHost) {
+		contact, found := sliceutil.Find(
+			contacts,
+			func(other *facts.Contact) bool { return other.NodeID == host.NodeID },
+		)
+		isPlaintext := slices.ContainsFunc(
+			c.Metadata.Value.Brokers[host.NodeID].Endpoints,
+			func(e image.Endpoint) bool {
+				return e.Name == host.Listener && e.Protocol == remote.ProtocolPlaintext
+			},
+		)
+		if !found || !contact.HasAnswered() || !isPlaintext || !host.AcceptsConnections {
+			return
+		}
+
+		// On this machine, another machine's loopback address is expected to lead elsewhere.
+		if contact.Address == host.Address() || host.IsLoopback() && !facts.IsLoopback(contact.Address) {
+			return
+		}
+
+		options := remote.Options{Servers: []string{host.Address()}, Role: remote.Broker, KeepsProperties: true}
+		conn, err := connector.Connect(options)
+		if err != nil {
+			return // cannot happen without security settings
+		}
+		defer conn.Close()
+
+		_, err = conn.BrokerConfigs(context.Background(), host.Address(), []int32{host.NodeID}, "node.id")
+		if errors.Is(err, remote.ErrOtherBroker) || remote.IsUnanswered(err) {
+			host.AcceptsConnections = false
+			host.Unreachable = err.Error()
+		}
 	})
 }

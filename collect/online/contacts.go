@@ -27,6 +27,7 @@ func (q *Querier) contactNodes(cluster *Cluster) (contacts []*facts.Contact, hos
 	contacts = q.contactBrokers(cluster, q.Connector)
 	q.addEntry(cluster, contacts)
 	group.Wait()
+	cluster.verifyOtherListeners(q.Connector, hosts, contacts)
 	return append(contacts, voters...), hosts
 }
 

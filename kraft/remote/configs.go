@@ -3,14 +3,17 @@ package remote
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -38,6 +41,9 @@ type Synonym struct {
 	Source config.Source
 }
 
+// ErrOtherBroker is the error of [Cluster.BrokerConfigs] if the server has none of the given IDs.
+var ErrOtherBroker = errors.New("leads to another broker")
+
 // BrokerConfigs returns the given keys of the node at server, including defaults, or all keys
 // if none is given. A node describes only itself. If the caller does not know which node
 // is at server, ids can list several candidates.
@@ -61,6 +67,11 @@ func (c *Cluster) BrokerConfigs(
 	// Use the first ID for which the node did not return an error.
 	lastErr := fmt.Errorf("%s is not a broker of this cluster", server)
 	for _, resource := range resp.Resources {
+		if resource.ErrorCode == kerr.InvalidRequest.Code {
+			lastErr = fault.New(fault.Failure, "check advertised.listeners and any port mapping",
+				"%s %w", server, ErrOtherBroker)
+			continue
+		}
 		if err := c.ResponseError(server, "DescribeConfigs", resource.ErrorCode, resource.ErrorMessage); err != nil {
 			lastErr = err
 			continue

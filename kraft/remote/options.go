@@ -71,7 +71,7 @@ type Options struct {
 	Session *Session
 
 	// KeepsProperties tells the caller of [Connect] not to replace Properties with the user's client
-	// settings, because the connection tests a node's own.
+	// settings, because the connection tests a node's own, or needs none.
 	KeepsProperties bool
 
 	// Fresh sends the requests that Session would answer with an earlier response.
