@@ -203,6 +203,9 @@ func (c *comparison) reportAbandoned(p nodePair, abandoned []string) {
 			ch.Fix = undoOrMove("Revert the change to the subPath or mountPath of the volume mount")
 		}
 		c.explainForeignDisk(ch, p, newDir)
+	case p.after.isImageDefault(key) && p.after.dirAt(old) != "" && strings.HasPrefix(newDir, p.after.dirAt(old)+"/"):
+		// The image creates its default directory in any case, and Kafka rejects that inside a log directory.
+		ch.Fix = finding.Fixf("Mount %s at %s instead, and make it writable for the new image's user.", oldName, newDir)
 	default:
 		if dirs := p.dirsWithOldData(key); dirs != "" {
 			ch.Fix = finding.Fixf("Set %s=%s. To use another directory, move the data before you deploy this change.",

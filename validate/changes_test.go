@@ -553,6 +553,14 @@ func TestStorageFixesUndoTheChange(t *testing.T) {
 		{"subPath", claimCluster, []string{"data}]", "data, subPath: k}]"}, []string{"change to the subPath"}},
 		{"variable removed", one, []string{"KAFKA_LOG_DIRS", "#"}, []string{restore}},
 		{
+			"other image", one,
+			[]string{
+				"apache/kafka:4.1.0", "bitnamilegacy/kafka:4.1.0", "store:/var/lib/kafka/data", "store:/bitnami/kafka",
+				"KAFKA_LOG_DIRS", "#", "KAFKA_", "KAFKA_CFG_", "CLUSTER_ID", "KAFKA_CLUSTER_ID",
+			},
+			[]string{"Mount volume store at /bitnami/kafka/data"},
+		},
+		{
 			"swapped volumes", two,
 			[]string{"[store", "[other", "[other", "[store"},
 			[]string{"second uses volume other", "kafka uses volume store"},
