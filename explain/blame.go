@@ -62,7 +62,7 @@ var (
 
 	// lastingError matches other errors that are logged once, and whose effect remains.
 	lastingError = text.LazyRegexp(`OutOfMemoryError|Too many open files|Uncaught exception in thread|` +
-		`\]:? Error due to|Encountered metadata \w+ fault|` +
+		`\]:? Error due to|Encountered metadata \w+ fault|` + failedCoordinator + `|` +
 		`Unexpected error occurred (while processing|during truncation)`)
 
 	// lastingWarning matches the warnings that are logged once, and whose effect remains.

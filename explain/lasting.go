@@ -14,9 +14,13 @@ import (
 // cleanerStarted marks a restart in log-cleaner.log, which has no other sign of one.
 const cleanerStarted = "Starting the log cleaner"
 
+// failedCoordinator begins the error after which the groups of one partition cannot work (seen on 4.3.1).
+const failedCoordinator = "Failed to load metadata from __consumer_offsets-"
+
 var (
 	// stoppedWork matches the messages after which some of a node's work stays undone until it restarts.
-	stoppedWork = text.LazyRegexp(`OutOfMemoryError|\) as uncleanable|kafka-log-cleaner-thread-\d+\]: Error due to`)
+	stoppedWork = text.LazyRegexp(`OutOfMemoryError|\) as uncleanable|kafka-log-cleaner-thread-\d+\]: Error due to|` +
+		failedCoordinator)
 
 	// expiredSegment captures the time of a deleted segment's last write, its largest timestamp and
 	// the retention time, all in milliseconds. Older versions print the timestamp as Some(N).

@@ -74,8 +74,9 @@ var loggedFault = finding.Register(finding.Rule{
 		OnNode:   []*finding.Rule{nodeStopped, nodeLog},
 		AnyError: finding.OfSameNode,
 	},
-	What: "A running node has logged a fault whose effect remains: it ran out of memory, its log cleaner failed, " +
-		"retention deleted new records because of their timestamps, or a broker in a pod marked replicas as stray.",
+	What: "A running node has logged a fault whose effect remains: it ran out of memory, its log cleaner or a " +
+		"group coordinator failed, retention deleted new records because of their timestamps, or a broker in a pod " +
+		"marked replicas as stray.",
 	Why: "The node looks healthy, but has lost records or has stopped some of its work.",
 	Fix: "Pass the message to 'kraftctl explain' to see its cause and fix.",
 })
