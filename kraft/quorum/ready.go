@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -194,7 +193,7 @@ func checkUnlistedBroker(ctx context.Context, c *remote.Cluster, server string, 
 	switch id := configs["node.id"].Value; {
 	case id != nil:
 		return newCheck(NotReady, "broker %s is fenced", *id)
-	case errors.Is(err, kerr.InvalidRequest) || len(running) == 0:
+	case errors.Is(err, remote.ErrOtherBroker) || len(running) == 0:
 		return unidentified
 	}
 
