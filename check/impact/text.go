@@ -109,10 +109,18 @@ func (p *Partition) describe(down []int32) string {
 	name := p.TopicPartition().String()
 	switch p.Effect {
 	case Offline:
-		line := fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))
+		if len(p.WaitsFor) == 0 {
+			return name + ": no leader can be elected"
+		}
+		line := fmt.Sprintf("%s: no leader until node %s is back", name, text.Or(text.Strings(p.WaitsFor)))
 		alreadyDown := sliceutil.Reject(p.WaitsFor, func(id int32) bool { return slices.Contains(down, id) })
 		if len(alreadyDown) > 0 {
 			line += fmt.Sprintf(" (%s already unavailable)", nodesAre(alreadyDown))
+		}
+		if len(p.WaitsFor) > 1 {
+			// Without the ELR, only the last replica to stop stays in the ISR. With the ELR, a broker
+			// loses its place if the controller cannot confirm its clean shutdown.
+			line += "; which one depends on how they stopped"
 		}
 		return line
 	case RefusesWrites:

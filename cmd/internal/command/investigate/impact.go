@@ -79,13 +79,16 @@ var nodeList = text.LazyRegexp(`^(\d+|rack=[^,]+)(,(\d+|rack=[^,]+))*$`)
 
 // runImpact predicts an outage. args are DIR, an optional CONFIG, and further values of --down.
 func runImpact(app *cli.App, args []string, flags *impactFlags) error {
-	sources := []string{args[0]}
-	for _, arg := range args[1:] {
+	var sources []string
+	for _, arg := range args {
 		if nodeList().MatchString(arg) && source.NeedsLogs.CountSources([]string{arg}) == 0 {
 			flags.down = append(flags.down, strings.Split(arg, ",")...)
 		} else {
 			sources = append(sources, arg)
 		}
+	}
+	if len(sources) == 0 {
+		sources = args[:1] // opening it reports the missing path
 	}
 
 	path, brokerConfig, err := SplitImpactArguments(sources, flags.config)
