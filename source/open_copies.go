@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
 	"sync"
 
@@ -13,7 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
 // This file matches copied disks with their configurations, whose log.dirs still has the paths on the
@@ -34,7 +37,7 @@ func (b *setBuilder) matchCopies(args Args) {
 	filesOf := map[*Node][]*ConfigFile{}
 	for _, file := range files {
 		settings := file.Check(release.Newest(), args.Overrides...).Node // the same for all versions
-		if file.Process != nil || hasLocalDirectory(settings) {
+		if file.Process != nil || HasLocalDirectory(settings) {
 			continue
 		}
 
@@ -42,6 +45,9 @@ func (b *setBuilder) matchCopies(args Args) {
 			return len(node.Dirs) > 0 && isCopyOf(node.Dirs[0].Log, settings, isOnlyFile)
 		})
 		if len(copies) == 0 && !describesClusters {
+			if isOnlyFile && !b.quiet {
+				b.noteOtherNodeID(settings, disks)
+			}
 			continue
 		}
 
@@ -50,6 +56,7 @@ func (b *setBuilder) matchCopies(args Args) {
 		}
 		if len(copies) > 0 {
 			b.opener.noteCopies(settings, namesOfCopies(copies))
+			b.noteMissingCopies(settings, copies)
 		}
 		if describesClusters {
 			b.set.ConfigOfClusterLogs = file
@@ -64,6 +71,60 @@ func (b *setBuilder) matchCopies(args Args) {
 			node.CopiedConfig = candidates[0]
 		}
 	}
+}
+
+// noteOtherNodeID tells the user why the disks of a single node were not matched with settings.
+func (b *setBuilder) noteOtherNodeID(settings *config.Node, disks []*Node) {
+	if len(disks) != 1 || len(disks[0].Dirs) == 0 || settings.NodeID < 0 {
+		return
+	}
+	if properties, err := disks[0].Dirs[0].Log.LogDir().Properties(); err == nil {
+		b.opener.env.Console.Note(fmt.Sprintf("%s belongs to node %d, but %s configures node %d; "+
+			"checking them as separate nodes", disks[0].Name, properties.NodeID, settings.File, settings.NodeID))
+	}
+}
+
+// noteMissingCopies tells the user if only some of the directories in settings were passed.
+func (b *setBuilder) noteMissingCopies(settings *config.Node, copies []*Node) {
+	// A collection describes all directories, but has a copy of only one.
+	if b.quiet || len(copies) != 1 || copies[0].Collection != nil {
+		return
+	}
+	if passed, configured := len(copies[0].Dirs), len(settings.Directories()); passed < configured {
+		b.opener.env.Console.Note(fmt.Sprintf("checking only %d of the %d log directories in %s; "+
+			"to check the other directories, pass them too", passed, configured, settings.File))
+	}
+}
+
+// noteArchivedConfigs tells the user about the configurations in a plain archive, which are not read.
+func (b *setBuilder) noteArchivedConfigs(target Target) {
+	if b.quiet || target.Src.Root == nil {
+		return
+	}
+
+	var names []string
+	_ = fs.WalkDir(target.Src.FS, target.Src.Dir, func(name string, _ fs.DirEntry, err error) error {
+		if err == nil && isArchivedConfig(target.Src.FS, name) {
+			names = append(names, name)
+		}
+		return nil // an unreadable entry is only missing from the note
+	})
+	if len(names) > 0 {
+		b.opener.env.Console.Note(fmt.Sprintf("the configuration files in %s were not used (%s); to use them, "+
+			"unpack the archive and pass the directory", target.Src.DisplayPath, text.JoinFirstTen(names)))
+	}
+}
+
+// isArchivedConfig reports whether a file in an archive is the properties file of a node.
+func isArchivedConfig(files fs.FS, name string) bool {
+	if path.Ext(name) != ".properties" || path.Base(name) == metaprops.Name {
+		return false
+	}
+	if info, err := fs.Stat(files, name); err != nil || info.Size() > fsx.MaxRead {
+		return false
+	}
+	data, err := fs.ReadFile(files, name)
+	return err == nil && filekind.IsNodeConfig(data)
 }
 
 // namesOfCopies returns the name of each node, or its directories if it has several.
@@ -101,7 +162,7 @@ func (b *setBuilder) matchFoundConfigs(args Args) {
 		copies := sliceutil.Filter(disks, func(node *Node) bool {
 			return isCopyOf(node.Dirs[0].Log, settings, acceptsUnidentified)
 		})
-		if len(copies) != 1 || fileCounts[settings.NodeID] > 1 || hasLocalDirectory(settings) {
+		if len(copies) != 1 || fileCounts[settings.NodeID] > 1 || HasLocalDirectory(settings) {
 			unused = append(unused, file.Name)
 			continue
 		}
@@ -173,7 +234,7 @@ func (o *Opener) withoutCopiedConfigs(args []string) []string {
 			return false
 		}
 		settings, err := o.ReadLocations(arg)
-		if err != nil || hasLocalDirectory(settings) {
+		if err != nil || HasLocalDirectory(settings) {
 			return false
 		}
 
@@ -191,9 +252,9 @@ func (o *Opener) withoutCopiedConfigs(args []string) []string {
 	})
 }
 
-// hasLocalDirectory reports whether any log directory in settings may exist on this machine. The node
+// HasLocalDirectory reports whether any log directory in settings may exist on this machine. The node
 // then belongs here, and another directory that is missing is a fault.
-func hasLocalDirectory(settings *config.Node) bool {
+func HasLocalDirectory(settings *config.Node) bool {
 	return slices.ContainsFunc(settings.Directories(), func(dir string) bool {
 		_, err := settings.Disk.Stat(dir)
 		return !errors.Is(err, fs.ErrNotExist)

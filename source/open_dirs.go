@@ -24,6 +24,7 @@ func (b *setBuilder) addTarget(argument string, target Target) {
 		b.set.Nodes = append(b.set.Nodes, &Node{Name: argument, Collection: target.Collection, Dirs: dirs})
 		return
 	}
+	b.noteArchivedConfigs(target)
 
 	// The directories of a node on this machine may be separate arguments. An archive shows the
 	// node at another time, so its directories are combined only with each other.

@@ -61,6 +61,14 @@ func (r *Request) SelectSources(args, configFiles []string) []string {
 	return sources
 }
 
+// FindAbsentNodes returns the value of [recovery.Options.AbsentNodes] for the given arguments.
+func (r *Request) FindAbsentNodes(args []string) []int32 {
+	return sliceutil.Filter(sliceutil.SortedKeys(r.Configs), func(id int32) bool {
+		node := r.Configs[id]
+		return slices.Contains(args, node.File) && !source.HasLocalDirectory(&node)
+	})
+}
+
 // openSources fetches the hosts among the arguments, and determines what each argument
 // contributes. A host that cannot be collected is left out with a warning, because lost hosts
 // are the reason for a recovery. The planner then treats its disks as unseen.

@@ -217,6 +217,10 @@ type Options struct {
 	// backup keeps. Their security settings are unknown.
 	PartialConfigs []int32
 
+	// AbsentNodes are the IDs of the nodes whose configuration file is an argument, although none of its
+	// log directories exists on this machine. They affect only the steps.
+	AbsentNodes []int32
+
 	// MetadataDisks holds the current meta.properties in the metadata.log.dir of the nodes that were passed.
 	// The file can survive without the metadata log.
 	MetadataDisks []facts.Meta

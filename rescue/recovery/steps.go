@@ -85,9 +85,34 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 		return steps.Then(missingDisksSteps(plan, opts))
 	}
 
+	if copied := findCopiedSurvivors(plan, opts); len(copied) > 0 {
+		return steps.Then(copiedSurvivorsSteps(copied, opts))
+	}
+
 	return steps.Then(missingVotersSteps(plan, opts)).Then(configurationSteps(plan, opts)).
 		Thenf("Install the recovered metadata log on the stopped nodes. Their old logs are kept.").
 		Run(applyCommand(plan, opts))
+}
+
+// findCopiedSurvivors returns the surviving nodes whose metadata log was not read from the configured
+// paths, which do not exist. 'recover apply' acts on those paths, and so would refuse the nodes.
+func findCopiedSurvivors(plan *Plan, opts *Options) []int32 {
+	return selectNodes(plan.Nodes, func(node *Node) bool {
+		hasLostDisks := node.Dead || node.PartlyLost || len(node.DeadDirectories) > 0
+		return slices.Contains(opts.AbsentNodes, node.ID) && !hasLostDisks && plan.Rollout().hasLogOf(node.ID)
+	})
+}
+
+// copiedSurvivorsSteps returns the steps that lead from copies of the nodes' disks to the disks themselves.
+func copiedSurvivorsSteps(ids []int32, opts *Options) finding.Fix {
+	files := text.And(sliceutil.Map(ids, func(id int32) string { return opts.Configs[id].File }))
+	return finding.Fixf("This plan cannot be applied here, because the log directories in %s do not exist on "+
+		"this machine.", files).
+		Casef("If you can reach %s over SSH", text.Nodes("node", ids)).
+		Thenf("Create the plan again without the copied disks, and pass each configuration file as ssh://HOST/PATH.").
+		Casef("Otherwise").
+		Thenf("Create the plan again on the host of node %d, with its disks mounted. Pass that node as its "+
+			"configuration file, and the nodes on other hosts only as archives from 'kraftctl backup'.", ids[0])
 }
 
 // LacksDisks reports whether the operator must pass more disks before the plan can be applied.

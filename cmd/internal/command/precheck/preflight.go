@@ -148,6 +148,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		report.Findings = append(report.Findings, upgradeFindings(facts)...)
 	}
 
+	attributeToCopies(report.Findings, set)
 	report.MarkNodesWithErrors()
 	report.Warnings = app.Warnings()
 	err = app.Print(report, cli.Text(preflightText(app, report.Report)))
@@ -313,4 +314,22 @@ func checkStarts(collected *collect.Result, checks check.Suite, pods []*facts.Po
 	merged := check.Merge(reports)
 	start.StopFirst(merged.Findings, toStop, pods)
 	return merged
+}
+
+// attributeToCopies sets the node ID of the findings in the configurations of copied disks.
+func attributeToCopies(findings []finding.Finding, set *source.Set) {
+	for _, node := range set.Nodes {
+		if node.CopiedConfig == nil {
+			continue
+		}
+		properties, err := node.Dirs[0].Log.LogDir().Properties()
+		if err != nil || properties.NoNodeID {
+			continue
+		}
+		for i, f := range findings {
+			if f.NodeID == nil && f.File == node.CopiedConfig.Name {
+				findings[i].NodeID = new(properties.NodeID)
+			}
+		}
+	}
 }

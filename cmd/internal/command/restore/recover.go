@@ -239,6 +239,7 @@ func (o *recoverOptions) withPlan(
 	if err := o.prepare(app); err != nil {
 		return err
 	}
+	o.AbsentNodes = o.FindAbsentNodes(args)
 
 	logArgs, err := o.readPods(app, workloads)
 	if err != nil {
