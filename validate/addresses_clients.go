@@ -239,11 +239,21 @@ func (v visit) isMeantFor(broker *node) bool {
 	default:
 		// The name of the workload, with or without a suffix, is a common guess for that of its Service.
 		name := broker.src.Container.Workload.Name
-		suffix, hasName := strings.CutPrefix(v.address.Host, name)
+		host := trimNamespace(v.address.Host, broker.src.Container.Workload.Namespace)
+		suffix, hasName := strings.CutPrefix(host, name)
 		hasServices := len(broker.site().HostsFrom(v.client.Site, "")) > 0
 		isGuess := name != "" && hasName && !strings.Contains(suffix, ".") && !strings.HasSuffix(suffix, "-bootstrap")
-		return hasServices && (isGuess || manifest.Resembles(v.address.Host, name))
+		return hasServices && (isGuess || manifest.Resembles(host, name))
 	}
+}
+
+// trimNamespace returns SERVICE for SERVICE.NAMESPACE[.svc[.DOMAIN]]. It returns other hosts unchanged.
+func trimNamespace(host, namespace string) string {
+	service, domain, _ := strings.Cut(host, ".")
+	if domain == namespace || strings.HasPrefix(domain+".", namespace+".svc.") {
+		return service
+	}
+	return host
 }
 
 // describeWrongHost describes an address whose host does not lead to the broker for which it is meant.
