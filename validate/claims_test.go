@@ -68,6 +68,8 @@ func TestClaims(t *testing.T) {
 		withSubPath   = edit{from: "/data}", to: "/data, subPath: data}"}
 		logDirAtRoot  = edit{from: "data/logs", to: "data"}
 		noFSGroup     = edit{from: ", fsGroup: 1000", to: ""}
+		onHostPath    = edit{from: "persistentVolumeClaim: {claimName: data}", to: "hostPath: {path: /srv}"}
+		orCreate      = edit{from: "/srv", to: "/srv, type: DirectoryOrCreate"}
 		noUser        = edit{from: "runAsUser: 1000", to: "runAsNonRoot: false"}
 		onDisk        = edit{from: "storageClassName: other", to: "storageClassName: disk"}
 		onLocalPath   = edit{from: "storageClassName: other", to: "storageClassName: local-path"}
@@ -116,6 +118,11 @@ func TestClaims(t *testing.T) {
 			edits: []edit{mountAtParent, {from: "data/logs", to: "logs"}},
 			want:  "",
 		},
+
+		{name: "existing hostPath", edits: []edit{onHostPath}, want: ""},
+		{name: "new hostPath", edits: []edit{onHostPath, orCreate}, want: "warning volume-owned-by-root"},
+		{name: "new hostPath with an init container", edits: []edit{onHostPath, orCreate, rootBusybox}, want: ""},
+		{name: "new hostPath as root", edits: []edit{onHostPath, orCreate, {from: "User: 1000", to: "User: 0"}}},
 
 		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning volume-owned-by-root"},
 		{

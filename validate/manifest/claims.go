@@ -159,6 +159,32 @@ func (c *container) claimOwnerFault(dataMount mount) *finding.Finding {
 	return new(ownedByRootFault(dataMount, user, likelihood))
 }
 
+// hostPathOwnerFault describes a host directory that the kubelet creates as root, or returns nil.
+// The fault is a warning, because the directory may already exist with another owner.
+func (c *container) hostPathOwnerFault(dataMount mount, key string) *finding.Finding {
+	p := c.pod
+	if p.mayRunAsRoot(c.spec) || slices.ContainsFunc(p.initContainersOf(dataMount.name), p.mayRunAsRoot) {
+		return nil
+	}
+
+	user, isUserSet := p.runAsUser(c.spec)
+	if !isUserSet {
+		if !c.hasKnownImage {
+			return nil
+		}
+		user = c.family.user
+	}
+
+	return &finding.Finding{
+		Severity: finding.Warning,
+		Place:    dataMount.place,
+		Message:  fmt.Sprintf("a new hostPath for %s will be owned by root, but Kafka runs as user %d", key, user),
+		Evidence: []string{"the kubelet creates a missing directory as root, and fsGroup does not apply to a hostPath"},
+		Fix: finding.Fixf("Add an init container that has runAsUser: 0 and the same mount of volume %s, "+
+			"and runs 'chown %d %s'.", dataMount.name, user, dataMount.target),
+	}
+}
+
 // ownedByRootFault describes a data volume to which the given user ID cannot write.
 func ownedByRootFault(dataMount mount, user int, likelihood Likelihood) finding.Finding {
 	verb := "may be"

@@ -66,6 +66,7 @@ func (p pod) applyVolume(m *mount, volume, mountEntry *node) {
 		m.claim = new(p.provisioningOf(volume.get("ephemeral", "volumeClaimTemplate")))
 	case volume.get("hostPath") != nil || volume.get("csi") != nil:
 		m.source = p.privateSource(m.name)
+		m.isCreatedByKubelet = volume.text("hostPath", "type") == "DirectoryOrCreate"
 	case volume.get("emptyDir") != nil:
 		m.place = volume.Place
 		// Another container that mounts the volume may have filled it.

@@ -57,6 +57,8 @@ type mount struct {
 	isReadOnly bool
 	size       int // in bytes; 0 if unknown
 
+	isCreatedByKubelet bool // the source is a hostPath of type DirectoryOrCreate
+
 	claim *provisioning // nil unless the volume belongs to a PersistentVolumeClaim
 }
 

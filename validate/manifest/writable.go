@@ -78,6 +78,8 @@ func (w *workspace) whyUnwritable(c *container, node *config.Node, key, dir stri
 		}
 	case m.claim != nil:
 		return c.claimOwnerFault(m)
+	case m.isCreatedByKubelet:
+		return c.hostPathOwnerFault(m, key)
 	case m.isRelativeBind():
 		return w.bindMountFault(c, m, dir)
 	case c.isNewVolumeUnwritable(m, dir):
