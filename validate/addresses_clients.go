@@ -157,7 +157,8 @@ func (v visit) checkRedirection() mismatch {
 	m.rule = clientsSentToLocalhost
 	m.message = fmt.Sprintf("%s uses listener %s, which advertises %s", v.client.Name, s.listener, s.advertised)
 	m.evidence = fmt.Sprintf("%s connects to %s", v.client.Name, v.address)
-	if m.edit.entry != nil {
+	swap := s.adviseSwappedHosts()
+	if m.edit.entry != nil && swap == "" {
 		return m
 	}
 
@@ -166,6 +167,10 @@ func (v visit) checkRedirection() mismatch {
 	m.related = finding.Related{Place: v.client.Place, Message: "a client that uses this listener"}
 	service := v.address.Route.Service
 	switch {
+	case swap != "":
+		m.why = "The advertised hosts of two listeners appear to be swapped. " +
+			"Clients in other containers will bootstrap and then connect to their own container."
+		m.fix = swap
 	case v.node.src.Container.InPod && len(v.node.peers) > 1 && !s.servesMachine():
 		m.fix = "In advertised.listeners, use the name of each pod under the headless Service."
 	case s.servesMachine():

@@ -116,11 +116,36 @@ func (n *node) adviseAddresses(key string, edits ...addressEdit) string {
 	return adviseValue(key, n.text(key), n.written(key), edits)
 }
 
+// adviseSwappedHosts returns the fix for an unpublished listener that advertises a loopback address,
+// while a published listener that no container uses advertises the container's name. Otherwise, it returns "".
+func (s *server) adviseSwappedHosts() string {
+	n := s.node
+	if n.src.Container.InPod || !s.servesOnlyOwnContainer() || n.isRejectedFor(advertisedKey) {
+		return ""
+	}
+
+	nodes := []*node{n}
+	visits := visitsByNode(clientsOf(nodes), nodes)[n]
+	published, found := sliceutil.Find(n.advertisedServers(), func(other *server) bool {
+		reached := follow(manifest.Route{ToMachine: true}, other.advertised.Port, n)
+		isUnused := other.listener != n.interBroker && !n.isControllerName(other.listener) &&
+			len(other.users(visits)) == 0
+		return isUnused && reached.listener == other.listener && other.advertisesContainerName()
+	})
+	if !found {
+		return ""
+	}
+	return n.adviseAddresses(advertisedKey,
+		s.advertise(config.HostPort{Host: published.advertised.Host, Port: s.bound.Port}),
+		published.advertise(config.HostPort{Host: s.advertised.Host, Port: published.advertised.Port}))
+}
+
 // containersListener is the name of the listener that [server.adviseNewListener] adds.
 const containersListener = "CONTAINERS"
 
 // adviseNewListener returns the steps that add a listener for the containers at a site, and its address.
-// The clients on the host keep s. The steps are empty if the listener would need security settings.
+// The clients on the host keep s. The steps are empty if the listener would need security settings,
+// or if their values could undo the fix of an error.
 func (s *server) adviseNewListener(from manifest.Site, like string) (string, config.HostPort) {
 	const name = containersListener
 
@@ -129,7 +154,7 @@ func (s *server) adviseNewListener(from manifest.Site, like string) (string, con
 	advertised := n.written(advertisedKey)
 	hosts := n.site().HostsFrom(from, like)
 	isSimple := !n.src.Container.InPod && s.protocol == "PLAINTEXT" && n.protocol(name) == ""
-	if !isSimple || listeners == "" || advertised == "" || len(hosts) == 0 {
+	if !isSimple || n.isRejectedFor(listenersKey) || listeners == "" || advertised == "" || len(hosts) == 0 {
 		return "", config.HostPort{}
 	}
 
@@ -153,6 +178,11 @@ func (s *server) servesMachine() bool {
 	mayBePublished := network.HasUnknownPorts || slices.Contains(network.Published, s.bound.Port)
 	hasWrongTarget := reached.node != nil && reached.listener == ""
 	return isLoopback(s.advertised.Host) && (reached.listener == s.listener || hasWrongTarget || mayBePublished)
+}
+
+// servesOnlyOwnContainer reports whether the listener advertises a loopback address that is not published.
+func (s *server) servesOnlyOwnContainer() bool {
+	return s.node.site() != nil && isLoopback(s.advertised.Host) && !s.servesMachine() && !s.worksFromMachine()
 }
 
 // adviseOtherInterBroker returns the fix for an inter-broker listener that advertises a loopback address
@@ -224,6 +254,9 @@ func (m mismatch) adviseEdits(all []mismatch) string {
 	}
 	if client := m.client; client != nil {
 		return adviseValue(cmp.Or(client.Variable, "the command of "+client.Name), client.Value, client.Template, edits)
+	}
+	if n := m.at.node; n.isRejectedFor(m.key) {
+		return adviseValue(m.key, n.text(m.key), "", edits) // a whole value could undo the fix of the error
 	}
 	return m.at.node.adviseAddresses(m.key, edits...)
 }

@@ -161,7 +161,12 @@ func checkPublishedPorts(c *cluster, r *Rule) {
 		network := n.src.Container.Network
 		for _, e := range n.brokerEndpoints(n.advertised) {
 			s := n.server(e.Name, e.Name)
-			if isLoopback(s.bound.Host) {
+
+			// The fix of another finding may make the listener available to the host.
+			isReported := slices.ContainsFunc(c.mismatches, func(m mismatch) bool {
+				return m.at.node == n && m.at.listener == s.listener
+			})
+			if isLoopback(s.bound.Host) || s.servesOnlyOwnContainer() && !isReported {
 				continue
 			}
 			if !s.advertisesContainerName() {

@@ -140,6 +140,7 @@ const composeWithClient = `services:
 func TestComposeAddresses(t *testing.T) {
 	const (
 		copied   = "//kafka: => //broker:"
+		swapped  = "IN://kafka => IN://localhost | HOST://localhost => HOST://kafka"
 		probe    = " | #broker => healthcheck: {test: nc -z localhost 9094}"
 		external = " | #end => networks: {default: {external: true}}"
 	)
@@ -192,6 +193,8 @@ func TestComposeAddresses(t *testing.T) {
 		{"translated port", "localhost:9092 => localhost:9094 | '9092: => '9094:", "", ""},
 		{"load balancer", "localhost:9092 => kafka.example.com:443", "", ""},
 
+		{"swapped hosts", swapped, badListener, ""},
+		{"swapped hosts, both in use", swapped + " | #client => command: kcat -b kafka:9092", badListener, "BROKERS="},
 		{"client of the host's listener", "'kafka:29092 => 'kafka:9092", badListener, ""},
 		{"client through the Docker host", "'kafka:29092 => 'host.docker.internal:9092", badListener, ""},
 		{"client of localhost", "'kafka:29092 => 'localhost:9092", badClient, ""},
@@ -300,6 +303,22 @@ func TestListenerForContainers(t *testing.T) {
 	}
 }
 
+func TestNoWholeValueForKeyWithError(t *testing.T) {
+	for _, edit := range []string{
+		"IN://:29092,||IN://kafka:29092,||NAME: IN|NAME: HOST|'kafka:29092|'kafka:9092",
+		"//:29092|//:29093",
+	} {
+		text := strings.NewReplacer(strings.Split(edit+"|,CONTROLLER://:9093|", "|")...).Replace(composeWithClient)
+		faults, got := faultsIn(t, text)
+		if len(faults) != 2 {
+			t.Fatalf("after %q: got findings %q, want an error and a warning", edit, got)
+		}
+		if fix := faults[1].Fix.Text; strings.Contains(fix, "KAFKA_LISTENERS=") {
+			t.Errorf("after %q: got fix %q, want no value for KAFKA_LISTENERS", edit, fix)
+		}
+	}
+}
+
 func TestPublishedContainerName(t *testing.T) {
 	for host, want := range map[string]bool{"kafka": true, "localhost": false, "kafka.example.com": false} {
 		text := strings.Replace(composeWithClient, "localhost", host, 1)
@@ -317,6 +336,10 @@ func TestPublishedListenerWithoutHost(t *testing.T) {
 	for edit, want := range map[string]bool{
 		"localhost|":         true,
 		"KAFKA_ADVERTISED|#": true,
+
+		// An unpublished listener does not serve the host, even if it advertises localhost.
+		"localhost|kafka|IN://kafka|IN://localhost|'kafka:29092|'kafka:9092": true,
+
 		"localhost||#broker|hostname: kafka.example.com": false,
 	} {
 		text := strings.NewReplacer(strings.Split(edit, "|")...).Replace(composeWithClient)
