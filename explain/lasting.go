@@ -14,8 +14,9 @@ import (
 // cleanerStarted marks a restart in log-cleaner.log, which has no other sign of one.
 const cleanerStarted = "Starting the log cleaner"
 
-// failedCoordinator begins the error after which the groups of one partition cannot work (seen on 4.3.1).
-const failedCoordinator = "Failed to load metadata from __consumer_offsets-"
+// failedCoordinator matches the error after which the groups of one partition cannot work (Kafka 4.3.1),
+// or have lost their offsets (3.9.2).
+const failedCoordinator = `(?:Failed to load metadata|Error loading offsets) from __consumer_offsets-`
 
 var (
 	// stoppedWork matches the messages after which some of a node's work stays undone until it restarts.

@@ -52,9 +52,13 @@ func TestReadLastingFaults(t *testing.T) {
 }
 
 func TestFailedCoordinatorIsALastingFault(t *testing.T) {
-	const log = "[2026-12-31 08:00:00,000] ERROR [GroupCoordinator id=2] Failed to load metadata from " +
-		"__consumer_offsets-0 with epoch 8 due to Invalid record size.\n"
-	if got := explain.ReadLastingFaults(log, 48*time.Hour); len(got) != 1 {
-		t.Errorf("ReadLastingFaults(%q) = %v, want one fault", log, got)
+	for _, message := range []string{
+		"[GroupCoordinator id=2] Failed to load metadata from __consumer_offsets-0 with epoch 8 due to an error.",
+		"[GroupMetadataManager brokerId=1] Error loading offsets from __consumer_offsets-0",
+	} {
+		log := "[2026-12-31 08:00:00,000] ERROR " + message + "\n"
+		if got := explain.ReadLastingFaults(log, 48*time.Hour); len(got) != 1 {
+			t.Errorf("ReadLastingFaults(%q) = %v, want one fault", log, got)
+		}
 	}
 }

@@ -42,6 +42,17 @@ var limits = []limit{
 		effect:       "brokers reject record batches above the limit with MESSAGE_TOO_LARGE",
 	},
 	{
+		keys:         []string{"segment.bytes", "log.segment.bytes"},
+		errorBelow:   minBatchSize,
+		warningBelow: minBatchSize,
+		effect:       "brokers reject record batches that are larger than a segment with RECORD_LIST_TOO_LARGE",
+	},
+	{
+		keys:         []string{"group.max.session.timeout.ms"},
+		warningBelow: 45_000, // the default of the consumer's session.timeout.ms
+		effect:       "brokers reject consumers with a longer session.timeout.ms (INVALID_SESSION_TIMEOUT)",
+	},
+	{
 		keys:         []string{"max.connections"},
 		lowestValid:  1,
 		warningBelow: 6,

@@ -387,6 +387,8 @@ func TestConclusionNamesALowLimit(t *testing.T) {
 		"message.max.bytes": "the cluster is healthy, but message.max.bytes is 500 for broker 3, which is too low",
 		"transaction.state.log.replication.factor": "the cluster is healthy, but there are too few brokers for " +
 			"transactions",
+		"group.max.session.timeout.ms": "the cluster is healthy, but group.max.session.timeout.ms is 500 for " +
+			"broker 3, which is too low",
 		"log.retention.ms": "the cluster is healthy",
 	} {
 		if got := summarize(withSetting(key, "500")).Conclusion(); got != want {
