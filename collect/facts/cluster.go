@@ -165,6 +165,8 @@ type Node struct {
 	// CopiedControllers are the controllers' addresses in the configuration that came with a copy of
 	// the node's disks. They appear in suggested commands, but are never queried.
 	CopiedControllers []string `json:"-"`
+	// CopiedVoters are the static voters in that configuration. They replace those that the disk shows.
+	CopiedVoters []int32 `json:"-"`
 
 	// Running is true if a process held the lock of one of the directories while they were
 	// read. It is determined only if Config is unknown; otherwise, see Ready.

@@ -101,6 +101,8 @@ func (c *Cluster) InferRoles(overrides []config.Property) {
 		roles := config.Roles{Controller: slices.Contains(voters, node.StoredNodeID())}
 		if !isStatic {
 			voters = nil
+		} else if len(node.CopiedVoters) > 0 {
+			voters = node.CopiedVoters
 		}
 
 		metadata := c.NewestMetadata()

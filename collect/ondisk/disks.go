@@ -139,7 +139,9 @@ func (d *Disks) Read(version release.Release, opts Options) (*facts.Node, *metal
 
 	if d.copiedConfig != nil {
 		opts.copiedConfig = d.copiedConfig
-		node.CopiedControllers = quorum.ControllerOptions(d.copiedConfig.Check(version, opts.Overrides...).Node).Servers
+		settings := d.copiedConfig.Check(version, opts.Overrides...).Node
+		node.CopiedControllers = quorum.ControllerOptions(settings).Servers
+		node.CopiedVoters = settings.VoterIDs()
 		node.Config = facts.NotKnown[*facts.Config](facts.Reason{
 			Cause:   facts.NotProvided,
 			Subject: "the listeners and certificates of " + node.Settings().Title(),
