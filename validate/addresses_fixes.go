@@ -163,12 +163,25 @@ func (s *server) adviseNewListener(from manifest.Site, like string) (string, con
 		address.Port++
 	}
 	protocols := sliceutil.Map(n.listeners, func(l config.Endpoint) string { return l.Name + ":" + l.Protocol })
-	return strings.Join([]string{
+
+	// The new value must not undo the fix of listener-unreachable.
+	if isLoopback(s.bound.Host) {
+		listeners = strings.Replace(listeners, s.listener+"://"+s.bound.Host+":", s.listener+"://:", 1)
+	}
+	steps := []string{
 		fmt.Sprintf("Set %s=%s,%s://:%d.", listenersKey, listeners, name, address.Port),
 		fmt.Sprintf("Set %s=%s,%s://%s.", advertisedKey, advertised, name, address),
 		fmt.Sprintf("Set %s=%s,%s:PLAINTEXT.", protocolsKey,
 			cmp.Or(n.written(protocolsKey), strings.Join(protocols, ",")), name),
-	}, "\n"), address
+	}
+
+	// Even a single broker connects to itself, which fails at a port that only the host has. With several
+	// brokers, [server.adviseOtherInterBroker] has this step.
+	isOnlyBroker := len(sliceutil.Filter(n.peers, (*node).servesClients)) == 1
+	if isOnlyBroker && s.listener == n.interBroker && s.advertised.Port != s.bound.Port && !n.IsSet(interProtocolKey) {
+		steps = append(steps, fmt.Sprintf("Set %s=%s.", interBrokerKey, name))
+	}
+	return strings.Join(steps, "\n"), address
 }
 
 // servesMachine reports whether the listener advertises a loopback address that may work on the machine.

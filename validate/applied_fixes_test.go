@@ -199,3 +199,22 @@ func addedProblems(before, after []finding.Finding) []finding.Finding {
 		)
 	})
 }
+
+func TestNewListenerLeavesNoBrokenAddress(t *testing.T) {
+	files := deployAs("apache", `KAFKA_PROCESS_ROLES=broker,controller
+KAFKA_NODE_ID=1
+KAFKA_CONTROLLER_QUORUM_VOTERS=1@kafka1:9093
+KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
+KAFKA_LISTENERS=PLAINTEXT://localhost:9092,CONTROLLER://:9093
+KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9094
+`)
+	files[0].Text = strings.Replace(files[0].Text, "9094:9094", "9094:9092", 1) +
+		"  app:\n    image: app\n    environment: {BOOTSTRAP_SERVERS: 'kafka1:9092'}\n"
+
+	got := findingsOfRule(problemsIn(t, files), "clients-sent-to-localhost")
+	for _, want := range []string{"KAFKA_LISTENERS=PLAINTEXT://:9092,", "INTER_BROKER_LISTENER_NAME=CONTAINERS"} {
+		if len(got) != 1 || !strings.Contains(got[0].Fix.Text, want) {
+			t.Errorf("got %+v, want one fix with %q", got, want)
+		}
+	}
+}
