@@ -18,7 +18,7 @@ func TestIncidentPageInBrowser(t *testing.T) {
 	checkPageText(t, page.Text("#findings .bad"), "[broker-unregistered]")
 	checkPageText(t, page.Text("#findings .fix li"), "Start or restart broker 12")
 	checkPageText(t, page.Text("#sources"), "Read from nodes 1, 2, 12")
-	checkPageText(t, page.Text("#overview table"), "NODE\tROLE\tSTATE\tLAG", "11\tbroker\tunfenced")
+	checkPageText(t, page.Text("#overview table"), "NODE\tROLE\tSTATE\tLAG", "11\tbroker\tup")
 	checkPageText(t, page.Text("#comparison"), "reference", "behind", "identical up to offset 485", "\t…/broker12")
 
 	// The table opens at the start of the latest incident.
