@@ -181,7 +181,8 @@ func (c *container) hostPathOwnerFault(dataMount mount, key string) *finding.Fin
 		Message:  fmt.Sprintf("a new hostPath for %s will be owned by root, but Kafka runs as user %d", key, user),
 		Evidence: []string{"the kubelet creates a missing directory as root, and fsGroup does not apply to a hostPath"},
 		Fix: finding.Fixf("Add an init container that has runAsUser: 0 and the same mount of volume %s, "+
-			"and runs 'chown %d %s'.", dataMount.name, user, dataMount.target),
+			"and runs this command.", dataMount.name).
+			Run(finding.NewCommand("chown", fmt.Sprint(user), dataMount.target)),
 	}
 }
 
