@@ -40,7 +40,7 @@ type QuorumQuery struct {
 	// Probes are set only for [Cluster.LeaderQuery].
 	Probes quorum.Probes `json:"probes,omitzero"`
 
-	// MetadataFailure says why the leader did not provide [Cluster.LiveMetadata].
+	// MetadataFailure is the reason that the leader did not provide [Cluster.LiveMetadata].
 	MetadataFailure *Reason `json:"metadataFailure,omitempty"`
 
 	// HasReachedController is true if a local broker stands in for the active controller, although that
