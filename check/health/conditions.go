@@ -225,6 +225,9 @@ func examineBrokers(p *check.Pass) {
 
 // requireCommonListeners adds to c the listeners that a broker with replicas lacks. Their clients get no
 // address for that broker. Only the listener that the user has passed is known to have clients.
+//
+// A listener whose security protocol differs between brokers is only a caveat, because a proxy in front of a
+// broker can terminate TLS.
 func requireCommonListeners(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
 	brokers := unfencedBrokers(p)
 	hasClients := map[string]bool{} // by listener name
@@ -237,6 +240,12 @@ func requireCommonListeners(p *check.Pass, metadata *image.Image, c *verdict.Con
 	}
 
 	for _, name := range sliceutil.SortedKeys(hasClients) {
+		if protocols := listenerProtocols(metadata, brokers, name); len(protocols) > 1 {
+			c.Caveats = append(c.Caveats, fmt.Sprintf(
+				"the brokers use different security protocols on listener %s (%s), so its clients may fail",
+				name, strings.Join(protocols, ", ")))
+		}
+
 		hasName := func(endpoint image.Endpoint) bool { return endpoint.Name == name }
 		lacking, found := sliceutil.Find(brokers, func(n nodestate.Node) bool {
 			return !slices.ContainsFunc(metadata.Brokers[n.ID].Endpoints, hasName) && metadata.Topics.HasReplicaOn(n.ID)
@@ -251,6 +260,20 @@ func requireCommonListeners(p *check.Pass, metadata *image.Image, c *verdict.Con
 			c.Caveats = append(c.Caveats, clause)
 		}
 	}
+}
+
+// listenerProtocols returns the sorted names of the known security protocols that brokers have registered for
+// a listener.
+func listenerProtocols(metadata *image.Image, brokers []nodestate.Node, listener string) []string {
+	protocols := map[string]bool{}
+	for _, node := range brokers {
+		for _, endpoint := range metadata.Brokers[node.ID].Endpoints {
+			if name := image.ProtocolName(endpoint.Protocol); endpoint.Name == listener && name != "" {
+				protocols[name] = true
+			}
+		}
+	}
+	return sliceutil.SortedKeys(protocols)
 }
 
 // requireCertificates adds to c the certificates of the unfenced brokers that clients would reject. A

@@ -413,6 +413,12 @@ func TestConclusionStatesItsLimits(t *testing.T) {
 			f.state.Brokers[4].Endpoints[0].Host = "kafka4"
 			f.TLSListeners[0].Certificate.Value.Parsed = &x509.Certificate{DNSNames: []string{"kafka3"}}
 		},
+		"the brokers use different security protocols on listener CLIENT (PLAINTEXT, SSL), so its clients " +
+			"may fail": func(f fixture) {
+			const plaintext, ssl = 0, 1
+			f.state.Brokers[3].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: plaintext}}
+			f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: ssl}}
+		},
 		"the ACLs allow only super users to use a group": func(f fixture) {
 			f.state.ACLs[metadata.UUID{1}] = &image.ACL{
 				ResourceType: "GROUP", PatternType: "LITERAL", ResourceName: "*",
