@@ -117,7 +117,7 @@ func brokerBehindFinding(node nodestate.Node, place finding.Place) finding.Findi
 		f = f.WithEvidence(fmt.Sprintf("broker %d is %d metadata records behind", node.ID, *node.Lag))
 	}
 	f.Fix = finding.Fixf("Look for errors in the server log of broker %d.", node.ID).
-		Casef("If the broker does not catch up").Then(restartFix("broker", node.ID))
+		Casef("If the broker is not creating replicas, and does not catch up").Then(restartFix("broker", node.ID))
 	return f
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -218,6 +219,8 @@ func examineBrokers(p *check.Pass) {
 			c.Problems = append(c.Problems, fmt.Sprintf("broker %d serves stale metadata to its clients", node.ID))
 		case node.State == nodestate.CutOff, node.State == nodestate.Stalled:
 			c.Caveats = append(c.Caveats, "some clients may get stale metadata")
+		case p.Cluster.Contact(node.ID).Progress == facts.Busy:
+			c.Caveats = append(c.Caveats, "brokers are still creating or deleting replicas")
 		}
 	}
 	p.Conclude(c)
@@ -226,13 +229,15 @@ func examineBrokers(p *check.Pass) {
 // requireCommonListeners adds to c the listeners that a broker with replicas lacks. Their clients get no
 // address for that broker. Only the listener that the user has passed is known to have clients.
 //
-// A listener whose security protocol differs between brokers is only a caveat, because a proxy in front of a
-// broker can terminate TLS.
+// A client also uses one security protocol for all brokers. Different protocols prove no outage, because a
+// proxy can terminate TLS, so they leave a gap unless the user has chosen the listener that matters.
 func requireCommonListeners(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
 	brokers := unfencedBrokers(p)
 	hasClients := map[string]bool{} // by listener name
+	isListenerChosen := false
 	for _, node := range brokers {
 		contact := p.Cluster.Contact(node.ID)
+		isListenerChosen = isListenerChosen || contact.IsForClients
 		for _, endpoint := range metadata.Brokers[node.ID].Endpoints {
 			isPassed := contact.IsForClients && contact.Address == endpoint.Address()
 			hasClients[endpoint.Name] = hasClients[endpoint.Name] || isPassed
@@ -241,9 +246,17 @@ func requireCommonListeners(p *check.Pass, metadata *image.Image, c *verdict.Con
 
 	for _, name := range sliceutil.SortedKeys(hasClients) {
 		if protocols := listenerProtocols(metadata, brokers, name); len(protocols) > 1 {
-			c.Caveats = append(c.Caveats, fmt.Sprintf(
-				"the brokers use different security protocols on listener %s (%s), so its clients may fail",
-				name, strings.Join(protocols, ", ")))
+			mismatch := fmt.Sprintf("the brokers use different security protocols on listener %s (%s)",
+				name, strings.Join(protocols, ", "))
+			if isListenerChosen {
+				c.Caveats = append(c.Caveats, mismatch)
+			} else {
+				c.Gaps = append(c.Gaps, verdict.GapFor("whether clients can use listener "+name, facts.Reason{
+					Message: mismatch,
+					Hint: "compare listener.security.protocol.map between the brokers, or pass the address " +
+						"that your clients use",
+				}))
+			}
 		}
 
 		hasName := func(endpoint image.Endpoint) bool { return endpoint.Name == name }
@@ -447,6 +460,7 @@ func examinePartitions(p *check.Pass) {
 	belowMinISR := describe(len(refusing), "below "+impact.MinISR)
 	writable := verdict.Condition{Type: verdict.PartitionsWritable, IsProved: true, Problems: belowMinISR}
 	requireMinISR(p, metadata, &writable)
+	requireOnlineReplicas(p, metadata, &writable)
 	p.Conclude(writable)
 
 	inSync := verdict.Condition{Type: verdict.ReplicasInSync, IsProved: true}
@@ -486,6 +500,32 @@ func requireMinISR(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
 				Hint:    "query a broker as a user with the DescribeConfigs permission on the cluster and the topics",
 			})}
 			return
+		}
+	}
+}
+
+// requireOnlineReplicas adds to c the partitions whose ISR still has a replica from a failed log directory.
+// The controller removes only the replicas that it knows to be in that directory. Any other follower blocks
+// writes with acks=all for replica.lag.time.max.ms, and any other leader blocks all clients.
+func requireOnlineReplicas(p *check.Pass, state *image.Image, c *verdict.Condition) {
+	for _, probe := range sliceutil.Filter(p.Cluster.BrokerProbes, (*facts.BrokerProbe).HasOfflineLogDir) {
+		if !probe.OnlineReplicas.Known() {
+			what := fmt.Sprintf("which replicas of broker %d are offline", probe.NodeID)
+			c.Gaps = append(c.Gaps, verdict.GapFor(what, probe.OnlineReplicas.Reason))
+			continue
+		}
+
+		blocked := 0
+		for topic, partition := range state.Topics.All() {
+			isAwaited := !partition.Offline() && slices.Contains(partition.ISR, probe.NodeID)
+			name := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
+			if isAwaited && !probe.OnlineReplicas.Value[name] {
+				blocked++
+			}
+		}
+		if blocked > 0 {
+			c.Problems = append(c.Problems, fmt.Sprintf("%s blocked by an offline replica of broker %d in the ISR",
+				text.CountWithVerb("partition", blocked), probe.NodeID))
 		}
 	}
 }
@@ -664,18 +704,15 @@ func examineDisks(p *check.Pass) {
 
 	c := provedByBrokers(p, verdict.DisksUsable)
 	var offline, full []int32
-	isOffline := func(dir remote.LogDir) bool { return dir.IsOffline }
 	isFull := func(dir remote.LogDir) bool { return dir.TotalBytes > 0 && usedPercent(dir) >= fullDiskErrorPercent }
 	for _, broker := range unfencedBrokers(p) {
-		var dirs facts.Fact[[]remote.LogDir]
-		if probe := findProbe(p.Cluster.BrokerProbes, broker.ID); probe != nil {
-			dirs = probe.LogDirs
-		}
+		probe := cmp.Or(findProbe(p.Cluster.BrokerProbes, broker.ID), &facts.BrokerProbe{})
+		dirs := probe.LogDirs
 
 		switch {
 		case dirs.Reason.IsFailure():
 			c.Gaps = append(c.Gaps, verdict.GapFor(fmt.Sprintf("the disks of broker %d", broker.ID), dirs.Reason))
-		case slices.ContainsFunc(dirs.Value, isOffline):
+		case probe.HasOfflineLogDir():
 			offline = append(offline, broker.ID)
 		case slices.ContainsFunc(dirs.Value, isFull):
 			full = append(full, broker.ID)

@@ -184,7 +184,7 @@ func checkMajoritySurvives(p *check.Pass) {
 	case !census.IsQueried && len(census.Suspects()) < len(census.Voters):
 		// The disks of a healthy cluster look the same.
 		controllers := text.Nodes("controller", census.Suspects())
-		p.SkipWithFix("whether the quorum has a majority", controllers+" were not examined", recovery)
+		p.SkipWithFix("whether the quorum has a majority", "the disks of "+controllers+" were not examined", recovery)
 	}
 }
 

@@ -96,6 +96,12 @@ func withDisk(dirs facts.Fact[[]remote.LogDir]) func(fixture) {
 	return func(f fixture) { f.BrokerProbes[1].LogDirs = dirs }
 }
 
+func mixProtocols(f fixture) {
+	const plaintext, ssl = 0, 1
+	f.state.Brokers[3].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: plaintext}}
+	f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: ssl}}
+}
+
 // minISRAboveReplicas uses the view of a broker that supports metadata.version up to level.
 func minISRAboveReplicas(level int16) func(fixture) {
 	return all(
@@ -275,9 +281,10 @@ func TestSummarize(t *testing.T) {
 			verdict.Degraded, "a disk is at least 97% full on broker 4",
 		},
 		{
-			"offline disk without replicas", withDisk(facts.Observe([]remote.LogDir{{IsOffline: true}})),
-			verdict.Degraded, "a log directory is offline on broker 4",
+			"offline disk with unknown replicas", withDisk(facts.Observe([]remote.LogDir{{IsOffline: true}})),
+			verdict.Unknown, "a log directory is offline on broker 4",
 		},
+		{"different protocols on a listener", mixProtocols, verdict.Unknown, ""},
 		{
 			"late disks", withDisk(facts.NotKnown[[]remote.LogDir](facts.Reason{Cause: facts.TimedOut})),
 			verdict.Unknown, "",
@@ -413,12 +420,9 @@ func TestConclusionStatesItsLimits(t *testing.T) {
 			f.state.Brokers[4].Endpoints[0].Host = "kafka4"
 			f.TLSListeners[0].Certificate.Value.Parsed = &x509.Certificate{DNSNames: []string{"kafka3"}}
 		},
-		"the brokers use different security protocols on listener CLIENT (PLAINTEXT, SSL), so its clients " +
-			"may fail": func(f fixture) {
-			const plaintext, ssl = 0, 1
-			f.state.Brokers[3].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: plaintext}}
-			f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: ssl}}
-		},
+		"the brokers use different security protocols on listener CLIENT (PLAINTEXT, SSL)": all(
+			mixProtocols, func(f fixture) { f.Contacts[0].IsForClients = true },
+		),
 		"the ACLs allow only super users to use a group": func(f fixture) {
 			f.state.ACLs[metadata.UUID{1}] = &image.ACL{
 				ResourceType: "GROUP", PatternType: "LITERAL", ResourceName: "*",

@@ -49,7 +49,8 @@ const (
 	BrokersServe Type = "BrokersServe"
 	// PartitionsOnline means that every partition has a leader that is running.
 	PartitionsOnline Type = "PartitionsOnline"
-	// PartitionsWritable means that no partition has fewer in-sync replicas than min.insync.replicas.
+	// PartitionsWritable means that no partition has fewer in-sync replicas than min.insync.replicas,
+	// or an in-sync replica in a failed log directory.
 	PartitionsWritable Type = "PartitionsWritable"
 	// SettingsAllowClients means that no configuration or ACL provably stops clients.
 	SettingsAllowClients Type = "SettingsAllowClients"

@@ -19,6 +19,9 @@ type BrokerProbe struct {
 	// LogDirs has the sizes of the replicas that are being reassigned. If a directory is
 	// nearly full, it has those of the other replicas too.
 	LogDirs Fact[[]remote.LogDir] `json:"logDirs,omitzero"`
+	// OnlineReplicas are the partitions in the working log directories. They are collected only if
+	// another directory is offline.
+	OnlineReplicas Fact[map[metadata.TopicPartition]bool] `json:"-"`
 
 	// OpenTransactions are those without a recent write in the partitions that the broker
 	// leads. TransactionsFailure is set if the list may be incomplete.
@@ -53,6 +56,11 @@ type BrokerProbe struct {
 func (p *BrokerProbe) HasWorkInProgress() bool {
 	hasReplicas := func(dir remote.LogDir) bool { return len(dir.Replicas) > 0 }
 	return len(p.OpenTransactions) > 0 || slices.ContainsFunc(p.LogDirs.Value, hasReplicas)
+}
+
+// HasOfflineLogDir reports whether the broker has reported a failed log directory.
+func (p *BrokerProbe) HasOfflineLogDir() bool {
+	return slices.ContainsFunc(p.LogDirs.Value, func(dir remote.LogDir) bool { return dir.IsOffline })
 }
 
 // IsNearlyFull reports whether at least 95% of the disk of a log directory is in use.

@@ -30,8 +30,9 @@ type Contact struct {
 	// Config is what the broker reports. It is requested only with the broker keys of [collect.State], or through a
 	// tunnel.
 	Config Fact[map[string]remote.BrokerConfig] `json:"-"`
-	// LogDirs has no replicas. It is requested only with the broker keys of [collect.State].
-	LogDirs Fact[[]remote.LogDir] `json:"-"`
+	// Disks has only the log directories and the online replicas. They are requested only with the broker
+	// keys of [collect.State].
+	Disks BrokerProbe `json:"-"`
 }
 
 // Contact returns the result of contacting a node. It is the zero value if there was no attempt.
@@ -48,6 +49,7 @@ type Progress string
 // The results of watching the metadata offset of a broker.
 const (
 	Applying    Progress = "applying"     // the offset is current, or advances
+	Busy        Progress = "busy"         // the offset does not advance, but the broker is creating or deleting replicas
 	NotApplying Progress = "not-applying" // the offset is behind that of the cluster, and does not advance
 )
 

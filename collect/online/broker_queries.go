@@ -24,11 +24,11 @@ const (
 // as in progress. The coordinators are not queried about such a transaction.
 const recentWrite = 5 * time.Second
 
-// queryLogDirs sets [facts.BrokerProbe.LogDirs].
+// queryLogDirs is [brokerTarget.queryDisks] with the sizes that the checks of doctor need.
 func (t *brokerTarget) queryLogDirs(state *image.Image) {
 	slices.SortFunc(t.moving, metadata.TopicPartition.Compare)
 	partitions := t.moving[:min(maxSizedReplicas, len(t.moving))]
-	t.LogDirs = t.describeLogDirs(partitions)
+	t.queryDisks(partitions)
 	if !slices.ContainsFunc(t.LogDirs.Value, facts.IsNearlyFull) {
 		return
 	}
@@ -44,6 +44,22 @@ func (t *brokerTarget) queryLogDirs(state *image.Image) {
 	if detailed := t.describeLogDirs(partitions); detailed.Known() {
 		t.LogDirs = detailed
 	}
+}
+
+// queryDisks sets [facts.BrokerProbe.LogDirs], with the sizes of the given replicas, and
+// [facts.BrokerProbe.OnlineReplicas].
+func (t *brokerTarget) queryDisks(partitions []metadata.TopicPartition) {
+	t.LogDirs = t.describeLogDirs(partitions)
+	if !t.HasOfflineLogDir() {
+		return
+	}
+
+	replicas, err := t.conn.OnlineReplicas(context.Background(), t.Address)
+	if err != nil {
+		t.OnlineReplicas = facts.NotKnown[map[metadata.TopicPartition]bool](QueryErrorReason(err))
+		return
+	}
+	t.OnlineReplicas = facts.Observe(replicas)
 }
 
 // describeLogDirs returns the broker's log directories, with the sizes of only the given replicas.

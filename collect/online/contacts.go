@@ -4,6 +4,7 @@ package online
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -95,8 +96,9 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 		if keys := q.BrokerKeys; err == nil && len(keys) > 0 {
 			queryTogether(
 				func() { contact.Config = queryBrokerConfig(target.conn, target.Address, target.NodeID, keys...) },
-				func() { contact.LogDirs = target.describeLogDirs(nil) },
+				func() { target.queryDisks(nil) },
 			)
+			contact.Disks = *target.BrokerProbe
 		}
 		if err != nil {
 			contact.Failure = new(facts.ReasonOf(classifyConnectionError(err), err))
@@ -123,11 +125,26 @@ func watchProgress(c *facts.Contact, conn *remote.Cluster, committed int64) erro
 		return err
 	}
 	c.AppliedOffset = watch.offset
-	c.Progress = facts.Applying
-	if watch.isFrozen() {
+	switch {
+	case !watch.isFrozen():
+		c.Progress = facts.Applying
+	case !c.WasFenced && isChangingReplicas(context.Background(), conn, c.Address):
+		c.Progress = facts.Busy
+	default:
 		c.Progress = facts.NotApplying
 	}
 	return nil
+}
+
+// isChangingReplicas reports whether a broker provably creates or deletes replicas. It does so while it
+// applies one batch of records, so a large topic holds its offset for many seconds (seen on 4.3.1).
+func isChangingReplicas(ctx context.Context, conn *remote.Cluster, server string) bool {
+	before, err := conn.OnlineReplicas(ctx, server)
+	if err != nil || !Sleep(ctx, quorum.StallTime/2) {
+		return false
+	}
+	after, err := conn.OnlineReplicas(ctx, server)
+	return err == nil && !maps.Equal(before, after)
 }
 
 // contactSilentVoters queries the controllers that no longer fetch the metadata log, to tell a

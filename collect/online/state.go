@@ -20,8 +20,10 @@ func (q *Querier) QueryState(cluster *Cluster) *facts.Cluster {
 	if len(q.BrokerKeys) > 0 {
 		collected.TLSListeners = probeUnqueriedListeners(collected, q.Connector)
 		for _, contact := range collected.Contacts {
-			probe := &facts.BrokerProbe{NodeID: contact.NodeID, Failure: contact.Failure, LogDirs: contact.LogDirs}
-			collected.BrokerProbes = append(collected.BrokerProbes, probe)
+			probe := contact.Disks
+			probe.NodeID = contact.NodeID
+			probe.Failure = contact.Failure
+			collected.BrokerProbes = append(collected.BrokerProbes, &probe)
 		}
 	}
 	if cluster.View != nil {

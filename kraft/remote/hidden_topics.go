@@ -6,7 +6,6 @@ package remote
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -131,21 +130,15 @@ func (c *Cluster) tryTopics(
 // StoredTopics returns the topics of which the broker at server has a replica, regardless of the
 // client's permissions on them. It requires the Describe permission on the cluster.
 func (c *Cluster) StoredTopics(ctx context.Context, server string) ([]string, error) {
-	resp, err := kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, c.At(server))
+	dirs, err := c.describeLogDirs(ctx, server, kmsg.NewPtrDescribeLogDirsRequest())
 	if err != nil {
 		return nil, err
 	}
-	if err := c.ResponseError(server, "Describe", resp.ErrorCode, nil); err != nil {
-		return nil, err
-	}
-	if len(resp.Dirs) == 0 {
-		return nil, noLogDirsError(server)
-	}
 
 	var topics []string
-	for _, dir := range resp.Dirs {
+	for _, dir := range dirs {
 		if dir.ErrorCode != 0 {
-			return nil, fmt.Errorf("%s cannot list the replicas in %s", server, truncate(dir.Dir))
+			return nil, unlistedDirError(server, dir.Dir)
 		}
 		for _, topic := range dir.Topics {
 			topics = append(topics, topic.Topic)

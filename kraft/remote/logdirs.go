@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -38,6 +39,41 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []metad
 	for topic, ids := range groupByTopic(partitions) {
 		request.Topics = append(request.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: ids})
 	}
+	described, err := c.describeLogDirs(ctx, server, request)
+	if err != nil {
+		return nil, err
+	}
+	return sliceutil.Map(described, newLogDir), nil
+}
+
+// OnlineReplicas returns the set of partitions that a broker has in its working log directories,
+// regardless of the client's permissions on them. It requires the Describe permission on the cluster.
+func (c *Cluster) OnlineReplicas(ctx context.Context, server string) (map[metadata.TopicPartition]bool, error) {
+	described, err := c.describeLogDirs(ctx, server, kmsg.NewPtrDescribeLogDirsRequest())
+	if err != nil {
+		return nil, err
+	}
+
+	replicas := map[metadata.TopicPartition]bool{}
+	for _, dir := range described {
+		if dir.ErrorCode != 0 && dir.ErrorCode != kerr.KafkaStorageError.Code {
+			return nil, unlistedDirError(server, dir.Dir)
+		}
+		for _, replica := range newLogDir(dir).Replicas {
+			replicas[metadata.TopicPartition{Topic: replica.Topic, Partition: replica.Partition}] = true
+		}
+	}
+	return replicas, nil
+}
+
+func unlistedDirError(server, path string) error {
+	return fmt.Errorf("%s cannot list the replicas in %s", server, truncate(path))
+}
+
+// describeLogDirs sends a request, and returns at least one directory or an error.
+func (c *Cluster) describeLogDirs(
+	ctx context.Context, server string, request *kmsg.DescribeLogDirsRequest,
+) ([]kmsg.DescribeLogDirsResponseDir, error) {
 	response, err := request.RequestWith(ctx, c.At(server))
 	if err != nil {
 		return nil, err
@@ -46,20 +82,12 @@ func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []metad
 		return nil, err
 	}
 
-	var dirs []LogDir
-	for _, described := range response.Dirs {
-		dirs = append(dirs, newLogDir(described))
+	// Before version 3, the response has no error code, and a broker denies the request in this way.
+	if len(response.Dirs) == 0 {
+		return nil, fmt.Errorf("%s did not report any log directory, so it has probably %w the request",
+			server, errDenied)
 	}
-	if len(dirs) == 0 {
-		return nil, noLogDirsError(server)
-	}
-	return dirs, nil
-}
-
-// noLogDirsError returns the error for an empty DescribeLogDirs response, which is how a broker denies
-// the request if the response has no error code (before version 3).
-func noLogDirsError(server string) error {
-	return fmt.Errorf("%s did not report any log directory, so it has probably %w the request", server, errDenied)
+	return response.Dirs, nil
 }
 
 // newLogDir converts one directory of a DescribeLogDirs response.

@@ -250,7 +250,7 @@ var (
 		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung, directoryOffline,
 	}
 
-	// status does not query the log directories or the transactions.
+	// status does not query the transactions.
 	doctorFaults = append([]fault{transactionHangs}, clusterFaults...)
 
 	brokerDiskFaults = []fault{otherClusterID, lastReplicaLost, otherTopicID, checkpointCorrupt}

@@ -77,14 +77,40 @@ func (n node) topicMetadata(name string) kmsg.MetadataResponseTopic {
 	return described
 }
 
-func (n node) describeLogDirs(kmsg.Request) kmsg.Response {
+func (n node) describeLogDirs(request kmsg.Request) kmsg.Response {
 	const diskBytes = 1 << 40
 	path := LogDir(n.Root, n.id)
 	dirs := []kmsg.DescribeLogDirsResponseDir{{Dir: path, TotalBytes: diskBytes, UsableBytes: diskBytes / 2}}
+	if request.(*kmsg.DescribeLogDirsRequest).Topics == nil {
+		dirs[0].Topics = n.onlineReplicas()
+	}
 	if slices.Contains(n.HasOfflineDirectory, n.id) {
 		dirs = append(dirs, kmsg.DescribeLogDirsResponseDir{Dir: path + "b", ErrorCode: kerr.KafkaStorageError.Code})
 	}
 	return &kmsg.DescribeLogDirsResponse{Dirs: dirs}
+}
+
+func (n node) onlineReplicas() []kmsg.DescribeLogDirsResponseDirTopic {
+	var replicas []kmsg.DescribeLogDirsResponseDirTopic
+	add := func(topic string, partition int32) {
+		replicas = append(replicas, kmsg.DescribeLogDirsResponseDirTopic{
+			Topic: topic, Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Partition: partition}},
+		})
+	}
+
+	hasOfflineReplica := n.HasOfflineReplica && slices.Contains(n.HasOfflineDirectory, n.id)
+	for topic, partition := range n.state().Topics.All() {
+		isOffline := hasOfflineReplica && isFaulty(topic.Name, partition.ID)
+		if slices.Contains(partition.Replicas, n.id) && !isOffline {
+			add(topic.Name, partition.ID)
+		}
+	}
+	if n.CreatesReplicas {
+		for partition := range int32(currentTime().Second()) {
+			add("new", partition)
+		}
+	}
+	return replicas
 }
 
 func (n node) listOffsets(request kmsg.Request) kmsg.Response {

@@ -64,6 +64,13 @@ type Cluster struct {
 
 	// HasOfflineDirectory lists the brokers that report a second log directory, which has failed.
 	HasOfflineDirectory []int32
+	// HasOfflineReplica puts partition 1 of [Topic] into those directories, although it stays in the ISR.
+	HasOfflineReplica bool
+
+	// CreatesReplicas makes the brokers report another replica of a new topic in each second.
+	CreatesReplicas bool
+	// ElectionEnds is the time before which no controller is the leader.
+	ElectionEnds time.Time
 
 	// HasHangingTransaction leaves a transaction open in partition 1 of [Topic]. No coordinator knows it.
 	HasHangingTransaction bool

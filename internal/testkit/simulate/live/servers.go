@@ -125,7 +125,8 @@ func (n node) describeCluster(request kmsg.Request) kmsg.Response {
 func (n node) describeQuorum(kmsg.Request) kmsg.Response {
 	partition := kmsg.DescribeQuorumResponseTopicPartition{ErrorCode: kerr.NotLeaderForPartition.Code}
 	resp := &kmsg.DescribeQuorumResponse{}
-	if n.id == leaderID || n.isBroker() {
+	hasLeader := !currentTime().Before(n.ElectionEnds)
+	if hasLeader && (n.id == leaderID || n.isBroker()) {
 		partition = kmsg.DescribeQuorumResponseTopicPartition{
 			LeaderID:      leaderID,
 			LeaderEpoch:   n.log.Epoch,

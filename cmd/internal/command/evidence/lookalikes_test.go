@@ -1,0 +1,57 @@
+//go:build linux
+
+package evidence
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/check/verdict"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
+)
+
+// TestSimilarSituations has pairs of situations that only a further request can tell apart.
+func TestSimilarSituations(t *testing.T) {
+	electFor := func(duration time.Duration) func(*live.Cluster) {
+		return func(c *live.Cluster) { c.ElectionEnds = startTime.Add(duration) }
+	}
+	createReplicas := func(c *live.Cluster) {
+		brokerFrozen.inject(c)
+		c.CreatesReplicas = true
+	}
+	loseReplica := func(c *live.Cluster) {
+		directoryOffline.inject(c)
+		c.HasOfflineReplica = true
+	}
+
+	tests := []struct {
+		name   string
+		inject func(*live.Cluster)
+		want   verdict.Verdict
+		phrase string
+	}{
+		{"short election", electFor(time.Second), verdict.Healthy, ""},
+		{"long election", electFor(time.Minute), verdict.Unhealthy, "no active controller"},
+		{"busy broker", createReplicas, verdict.Healthy, "still creating or deleting replicas"},
+		{"stalled broker", brokerFrozen.inject, verdict.Degraded, "node 5 is stalled"},
+		{"failed empty disk", directoryOffline.inject, verdict.Degraded, "offline on broker 5"},
+		{"failed in-sync replica", loseReplica, verdict.Unhealthy, "1 partition is blocked"},
+	}
+	for _, test := range tests {
+		for _, command := range []string{"status", "doctor"} {
+			t.Run(test.name+"/"+command, func(t *testing.T) {
+				v := view{command: command + " $address1 --output json"}
+				output := newWorld(t, v, fault{inject: test.inject}).run(failure{}).output
+
+				var got verdict.Assessment
+				err := json.NewDecoder(strings.NewReader(output)).Decode(&got)
+				if err != nil || got.Verdict != test.want || !strings.Contains(output, test.phrase) {
+					t.Errorf("%s = %q, %v; want %q with %q:\n%s",
+						v.command, got.Verdict, err, test.want, test.phrase, output)
+				}
+			})
+		}
+	}
+}
