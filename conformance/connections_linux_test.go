@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -123,7 +124,9 @@ func startNamedCluster(t *testing.T, isDynamic bool) *namedCluster {
 	internalPort := freePort(t)
 	externalPort := freePort(t)
 
-	// Controller 2 never starts an election, so controller 1 is always the leader.
+	// Controller 2 starts an election only if controller 1 resigns, and controller 1 does not resign for
+	// lack of fetches. It is therefore always the leader; see also restart.
+	nodes[0].set("controller.quorum.fetch.timeout.ms", "3600000")
 	nodes[1].set("controller.quorum.election.timeout.ms", "3600000")
 	nodes[1].set("controller.quorum.fetch.timeout.ms", "3600000")
 
@@ -224,7 +227,12 @@ func (c *namedCluster) restart(t *testing.T, nodes ...*node) {
 		c.host.send(t, fmt.Sprint("stop ", n.id))
 		mustWriteFile(t, n.conf+".log", "", 0o644)
 	}
-	c.host.start(t, nodes...)
+	for _, n := range nodes {
+		c.host.start(t, n)
+		if n.id == 1 {
+			awaitEndOfEpoch(t, n)
+		}
+	}
 	for _, n := range nodes {
 		eventually(t, fmt.Sprintf("node %d starts or exits", n.id), func() error {
 			if !strings.Contains(mustReadFile(t, n.conf+".log"), "MULTI ") {
@@ -233,6 +241,19 @@ func (c *namedCluster) restart(t *testing.T, nodes ...*node) {
 			return nil
 		})
 	}
+}
+
+// awaitEndOfEpoch waits until a controller has no leader. A former leader starts by resigning, which makes
+// any running voter start an election at once.
+func awaitEndOfEpoch(t *testing.T, n *node) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("controller %d has no leader", n.id), func() error {
+		state, err := os.ReadFile(filepath.Join(metadataLogOf(n), "quorum-state"))
+		if err == nil && !strings.Contains(string(state), `"leaderId":-1`) {
+			return fmt.Errorf("the state is %s", state)
+		}
+		return err
+	})
 }
 
 func (c *namedCluster) connect(t *testing.T) *kgo.Client {

@@ -165,9 +165,19 @@ func TestNewControllerBecomesVoter(t *testing.T) {
 	}
 
 	h.start(t, second)
+	eventually(t, "node 2 is an observer", func() error {
+		if status := queryQuorumStatus(t, "-c", first.conf); len(status.Observers) == 0 {
+			return fmt.Errorf("the status is %+v", status)
+		}
+		return nil
+	})
 	second.mustQuery(t, exitProblem, "ready") // only a voter is ready
 
-	runScript(t, k, kraftctl(t)+" "+textBetween(got.stderr, "run: kraftctl ", "\n"), "")
+	arguments := textBetween(got.stderr, "run:\n  kraftctl ", "\n")
+	if arguments == "" {
+		t.Fatalf("ensure printed no command that adds the voter: %v", got)
+	}
+	runScript(t, k, kraftctl(t)+" "+arguments, "")
 	second.mustQuery(t, exitOK, "ready", "--wait", "60s")
 	if status := second.mustQuery(t, exitOK, "quorum", "status"); len(status.Voters) != 2 {
 		t.Errorf("the voters are %+v, want both controllers", status.Voters)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -280,9 +281,16 @@ func (c *tieredCluster) loseTieringSetting(t *testing.T) {
 	operator{kafka: c.kafka}.follow(t, fix.Options)
 	if controller.isBroker() {
 		c.stopNodes(t, controller.id)
+		c.ensureAndStart(t, controller.id)
 	}
 
-	c.ensureAndStart(t, 11, 12)
+	// The other brokers have also lost their metadata logs, which is a second reason to refuse them.
+	brokers := sliceutil.Reject([]int{11, 12}, func(id int) bool { return id == controller.id })
+	for _, id := range brokers {
+		fix := waitForProcedure(t, c.kafka, risky.CopyLeaderMetadataLog, "ensure", "-t", "auto", "-c", c.nodes[id].conf)
+		rejoinOperator(t, controller).follow(t, fix.Options)
+	}
+	c.ensureAndStart(t, brokers...)
 	enableTiering()
 	c.mustKeepTieredRecords(t, topics...)
 }

@@ -49,7 +49,7 @@ type Progress string
 // The results of watching the metadata offset of a broker.
 const (
 	Applying    Progress = "applying"     // the offset is current, or advances
-	Busy        Progress = "busy"         // the offset does not advance, but the broker is creating or deleting replicas
+	Busy        Progress = "busy"         // the offset does not advance, but replicas are being created or deleted
 	NotApplying Progress = "not-applying" // the offset is behind that of the cluster, and does not advance
 )
 
