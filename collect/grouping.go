@@ -5,6 +5,7 @@ package collect
 import (
 	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/collect/online"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -52,7 +53,9 @@ func addDisks(clusters []*online.Cluster, all []*ondisk.Disks) []*online.Cluster
 
 	for _, disks := range all {
 		if disks.ClusterID != "" {
-			add(disks, func(cluster *online.Cluster) bool { return cluster.ClusterID() == disks.ClusterID })
+			add(disks, func(cluster *online.Cluster) bool {
+				return identity.SameCluster(cluster.ClusterID(), disks.ClusterID)
+			})
 		}
 	}
 

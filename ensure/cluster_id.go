@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -26,7 +27,7 @@ func CheckNewClusterID(connector online.Connector, node *config.Node, id string)
 	}
 
 	reported := online.QueryClusterIDs(connector, node)
-	hasID := func(other facts.ReportedClusterID) bool { return other.ClusterID == id }
+	hasID := func(other facts.ReportedClusterID) bool { return identity.SameCluster(other.ClusterID, id) }
 	if slices.ContainsFunc(reported.Value, hasID) {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -229,7 +230,7 @@ func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
 		nested := LoadDirectories(r.Node.Disk, []string{fsx.Join(dir, entry.Name())})[0]
 		stored := nested.Properties
 		isOwn := nested.State == metaprops.Formatted && stored.NodeID == r.Node.NodeID &&
-			(r.MatchesAnyCluster || stored.ClusterID == clusterID)
+			(r.MatchesAnyCluster || identity.SameCluster(stored.ClusterID, clusterID))
 		if _, isConfigured := r.findSameDir(sortedDirectories(r.Node), nested.Path); isOwn && !isConfigured {
 			return &fault.Error{
 				Code: fault.Conflict,

@@ -186,6 +186,7 @@ func (i *inspection) compareIDs(file string, raw *java.Properties) {
 		return
 	}
 
+	// Unlike identity.Compare, kafka-storage treats a missing ID as a mismatch.
 	isSameCluster := i.first.NoClusterID == properties.NoClusterID && i.first.ClusterID == properties.ClusterID
 	isSameNode := i.first.NoNodeID == properties.NoNodeID && i.first.NodeID == properties.NodeID
 	switch {

@@ -31,6 +31,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -234,10 +235,11 @@ func formatEntries(entries map[string]string) string {
 // node, as in "belongs to node 2, not to node 1". It returns "" if every ID that the file
 // has matches.
 func (p Properties) DescribeMismatch(cluster string, node int32) string {
+	comparison := identity.Compare(identity.Of(p.IDs()), identity.Of(&cluster, &node))
 	switch {
-	case !p.NoClusterID && p.ClusterID != cluster:
+	case comparison.IsOtherCluster:
 		return fmt.Sprintf("belongs to cluster %s, not to cluster %s", p.ClusterID, cluster)
-	case !p.NoNodeID && p.NodeID != node:
+	case comparison.IsOtherNode:
 		return fmt.Sprintf("belongs to node %d, not to node %d", p.NodeID, node)
 	}
 	return ""

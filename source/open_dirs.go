@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -74,7 +75,8 @@ func (d Dir) belongsTo(node *Node) bool {
 
 	own, ownErr := d.Log.LogDir().Properties()
 	other, otherErr := node.Dirs[0].Log.LogDir().Properties()
-	return ownErr == nil && otherErr == nil && own.ClusterID == other.ClusterID && own.NodeID == other.NodeID
+	return ownErr == nil && otherErr == nil && identity.SameCluster(own.ClusterID, other.ClusterID) &&
+		own.NodeID == other.NodeID
 }
 
 // isSame reports whether two local directories are the same, possibly by different paths.

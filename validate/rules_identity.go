@@ -79,7 +79,9 @@ func compareClusterIDs(c *cluster, r *Rule) {
 		contrast = "but the expected ID is"
 	}
 
-	example, hasExample := sliceutil.Find(c.metas, func(m *metaFile) bool { return m.ClusterID == want })
+	example, hasExample := sliceutil.Find(c.metas, func(m *metaFile) bool {
+		return identity.SameCluster(m.ClusterID, want)
+	})
 	for _, m := range c.metas {
 		if !identity.Compare(identity.Of(m.Properties.IDs()), identity.Owner{ClusterID: &want}).IsOtherCluster {
 			continue

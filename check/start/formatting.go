@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -171,7 +172,8 @@ func ownNestedLogDirs(n *check.Node, dir *facts.Directory) []string {
 		})
 		isConfigured := n.Facts.Directory(filepath.Join(dir.Path, name)) != nil
 		clusterID := n.Facts.ClusterID()
-		isOwn := meta.NodeID != nil && *meta.NodeID == n.NodeID && (clusterID == "" || clusterID == meta.ClusterID)
+		isOwn := meta.NodeID != nil && *meta.NodeID == n.NodeID &&
+			(clusterID == "" || identity.SameCluster(clusterID, meta.ClusterID))
 		return isOwn && !isCopy && !isConfigured
 	})
 }

@@ -130,7 +130,9 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	f = explainZooKeeperDisk(p, n, f)
 
 	// Kafka expects the ID of the first directory, even if that is the odd one out.
-	rejected, _ := sliceutil.Find(stored, func(c identity.Claim[string]) bool { return c.Value != stored[0].Value })
+	rejected, _ := sliceutil.Find(stored, func(c identity.Claim[string]) bool {
+		return !identity.SameCluster(c.Value, stored[0].Value)
+	})
 	rejectForeignDirectory(p, n, f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
 		metaprops.FileIn(rejected.Origin), stored[0].Value, rejected.Value))
 }
@@ -220,7 +222,9 @@ func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
 	// One controller that agrees is enough, because the others may have the wrong disks themselves.
 	others := "its controllers"
 	stated := reportedClusterIDs(p, n)
-	isConfirmed := slices.ContainsFunc(stated, func(c identity.Claim[string]) bool { return c.Value == own })
+	isConfirmed := slices.ContainsFunc(stated, func(c identity.Claim[string]) bool {
+		return identity.SameCluster(c.Value, own)
+	})
 	if len(stated) == 0 {
 		others = "other nodes"
 		stated = peerClusterIDs(p, n)

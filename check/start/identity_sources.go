@@ -108,7 +108,7 @@ func recordedVoter(p *check.Pass, n *check.Node) *image.Voter {
 		return live.Value.Voters[n.NodeID]
 	}
 	newest := mostUpToDate(p.AllNodes, func(other *check.Node) bool {
-		return other.HasMetadataRecords() && other.Facts.ClusterID() == n.Facts.ClusterID()
+		return other.HasMetadataRecords() && identity.SameCluster(other.Facts.ClusterID(), n.Facts.ClusterID())
 	})
 	return cmp.Or(newest, n).Log.State.Voters[n.NodeID]
 }

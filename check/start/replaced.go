@@ -124,7 +124,7 @@ func OmitAdviceForReplaced(report *check.Report, keep ...*finding.Rule) {
 // epoch is that of the leader, or else of that log.
 func newestState(p *check.Pass, n *check.Node) (state *image.Image, epoch int32) {
 	newest := cmp.Or(mostUpToDate(p.AllNodes, func(other *check.Node) bool {
-		return other.HasMetadataRecords() && other.Facts.ClusterID() == n.Facts.ClusterID()
+		return other.HasMetadataRecords() && identity.SameCluster(other.Facts.ClusterID(), n.Facts.ClusterID())
 	}), n)
 	state, epoch = newest.Log.State.Image, newest.Log.EndEpoch
 	if live := p.Cluster.LiveMetadata; live.Known() {

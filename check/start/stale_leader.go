@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -115,7 +116,7 @@ func onlyLacksVotes(p *check.Pass) bool {
 // topicsNeverSeen returns the names of the topics in the log of other that the log of
 // controller lacks, except those that the controller may have deleted since.
 func topicsNeverSeen(controller, other *check.Node) []string {
-	if other.Facts.ClusterID() != controller.Facts.ClusterID() {
+	if !identity.SameCluster(other.Facts.ClusterID(), controller.Facts.ClusterID()) {
 		return nil
 	}
 	missing := other.Log.State.TopicsMissingFrom(controller.Log.State)

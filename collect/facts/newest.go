@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -43,7 +44,7 @@ func (c *Cluster) NodeWithNewestLog() *Node {
 	}
 
 	return c.NewestAmong(func(node *Node) bool {
-		isForeign := clusterID != "" && node.ClusterID() != clusterID
+		isForeign := clusterID != "" && !identity.SameCluster(node.ClusterID(), clusterID)
 		return node.MetadataLog.Value.EndOffset > 0 && !isForeign
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -105,7 +106,8 @@ func DecodeDisks(node *source.Node) (*Disks, error) {
 // host. Merging it would hide its faults.
 func (d *Disks) BelongsWith(other *Disks) bool {
 	areCollections := d.Collection != nil && other.Collection != nil
-	if !areCollections || d.NodeID < 0 || d.NodeID != other.NodeID || d.ClusterID != other.ClusterID {
+	if !areCollections || d.NodeID < 0 || d.NodeID != other.NodeID ||
+		!identity.SameCluster(d.ClusterID, other.ClusterID) {
 		return false
 	}
 	return d.Name == other.Name || d.Collection.Node.Complements(other.Collection.Node)

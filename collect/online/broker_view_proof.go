@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -57,7 +58,7 @@ func chooseBroker(
 
 		// An address such as localhost:9092 may belong to another cluster on this machine.
 		other, err := conn.DescribeCluster(ctx, address)
-		if err != nil || other.ClusterID != cluster.ClusterID {
+		if err != nil || !identity.SameCluster(other.ClusterID, cluster.ClusterID) {
 			return
 		}
 		watch, err := watchOffset(ctx, conn, address, fresh)

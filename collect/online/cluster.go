@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -73,7 +74,7 @@ func mergeAddresses(clusters []*Cluster) []*Cluster {
 		id := c.ClusterID()
 		isIdentifiedAddress := len(c.Nodes) == 0 && id != ""
 		target, isKnownCluster := sliceutil.Find(merged, func(other *Cluster) bool {
-			return other.ClusterID() == id
+			return identity.SameCluster(other.ClusterID(), id)
 		})
 		if !isIdentifiedAddress || !isKnownCluster {
 			merged = append(merged, c)

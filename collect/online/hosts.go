@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/collect/ondisk"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -34,7 +35,8 @@ func (q *Querier) ContactRecordedControllers(ctx context.Context, cluster *Clust
 	reason := r.Status.Reason
 	switch {
 	// An address such as localhost:9093 leads to another server on this machine than on the hosts.
-	case r.Status.Known() && contacted.ClusterID() != "" && contacted.ClusterID() != cluster.ClusterID():
+	case r.Status.Known() && contacted.ClusterID() != "" &&
+		!identity.SameCluster(contacted.ClusterID(), cluster.ClusterID()):
 		return &facts.Reason{
 			Cause:   facts.NoAnswer,
 			Message: r.Status.Value.Answered + " belongs to a different cluster",

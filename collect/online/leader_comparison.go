@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -69,7 +70,9 @@ func compareOtherLogsWithLeader(
 	if status.Known() {
 		// Another cluster is expected to have another history, and has a finding of its own.
 		id := status.Value.ClusterID
-		nodes = sliceutil.Filter(nodes, func(node *facts.Node) bool { return id == "" || node.ClusterID() == id })
+		nodes = sliceutil.Filter(nodes, func(node *facts.Node) bool {
+			return id == "" || identity.SameCluster(node.ClusterID(), id)
+		})
 		comparisons = facts.Gather(func() ([]facts.LeaderComparison, error) {
 			nodeLogs := sliceutil.Map(nodes, func(node *facts.Node) *metalog.Log { return logs[node] })
 			return CompareLogsWithLeader(connector, options, status.Value, nodeLogs...)

@@ -6,8 +6,8 @@
 // authoritative, [Claims] determines which ID to expect. The callers choose the sources and
 // word the result.
 //
-// Code that only groups or looks up values by their cluster ID uses ==, because an unknown ID must not
-// match a known one there.
+// Two shorthands compare only cluster IDs. An unknown ID is no difference for [ClustersDiffer], which
+// suits a report of a mismatch. It is one for [SameCluster], which suits selecting a cluster's members.
 package identity
 
 import (
@@ -72,6 +72,10 @@ func Compare(a, b Owner) Comparison {
 
 // ClustersDiffer is [Compare] for two sources that have only a cluster ID, or "" if it is unknown.
 func ClustersDiffer(a, b string) bool { return Compare(Cluster(a), Cluster(b)).IsOtherCluster }
+
+// SameCluster is [Compare] for two cluster IDs that are taken literally: "" matches only "". It is
+// therefore not the opposite of [ClustersDiffer].
+func SameCluster(a, b string) bool { return !Compare(Of(&a, nil), Of(&b, nil)).IsOtherCluster }
 
 // Duplicates yields each node that has the ID of an earlier node, together with the first such
 // node. Nodes of different clusters may have the same ID.

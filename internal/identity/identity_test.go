@@ -40,3 +40,24 @@ func TestDuplicates(t *testing.T) {
 		t.Errorf("Duplicates() = %v, want %v", got, want)
 	}
 }
+
+func TestShorthandsTreatUnknownIDsDifferently(t *testing.T) {
+	tests := []struct {
+		a, b         string
+		same, differ bool
+	}{
+		{a: "A", b: "A", same: true},
+		{a: "A", b: "B", differ: true},
+		{a: "A", b: ""},
+		{a: "", b: "A"},
+		{a: "", b: "", same: true},
+	}
+	for _, test := range tests {
+		if got := SameCluster(test.a, test.b); got != test.same {
+			t.Errorf("SameCluster(%q, %q) = %t, want %t", test.a, test.b, got, test.same)
+		}
+		if got := ClustersDiffer(test.a, test.b); got != test.differ {
+			t.Errorf("ClustersDiffer(%q, %q) = %t, want %t", test.a, test.b, got, test.differ)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -33,7 +34,7 @@ func planJoin(ctx context.Context, c *remote.Cluster, s *Status, member Member) 
 	if !s.IsDynamic() {
 		return nil, errStaticQuorum
 	}
-	if s.ClusterID != "" && s.ClusterID != member.ClusterID {
+	if s.ClusterID != "" && !identity.SameCluster(s.ClusterID, member.ClusterID) {
 		return nil, fault.New(fault.Conflict,
 			"set controller.quorum.bootstrap.servers to the controllers of this node's cluster",
 			"node %d is formatted for cluster %s, but the controllers belong to cluster %s",

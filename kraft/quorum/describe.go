@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/once"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -198,7 +199,7 @@ func findLeaderAmongPeers(ctx context.Context, shared *sharedQueries, cluster *k
 		// An address such as localhost:9093 may belong to another cluster on this machine.
 		status := answer.Value
 		isLeader := answer.Err == nil && status.LeaderID >= 0
-		if isLeader && clusterIDOf(ctx, shared.cluster, status.Answered) == cluster.ClusterID {
+		if isLeader && identity.SameCluster(clusterIDOf(ctx, shared.cluster, status.Answered), cluster.ClusterID) {
 			return status
 		}
 	}

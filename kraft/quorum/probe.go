@@ -295,7 +295,7 @@ func (s *Status) hasRivalAt(probe EndpointProbe) bool {
 		return false
 	}
 	if s.ClusterID != "" && other.ClusterID != "" {
-		return s.ClusterID == other.ClusterID
+		return identity.SameCluster(s.ClusterID, other.ClusterID)
 	}
 
 	// Before Kafka 3.7, controllers do not report the cluster ID.

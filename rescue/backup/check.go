@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/archive"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -177,7 +178,7 @@ func (f *Findings) checkIdentity(dir metalog.LogDir, details *Details) {
 		return
 	}
 
-	isSameNode := stored.NodeID == details.NodeID && stored.ClusterID == details.ClusterID
+	isSameNode := stored.NodeID == details.NodeID && identity.SameCluster(stored.ClusterID, details.ClusterID)
 	if !isSameNode || stored.Directory() != details.DirectoryID {
 		f.addProblem("meta.properties belongs to node %d of cluster %s, but the manifest lists node %d of cluster %s",
 			stored.NodeID, stored.ClusterID, details.NodeID, details.ClusterID)

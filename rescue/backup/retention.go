@@ -1,5 +1,7 @@
 package backup
 
+import "github.com/kraftctl/kraftctl/internal/identity"
+
 // A Decision is what happens to an older backup of a series.
 type Decision int
 
@@ -32,7 +34,7 @@ func (r *Retention) Decide(old *Details) Decision {
 	switch {
 	case !old.HasIntactLog():
 		return KeepDamaged
-	case old.ClusterID != r.latest.ClusterID:
+	case !identity.SameCluster(old.ClusterID, r.latest.ClusterID):
 		return KeepOtherCluster
 	case old.EndOffset > r.latest.EndOffset:
 		return KeepLonger

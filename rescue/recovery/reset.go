@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -50,7 +51,7 @@ func separateLaterCluster(logs []*copies.Copy, opts *Options) (original, later [
 
 	oldest := slices.MinFunc(written, func(a, b *copies.Copy) int { return cmp.Compare(a.LastTime, b.LastTime) })
 	for _, log := range written {
-		if log.LastTime == oldest.LastTime || log.ClusterID != oldest.ClusterID {
+		if log.LastTime == oldest.LastTime || !identity.SameCluster(log.ClusterID, oldest.ClusterID) {
 			continue
 		}
 		comparison, err := copies.CompareWithLeader(log, oldest)

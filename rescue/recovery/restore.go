@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -162,7 +161,7 @@ func controllerAddresses(state *image.Image) []string {
 // next election, and the other voters would truncate their newer records.
 func (q *OriginalQuorum) CheckIsNot(running *quorum.Status) error {
 	// A quorum that does not report its cluster ID is assumed to be the original one.
-	isOtherCluster := cmp.Or(running.ClusterID, q.clusterID) != q.clusterID
+	isOtherCluster := running.ClusterID != "" && !identity.SameCluster(running.ClusterID, q.clusterID)
 	if isOtherCluster {
 		return nil
 	}

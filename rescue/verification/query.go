@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -81,7 +82,7 @@ func (o *Observer) examine(ctx context.Context, route online.BrokerQuery, seen *
 	seen.DiskFailures = append(seen.DiskFailures, failures...)
 	for _, node := range nodes {
 		// The directories of a running node are locked. Any others are a copy.
-		if node.ClusterID() == o.Plan.ClusterID && (node.HasConfigFile() || node.Running) {
+		if identity.SameCluster(node.ClusterID(), o.Plan.ClusterID) && (node.HasConfigFile() || node.Running) {
 			id := node.StoredNodeID()
 			seen.Disks[id] = append(seen.Disks[id], node.Directories...)
 		}
