@@ -146,34 +146,25 @@ func (s *script) recordLossBecause(reason *Reason, subject, explanation string) 
 }
 
 // writeCommand writes a call of one of Kafka's tools.
-func (s *script) writeCommand(tool kafkatool.Tool, args ...string) {
-	s.writeCommandWithInput("", tool, args...)
-}
-
-// writeCommandWithInput is like writeCommand, but pipes input to the tool unless it is empty.
-func (s *script) writeCommandWithInput(input string, tool kafkatool.Tool, args ...string) {
+func (s *script) writeCommand(call kafkatool.Call) {
 	s.writePendingTitle()
-	if !s.hasUTF8Locale && slices.ContainsFunc(args, containsNonASCII) {
+	if !s.hasUTF8Locale && slices.ContainsFunc(call.Args, containsNonASCII) {
 		s.hasUTF8Locale = true
 		s.writeComment("Java misreads non-ASCII names unless the locale uses UTF-8 (on macOS, use en_US.UTF-8).")
 		s.write("export LC_ALL=C.UTF-8\n")
 	}
 
-	if input != "" {
-		s.write(`printf '%s\n' ` + text.ScriptQuote(input) + " | ")
-	}
-
 	// Build the line in the writer's free space, to avoid an allocation for each command.
-	line := s.appendCommand(s.out.AvailableBuffer(), tool, args)
+	line := s.appendCommand(s.out.AvailableBuffer(), call)
 	_, _ = s.out.Write(line) // Flush returns the error.
 	s.write("\n")
 	s.commandCount++
 }
 
-// appendCommand appends the command line of a tool, with the connection flags before args.
-func (s *script) appendCommand(line []byte, tool kafkatool.Tool, args []string) []byte {
+// appendCommand appends the command line of call, with the target cluster's connection flags.
+func (s *script) appendCommand(line []byte, call kafkatool.Call) []byte {
 	connection := kafkatool.Connection{Address: s.options.Bootstrap, ConfigFile: s.options.CommandConfig}
-	return connection.AppendScriptLine(line, tool, args)
+	return connection.AppendScriptLine(line, call)
 }
 
 // describeNamed returns a phrase such as `topic "orders"`.

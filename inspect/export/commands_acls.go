@@ -80,7 +80,7 @@ func (s *script) writeACLGroups() {
 		s.writeComment("Warning: " + finding.FirstACLWarning + ".")
 	}
 	for _, group := range s.aclGroups {
-		s.writeCommand(kafkatool.ACLs, group.args()...)
+		s.writeCommand(kafkatool.AddACLs(group.set()))
 	}
 }
 
@@ -125,46 +125,17 @@ func (g *aclGroup) keyWithout(excluded aclField) string {
 	return key
 }
 
-// args returns the arguments of kafka-acls.sh that create the group.
-func (g *aclGroup) args() []string {
-	permissionFlag := "--" + strings.ToLower(g.Permission) // --allow or --deny
-	args := []string{"--add"}
-	for _, principal := range g.values[principalField] {
-		args = append(args, permissionFlag+"-principal", principal)
+// set returns the ACLs of the group.
+func (g *aclGroup) set() kafkatool.ACLSet {
+	return kafkatool.ACLSet{
+		ResourceType:  g.ResourceType,
+		PatternType:   g.PatternType,
+		Permission:    g.Permission,
+		ResourceNames: g.values[resourceNameField],
+		Principals:    g.values[principalField],
+		Hosts:         g.values[hostField],
+		Operations:    g.values[operationField],
 	}
-
-	// Without a host flag, the ACLs apply to all hosts.
-	isForAllHosts := slices.Equal(g.values[hostField], []string{"*"})
-	if !isForAllHosts {
-		for _, host := range g.values[hostField] {
-			args = append(args, permissionFlag+"-host", host)
-		}
-	}
-
-	for _, operation := range g.values[operationField] {
-		args = append(args, "--operation", operationName(operation))
-	}
-
-	for _, name := range g.values[resourceNameField] {
-		args = append(args, kafkatool.ACLResourceFlags[g.ResourceType])
-		if g.ResourceType != "CLUSTER" { // --cluster takes no name.
-			args = append(args, name)
-		}
-	}
-	if g.PatternType != "LITERAL" {
-		args = append(args, "--resource-pattern-type", strings.ToLower(g.PatternType))
-	}
-	return args
-}
-
-// operationName converts a name such as DESCRIBE_CONFIGS to DescribeConfigs, the spelling
-// in the help of kafka-acls.sh.
-func operationName(operation string) string {
-	words := strings.Split(operation, "_")
-	for i, word := range words {
-		words[i] = word[:1] + strings.ToLower(word[1:])
-	}
-	return strings.Join(words, "")
 }
 
 // aclRejection explains why kafka-acls.sh of the given version cannot create a. It returns

@@ -42,7 +42,7 @@ func (q *quota) addTo(s *script) {
 	}
 
 	list, _ := formatAddConfig(settings) // Numbers are always valid in --add-config.
-	s.writeCommand(kafkatool.Configs, append(args, "--add-config", list)...)
+	s.writeCommand(kafkatool.Configure(args, list))
 }
 
 // describe returns a phrase that names one of the entity's quotas in a comment.
@@ -61,9 +61,7 @@ func (q *quota) supportedKeys() []string {
 
 // entityArgs returns the arguments of kafka-configs.sh that select the entity for
 // alteration, or the reason why the tool cannot select it.
-func (q *quota) entityArgs() (args []string, rejection string) {
-	args = []string{"--alter"}
-
+func (q *quota) entityArgs() (args kafkatool.Entity, rejection string) {
 	// The parts of an entity are sorted by type, so the reverse order puts the user before
 	// the client ID.
 	for _, entity := range slices.Backward(q.Metadata.Entity) {
@@ -97,9 +95,9 @@ func (u *user) addTo(s *script) {
 			continue
 		}
 
-		value := c.Mechanism + "=[iterations=" + strconv.Itoa(int(c.Iterations)) + ",password=…]"
-		args := []string{"--alter", "--entity-type", "users", "--entity-name", name, "--add-config", value}
-		s.writeComment("  if you know the password, run: " + string(s.appendCommand(nil, kafkatool.Configs, args)))
+		credential := kafkatool.Setting(c.Mechanism, "iterations="+strconv.Itoa(int(c.Iterations))+",password=…")
+		call := kafkatool.Configure(kafkatool.NamedEntity("users", name), credential)
+		s.writeComment("  if you know the password, run: " + string(s.appendCommand(nil, call)))
 	}
 }
 

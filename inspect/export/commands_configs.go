@@ -183,15 +183,13 @@ func (s *script) alterConfigs(entity entityType, name string, settings []setting
 		return
 	}
 
-	args := []string{"--alter", "--entity-type", entity.name}
+	target := kafkatool.NamedEntity(entity.name, name)
 	if name == "" {
-		args = append(args, "--entity-default")
-	} else {
-		args = append(args, "--entity-name", name)
+		target = kafkatool.DefaultEntity(entity.name)
 	}
 
 	if list, ok := formatAddConfig(settings); ok {
-		s.writeCommand(kafkatool.Configs, append(args, "--add-config", list)...)
+		s.writeCommand(kafkatool.Configure(target, list))
 		return
 	}
 
@@ -199,8 +197,7 @@ func (s *script) alterConfigs(entity entityType, name string, settings []setting
 	lines := sliceutil.Map(settings, func(config setting) string {
 		return java.EscapeKey(config.key, java.ToStream) + "=" + java.EscapeValue(config.value, java.ToStream)
 	})
-	args = append(args, "--add-config-file", "/dev/stdin")
-	s.writeCommandWithInput(strings.Join(lines, "\n"), kafkatool.Configs, args...)
+	s.writeCommand(kafkatool.ConfigureFromProperties(target, strings.Join(lines, "\n")))
 }
 
 // formatAddConfig returns the value for --add-config. The boolean is false if the tool

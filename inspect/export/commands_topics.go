@@ -1,7 +1,6 @@
 package export
 
 import (
-	"encoding/json"
 	"math"
 	"slices"
 	"strconv"
@@ -52,31 +51,29 @@ func (t *topic) addTo(s *script) {
 }
 
 // createTopic writes the commands that create t and place its replicas. configArgs are the
-// --config arguments of kafka-topics.sh.
+// values for --config of kafka-topics.sh.
 func (s *script) createTopic(t *topic, configArgs []string) {
-	createArgs := []string{"--create", "--if-not-exists", "--topic", t.Metadata.Name}
 	if s.options.FactorOnly {
-		s.createWithFactor(t, createArgs, t.Spec.ReplicationFactor, configArgs)
+		s.createWithFactor(t, t.Spec.ReplicationFactor, configArgs)
 		return
 	}
 
 	if assignment, ok := t.replicaAssignment(); ok {
-		assignmentArgs := []string{"--replica-assignment", assignment}
-		s.writeCommand(kafkatool.Topics, slices.Concat(createArgs, assignmentArgs, configArgs)...)
+		s.writeCommand(kafkatool.CreateTopic(t.Metadata.Name, kafkatool.ByAssignment(assignment), configArgs))
 		return
 	}
 
 	// --replica-assignment cannot express the placement, so the replicas are moved afterward.
-	s.createWithFactor(t, createArgs, t.minReplicas(), configArgs)
+	s.createWithFactor(t, t.minReplicas(), configArgs)
 	s.reassignPartitions(t)
 }
 
-// splitTopicSettings returns the --config arguments of kafka-topics.sh, and the settings
+// splitTopicSettings returns the values for --config of kafka-topics.sh, and the settings
 // that this tool would misread. Those must be applied afterward with kafka-configs.sh.
 func splitTopicSettings(settings []setting) (configArgs []string, deferred []setting) {
 	for _, config := range settings {
 		if isSafeForTopicsTool(config.value) {
-			configArgs = append(configArgs, "--config", config.key+"="+config.value)
+			configArgs = append(configArgs, config.key+"="+config.value)
 		} else {
 			deferred = append(deferred, config)
 		}
@@ -139,11 +136,10 @@ func (t *topic) replicaAssignment() (string, bool) {
 
 // createWithFactor writes the commands that create t with the given replication factor,
 // and leaves the placement to the cluster. A large topic is created in several steps.
-func (s *script) createWithFactor(t *topic, createArgs []string, factor int, configArgs []string) {
+func (s *script) createWithFactor(t *topic, factor int, configArgs []string) {
 	total := t.Spec.Partitions
 	count := min(total, maxPartitionsPerRequest)
-	sizeArgs := []string{"--partitions", strconv.Itoa(count), "--replication-factor", strconv.Itoa(factor)}
-	s.writeCommand(kafkatool.Topics, slices.Concat(createArgs, sizeArgs, configArgs)...)
+	s.writeCommand(kafkatool.CreateTopic(t.Metadata.Name, kafkatool.ByFactor(count, factor), configArgs))
 
 	if count < total {
 		s.writeComment("A controller creates at most " + strconv.Itoa(maxPartitionsPerRequest) +
@@ -151,38 +147,21 @@ func (s *script) createWithFactor(t *topic, createArgs []string, factor int, con
 	}
 	for count < total {
 		count = min(total, count+maxPartitionsPerRequest)
-		s.writeCommand(kafkatool.Topics,
-			"--alter", "--if-exists", "--topic", t.Metadata.Name, "--partitions", strconv.Itoa(count))
+		s.writeCommand(kafkatool.GrowTopic(t.Metadata.Name, count))
 	}
-}
-
-// reassignmentPlan is the JSON input of kafka-reassign-partitions.sh.
-type reassignmentPlan struct {
-	Version    int                     `json:"version"`
-	Partitions []partitionReassignment `json:"partitions"`
-}
-
-// partitionReassignment holds the target replicas of one partition.
-type partitionReassignment struct {
-	Topic     string  `json:"topic"`
-	Partition int32   `json:"partition"`
-	Replicas  []int32 `json:"replicas"`
 }
 
 // reassignPartitions writes the commands that move the replicas of t to their original brokers.
 func (s *script) reassignPartitions(t *topic) {
 	for partitions := range slices.Chunk(t.Spec.Assignment, maxPartitionsPerReassignment) {
-		plan := reassignmentPlan{Version: 1}
+		var moves []kafkatool.Partition
 		for _, partition := range partitions {
-			plan.Partitions = append(plan.Partitions, partitionReassignment{
+			moves = append(moves, kafkatool.Partition{
 				Topic:     t.Metadata.Name,
 				Partition: partition.Partition,
 				Replicas:  partition.targetReplicas(),
 			})
 		}
-
-		input, _ := json.Marshal(plan) // Strings and integers cannot fail to encode.
-		s.writeCommandWithInput(string(input), kafkatool.ReassignPartitions,
-			"--reassignment-json-file", "/dev/stdin", "--execute", "--additional")
+		s.writeCommand(kafkatool.MoveReplicas(moves))
 	}
 }

@@ -24,7 +24,7 @@ func (c Connection) ResetGroup(reset GroupReset) finding.Command {
 		return finding.Command{}
 	}
 
-	tool := Tool("kafka-consumer-groups.sh")
+	tool := "kafka-consumer-groups.sh"
 	target := []string{"--to-offset", fmt.Sprint(reset.EndOffset)}
 	if reset.IsShare { // not every version of this tool has --to-offset
 		tool = "kafka-share-groups.sh"

@@ -49,7 +49,22 @@ func DeleteConfig(keys ...string) []string {
 // AlterConfigs returns the start of a command that changes an entity. The caller appends
 // [AddConfig], [DeleteConfig] or both.
 func (c Connection) AlterConfigs(entity Entity) finding.Command {
-	return c.command(Configs, "--alter").With(entity...)
+	return c.command(configsTool, entity.alterArgs()...)
+}
+
+// alterArgs returns the arguments that apply change to the entity.
+func (e Entity) alterArgs(change ...string) []string {
+	return slices.Concat([]string{"--alter"}, []string(e), change)
+}
+
+// Configure returns the call that sets configs or quotas. See [AddConfig] for settings.
+func Configure(entity Entity, settings ...string) Call {
+	return Call{tool: configsTool, Args: entity.alterArgs(AddConfig(settings...)...)}
+}
+
+// ConfigureFromProperties returns the call that sets the configs in the text of a properties file.
+func ConfigureFromProperties(entity Entity, properties string) Call {
+	return Call{tool: configsTool, input: properties, Args: entity.alterArgs("--add-config-file", "/dev/stdin")}
 }
 
 // EnableConfig returns the command that sets key to true. The entity comes last, where it is easy

@@ -14,15 +14,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// A Tool is the name of a script in Kafka's bin directory.
-type Tool string
-
-// The tools that can be passed to [Connection.AppendScriptLine].
+// The scripts in Kafka's bin directory that several commands use.
 const (
-	ACLs               Tool = "kafka-acls.sh"
-	Configs            Tool = "kafka-configs.sh"
-	ReassignPartitions Tool = "kafka-reassign-partitions.sh"
-	Topics             Tool = "kafka-topics.sh"
+	aclsTool     = "kafka-acls.sh"
+	configsTool  = "kafka-configs.sh"
+	reassignTool = "kafka-reassign-partitions.sh"
+	topicsTool   = "kafka-topics.sh"
 )
 
 // ClientFile stands for the user's client properties file, which a secured listener requires.
@@ -61,8 +58,8 @@ func (c Connection) flags(configFlag string) []string {
 }
 
 // command returns the usual form of a command, in which the connection flags precede args.
-func (c Connection) command(tool Tool, args ...string) finding.Command {
-	return finding.NewCommand(string(tool), c.flags(commandConfigFlag)...).With(args...)
+func (c Connection) command(tool string, args ...string) finding.Command {
+	return finding.NewCommand(tool, c.flags(commandConfigFlag)...).With(args...)
 }
 
 // ifPrintable returns no command if an argument would not survive being printed and pasted.
@@ -74,10 +71,23 @@ func ifPrintable(command finding.Command) finding.Command {
 	return command
 }
 
-// AppendScriptLine appends a call of tool to a line of a POSIX shell script. If c has no address, the
+// A Call is a command without a connection, for use in a script. Unlike a command that is printed
+// for pasting, it can have arguments of any length and with control characters.
+type Call struct {
+	tool  string
+	input string // piped to the tool unless it is empty
+	Args  []string
+}
+
+// AppendScriptLine appends call to a line of a POSIX shell script. If c has no address, the
 // call uses $BOOTSTRAP_SERVER. A script can have a million lines, so no [finding.Command] is built.
-func (c Connection) AppendScriptLine(line []byte, tool Tool, args []string) []byte {
-	line = appendWords(append(line, tool...), c.addressFlag())
+func (c Connection) AppendScriptLine(line []byte, call Call) []byte {
+	if call.input != "" {
+		line = append(line, `printf '%s\n'`...)
+		line = append(appendWords(line, call.input), " | "...)
+	}
+
+	line = appendWords(append(line, call.tool...), c.addressFlag())
 	if c.Address == "" {
 		line = append(line, ` "$BOOTSTRAP_SERVER"`...)
 	} else {
@@ -86,7 +96,7 @@ func (c Connection) AppendScriptLine(line []byte, tool Tool, args []string) []by
 	if c.ConfigFile != "" {
 		line = appendWords(line, commandConfigFlag, c.ConfigFile)
 	}
-	return appendWords(line, args...)
+	return appendWords(line, call.Args...)
 }
 
 // appendWords appends each word, preceded by a space and quoted for the shell.

@@ -45,3 +45,34 @@ func TestCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptLines(t *testing.T) {
+	const server = ` --bootstrap-server "$BOOTSTRAP_SERVER" `
+	acls := ACLSet{
+		ResourceType: "TOPIC", PatternType: "LITERAL", Permission: "DENY", ResourceNames: []string{"a", "b"},
+		Principals: []string{"User:u"}, Hosts: []string{"*"}, Operations: []string{"ALTER_CONFIGS"},
+	}
+
+	tests := []struct {
+		call Call
+		want string
+	}{
+		{
+			AddACLs(acls),
+			"kafka-acls.sh" + server + "--add --deny-principal User:u --operation AlterConfigs --topic a --topic b",
+		},
+		{
+			CreateTopic("t", ByAssignment("1:2"), []string{"k=a b"}),
+			"kafka-topics.sh" + server + "--create --if-not-exists --topic t --replica-assignment 1:2 --config 'k=a b'",
+		},
+		{
+			ConfigureFromProperties(Topic("t"), "k=[a]"),
+			`printf '%s\n' 'k=[a]' | kafka-configs.sh` + server + "--alter --topic t --add-config-file /dev/stdin",
+		},
+	}
+	for _, test := range tests {
+		if got := string(Connection{}.AppendScriptLine(nil, test.call)); got != test.want {
+			t.Errorf("%+v: got %q, want %q", test.call, got, test.want)
+		}
+	}
+}

@@ -31,7 +31,7 @@ func (c Connection) ElectUnclean(partitions []Partition) finding.Command {
 
 	elect := finding.NewCommand("kafka-leader-election.sh", "--election-type", "unclean").
 		With(c.flags("--admin.config")...).With("--path-to-json-file", "/dev/stdin")
-	return printJSON(map[string]any{"partitions": withoutReplicas}).PipeTo(elect)
+	return finding.PrintLine(encodeJSON(map[string]any{"partitions": withoutReplicas})).PipeTo(elect)
 }
 
 // Reassign returns the command that assigns the given replicas to their partitions. The command
@@ -45,6 +45,15 @@ func (c Connection) ReassignAdditional(moves []Partition) finding.Command {
 	return c.reassignment(moves, "--execute", "--additional")
 }
 
+// MoveReplicas is [Connection.ReassignAdditional] for a script.
+func MoveReplicas(moves []Partition) Call {
+	return Call{
+		tool:  reassignTool,
+		input: encodeReassignment(moves),
+		Args:  []string{"--reassignment-json-file", "/dev/stdin", "--execute", "--additional"},
+	}
+}
+
 // CancelReassignment returns the command that cancels the reassignment of partitions. It preserves
 // the throttles: an attempt to clear them on a dead broker would block for a minute and then fail.
 func (c Connection) CancelReassignment(partitions []Partition) finding.Command {
@@ -52,13 +61,21 @@ func (c Connection) CancelReassignment(partitions []Partition) finding.Command {
 }
 
 func (c Connection) reassignment(partitions []Partition, action ...string) finding.Command {
-	reassign := finding.NewCommand(string(ReassignPartitions), action...).
+	reassign := finding.NewCommand(reassignTool, action...).
 		With(c.flags(commandConfigFlag)...).With("--reassignment-json-file", "/dev/stdin")
-	return printJSON(map[string]any{"version": 1, "partitions": partitions}).PipeTo(reassign)
+	return finding.PrintLine(encodeReassignment(partitions)).PipeTo(reassign)
 }
 
-// printJSON returns a shell command that prints value as JSON.
-func printJSON(value map[string]any) finding.Command {
+// encodeReassignment returns the input of kafka-reassign-partitions.sh.
+func encodeReassignment(partitions []Partition) string {
+	type plan struct {
+		Version    int         `json:"version"`
+		Partitions []Partition `json:"partitions"`
+	}
+	return encodeJSON(plan{Version: 1, Partitions: partitions})
+}
+
+func encodeJSON(value any) string {
 	encoded, _ := json.Marshal(value) //nolint:errcheck // strings and integers can always be encoded
-	return finding.PrintLine(string(encoded))
+	return string(encoded)
 }
