@@ -115,6 +115,6 @@ func alternativesFix(r *survey.Result) finding.Fix {
 	return stay.Casef("If you must run Kafka %s", r.Release).
 		Thenf("Create a new cluster.").
 		Thenf("Recreate the topics, configs, ACLs, quotas and users. Begin with the output of this command.").
-		Run(finding.NewCommand("kraftctl", "export", "topics", r.Directory, "--output", "commands")).
+		Run(finding.NewCommand("kraftctl", "export", r.Directory, "--output", "commands")).
 		Thenf("Copy the data. Anything that you do not copy is lost.")
 }
