@@ -66,7 +66,7 @@ var equivalents = map[string][]equivalent{
 		},
 	},
 	"kraftctl init": {
-		{words: "--out --output --output-dir --dir -o", hint: "remove the flag, and pass the directory as an argument"},
+		{words: "--output -o", hint: "remove the flag, and pass the directory as an argument"},
 	},
 	"kraftctl backup": {
 		{words: "restore", hint: restoreHint},

@@ -51,7 +51,7 @@ var synonymsByCommand = map[string]map[string]string{
 		"upgrade-to": "kafka-version", "version": "kafka-version",
 	},
 	"kraftctl doctor": {"version": "kafka-version"},
-	"kraftctl init":   {"version": "kafka-version"},
+	"kraftctl init":   {"dir": "out", "output-dir": "out", "version": "kafka-version"},
 	"kraftctl inspect impact": {
 		"broker": "down", "broker-id": "down", "brokers": "down", "controller": "down",
 		"node": "down", "node-id": "down", "nodes": "down", "stop": "down",
@@ -62,6 +62,9 @@ var synonymsByCommand = map[string]map[string]string{
 	"kraftctl inspect timeline":   {"last": "limit", "tail": "limit"},
 	"kraftctl inspect topics":     {"name": "topic", "node": "broker", "node-id": "broker"},
 }
+
+// argumentFlags maps a command to the flag that other commands have in place of its argument.
+var argumentFlags = map[string]string{"kraftctl init": "out"}
 
 // A shortcut is a flag without a value that sets another flag.
 type shortcut struct {
@@ -83,6 +86,9 @@ func AcceptSynonyms(root *cobra.Command, args []string) {
 	}
 	applies := func(synonym, flag string) bool { return cmd.Flag(flag) != nil && cmd.Flag(synonym) == nil }
 
+	if name, ok := argumentFlags[cmd.CommandPath()]; ok {
+		registerArgumentFlag(cmd, name)
+	}
 	for _, s := range shortcuts {
 		if applies(s.name, s.flag) {
 			s.register(cmd.Flags())
@@ -100,6 +106,24 @@ func AcceptSynonyms(root *cobra.Command, args []string) {
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(cmp.Or(accepted[name], name))
 	})
+}
+
+// registerArgumentFlag adds a hidden flag whose value cmd receives as its first argument.
+func registerArgumentFlag(cmd *cobra.Command, name string) {
+	value := cmd.Flags().String(name, "", "same as the argument")
+	cmd.Flag(name).Hidden = true
+
+	type handler = func(*cobra.Command, []string) error
+	withValue := func(next handler) handler {
+		return func(cmd *cobra.Command, args []string) error {
+			if *value != "" {
+				args = append([]string{*value}, args...)
+			}
+			return next(cmd, args)
+		}
+	}
+	cmd.Args = withValue(cmd.Args)
+	cmd.RunE = withValue(cmd.RunE)
 }
 
 // register adds s to flags as a hidden flag.
