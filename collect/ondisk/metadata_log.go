@@ -98,7 +98,11 @@ func ReadMetadataLog(node *facts.Node, log *metalog.Log, opts *Options) (*facts.
 // settingsForSurvey returns the configuration with which the log of node is loaded, or nil.
 func settingsForSurvey(node *facts.Node, opts *Options) *config.Verdict {
 	if !node.HasConfigFile() && opts.copiedConfig != nil {
-		return opts.copiedConfig.Check(node.Settings().Release, opts.Overrides...)
+		verdict := opts.copiedConfig.Check(node.Settings().Release, opts.Overrides...)
+		if verdict.Refusal != nil && opts.Kinds.Has(facts.KindLint) {
+			return nil // the linter reports the rejection, often under a more specific rule
+		}
+		return verdict
 	}
 
 	// The directories alone do not show a node's roles reliably enough to excuse a fault.
