@@ -481,3 +481,15 @@ func BenchmarkParallel(b *testing.B) {
 		cluster.Parallel()
 	}
 }
+
+func TestOnlyRegisteredELRMemberIsPossibleLeader(t *testing.T) {
+	const fenced, unregistered = 12, 14
+	partition := newPartition([]int32{11, fenced, unregistered}, []int32{11})
+	partition.EligibleLeaderReplicas = []int32{fenced, unregistered}
+
+	got := newCluster(partition, nil, fenced).PredictOutage([]int32{11}).Text()
+	const want = "no leader until node 11 or 12 is back (node 12 is already unavailable); which one depends on"
+	if !strings.Contains(got, want) {
+		t.Errorf("with ELR %v: got %q, want %q", partition.EligibleLeaderReplicas, got, want)
+	}
+}

@@ -130,7 +130,7 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 		inSync = append(inSync, leader)
 	} else {
 		result.Effect = Offline
-		result.WaitsFor = leaderCandidates(p)
+		result.WaitsFor = s.leaderCandidates(p)
 	}
 
 	if result.Effect > None {
@@ -183,9 +183,22 @@ func (s *scenario) electUncleanly(topic string, p *image.Partition) (leader int3
 
 // leaderCandidates returns the replicas that can lead an offline partition when they
 // return. The result is never nil.
-func leaderCandidates(p *image.Partition) []int32 {
+func (s *scenario) leaderCandidates(p *image.Partition) []int32 {
 	candidates := append([]int32{}, p.ISR...)
-	candidates = append(candidates, p.ELR...)
+
+	// Kafka leaves an unregistered broker in the ELR. When the broker registers again, the
+	// controller cannot confirm a clean shutdown, and removes it from the ELR.
+	for _, id := range p.ELR {
+		if s.brokers[id].Broker != nil {
+			candidates = append(candidates, id)
+		}
+	}
+
+	// If only such brokers are left, the partition does wait for them, because the last known
+	// leader is not elected until the ELR is empty.
+	if len(candidates) == 0 {
+		candidates = append(candidates, p.ELR...)
+	}
 	if len(candidates) == 0 {
 		candidates = append(candidates, p.LastKnownELR...)
 	}
