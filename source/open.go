@@ -96,6 +96,9 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	}
 	b.matchCopies(args)
 	b.matchFoundConfigs(args)
+	if len(b.set.CopiedConfigs) > 0 {
+		b.set.Lint.Partial = true // an operator copies whichever nodes are available
+	}
 	b.addClusters()
 
 	if b.set.isEmpty() {

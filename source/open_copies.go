@@ -273,6 +273,9 @@ func isCopyOf(log *metalog.Log, settings *config.Node, acceptsUnidentified bool)
 
 // noteCopies tells the user about a match. On the node's own machine, it means that a disk is missing.
 func (o *Opener) noteCopies(settings *config.Node, copies []string) {
-	o.env.Console.Note(fmt.Sprintf("using %s for %s, because this machine does not have %s",
-		text.And(copies), settings.File, text.Or(settings.Directories())))
+	note := fmt.Sprintf("using %s for %s", text.And(copies), settings.File)
+	if dirs := settings.Directories(); len(dirs) > 0 {
+		note += ", because this machine does not have " + text.Or(dirs)
+	}
+	o.env.Console.Note(note)
 }

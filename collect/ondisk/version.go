@@ -6,14 +6,16 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
 )
 
 // GuessVersion returns the Kafka version to assume if none was detected: the newest known version
-// that accepts all of the files, or [release.Next] if the files need a newer one and a node has
+// that accepts all files in set, or [release.Next] if the files need a newer one and a node has
 // registered as such. If no version fits, it returns the newest known version.
-func GuessVersion(files []*source.ConfigFile, overrides []config.Property) release.Release {
+func GuessVersion(set *source.Set, overrides []config.Property) release.Release {
+	files := set.AllConfigs()
 	acceptsAll := func(version release.Release) bool {
 		isRejected := func(file *source.ConfigFile) bool { return file.Check(version, overrides...).Refusal != nil }
 		return !slices.ContainsFunc(files, isRejected)
@@ -25,12 +27,7 @@ func GuessVersion(files []*source.ConfigFile, overrides []config.Property) relea
 	// An old version accepts any value for a key that it lacks, so the files alone can make a new
 	// Kafka look like an old one. Only this rare case is worth another read of the logs.
 	var level int16
-	for _, file := range files {
-		node := &facts.Node{Config: facts.Observe(ParseConfigFile(file, release.Newest(), overrides))}
-		log, err := OpenMetadataLog(node)
-		if err != nil || log == nil {
-			continue // the checks report an unreadable log
-		}
+	for _, log := range logsOfConfigs(set, overrides) {
 		options := survey.Options{Release: release.Newest(), VerifyOnlyIfDamaged: true}
 		surveyed, prediction, err := survey.Take(log, options)
 		if err != nil {
@@ -48,4 +45,24 @@ func GuessVersion(files []*source.ConfigFile, overrides []config.Property) relea
 		}
 	}
 	return release.Newest()
+}
+
+// logsOfConfigs returns the metadata logs that belong to the configurations in set, including copies.
+// It omits an unreadable log, which the checks report.
+func logsOfConfigs(set *source.Set, overrides []config.Property) []*metalog.Log {
+	var logs []*metalog.Log
+	for _, node := range set.Nodes {
+		switch {
+		case node.CopiedConfig != nil:
+			for _, dir := range node.Dirs {
+				logs = append(logs, dir.Log)
+			}
+		case node.Config != nil:
+			parsed := &facts.Node{Config: facts.Observe(ParseConfigFile(node.Config, release.Newest(), overrides))}
+			if log, err := OpenMetadataLog(parsed); err == nil && log != nil {
+				logs = append(logs, log)
+			}
+		}
+	}
+	return logs
 }

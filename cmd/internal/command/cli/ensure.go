@@ -31,7 +31,7 @@ func (app *App) EnsureEnv() ensure.Env {
 func (app *App) EnsureInput(
 	file *source.ConfigFile, overrides []config.Property, detected kafkaversion.Result,
 ) ensure.Input {
-	version := VersionFact(detected, []*source.ConfigFile{file}, overrides)
+	version := VersionFact(detected, source.SetOf(file), overrides)
 	return ensure.Input{
 		File:         file,
 		Overrides:    overrides,

@@ -17,15 +17,15 @@ import (
 // start. Each result is a [facts.Fact]: a value that was observed, assumed, or is unknown.
 
 // VersionFact returns the Kafka version that was detected. If detection failed, it assumes
-// a version that fits the files and the metadata logs of their nodes.
+// a version that fits the files in set and the metadata logs of their nodes.
 func VersionFact(
-	detected kafkaversion.Result, files []*source.ConfigFile, overrides []config.Property,
+	detected kafkaversion.Result, set *source.Set, overrides []config.Property,
 ) facts.Fact[release.Release] {
 	if detected.Guess == "" {
 		return facts.Observe(detected.Release)
 	}
 
-	return AssumeVersion(ondisk.GuessVersion(files, overrides))
+	return AssumeVersion(ondisk.GuessVersion(set, overrides))
 }
 
 // AssumeVersion returns the assumption that the nodes run a Kafka version.

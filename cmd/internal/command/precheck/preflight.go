@@ -209,7 +209,7 @@ func (o *preflightOptions) collectFacts(
 	if err != nil {
 		return nil, collect.Needs{}, err
 	}
-	version := cli.VersionFact(detected, set.AllConfigs(), overrides)
+	version := cli.VersionFact(detected, set, overrides)
 	hasPassedLogs := len(leaderLogs)+len(logsInDirectories(set)) > 0
 	if hasPassedLogs && detected.Guess == "" && detected.From != kafkaversion.Flag && !version.Value.IsFuture() {
 		app.Logf("kraftctl: note: checking against Kafka %s (from %s)\n", detected.Release, detected.From)

@@ -103,7 +103,7 @@ func (f *backupFlags) newRequest(app *cli.App, configs []string, overrides []con
 	if err != nil {
 		return request, err
 	}
-	request.Version = cli.VersionFact(detected, files, overrides)
+	request.Version = cli.VersionFact(detected, source.SetOf(files...), overrides)
 	if len(files) == 0 {
 		return request, nil
 	}

@@ -136,7 +136,7 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*verificati
 		},
 		Version: func(set *source.Set) facts.Fact[release.Release] {
 			// The nodes are running, so any version that accepts their files will do.
-			return cli.VersionFact(kafkaversion.Result{Guess: "not detected"}, set.Configs(), nil)
+			return cli.VersionFact(kafkaversion.Result{Guess: "not detected"}, set, nil)
 		},
 	}, nil
 }
