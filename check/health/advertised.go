@@ -20,7 +20,7 @@ var advertisedAddress = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	Impact:   finding.Outage,
 	Causes: finding.Causes{
-		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, &validate.SecurityProtocolDiffers.Rule},
 		AnyError: finding.OfSameNode,
 	},
 	What: "A broker is unreachable at the address in its advertised.listeners.",

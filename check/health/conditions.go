@@ -504,9 +504,10 @@ func requireMinISR(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
 	}
 }
 
-// requireOnlineReplicas adds to c the partitions whose ISR still has a replica from a failed log directory.
-// The controller removes only the replicas that it knows to be in that directory. Any other follower blocks
-// writes with acks=all for replica.lag.time.max.ms, and any other leader blocks all clients.
+// requireOnlineReplicas adds to c the partitions that have a replica in a failed log directory of a running
+// broker. That replica blocks clients until the controller removes it from the ISR. Even then, the leader waits
+// for it for a while, and the time of the failure is unknown here; see
+// findings/kafka-failed-follower-disk-stalls-writes.sh.
 func requireOnlineReplicas(p *check.Pass, state *image.Image, c *verdict.Condition) {
 	for _, probe := range sliceutil.Filter(p.Cluster.BrokerProbes, (*facts.BrokerProbe).HasOfflineLogDir) {
 		if !probe.OnlineReplicas.Known() {
@@ -516,12 +517,19 @@ func requireOnlineReplicas(p *check.Pass, state *image.Image, c *verdict.Conditi
 		}
 
 		blocked := 0
+		mayStall := false
 		for topic, partition := range state.Topics.All() {
-			isAwaited := !partition.Offline() && slices.Contains(partition.ISR, probe.NodeID)
 			name := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
-			if isAwaited && !probe.OnlineReplicas.Value[name] {
+			switch {
+			case partition.Offline(), probe.OnlineReplicas.Value[name]:
+			case slices.Contains(partition.ISR, probe.NodeID):
 				blocked++
+			case slices.Contains(partition.Replicas, probe.NodeID):
+				mayStall = true
 			}
+		}
+		if mayStall {
+			c.Caveats = append(c.Caveats, "writes can stall for replica.lag.time.max.ms after a disk fails")
 		}
 		if blocked > 0 {
 			c.Problems = append(c.Problems, fmt.Sprintf("%s blocked by an offline replica of broker %d in the ISR",

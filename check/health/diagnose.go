@@ -159,10 +159,10 @@ func (d *Diagnosis) assess(clusters []*facts.Cluster, conditions []verdict.Condi
 	}
 }
 
-// listGaps adds the causes of an unknown verdict to NotChecked, unless a finding or another check
+// listGaps adds the causes of an unknown verdict to NotChecked, unless an error or another check
 // has already explained them.
 func (d *Diagnosis) listGaps() {
-	if d.Verdict != verdict.Unknown || d.HasFault() {
+	if d.Verdict != verdict.Unknown || d.HasFault() && d.Reaches(finding.Error) {
 		return
 	}
 	for _, gap := range d.Reasons.Gaps {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
@@ -213,6 +214,28 @@ func (q *Querier) TakeSecondLook(cluster *Cluster, readFiles func(*facts.SecondL
 	readFiles(look)
 	look.Brokers = q.probeBrokersAgain(cluster)
 	look.BrokerConfigs = q.queryAllConfigs(cluster)
+	if look.Metadata.Known() {
+		q.addStartedBrokers(cluster, look.Metadata)
+	}
+}
+
+// addStartedBrokers adds the answers of the brokers that were unfenced between the first metadata and
+// latest. The verdict rests on the latest metadata, and needs an answer from each unfenced broker in it.
+func (q *Querier) addStartedBrokers(cluster *Cluster, latest facts.Fact[*facts.Metadata]) {
+	hasStarted := func(id int32) bool {
+		before := cluster.Metadata.Value.Brokers[id]
+		return !latest.Value.Brokers[id].Fenced && (before == nil || before.Fenced)
+	}
+	if !slices.ContainsFunc(sliceutil.SortedKeys(latest.Value.Brokers), hasStarted) {
+		return
+	}
+
+	later := *cluster
+	later.Metadata = latest
+	collected := cluster.Facts
+	collected.Contacts, collected.AdvertisedHosts = q.contactNodes(&later)
+	collected.BrokerProbes = append(collected.BrokerProbes, q.probeBrokers(&later, q.Connector, hasStarted)...)
+	collected.RemoteConfigs = remoteConfigsOf(collected.BrokerProbes, collected.Contacts)
 }
 
 // Sleep waits until the duration has elapsed. It returns false if ctx ends first.

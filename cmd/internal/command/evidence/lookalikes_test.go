@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/verdict"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
 )
 
@@ -25,6 +26,10 @@ func TestSimilarSituations(t *testing.T) {
 		directoryOffline.inject(c)
 		c.HasOfflineReplica = true
 	}
+	loseFollower := func(c *live.Cluster) {
+		loseReplica(c)
+		c.SetISR(4, 6)
+	}
 
 	tests := []struct {
 		name   string
@@ -37,6 +42,7 @@ func TestSimilarSituations(t *testing.T) {
 		{"busy broker", createReplicas, verdict.Healthy, "still creating or deleting replicas"},
 		{"stalled broker", brokerFrozen.inject, verdict.Degraded, "node 5 is stalled"},
 		{"failed empty disk", directoryOffline.inject, verdict.Degraded, "offline on broker 5"},
+		{"failed follower", loseFollower, verdict.Degraded, "writes can stall"},
 		{"failed in-sync replica", loseReplica, verdict.Unhealthy, "1 partition is blocked"},
 	}
 	for _, test := range tests {
@@ -52,6 +58,19 @@ func TestSimilarSituations(t *testing.T) {
 						v.command, got.Verdict, err, test.want, test.phrase, output)
 				}
 			})
+		}
+	}
+}
+
+func TestBrokerStartsBetweenTwoLooks(t *testing.T) {
+	restart := fault{inject: func(c *live.Cluster) {
+		c.Stop(5)
+		c.SetISR(4) // a follower that may be catching up causes a second look
+		c.BrokersReturn = startTime.Add(facts.SettlingTime)
+	}}
+	for _, v := range []view{{command: "doctor $address1"}, {command: "doctor $address4", hasFirewall: true}} {
+		if got := newWorld(t, v, restart).run(failure{}); !strings.Contains(got.output, "No problems found") {
+			t.Errorf("%s exited with %d, want no problems:\n%s", v.command, got.code, got.output)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -64,11 +65,13 @@ type Cluster struct {
 
 	// HasOfflineDirectory lists the brokers that report a second log directory, which has failed.
 	HasOfflineDirectory []int32
-	// HasOfflineReplica puts partition 1 of [Topic] into those directories, although it stays in the ISR.
+	// HasOfflineReplica puts partition 1 of [Topic] into those directories. The ISR does not change.
 	HasOfflineReplica bool
 
 	// CreatesReplicas makes the brokers report another replica of a new topic in each second.
 	CreatesReplicas bool
+	// BrokersReturn, unless it is zero, is the time at which the stopped brokers are running and in sync again.
+	BrokersReturn time.Time
 	// ElectionEnds is the time before which no controller is the leader.
 	ElectionEnds time.Time
 
@@ -295,6 +298,17 @@ func (c *Cluster) Stop(id int32) {
 	}
 }
 
+// startBrokers undoes [Cluster.Stop] for all brokers, and puts all replicas in sync.
+func (c *Cluster) startBrokers() {
+	for _, id := range sliceutil.Reject(Brokers, c.IsRunning) {
+		delete(c.stopped, id)
+		c.changeFencing(id, unfence)
+		for topic, partition := range c.state().Topics.All() {
+			c.changePartition(topic, partition, partition.Replicas)
+		}
+	}
+}
+
 // IsRunning reports whether a node has not been stopped.
 func (c *Cluster) IsRunning(id int32) bool {
 	_, isStopped := c.stopped[id]
@@ -320,8 +334,11 @@ func (c *Cluster) commits() bool {
 	return working >= majority.Of(len(Controllers)) && !slices.Contains(c.Hung, leaderID)
 }
 
-// Advance appends the no-op records that are due at the given time. It writes only one for a long pause.
+// Advance appends the records that are due at the given time. It writes only one no-op for a long pause.
 func (c *Cluster) Advance(now time.Time) {
+	if !c.BrokersReturn.IsZero() && now.After(c.BrokersReturn) {
+		c.startBrokers()
+	}
 	if c.commits() && now.Sub(c.now) >= noOpInterval {
 		c.now = now.Truncate(noOpInterval)
 		c.append(0, &metadata.NoOpRecord{})

@@ -19,15 +19,24 @@ import (
 func (c *Cluster) Network(fateOf func(id int32, key kmsg.Key) simulate.Fate) *simulate.Network {
 	servers := map[string]simulate.Server{}
 	ids := map[string]int32{}
-	for _, id := range sliceutil.Filter(slices.Concat(Controllers, Brokers), c.IsRunning) {
+	for _, id := range slices.Concat(Controllers, Brokers) {
 		servers[Address(id)] = node{Cluster: c, id: id}.server()
 		ids[Address(id)] = id
 	}
 
 	return &simulate.Network{Servers: servers, FateOf: func(address string, key kmsg.Key) simulate.Fate {
-		simulate.Do(func() { c.Advance(currentTime()) })
+		var isRunning, answers bool
+		simulate.Do(func() {
+			c.Advance(currentTime())
+			isRunning = c.IsRunning(ids[address])
+			answers = c.answers(ids[address], key)
+		})
+		if !isRunning {
+			return simulate.Breaks
+		}
+
 		fate := fateOf(ids[address], key)
-		if fate == simulate.Answered && !c.answers(ids[address], key) {
+		if fate == simulate.Answered && !answers {
 			return simulate.TimesOut
 		}
 		return fate
