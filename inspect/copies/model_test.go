@@ -23,21 +23,6 @@ import (
 // generate only trivial quorums.
 const modelRounds = 10
 
-// Values for the last parameter of [raft.Quorum.Disks].
-const (
-	someDisks = false
-	allDisks  = true
-)
-
-// quorumKinds lists the kinds of quorum that are simulated.
-var quorumKinds = []struct {
-	name      string
-	isDynamic bool
-}{
-	{name: "configured voters", isDynamic: false},
-	{name: "voters in the log", isDynamic: true},
-}
-
 // An outcome is a kind of result. The tests count outcomes to make sure that the random
 // quorums exercise every property.
 type outcome string
@@ -51,47 +36,18 @@ const (
 	outcomeConflictWithLoss outcome = "conflict with lost records"
 )
 
-// checkOutcomes runs property for the given number of rounds. It then fails the test unless
-// property has returned each of the wanted outcomes at least once.
-func checkOutcomes(t *testing.T, rounds int, property func(*rapid.T) []outcome, wanted ...outcome) {
-	t.Helper()
-	counts := map[outcome]int{}
-	seeded.Check(t, rounds, func(rt *rapid.T) {
-		for _, got := range property(rt) {
-			counts[got]++
-		}
-	})
-
-	t.Log(counts)
-	for _, want := range wanted {
-		if counts[want] == 0 {
-			t.Errorf("no generated quorum had the outcome %q", want)
-		}
-	}
-}
-
-// drawQuorum returns a simulated quorum after a random sequence of events.
-func drawQuorum(rt *rapid.T, isDynamic bool) *raft.Quorum {
-	const events = 40
-	voters := rapid.IntRange(1, 6).Draw(rt, "voters")
-	observers := rapid.IntRange(0, 2).Draw(rt, "observers")
-	quorum := raft.New(voters, observers, isDynamic)
-	quorum.Run(rt, events)
-	return quorum
-}
-
 // TestAnswersHoldInModel assesses some disks of simulated quorums, of which one may be
 // damaged, and compares the assessment with what was really committed.
 func TestAnswersHoldInModel(t *testing.T) {
-	for _, kind := range quorumKinds {
-		t.Run(kind.name, func(t *testing.T) {
+	for _, kind := range raft.Kinds {
+		t.Run(kind.Name, func(t *testing.T) {
 			// A low limit makes batches share fingerprints, as they do in a large log.
 			const fingerprintLimit = 3
 			restore := copies.SetFingerprintLimit(fingerprintLimit)
 			defer restore()
 
-			property := func(rt *rapid.T) []outcome { return checkAssessment(t, rt, drawQuorum(rt, kind.isDynamic)) }
-			checkOutcomes(t, modelRounds, property,
+			property := func(rt *rapid.T) []outcome { return checkAssessment(t, rt, raft.Draw(rt, kind.IsDynamic)) }
+			seeded.CheckOutcomes(t, modelRounds, property,
 				outcomeComplete, outcomeIncomplete, outcomeCanStart, outcomeHasLowerBound, outcomeHasUpperBound)
 		})
 	}
@@ -99,14 +55,14 @@ func TestAnswersHoldInModel(t *testing.T) {
 
 // checkAssessment checks the assessment of random disks of quorum, and returns its outcomes.
 func checkAssessment(t *testing.T, rt *rapid.T, quorum *raft.Quorum) []outcome {
-	disks := quorum.Disks(rt, t, someDisks)
+	disks := quorum.Disks(rt, t, raft.SomeDisks)
 	if len(disks) == 0 {
 		return nil
 	}
 	a := assess(rt, disks)
 
 	// No checksum covers epochs, so a flipped bit can fabricate a vote.
-	if a.Conflict != nil && !anyDamaged(disks) {
+	if a.Conflict != nil && !raft.AnyDamaged(disks) {
 		rt.Fatalf("no node lost any state, but a conflict is reported: %v", a.Conflict.Explain())
 	}
 	checkCommitted(rt, quorum, a)
@@ -130,10 +86,6 @@ func outcomesOf(a *copies.Assessment) []outcome {
 		outcomes = append(outcomes, outcomeHasUpperBound)
 	}
 	return outcomes
-}
-
-func anyDamaged(disks []raft.Disk) bool {
-	return slices.ContainsFunc(disks, func(disk raft.Disk) bool { return disk.Damaged })
 }
 
 func readCopies(rt *rapid.T, disks []raft.Disk) []*copies.Copy {
@@ -248,7 +200,7 @@ func checkStart(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 func TestForgottenVotesInModel(t *testing.T) {
 	const rounds = 4 * modelRounds // few rollbacks lead to a conflict
 	property := func(rt *rapid.T) []outcome { return checkRolledBackQuorum(t, rt) }
-	checkOutcomes(t, rounds, property, outcomeConflictWithLoss)
+	seeded.CheckOutcomes(t, rounds, property, outcomeConflictWithLoss)
 }
 
 // checkRolledBackQuorum checks the assessment of a random quorum with a restored disk, and
@@ -259,13 +211,13 @@ func checkRolledBackQuorum(t *testing.T, rt *rapid.T) []outcome {
 	observers := rapid.IntRange(0, 1).Draw(rt, "observers")
 	quorum := raft.New(voters, observers, isDynamic)
 	quorum.RollBackDisk(rt)
-	disks := quorum.Disks(rt, t, allDisks)
+	disks := quorum.Disks(rt, t, raft.AllDisks)
 	if len(disks) == 0 {
 		return nil
 	}
 
 	a := assess(rt, disks)
-	if !hasLostData(quorum) {
+	if !raft.HasLostData(quorum) {
 		return nil
 	}
 	lost := lostHistory(quorum, a)
@@ -285,11 +237,6 @@ func checkRolledBackQuorum(t *testing.T, rt *rapid.T) []outcome {
 		return nil
 	}
 	return []outcome{outcomeConflictWithLoss}
-}
-
-// hasLostData reports whether the set of nodes that have lost data is not empty.
-func hasLostData(quorum *raft.Quorum) bool {
-	return len(quorum.LostData.IDs()) > 0
 }
 
 // lostHistory returns committed entries that some copy has and the best copy lacks, or nil.

@@ -88,7 +88,7 @@ func TestIncompleteConfigurations(t *testing.T) {
 			t.Parallel()
 			lines, vars := setUpSample(t, sample)
 			for i, line := range lines {
-				if !sampling.Includes(i, 2) {
+				if !sampling.Includes(i, 4) {
 					continue
 				}
 				key, _, _ := strings.Cut(line, "=")

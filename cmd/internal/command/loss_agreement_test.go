@@ -30,9 +30,8 @@ type recordedNode struct {
 // TestRandomDamageOfOnlyVoter in package conformance starts Kafka on the only voter's disks.
 func TestCommandsAgreeOnLoss(t *testing.T) {
 	const (
-		seeds          = 200
-		sampleInterval = 10
-		threeVoters    = "1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3"
+		seeds       = 200
+		threeVoters = "1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3"
 	)
 	single := corpus.Load(t, repoPath("inspect/verify/testdata"), "startup-damage")
 	cluster := corpus.Load(t, repoPath("testdata/corpus"), "quorum-3c2b")
@@ -62,6 +61,12 @@ func TestCommandsAgreeOnLoss(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			outcomes := map[bool]int{}
+
+			// A cluster takes several times as long to write, and has only one outcome.
+			sampleInterval := 50
+			if tt.canLose {
+				sampleInterval = 10
+			}
 			for seed := range seeds {
 				if !sampling.Includes(seed, sampleInterval) {
 					continue

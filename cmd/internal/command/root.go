@@ -54,12 +54,16 @@ var commandGroups = []struct {
 // can finish in milliseconds. Building the whole command tree would be a large part of
 // their running time.
 var frequentCommands = map[string]constructor{
+	"doctor":      investigate.NewDoctor,
 	"ensure":      setup.NewEnsure,
 	"format":      setup.NewFormat,
 	"info":        setup.NewInfo,
 	"inspect":     investigate.NewInspect,
+	"preflight":   precheck.NewPreflight,
 	"random-uuid": setup.NewRandomUUID,
 	"ready":       operate.NewReady,
+	"status":      operate.NewStatus,
+	"validate":    precheck.NewValidate,
 }
 
 // newRootFor returns a command tree that can run args. If args select one of

@@ -37,3 +37,22 @@ func Check(t *testing.T, rounds int, property func(*rapid.T)) {
 		rapid.Check(t, property)
 	}
 }
+
+// CheckOutcomes runs property for the given number of rounds. It then fails the test unless
+// property has returned each of the wanted outcomes at least once.
+func CheckOutcomes[O comparable](t *testing.T, rounds int, property func(*rapid.T) []O, wanted ...O) {
+	t.Helper()
+	counts := map[O]int{}
+	Check(t, rounds, func(rt *rapid.T) {
+		for _, got := range property(rt) {
+			counts[got]++
+		}
+	})
+
+	t.Log(counts)
+	for _, want := range wanted {
+		if counts[want] == 0 {
+			t.Errorf("no generated input had the outcome \"%v\"", want)
+		}
+	}
+}

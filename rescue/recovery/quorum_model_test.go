@@ -1,4 +1,4 @@
-package copies_test
+package recovery_test
 
 import (
 	"errors"
@@ -13,12 +13,17 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
+	"github.com/kraftctl/kraftctl/internal/testkit/seeded"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
+
+// An outcome is a kind of result. The test makes sure that the random quorums lead to each important one.
+type outcome string
 
 // The outcomes of planning a recovery.
 const (
@@ -33,10 +38,10 @@ const (
 // recovery plan with what was really committed, and with the report of "inspect compare".
 // The "seed" in these tests is the recovered metadata log that the plan would write.
 func TestRecoveryInModel(t *testing.T) {
-	for _, kind := range quorumKinds {
-		t.Run(kind.name, func(t *testing.T) {
+	for _, kind := range raft.Kinds {
+		t.Run(kind.Name, func(t *testing.T) {
 			property := func(rt *rapid.T) []outcome {
-				quorum := drawQuorum(rt, kind.isDynamic)
+				quorum := raft.Draw(rt, kind.IsDynamic)
 				if drawOneInFive(rt, "forget") {
 					quorum.RollBackDisk(rt)
 				}
@@ -44,10 +49,11 @@ func TestRecoveryInModel(t *testing.T) {
 			}
 			// A dynamic quorum needs a recovery only if its dead voters could have committed alone.
 			want := []outcome{outcomeRefused, outcomeUnsafe}
-			if !kind.isDynamic {
+			if !kind.IsDynamic {
 				want = append(want, outcomeSafe)
 			}
-			checkOutcomes(t, modelRounds, property, want...)
+			const rounds = 10 // a single round may generate only trivial quorums
+			seeded.CheckOutcomes(t, rounds, property, want...)
 		})
 	}
 }
@@ -87,7 +93,7 @@ func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.O
 
 // checkRecovery plans a recovery from random disks, checks the plan and returns the outcome.
 func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) outcome {
-	disks := quorum.Disks(rt, t, someDisks)
+	disks := quorum.Disks(rt, t, raft.SomeDisks)
 	if len(disks) == 0 {
 		return outcomeNoDisks
 	}
@@ -111,10 +117,10 @@ func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) outcome {
 	checkAgreement(rt, plan, report)
 
 	// A rolled-back disk is not always detectable, so the plan need not be exact then.
-	if !hasLostData(quorum) {
+	if !raft.HasLostData(quorum) {
 		seed := openSeed(t, plan)
-		checkLossOfPlan(rt, quorum, plan, seed, anyDamaged(disks))
-		checkSeed(rt, quorum, plan, seed, anyDamaged(disks))
+		checkLossOfPlan(rt, quorum, plan, seed, raft.AnyDamaged(disks))
+		checkSeed(rt, quorum, plan, seed, raft.AnyDamaged(disks))
 	}
 
 	if plan.Loss.Safe {
@@ -268,4 +274,16 @@ func openSeed(t *testing.T, plan *recovery.Plan) *metalog.Log {
 		t.Fatal(err)
 	}
 	return log
+}
+
+func readCopies(rt *rapid.T, disks []raft.Disk) []*copies.Copy {
+	var logs []*metalog.Log
+	for _, disk := range disks {
+		logs = append(logs, disk.Log)
+	}
+	all, err := copies.Read(logs)
+	if err != nil {
+		rt.Fatal(err)
+	}
+	return all
 }
