@@ -94,8 +94,12 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	if err := b.addConfiguredNodes(shouldDiscover); err != nil {
 		return nil, err
 	}
-	b.matchCopies(args)
-	b.matchFoundConfigs(args)
+	if err := b.matchCopies(args); err != nil {
+		return nil, err
+	}
+	if err := b.matchFoundConfigs(args); err != nil {
+		return nil, err
+	}
 	if len(b.set.CopiedConfigs) > 0 {
 		b.set.Lint.Partial = true // an operator copies whichever nodes are available
 	}

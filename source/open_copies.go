@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"path/filepath"
 	"slices"
 	"sync"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -25,13 +27,13 @@ import (
 
 // matchCopies moves each configuration that describes copied disks from the nodes to
 // [Set.CopiedConfigs].
-func (b *setBuilder) matchCopies(args Args) {
+func (b *setBuilder) matchCopies(args Args) error {
 	files := b.set.Configs()
 	disks := sliceutil.Filter(b.set.Nodes, func(node *Node) bool { return node.Config == nil })
 	isOnlyFile := len(files) == 1
 	describesClusters := args.CopiesClusterLogs && isOnlyFile && len(b.addresses) > 0
 	if len(disks) == 0 && !describesClusters {
-		return
+		return nil
 	}
 
 	filesOf := map[*Node][]*ConfigFile{}
@@ -45,8 +47,8 @@ func (b *setBuilder) matchCopies(args Args) {
 			return len(node.Dirs) > 0 && isCopyOf(node.Dirs[0].Log, settings, isOnlyFile)
 		})
 		if len(copies) == 0 && !describesClusters {
-			if isOnlyFile && !b.quiet {
-				b.noteOtherNodeID(settings, disks)
+			if isOnlyFile {
+				return b.reportOtherNodeID(settings, disks)
 			}
 			continue
 		}
@@ -71,17 +73,31 @@ func (b *setBuilder) matchCopies(args Args) {
 			node.CopiedConfig = candidates[0]
 		}
 	}
+	return nil
 }
 
-// noteOtherNodeID tells the user why the disks of a single node were not matched with settings.
-func (b *setBuilder) noteOtherNodeID(settings *config.Node, disks []*Node) {
+// reportOtherNodeID tells the user why the disks of a single node were not matched with the only
+// configuration. If both were copied into one directory, they are not two nodes, and it returns an error.
+func (b *setBuilder) reportOtherNodeID(settings *config.Node, disks []*Node) error {
 	if len(disks) != 1 || len(disks[0].Dirs) == 0 || settings.NodeID < 0 {
-		return
+		return nil
 	}
-	if properties, err := disks[0].Dirs[0].Log.LogDir().Properties(); err == nil {
-		b.opener.env.Console.Note(fmt.Sprintf("%s belongs to node %d, but %s configures node %d; "+
-			"checking them as separate nodes", disks[0].Name, properties.NodeID, settings.File, settings.NodeID))
+	disk := disks[0]
+	properties, err := disk.Dirs[0].Log.LogDir().Properties()
+	if isOtherNode := err == nil && !properties.NoNodeID && properties.NodeID != settings.NodeID; !isOtherNode {
+		return nil
 	}
+
+	mismatch := fmt.Sprintf("%s belongs to node %d, but %s configures node %d",
+		disk.Dirs[0].Path, properties.NodeID, settings.File, settings.NodeID)
+	if relative, err := filepath.Rel(disk.Name, settings.File); err == nil && filepath.IsLocal(relative) {
+		return fault.New(fault.Usage, "Kafka will not start with this pair; correct node.id or use the right disk. "+
+			"If the file is that of another node, move it out of "+disk.Name, "%s", mismatch)
+	}
+	if !b.quiet {
+		b.opener.env.Console.Note(mismatch + "; checking them as separate nodes")
+	}
+	return nil
 }
 
 // noteMissingCopies tells the user if only some of the directories in settings were passed.
@@ -142,17 +158,24 @@ func namesOfCopies(nodes []*Node) []string {
 
 // matchFoundConfigs is like matchCopies for the configurations inside directory arguments. The user
 // has not chosen these files, so a file applies only if no other file or disk has its node ID.
-func (b *setBuilder) matchFoundConfigs(args Args) {
+func (b *setBuilder) matchFoundConfigs(args Args) error {
 	settingsOf := func(file *ConfigFile) *config.Node { return file.Check(release.Newest(), args.Overrides...).Node }
 	disks := sliceutil.Filter(b.set.Nodes, func(node *Node) bool { return len(node.Dirs) > 0 })
 	if len(disks) == 0 || args.SkipFoundConfigs {
-		return
+		return nil
 	}
 
 	files, unused := b.readFoundConfigs(args.Names)
 	fileCounts := map[int32]int{}
 	for _, file := range slices.Concat(files, b.set.AllConfigs()) {
 		fileCounts[settingsOf(file).NodeID]++
+	}
+
+	// The linter reports this mistake for the other commands.
+	if b.onlyNodes && len(files) == 1 && len(b.set.AllConfigs()) == 0 {
+		if err := b.reportOtherNodeID(settingsOf(files[0]), disks); err != nil {
+			return err
+		}
 	}
 
 	var used []string
@@ -178,6 +201,7 @@ func (b *setBuilder) matchFoundConfigs(args Args) {
 		b.opener.env.Console.Note("checking the disks without " + text.JoinFirstTen(unused) +
 			"; to use a configuration file, pass it as an argument")
 	}
+	return nil
 }
 
 // readFoundConfigs returns the properties files of nodes in the directories among names, except for

@@ -177,6 +177,13 @@ func (c *Cluster) PredictOutage(down []int32) *Report {
 	return after.report()
 }
 
+// MayHaveNode reports whether id can belong to a node of the cluster. Any ID can if the voters are unknown.
+func (c *Cluster) MayHaveNode(id int32) bool {
+	voters := c.voters()
+	isRegistered := c.State.Brokers[id] != nil || c.State.Controllers[id] != nil
+	return isRegistered || len(voters) == 0 || slices.Contains(voters, id) || c.State.Topics.HasReplicaOn(id)
+}
+
 // AffectedPartitions returns the partitions that are degraded or offline in the current
 // state, worst first.
 func (c *Cluster) AffectedPartitions() []Partition {

@@ -57,6 +57,9 @@ func execute(app *cli.App, args []string) int {
 	} else {
 		cli.AcceptSynonyms(root, args)
 	}
+	if selected, _, err := root.Find(args); err == nil {
+		cli.RejectSecondSelector(selected)
+	}
 
 	cmd := root
 	err := cmp.Or(source.RejectPasswords(args...), cli.CheckSubcommand(root, args))

@@ -140,3 +140,30 @@ type wrappedValue struct {
 
 // Set parses value.
 func (v wrappedValue) Set(value string) error { return v.set(value) }
+
+// selectorFlags select what a command reports on or acts on.
+var selectorFlags = []string{"broker", "epoch", "grep", "group", "jq", "node", "partition", "path", "topic", "user"}
+
+// RejectSecondSelector makes each of cmd's selector flags that holds one value reject another one. pflag
+// would keep only the last value, and the command would then report nothing about the first.
+func RejectSecondSelector(cmd *cobra.Command) {
+	for _, name := range selectorFlags {
+		flag := cmd.Flags().Lookup(name)
+		if flag == nil {
+			continue
+		}
+		if _, isList := flag.Value.(pflag.SliceValue); isList {
+			continue
+		}
+
+		single := flag.Value
+		flag.Value = wrappedValue{Value: single, set: func(value string) error {
+			isSecond := flag.Changed && value != single.String()
+			isTopicList := name == "topic" && strings.Contains(value, ",") // no topic name has a comma
+			if isSecond || isTopicList {
+				return errors.New("the flag takes only one value; run the command once for each value")
+			}
+			return single.Set(value)
+		}}
+	}
+}

@@ -159,7 +159,7 @@ func WithImpactCluster(
 func printOutage(app *cli.App, path string, cluster *impact.Cluster, selectors []string) error {
 	var nodes []int32
 	for _, selector := range selectors {
-		selected := selectNodes(cluster.State, selector)
+		selected := selectNodes(cluster, selector)
 		if len(selected) == 0 {
 			return cli.UsageError(fmt.Errorf("invalid value %q for --down: no such node or rack", selector),
 				"pass node IDs or rack=NAME; to list them, run: "+app.Suggest("inspect brokers", path).String())
@@ -174,19 +174,19 @@ func printOutage(app *cli.App, path string, cluster *impact.Cluster, selectors [
 }
 
 // selectNodes returns the node IDs for a selector, which is a node ID or rack=NAME. It
-// returns nil if the selector is invalid or the rack has no brokers.
-func selectNodes(img *image.Image, selector string) []int32 {
+// returns nil if the selector is invalid or matches no node.
+func selectNodes(cluster *impact.Cluster, selector string) []int32 {
 	rack, isRack := strings.CutPrefix(selector, "rack=")
 	if !isRack {
 		id, err := strconv.ParseInt(selector, 10, 32)
-		if err != nil {
+		if err != nil || !cluster.MayHaveNode(int32(id)) {
 			return nil
 		}
 		return []int32{int32(id)}
 	}
 
 	var nodes []int32
-	for id, broker := range img.Brokers {
+	for id, broker := range cluster.State.Brokers {
 		if broker.Rack.Valid && broker.Rack.String == rack {
 			nodes = append(nodes, id)
 		}

@@ -142,6 +142,10 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.Vie
 		return loader.missingTopicError(img, flags.Names[0], err)
 	}
 	loader.noteMissingTopic(img, flags.Topic)
+	isUnmatched := flags.Topic != "" && !selection.HasRows() && len(topicsNamed(img, flags.Topic)) == 0
+	if isUnmatched && loader.explainMissingTopic(img, flags.Topic) == nil {
+		app.Notes().Note(fmt.Sprintf("no topic matches %q as of offset %d", flags.Topic, img.Provenance.Offset))
+	}
 	loader.noteEarlierTopics(img, append([]string{flags.Topic}, flags.Names...))
 
 	// In the list of configurations, a name that has matched is usually a key, not a topic.
@@ -196,6 +200,10 @@ func reportNoRows(app *cli.App, img *image.Image, v *views.View, flags *viewFlag
 	offset := img.Provenance.Offset
 	if len(flags.Names) > 0 {
 		return unmatchedError(img, v, flags.Names)
+	}
+
+	if flags.Broker >= 0 && img.Brokers[flags.Broker] == nil {
+		app.Notes().Note(fmt.Sprintf("broker %d is not registered as of offset %d", flags.Broker, offset))
 	}
 
 	// A script that passes --no-headers may count the lines, so it must not get any.
