@@ -260,7 +260,7 @@ func (n *Node) QuorumPlace() finding.Place {
 // placeholder if only directories were passed, because n.File is then one of those.
 func (n *Node) ConfigArgument() string {
 	if n.Facts.MayHaveOtherDirectories {
-		return "CONFIG_FILE"
+		return ConfigPlaceholder
 	}
 	return n.File
 }

@@ -53,6 +53,7 @@ func newResult(cluster *facts.Cluster, decision start.Decision, notChecked []fin
 		Directories:  []format.Directory{},
 	}
 	check.NameVariables(result.Findings, cluster.Nodes)
+	check.CompleteCommands(result.Findings, []string{node.Settings().File}, node.Config.Value.Overrides)
 	for _, dir := range node.Directories {
 		result.Directories = append(result.Directories, describeDirectory(dir, result.ClusterID, result.NodeID))
 	}

@@ -26,7 +26,11 @@ func RefuseAsVoter(ctx context.Context, node *facts.Config, connector online.Con
 		return nil
 	}
 	doctor := finding.NewCommand("kraftctl", "doctor", node.Node.File)
-	refusal := fault.New(fault.Conflict, "to get the fix, run: "+doctor.String(), "cannot add a voter: %s", f.Message)
+	hint := "to get the fix, run: "
+	if len(node.Overrides) > 0 {
+		hint = "to get the fix, run this command with the same --set flags: "
+	}
+	refusal := fault.New(fault.Conflict, hint+doctor.String(), "cannot add a voter: %s", f.Message)
 	refusal.Details = f.Evidence
 	return refusal
 }

@@ -204,6 +204,13 @@ func (b *setBuilder) addNodePath(path string) error {
 		return nil
 	}
 	target, err := b.openLogDirs(path)
+	if err != nil && kind == Directory {
+		// The files are not used without asking, because Kafka's own directory has several samples.
+		if files, _ := b.readFoundConfigs([]string{path}); len(files) > 0 {
+			return fault.New(fault.Usage, "pass the configuration file of each node instead, such as "+files[0].Name,
+				"%v", err)
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 
 	"github.com/kraftctl/kraftctl/internal/archive"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source/kube"
@@ -78,6 +79,11 @@ func (s *Set) Configs() []*ConfigFile {
 // AllConfigs returns [Set.Configs], followed by [Set.CopiedConfigs].
 func (s *Set) AllConfigs() []*ConfigFile {
 	return append(s.Configs(), s.CopiedConfigs...)
+}
+
+// ConfigNames returns the names of [Set.AllConfigs].
+func (s *Set) ConfigNames() []string {
+	return sliceutil.Map(s.AllConfigs(), func(file *ConfigFile) string { return file.Name })
 }
 
 // A Node is a Kafka node whose files can be read. It has one of three forms:

@@ -91,8 +91,11 @@ func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Findin
 	// The last fetch of a node that has just stopped is still recent. It counts only if the quorum works.
 	leader := p.Cluster.LeaderQuery()
 	isRunning := node.Fetches && leader != nil && leader.Progress.Works()
-	if !isRunning && node.IsSilent {
+	if node.IsSilent { // a broker whose request threads are blocked still fetches the metadata log
 		f.Fix = hungNodeFix(node.ID)
+		if isRunning {
+			f.Fix = f.Fix.Casef("If the broker is working").Thenf("Check advertised.listeners and any port mapping.")
+		}
 		return f
 	}
 	if !isRunning { // without a quorum leader, a stopped broker is never fenced

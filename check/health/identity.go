@@ -158,7 +158,7 @@ func checkAbandonedReplicas(p *check.Pass) {
 
 // returnDiskFix returns the steps that give a broker its missing log directory back.
 func returnDiskFix(p *check.Pass, broker int32) finding.Fix {
-	file := "CONFIG_FILE"
+	file := check.ConfigPlaceholder
 	if n := p.LocalNode(broker); n != nil {
 		file = n.File
 	}

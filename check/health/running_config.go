@@ -19,7 +19,7 @@ var editedConfiguration = finding.Register(finding.Rule{
 	Severity: finding.Warning,
 	What:     "A broker's configuration file was changed after the broker started.",
 	Why:      "Kafka reads the file only at startup, so the change will not take effect until the next restart.",
-	Fix:      "Restart the broker to apply the change, or revert the file.",
+	Fix:      "Revert the file, or check it with 'kraftctl preflight' and restart the broker.",
 })
 
 var runningConfigCheck = &check.Check{
@@ -37,8 +37,9 @@ func checkRunningConfig(p *check.Pass, n *check.Node) {
 	if len(edited) > 0 {
 		f := editedConfiguration.At(n.Place(edited[0].Key),
 			"the configuration file of %s was changed after the node started", n.Title())
-		f.Fix = finding.Fixf("Restart %s to apply the change, or revert the file.", n.Title()).
-			Does(finding.Restart(n.NodeID))
+		f.Fix = finding.Fixf("Revert the file, or check that %s can start with the change.", n.Title()).
+			Run(finding.NewCommand("kraftctl", "preflight", n.ConfigArgument())).
+			Casef("If preflight finds no error").Thenf("Restart %s.", n.Title()).Does(finding.Restart(n.NodeID))
 		p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(edited))))
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -303,6 +304,13 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		f.Why = "The controllers have not fenced the broker yet. If it starts now, " +
 			"it could become leader with an incomplete log, and the other replicas would delete their records."
 		f.Fix = keepRecordsFix(n, erasure)
+
+		// A running node is recognized by the lock in its directories, so a wrong path hides it.
+		if dir, found := sliceutil.Find(n.Facts.Directories, func(d *facts.Directory) bool { return d.Absent }); found {
+			f.Message = fmt.Sprintf("%s is still in the ISR of %s but its log directory is missing", n.Title(), count)
+			f.Fix = f.Fix.Casef("If %s is running with another path", n.Title()).
+				Thenf("Correct %s in the configuration file.", dir.Path)
+		}
 		f = noteRemoteData(p, f.WithEvidence(evidence), partitions)
 		p.Hazard(check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Affected: partitions})
 

@@ -202,8 +202,8 @@ func describeBindFailure(listener config.Endpoint, result facts.BindResult) bind
 	case facts.PortInUse:
 		failure.javaError = addressInUse
 		failure.why = "The node will exit when it tries to bind the port."
-		failure.fix = finding.Fixf("Stop the process that is using port %d, or choose another port in listeners. "+
-			"To find the process, run:", listener.Port).
+		failure.fix = finding.Fixf("Stop the process that is using port %d, unless it is this node, or choose "+
+			"another port in listeners. To find the process, run:", listener.Port).
 			Run(finding.NewCommand("ss", "-ltnp", fmt.Sprintf("sport = :%d", listener.Port)))
 	case facts.AddressNotLocal:
 		failure.javaError = addressNotLocal

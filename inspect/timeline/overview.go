@@ -111,8 +111,10 @@ func (o *overview) write(out io.Writer, gaps []leaderGap) {
 // writeOutages writes the number of outages of each broker that had any.
 func (o *overview) writeOutages(out io.Writer) {
 	count := 0
+	controlled := 0
 	for _, total := range o.outages {
 		count += total.count
+		controlled += total.controlled
 	}
 
 	title := "#\n# " + text.Count(count, "broker outage")
@@ -122,6 +124,9 @@ func (o *overview) writeOutages(out io.Writer) {
 		outages.Add(broker, total.count, total.controlled, formatLatest(total.latest))
 	}
 	fmt.Fprint(out, outages)
+	if controlled < count { // see findings/kafka-clean-stop-without-shutdown-record.sh
+		fmt.Fprintln(out, "#   Kafka does not record the controlled shutdown of a broker that leads no partition.")
+	}
 
 	if o.possibleOutages > 0 {
 		fmt.Fprintf(out, "#\n# %s: a broker was fenced, but its previous state is unknown\n",

@@ -26,6 +26,8 @@ type Filter struct {
 
 	RevealsSecrets bool // the cells have secrets instead of masks
 
+	resourceType string // in the list of configurations; empty for all types
+
 	namedPartitions []metadata.TopicPartition // the names of the form TOPIC-PARTITION
 
 	// namedACLs has the IDs of the ACLs that apply to a name, in the list of ACLs.
@@ -36,6 +38,16 @@ type Filter struct {
 
 // NewFilter returns the filter that selects all rows.
 func NewFilter() Filter { return Filter{Broker: -1} }
+
+// TakeResourceType interprets names such as "topic orders" in the list of configurations. As an ordinary
+// name, the type would select all topics.
+func (f *Filter) TakeResourceType() {
+	isType := func(name string) bool { return name == "topic" || name == "broker" }
+	if len(f.Names) > 1 && isType(f.Names[0]) && !isType(f.Names[1]) {
+		f.resourceType = f.Names[0]
+		f.Names = f.Names[1:]
+	}
+}
 
 // A PartitionCondition is an abnormal state of a partition.
 type PartitionCondition struct {

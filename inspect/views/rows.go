@@ -78,6 +78,9 @@ func voterRows(img *image.Image, _ *Filter, add func(...any)) {
 func configRows(img *image.Image, f *Filter, add func(...any)) {
 	configs := tree.Root(img).Child("configs")
 	for _, kind := range configs.Sorted() {
+		if f.resourceType != "" && kind != f.resourceType {
+			continue
+		}
 		resources := configs.Child(kind)
 		for _, name := range resources.Sorted() {
 			isSelectedTopic := kind == "topic" && selector.MatchName(f.Topic, name)

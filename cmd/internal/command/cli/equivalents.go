@@ -46,6 +46,9 @@ const (
 // equivalents maps the path of a command to the hints that apply to it. The first match is used.
 var equivalents = map[string][]equivalent{
 	"kraftctl": slices.Concat(kafkaTools, tasks),
+	"kraftctl format": {
+		{words: "--log-dir --log-dirs", hint: "use --set log.dirs=DIR"},
+	},
 	"kraftctl quorum": {
 		{words: "--status --replication", hint: quorumStatusHint},
 	},

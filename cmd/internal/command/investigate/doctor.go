@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -136,6 +137,7 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 	// The state, the recent changes, the second look and the page all read the leader's log.
 	app.Opener.KeepDownloads()
 	facts, diagnosis := diagnose(ctx, app, set, needs)
+	check.CompleteCommands(diagnosis.Findings, set.ConfigNames(), needs.Overrides)
 	if !diagnosis.Timeline.IsZero() {
 		diagnosis.Timeline = diagnosis.Timeline.With(connectionFlags(app)...)
 	}

@@ -53,7 +53,7 @@ an earlier state, pass an offset or a time with --at.
 
 To filter the list, pass one or more NAME arguments, which can contain the wildcards * and ?.
 NAME is ` + v.nameHelp + `.
-The exit code is 1 if a NAME matches nothing.` + partitionHelp + `
+A row is listed if it matches any NAME. The exit code is 1 if a NAME matches nothing.` + partitionHelp + `
 
 With --output json, the list is in the "rows" array. Each row has these keys:
   ` + strings.Join(v.Keys(), ", ")
@@ -80,6 +80,9 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 			}
 
 			flags.Names = args[1:]
+			if v.View == views.Configs {
+				flags.TakeResourceType()
+			}
 			flags.SkipPartitions = !v.NeedsPartitions
 			flags.acceptsBrokerView = v.BrokerCanSupply
 			flags.showsVoters = v.View == views.Voters

@@ -40,7 +40,8 @@ var viewCommands = []viewCommand{
 		example:          " --topic 'orders-*'",
 		brokerUsage:      "show only the configurations of the broker with this `ID`, and the defaults for all brokers",
 		hasEffectiveFlag: true,
-		nameHelp:         "a resource type (such as topic), a resource name, a configuration key or a value",
+		nameHelp: "a resource type (such as topic), a resource name, a configuration key or a value.\n" +
+			"A leading topic or broker limits the other names to that type, as in 'topic orders'",
 	},
 	{
 		View:     views.Quotas,

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // pollInterval is the pause between two polls of the cluster.
@@ -154,7 +155,12 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 			r.progress.Initial = img
 			return nil
 		}
-		if err := investigate.WithState(r.app, r.address, &atStart, keep); err != nil {
+		err := investigate.WithState(r.app, r.address, &atStart, keep)
+		if tooEarly, ok := errors.AsType[*source.TooEarlyError](err); ok {
+			return nil, cli.UsageError(fmt.Errorf("cannot tell which nodes have restarted: %w", tooEarly),
+				"pass the current time as --from, and list the nodes that you have already restarted in --skip")
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -53,6 +53,9 @@ listeners and certificates, and queries any other controllers over the network. 
   - which dynamic configs a broker would reject
   - which deleted dynamic configs a broker would load again from an old metadata snapshot
 
+To check a disk that you have copied from another machine, pass the copy together with the node's
+configuration file. The command matches them by node ID.
+
 For a Compose file, the command checks the configuration of each Kafka service, and compares it with
 the meta.properties files in the service's bind mounts.
 
@@ -148,6 +151,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		report.Findings = append(report.Findings, upgradeFindings(facts)...)
 	}
 
+	check.CompleteCommands(report.Findings, set.ConfigNames(), overrides)
 	attributeToCopies(report.Findings, set)
 	report.MarkNodesWithErrors()
 	report.Warnings = app.Warnings()
