@@ -102,6 +102,8 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	}
 	if len(b.set.CopiedConfigs) > 0 {
 		b.set.Lint.Partial = true // an operator copies whichever nodes are available
+	} else if b.errWithoutCopies != nil {
+		return nil, b.errWithoutCopies
 	}
 	b.addClusters()
 
@@ -132,6 +134,9 @@ type setBuilder struct {
 	addresses []string        // running clusters
 	lintPaths []string        // directories and files that may contain further configurations
 	manifests []manifest.File // the objects of the workloads that were read from Kubernetes
+
+	// errWithoutCopies is the error for a directory that has only configurations, unless they describe copied disks.
+	errWithoutCopies error
 }
 
 func (b *setBuilder) addUnusable(name string, problem Problem, err error) {
@@ -205,10 +210,11 @@ func (b *setBuilder) addNodePath(path string) error {
 	}
 	target, err := b.openLogDirs(path)
 	if err != nil && kind == Directory {
-		// The files are not used without asking, because Kafka's own directory has several samples.
+		// The files are used only if they match copied disks, because Kafka's own directory has several samples.
 		if files, _ := b.readFoundConfigs([]string{path}); len(files) > 0 {
-			return fault.New(fault.Usage, "pass the configuration file of each node instead, such as "+files[0].Name,
-				"%v", err)
+			hint := "pass the configuration file of each node instead, such as " + files[0].Name
+			b.errWithoutCopies = fault.New(fault.Usage, hint, "%v", err)
+			return nil
 		}
 	}
 	if err != nil {

@@ -106,8 +106,13 @@ func (b *setBuilder) noteMissingCopies(settings *config.Node, copies []*Node) {
 	if b.quiet || len(copies) != 1 || copies[0].Collection != nil {
 		return
 	}
-	if passed, configured := len(copies[0].Dirs), len(settings.Directories()); passed < configured {
-		b.opener.env.Console.Note(fmt.Sprintf("checking only %d of the %d log directories in %s; "+
+	b.opener.noteIfFewer(len(copies[0].Dirs), settings)
+}
+
+// noteIfFewer tells the user if settings has more log directories than were passed.
+func (o *Opener) noteIfFewer(passed int, settings *config.Node) {
+	if configured := len(settings.Directories()); passed < configured {
+		o.env.Console.Note(fmt.Sprintf("checking only %d of the %d log directories in %s; "+
 			"to check the other directories, pass them too", passed, configured, settings.File))
 	}
 }
@@ -271,6 +276,7 @@ func (o *Opener) withoutCopiedConfigs(args []string) []string {
 		}
 		if len(copies) > 0 {
 			o.noteCopies(settings, copies)
+			o.noteIfFewer(len(copies), settings)
 		}
 		return len(copies) > 0
 	})

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -101,6 +102,19 @@ func FindWithSettings(
 	f.Partial = isOneFile && len(f.Sources) == 1
 	f.assignMetaOwners()
 	return &f.Found, nil
+}
+
+// NoteUnusedLogDirs adds a note for each of paths that is a log directory, and was compared with no
+// configuration.
+func (f *Found) NoteUnusedLogDirs(paths []string) {
+	for _, meta := range f.Metas {
+		dir := filepath.Dir(meta.Path)
+		isPassed := slices.ContainsFunc(paths, func(p string) bool { return filepath.Clean(p) == dir })
+		if isPassed && meta.Owner == "" {
+			f.Notes = append(f.Notes, "log directory "+dir+" was not compared with a configuration; "+
+				"to check a disk, pass the same arguments to 'kraftctl preflight'")
+		}
+	}
 }
 
 // finder holds the state of one call to [Find].

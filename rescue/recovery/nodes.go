@@ -44,6 +44,8 @@ type Node struct {
 
 	// logDir is the path of a log directory on the node's machine, or empty if none is known.
 	logDir string
+	// hasOnlyLog is true if the node's metadata log was passed, but no directory with its partitions.
+	hasOnlyLog bool
 	// wasVoter is true if the node was a voter before the recovery.
 	wasVoter bool
 	// isAhead is true for a broker whose metadata log has records that the recovered log
@@ -70,6 +72,7 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 			Unseen:         unseenDirectories(e, id, comparisons),
 			FoundAt:        slices.Sorted(slices.Values(e.opts.FoundAt[id])),
 			logDir:         logDirOnHost(e, id),
+			hasOnlyLog:     hasOnlyLog(e, id),
 			wasVoter:       e.isVoter(id),
 			Decommissioned: isFenced && !slices.Contains(assigned, id),
 		}
@@ -93,6 +96,15 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 		nodes = append(nodes, node)
 	}
 	return nodes
+}
+
+// hasOnlyLog returns the value of Node.hasOnlyLog.
+func hasOnlyLog(e *evidence, nodeID int32) bool {
+	hasLog := slices.ContainsFunc(e.logs.Ranked, func(log *copies.Copy) bool { return log.NodeID == nodeID })
+	hasInventory := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
+		return inventory.BrokerID == nodeID
+	})
+	return hasLog && !hasInventory && len(staleBackupsOf([]int32{nodeID}, &e.opts)) == 0
 }
 
 // hasLogInUse reports whether a process uses a metadata log of the given node.

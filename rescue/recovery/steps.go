@@ -214,6 +214,7 @@ func backupSteps(plan *Plan, opts *Options, brokers []int32) finding.Fix {
 func unseenDirectoryAdvice(plan *Plan) Sentences {
 	var ids []string
 	var withoutIDs []int32 // the metadata does not list the directories of these brokers
+	var withOnlyLog []int32
 	for _, id := range plan.TopicData.UnseenBrokers {
 		node := plan.findNode(id)
 		switch {
@@ -221,6 +222,8 @@ func unseenDirectoryAdvice(plan *Plan) Sentences {
 			ids = append(ids, node.Unseen...)
 		case slices.Contains(plan.TopicData.StoppedBrokers, id), slices.Contains(plan.TopicData.RunningBrokers, id):
 			withoutIDs = append(withoutIDs, id)
+		case node != nil && node.hasOnlyLog:
+			withOnlyLog = append(withOnlyLog, id)
 		}
 	}
 
@@ -235,6 +238,10 @@ func unseenDirectoryAdvice(plan *Plan) Sentences {
 	if len(withoutIDs) > 0 {
 		advice.Addf("Some log directories of %s are missing, unformatted or formatted for another node. "+
 			"First mount the correct disks.", text.Nodes("broker", withoutIDs))
+	}
+	if len(withOnlyLog) > 0 {
+		advice.Addf("The arguments show only the metadata log of %s. The plan needs the original directories in "+
+			"log.dirs, with their partitions.", text.Nodes("broker", withOnlyLog))
 	}
 	return advice
 }

@@ -61,7 +61,8 @@ var diskTemplates = map[string]string{
   contents: {}}`,
 	"planned": `{meta: {state: formatted, clusterId: $cluster, nodeId: NODE_ID, directoryId: DIR_ID-new}, contents: {},
   willBeFormatted: true}`,
-	"empty": `{meta: {state: unformatted}, contents: {}}`,
+	"empty":  `{meta: {state: unformatted}, contents: {}}`,
+	"absent": `{meta: {state: unformatted}, contents: {}, absent: true}`,
 }
 
 // Cluster returns the facts that the files describe.
@@ -207,7 +208,7 @@ func defaultDirectory(t testing.TB, id int, settings *config.Node, path, disk st
 
 	template, ok := diskTemplates[disk]
 	if !ok {
-		t.Fatalf("invalid disk %q: must be used, formatted, planned or empty", disk)
+		t.Fatalf("invalid disk %q: must be used, formatted, planned, empty or absent", disk)
 	}
 
 	// The ID of /data/1 is $data-1.

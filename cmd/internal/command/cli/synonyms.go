@@ -66,7 +66,7 @@ var synonymsByCommand = map[string]map[string]string{
 // argumentFlags maps a command to the flag that other commands have in place of its argument.
 var argumentFlags = map[string]string{"kraftctl init": "out"}
 
-// A shortcut is a flag without a value that sets another flag.
+// A shortcut is a flag that sets another flag. It takes a value only if it has none of its own.
 type shortcut struct {
 	name, shorthand string
 	flag, value     string
@@ -75,6 +75,8 @@ type shortcut struct {
 var shortcuts = []shortcut{
 	{name: "json", flag: "output", value: OutputJSON},
 	{name: "follow", shorthand: "f", flag: "watch", value: "true"},
+	{name: "number", shorthand: "n", flag: "count"},
+	{name: "strict", flag: "fail-level", value: "warning"},
 }
 
 // AcceptSynonyms makes the command that args select accept the synonyms of its flags, unless it has a
@@ -129,17 +131,19 @@ func registerArgumentFlag(cmd *cobra.Command, name string) {
 // register adds s to flags as a hidden flag.
 func (s shortcut) register(flags *pflag.FlagSet) {
 	set := func(value string) error {
-		if value != "true" {
+		if s.value != "" && value != "true" {
 			return errors.New("the flag does not take a value")
 		}
-		return flags.Set(s.flag, s.value)
+		return flags.Set(s.flag, cmp.Or(s.value, value))
 	}
-	flag := flags.VarPF(&Value{parse: set}, s.name, s.shorthand, "same as --"+s.flag+"="+s.value)
-	flag.NoOptDefVal = "true"
+	flag := flags.VarPF(&Value{parse: set}, s.name, s.shorthand, "sets --"+s.flag)
 	flag.Hidden = true
+	if s.value != "" {
+		flag.NoOptDefVal = "true"
+	}
 }
 
 // isShortcut reports whether flag only sets another flag.
 func isShortcut(flag *pflag.Flag) bool {
-	return slices.ContainsFunc(shortcuts, func(s shortcut) bool { return s.name == flag.Name })
+	return flag.Hidden && slices.ContainsFunc(shortcuts, func(s shortcut) bool { return s.name == flag.Name })
 }

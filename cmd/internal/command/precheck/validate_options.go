@@ -33,6 +33,7 @@ func (o *validateOptions) configureLinter(
 
 	o.Reading = o.newReadingOptions(app, found, overrides)
 	o.Partial = o.Partial || found.Partial
+	found.NoteUnusedLogDirs(paths)
 	o.Metas = found.Metas
 	o.NotChecked = found.NotChecked
 
