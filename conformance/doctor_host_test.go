@@ -51,3 +51,44 @@ func TestDoctorOnHostSeesOfflineDisk(t *testing.T) {
 	controller.stop(t)
 	compare("without a controller")
 }
+
+// TestElectionAfterDiskReplacement replaces the disk with the only replica of a partition, and follows the
+// fix that brings the partition back online.
+func TestElectionAfterDiskReplacement(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	n := newNode(t, k, 1, combinedRoles)
+	disk := n.logDir + "2"
+	n.set("log.dirs", n.logDir+","+disk)
+	n.set("auto.leader.rebalance.enable", "false")
+	staticQuorum(t, n)
+	n.format(t, "--release-version", "3.9") // as after an upgrade, without eligible leader replicas
+	startAll(t, n)
+
+	// Each disk gets one of the topics.
+	topics := []string{"orders", "payments"}
+	for _, topic := range topics {
+		client := connect(t, n.address())
+		createTopic(t, client, topic, 1)
+		produce(t, client, topic, "before")
+	}
+	n.stop(t)
+	mustRemoveAll(t, disk)
+	k.storageTool(t, "format", "-t", clusterID, "-c", n.conf, "--ignore-formatted").mustSucceed(t, "format")
+	startAll(t, n)
+
+	eventually(t, "doctor recommends a preferred election", func() error {
+		fixes := printedFixes(t, k, "doctor", n.conf)
+		for _, fix := range fixes {
+			if strings.Contains(fix.Text, "--election-type preferred") {
+				operator{kafka: k}.follow(t, fix.Options)
+				return nil
+			}
+		}
+		return fmt.Errorf("the fixes are %q", fixes)
+	})
+	for _, topic := range topics {
+		produce(t, connect(t, n.address()), topic, "after")
+	}
+}

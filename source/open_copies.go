@@ -40,6 +40,7 @@ func (b *setBuilder) matchCopies(args Args) error {
 	for _, file := range files {
 		settings := file.Check(release.Newest(), args.Overrides...).Node // the same for all versions
 		if file.Process != nil || HasLocalDirectory(settings) {
+			b.noteUnpairedCopies(settings, disks)
 			continue
 		}
 
@@ -74,6 +75,25 @@ func (b *setBuilder) matchCopies(args Args) error {
 		}
 	}
 	return nil
+}
+
+// noteUnpairedCopies tells the user about the disks that have the node ID in settings, although settings
+// describes other directories on this machine.
+func (b *setBuilder) noteUnpairedCopies(settings *config.Node, disks []*Node) {
+	const acceptsUnidentified = false
+	isConfigured := func(dir Dir) bool {
+		isSame := func(configured string) bool { return fsx.Same(fsx.OS{}, configured, dir.Path) }
+		return slices.ContainsFunc(settings.Directories(), isSame)
+	}
+	copies := sliceutil.Filter(disks, func(node *Node) bool {
+		return len(node.Dirs) > 0 && isCopyOf(node.Dirs[0].Log, settings, acceptsUnidentified) &&
+			!slices.ContainsFunc(node.Dirs, isConfigured)
+	})
+	if len(copies) > 0 && !b.quiet {
+		b.opener.env.Console.Note(fmt.Sprintf("the findings for %s concern %s on this machine, not %s; "+
+			"if this machine is not the host of node %d, omit the configuration file",
+			settings.File, text.And(settings.Directories()), text.And(namesOfCopies(copies)), settings.NodeID))
+	}
 }
 
 // reportOtherNodeID tells the user why the disks of a single node were not matched with the only
@@ -194,6 +214,7 @@ func (b *setBuilder) matchFoundConfigs(args Args) error {
 			unused = append(unused, file.Name)
 			continue
 		}
+		b.noteMissingCopies(settings, copies)
 		copies[0].CopiedConfig = file
 		b.set.CopiedConfigs = append(b.set.CopiedConfigs, file)
 		used = append(used, file.Name)
@@ -203,7 +224,7 @@ func (b *setBuilder) matchFoundConfigs(args Args) error {
 		b.opener.env.Console.Note("matched " + text.JoinFirstTen(used) + " with the copied disks by node ID")
 	}
 	if len(unused) > 0 && !b.quiet {
-		b.opener.env.Console.Note("checking the disks without " + text.JoinFirstTen(unused) +
+		b.opener.env.Console.Note("no disk was matched with " + text.JoinFirstTen(unused) +
 			"; to use a configuration file, pass it as an argument")
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -123,6 +124,8 @@ func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) fi
 // reportUnavailablePartitions reports the partitions that reject reads or writes, unless
 // the finding about a broker has already listed them.
 func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
+	reportPendingElections(p, health)
+
 	var offline, belowMinISR []impact.Partition
 	for _, partition := range health.affected {
 		if health.listed[partition.TopicPartition()] {
@@ -146,6 +149,28 @@ func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
 		f.AddTopics(topicsOf(belowMinISR)...)
 		p.Report(f.WithEvidence(listPartitions(belowMinISR)))
 	}
+}
+
+// reportPendingElections reports the partitions that lack only an election, and marks them as listed.
+func reportPendingElections(p *check.Pass, health *brokerHealth) {
+	if health.view != nil {
+		return // a broker's view does not show whether the replica's log directory works
+	}
+	pending := health.advice.AwaitingElection()
+	if len(pending) == 0 {
+		return
+	}
+
+	f := partitionUnavailable.At(health.source, "no leader for %s whose broker is running",
+		text.Count(len(pending), "partition"))
+	f.Why = "After a disk is replaced, Kafka elects the new, empty replica only at the next preferred leader election."
+	f.Fix = finding.Casef("If the old disk is permanently lost").Thenf("Run that election now.").
+		Run(disks.BrokerConnection(health.metadata).ElectPreferred(pending))
+	for _, partition := range pending {
+		f.AddTopics(partition.Topic)
+		health.listed[metadata.TopicPartition{Topic: partition.Topic, Partition: partition.Partition}] = true
+	}
+	p.Report(f.WithEvidence("affected: " + text.JoinFirstTen(text.Strings(pending))))
 }
 
 // offlinePartitionsFinding reports partitions without a leader. It recommends an unclean

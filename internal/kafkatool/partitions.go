@@ -24,12 +24,21 @@ func (p Partition) flags() []string {
 
 // ElectUnclean returns the command that runs an unclean leader election for partitions.
 func (c Connection) ElectUnclean(partitions []Partition) finding.Command {
+	return c.elect("unclean", partitions)
+}
+
+// ElectPreferred returns the command that runs a preferred leader election for partitions.
+func (c Connection) ElectPreferred(partitions []Partition) finding.Command {
+	return c.elect("preferred", partitions)
+}
+
+func (c Connection) elect(electionType string, partitions []Partition) finding.Command {
 	withoutReplicas := make([]Partition, len(partitions))
 	for i, p := range partitions {
 		withoutReplicas[i] = Partition{Topic: p.Topic, Partition: p.Partition}
 	}
 
-	elect := finding.NewCommand("kafka-leader-election.sh", "--election-type", "unclean").
+	elect := finding.NewCommand("kafka-leader-election.sh", "--election-type", electionType).
 		With(c.flags("--admin.config")...).With("--path-to-json-file", "/dev/stdin")
 	return finding.PrintLine(encodeJSON(map[string]any{"partitions": withoutReplicas})).PipeTo(elect)
 }

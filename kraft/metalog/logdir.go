@@ -2,6 +2,7 @@ package metalog
 
 import (
 	"fmt"
+	"io/fs"
 	"path"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -58,4 +59,10 @@ func (d LogDir) Properties() (metaprops.Properties, error) {
 // HasMetadata reports whether the directory has segments, snapshots or a bootstrap snapshot.
 func (d LogDir) HasMetadata() bool {
 	return !d.Log.IsEmpty() || d.Log.Bootstrap.Kind == Bootstrap
+}
+
+// WasUsedByBroker reports whether the directory has the checkpoint that a broker creates at its first start.
+func (d LogDir) WasUsedByBroker() bool {
+	_, err := fs.Stat(d.Log.fsys, path.Join(d.Log.Dir, d.FileName("replication-offset-checkpoint")))
+	return err == nil
 }

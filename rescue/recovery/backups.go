@@ -131,8 +131,10 @@ func (b BrokerBackup) ExplainStaleness() string {
 // The backup command does not overwrite the stale one.
 func newBackupName(brokerID int32, opts *Options) string {
 	name := fmt.Sprintf("broker%d.tar.zst", brokerID)
-	isTaken := func(saved BrokerBackup) bool { return path.Base(saved.File) == name }
-	for number := 2; slices.ContainsFunc(opts.Backups, isTaken); number++ {
+	backups := sliceutil.Map(opts.Backups, func(saved BrokerBackup) string { return saved.File })
+	passed := slices.Concat(backups, planCommand(opts).Args) // an archive without replicas is only an argument
+	isTaken := func(file string) bool { return path.Base(file) == name }
+	for number := 2; slices.ContainsFunc(passed, isTaken); number++ {
 		name = fmt.Sprintf("broker%d-%d.tar.zst", brokerID, number)
 	}
 	return name

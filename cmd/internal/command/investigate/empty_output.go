@@ -61,9 +61,10 @@ func describeUnsearched(app *cli.App, files []string) []string {
 	command := app.Suggest("inspect dump", files[0], files[1:]...)
 	return []string{
 		"The search did not include " + text.Count(len(files), "segment") + " that Kafka has renamed to *.log.deleted.",
-		"A running node removes such files within a minute, so copy them now.",
 		"To see the records:",
 		"  " + command.String(),
+		"To search them by name, copy the whole directory, remove the suffix .deleted from every file in the copy, " +
+			"and pass the copy. A running node removes these files within a minute.",
 	}
 }
 

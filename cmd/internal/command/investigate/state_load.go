@@ -80,6 +80,12 @@ func openStateLoader(app *cli.App, path string, version release.Release) (*State
 			return nil, err
 		}
 	}
+
+	// Every log directory has the bootstrap snapshot, which would look like the state of an empty cluster.
+	if dir := l.Log.LogDir(); l.Log.IsEmpty() && dir.WasUsedByBroker() {
+		return nil, cli.UsageError(fmt.Errorf("%s is a broker's log directory without a metadata log", dir.Path),
+			"pass the node's server.properties, or the log directory that contains "+metalog.PartitionDir)
+	}
 	return l, nil
 }
 

@@ -54,7 +54,8 @@ listeners and certificates, and queries any other controllers over the network. 
   - which deleted dynamic configs a broker would load again from an old metadata snapshot
 
 To check a disk that you have copied from another machine, pass the copy together with the node's
-configuration file. The command matches them by node ID.
+configuration file. The command matches them by node ID, unless one of the configured log directories
+exists on this machine.
 
 For a Compose file, the command checks the configuration of each Kafka service, and compares it with
 the meta.properties files in the service's bind mounts.

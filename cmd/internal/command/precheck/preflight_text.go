@@ -94,7 +94,11 @@ func outcomesText(report *check.Report, width int) string {
 		{Heading: "FILE", IsElastic: true, HideOrder: 1},
 	}}
 	for _, n := range report.Nodes {
-		nodes.Add(n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
+		id := "?"
+		if n.NodeID >= 0 {
+			id = fmt.Sprint(n.NodeID)
+		}
+		nodes.Add(id, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
 	}
 
 	var b strings.Builder
