@@ -150,7 +150,6 @@ type toolClass struct {
 
 // toolClasses maps the names of Kafka's scripts to their main classes.
 var toolClasses = map[string]toolClass{
-	"kafka-configs.sh":         {name: "kafka.admin.ConfigCommand"},
 	"kafka-cluster.sh":         {name: "org.apache.kafka.tools.ClusterTool"},
 	"kafka-transactions.sh":    {name: "org.apache.kafka.tools.TransactionsCommand"},
 	"kafka-features.sh":        {name: "org.apache.kafka.tools.FeatureCommand"},
@@ -161,6 +160,11 @@ var toolClasses = map[string]toolClass{
 		name:       "org.apache.kafka.tools.consumer.ConsoleConsumer",
 		legacyName: "kafka.tools.ConsoleConsumer",
 		movedIn:    "3.8",
+	},
+	"kafka-configs.sh": {
+		name:       "org.apache.kafka.tools.ConfigCommand",
+		legacyName: "kafka.admin.ConfigCommand",
+		movedIn:    "4.4",
 	},
 	"kafka-topics.sh": {
 		name:       "org.apache.kafka.tools.TopicCommand",

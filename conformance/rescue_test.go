@@ -270,6 +270,9 @@ func (r *rescue) recoverArgs(c *disasterCase) []string {
 func (r *rescue) lostDirectoryID(t *testing.T, c *disasterCase) string {
 	t.Helper()
 	plan := r.requestPlan(t, append(r.recoverArgs(c), "--dead", r.deadFlagValue(c, "")))
+	if !r.kafka.atLeast("3.7") && strings.Contains(plan.stdout, "add the broker's node ID to --dead") {
+		return strconv.Itoa(c.lostDisk) // the metadata has no directory IDs
+	}
 	for _, n := range plan.Nodes {
 		if n.ID == c.lostDisk && len(n.UnseenDirectories) == 1 {
 			return n.UnseenDirectories[0]

@@ -238,6 +238,8 @@ func unseenDirectoryAdvice(plan *Plan) Sentences {
 	if len(withoutIDs) > 0 {
 		advice.Addf("Some log directories of %s are missing, unformatted or formatted for another node. "+
 			"First mount the correct disks.", text.Nodes("broker", withoutIDs))
+		advice.Addf("If such a disk is permanently lost, add the broker's node ID to --dead, and keep passing its " +
+			"other disks.")
 	}
 	if len(withOnlyLog) > 0 {
 		advice.Addf("The arguments show only the metadata log of %s. The plan needs the original directories in "+
