@@ -270,15 +270,19 @@ func (r *rescue) recoverArgs(c *disasterCase) []string {
 func (r *rescue) lostDirectoryID(t *testing.T, c *disasterCase) string {
 	t.Helper()
 	plan := r.requestPlan(t, append(r.recoverArgs(c), "--dead", r.deadFlagValue(c, "")))
-	if !r.kafka.atLeast("3.7") && strings.Contains(plan.stdout, "add the broker's node ID to --dead") {
-		return strconv.Itoa(c.lostDisk) // the metadata has no directory IDs
+	if !r.kafka.atLeast("3.7") {
+		// The metadata has no directory IDs. The steps say what to pass once the controller is stopped.
+		plan = r.replan(t, plan)
+		if strings.Contains(plan.stdout, "add the broker's node ID to --dead") {
+			return strconv.Itoa(c.lostDisk)
+		}
 	}
 	for _, n := range plan.Nodes {
 		if n.ID == c.lostDisk && len(n.UnseenDirectories) == 1 {
 			return n.UnseenDirectories[0]
 		}
 	}
-	t.Fatalf("the plan does not name the lost log directory of broker %d", c.lostDisk)
+	t.Fatalf("the plan does not name the lost log directory of broker %d: %v", c.lostDisk, plan.commandResult)
 	return ""
 }
 

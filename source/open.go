@@ -94,9 +94,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	if err := b.addConfiguredNodes(shouldDiscover); err != nil {
 		return nil, err
 	}
-	if err := b.matchCopies(args); err != nil {
-		return nil, err
-	}
+	b.matchCopies(args)
 	if err := b.matchFoundConfigs(args); err != nil {
 		return nil, err
 	}
@@ -211,7 +209,7 @@ func (b *setBuilder) addNodePath(path string) error {
 	target, err := b.openLogDirs(path)
 	if err != nil && kind == Directory {
 		// The files are used only if they match copied disks, because Kafka's own directory has several samples.
-		if files, _ := b.readFoundConfigs([]string{path}); len(files) > 0 {
+		if files, _ := b.readFoundConfigs(b.searchDirectories([]string{path}).Sources); len(files) > 0 {
 			hint := "pass the configuration file of each node instead, such as " + files[0].Name
 			b.errWithoutCopies = fault.New(fault.Usage, hint, "%v", err)
 			return nil

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"path/filepath"
 	"slices"
 	"sync"
 
@@ -27,13 +26,13 @@ import (
 
 // matchCopies moves each configuration that describes copied disks from the nodes to
 // [Set.CopiedConfigs].
-func (b *setBuilder) matchCopies(args Args) error {
+func (b *setBuilder) matchCopies(args Args) {
 	files := b.set.Configs()
 	disks := sliceutil.Filter(b.set.Nodes, func(node *Node) bool { return node.Config == nil })
 	isOnlyFile := len(files) == 1
 	describesClusters := args.CopiesClusterLogs && isOnlyFile && len(b.addresses) > 0
 	if len(disks) == 0 && !describesClusters {
-		return nil
+		return
 	}
 
 	filesOf := map[*Node][]*ConfigFile{}
@@ -48,8 +47,8 @@ func (b *setBuilder) matchCopies(args Args) error {
 			return len(node.Dirs) > 0 && isCopyOf(node.Dirs[0].Log, settings, isOnlyFile)
 		})
 		if len(copies) == 0 && !describesClusters {
-			if isOnlyFile {
-				return b.reportOtherNodeID(settings, disks)
+			if isOnlyFile && !b.quiet {
+				b.noteOtherNodeID(settings, disks)
 			}
 			continue
 		}
@@ -74,7 +73,6 @@ func (b *setBuilder) matchCopies(args Args) error {
 			node.CopiedConfig = candidates[0]
 		}
 	}
-	return nil
 }
 
 // noteUnpairedCopies tells the user about the disks that have the node ID in settings, although settings
@@ -96,26 +94,48 @@ func (b *setBuilder) noteUnpairedCopies(settings *config.Node, disks []*Node) {
 	}
 }
 
-// reportOtherNodeID tells the user why the disks of a single node were not matched with the only
-// configuration. If both were copied into one directory, they are not two nodes, and it returns an error.
-func (b *setBuilder) reportOtherNodeID(settings *config.Node, disks []*Node) error {
+// noteOtherNodeID tells the user why the disks of a single node were not matched with settings.
+func (b *setBuilder) noteOtherNodeID(settings *config.Node, disks []*Node) {
 	if len(disks) != 1 || len(disks[0].Dirs) == 0 || settings.NodeID < 0 {
-		return nil
+		return
 	}
-	disk := disks[0]
-	properties, err := disk.Dirs[0].Log.LogDir().Properties()
-	if isOtherNode := err == nil && !properties.NoNodeID && properties.NodeID != settings.NodeID; !isOtherNode {
-		return nil
+	if properties, err := disks[0].Dirs[0].Log.LogDir().Properties(); err == nil {
+		b.opener.env.Console.Note(fmt.Sprintf("%s belongs to node %d, but %s configures node %d; "+
+			"checking them as separate nodes", disks[0].Name, properties.NodeID, settings.File, settings.NodeID))
+	}
+}
+
+// checkCopiedPairs returns an error if a disk and a configuration were copied from one node, as their paths
+// show, but have different node IDs. Matching by node ID would hide that mistake.
+func (b *setBuilder) checkCopiedPairs(found *validate.Found, overrides []config.Property) error {
+	storedIDs := map[string][]int32{} // by configuration file
+	dirs := map[string]string{}
+	for _, meta := range found.Metas {
+		properties, err := metaprops.Parse(meta.Text)
+		if err == nil && !properties.NoNodeID && meta.Owner != "" && ClassifyPath(meta.Owner) == Config {
+			storedIDs[meta.Owner] = append(storedIDs[meta.Owner], properties.NodeID)
+			dirs[meta.Owner] = path.Dir(meta.Path)
+		}
 	}
 
-	mismatch := fmt.Sprintf("%s belongs to node %d, but %s configures node %d",
-		disk.Dirs[0].Path, properties.NodeID, settings.File, settings.NodeID)
-	if relative, err := filepath.Rel(disk.Name, settings.File); err == nil && filepath.IsLocal(relative) {
-		return fault.New(fault.Usage, "Kafka will not start with this pair; correct node.id or use the right disk. "+
-			"If the file is that of another node, move it out of "+disk.Name, "%s", mismatch)
-	}
-	if !b.quiet {
-		b.opener.env.Console.Note(mismatch + "; checking them as separate nodes")
+	for _, name := range sliceutil.SortedKeys(storedIDs) {
+		// One file next to the disks of several nodes was not copied with each of them.
+		ids := slices.Compact(storedIDs[name])
+		if len(ids) > 1 {
+			continue
+		}
+		files, err := b.opener.ReadNodeConfigs([]string{name})
+		if err != nil {
+			continue // matchFoundConfigs lists the file as unused
+		}
+
+		settings := files[0].Check(release.Newest(), overrides...).Node
+		if settings.NodeID >= 0 && settings.NodeID != ids[0] && !HasLocalDirectory(settings) {
+			return fault.New(fault.Usage, "Kafka will not start with this pair, so correct node.id or use the right "+
+				"disk; to check only the disks, pass the log directories themselves",
+				"%s belongs to node %d, but %s configures node %d",
+				dirs[name], ids[0], settings.File, settings.NodeID)
+		}
 	}
 	return nil
 }
@@ -190,17 +210,17 @@ func (b *setBuilder) matchFoundConfigs(args Args) error {
 		return nil
 	}
 
-	files, unused := b.readFoundConfigs(args.Names)
+	found := b.searchDirectories(args.Names)
+	if b.onlyNodes { // for the other commands, the linter reports the mistake
+		if err := b.checkCopiedPairs(found, args.Overrides); err != nil {
+			return err
+		}
+	}
+
+	files, unused := b.readFoundConfigs(found.Sources)
 	fileCounts := map[int32]int{}
 	for _, file := range slices.Concat(files, b.set.AllConfigs()) {
 		fileCounts[settingsOf(file).NodeID]++
-	}
-
-	// The linter reports this mistake for the other commands.
-	if b.onlyNodes && len(files) == 1 && len(b.set.AllConfigs()) == 0 {
-		if err := b.reportOtherNodeID(settingsOf(files[0]), disks); err != nil {
-			return err
-		}
 	}
 
 	var used []string
@@ -230,21 +250,24 @@ func (b *setBuilder) matchFoundConfigs(args Args) error {
 	return nil
 }
 
-// readFoundConfigs returns the properties files of nodes in the directories among names, except for
-// the files that are also arguments.
-func (b *setBuilder) readFoundConfigs(names []string) (files []*ConfigFile, unreadable []string) {
-	sources := b.set.Lint.Sources
-	if b.onlyNodes {
-		// Such a command does not lint directories, so they have not been searched yet.
-		dirs := sliceutil.Filter(names, func(name string) bool { return ClassifyPath(name) == Directory })
-		found, err := validate.Find(fsx.OS{}, nil, nil, dirs)
-		if err != nil {
-			b.opener.env.Console.WarnAbout(err, "The configuration files in the directories are not used.")
-			return nil, nil
-		}
-		sources = found.Sources
+// searchDirectories returns the configurations and meta.properties files in the directories among names.
+func (b *setBuilder) searchDirectories(names []string) *validate.Found {
+	if !b.onlyNodes {
+		return &b.set.Lint // such a command has already searched them
 	}
 
+	dirs := sliceutil.Filter(names, func(name string) bool { return ClassifyPath(name) == Directory })
+	found, err := validate.Find(fsx.OS{}, nil, nil, dirs)
+	if err != nil {
+		b.opener.env.Console.WarnAbout(err, "The configuration files in the directories are not used.")
+		return &validate.Found{}
+	}
+	return found
+}
+
+// readFoundConfigs returns the properties files of nodes among sources, except for the files that are
+// also arguments.
+func (b *setBuilder) readFoundConfigs(sources []validate.Source) (files []*ConfigFile, unreadable []string) {
 	for _, found := range sources {
 		isPassed := slices.ContainsFunc(b.configs, func(name string) bool {
 			return fsx.Same(fsx.OS{}, name, found.Path)
