@@ -9,11 +9,28 @@ permissions:
   contents: read
 
 jobs:
+  # The parts of the full suite come from its script, so that none can be forgotten here.
+  targets:
+    runs-on: ubuntu-latest
+    outputs:
+      list: ${{ steps.list.outputs.targets }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: |
+          targets=$(.ci/conformance-all --list | jq -Rnc '[inputs | "conformance-all PARTS=" + .] +
+            ["disasters DISASTERS=1-100", "protections", "fuzz", "vuln VULN_REQUIRED=true"]')
+          echo "targets=$targets" >>"$GITHUB_OUTPUT"
+
   nightly:
+    needs: targets
     strategy:
       fail-fast: false
       matrix:
-        target: [conformance-all, disasters DISASTERS=1-100, fuzz, vuln VULN_REQUIRED=true]
+        target: ${{ fromJSON(needs.targets.outputs.list) }}
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
