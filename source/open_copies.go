@@ -79,10 +79,7 @@ func (b *setBuilder) matchCopies(args Args) {
 // describes other directories on this machine.
 func (b *setBuilder) noteUnpairedCopies(settings *config.Node, disks []*Node) {
 	const acceptsUnidentified = false
-	isConfigured := func(dir Dir) bool {
-		isSame := func(configured string) bool { return fsx.Same(fsx.OS{}, configured, dir.Path) }
-		return slices.ContainsFunc(settings.Directories(), isSame)
-	}
+	isConfigured := func(dir Dir) bool { return dir.IsOneOf(settings) }
 	copies := sliceutil.Filter(disks, func(node *Node) bool {
 		return len(node.Dirs) > 0 && isCopyOf(node.Dirs[0].Log, settings, acceptsUnidentified) &&
 			!slices.ContainsFunc(node.Dirs, isConfigured)

@@ -68,6 +68,11 @@ func (f *backupFlags) dropRepeatedNode(app *cli.App, args []string) []string {
 
 	kept := app.Opener.WithoutRepeatedNodes(slices.Concat(args, f.configs))
 	isKept := func(arg string) bool { return slices.Contains(kept, arg) }
+	_, configArgs := source.SplitNodeConfigs(args)
+	for _, file := range sliceutil.Reject(slices.Concat(f.configs, configArgs), isKept) {
+		app.Notes().Note("the backup will not include the settings in " + file +
+			"; to include them, pass only that file, on the node's host")
+	}
 	f.configs = sliceutil.Filter(f.configs, isKept)
 	return sliceutil.Filter(args, isKept)
 }
@@ -83,7 +88,7 @@ func checkBackupInputs(configs, paths []string, overrides []config.Property) err
 			"pass the node's configuration file: kraftctl backup -c server.properties --out node1.tar.zst")
 	case len(configs) > 0 && len(paths) > 0:
 		return cli.UsageError(errors.New("cannot back up both a configuration file and log directories"),
-			"pass only one of the two; to change the file's log directories, pass --set log.dirs=DIR")
+			"they do not describe the same node; check node.id and log.dirs in the file, or pass only one of the two")
 	case len(configs) == 0 && len(overrides) > 0:
 		return cli.UsageError(errors.New("--set requires a configuration file"),
 			"pass the node's configuration file with -c instead of its log directories")
