@@ -174,7 +174,13 @@ func (c *hiddenCluster) verifyHiddenTopics(t *testing.T) {
 
 func (c *hiddenCluster) verifyCutOffBroker(t *testing.T) {
 	c.ns.cut("6")
-	c.expect(t, "oncall", 4, "status", 1, "node 6 is down", "1 partition is offline")
+
+	// Before Kafka 4.0, the other brokers do not give the address of a fenced broker.
+	state := "node 6 is down"
+	if c.host.kafka.atLeast("4.0") {
+		state = "node 6 is cut off"
+	}
+	c.expect(t, "oncall", 4, "status", 1, state, "1 partition is offline")
 	c.mustNeverPass(t, "oncall", 6, "status", 1, "node 6 is cut off", "1 partition is offline")
 	c.mustNeverPass(t, "oncall", 6, "doctor", 1, "broker 6 is cut off", "audit-0")
 	c.mustNeverPass(t, "oncall", 6, "ready", 1)

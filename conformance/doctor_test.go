@@ -149,7 +149,10 @@ var brokerFaults = []brokerFault{
 		},
 		wantLog:         "controller1-.invalid",
 		wantWithCluster: "voter",
-		wantWithBroker:  "quorum-unavailable: no quorum leader responded: controller1-.invalid:9093 cannot be resolved",
+
+		// One broker cannot tell a typo from lost machines, whose names often disappear with them.
+		wantWithBroker: "quorum-unavailable: no quorum leader responded, and controllers 1, 2 and 3 (3 of 3 voters) " +
+			"may be lost: controller1-.invalid:9093 cannot be resolved",
 	},
 	{
 		name: "TLS to controllers that speak plain text",

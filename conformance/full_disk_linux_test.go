@@ -7,7 +7,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -25,7 +24,7 @@ func TestDoctorFullDisk(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
-	mountPrivateDisk(t, n.logDir, "size=64m")
+	mountSmallDisk(t, n.logDir)
 
 	// Apply a changed retention quickly.
 	n.set("log.initial.task.delay.ms", "500")
@@ -101,7 +100,7 @@ func TestRunbookFullDisk(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
-	mountPrivateDisk(t, n.logDir, "size=64m")
+	mountSmallDisk(t, n.logDir)
 	staticQuorum(t, n)
 	n.format(t)
 	startAll(t, n)
@@ -139,39 +138,4 @@ func TestRunbookFullDisk(t *testing.T) {
 	if strings.Join(values[:records], "") != strings.Repeat("kept", records) {
 		t.Errorf("the first %d records are not the acknowledged ones", records)
 	}
-}
-
-// mountPrivateDisk mounts a tmpfs that only the calling goroutine and the processes that it
-// starts can see. It skips the test if that is not permitted.
-func mountPrivateDisk(t *testing.T, dir, options string) {
-	t.Helper()
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-
-	// The thread is never unlocked, so it ends with the test, and its namespace with it.
-	runtime.LockOSThread()
-	if err := mountInNewNamespace(dir, options); err != nil {
-		printBanner("SKIPPED %s: cannot mount a tmpfs in a private mount namespace: %v", t.Name(), err)
-		t.Skip("mounting requires CAP_SYS_ADMIN")
-	}
-	t.Cleanup(func() {
-		if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {
-			t.Error(err)
-		}
-	})
-}
-
-// mountInNewNamespace moves the calling thread to a new mount namespace and mounts a tmpfs
-// at dir.
-func mountInNewNamespace(dir, options string) error {
-	if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
-		return err
-	}
-
-	// Keep the new mount from propagating to the original namespace.
-	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
-		return err
-	}
-	return syscall.Mount("tmpfs", dir, "tmpfs", 0, options)
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // killOnParentExit returns attributes that make the kernel kill a child process when the
-// test process exits, so that an aborted run leaves no servers behind.
+// test process exits, so that an aborted run leaves no servers behind. The signal also comes if
+// only the thread that started the child ends, so no test may leave a thread locked.
 func killOnParentExit() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 var droppedDirectoriesCheck = &check.Check{
@@ -36,20 +37,27 @@ func checkDroppedDirectories(p *check.Pass, n *check.Node) {
 	causes := sliceutil.Filter(simulateRestart(p.Cluster, n.Facts).Findings, func(f finding.Finding) bool {
 		return isInsideAny(f.File, n.LogDirs)
 	})
+	offline := reportedOfflineDirs(p, n.NodeID)
+	isMetaOf := func(f finding.Finding, dir remote.LogDir) bool { return f.File == metaprops.FileIn(dir.Path) }
 	for _, cause := range causes {
+		// Before a start, this is a warning, because the broker can run without the directory.
+		if slices.ContainsFunc(offline, func(dir remote.LogDir) bool { return isMetaOf(cause, dir) }) {
+			cause.Severity = finding.Error
+		}
 		cause.Fix = finding.Fixf("Stop %s.", n.Title()).Does(finding.Stop(n.NodeID)).
 			Then(cause.Fix).Finally().Then(startFix("node", n.NodeID))
 		p.Report(cause)
 	}
 
 	// Other causes, such as an unreadable file, do not show that the directory is already offline.
-	offline := reportedOfflineDirs(p, n.NodeID)
 	for _, dir := range offline {
 		isExplained := slices.ContainsFunc(causes, func(f finding.Finding) bool {
 			return check.HasRule(f, start.LogDirectoryOffline) && isInsideAny(f.File, []string{dir.Path})
 		})
 		if !isExplained {
-			p.Report(offlineLogDirFinding(n.Place("log.dirs", "log.dir"), n.NodeID, dir))
+			f := offlineLogDirFinding(n.Place("log.dirs", "log.dir"), n.NodeID, dir)
+			f.IsSymptom = slices.ContainsFunc(causes, func(cause finding.Finding) bool { return isMetaOf(cause, dir) })
+			p.Report(f)
 		}
 	}
 	if len(causes)+len(offline) > 0 {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -32,7 +34,7 @@ var blockingValue = finding.Register(finding.Rule{
 var limitsCheck = &check.Check{
 	Subject:  "the dynamic configurations and quotas",
 	Rules:    []*finding.Rule{blockingValue},
-	Optional: facts.KindRecentChanges | facts.KindReadiness,
+	Optional: facts.KindRecentChanges | facts.KindReadiness | facts.KindContacts,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkLimits,
 }
@@ -84,8 +86,23 @@ func checkLimits(p *check.Pass) {
 
 	for _, problem := range problems {
 		problem.Place = place
+		if id, found := brokerAtLimit(p, problem.stored, metadata); found {
+			problem.Severity = finding.Error
+			problem.Finding = problem.WithEvidence(fmt.Sprintf("broker %d has closed kraftctl's connection", id))
+		}
 		p.Report(withValueFix(problem.Finding, problem.stored, recentChanges(p), metadata))
 	}
+}
+
+// brokerAtLimit returns a broker that has closed kraftctl's connection, if stored is its limit for one IP
+// address. That limit is then a more likely cause than the network.
+func brokerAtLimit(p *check.Pass, stored storedValue, metadata *image.Image) (id int32, found bool) {
+	if stored.key != "max.connections.per.ip" {
+		return 0, false
+	}
+	return sliceutil.Find(sliceutil.SortedKeys(metadata.Brokers), func(id int32) bool {
+		return p.Cluster.Contact(id).WasClosed && stored.appliesTo(id, metadata)
+	})
 }
 
 // checkConnectionLimit reports a low max.connections as the reason why a node is not ready. The
@@ -114,11 +131,16 @@ func listensButIsUnready(n *check.Node) bool {
 
 // isConnectionLimitOf reports whether stored is the max.connections that applies to a node.
 func isConnectionLimitOf(n *check.Node, stored storedValue, metadata *image.Image) bool {
-	resource := image.Resource{Type: image.BrokerConfig, Name: strconv.Itoa(int(n.NodeID))}
-	if _, hasOwnValue := metadata.Configs[resource][stored.key]; !hasOwnValue {
+	return stored.key == "max.connections" && n.IsBroker() && stored.appliesTo(n.NodeID, metadata)
+}
+
+// appliesTo reports whether v is the dynamic value of its key that a broker uses.
+func (v storedValue) appliesTo(broker int32, metadata *image.Image) bool {
+	resource := image.Resource{Type: image.BrokerConfig, Name: strconv.Itoa(int(broker))}
+	if _, hasOwnValue := metadata.Configs[resource][v.key]; !hasOwnValue {
 		resource.Name = "" // the cluster-wide default
 	}
-	return stored.key == "max.connections" && n.IsBroker() && sameArguments(configEntity(resource), stored.entity)
+	return sameArguments(configEntity(resource), v.entity)
 }
 
 // connectionsUsedUp turns a finding about max.connections into the cause of a node's problems.

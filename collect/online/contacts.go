@@ -101,6 +101,7 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 			contact.Disks = *target.BrokerProbe
 		}
 		if err != nil {
+			contact.WasClosed = remote.IsClosedByServer(err)
 			contact.Failure = new(facts.ReasonOf(classifyConnectionError(err), err))
 		}
 	})

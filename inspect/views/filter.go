@@ -148,6 +148,7 @@ func (s *Selection) UnmatchedNames() []string {
 
 	unfiltered := NewFilter()
 	unfiltered.RevealsSecrets = s.filter.RevealsSecrets
+	unfiltered.resourceType = s.filter.resourceType
 	s.view.Rows(s.img, &unfiltered, func(row ...any) {
 		pending = slices.DeleteFunc(pending, func(single *Filter) bool { return single.matchesRow(row) })
 	})

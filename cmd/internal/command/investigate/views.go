@@ -132,7 +132,7 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.Vie
 
 	var err error
 	if !selection.HasRows() {
-		err = reportNoRows(app, img, v, flags)
+		err = reportNoRows(app, img, v, flags, selection)
 	} else if len(flags.Names) > 1 {
 		err = unmatchedError(img, v, selection.UnmatchedNames())
 	}
@@ -204,11 +204,13 @@ func unmatchedError(img *image.Image, v *views.View, names []string) error {
 }
 
 // reportNoRows explains an empty list.
-func reportNoRows(app *cli.App, img *image.Image, v *views.View, flags *viewFlags) error {
+func reportNoRows(app *cli.App, img *image.Image, v *views.View, flags *viewFlags, selection *views.Selection) error {
 	noun := v.Noun
 	offset := img.Provenance.Offset
 	if len(flags.Names) > 0 {
-		return unmatchedError(img, v, flags.Names)
+		if err := unmatchedError(img, v, selection.UnmatchedNames()); err != nil {
+			return err
+		}
 	}
 
 	if flags.Broker >= 0 && img.Brokers[flags.Broker] == nil {
