@@ -29,8 +29,8 @@ type Contact struct {
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
 
-	// Config is what the broker reports. It is requested only with the broker keys of [collect.State], or through a
-	// tunnel.
+	// Config is what the broker reports. It is requested only with the broker keys of [collect.State], or if only
+	// the passed address leads to the broker.
 	Config Fact[map[string]remote.BrokerConfig] `json:"-"`
 	// Disks has only the log directories and the online replicas. They are requested only with the broker
 	// keys of [collect.State].

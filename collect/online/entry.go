@@ -28,18 +28,21 @@ func (q *Querier) addEntry(cluster *Cluster, brokers []*facts.Contact) {
 			continue
 		}
 		entry.IsController = false
-		if entry.Loopback == "" && !r.IsForwarded && facts.IsLoopback(r.broker) && r.brokerStillAnswers(q.Connector) {
-			entry.Loopback = r.broker
-			q.queryConfigBehindTunnel(r, brokers)
+		if entry.Loopback != "" || r.IsForwarded || !r.brokerStillAnswers(q.Connector) {
+			continue
 		}
+		if facts.IsLoopback(r.broker) {
+			entry.Loopback = r.broker
+		}
+		q.queryConfigOfEntry(r, brokers) // a setting can prove an outage, whatever the route
 	}
 	for _, contact := range brokers {
 		contact.Entry = entry
 	}
 }
 
-// queryConfigBehindTunnel sets the config of the one among brokers that answers at r.broker.
-func (q *Querier) queryConfigBehindTunnel(r *Route, brokers []*facts.Contact) {
+// queryConfigOfEntry sets the config of the one among brokers that answers at r.broker.
+func (q *Querier) queryConfigOfEntry(r *Route, brokers []*facts.Contact) {
 	const idKey = "node.id"
 	keys := q.BrokerKeys
 	switch {

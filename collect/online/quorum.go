@@ -90,7 +90,8 @@ func (r *Route) describeQuorum(connector Connector) facts.Fact[*quorum.Status] {
 }
 
 // nameSilentControllers adds to the reason for a missing leader which controllers do not answer. The
-// user's address names only some of them, and without their IDs.
+// user's address names only some of them, and without their IDs. It also tells a lost majority from a leader
+// that is out of reach.
 func (r *Route) nameSilentControllers(connector Connector) {
 	reason := &r.Status.Reason
 	follower, found := sliceutil.Find(r.Options.Servers, func(server string) bool {
@@ -105,12 +106,22 @@ func (r *Route) nameSilentControllers(connector Connector) {
 	}
 	defer conn.Close()
 
-	silent := quorum.SilentControllers(context.Background(), conn, follower)
+	silent, lacksMajority := quorum.SilentControllers(context.Background(), conn, follower)
 	for _, id := range sliceutil.SortedKeys(silent) {
 		reason.IsSilent = reason.IsSilent || remote.IsSilent(silent[id])
 		failure := silent[id].Error()
 		reason.Details = sliceutil.Reject(reason.Details, func(detail string) bool { return detail == failure })
 		reason.Details = append(reason.Details, fmt.Sprintf("controller %d does not answer: %s", id, failure))
+	}
+
+	// A voter without a majority can keep naming its last leader (seen on 4.3.1). If only a firewall hid
+	// that leader from kraftctl, the voter would still receive records.
+	if r.isOutOfReach && lacksMajority {
+		watch, err := watchOffset(context.Background(), conn, follower, unknownCommit)
+		if err == nil && watch.isFrozen() {
+			r.isOutOfReach = false
+			reason.Details = append(reason.Details, follower+" no longer receives metadata records")
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -106,19 +107,22 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 
 // SilentControllers returns, by node ID, why some of the controllers that follower lists do not answer.
 // It returns nil if follower cannot list them (before Kafka 3.7, or without the Alter permission), or
-// if none of the listed addresses works from this machine.
-func SilentControllers(ctx context.Context, c *remote.Cluster, follower string) map[int32]error {
+// if none of the listed addresses works from this machine. lacksMajority is true if the other controllers
+// are not a majority.
+func SilentControllers(
+	ctx context.Context, c *remote.Cluster, follower string,
+) (silent map[int32]error, lacksMajority bool) {
 	versions, err := c.Versions(ctx, follower)
 	if err != nil || !hasLoadedMetadata(versions) || c.RoleOf(follower) != remote.Controller {
-		return nil
+		return nil, false
 	}
 	cluster, err := c.DescribeCluster(ctx, follower)
 	if err != nil {
-		return nil
+		return nil, false
 	}
 
 	controllers := cluster.Brokers[:min(len(cluster.Brokers), maxProbedEndpoints)]
-	silent := map[int32]error{}
+	silent = map[int32]error{}
 	var mutex sync.Mutex
 	var group sync.WaitGroup
 	for _, node := range controllers {
@@ -133,9 +137,9 @@ func SilentControllers(ctx context.Context, c *remote.Cluster, follower string) 
 	group.Wait()
 
 	if len(silent) == len(controllers) {
-		return nil
+		return nil, false
 	}
-	return silent
+	return silent, majority.Needs(len(silent), len(controllers))
 }
 
 // ProbeListed is the part of [Probe] that [Conflicts] needs. It contacts only the given servers.

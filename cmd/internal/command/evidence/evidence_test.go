@@ -30,10 +30,11 @@ type view struct {
 	// interval keeps "make test" fast: it tries one in so many of the basic failures; see [failuresOf].
 	interval int
 
-	hasFirewall bool  // connections to the controllers time out
-	isDown      bool  // no node is running
-	stopped     int32 // this node is not running
-	isRecovered bool  // the cluster has started from $seed
+	hasFirewall bool    // connections to the controllers time out
+	refusing    []int32 // connections to these nodes are refused
+	isDown      bool    // no node is running
+	stopped     int32   // this node is not running
+	isRecovered bool    // the cluster has started from $seed
 }
 
 // A fault must keep a command from passing.

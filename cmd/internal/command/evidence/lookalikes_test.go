@@ -62,6 +62,20 @@ func TestSimilarSituations(t *testing.T) {
 	}
 }
 
+// The passed follower names a leader that kraftctl cannot reach.
+func TestOnlyOneFollowerAnswers(t *testing.T) {
+	lostMajority := fault{inject: func(c *live.Cluster) {
+		c.Stop(1)
+		c.Stop(2)
+	}}
+	v := view{command: "status $address3", refusing: []int32{1, 2}}
+	for want, f := range map[string]fault{"The cluster is unhealthy": lostMajority, "Cannot tell": {}} {
+		if got := newWorld(t, v, f).run(failure{}); !strings.Contains(got.output, want) {
+			t.Errorf("%s exited with %d, want %q:\n%s", v.command, got.code, want, got.output)
+		}
+	}
+}
+
 func TestBrokerStartsBetweenTwoLooks(t *testing.T) {
 	restart := fault{inject: func(c *live.Cluster) {
 		c.Stop(5)

@@ -165,7 +165,7 @@ func (w *world) run(f failure) (got result) {
 	s := &saboteur{failure: f}
 	fateOf := func(id int32, key kmsg.Key) simulate.Fate {
 		switch {
-		case w.view.isDown:
+		case w.view.isDown, slices.Contains(w.view.refusing, id):
 			return simulate.Breaks
 		case w.view.hasFirewall && slices.Contains(live.Controllers, id):
 			return simulate.TimesOut

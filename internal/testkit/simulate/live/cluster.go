@@ -285,7 +285,7 @@ func (c *Cluster) SetDynamicConfig(resource image.Resource, key, value string) {
 	})
 }
 
-// Stop stops a node other than the quorum leader. A broker is fenced and leaves the ISRs.
+// Stop stops a node. A broker is fenced and leaves the ISRs. The quorum leader gets no successor.
 func (c *Cluster) Stop(id int32) {
 	c.stopped[id] = c.log.Next
 	if !slices.Contains(Brokers, id) {
