@@ -251,6 +251,9 @@ func WithStartForbidden(fix finding.Fix, node *config.Node) finding.Fix {
 	return finding.Forbidf(start, "Do not start %s yet.", node.Title()).Then(fix)
 }
 
+// ExitsBecauseOf reports whether a finding of rule makes the node exit.
+func (n *Node) ExitsBecauseOf(rule *finding.Rule) bool { return n.exitRule == rule.Slug }
+
 // QuorumPlace returns the place in the configuration file that names the controllers.
 func (n *Node) QuorumPlace() finding.Place {
 	return n.Place("controller.quorum.voters", "controller.quorum.bootstrap.servers")

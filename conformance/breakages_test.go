@@ -256,9 +256,10 @@ func (c *breakageCluster) setBrokerConfig(t *testing.T, key, value string, ids .
 	defer client.Close()
 
 	change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: key, Value: &value}}
-	if _, err := kadm.NewClient(client).AlterBrokerConfigs(requestContext(t), change, ids...); err != nil {
-		t.Fatal(err)
-	}
+	eventually(t, "broker 11 lists the brokers to configure", func() error { // one may have just started
+		_, err := kadm.NewClient(client).AlterBrokerConfigs(requestContext(t), change, ids...)
+		return err
+	})
 }
 
 // TestDoctorCures breaks a running cluster in many ways. It verifies that doctor reports

@@ -101,11 +101,14 @@ func (f *draft) advise(format string, args ...any) *draft {
 }
 
 // warnOfDeletion adds a warning to advice that can change the effective value of key, if that key decides
-// which records Kafka keeps.
+// which records Kafka keeps, or where it looks for them.
 func (f *draft) warnOfDeletion(key string) *draft {
 	if canDeleteRecords(key) {
 		f.Fix = f.Fix.Then(finding.Advice("If the node has already run, check the value first, because a change " +
 			"can make Kafka permanently delete records."))
+	}
+	if key == logDirsKey || key == logDirKey || key == metadataDirKey {
+		f.Fix = f.Fix.Then(finding.Advice(cautions["log directories"]))
 	}
 	return f
 }

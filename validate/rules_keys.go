@@ -91,11 +91,8 @@ func reportMisprefixed(n *node, r *Rule) {
 			because("The variable has no effect, because the image expects the prefix "+n.src.Container.Prefix+".").
 			advise("Rename %s to %s.", v.Name, correct).
 			warnOfDeletion(v.Key)
-		switch {
-		case n.IsSet(v.Key) && !n.isImageDefault(v.Key):
+		if n.IsSet(v.Key) && !n.isImageDefault(v.Key) {
 			f.advise("Remove %s, because %s is already set.", v.Name, correct)
-		case v.Key == logDirsKey || v.Key == logDirKey || v.Key == metadataDirKey:
-			f.Fix = f.Fix.Then(finding.Advice(cautions["log directories"]))
 		}
 	}
 }

@@ -310,6 +310,9 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 			f.Message = fmt.Sprintf("%s is still in the ISR of %s but its log directory is missing", n.Title(), count)
 			f.Fix = f.Fix.Casef("If %s is running with another path", n.Title()).
 				Thenf("Correct %s in the configuration file.", dir.Path)
+		} else if broker := p.Metadata.Brokers[n.NodeID]; broker != nil && len(broker.Directories) > len(n.LogDirs) {
+			f.Fix = f.Fix.Casef("If %s is still running with a directory that you removed from log.dirs", n.Title()).
+				Thenf("Run this command again once the node has shut down and left the ISRs.")
 		}
 		f = noteRemoteData(p, f.WithEvidence(evidence), partitions)
 		p.Hazard(check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Affected: partitions})

@@ -38,6 +38,12 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 			"the metadata log of %s is in directory %s, but Kafka expects it in %s",
 			n.Title(), dir.Path, n.MetadataLogDir)
 		f.Fix = finding.Fixf("Set metadata.log.dir=%s in %s.", dir.Path, n.File)
+		if n.MetadataDirectory().HasMetadataLog {
+			f = f.WithEvidence(n.MetadataLogDir + " also has a metadata log, and one of the two is outdated")
+			f.Fix = finding.Casef("If the node last ran with the log in %s", dir.Path).Then(f.Fix).
+				Casef("Otherwise").Thenf("Restore the log directories with which the node last ran in %s.", n.File).
+				See("move-log-directory")
+		}
 
 		// A voter is identified by the ID of its metadata log directory, so it could no longer vote
 		// once its log is moved to a newly formatted one (seen on 4.3.1).

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -72,6 +73,13 @@ var strayEvidence = map[strayCause]string{
 // checkStrayReplicas predicts which replicas a broker will rename to *-stray at startup.
 // Those that may be the last copy of their records are a hazard.
 func checkStrayReplicas(p *check.Pass, n *check.Node) {
+	// The empty leader wins only because this voter exits, and restoring the voters corrects both.
+	leader := p.Election.Leader
+	if leader != nil && !leader.HasMetadataRecords() && n.ExitsBecauseOf(loading.VotersChanged) {
+		p.Skip("the replicas of "+n.Title(), "they depend on the leader, which the change of voters leaves open")
+		return
+	}
+
 	held := replicasHeldByEmptyLog(p, n)
 	var lastCopies, others []strayCandidate
 	for _, dir := range n.LoadedDirectories() {
