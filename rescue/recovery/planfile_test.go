@@ -88,7 +88,7 @@ func TestHashCoversEveryField(t *testing.T) {
 		".HighWatermarks",
 		// These fields are not saved, and are read only while the plan is created.
 		".originalQuorum", ".runningLeader", ".requiresSASL", ".Nodes.logDir", ".Nodes.wasVoter", ".Nodes.isAhead",
-		".Rebuild.warnings", ".Rebuild.unusableLogs", ".TopicData.TieredTopics.keepsPolicy",
+		".Nodes.hasOnlyLog", ".Rebuild.warnings", ".Rebuild.unusableLogs", ".TopicData.TieredTopics.keepsPolicy",
 		".TopicData.Recreations.oldID", ".Files.Mode", ".Files.Open", ".Files.Replace", ".Seed.Voters.Endpoints.Voter",
 	}
 

@@ -2,7 +2,6 @@ package setup
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -167,9 +166,6 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	detected, err := detectVersion(app, &o.config)
 	if err != nil {
 		return req, err
-	}
-	if detected.From == "" && req.ReleaseVersion != nil && !req.Portable {
-		detected = cmp.Or(versionFromRelease(app, &o.config, *req.ReleaseVersion), detected)
 	}
 	if err := requireVersion(app, cmd, req, detected); err != nil {
 		return req, err

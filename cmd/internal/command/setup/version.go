@@ -43,18 +43,6 @@ func versionFromDisk(app *cli.App, o *cli.ConfigOptions) kafkaversion.Result {
 	return kafkaversion.ForLevel(level, node.MetadataLogDir, check)
 }
 
-// versionFromRelease infers the oldest Kafka version that a node can run from --release-version. It
-// returns the zero Result if that value is invalid.
-func versionFromRelease(app *cli.App, o *cli.ConfigOptions, value string) kafkaversion.Result {
-	file, overrides, err := o.Read(app)
-	metadataVersion, isValid := release.Newest().ParseMetadataVersion(value)
-	if err != nil || !isValid {
-		return kafkaversion.Result{}
-	}
-	check := func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
-	return kafkaversion.ForLevel(metadataVersion.Level, "--release-version", check)
-}
-
 // requireVersion returns an error if the Kafka version is only a guess. Otherwise, it prints
 // a note unless the user specified the version.
 func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, detected kafkaversion.Result) error {
