@@ -229,7 +229,7 @@ func (c *namedCluster) restart(t *testing.T, nodes ...*node) {
 	}
 	for _, n := range nodes {
 		c.host.start(t, n)
-		if n.id == 1 {
+		if n.id == 1 && len(nodes) > 1 { // controller 2 is stopped too
 			awaitEndOfEpoch(t, n)
 		}
 	}
