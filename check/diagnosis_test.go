@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -56,7 +57,7 @@ func TestHealthChecksAreIndependent(t *testing.T) {
 			want := check.Run(cluster, checks)
 
 			random := rand.New(rand.NewPCG(1, uint64(len(s.path))))
-			for i := range shuffles {
+			for i := range sampling.Repetitions(shuffles) {
 				if i == 0 {
 					slices.Reverse(checks.Health) // swaps every pair
 				} else {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/starts"
 )
 
@@ -14,7 +15,10 @@ import (
 // backup does, does not change the forecast.
 func TestReportsSurviveJSON(t *testing.T) {
 	bases, situations := starts.Load(t, "../../testdata/starts")
-	for _, s := range situations {
+	for i, s := range situations {
+		if !sampling.Includes(i, 3) {
+			continue
+		}
 		t.Run(s.ID, func(t *testing.T) {
 			t.Parallel()
 			original := situationFacts(t, s, bases)

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/testkit/raft"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/seeded"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -49,7 +50,7 @@ func TestSafeStartsInModel(t *testing.T) {
 					preventedLosses++
 				}
 			}
-			seeded.Check(t, rounds, property)
+			seeded.Check(t, sampling.Repetitions(rounds), property)
 
 			t.Logf("%d safe starts, %d prevented losses", safeStarts, preventedLosses)
 			if safeStarts == 0 || preventedLosses == 0 {

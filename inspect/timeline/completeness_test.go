@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -143,7 +144,7 @@ func TestSelectionPrecedesFolding(t *testing.T) {
 	for i, log := range logs {
 		random := rand.New(rand.NewPCG(uint64(i), 0))
 		all := readEvents(t, timeline.Options{Range: metalog.Whole()}, log).Events
-		for range 40 {
+		for range sampling.Repetitions(40) {
 			opts := randomSelection(random, all)
 			t.Run(fmt.Sprint("log ", i), func(t *testing.T) {
 				t.Logf("options: %+v", opts)
@@ -232,7 +233,7 @@ func TestAnotherCopyHidesNothing(t *testing.T) {
 		truth := knowledgeOf(t, names, complete)
 
 		random := rand.New(rand.NewPCG(seed, 0))
-		for range 5 {
+		for range sampling.Repetitions(5) {
 			var logs []*metalog.Log
 			want := map[string]bool{}
 			for range 3 {

@@ -57,7 +57,7 @@ func TestRecordedStartsInEveryForm(t *testing.T) {
 		sshInterval     = 31
 	)
 	for i, situation := range situations {
-		if !sampling.Includes(i, 11) {
+		if !sampling.Includes(i, 23) {
 			continue
 		}
 		t.Run(situation.ID, func(t *testing.T) {

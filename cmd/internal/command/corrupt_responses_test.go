@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -48,7 +49,7 @@ func TestCorruptResponses(t *testing.T) {
 	}
 
 	// Random bytes can form a valid response, so the output cannot be compared.
-	for seed := range uint64(garbledRuns) {
+	for seed := range uint64(sampling.Repetitions(garbledRuns)) {
 		t.Run(fmt.Sprint("garbled bytes ", seed), func(t *testing.T) {
 			t.Parallel()
 			listener := simulate.Garbled(listenOnLoopback(t), seed)

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -86,6 +87,12 @@ func TestScripts(t *testing.T) {
 			env.Setenv("CONTROLLERS", controllers)
 			env.Setenv("SCALED_DOWN", scaledDown)
 			env.Setenv("NO_LEADER", noLeader)
+
+			// Idle threads cost a short-lived process about a fifth of its processor time. The race
+			// detector and the full suite still run the commands on several threads.
+			if os.Getenv("GORACE") == "" && !sampling.IsFullSuite() {
+				env.Setenv("GOMAXPROCS", "1")
+			}
 			return setExamplesDir(env)
 		},
 		Condition: evaluateCondition,

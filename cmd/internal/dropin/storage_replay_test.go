@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // dirPlaceholder stands for the directory of a run in the recorded cases.
@@ -66,7 +67,10 @@ func TestStorageReplay(t *testing.T) {
 	// The recorded paths must not contain characters that a list of log directories interprets.
 	toDirName := strings.NewReplacer("/", "_", " ", "_", ",", "_")
 
-	for _, c := range readCases[storageCase](t, path) {
+	for i, c := range readCases[storageCase](t, path) {
+		if os.Getenv("KRAFTCTL_STORAGE_CASES") == "" && !sampling.Includes(i, 3) {
+			continue
+		}
 		t.Run(c.ID, func(t *testing.T) {
 			if len(c.Modes) > 0 && os.Geteuid() == 0 {
 				t.Skip("file modes do not restrict root; run the tests as another user")

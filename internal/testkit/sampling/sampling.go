@@ -6,8 +6,21 @@ package sampling
 
 import "os"
 
+// IsFullSuite reports whether every row runs.
+func IsFullSuite() bool {
+	return os.Getenv("KRAFTCTL_CONFORMANCE_ALL") != "" //nolint:forbidigo // only tests use this package
+}
+
 // Includes reports whether to run the row with the given index, if the sample has one row in each interval.
 func Includes(index, interval int) bool {
-	isFullSuite := os.Getenv("KRAFTCTL_CONFORMANCE_ALL") != "" //nolint:forbidigo // only tests use this package
-	return isFullSuite || index%interval == 0
+	return IsFullSuite() || index%interval == 0
+}
+
+// Repetitions returns how often to repeat a random trial that the full suite repeats count times.
+func Repetitions(count int) int {
+	const interval = 3
+	if IsFullSuite() {
+		return count
+	}
+	return (count + interval - 1) / interval
 }
