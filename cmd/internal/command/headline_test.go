@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -58,8 +57,7 @@ func runNotingHeadlines(args []string, app *cli.App) int {
 		}
 	}
 	if notes.Len() > 0 {
-		file := filepath.Join(dir, fmt.Sprintf("headlines-%d", os.Getpid()))
-		if err := os.WriteFile(file, []byte(notes.String()), 0o600); err != nil {
+		if err := writeNotes(dir, notes.String()); err != nil {
 			panic(err)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,9 +48,7 @@ func runNotingKeys(args []string, app *cli.App) int {
 	}
 	isFiltered := slices.Contains(args, "--jq") // the output is no longer a report
 	if printsReports(cmd) && !isFiltered {
-		notes := notesOnOutput(cmd, args, &printed)
-		file := filepath.Join(dir, fmt.Sprint(os.Getpid()))
-		_ = os.WriteFile(file, []byte(notes), 0o600) // checkJSONCoverage reports missing notes.
+		_ = writeNotes(dir, notesOnOutput(cmd, args, &printed)) // checkJSONCoverage reports missing notes.
 	}
 	return code
 }

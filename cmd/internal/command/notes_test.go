@@ -5,6 +5,7 @@ package command_test
 // checkNotes evaluates the notes when all scripts have finished.
 
 import (
+	"errors"
 	"flag"
 	"os"
 	"path/filepath"
@@ -38,6 +39,17 @@ func checkNotes(t *testing.T, dir string) {
 	if ranAllScripts {
 		checkJSONCoverage(t, notes)
 	}
+}
+
+// writeNotes creates a file in dir. The process ID cannot be its name, because a busy machine reuses IDs
+// while the scripts run.
+func writeNotes(dir, notes string) error {
+	file, err := os.CreateTemp(dir, "")
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(notes)
+	return errors.Join(err, file.Close())
 }
 
 // readNotes returns the set of lines in the files in dir.
