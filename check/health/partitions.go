@@ -161,9 +161,9 @@ func reportPendingElections(p *check.Pass, health *brokerHealth) {
 		return
 	}
 
-	f := partitionUnavailable.At(health.source, "no leader for %s whose broker is running",
+	f := partitionUnavailable.At(health.source, "no leader for %s whose broker is unfenced",
 		text.Count(len(pending), "partition"))
-	f.Why = "After a disk is replaced, Kafka elects the new, empty replica only at the next preferred leader election."
+	f.Why = "If a disk was replaced, Kafka elects the new, empty replica only at the next preferred leader election."
 	f.Fix = finding.Casef("If the old disk is permanently lost").Thenf("Run that election now.").
 		Run(disks.BrokerConnection(health.metadata).ElectPreferred(pending))
 	for _, partition := range pending {

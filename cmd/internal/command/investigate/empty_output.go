@@ -64,7 +64,8 @@ func describeUnsearched(app *cli.App, files []string) []string {
 		"To see the records:",
 		"  " + command.String(),
 		"To search them by name, copy the whole directory, remove the suffix .deleted from every file in the copy, " +
-			"and pass the copy. A running node removes these files within a minute.",
+			"and pass the copy. By default, a running node removes these files within a minute.",
+		"If Kafka has truncated the log, these files can contain records that were never committed.",
 	}
 }
 
