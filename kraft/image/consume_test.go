@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -158,13 +159,20 @@ func TestConsumeDoesNotAllocateForRepeatedChanges(t *testing.T) {
 	value := metadata.AppendFramed(nil, change, recordVersion)
 
 	record := &metalog.Record{}
-	allocations := testing.AllocsPerRun(1, func() {
-		for range 10_000 {
-			b.Consume(record, value)
-		}
-	})
+
+	// AllocsPerRun also counts the runtime's own allocations, but rounds the average down.
+	const runs = 10_000
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	allocations := testing.AllocsPerRun(runs, func() { b.Consume(record, value) })
+	runtime.ReadMemStats(&after)
 	if allocations > 0 {
-		t.Errorf("10,000 repeated changes made %v allocations, want 0", allocations)
+		t.Errorf("a repeated change made %v allocations, want 0", allocations)
+	}
+
+	// A list that kept every change would grow rarely, but by at least a topic ID for each.
+	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(runs*len(topic)); got >= limit {
+		t.Errorf("%d repeated changes allocated %d bytes, want less than %d", runs, got, limit)
 	}
 }
 

@@ -50,7 +50,7 @@ func TestAllReusesTheOrder(t *testing.T) {
 	}
 
 	// AllocsPerRun does not count its first call, which sorts the topics.
-	allocations := testing.AllocsPerRun(3, func() {
+	allocations := testing.AllocsPerRun(100, func() {
 		for range state.Topics.All() {
 		}
 	})
