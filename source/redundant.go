@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // This file removes the arguments that only repeat a node. It ignores errors, which the command
@@ -33,7 +34,8 @@ func (o *Opener) WithoutRepeatedNodes(args []string) []string {
 // withoutDataDirs removes each log directory whose node has its metadata log in another of args, as
 // in the expansion of /data/disk*.
 func (o *Opener) withoutDataDirs(args []string) []string {
-	dirs := sliceutil.Filter(args, func(arg string) bool { return ClassifyPath(arg) == Directory })
+	// Opening any other directory searches all its subdirectories, and "/" is also a path in the metadata.
+	dirs := sliceutil.Filter(args, func(arg string) bool { return isRegularFile(metaprops.FileIn(arg)) })
 	if len(dirs) < 2 {
 		return args
 	}
