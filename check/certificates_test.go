@@ -1,4 +1,4 @@
-package start_test
+package check_test
 
 import (
 	"crypto/ecdsa"
@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"math/big"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -18,10 +19,13 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // TestCertificatesBetweenControllers checks the forecast for two controllers that connect
@@ -158,18 +162,18 @@ func hasFindingWithText(report *check.Report, text string) bool {
 	})
 }
 
-// tlsControllerConfig is a format whose arguments are the node ID and the log directory.
+// tlsControllerConfig is a format whose arguments are the node ID and the directory with all files.
 const tlsControllerConfig = `process.roles=controller
 node.id=%[1]d
 listeners=CONTROLLER://:909%[1]d
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:SSL
 controller.quorum.voters=1@kafka:9091,2@kafka:9092
-log.dirs=/%[2]s
+log.dirs=%[2]s/d%[1]d
 ssl.keystore.type=PEM
-ssl.keystore.location=/node.pem
+ssl.keystore.location=%[2]s/node.pem
 ssl.truststore.type=PEM
-ssl.truststore.location=/ca.pem
+ssl.truststore.location=%[2]s/ca.pem
 `
 
 // newTLSControllers returns the facts about two formatted controllers that share one
@@ -180,19 +184,29 @@ func newTLSControllers(t *testing.T, cert certificateSpec, settings string) *fac
 	keystore, truststore := newPEMStores(t, cert)
 	files := fstest.MapFS{"node.pem": {Data: keystore}, "ca.pem": {Data: truststore}}
 
-	var configs []*facts.Config
 	for i, directoryID := range []string{"AAAAAAAAQACAAAAAAAAAAg", "BBBBBBBBBBBBBBBBBBBBBA"} {
 		nodeID := i + 1
-		dir := fmt.Sprintf("d%d", nodeID)
 		meta := fmt.Sprintf("version=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\nnode.id=%d\ndirectory.id=%s\n",
 			nodeID, directoryID)
-		files[dir+"/meta.properties"] = &fstest.MapFile{Data: []byte(meta)}
-
-		text := fmt.Sprintf(tlsControllerConfig, nodeID, dir) + settings
-		options := config.Options{File: dir + ".properties", Release: release.V4_3, Disk: memoryDisk{files: files}}
-		configs = append(configs, facts.ParseConfig([]byte(text), options))
+		files[fmt.Sprintf("d%d/meta.properties", nodeID)] = &fstest.MapFile{Data: []byte(meta)}
 	}
-	return collectFacts(release.V4_3, configs...)
+	root := t.TempDir()
+	if err := os.CopyFS(root, files); err != nil {
+		t.Fatal(err)
+	}
+
+	set := &source.Set{}
+	for _, nodeID := range []int{1, 2} {
+		text := fmt.Sprintf(tlsControllerConfig, nodeID, root) + settings
+		options := config.Options{File: fmt.Sprintf("d%d.properties", nodeID), Release: release.V4_3, Disk: fsx.OS{}}
+		set.Nodes = append(set.Nodes, facts.ParseConfig([]byte(text), options).AsSet().Nodes...)
+	}
+	needs := collect.Needs{
+		Kinds:        start.ClusterChecks().Needs() &^ facts.KindNetwork,
+		Version:      facts.Observe(release.V4_3),
+		UsesJAASFile: facts.Observe(false),
+	}
+	return collect.Collect(t.Context(), set, needs).Clusters[0]
 }
 
 // certificateSpec describes the certificate of a node.

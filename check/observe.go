@@ -1,3 +1,6 @@
+// This file lets tests verify that each check reads only the facts that it declares. In a test file,
+// these methods would make the go command compile every package of checks a second time.
+
 package check
 
 import (

@@ -1,4 +1,4 @@
-package start_test
+package check_test
 
 import (
 	"slices"
