@@ -37,7 +37,7 @@ var leaderHasHistoryCheck = &check.Check{
 // ran with. Kafka 3.7 and earlier exits if they differ, which checkMetadataLogIsSupported
 // reports. Later versions do not compare them.
 func checkStaticVoters(p *check.Pass, n *check.Node) {
-	if n.IsController() && n.Facts.HasChangedVoters() {
+	if hasOtherVoters(n) {
 		reportChangedVoters(p, n, changedVotersFinding(p, n))
 	}
 }
@@ -45,8 +45,7 @@ func checkStaticVoters(p *check.Pass, n *check.Node) {
 // checkLeaderHasHistory finds a controller that is about to follow new voters whose leader
 // lacks its history. Kafka 3.8 and later then truncates the controller's metadata log.
 func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
-	isAffected := n.IsController() && n.Facts.HasChangedVoters()
-	if !isAffected || !p.Cluster.LiveMetadata.Known() {
+	if !hasOtherVoters(n) || !p.Cluster.LiveMetadata.Known() {
 		return
 	}
 
@@ -66,6 +65,26 @@ func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
 	case !comparison.Value.HasHistory():
 		p.Report(changedVotersFinding(p, n))
 	}
+}
+
+// hasOtherVoters reports whether n is a controller whose quorum has other members than in its last run.
+func hasOtherVoters(n *check.Node) bool {
+	return n.IsController() && n.Facts.HasChangedVoters() && !isRenumberedOnlyVoter(n)
+}
+
+// isRenumberedOnlyVoter reports whether n was the only voter and remains so with a new ID. It then
+// has the address at which the old voter registered, so that voter cannot be running elsewhere.
+func isRenumberedOnlyVoter(n *check.Node) bool {
+	recorded := n.Facts.RecordedVoters()
+	if len(recorded) != 1 || !slices.Equal(n.VoterIDs(), []int32{n.NodeID}) {
+		return false
+	}
+
+	// A broker's log is only a copy that may lag, and a broker's replicas do not follow it to a new ID.
+	state := n.Log.State
+	involvesBroker := state.Brokers[n.NodeID] != nil || state.Brokers[recorded[0]] != nil
+	oldVoter := facts.RegisteredMachine(state.Image, recorded[0])
+	return !involvesBroker && slices.Contains(oldVoter.Addresses, n.Voters[0].Text)
 }
 
 // changedVotersFinding describes a node for which HasChangedVoters is true.
