@@ -17,10 +17,34 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
+var recoveryIsFinishedCheck = &check.Check{
+	Subject:      "the log directories",
+	Needs:        facts.KindDirectories,
+	FindsHazards: true,
+	EachNode:     checkRecoveryIsFinished,
+}
+
+// checkRecoveryIsFinished finds the log directories of an interrupted 'kraftctl recover apply'. It is
+// separate from checkFormatting, whose hazards would make ensure query the controllers.
+func checkRecoveryIsFinished(p *check.Pass, n *check.Node) {
+	for _, dir := range n.Facts.Directories {
+		if dir.Meta.Value.State != facts.Recovering {
+			continue
+		}
+		f := loading.NotFormatted.At(finding.Place{File: dir.Path},
+			"the log directory is part of an unfinished recovery")
+		f = f.WithEvidence(dir.Meta.Value.Error)
+		f.Fix = finding.Advice("Run the same 'kraftctl recover apply' command again.")
+		p.Hazard(check.Hazard{Finding: f, Remedy: check.FixOnly})
+		p.Exit(n, f, "")
+		n.MarkFaulty(check.DiskFacts)
+	}
+}
+
 var formattingCheck = &check.Check{
 	Subject:      "the log directories",
 	Needs:        facts.KindDirectories,
-	Optional:     facts.KindVoters | facts.KindVersion | facts.KindMetadataLog,
+	Optional:     facts.KindVoters | facts.KindVersion | facts.KindMetadataLog | facts.KindLiveMetadata,
 	FindsHazards: true,
 	EachNode:     checkFormatting,
 }
@@ -54,13 +78,7 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *facts.Directory) {
 			dir.Path))
 
 	case meta.State == facts.Recovering:
-		f := loading.NotFormatted.At(finding.Place{File: dir.Path},
-			"the log directory is part of an unfinished recovery")
-		f = f.WithEvidence(meta.Error)
-		f.Fix = finding.Advice("Run the same 'kraftctl recover apply' command again.")
-		p.Hazard(check.Hazard{Finding: f, Remedy: check.FixOnly})
-		p.Exit(n, f, "")
-		n.MarkFaulty(check.DiskFacts)
+		// checkRecoveryIsFinished has reported the directory.
 
 	case meta.State == facts.Unreadable:
 		f := damagedMetaFinding(n, dir, "cannot read meta.properties").WithEvidence(meta.Error)

@@ -19,6 +19,7 @@ var ownFileChecks = check.List{
 	directoryIDsCheck,
 	disksShareNodeIDCheck,
 	metadataLocationCheck,
+	recoveryIsFinishedCheck,
 	formattingCheck,
 
 	// The metadata log.

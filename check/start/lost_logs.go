@@ -153,7 +153,7 @@ func hasZooKeeperDisk(n *check.Node) bool {
 func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 	recovery := NewQuorumRecovery(p.Cluster, voters, voters)
 	if len(recovery.Sources) == 0 {
-		recovery.Sources = []string{"CONFIG_FILE"} // the file that was passed does not locate the disks
+		recovery.Sources = []string{check.ConfigPlaceholder} // the file that was passed does not locate the disks
 	}
 	fix := finding.Casef("If the original metadata log is on a disk that is not mounted").Thenf("Mount that disk.").
 		See(lostLogTopic)
@@ -172,9 +172,11 @@ func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 
 	// Without a metadata log, only a controller's configuration has the addresses of the voters.
 	hasSettings := func(n *check.Node) bool { return !n.Facts.MayHaveOtherDirectories }
-	if !slices.ContainsFunc(controllersOf(p), hasSettings) && !slices.Contains(recovery.Sources, "CONFIG_FILE") {
-		fix = fix.Thenf("Replace CONFIG_FILE with the controller's configuration file. Repeat -c for each controller.")
-		rebuild = rebuild.With("-c", "CONFIG_FILE")
+	asksForConfig := slices.Contains(recovery.Sources, check.ConfigPlaceholder)
+	if !slices.ContainsFunc(controllersOf(p), hasSettings) && !asksForConfig {
+		fix = fix.Thenf("Replace %s with the controller's configuration file. Repeat -c for each controller.",
+			check.ConfigPlaceholder)
+		rebuild = rebuild.With("-c", check.ConfigPlaceholder)
 	}
 	if slices.ContainsFunc(p.AllNodes, (*check.Node).IsBroker) {
 		fix = fix.Thenf(addBrokers)
