@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // TestBigLog verifies that Kafka's dump tool reads a generated large log without errors,
@@ -18,7 +20,7 @@ func TestBigLog(t *testing.T) {
 	dir := t.TempDir()
 	segment := filepath.Join(dir, "00000000000000000000.log")
 	size := "16MiB"
-	if isFullSuite() {
+	if sampling.IsFullSuite() {
 		size = "64MiB"
 	}
 	runCommand(t, "..", "go", "run", "./cmd/internal/gen/biglog", "--size", size, "--seed", "1", segment).

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // A breakageCluster is a running cluster in one JVM. It has brokers 11, 12 and 13, and
@@ -281,7 +283,7 @@ func runBreakages(t *testing.T, c *breakageCluster) {
 	c.bootstrap(t)
 	for _, b := range breakages {
 		applies := c.secured || !b.secured
-		enabled := b.always || isFullSuite()
+		enabled := b.always || sampling.IsFullSuite()
 		if !applies || !enabled {
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -44,7 +45,7 @@ func TestBrokerWithoutMetadataLog(t *testing.T) {
 			l.checkAndWrite(t)
 
 			l.runInOrder(t, "missing log", l.replaceMissingLog)
-			if !isFullSuite() {
+			if !sampling.IsFullSuite() {
 				return
 			}
 			for range 10 {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // TestBrokerView verifies the verdicts for read-only users who reach only the brokers' client
@@ -27,7 +29,7 @@ func TestBrokerView(t *testing.T) {
 			c := startHiddenCluster(t, fetchKafka(t, version))
 			c.verifyHealthy(t)
 			c.verifyHiddenTopics(t)
-			if isFullSuite() { // each of these commands waits for a timeout
+			if sampling.IsFullSuite() { // each of these commands waits for a timeout
 				c.verifyCutOffBroker(t)
 				c.verifyMissingLeader(t)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // TestDisks verifies that a starting broker treats its replicas as preflight predicted.
@@ -120,7 +121,7 @@ func TestStrayPutBack(t *testing.T) {
 	}
 	mustHaveVoters(t, n.address(), 1)
 
-	if isFullSuite() {
+	if sampling.IsFullSuite() {
 		followStrayRunbook(t, n)
 	}
 }

@@ -3,10 +3,16 @@
 package conformance
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kraftctl/kraftctl/internal/risky"
 )
 
 // TestDoctorOnHostSeesOfflineDisk compares doctor on a broker's host with doctor through the
@@ -62,6 +68,7 @@ func TestElectionAfterDiskReplacement(t *testing.T) {
 	disk := n.logDir + "2"
 	n.set("log.dirs", n.logDir+","+disk)
 	n.set("auto.leader.rebalance.enable", "false")
+	n.set("metadata.log.max.record.bytes.between.snapshots", strconv.Itoa(bytesBetweenSnapshots))
 	staticQuorum(t, n)
 	n.format(t, "--release-version", "3.9") // as after an upgrade, without eligible leader replicas
 	startAll(t, n)
@@ -73,22 +80,32 @@ func TestElectionAfterDiskReplacement(t *testing.T) {
 		createTopic(t, client, topic, 1)
 		produce(t, client, topic, "before")
 	}
-	n.stop(t)
-	mustRemoveAll(t, disk)
-	k.storageTool(t, "format", "-t", clusterID, "-c", n.conf, "--ignore-formatted").mustSucceed(t, "format")
-	startAll(t, n)
+	forceSnapshot(t, connect(t, n.address()), n)
+	lostTopic := topicOn(t, disk, topics)
 
-	eventually(t, "doctor recommends a preferred election", func() error {
-		fixes := printedFixes(t, k, "doctor", n.conf)
-		for _, fix := range fixes {
-			if strings.Contains(fix.Text, "--election-type preferred") {
-				operator{kafka: k}.follow(t, fix.Options)
-				return nil
-			}
+	// The broker's report of the new directory races with its unfencing. If the report wins, as it can
+	// on a busy machine, Kafka elects the replica itself.
+	eventually(t, "the new disk leaves the partition offline", func() error {
+		n.stop(t)
+		mustRemoveAll(t, disk)
+		k.storageTool(t, "format", "-t", clusterID, "-c", n.conf, "--ignore-formatted").mustSucceed(t, "format")
+		startAll(t, n)
+
+		details, err := kadm.NewClient(connect(t, n.address())).ListTopics(requestContext(t), lostTopic)
+		if err == nil && details[lostTopic].Partitions[0].Leader >= 0 {
+			return errors.New("the partition has a leader")
 		}
-		return fmt.Errorf("the fixes are %q", fixes)
+		return err
 	})
+
+	follows(t, risky.RestartPartitionEmpty)
+	operator{kafka: k}.follow(t, waitForProcedure(t, k, risky.RestartPartitionEmpty, "doctor", n.conf).Options)
 	for _, topic := range topics {
 		produce(t, connect(t, n.address()), topic, "after")
+		want := 2
+		if topic == lostTopic {
+			want = 1
+		}
+		mustHaveRecordCount(t, n, topic, want)
 	}
 }

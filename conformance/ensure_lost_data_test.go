@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -84,7 +85,7 @@ func TestUnmountedDisk(t *testing.T) {
 	if got := consume(t, n.address(), topic); got != "kept" {
 		t.Fatalf("consumed %q from topic %s, want the original record", got, topic)
 	}
-	if !isFullSuite() {
+	if !sampling.IsFullSuite() {
 		return
 	}
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // Environment variables of TestLifecycle.
@@ -125,7 +127,7 @@ func planLifecycle(t *testing.T, seed uint64) []lifecycleStep {
 
 	for _, step := range lifecycleSteps {
 		times := step.short
-		if isFullSuite() {
+		if sampling.IsFullSuite() {
 			times = step.full
 		}
 		if step.name != upgradeStepName {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -134,7 +135,7 @@ func TestLiveFollow(t *testing.T) {
 	t.Parallel()
 	versions := []string{"4.3.1"}
 	duration := 15 * time.Second
-	if isFullSuite() {
+	if sampling.IsFullSuite() {
 		versions = liveVersions
 		duration = 2 * time.Minute
 	}

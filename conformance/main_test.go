@@ -12,11 +12,9 @@ import (
 	"sync"
 	"testing"
 	"time"
-)
 
-// fullSuiteEnv is the environment variable that enables every test and every table row.
-// The full suite takes hours on a small machine.
-const fullSuiteEnv = "KRAFTCTL_CONFORMANCE_ALL"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+)
 
 // binaryEnv is the environment variable that names a kraftctl binary to test instead of building one.
 const binaryEnv = "KRAFTCTL_CONFORMANCE_BINARY"
@@ -108,23 +106,18 @@ var buildKraftctl = sync.OnceValues(func() (string, error) {
 	return path, nil
 })
 
-// isFullSuite reports whether the slow tests and table rows are enabled.
-func isFullSuite() bool {
-	return os.Getenv(fullSuiteEnv) != ""
-}
-
 // requireFullSuite skips a slow test unless the full suite is enabled.
 func requireFullSuite(t *testing.T) {
 	t.Helper()
-	if !isFullSuite() {
-		t.Skip("only with " + fullSuiteEnv)
+	if !sampling.IsFullSuite() {
+		t.Skip("only with " + sampling.FullSuiteEnv)
 	}
 }
 
 // sample returns n rows of a table, spread evenly from the first row to the last. In the
 // full suite it returns all rows.
 func sample[T any](n int, rows []T) []T {
-	if n >= len(rows) || isFullSuite() {
+	if n >= len(rows) || sampling.IsFullSuite() {
 		return rows
 	}
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -259,7 +260,7 @@ func TestFileFixesOnOnlyVoter(t *testing.T) {
 			for _, fault := range sample(2, slices.Insert(slices.Clone(fileFaults), 1, inTopic)) {
 				l.runInOrder(t, filepath.Base(fault.file), func(t *testing.T) { l.repairFile(t, n, fault) })
 			}
-			if isFullSuite() {
+			if sampling.IsFullSuite() {
 				l.runInOrder(t, "directory ID", func(t *testing.T) { l.restoreDirectoryID(t, n) })
 				l.runInOrder(t, "old segment", func(t *testing.T) { l.renameCoveredSegments(t, n) })
 			}

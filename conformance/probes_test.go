@@ -28,6 +28,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // TestDoctorProbes causes problems that doctor can find only by querying the running
@@ -223,7 +224,7 @@ func testOldTransaction(t *testing.T, first *node, nodes []*node) {
 // finding, and waits until doctor finds nothing. The first node must have both roles.
 func diagnoseAndFix(t *testing.T, nodes []*node, want string) {
 	t.Helper()
-	if isFullSuite() {
+	if sampling.IsFullSuite() {
 		// Given only an address, doctor must also print a command.
 		for _, address := range []string{nodes[0].address(), nodes[0].controllerAddress()} {
 			lastCommand(t, waitForFirstFinding(t, nil, want, "kafka://"+address).FixOptions)

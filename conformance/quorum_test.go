@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // alice is a SCRAM user in the syntax of --add-scram. The salt is fixed so that every tool
@@ -163,7 +164,7 @@ func TestInitialControllers(t *testing.T) {
 
 			broker := nodes[0]
 			mustHaveVoters(t, broker.address(), 1, 2, 3)
-			if version == "4.3.1" || isFullSuite() {
+			if version == "4.3.1" || sampling.IsFullSuite() {
 				mustFollowCrashInStatus(t, broker, nodes[1])
 			}
 			mustRoundTripRecord(t, broker.address())

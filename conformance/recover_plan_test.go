@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // This file plays the operator who runs the commands of a recovery plan. The seed is the
@@ -172,7 +173,7 @@ func (r *rescue) apply(t *testing.T, plan recoveryPlan) recoverOutput {
 	if r.fillerFile != "" {
 		r.runOnFullDisk(t, command)
 	}
-	if isFullSuite() {
+	if sampling.IsFullSuite() {
 		r.sh(t, nodeCommand{Line: randomInterruption() + command.Line})
 	}
 	return plan.apply(t, sliceutil.Reject(r.sortedNodes(), r.isAbsent)...)

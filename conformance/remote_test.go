@@ -18,6 +18,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -182,7 +183,7 @@ func TestLiveLarge(t *testing.T) {
 	t.Parallel()
 	versions := []string{"4.3.1"}
 	size := int64(16 * mebibyte)
-	if isFullSuite() {
+	if sampling.IsFullSuite() {
 		versions = []string{"4.1.2", "4.3.1"}
 		size = 200 * mebibyte
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // This file tests "kraftctl recover" end to end: it destroys part of a cluster, follows the
@@ -188,7 +189,7 @@ func TestNoRecordIsLost(t *testing.T) {
 	for _, version := range []string{"3.6.2", "3.9.2", "4.1.2", "4.3.1", "4.4.0"} {
 		for _, c := range disasterCases {
 			t.Run(version+" "+c.name, func(t *testing.T) {
-				if !isFullSuite() && !slices.Contains(defaultDisasterCases[version], c.name) {
+				if !sampling.IsFullSuite() && !slices.Contains(defaultDisasterCases[version], c.name) {
 					t.Skip("runs with make conformance-all")
 				}
 				beginParallel(t)

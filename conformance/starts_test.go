@@ -21,6 +21,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/starts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -33,7 +34,8 @@ import (
 
 var (
 	firstSeed  = flag.Uint64("seed", 1, "the first of the random situations of TestStarts")
-	situations = flag.Int("n", 0, "the number of situations of TestStarts; 0 means 15, or 300 with "+fullSuiteEnv)
+	situations = flag.Int("n", 0,
+		"the number of situations of TestStarts; 0 means 15, or 300 with "+sampling.FullSuiteEnv)
 )
 
 // trialsPerHost is how many clusters start side by side in one JVM.
@@ -71,7 +73,7 @@ func situationCount() int {
 	switch {
 	case *situations != 0:
 		return *situations
-	case isFullSuite():
+	case sampling.IsFullSuite():
 		return 300
 	default:
 		return 15

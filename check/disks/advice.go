@@ -96,6 +96,16 @@ func (c Cluster) AwaitingElection() []kafkatool.Partition {
 	return sliceutil.Reject(partitions, c.isTiered)
 }
 
+// PreferredElectionFix advises electing the empty replicas that [Cluster.AwaitingElection] returns.
+func (c Cluster) PreferredElectionFix(partitions []kafkatool.Partition) finding.Fix {
+	return finding.Casef("If the old disk is permanently lost").Thenf("Run that election now.").
+		Run(BrokerConnection(c.Metadata).ElectPreferred(partitions)).
+		Risky(risky.RestartPartitionEmpty, risky.Observed{
+			risky.AssignmentsAreCurrent:    c.IsLive,
+			risky.PartitionHasNoRemoteData: !slices.ContainsFunc(partitions, c.isTiered),
+		})
+}
+
 // riskyOrExplained is like [finding.Fix.Risky]. If the fix must be withheld, the sentence situation
 // precedes the steps that find out the missing fact.
 func riskyOrExplained(

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -164,8 +163,7 @@ func reportPendingElections(p *check.Pass, health *brokerHealth) {
 	f := partitionUnavailable.At(health.source, "no leader for %s whose broker is unfenced",
 		text.Count(len(pending), "partition"))
 	f.Why = "If a disk was replaced, Kafka elects the new, empty replica only at the next preferred leader election."
-	f.Fix = finding.Casef("If the old disk is permanently lost").Thenf("Run that election now.").
-		Run(disks.BrokerConnection(health.metadata).ElectPreferred(pending))
+	f.Fix = health.advice.PreferredElectionFix(pending)
 	for _, partition := range pending {
 		f.AddTopics(partition.Topic)
 		health.listed[metadata.TopicPartition{Topic: partition.Topic, Partition: partition.Partition}] = true

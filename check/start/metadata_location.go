@@ -41,8 +41,9 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 		if n.MetadataDirectory().HasMetadataLog {
 			f = f.WithEvidence(n.MetadataLogDir + " also has a metadata log, and one of the two is outdated")
 			f.Fix = finding.Casef("If the node last ran with the log in %s", dir.Path).Then(f.Fix).
+				Thenf("To use %s again, follow the runbook afterward.", n.MetadataLogDir).
 				Casef("Otherwise").Thenf("Restore the log directories with which the node last ran in %s.", n.File).
-				See("move-log-directory")
+				See("two-metadata-logs")
 		}
 
 		// A voter is identified by the ID of its metadata log directory, so it could no longer vote

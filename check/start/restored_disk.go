@@ -14,8 +14,8 @@ import (
 var diskOutdated = finding.Register(finding.Rule{
 	Slug:     "disk-outdated",
 	Severity: finding.Warning,
-	What: "A stopped broker could be elected leader, but its disk is older than its latest registration. Either " +
-		"the disk was restored from a snapshot, or the broker's last start was aborted.",
+	What: "A stopped broker could be elected leader, but its disk is older than its latest registration. The " +
+		"disk was restored from a snapshot or was offline during the last run, or the last start was aborted.",
 	Why: "A restored disk lacks the latest topic records. If the broker becomes leader, the other replicas will " +
 		"delete those records too.",
 	Fix: "If the disk was restored, run 'kraftctl doctor' on the broker before you start it, and follow the steps " +
@@ -72,7 +72,7 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	}
 	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s yet if its disk was restored.", n.Title()).
 		Casef("If the disk was restored").Then(keepRecords).
-		Casef("If the broker's last start was only aborted").Then(startFix(n))
+		Casef("If the disk was not restored, but was offline or the last start was aborted").Then(startFix(n))
 	p.Report(f)
 }
 

@@ -174,8 +174,8 @@ var (
 	// RestartPartitionEmpty gives up all records of a partition.
 	RestartPartitionEmpty = &Procedure{
 		Name: "restart-partition-empty",
-		Action: "If the only replica of a partition is permanently lost, reassign the partition and elect the new, " +
-			"empty replica.",
+		Action: "If the only replica of a partition is permanently lost, elect a new, empty replica on " +
+			"another broker or disk.",
 		ReliesOn: []*Fact{AssignmentsAreCurrent, PartitionHasNoRemoteData},
 	}
 

@@ -43,6 +43,18 @@ var (
 		ReliesOn: []*risky.Fact{risky.ControllersSupportConversion},
 	}
 
+	// ReturnMetadataLog undoes a run without the node's metadata.log.dir.
+	ReturnMetadataLog = &risky.Procedure{
+		Name:   "return-metadata-log",
+		Action: "Replace the outdated metadata log on a dedicated disk with the log that the node last used.",
+		ReliesOn: []*risky.Fact{
+			{
+				Statement:    "The node had caught up with a leader that has all topics, and is now stopped.",
+				HowToFindOut: "Run 'kraftctl quorum status' and 'kraftctl inspect topics' before the node stops.",
+			},
+		},
+	}
+
 	// MoveLogDirectory gives a node's log directory a new path.
 	MoveLogDirectory = &risky.Procedure{
 		Name:   "move-log-directory",

@@ -78,6 +78,7 @@ func All() []*risky.Procedure {
 		MakeQuorumDynamic,
 		MoveDeadVoterLog,
 		MoveLogDirectory,
+		ReturnMetadataLog,
 		RebuildLeaderEpochs,
 		RebuildWithoutMetadata,
 		RecoverStrimzi,

@@ -6,9 +6,12 @@ package sampling
 
 import "os"
 
+// FullSuiteEnv is the environment variable that enables every test and every table row.
+const FullSuiteEnv = "KRAFTCTL_CONFORMANCE_ALL"
+
 // IsFullSuite reports whether every row runs.
 func IsFullSuite() bool {
-	return os.Getenv("KRAFTCTL_CONFORMANCE_ALL") != "" //nolint:forbidigo // only tests use this package
+	return os.Getenv(FullSuiteEnv) != "" //nolint:forbidigo // only tests use this package
 }
 
 // Includes reports whether to run the row with the given index, if the sample has one row in each interval.
