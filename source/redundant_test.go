@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
@@ -19,8 +20,11 @@ func TestNamesAreNotSearchedForLogs(t *testing.T) {
 		return nil
 	}))
 
+	opener, end := NewOpener(Env{LookupEnv: func(string) (string, bool) { return "", false }, Now: time.Now})
+	defer end()
+
 	args := []string{"node", "orders"}
-	if got := new(Opener).withoutDataDirs(args); !slices.Equal(got, args) {
+	if got := opener.withoutDataDirs(args); !slices.Equal(got, args) {
 		t.Errorf("withoutDataDirs(%q) = %q, want no change", args, got)
 	}
 }
