@@ -61,11 +61,10 @@ func classArchive(t *testing.T, k *kafkaRelease) string {
 	n.format(t)
 
 	// The JVM writes the archive when it exits after a typical run.
-	server := n.launch(t)
-	defer server.kill()
+	n.start(t)
 	n.waitUntilReady(t)
 	mustRoundTripRecord(t, n.address())
-	server.stop(waitTimeout)
+	n.proc.stop(waitTimeout)
 	return archive
 }
 
