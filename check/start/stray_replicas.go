@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -106,21 +107,37 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 
 	if len(lastCopies) > 0 {
 		names := text.FormatEach(lastCopies, func(s strayCandidate) string { return s.Name })
-		f := describeStrays(p, n, lastCopies, "will")
-		f.Fix = n.ForbidStart().Then(f.Fix)
-		hasOtherCause := func(s strayCandidate) bool { return s.cause != unknownPartition }
-		cause, found := earlierFinding(p, n, NodeReplaced, SnapshotDiverged, MetadataLost)
-		if found && hasReturned(p, n) {
-			f.Fix = cause.Fix // which covers the replicas
-		} else if !slices.ContainsFunc(lastCopies, hasOtherCause) {
-			f = withDivergenceFix(p, f)
-		}
+		f := lastCopiesFinding(p, n, lastCopies)
 		p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Affected: names})
 	}
 
 	if len(others) > 0 {
 		p.Report(recoverableStraysFinding(p, n, others))
 	}
+}
+
+// lastCopiesFinding returns an error about strays that may be the last copy of their records.
+func lastCopiesFinding(p *check.Pass, n *check.Node, strays []strayCandidate) finding.Finding {
+	f := describeStrays(p, n, strays, "will")
+	f.Fix = n.ForbidStart().Then(f.Fix)
+
+	cause, hasCause := earlierFinding(p, n, NodeReplaced, SnapshotDiverged, MetadataLost)
+	comparison := n.Facts.LeaderComparison
+	canRejoin := comparison.Known() && comparison.Value.Coverage != copies.OtherHistory
+	isDiskFault := func(s strayCandidate) bool { return s.cause == missingTopicID || s.cause == otherBrokersDisk }
+	isKnownPartition := func(s strayCandidate) bool { return s.cause != unknownPartition }
+
+	switch {
+	case hasReturned(p, n) && hasCause:
+		f.Fix = cause.Fix // which covers the replicas
+	case hasReturned(p, n) && canRejoin && !slices.ContainsFunc(strays, isDiskFault):
+		// A recovery can restore every topic, but miss a partition that only this node had.
+		f = f.WithEvidence("the quorum was recovered without " + n.Title())
+		f.Fix = n.ForbidStart().Then(adoptLeaderHistoryFix(p, n))
+	case !slices.ContainsFunc(strays, isKnownPartition):
+		f = withDivergenceFix(p, f)
+	}
+	return f
 }
 
 // hasEmptyTopicIDFile reports whether a replica's partition.metadata exists but is empty.
