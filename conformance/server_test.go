@@ -221,11 +221,16 @@ func logProblems(file string, limit int) []byte {
 
 	seen := map[string]bool{}
 	var problems [][]byte
+	followsFatalFault := false
 	for line := range bytes.Lines(text) {
 		if len(problems) == limit {
 			break
 		}
 		message := problemMessage(line)
+		if followsFatalFault {
+			message = string(line) // the exception, which has no log level
+		}
+		followsFatalFault = bytes.Contains(line, []byte("Encountered fatal fault"))
 		if message == "" || seen[message] {
 			continue
 		}
