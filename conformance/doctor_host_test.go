@@ -83,8 +83,8 @@ func TestElectionAfterDiskReplacement(t *testing.T) {
 	forceSnapshot(t, connect(t, n.address()), n)
 	lostTopic := topicOn(t, disk, topics)
 
-	// The broker's report of the new directory races with its unfencing. If the report wins, as it can
-	// on a busy machine, Kafka elects the replica itself.
+	// In one run on a busy machine, doctor found no offline partition. The broker's report of the new
+	// directory probably preceded its unfencing, so that Kafka elected the replica itself.
 	eventually(t, "the new disk leaves the partition offline", func() error {
 		n.stop(t)
 		mustRemoveAll(t, disk)

@@ -4,7 +4,7 @@
 # The broker creates the replica again and reports its new directory, so you would expect the controller to elect it.
 # But the controller has unfenced the broker before that report, and does not try again. The partition stays offline
 # until a preferred leader election, which this script must run because it turns the automatic one off.
-# The order is a race, so run the script on an idle machine.
+# The order may depend on timing, so run the script on an idle machine.
 #
 # Seen with one node, two log directories and metadata.version 3.9 on Java 17.
 # Requires java, mvn, Maven Central and ports 19281 and 19282. Exit status 0 means that the behavior is unchanged.

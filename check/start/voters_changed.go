@@ -73,7 +73,8 @@ func hasOtherVoters(n *check.Node) bool {
 }
 
 // isRenumberedOnlyVoter reports whether n was the only voter and remains so with a new ID. It then
-// has the address at which the old voter registered, so that voter cannot be running elsewhere.
+// has the address at which the old voter registered. This assumes that the address still refers to
+// the same machine, where the two voters cannot both be listening.
 func isRenumberedOnlyVoter(n *check.Node) bool {
 	recorded := n.Facts.RecordedVoters()
 	if len(recorded) != 1 || !slices.Equal(n.VoterIDs(), []int32{n.NodeID}) {
