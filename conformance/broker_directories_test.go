@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -48,6 +49,10 @@ func startDirectoryLab(t *testing.T, isDynamic bool) *directoryLab {
 	n.set("log.dirs", n.logDir+","+lab.secondDisk)
 	n.set("metadata.log.dir", lab.metadataDisk)
 
+	for _, n := range nodes {
+		n.set("metadata.log.max.record.bytes.between.snapshots", strconv.Itoa(bytesBetweenSnapshots))
+	}
+
 	var flags []string
 	if isDynamic {
 		dynamicQuorum(t, nodes...)
@@ -60,6 +65,7 @@ func startDirectoryLab(t *testing.T, isDynamic bool) *directoryLab {
 	}
 	startAll(t, nodes...)
 	lab.addTopics(t, "orders", "payments")
+	forceSnapshot(t, connect(t, n.address()), nodes...)
 	return lab
 }
 
