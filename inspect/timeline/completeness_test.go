@@ -107,7 +107,7 @@ func checkFolding(t *testing.T, folded, unfolded []timeline.Event) {
 	t.Helper()
 	counts := map[string]int{}
 	tally := func(e timeline.Event, sign int) {
-		counts[string(e.Kind)] += sign * e.Count
+		counts[string(e.Kind)] += sign * e.Changes()
 		if e.Kind == timeline.TopicCreated {
 			counts["topics"] += sign * len(e.Topics)
 		}

@@ -53,7 +53,7 @@ func (e *Event) describeCreatedTopics() string {
 
 // summarizePartitions sets Count and Topics from e.partitions, which must not be empty.
 func (e *Event) summarizePartitions() {
-	e.Count = len(e.partitions)
+	e.Count = moveRepeatsToEnd(e.partitions)
 	e.Topics = e.Topics[:0]
 
 	// Most events have few partitions, for which a search is faster than a map.
@@ -75,14 +75,45 @@ func (e *Event) summarizePartitions() {
 	}
 }
 
+// moveRepeatsToEnd reorders changes so that they begin with the first change of each partition, in
+// their original order. It returns the number of partitions. A partition that flaps makes the same
+// change several times within one event.
+func moveRepeatsToEnd(changes []partitionChange) (count int) {
+	// An event can have a million partitions, so the set needs only one bit for each.
+	const blockSize = 64
+	type block struct {
+		topic string
+		index uint32
+	}
+	seen := map[block]uint64{}
+
+	for i, change := range changes {
+		id := uint32(change.partition)
+		key := block{topic: change.topic, index: id / blockSize}
+		bit := uint64(1) << (id % blockSize)
+		if bits := seen[key]; bits&bit == 0 {
+			seen[key] = bits | bit
+			changes[count], changes[i] = changes[i], changes[count]
+			count++
+		}
+	}
+	return count
+}
+
 // appendDescription appends a sentence such as "the leader of partition a-0 changed from
 // broker 1 to broker 2". It avoids fmt because a log can have millions of such events.
 func (e *Event) appendDescription(dst []byte) []byte {
+	hasRepeats := e.Count < len(e.partitions)
+	unit := "partition"
+	if hasRepeats {
+		unit = "change"
+	}
+
 	// The detail, such as "to broker 2", is stated once if all partitions share it.
 	detail := e.partitions[0].detail
 	hasOtherDetail := func(p partitionChange) bool { return p.detail != detail }
 	if slices.ContainsFunc(e.partitions, hasOtherDetail) {
-		detail = summarizeDetails(e.partitions)
+		detail = summarizeDetails(e.partitions, unit)
 	}
 
 	// The subject holds the fixed words around the partitions and the detail.
@@ -90,7 +121,11 @@ func (e *Event) appendDescription(dst []byte) []byte {
 	dst = e.appendPartitions(dst)
 	dst = append(dst, e.subject.infix...)
 	dst = append(dst, detail...)
-	return append(dst, e.subject.suffix...)
+	dst = append(dst, e.subject.suffix...)
+	if hasRepeats {
+		dst = append(dst, "; "+text.Count(len(e.partitions), unit)+" in total"...)
+	}
+	return dst
 }
 
 // appendPartitions appends "partition a-0" or "13 partitions in 4 topics (a-0, a-1, a-2, ...)".
@@ -128,9 +163,9 @@ func (p *partitionChange) appendName(dst []byte) []byte {
 	return strconv.AppendInt(dst, int64(p.partition), 10)
 }
 
-// summarizeDetails lists the first distinct details, each with its number of partitions:
+// summarizeDetails lists the first distinct details, each with its frequency in the given unit:
 // "to broker 2 (3 partitions), to broker 3 (1 partition)".
-func summarizeDetails(changes []partitionChange) string {
+func summarizeDetails(changes []partitionChange, unit string) string {
 	count := map[string]int{}
 	var details []string
 	for _, change := range changes {
@@ -142,7 +177,7 @@ func summarizeDetails(changes []partitionChange) string {
 
 	var items []string
 	for _, detail := range details[:min(len(details), maxExamples)] {
-		items = append(items, fmt.Sprintf("%s (%s)", detail, text.Count(count[detail], "partition")))
+		items = append(items, fmt.Sprintf("%s (%s)", detail, text.Count(count[detail], unit)))
 	}
 	if len(details) > maxExamples {
 		items = append(items, "...")

@@ -31,3 +31,6 @@ func (e *Event) fillExportedFields() {
 		e.Partitions[topic] = string(appendRanges(nil, changes))
 	}
 }
+
+// Changes is like Count, but counts each change of a partition that changed repeatedly.
+func (e *Event) Changes() int { return max(e.Count, len(e.partitions)) }
