@@ -96,17 +96,6 @@ var brokerFaults = []brokerFault{
 		wantWithBroker:  "meta-node-id-differs: ",
 	},
 	{
-		name: "a node.id that is taken",
-		inject: func(t *testing.T, n *node) {
-			n.replaceInFile(t, "data/meta.properties", "node.id=12", "node.id=11")
-			n.replaceInFile(t, "server.properties", "node.id=12", "node.id=11")
-		},
-		wantLog:         "DUPLICATE_BROKER_REGISTRATION",
-		wantWithCluster: "duplicate-node-id: ",
-		wantWithBroker:  "server-log-error: ",
-		always:          true,
-	},
-	{
 		name: "an empty quorum-state",
 		inject: func(t *testing.T, n *node) {
 			if err := os.Truncate(filepath.Join(n.logDir, "__cluster_metadata-0", "quorum-state"), 0); err != nil {
@@ -366,6 +355,57 @@ func repairBroker(t *testing.T, broker, healthy *node, healthyDir string) {
 	broker.writeConf(t)
 	if err := errors.Join(os.RemoveAll(broker.logDir), os.CopyFS(broker.logDir, os.DirFS(healthyDir))); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestDoctorDuplicateNodeID starts broker 12 with the ID of broker 11. Although the controller rejects
+// it, both processes then keep assigning the replicas of broker 11 to their own directory. doctor
+// reports those ISR changes for 15 minutes, so this fault cannot share the cluster of TestDoctor.
+func TestDoctorDuplicateNodeID(t *testing.T) {
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	controller := newNode(t, k, 1, "controller")
+	original := newNode(t, k, 11, "broker")
+	duplicate := newNode(t, k, 12, "broker")
+	nodes := []*node{controller, original, duplicate}
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+	startAll(t, nodes...)
+	client := connect(t, original.address())
+	createTopic(t, client, "orders", 2)
+	produce(t, client, "orders", "one")
+
+	restartAs := func(old, replacement string) {
+		duplicate.proc.kill()
+		duplicate.replaceInFile(t, "data/meta.properties", old, replacement)
+		duplicate.replaceInFile(t, "server.properties", old, replacement)
+		duplicate.start(t)
+	}
+	duplicate.stop(t)
+	restartAs("node.id=12", "node.id=11")
+	duplicate.waitForLog(t, "DUPLICATE_BROKER_REGISTRATION")
+	eventually(t, "the replica moves back and forth", func() error {
+		got := runCommand(t, "", kraftctl(t), "inspect", "timeline", controller.logDir)
+		if !strings.Contains(got.stdout, "changes in total") {
+			return fmt.Errorf("no change was repeated: %v", got)
+		}
+		return nil
+	})
+
+	if got, want := runDoctor(t, nodes).firstFinding(), "duplicate-node-id: "; !strings.HasPrefix(got, want) {
+		t.Errorf("with all nodes, the first finding is %q, want %q in it", got, want)
+	}
+	alone := []*node{duplicate}
+	if got, want := runDoctor(t, alone).firstFinding(), "server-log-error: "; !strings.HasPrefix(got, want) {
+		t.Errorf("with the broker alone, the first finding is %q, want %q in it", got, want)
+	}
+
+	restartAs("node.id=11", "node.id=12")
+	waitForReplicas(t, client)
+	if got := consume(t, original.address(), "orders"); got != "one" {
+		t.Errorf("after the fix, the first record is %q, want %q", got, "one")
 	}
 }
 
