@@ -63,6 +63,7 @@ type lifecycleTotals struct {
 	Starts            int // starts of a Kafka node
 	Waits             int // starts that ensure delayed
 	Warnings          int // starts that ensure allowed with a warning
+	RestoredLogs      int // metadata logs that were copied from the leader, as ensure advised
 	JustifiedBlocks   int
 	UnjustifiedBlocks int
 	UnexpectedExits   int
@@ -169,6 +170,11 @@ func (c *lifecycle) brokerOnlyNodes() []*lifecycleNode {
 
 func (c *lifecycle) runningNodes() []*lifecycleNode {
 	return sliceutil.Filter(c.nodes, (*lifecycleNode).isRunning)
+}
+
+func (c *lifecycle) runningVoters() []*node {
+	voters := sliceutil.Filter(c.runningNodes(), (*lifecycleNode).isController)
+	return sliceutil.Map(voters, func(n *lifecycleNode) *node { return n.node })
 }
 
 func (c *lifecycle) nodesExcept(excluded ...*lifecycleNode) []*lifecycleNode {

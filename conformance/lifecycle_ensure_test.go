@@ -5,6 +5,7 @@ package conformance
 import (
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -113,6 +114,10 @@ func (c *lifecycle) tryStart(t *testing.T, run *ensureRun) bool {
 	t.Helper()
 	wasWaiting := run.result.code == ensureWaitCode
 	run.result = runCommand(t, run.node.dir, c.binary, run.args...)
+	if run.lacksOnlyMetadataLog() {
+		c.restoreMetadataLog(t, run)
+		run.result = runCommand(t, run.node.dir, c.binary, run.args...)
+	}
 	if run.result.code == ensureWaitCode && !wasWaiting {
 		c.totals.Waits++
 		c.logf(t, "node %d is waiting: %s", run.node.id, strings.TrimSpace(run.result.stderr))
@@ -128,6 +133,33 @@ func (c *lifecycle) tryStart(t *testing.T, run *ensureRun) bool {
 	}
 	c.startKafka(t, run.node)
 	return true
+}
+
+// lacksOnlyMetadataLog reports whether a step has wiped the disk with the node's metadata log, and
+// ensure refuses only because of the replicas on the other disks.
+func (r *ensureRun) lacksOnlyMetadataLog() bool {
+	tokens := allowToken.FindAllStringSubmatch(r.result.stderr, -1)
+	isOnlyRefusal := len(tokens) == 1 && strings.HasPrefix(tokens[0][1], "replicas-without-metadata.")
+	return r.result.code == exitRefused && isOnlyRefusal && !exists(metadataLogOf(r.node.node))
+}
+
+// restoreMetadataLog follows the fix for a broker without a metadata log. A forced start cannot judge
+// this block, because the harm depends on a race in Kafka. TestBrokerWithoutMetadataLog forces that
+// race and shows the loss.
+func (c *lifecycle) restoreMetadataLog(t *testing.T, run *ensureRun) {
+	t.Helper()
+	c.logf(t, "following the fix of %s", run)
+	got := runCommand(t, run.node.dir, c.binary, slices.Concat(run.args, []string{"--output", "json"})...)
+	if got.code == exitOK {
+		return // the leader has written a snapshot in the meantime
+	}
+	var report doctorReport
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil || len(report.Findings) == 0 {
+		t.Fatalf("want a report with a finding, got error %v for %v", err, got)
+	}
+
+	rejoinOperator(t, c.runningVoters()...).follow(t, report.Findings[0].FixOptions)
+	c.totals.RestoredLogs++
 }
 
 // nodesAreStarting reports whether a running node is not ready yet, but can become ready.

@@ -126,6 +126,35 @@ func (c *lifecycle) replaceDisk(t *testing.T) {
 	c.start(t, n)
 }
 
+// replaceMetadataDisk wipes the disk with a broker's metadata log, while another disk has a replica
+// that is newer than the leader's snapshot. ensure must refuse until the broker has the leader's log.
+func (c *lifecycle) replaceMetadataDisk(t *testing.T) {
+	n := pickOne(c.random, c.brokerOnlyNodes())
+	n.stop(t)
+	n.addDisk(t)
+	c.start(t, n)
+	c.waitUntilHealthy(t)
+	forceSnapshot(t, c.client, c.runningVoters()...)
+	c.finishStep(t) // lets the voters finish any further snapshot
+
+	// Kafka creates each replica on the disk that has the fewest, so one of two avoids the first disk.
+	const minISR = 1
+	replicas := []*lifecycleNode{pickOne(c.random, c.nodesExcept(n)), n}
+	topic := c.createTopic(t, "recent", minISR, replicas, replicas)
+	c.finishStep(t)
+
+	n.stop(t)
+	c.waitUntilFenced(t, n)
+	wipeDisk(t, n.logDir)
+	restoredBefore := c.totals.RestoredLogs
+	c.start(t, n)
+	if c.totals.RestoredLogs == restoredBefore {
+		t.Errorf("%s: ensure let node %d start without a metadata log", c.position(), n.id)
+	}
+	c.finishStep(t)
+	c.deleteTopic(t, topic)
+}
+
 func (c *lifecycle) addBroker(t *testing.T) {
 	c.start(t, c.addBrokerNode(t))
 }

@@ -65,6 +65,7 @@ var lifecycleSteps = []lifecycleStep{
 	{name: "add-disk", run: (*lifecycle).addDiskToNode, full: 3},
 	{name: "add-disks-while-stopped", run: (*lifecycle).addDisksWhileStopped, short: 1, full: 2},
 	{name: "replace-disk", run: (*lifecycle).replaceDisk, full: 2},
+	{name: "replace-metadata-disk", run: (*lifecycle).replaceMetadataDisk, full: 1},
 	{name: "add-broker", run: (*lifecycle).addBroker, full: 1},
 	{name: "add-broker-while-stopped", run: (*lifecycle).addBrokerWhileStopped, full: 1},
 	{name: "wipe-last-replica", run: (*lifecycle).wipeLastReplica, short: 1, full: 2},
