@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -88,6 +89,14 @@ func (lab *directoryLab) returnMetadataLog(t *testing.T) {
 	n.writeConf(t)
 	startAll(t, n)
 	lab.addTopics(t, "later")
+	eventually(t, "node 1 has caught up", func() error {
+		status := queryQuorumStatus(t, "-c", n.conf)
+		if !slices.Contains(slices.Concat(status.Voters, status.Observers), replicaLag{NodeID: n.id}) {
+			return fmt.Errorf("the status is %+v", status)
+		}
+		return nil
+	})
+	runCommand(t, t.TempDir(), kraftctl(t), "inspect", "impact", n.conf, "--down", "1").mustSucceed(t, "impact")
 	n.stop(t)
 
 	n.set("metadata.log.dir", lab.metadataDisk)
