@@ -233,3 +233,80 @@ func (l rejoinLab) startBrokerFirst(t *testing.T) {
 	l.start(t, l.controller)
 	mustBeReady(t, l.nodes...)
 }
+
+// TestReturnedMetadataDisk replaces the disk that has a broker's metadata log, and later adds the old
+// disk again to get its records back. Two topics were deleted in the meantime.
+func TestReturnedMetadataDisk(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	for _, version := range []string{"4.3.1", "3.9.2"} {
+		t.Run(version, func(t *testing.T) {
+			beginParallel(t)
+			k := fetchKafka(t, version)
+			controller := newNode(t, k, 1, "controller")
+			l := rejoinLab{newMetadataLab(t, controller, newNode(t, k, 11, "broker")), controller}
+
+			// Kafka elects a replica that has changed its disk only at a preferred leader election.
+			l.controller.set("leader.imbalance.check.interval.seconds", "2")
+			staticQuorum(t, l.nodes...)
+			for _, n := range l.nodes {
+				n.format(t)
+			}
+			l.start(t, l.nodes...)
+			l.checkAndWrite(t)
+
+			l.replaceDiskAndDeleteTopics(t)
+			l.returnOldDisk(t)
+			l.start(t, l.broker)
+			l.checkAndWrite(t)
+		})
+	}
+}
+
+// replaceDiskAndDeleteTopics leaves the broker stopped, and its old disk at secondDisk. No log has the
+// deletion of the topic "forgotten", and only the controller's log has that of "remembered".
+func (l rejoinLab) replaceDiskAndDeleteTopics(t *testing.T) {
+	client := connect(t, l.broker.address())
+	for _, topic := range []string{"forgotten", "remembered"} {
+		createTopic(t, client, topic, 1)
+		produce(t, client, topic, topic)
+	}
+	l.stop(t, l.broker)
+	if err := os.Rename(l.broker.logDir, secondDisk(l.broker)); err != nil {
+		t.Fatal(err)
+	}
+	l.broker.format(t)
+
+	deleteTopic := func(topic string) {
+		waitForBroker(t, l.broker)
+		client := connect(t, l.broker.address())
+		if _, err := kadm.NewClient(client).DeleteTopic(requestContext(t), topic); err != nil {
+			t.Fatal(err)
+		}
+		forceSnapshot(t, client, l.nodes...)
+	}
+
+	l.start(t, l.broker)
+	deleteTopic("forgotten")
+	l.stop(t, l.nodes...)
+	removeMetadataSegments(t, l.controller)
+	mustRemoveAll(t, l.brokerLog())
+	l.start(t, l.nodes...)
+	deleteTopic("remembered")
+	l.stop(t, l.broker)
+	removeMetadataSegments(t, l.broker)
+}
+
+// returnOldDisk adds secondDisk to log.dirs, and follows each fix until ensure allows the start.
+func (l rejoinLab) returnOldDisk(t *testing.T) {
+	n := l.broker
+	n.setLogDirs(t, n.logDir, secondDisk(n))
+	follows(t, risky.SetUnusedMetadataLogAside, risky.MoveDeletedReplicas)
+	followProcedure(t, l.kafka, risky.SetUnusedMetadataLogAside, "preflight", n.conf)
+	followProcedure(t, l.kafka, risky.SetDuplicateReplicaAside, "preflight", n.conf)
+
+	mustBlock(t, n.ensure(t), exitRefused, "not in the cluster metadata: forgotten-0\n")
+	operator{kafka: l.kafka, placeholders: map[string]string{"SAVE_DIR": t.TempDir()}}.
+		follow(t, awaitProcedure(t, risky.MoveDeletedReplicas, "preflight", n).FixOptions)
+	n.ensure(t).mustSucceed(t, "ensure after the fixes")
+}

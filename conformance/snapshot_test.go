@@ -192,17 +192,23 @@ func (l snapshotLab) changeVotersAgain(t *testing.T) {
 	}
 	l.stop(t, l.broker)
 	removeVoterFromSnapshot(t, l.broker, follower)
-	for _, pattern := range []string{"*.log", "*index", "*.snapshot"} {
-		for _, file := range globFiles(t, metadataLogOf(l.broker), pattern) {
-			mustRemoveAll(t, file)
-		}
-	}
+	removeMetadataSegments(t, l.broker)
 	l.start(t, l.broker)
 	mustBeReady(t, l.broker)
 
 	follows(t, risky.RemoveVoter, risky.AddVoter)
 	operator{kafka: l.kafka, placeholders: map[string]string{"VOTER_CONFIG_FILE": follower.conf}}.
 		follow(t, awaitProcedure(t, risky.RemoveVoter, "doctor", l.broker).FixOptions)
+}
+
+// removeMetadataSegments leaves a stopped node only its snapshots, so that its log has no history.
+func removeMetadataSegments(t *testing.T, n *node) {
+	t.Helper()
+	for _, pattern := range []string{"*.log", "*index", "*.snapshot"} {
+		for _, file := range globFiles(t, metadataLogOf(n), pattern) {
+			mustRemoveAll(t, file)
+		}
+	}
 }
 
 // removeVoterFromSnapshot rewrites the first batch of the newest snapshot of a stopped node.

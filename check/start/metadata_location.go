@@ -6,7 +6,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -22,6 +24,7 @@ var metadataLogElsewhere = finding.Register(finding.Rule{
 var metadataLocationCheck = &check.Check{
 	Subject:      "the log directories",
 	Needs:        facts.KindDirectories,
+	Optional:     facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindConfig | facts.KindVoters,
 	FindsHazards: true,
 	EachNode:     checkMetadataLocation,
 }
@@ -42,7 +45,8 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 			f = f.WithEvidence(n.MetadataLogDir + " also has a metadata log, and one of the two is outdated")
 			f.Fix = finding.Casef("If the node last ran with the log in %s", dir.Path).Then(f.Fix).
 				Thenf("To use %s again, follow the runbook afterward.", n.MetadataLogDir).
-				Casef("Otherwise").Thenf("Restore the log directories with which the node last ran in %s.", n.File).
+				Casef("If the node last ran with the log in %s", n.MetadataLogDir).
+				Then(setUnusedLogAsideFix(p, n, dir)).
 				See("two-metadata-logs")
 		}
 
@@ -56,4 +60,14 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 			filepath.Join(dir.Path, metalog.PartitionDir), n.MetadataLogDir))
 		n.MarkFaulty(facts.KindDirectories | facts.KindMetadataLog)
 	}
+}
+
+// setUnusedLogAsideFix returns the step that keeps dir as a log directory without its metadata log. A
+// replaced disk that returns can have the only records of some partitions.
+func setUnusedLogAsideFix(p *check.Pass, n *check.Node, dir *facts.Directory) finding.Fix {
+	hasOtherVoter := !n.IsController() || len(n.KnownVoterIDs()) > 1
+	hasOtherCopy := hasOtherVoter && p.Cluster.LiveMetadata.Known()
+	return finding.Fixf("While %s is stopped, set the other log aside.", n.Title()).
+		Run(copies.MoveAsideCommand(dir.Path, metadataVersion(p))).
+		Risky(risky.SetUnusedMetadataLogAside, risky.Observed{risky.OtherVotersHaveMetadata: hasOtherCopy})
 }

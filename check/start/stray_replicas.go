@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
@@ -12,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -119,7 +121,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 // lastCopiesFinding returns an error about strays that may be the last copy of their records.
 func lastCopiesFinding(p *check.Pass, n *check.Node, strays []strayCandidate) finding.Finding {
 	f := describeStrays(p, n, strays, "will")
-	f.Fix = n.ForbidStart().Then(f.Fix)
+	f.Fix = n.ForbidStart().Then(f.Fix).Then(deletedTopicsOption(p, n, strays))
 
 	cause, hasCause := earlierFinding(p, n, NodeReplaced, SnapshotDiverged, MetadataLost)
 	comparison := n.Facts.LeaderComparison
@@ -138,6 +140,38 @@ func lastCopiesFinding(p *check.Pass, n *check.Node, strays []strayCandidate) fi
 		f = withDivergenceFix(p, f)
 	}
 	return f
+}
+
+// deletedTopicsOption returns the option for strays whose topics may have been deleted before the
+// oldest metadata record. Only the operator can tell that from a loss of metadata. The result is
+// empty if a deletion cannot explain any of the strays, or if there is a sign of such a loss.
+func deletedTopicsOption(p *check.Pass, n *check.Node, strays []strayCandidate) finding.Fix {
+	var topics, paths []string
+	for _, stray := range strays {
+		if stray.cause != missingTopicID && p.Metadata.Topics.ByID(stray.TopicID) == nil {
+			topics = append(topics, stray.Topic)
+			paths = append(paths, replicaPath(stray.StoredReplica))
+		}
+	}
+
+	// A quorum that has lost its log also lacks the broker's registration.
+	isMetadataSuspect := p.Metadata.Brokers[n.NodeID] == nil ||
+		slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
+			return check.HasRule(f, NodeReplaced, SnapshotDiverged, MetadataLost, StaleLeader)
+		})
+	if len(paths) == 0 || isMetadataSuspect {
+		return finding.Fix{}
+	}
+	slices.Sort(paths)
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+
+	move := finding.Fixf("While %s is stopped, move the replicas away. Replace SAVE_DIR with an empty directory "+
+		"outside the log directories.", n.Title()).
+		Run(finding.NewCommand("mv", "-n").With(paths...).With("SAVE_DIR/.")).
+		Risky(risky.MoveDeletedReplicas,
+			risky.Observed{risky.AssignmentsAreCurrent: p.MetadataSource != check.FromOwnCopy})
+	return finding.Casef("If you deleted these topics on purpose (%s)", strings.Join(topics, ", ")).Then(move)
 }
 
 // hasEmptyTopicIDFile reports whether a replica's partition.metadata exists but is empty.
@@ -222,6 +256,9 @@ func strayCauseOf(p *check.Pass, n *check.Node, r check.StoredReplica) strayCaus
 // wasDeleted reports whether the metadata shows that a topic was deleted.
 func wasDeleted(p *check.Pass, n *check.Node, topicID clusterid.ID) bool {
 	if slices.Contains(n.Log.DeletedTopics, topicID) {
+		return true
+	}
+	if leader := p.Cluster.LeaderSnapshot; leader.Known() && slices.Contains(leader.Value.DeletedTopics, topicID) {
 		return true
 	}
 

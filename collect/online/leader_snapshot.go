@@ -5,8 +5,11 @@ package online
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -23,7 +26,7 @@ func FetchLeaderSnapshot(c *facts.Cluster, connector Connector, controllers remo
 		return
 	}
 	err := connector.ReadClusterLog(controllers, func(log *metalog.Log) error {
-		snapshot, err := copies.ReadLeaderSnapshot(log)
+		snapshot, err := examineLeaderLog(log, c.LiveMetadata.Value.Image, c.Nodes)
 		c.LeaderSnapshot = facts.Observe(snapshot)
 		return err
 	})
@@ -40,9 +43,31 @@ func ReadLeaderSnapshot(c *facts.Cluster, logs map[*facts.Node]*metalog.Log) {
 	}
 	leader := c.NewestAmong(func(n *facts.Node) bool { return n.Settings().IsController() && logs[n] != nil })
 	if leader != nil && needsLeaderSnapshot(c) {
-		log := logs[leader]
-		c.LeaderSnapshot = facts.Gather(
-			func() (*copies.LeaderSnapshot, error) { return copies.ReadLeaderSnapshot(log) },
-		)
+		c.LeaderSnapshot = facts.Gather(func() (*copies.LeaderSnapshot, error) {
+			return examineLeaderLog(logs[leader], leader.MetadataLog.Value.State.Image, c.Nodes)
+		})
 	}
+}
+
+// examineLeaderLog reads the leader's snapshot, and searches its segments for the deletions that the
+// nodes' own logs lack. state is the metadata at the end of log.
+func examineLeaderLog(log *metalog.Log, state *image.Image, nodes []*facts.Node) (*copies.LeaderSnapshot, error) {
+	snapshot, err := copies.ReadLeaderSnapshot(log)
+	if err != nil {
+		return nil, err
+	}
+
+	unknown := map[clusterid.ID]bool{}
+	for _, n := range nodes {
+		for _, r := range n.UnlistedReplicas() {
+			if state.Topics.ByID(r.TopicID) == nil {
+				unknown[r.TopicID] = true
+			}
+		}
+	}
+
+	// The search can download every segment. If it fails, the snapshot is still valid, and the
+	// replicas are reported as if the leader's retention had removed the deletions.
+	snapshot.DeletedTopics, _ = ondisk.FindDeletedTopics(log, unknown)
+	return snapshot, nil
 }

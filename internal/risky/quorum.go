@@ -74,6 +74,13 @@ var CopyLeaderMetadataLog = &Procedure{
 	ReliesOn: []*Fact{LeaderHasNodeHistory},
 }
 
+// SetUnusedMetadataLogAside lets a node use a disk again that once had its metadata log.
+var SetUnusedMetadataLogAside = &Procedure{
+	Name:     "set-unused-metadata-log-aside",
+	Action:   "Rename the one of a node's two metadata logs that the node did not use in its last run.",
+	ReliesOn: []*Fact{OtherVotersHaveMetadata},
+}
+
 // DiscardDivergedLog ends a split brain, and loses the changes of one side.
 var DiscardDivergedLog = &Procedure{
 	Name: "discard-diverged-metadata-log",
@@ -241,6 +248,13 @@ var (
 		Statement: "A quorum leader is running, and its metadata log has the node's history, including every topic.",
 		HowToFindOut: "Before you start the node, run 'kraftctl inspect compare' with its log directory and the " +
 			"address of the quorum leader.",
+	}
+
+	// OtherVotersHaveMetadata means that the cluster does not depend on either of a node's two logs.
+	OtherVotersHaveMetadata = &Fact{
+		Statement: "The quorum has a leader, and the node is not its only voter.",
+		HowToFindOut: "Restore the log directories with which the node last ran.\nTo add the other directory " +
+			"instead, run 'kraftctl preflight' while another node leads the quorum.",
 	}
 
 	// LeaderSnapshotHasReplicas keeps a broker without a metadata log from marking replicas as stray.

@@ -261,6 +261,13 @@ var (
 		ReliesOn: []*Fact{DirectoryIsNotReplica},
 	}
 
+	// MoveDeletedReplicas applies when no metadata log has the record of the deletion anymore.
+	MoveDeletedReplicas = &Procedure{
+		Name:     "move-deleted-replicas",
+		Action:   "Move the replicas of topics that you deleted out of a stopped broker's log directories.",
+		ReliesOn: []*Fact{AssignmentsAreCurrent},
+	}
+
 	// SetDuplicateReplicaAside chooses between two copies of a partition on one broker.
 	SetDuplicateReplicaAside = &Procedure{
 		Name:     "set-duplicate-replica-aside",
