@@ -129,11 +129,23 @@ func TestStrayPutBack(t *testing.T) {
 // followStrayRunbook restores the topic "orders" on a running node, with the commands of the runbook.
 func followStrayRunbook(t *testing.T, n *node) {
 	t.Helper()
+
+	// Kafka creates the partition on the emptier disk, which does not have the stray directory.
+	n.stop(t)
+	n.setLogDirs(t, n.logDir, secondDisk(n))
+	n.format(t, "--ignore-formatted")
+	startAll(t, n)
+
 	follows(t, procedures.RestoreStrayReplica)
 	scripts := runbookScripts(t, "stray-replicas.md", "## Restore the records")
 	runScript(t, n.kafka, strings.ReplaceAll(scripts[0], "BROKER:9092", n.address()), "")
 	n.stop(t)
-	runInLogDir(t, n, scripts[1])
+	runInLogDir(t, n, documentedScript(t, "../docs/runbooks/stray-replicas.md", procedures.RestoreStrayReplica,
+		map[string]string{
+			"stray": globFiles(t, n.logDir, "orders-0.*-stray")[0],
+			"new":   filepath.Join(secondDisk(n), "orders-0"),
+			"aside": filepath.Join(t.TempDir(), "aside"),
+		}))
 	runCommand(t, n.dir, kraftctl(t), "preflight", "--kafka-version", "4.3", "-c", n.conf).mustSucceed(t, "preflight")
 
 	startAll(t, n)

@@ -62,6 +62,12 @@ func TestDoctorOnHostSeesOfflineDisk(t *testing.T) {
 // fix that brings the partition back online.
 func TestElectionAfterDiskReplacement(t *testing.T) {
 	requireFullSuite(t)
+	t.Parallel()
+	t.Run("without ELR", func(t *testing.T) { electAfterDiskReplacement(t, "3.9") })
+	t.Run("with ELR", func(t *testing.T) { electAfterDiskReplacement(t, "4.3") })
+}
+
+func electAfterDiskReplacement(t *testing.T, metadataVersion string) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
 	n := newNode(t, k, 1, combinedRoles)
@@ -70,7 +76,7 @@ func TestElectionAfterDiskReplacement(t *testing.T) {
 	n.set("auto.leader.rebalance.enable", "false")
 	n.set("metadata.log.max.record.bytes.between.snapshots", strconv.Itoa(bytesBetweenSnapshots))
 	staticQuorum(t, n)
-	n.format(t, "--release-version", "3.9") // as after an upgrade, without eligible leader replicas
+	n.format(t, "--release-version", metadataVersion)
 	startAll(t, n)
 
 	// Each disk gets one of the topics.

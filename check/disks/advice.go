@@ -84,14 +84,14 @@ func (c Cluster) UncleanElectionFix() finding.Fix {
 		"If you accept that the partitions in this command may lose acknowledged records, run:")
 }
 
-// AwaitingElection returns the offline partitions whose only replica is in sync and usable. Kafka does not
+// AwaitingElection returns the offline partitions whose only replica is electable and usable. Kafka does not
 // elect a replica that a broker has recreated on a new disk until the next preferred election; see
 // findings/kafka-recreated-replica-awaits-election.sh.
 //
 // It omits replicated and tiered partitions, whose other records the election of an empty replica would delete.
 func (c Cluster) AwaitingElection() []kafkatool.Partition {
 	partitions := selectPartitions(c.Metadata, func(p *image.Partition) bool {
-		return p.Offline() && len(p.Replicas) == 1 && len(p.ISR) == 1 && c.IsServing(p.ISR[0], p)
+		return p.Offline() && len(p.Replicas) == 1 && p.IsCandidate(p.Replicas[0]) && c.IsServing(p.Replicas[0], p)
 	})
 	return sliceutil.Reject(partitions, c.isTiered)
 }

@@ -96,8 +96,9 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 			if !isLagging(&partition, id) || isDown(id) {
 				continue
 			}
-			// Without a leader, a replica has nothing to catch up with.
-			if partition.Offline() && !partition.IsCandidate(id) {
+			// Without a leader, a replica has nothing to catch up with. With ELR, the only replica
+			// of an offline partition also leaves the ISR, although it cannot lag.
+			if partition.Offline() && (!partition.IsCandidate(id) || len(partition.Replicas) == 1) {
 				continue
 			}
 

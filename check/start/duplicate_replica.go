@@ -41,6 +41,13 @@ func exitOnDuplicatePartition(p *check.Pass, n *check.Node, partition string, fi
 		Risky(risky.SetDuplicateReplicaAside,
 			risky.Observed{risky.DuplicateIsPrefix: isPrefixOf(&outdated.Replica, &kept.Replica)})
 
+	hasBothIDs := first.TopicID != clusterid.Zero && second.TopicID != clusterid.Zero
+	if hasBothIDs && first.TopicID != second.TopicID {
+		f = f.WithEvidence(fmt.Sprintf("the copies belong to different topics of the same name, with IDs %s and %s",
+			first.TopicID, second.TopicID))
+		f.Fix = deletedTopicsOption(p, n, []check.StoredReplica{first, second}).Or(f.Fix)
+	}
+
 	f.Fix = n.ForbidStart().Then(f.Fix)
 	p.Exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
 		partition, replicaPath(first), replicaPath(second)))

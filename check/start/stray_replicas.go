@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -121,7 +122,8 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 // lastCopiesFinding returns an error about strays that may be the last copy of their records.
 func lastCopiesFinding(p *check.Pass, n *check.Node, strays []strayCandidate) finding.Finding {
 	f := describeStrays(p, n, strays, "will")
-	f.Fix = n.ForbidStart().Then(f.Fix).Then(deletedTopicsOption(p, n, strays))
+	replicas := sliceutil.Map(strays, func(s strayCandidate) check.StoredReplica { return s.StoredReplica })
+	f.Fix = n.ForbidStart().Then(f.Fix).Then(deletedTopicsOption(p, n, replicas))
 
 	cause, hasCause := earlierFinding(p, n, NodeReplaced, SnapshotDiverged, MetadataLost)
 	comparison := n.Facts.LeaderComparison
@@ -142,24 +144,27 @@ func lastCopiesFinding(p *check.Pass, n *check.Node, strays []strayCandidate) fi
 	return f
 }
 
-// deletedTopicsOption returns the option for strays whose topics may have been deleted before the
+// deletedTopicsOption returns the option for replicas whose topics may have been deleted before the
 // oldest metadata record. Only the operator can tell that from a loss of metadata. The result is
-// empty if a deletion cannot explain any of the strays, or if there is a sign of such a loss.
-func deletedTopicsOption(p *check.Pass, n *check.Node, strays []strayCandidate) finding.Fix {
-	var topics, paths []string
-	for _, stray := range strays {
-		if stray.cause != missingTopicID && p.Metadata.Topics.ByID(stray.TopicID) == nil {
-			topics = append(topics, stray.Topic)
-			paths = append(paths, replicaPath(stray.StoredReplica))
-		}
+// empty if every topic exists, or if there is a sign of such a loss.
+func deletedTopicsOption(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Fix {
+	// A quorum that has lost its log also lacks the broker's registration.
+	isRegistered := p.Metadata != nil && p.Metadata.Brokers[n.NodeID] != nil
+	reportsLoss := func(f finding.Finding) bool {
+		return check.HasRule(f, NodeReplaced, SnapshotDiverged, MetadataLost, StaleLeader)
+	}
+	if !isRegistered || slices.ContainsFunc(p.Predictions(), reportsLoss) {
+		return finding.Fix{}
 	}
 
-	// A quorum that has lost its log also lacks the broker's registration.
-	isMetadataSuspect := p.Metadata.Brokers[n.NodeID] == nil ||
-		slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
-			return check.HasRule(f, NodeReplaced, SnapshotDiverged, MetadataLost, StaleLeader)
-		})
-	if len(paths) == 0 || isMetadataSuspect {
+	var topics, paths []string
+	for _, r := range replicas {
+		if r.TopicID != clusterid.Zero && p.Metadata.Topics.ByID(r.TopicID) == nil {
+			topics = append(topics, r.Topic)
+			paths = append(paths, replicaPath(r))
+		}
+	}
+	if len(paths) == 0 {
 		return finding.Fix{}
 	}
 	slices.Sort(paths)
@@ -171,7 +176,7 @@ func deletedTopicsOption(p *check.Pass, n *check.Node, strays []strayCandidate) 
 		Run(finding.NewCommand("mv", "-n").With(paths...).With("SAVE_DIR/.")).
 		Risky(risky.MoveDeletedReplicas,
 			risky.Observed{risky.AssignmentsAreCurrent: p.MetadataSource != check.FromOwnCopy})
-	return finding.Casef("If you deleted these topics on purpose (%s)", strings.Join(topics, ", ")).Then(move)
+	return finding.Casef("If you deleted these topics (%s)", strings.Join(topics, ", ")).Then(move)
 }
 
 // hasEmptyTopicIDFile reports whether a replica's partition.metadata exists but is empty.

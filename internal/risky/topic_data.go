@@ -107,7 +107,8 @@ var (
 		Statement: "The leader epochs show that the copy to keep has the same history as the duplicate, and does " +
 			"not end before it.",
 		HowToFindOut: "Each copy of the partition may have records that the other copy lacks. Before you start " +
-			"the broker, compare the two partition directories with 'kraftctl inspect dump'.",
+			"the broker, compare their *.log files with 'kafka-dump-log.sh --print-data-log --files FILE'.\n" +
+			"Choose one copy. Kafka cannot merge them, and starts only if the other is outside the log directories.",
 	}
 
 	// LeftoverIsNotLastCopy is false if, for example, older metadata was restored after a
