@@ -104,7 +104,7 @@ func mustAgreeWithRefusal(t *testing.T, cluster *facts.Cluster, n *facts.Node, r
 	} {
 		// doctor also accepts copies without topic data. It cannot judge those, and refers to preflight.
 		defersToPreflight := slices.ContainsFunc(report.NotChecked, func(skipped finding.Skipped) bool {
-			return strings.Contains(skipped.Because, "run 'kraftctl preflight' before you start")
+			return strings.Contains(skipped.Because, "real disks, run 'kraftctl preflight'")
 		})
 		isRefusal := func(f finding.Finding) bool {
 			// doctor lists stray replicas under the loss of metadata that causes them.
