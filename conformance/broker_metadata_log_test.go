@@ -246,7 +246,7 @@ func TestReturnedMetadataDisk(t *testing.T) {
 			controller := newNode(t, k, 1, "controller")
 			l := rejoinLab{newMetadataLab(t, controller, newNode(t, k, 11, "broker")), controller}
 
-			// Kafka elects a replica that has changed its disk only at a preferred leader election.
+			// A replica that has changed its disk may stay offline until a preferred leader election.
 			l.controller.set("leader.imbalance.check.interval.seconds", "2")
 			staticQuorum(t, l.nodes...)
 			for _, n := range l.nodes {
