@@ -22,7 +22,7 @@ func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
 	observers := observersOf(p)
 	controllers := sliceutil.Reject(controllersOf(p), func(n *check.Node) bool { return slices.Contains(observers, n) })
 	mayKnowVoters := func(n *check.Node) bool {
-		return !n.Facts.Config.Known() || !HasEmptyLog(n) || len(n.EffectiveVoterIDs()) > 0
+		return !n.Facts.HasStorageSettings() || !HasEmptyLog(n) || len(n.EffectiveVoterIDs()) > 0
 	}
 	hasVoters := len(p.Cluster.Intent.InitialVoters) > 0 || slices.ContainsFunc(controllers, mayKnowVoters)
 	if len(controllers) == 0 || hasVoters || mayHaveUnseenController(p) {

@@ -127,7 +127,7 @@ func awaitVotersFinding(p *check.Pass, n *check.Node) finding.Finding {
 // itself, and no other machine can provide a leader.
 func isLoneControllerWithoutVoters(p *check.Pass, n *check.Node) bool {
 	isStartingController := n.IsController() && !n.Exits()
-	isKnown := n.Facts.Config.Known() && n.Facts.MetadataLog.Known()
+	isKnown := n.Facts.HasStorageSettings() && n.Facts.MetadataLog.Known()
 	if !isStartingController || !isKnown || len(n.EffectiveVoterIDs()) > 0 {
 		return false
 	}

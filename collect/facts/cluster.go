@@ -38,6 +38,10 @@ type Cluster struct {
 	// up-to-date log. It is collected only if a node has [Node.UnlistedReplicas].
 	LeaderSnapshot Fact[*copies.LeaderSnapshot] `json:"leaderSnapshot,omitzero"`
 
+	// LeaderDeletions are the topics of the nodes' unlisted replicas whose deletion is in the segments of
+	// that controller. They are collected together with LeaderSnapshot.
+	LeaderDeletions Fact[[]clusterid.ID] `json:"leaderDeletions,omitzero"`
+
 	// ReplicaEnds covers the replicated partitions that have no running leader in LiveMetadata.
 	ReplicaEnds ReplicaEnds `json:"replicaEnds,omitempty"`
 
@@ -221,6 +225,12 @@ func (n *Node) Settings() *config.Node {
 // Only such a node is queried, and has a file that a finding can point to.
 func (n *Node) HasConfigFile() bool {
 	return n.Layout == nil
+}
+
+// HasStorageSettings reports whether the node's roles, directories and controller addresses come from
+// its configuration file, which may have been read on another machine.
+func (n *Node) HasStorageSettings() bool {
+	return n.Config.Known() || n.Layout != nil && !n.MayHaveOtherDirectories
 }
 
 // KnownSettings returns Layout if it is set, and otherwise the value of Config.

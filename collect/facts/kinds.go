@@ -39,7 +39,8 @@ const (
 	// KindIntent is [Cluster.Intent] and [Cluster.ReportedClusterIDs], which exist only
 	// before a start.
 	KindIntent
-	// KindLiveMetadata is [Cluster.LiveMetadata], with [Cluster.LeaderSnapshot] and [Cluster.ReplicaEnds].
+	// KindLiveMetadata is [Cluster.LiveMetadata], with [Cluster.LeaderSnapshot], [Cluster.LeaderDeletions]
+	// and [Cluster.ReplicaEnds].
 	KindLiveMetadata
 	// KindLint is [ClusterSurvey.Lint].
 	KindLint
@@ -172,11 +173,9 @@ func (k Kinds) Each() []Kinds {
 // knowsVoters reports whether the voters according to the node are known. In a dynamic quorum,
 // the metadata log takes precedence over the configuration.
 func (n *Node) knowsVoters() bool {
-	// A layout has the voters if a backup has recorded them, or if a disk shows them.
 	// Only the voters on a disk can show that a node is a controller.
 	settings := n.Settings()
-	isInferred := len(settings.Voters) > 0 || settings.IsController()
-	isInLayout := n.Layout != nil && (!n.MayHaveOtherDirectories || isInferred)
+	isInferred := n.Layout != nil && (len(settings.Voters) > 0 || settings.IsController())
 	isInLog := n.MetadataLog.Known() && len(n.MetadataLog.Value.State.Voters) > 0
-	return n.Config.Known() || isInLayout || isInLog
+	return n.HasStorageSettings() || isInferred || isInLog
 }

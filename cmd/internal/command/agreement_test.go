@@ -56,8 +56,9 @@ func TestRecordedStartsInEveryForm(t *testing.T) {
 		mixtureInterval = 5
 		sshInterval     = 31
 	)
+	const onlyControllerLostLog = "4.3.1-8535cecb1d" // the forms differ in what they show of this fault
 	for i, situation := range situations {
-		if !sampling.Includes(i, 23) {
+		if !sampling.Includes(i, 23) && situation.ID != onlyControllerLostLog {
 			continue
 		}
 		t.Run(situation.ID, func(t *testing.T) {
@@ -141,6 +142,12 @@ func (s *diskScenario) compare(t *testing.T, form string, got, want answer) {
 func (s *diskScenario) compareDirectories(t *testing.T, got, want answer) {
 	t.Helper()
 	switch {
+	case want.hasLostOnlyLog && got.exitCode == 0:
+		// The lost log was the only file in the directories that showed the node's roles and the voters.
+		isAboutLog := func(skipped finding.Skipped) bool { return strings.Contains(skipped.Because, "no metadata log") }
+		if !slices.ContainsFunc(got.notChecked, isAboutLog) {
+			t.Errorf("directories: not checked = %+v, want an entry for the missing metadata log", got.notChecked)
+		}
 	case !want.hasAny(identityRules):
 		s.compare(t, "directories", got, want)
 	case got.exitCode == 0 && !s.hasChangedConfigs:
@@ -164,6 +171,8 @@ type answer struct {
 	exitCode    int
 	rules       []string // of the errors and warnings, sorted and distinct
 	notChecked  []finding.Skipped
+
+	hasLostOnlyLog bool // the only controller of a dynamic quorum has no metadata log
 }
 
 func (a answer) hasAny(rules []string) bool {
@@ -178,7 +187,7 @@ func (s *diskScenario) ask(t *testing.T, name string, args ...string) answer {
 	result := answer{commandLine: strings.Join(words, " "), exitCode: command.Main(words, app)}
 
 	var report struct {
-		Findings   []struct{ Rule, Severity string }
+		Findings   []struct{ Rule, Severity, Message string }
 		NotChecked []finding.Skipped
 	}
 	if err := json.Unmarshal(stdout.Bytes(), &report); err != nil {
@@ -187,6 +196,9 @@ func (s *diskScenario) ask(t *testing.T, name string, args ...string) answer {
 	for _, f := range report.Findings {
 		if f.Severity != "info" {
 			result.rules = append(result.rules, f.Rule)
+		}
+		if strings.HasSuffix(f.Message, "is the only controller and has lost its metadata log") {
+			result.hasLostOnlyLog = true
 		}
 	}
 	result.rules = slices.Compact(slices.Sorted(slices.Values(result.rules)))
