@@ -45,7 +45,9 @@ func exitOnDuplicatePartition(p *check.Pass, n *check.Node, partition string, fi
 	if hasBothIDs && first.TopicID != second.TopicID {
 		f = f.WithEvidence(fmt.Sprintf("the copies belong to different topics of the same name, with IDs %s and %s",
 			first.TopicID, second.TopicID))
-		f.Fix = deletedTopicsOption(p, n, []check.StoredReplica{first, second}).Or(f.Fix)
+
+		// If both topics were deleted, the next check treats the remaining copy like any other replica.
+		f.Fix = deletedTopicsOption(p, n, second).Or(deletedTopicsOption(p, n, first)).Or(f.Fix)
 	}
 
 	f.Fix = n.ForbidStart().Then(f.Fix)

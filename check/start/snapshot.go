@@ -274,9 +274,8 @@ func prepareRejoinFix(p *check.Pass, n *check.Node) finding.Fix {
 		return fix
 	}
 	if paths := unassignedReplicas(n, live.Value.Image); len(paths) > 0 {
-		fix = fix.Thenf("Move away the replicas that the cluster does not assign to %s. Replace SAVE_DIR with an "+
-			"empty directory outside the log directories.", n.Title()).
-			Run(finding.NewCommand("mv", "-n").With(paths...).With("SAVE_DIR/."))
+		instruction := "Move away the replicas that the cluster does not assign to " + n.Title() + "."
+		fix = fix.Then(moveReplicasFix(instruction, paths))
 	}
 	return fix
 }

@@ -123,7 +123,11 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 func lastCopiesFinding(p *check.Pass, n *check.Node, strays []strayCandidate) finding.Finding {
 	f := describeStrays(p, n, strays, "will")
 	replicas := sliceutil.Map(strays, func(s strayCandidate) check.StoredReplica { return s.StoredReplica })
-	f.Fix = n.ForbidStart().Then(f.Fix).Then(deletedTopicsOption(p, n, replicas))
+	ifDeleted := deletedTopicsOption(p, n, replicas...)
+	f.Fix = n.ForbidStart().Then(f.Fix).Then(ifDeleted)
+	if reason := p.Cluster.LeaderDeletions.Reason; !ifDeleted.IsEmpty() && reason.Message != "" {
+		f = f.WithEvidence("cannot search the leader's log for deleted topics: " + reason.String())
+	}
 
 	cause, hasCause := earlierFinding(p, n, NodeReplaced, SnapshotDiverged, MetadataLost)
 	comparison := n.Facts.LeaderComparison
@@ -147,7 +151,7 @@ func lastCopiesFinding(p *check.Pass, n *check.Node, strays []strayCandidate) fi
 // deletedTopicsOption returns the option for replicas whose topics may have been deleted before the
 // oldest metadata record. Only the operator can tell that from a loss of metadata. The result is
 // empty if every topic exists, or if there is a sign of such a loss.
-func deletedTopicsOption(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Fix {
+func deletedTopicsOption(p *check.Pass, n *check.Node, replicas ...check.StoredReplica) finding.Fix {
 	// A quorum that has lost its log also lacks the broker's registration.
 	isRegistered := p.Metadata != nil && p.Metadata.Brokers[n.NodeID] != nil
 	reportsLoss := func(f finding.Finding) bool {
@@ -159,10 +163,15 @@ func deletedTopicsOption(p *check.Pass, n *check.Node, replicas []check.StoredRe
 
 	var topics, paths []string
 	for _, r := range replicas {
-		if r.TopicID != clusterid.Zero && p.Metadata.Topics.ByID(r.TopicID) == nil {
-			topics = append(topics, r.Topic)
-			paths = append(paths, replicaPath(r))
+		if r.TopicID == clusterid.Zero || p.Metadata.Topics.ByID(r.TopicID) != nil {
+			continue
 		}
+		topic := r.Topic
+		if p.Metadata.Topics.ByName(topic) != nil {
+			topic = "an earlier topic named " + topic
+		}
+		topics = append(topics, topic)
+		paths = append(paths, replicaPath(r))
 	}
 	if len(paths) == 0 {
 		return finding.Fix{}
@@ -171,12 +180,17 @@ func deletedTopicsOption(p *check.Pass, n *check.Node, replicas []check.StoredRe
 	slices.Sort(topics)
 	topics = slices.Compact(topics)
 
-	move := finding.Fixf("While %s is stopped, move the replicas away. Replace SAVE_DIR with an empty directory "+
-		"outside the log directories.", n.Title()).
-		Run(finding.NewCommand("mv", "-n").With(paths...).With("SAVE_DIR/.")).
+	move := moveReplicasFix("While "+n.Title()+" is stopped, move the replicas away.", paths).
 		Risky(risky.MoveDeletedReplicas,
 			risky.Observed{risky.AssignmentsAreCurrent: p.MetadataSource != check.FromOwnCopy})
 	return finding.Casef("If you deleted these topics (%s)", strings.Join(topics, ", ")).Then(move)
+}
+
+// moveReplicasFix returns the step that moves partition directories out of the log directories. The
+// directories must have different names. instruction is the first sentence of the step.
+func moveReplicasFix(instruction string, paths []string) finding.Fix {
+	return finding.Fixf("%s Replace SAVE_DIR with an empty directory outside the log directories.", instruction).
+		Run(finding.NewCommand("mv", "-n").With(paths...).With("SAVE_DIR/."))
 }
 
 // hasEmptyTopicIDFile reports whether a replica's partition.metadata exists but is empty.
@@ -260,10 +274,7 @@ func strayCauseOf(p *check.Pass, n *check.Node, r check.StoredReplica) strayCaus
 
 // wasDeleted reports whether the metadata shows that a topic was deleted.
 func wasDeleted(p *check.Pass, n *check.Node, topicID clusterid.ID) bool {
-	if slices.Contains(n.Log.DeletedTopics, topicID) {
-		return true
-	}
-	if leader := p.Cluster.LeaderSnapshot; leader.Known() && slices.Contains(leader.Value.DeletedTopics, topicID) {
+	if slices.Contains(n.Log.DeletedTopics, topicID) || slices.Contains(p.Cluster.LeaderDeletions.Value, topicID) {
 		return true
 	}
 

@@ -1,4 +1,4 @@
-// This file collects [facts.Cluster.LeaderSnapshot].
+// This file collects [facts.Cluster.LeaderSnapshot] and [facts.Cluster.LeaderDeletions].
 
 package online
 
@@ -19,44 +19,55 @@ func needsLeaderSnapshot(c *facts.Cluster) bool {
 	return slices.ContainsFunc(c.Nodes, func(n *facts.Node) bool { return len(n.UnlistedReplicas()) > 0 })
 }
 
-// FetchLeaderSnapshot sets [facts.Cluster.LeaderSnapshot] from the active controller. It does nothing
-// unless c.LiveMetadata is known.
+// FetchLeaderSnapshot sets c.LeaderSnapshot and c.LeaderDeletions from the active controller. It does
+// nothing unless c.LiveMetadata is known.
 func FetchLeaderSnapshot(c *facts.Cluster, connector Connector, controllers remote.Options) {
 	if !c.LiveMetadata.Known() || !needsLeaderSnapshot(c) {
 		return
 	}
-	err := connector.ReadClusterLog(controllers, func(log *metalog.Log) error {
-		snapshot, err := examineLeaderLog(log, c.LiveMetadata.Value.Image, c.Nodes)
-		c.LeaderSnapshot = facts.Observe(snapshot)
+
+	var snapshot *copies.LeaderSnapshot
+	var deletions []clusterid.ID
+	err := connector.ReadClusterLog(controllers, func(log *metalog.Log) (err error) {
+		if snapshot, err = copies.ReadLeaderSnapshot(log); err != nil {
+			return err
+		}
+		deletions, err = findDeletions(log, c.LiveMetadata.Value.Image, c.Nodes)
 		return err
 	})
-	if err != nil {
+
+	// The search for deletions can download every segment. If only that fails, the snapshot is still valid.
+	c.LeaderSnapshot = facts.Observe(snapshot)
+	if snapshot == nil {
 		c.LeaderSnapshot = facts.NotKnown[*copies.LeaderSnapshot](QueryErrorReason(err))
+	}
+	c.LeaderDeletions = facts.Observe(deletions)
+	if err != nil {
+		c.LeaderDeletions = facts.NotKnown[[]clusterid.ID](QueryErrorReason(err))
 	}
 }
 
-// ReadLeaderSnapshot sets [facts.Cluster.LeaderSnapshot] from the controller with the most up-to-date
-// log, which is the one that is predicted to win an election. logs has each node's log.
+// ReadLeaderSnapshot sets c.LeaderSnapshot and c.LeaderDeletions from the controller with the most
+// up-to-date log, which is the one that is predicted to win an election. logs has each node's log.
 func ReadLeaderSnapshot(c *facts.Cluster, logs map[*facts.Node]*metalog.Log) {
 	if c.LiveMetadata.Known() || len(c.Nodes) < 2 {
 		return
 	}
 	leader := c.NewestAmong(func(n *facts.Node) bool { return n.Settings().IsController() && logs[n] != nil })
-	if leader != nil && needsLeaderSnapshot(c) {
-		c.LeaderSnapshot = facts.Gather(func() (*copies.LeaderSnapshot, error) {
-			return examineLeaderLog(logs[leader], leader.MetadataLog.Value.State.Image, c.Nodes)
-		})
+	if leader == nil || !needsLeaderSnapshot(c) {
+		return
 	}
+	c.LeaderSnapshot = facts.Gather(func() (*copies.LeaderSnapshot, error) {
+		return copies.ReadLeaderSnapshot(logs[leader])
+	})
+	c.LeaderDeletions = facts.Gather(func() ([]clusterid.ID, error) {
+		return findDeletions(logs[leader], leader.MetadataLog.Value.State.Image, c.Nodes)
+	})
 }
 
-// examineLeaderLog reads the leader's snapshot, and searches its segments for the deletions that the
-// nodes' own logs lack. state is the metadata at the end of log.
-func examineLeaderLog(log *metalog.Log, state *image.Image, nodes []*facts.Node) (*copies.LeaderSnapshot, error) {
-	snapshot, err := copies.ReadLeaderSnapshot(log)
-	if err != nil {
-		return nil, err
-	}
-
+// findDeletions searches the leader's log for the deletions of topics that the nodes' own logs lack.
+// state is the metadata at the end of log.
+func findDeletions(log *metalog.Log, state *image.Image, nodes []*facts.Node) ([]clusterid.ID, error) {
 	unknown := map[clusterid.ID]bool{}
 	for _, n := range nodes {
 		for _, r := range n.UnlistedReplicas() {
@@ -65,9 +76,5 @@ func examineLeaderLog(log *metalog.Log, state *image.Image, nodes []*facts.Node)
 			}
 		}
 	}
-
-	// The search can download every segment. If it fails, the snapshot is still valid, and the
-	// replicas are reported as if the leader's retention had removed the deletions.
-	snapshot.DeletedTopics, _ = ondisk.FindDeletedTopics(log, unknown)
-	return snapshot, nil
+	return ondisk.FindDeletedTopics(log, unknown)
 }

@@ -29,10 +29,6 @@ type LeaderSnapshot struct {
 	// assigned to the broker now, but not in the snapshot. It is empty if the leader has no
 	// snapshot, because the leader then sends its log from the start.
 	NewerReplicas map[int32][]string `json:"newerReplicas,omitempty"`
-
-	// DeletedTopics are topics of the examined nodes whose deletion is in the leader's segments. A
-	// snapshot does not record deletions. [ReadLeaderSnapshot] does not set this field.
-	DeletedTopics []clusterid.ID `json:"deletedTopics,omitempty"`
 }
 
 // ReadLeaderSnapshot compares the newest snapshot of the leader's log with the end of that log.
