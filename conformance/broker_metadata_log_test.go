@@ -171,7 +171,7 @@ func (l rejoinLab) loseNewestTopic(t *testing.T) {
 	})
 }
 
-func (l rejoinLab) brokerLog() string {
+func (l *metadataLab) brokerLog() string {
 	return filepath.Join(l.broker.logDir, metalog.PartitionDir)
 }
 
@@ -239,15 +239,29 @@ func (l rejoinLab) startBrokerFirst(t *testing.T) {
 func TestReturnedMetadataDisk(t *testing.T) {
 	requireFullSuite(t)
 	t.Parallel()
-	for _, version := range []string{"4.3.1", "3.9.2"} {
-		t.Run(version, func(t *testing.T) {
+	tests := []struct {
+		version     string
+		roles       string // of the node whose disk returns
+		controllers int    // the number of other nodes
+	}{
+		{version: "4.3.1", roles: "broker", controllers: 1},
+		{version: "3.9.2", roles: "broker", controllers: 1},
+		{version: "4.3.1", roles: "broker,controller", controllers: 2},
+	}
+	for _, tt := range tests {
+		t.Run(tt.version+" "+strings.ReplaceAll(tt.roles, ",", " and "), func(t *testing.T) {
 			beginParallel(t)
-			k := fetchKafka(t, version)
-			controller := newNode(t, k, 1, "controller")
-			l := rejoinLab{newMetadataLab(t, controller, newNode(t, k, 11, "broker")), controller}
+			k := fetchKafka(t, tt.version)
+			var nodes []*node
+			for id := 1; id <= tt.controllers; id++ {
+				nodes = append(nodes, newNode(t, k, id, "controller"))
+			}
+			l := newMetadataLab(t, append(nodes, newNode(t, k, 11, tt.roles))...)
 
-			// A replica that has changed its disk may stay offline until a preferred leader election.
-			l.controller.set("leader.imbalance.check.interval.seconds", "2")
+			for _, n := range l.nodes {
+				// A replica that has changed its disk may stay offline until a preferred leader election.
+				n.set("leader.imbalance.check.interval.seconds", "2")
+			}
 			staticQuorum(t, l.nodes...)
 			for _, n := range l.nodes {
 				n.format(t)
@@ -258,16 +272,38 @@ func TestReturnedMetadataDisk(t *testing.T) {
 			l.replaceDiskAndDeleteTopics(t)
 			l.returnOldDisk(t)
 			l.start(t, l.broker)
+			waitForBroker(t, l.broker)
+			if got := consume(t, l.broker.address(), "again"); got != "recreated" {
+				t.Errorf("the first record of the recreated topic is %q, want %q", got, "recreated")
+			}
+			l.deleteTopic(t, "again")
 			l.checkAndWrite(t)
 		})
 	}
 }
 
-// replaceDiskAndDeleteTopics leaves the broker stopped, and its old disk at secondDisk. No log has the
-// deletion of the topic "forgotten", and only the controller's log has that of "remembered".
-func (l rejoinLab) replaceDiskAndDeleteTopics(t *testing.T) {
+// otherNodes returns all nodes except l.broker.
+func (l *metadataLab) otherNodes() []*node {
+	return l.nodes[:len(l.nodes)-1]
+}
+
+// deleteTopic deletes a topic, and waits for snapshots without it.
+func (l *metadataLab) deleteTopic(t *testing.T, topic string) {
+	t.Helper()
+	waitForBroker(t, l.broker)
 	client := connect(t, l.broker.address())
-	for _, topic := range []string{"forgotten", "remembered"} {
+	if _, err := kadm.NewClient(client).DeleteTopic(requestContext(t), topic); err != nil {
+		t.Fatal(err)
+	}
+	forceSnapshot(t, client, l.nodes...)
+}
+
+// replaceDiskAndDeleteTopics leaves the broker stopped, and its old disk at secondDisk. No log has the
+// deletion of the topic "forgotten", and only the other nodes have that of "remembered". The topic
+// "again" has been recreated.
+func (l *metadataLab) replaceDiskAndDeleteTopics(t *testing.T) {
+	client := connect(t, l.broker.address())
+	for _, topic := range []string{"again", "forgotten", "remembered"} {
 		createTopic(t, client, topic, 1)
 		produce(t, client, topic, topic)
 	}
@@ -277,36 +313,53 @@ func (l rejoinLab) replaceDiskAndDeleteTopics(t *testing.T) {
 	}
 	l.broker.format(t)
 
-	deleteTopic := func(topic string) {
-		waitForBroker(t, l.broker)
-		client := connect(t, l.broker.address())
-		if _, err := kadm.NewClient(client).DeleteTopic(requestContext(t), topic); err != nil {
-			t.Fatal(err)
-		}
-		forceSnapshot(t, client, l.nodes...)
-	}
-
 	l.start(t, l.broker)
-	deleteTopic("forgotten")
-	l.stop(t, l.nodes...)
-	removeMetadataSegments(t, l.controller)
+	l.deleteTopic(t, "again")
+	l.deleteTopic(t, "forgotten")
+	l.stop(t, l.broker)
+	l.stop(t, l.otherNodes()...)
+	for _, n := range l.otherNodes() {
+		removeMetadataSegments(t, n)
+	}
 	mustRemoveAll(t, l.brokerLog())
+
 	l.start(t, l.nodes...)
-	deleteTopic("remembered")
+	waitForBroker(t, l.broker)
+	client = connect(t, l.broker.address())
+	createTopic(t, client, "again", 1)
+	produce(t, client, "again", "recreated")
+	l.deleteTopic(t, "remembered")
 	l.stop(t, l.broker)
 	removeMetadataSegments(t, l.broker)
 }
 
 // returnOldDisk adds secondDisk to log.dirs, and follows each fix until ensure allows the start.
-func (l rejoinLab) returnOldDisk(t *testing.T) {
+func (l *metadataLab) returnOldDisk(t *testing.T) {
 	n := l.broker
 	n.setLogDirs(t, n.logDir, secondDisk(n))
 	follows(t, risky.SetUnusedMetadataLogAside, risky.MoveDeletedReplicas)
+	moveDeletedReplicas := func() {
+		operator{kafka: l.kafka, placeholders: map[string]string{"SAVE_DIR": t.TempDir()}}.
+			follow(t, awaitProcedure(t, risky.MoveDeletedReplicas, "preflight", n).FixOptions)
+	}
 	followProcedure(t, l.kafka, risky.SetUnusedMetadataLogAside, "preflight", n.conf)
+	moveDeletedReplicas() // the earlier topic "again"
 	followProcedure(t, l.kafka, risky.SetDuplicateReplicaAside, "preflight", n.conf)
 
-	mustBlock(t, n.ensure(t), exitRefused, "not in the cluster metadata: forgotten-0\n")
-	operator{kafka: l.kafka, placeholders: map[string]string{"SAVE_DIR": t.TempDir()}}.
-		follow(t, awaitProcedure(t, risky.MoveDeletedReplicas, "preflight", n).FixOptions)
+	// The deletion of "remembered" must be found whether the leader is running or stopped.
+	const strays = "not in the cluster metadata: forgotten-0\n"
+	mustBlock(t, n.ensure(t), exitRefused, strays)
+	l.stop(t, l.otherNodes()...)
+	args := []string{"preflight", "--kafka-version", l.kafka.version}
+	for _, stopped := range l.nodes {
+		args = append(args, stopped.conf)
+	}
+	if got := runCommand(t, t.TempDir(), kraftctl(t), args...); !strings.Contains(got.stdout, strays) {
+		t.Errorf("preflight of the stopped cluster: got %v, want %q", got, strays)
+	}
+	l.start(t, l.otherNodes()...)
+	mustBeReady(t, l.otherNodes()...)
+
+	moveDeletedReplicas()
 	n.ensure(t).mustSucceed(t, "ensure after the fixes")
 }
