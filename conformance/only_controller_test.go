@@ -29,13 +29,15 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 		command   string
 		condition string // selects the option of the fix
 		restarts  bool   // Kafka is running without its log when the command runs
+		isSaved   bool   // the command gets a backup from after the loss, instead of the configuration
 	}{
-		{"dynamic combined from a backup", dynamicQuorum, combinedRoles, "doctor", hasCopy, false},
-		{"dynamic combined after a restart", dynamicQuorum, combinedRoles, "doctor", noCopy, true},
-		{"dynamic dedicated from the broker", dynamicQuorum, "controller", "preflight", isLost, false},
-		{"static combined without a copy", staticQuorum, combinedRoles, "preflight", noCopy, false},
-		{"static dedicated from the broker", staticQuorum, "controller", "ensure", hasCopy, false},
-		{"static dedicated without a copy", staticQuorum, "controller", "ensure", noCopy, false},
+		{"dynamic combined from a backup", dynamicQuorum, combinedRoles, "doctor", hasCopy, false, false},
+		{"dynamic combined after a restart", dynamicQuorum, combinedRoles, "doctor", noCopy, true, false},
+		{"dynamic combined from an archive", dynamicQuorum, combinedRoles, "preflight", noCopy, false, true},
+		{"dynamic dedicated from the broker", dynamicQuorum, "controller", "preflight", isLost, false, false},
+		{"static combined without a copy", staticQuorum, combinedRoles, "preflight", noCopy, false, false},
+		{"static dedicated from the broker", staticQuorum, "controller", "ensure", hasCopy, false, false},
+		{"static dedicated without a copy", staticQuorum, "controller", "ensure", noCopy, false, false},
 	}
 	for i, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -81,6 +83,12 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 				args = append(args, "-t", clusterID, "--first-deployment-until", "past")
 			} else if broker != controller {
 				args = append(args, "-c", broker.conf)
+			}
+			if test.isSaved {
+				// The exit code of backup reports the missing log, but the archive is written.
+				archive := filepath.Join(t.TempDir(), "lost.tar.zst")
+				t.Log(runCommand(t, "", kraftctl(t), "backup", controller.conf, "--stopped", "--out", archive))
+				args = []string{test.command, archive}
 			}
 			if test.restarts {
 				controller.start(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/datadir"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -387,23 +388,32 @@ func isInventoried(inventories []reconcile.Inventory, dir *facts.Directory) bool
 	})
 }
 
-// readMetadataDisks returns the meta.properties in the metadata.log.dir of each configured node and of
-// each host. A backup does not show the current disk.
+// readMetadataDisks returns the meta.properties in the metadata.log.dir of each host and of each configured
+// node, followed by those in the backups that were made after the loss of the metadata log. Any other
+// backup may show a disk that has since been replaced.
 func (s *recoverySources) readMetadataDisks(configs map[int32]config.Node) []facts.Meta {
-	var disks []facts.Meta
-	for _, opened := range s.collections {
-		if !opened.IsLive() || opened.Node.MayHaveOtherDirectories {
-			continue
-		}
-		if dir := opened.Node.Directory(opened.Node.Settings().MetadataLogDir); dir != nil {
+	mayHaveRecords := func(log *metalog.Log) bool {
+		end, err := log.End()
+		return err != nil || end.Offset > 0
+	}
+
+	var disks, savedDisks []facts.Meta
+	for _, opened := range slices.SortedStableFunc(slices.Values(s.collections), mostRecentFirst) {
+		dir := opened.Node.Directory(opened.Node.Settings().MetadataLogDir)
+		switch {
+		case dir == nil || opened.Node.MayHaveOtherDirectories:
+			// The node's metadata.log.dir is unknown.
+		case opened.IsLive():
 			disks = append(disks, dir.Meta.Value)
+		case !slices.ContainsFunc(opened.Target.Logs, mayHaveRecords):
+			savedDisks = append(savedDisks, dir.Meta.Value)
 		}
 	}
 	for _, id := range sliceutil.SortedKeys(configs) {
 		node := configs[id]
 		disks = append(disks, ondisk.ReadMeta(node.Disk, node.MetadataLogDir).Value)
 	}
-	return disks
+	return append(disks, savedDisks...)
 }
 
 // addConfigs adds the collected settings of the nodes whose configuration the user did not

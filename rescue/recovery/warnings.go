@@ -85,7 +85,7 @@ func seedNodeWarnings(e *evidence, seed *Seed) Sentences {
 	switch {
 	case seed.NewDirectoryID:
 		warnings.Addf("None of the given paths contains the meta.properties file of node %d, so the recovery "+
-			"generates a new file with directory ID %s. Never start node %d with its old log directory again.",
+			"generates a new file with directory ID %s. Never start node %d with its old metadata log again.",
 			id, cmp.Or(seed.DirectoryID, "none"), id)
 	case isDiskReplaced:
 		warnings.Addf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties "+
