@@ -109,7 +109,21 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 		quoted := strings.Join(text.FormatEach(args.Names, strconv.Quote), ", ")
 		return nil, fault.New(fault.Usage, ArgsHint, "no configuration files or log directories found in %s", quoted)
 	}
+	if len(names)+len(args.Configs) > 1 {
+		b.addEmptyArguments()
+	}
 	return &b.set, nil
+}
+
+// addEmptyArguments lists the directories that have neither a log directory nor a configuration. Such
+// an argument may be a wiped disk, so a report must not appear to cover it.
+func (b *setBuilder) addEmptyArguments() {
+	for _, dir := range b.dirsWithoutLogs {
+		found, err := validate.Find(fsx.OS{}, b.opener.env.LookupEnv, nil, []string{dir})
+		if err == nil && len(found.Sources) == 0 && len(found.NotChecked) == 0 {
+			b.addUnusable(dir, Unavailable, errors.New("no configuration files or log directories found"))
+		}
+	}
 }
 
 // isEmpty reports whether there is nothing to examine or to report.
@@ -132,6 +146,8 @@ type setBuilder struct {
 	addresses []string        // running clusters
 	lintPaths []string        // directories and files that may contain further configurations
 	manifests []manifest.File // the objects of the workloads that were read from Kubernetes
+
+	dirsWithoutLogs []string // the directories among lintPaths that contain no log directory
 
 	// errWithoutCopies is the error for a directory that has only configurations, unless they describe copied disks.
 	errWithoutCopies error
@@ -239,10 +255,13 @@ func (b *setBuilder) addPath(path string) error {
 	case Directory:
 		// A directory can contain both configuration files and log directories. The linter
 		// reports a lack of permission, but does not read the log directories.
-		if target, err := b.opener.OpenTarget(path, pathHint); err == nil {
-			b.addTarget(path, target)
-		} else if fsx.IsIOError(err) {
+		switch target, err := b.opener.OpenTarget(path, pathHint); {
+		case fsx.IsIOError(err):
 			b.addUnusable(path, Unreadable, err)
+		case err != nil || len(target.Logs) == 0 && target.Collection == nil:
+			b.dirsWithoutLogs = append(b.dirsWithoutLogs, path)
+		default:
+			b.addTarget(path, target)
 		}
 		b.lintPaths = append(b.lintPaths, path)
 	case Config:

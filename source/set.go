@@ -148,6 +148,6 @@ type Problem int
 // The reasons why an input is unusable.
 const (
 	Unreadable    Problem = iota // a file on this machine cannot be read, or has the wrong content
-	Unavailable                  // another machine or Kubernetes did not provide the data
+	Unavailable                  // a directory, another machine or Kubernetes did not provide the data
 	CannotConnect                // the address or the client settings do not permit a connection
 )
