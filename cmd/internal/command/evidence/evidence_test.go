@@ -360,8 +360,9 @@ func (w *world) passes(got result) bool {
 // admitsDenial reports whether doctor has listed a file that it may not read. Like a request that Kafka
 // denies, such a file does not keep doctor from passing.
 func (w *world) admitsDenial(f failure, got result) bool {
+	unwrapped := strings.Join(strings.Fields(got.output), " ")
 	return strings.HasPrefix(w.view.command, "doctor") && errors.Is(f.err, fs.ErrPermission) &&
-		strings.Contains(got.output, "permission denied")
+		strings.Contains(unwrapped, "permission denied")
 }
 
 func (w *world) showsSymptom(got result) bool {
