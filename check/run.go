@@ -223,7 +223,11 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (facts.Certainty, facts.Reas
 
 	if p.Metadata == nil {
 		if n != nil && p.IsPartial && n.willLoadReplicas() {
-			message := "the node's metadata log is empty, and no controller has provided the cluster metadata"
+			state := "is empty"
+			if !n.Facts.MetadataLog.Known() {
+				state = "was not read"
+			}
+			message := "the node's metadata log " + state + ", and no controller has provided the cluster metadata"
 			if failure := p.Cluster.LiveMetadata.Reason.Message; failure != "" {
 				message += " (" + failure + ")"
 			}
