@@ -27,7 +27,12 @@ func joinWith(list []string, conjunction string) string {
 // JoinFirstTen joins the first ten items with commas and counts the rest. For the numbers
 // from 1 to 12, it returns "1, 2, 3, 4, 5, 6, 7, 8, 9, 10 and 2 more".
 func JoinFirstTen(list []string) string {
-	sample := Sample{first: list[:min(len(list), sampleSize)], count: len(list)}
+	return JoinFirstTenOf(list, len(list))
+}
+
+// JoinFirstTenOf is like [JoinFirstTen] for a list of count items, of which only the first ones are known.
+func JoinFirstTenOf(first []string, count int) string {
+	sample := Sample{first: first[:min(len(first), sampleSize)], count: count}
 	return sample.String()
 }
 

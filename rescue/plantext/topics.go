@@ -168,9 +168,9 @@ func listRecordLosses(p *recovery.Plan) recovery.Sentences {
 	}
 
 	// Without another loss, the summary states this condition.
-	if unflushed := p.TopicData.Unflushed; len(unflushed) > 0 && p.TopicData.RecordLoss != reconcile.None {
+	if count := p.TopicData.UnflushedCount; count > 0 && p.TopicData.RecordLoss != reconcile.None {
 		losses.Addf("If brokers lost power, the last topic records may also be lost in %s: %s.",
-			text.Count(len(unflushed), "partition"), text.JoinFirstTen(unflushed))
+			text.Count(count, "partition"), text.JoinFirstTenOf(p.TopicData.Unflushed, count))
 	}
 	for _, topic := range p.TopicData.Recreations {
 		losses.Addf("Topic %s keeps ID %s, which appears to be newer than ID %s on %s. To keep the other ID instead, "+

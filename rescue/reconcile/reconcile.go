@@ -8,6 +8,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
+// maxUnflushedNames limits [Result.Unflushed]. After a crash of all brokers, that list would have every
+// partition, and would be the largest part of a plan.
+const maxUnflushedNames = 10_000
+
 // Result is the outcome of [Reconcile].
 type Result struct {
 	// MetadataIsComplete is true if [Input.MetadataIsComplete] is, and no disk has a topic,
@@ -43,9 +47,11 @@ type Result struct {
 	// OutdatedCount is the number of partitions whose leader epoch is later on a disk than
 	// in the metadata. Any such partition proves that metadata records are missing.
 	OutdatedCount int
-	// Unflushed names the partitions that lose nothing, unless a power failure has erased their last
-	// records without a trace. All of their possible leaders crashed or were killed.
-	Unflushed []string
+	// UnflushedCount is the number of partitions that lose nothing, unless a power failure has erased their
+	// last records without a trace. All of their possible leaders crashed or were killed. Unflushed names
+	// the first 10,000 of those partitions.
+	UnflushedCount int
+	Unflushed      []string
 
 	// UnseenBrokers survive and may hold replicas, but have no complete inventory.
 	UnseenBrokers []int32
@@ -153,7 +159,10 @@ func (r *Result) summarize(setAside []string) {
 			}
 		}
 		if partition.Missing == noRisk && ev.dependsOnUnflushedRecords(candidates) {
-			r.Unflushed = append(r.Unflushed, partition.Name())
+			r.UnflushedCount++
+			if len(r.Unflushed) < maxUnflushedNames {
+				r.Unflushed = append(r.Unflushed, partition.Name())
+			}
 		}
 		if r.IsTiered(topic) {
 			if cause := ev.remoteLoss(&decided.partition); cause != "" {

@@ -155,7 +155,7 @@ func (p *Plan) hashedFields() *Plan {
 func (p *Plan) writeHashInput(hash io.Writer) error {
 	// The data about topics can have many megabytes, so it is encoded one topic at a time.
 	return errors.Join(
-		hashJSON(hash, p.withoutTopics()),
+		json.NewEncoder(canonicalWriter{hash}).Encode(p.withoutTopics()),
 		hashTopics(hash, "isrBefore", p.InSync, appendISRs),
 		hashTopics(hash, "partitionEnds", p.TopicData.Ends, appendEnds),
 		hashTopics(hash, "topicIdsByName", p.TopicData.TopicIDs, appendNameForHash),
@@ -204,18 +204,23 @@ func appendEnds(data []byte, ends []reconcile.PartitionEnd) []byte {
 	return append(data, ']')
 }
 
-// hashJSON writes the JSON encoding of value to hash.
-func hashJSON(hash io.Writer, value any) error {
-	data, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
+// canonicalWriter passes the output of a [json.Encoder] to a hash, without the final newline. It does not
+// copy that output, in which the losses can name every partition.
+type canonicalWriter struct{ hash io.Writer }
 
-	// Marshal writes a byte that is not valid UTF-8, as a path may contain, as an escaped
+func (w canonicalWriter) Write(data []byte) (int, error) {
+	canonical := bytes.TrimSuffix(data, []byte("\n"))
+
+	// The encoder writes a byte that is not valid UTF-8, as a path may contain, as an escaped
 	// replacement character. Once decoded, the same character is written unescaped.
 	// Escape it in both cases, so that the hash survives a round trip through a file.
-	_, err = hash.Write(bytes.ReplaceAll(data, []byte("\ufffd"), []byte(`\ufffd`)))
-	return err
+	if replacement := []byte("\ufffd"); bytes.Contains(canonical, replacement) {
+		canonical = bytes.ReplaceAll(canonical, replacement, []byte(`\ufffd`))
+	}
+	if _, err := w.hash.Write(canonical); err != nil {
+		return 0, err
+	}
+	return len(data), nil
 }
 
 // withoutTopics returns a copy of the plan whose JSON form has the same keys, but only a
@@ -240,7 +245,12 @@ func (p *Plan) withoutTopics() *Plan {
 // Report returns a value with the JSON form of the plan. Package encode writes that value one
 // topic at a time, so that the report of a large cluster is never in memory.
 func (p *Plan) Report() encode.Members {
+	outline := p.withoutTopics()
 	topicData := encode.Replacements{}
+	if len(p.TopicData.Losses) > 0 {
+		outline.TopicData.Losses = []reconcile.Loss{{}}
+		topicData["recordLosses"] = streamLosses(p.TopicData.Losses)
+	}
 	if len(p.TopicData.Ends) > 0 {
 		topicData["partitionEnds"] = linePerTopic(p.TopicData.Ends, appendEnds)
 	}
@@ -255,7 +265,25 @@ func (p *Plan) Report() encode.Members {
 	if len(p.HighWatermarks) > 0 {
 		replacements["highWatermarksByTopic"] = encode.Sorted(p.HighWatermarks)
 	}
-	return encode.Replace(p.withoutTopics(), replacements)
+	return encode.Replace(outline, replacements)
+}
+
+// streamLosses returns losses in a form that is encoded one partition at a time.
+func streamLosses(losses []reconcile.Loss) encode.Items {
+	return func(addLoss func(any)) {
+		for _, loss := range losses {
+			replacements := encode.Replacements{}
+			if names := loss.Partitions; len(names) > 0 {
+				loss.Partitions = nil
+				replacements["topicPartitions"] = encode.Items(func(addName func(any)) {
+					for _, name := range names {
+						addName(name)
+					}
+				})
+			}
+			addLoss(encode.Replace(loss, replacements))
+		}
+	}
 }
 
 // linePerTopic returns the entries of byTopic, sorted by name. A line for each partition or broker ID

@@ -23,8 +23,8 @@ type TopicData struct {
 	// OutdatedCount is the number of partitions that have a later leader epoch on disk than
 	// in the source log.
 	OutdatedCount int `json:"outdatedPartitionCount,omitempty"`
-	// Unflushed are the partitions that lose records only if brokers lost power, and UnflushedCount is
-	// their number.
+	// UnflushedCount is the number of partitions that lose records only if brokers lost power. Unflushed
+	// names the first 10,000 of them.
 	Unflushed      []string `json:"unflushedPartitions,omitempty"`
 	UnflushedCount int      `json:"unflushedPartitionCount,omitempty"`
 	// MayLoseTransactions is true if records of __transaction_state may be lost.
@@ -93,7 +93,7 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		TieredTopics:   result.TieredTopics,
 		OutdatedCount:  result.OutdatedCount,
 		Unflushed:      result.Unflushed,
-		UnflushedCount: len(result.Unflushed),
+		UnflushedCount: result.UnflushedCount,
 		UnseenBrokers:  result.UnseenBrokers,
 		LeadingBrokers: result.LeadingBrokers,
 		Ends:           result.Ends,

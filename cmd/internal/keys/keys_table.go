@@ -514,7 +514,7 @@ var Table = []Key{
 	{"undecided", Bool, "whether the user must choose between diverged logs"},
 	{"underReplicatedCount", Number, "the number of partitions that have an out-of-sync replica"},
 	{"unflushedPartitionCount", Number, "the number of partitions that lose records only if brokers lost power"},
-	{"unflushedPartitions", Texts, "partitions that lose records only if brokers lost power"},
+	{"unflushedPartitions", Texts, "the first 10,000 partitions that lose records only if brokers lost power"},
 	{"unknownFrom", Numbers, "the IDs of voters whose metadata logs were not provided"},
 	{"unreadGroups", Bool, "whether a recovery plan could not read the offsets of some groups"},
 	{"unreadable", Texts, "replicas that cannot be read"},
