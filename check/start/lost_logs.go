@@ -171,7 +171,7 @@ func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 	rebuild := recovery.command().With("--without-metadata")
 
 	// Without a metadata log, only a controller's configuration has the addresses of the voters.
-	hasSettings := func(n *check.Node) bool { return !n.Facts.MayHaveOtherDirectories }
+	hasSettings := func(n *check.Node) bool { return n.Facts.HasStorageSettings() }
 	asksForConfig := slices.Contains(recovery.Sources, check.ConfigPlaceholder)
 	if !slices.ContainsFunc(controllersOf(p), hasSettings) && !asksForConfig {
 		fix = fix.Thenf("Replace %s with the controller's configuration file. Repeat -c for each controller.",

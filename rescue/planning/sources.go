@@ -389,8 +389,9 @@ func isInventoried(inventories []reconcile.Inventory, dir *facts.Directory) bool
 }
 
 // readMetadataDisks returns the meta.properties in the metadata.log.dir of each host and of each configured
-// node, followed by those in the backups that were made after the loss of the metadata log. Any other
-// backup may show a disk that has since been replaced.
+// node, followed by those in the backups without metadata records. Such a backup is assumed to be from
+// after the loss of the log, whereas any other may show a disk that has since been replaced. If the
+// assumption is wrong, 'recover apply' refuses a disk that has another directory ID.
 func (s *recoverySources) readMetadataDisks(configs map[int32]config.Node) []facts.Meta {
 	mayHaveRecords := func(log *metalog.Log) bool {
 		end, err := log.End()
