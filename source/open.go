@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -110,20 +111,33 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 		return nil, fault.New(fault.Usage, ArgsHint, "no configuration files or log directories found in %s", quoted)
 	}
 	if len(names)+len(args.Configs) > 1 {
-		b.addEmptyArguments()
+		b.addEmptyArguments(args.Overrides)
 	}
 	return &b.set, nil
 }
 
 // addEmptyArguments lists the directories that have neither a log directory nor a configuration. Such
 // an argument may be a wiped disk, so a report must not appear to cover it.
-func (b *setBuilder) addEmptyArguments() {
+func (b *setBuilder) addEmptyArguments(overrides []config.Property) {
 	for _, dir := range b.dirsWithoutLogs {
-		found, err := validate.Find(fsx.OS{}, b.opener.env.LookupEnv, nil, []string{dir})
-		if err == nil && len(found.Sources) == 0 && len(found.NotChecked) == 0 {
+		if b.isConfiguredDirectory(dir, overrides) {
+			continue // the checks of its node cover it
+		}
+		switch found, err := validate.Find(fsx.OS{}, b.opener.env.LookupEnv, nil, []string{dir}); {
+		case err != nil:
+			b.addUnusable(dir, Unreadable, err)
+		case len(found.Sources) == 0 && len(found.NotChecked) == 0:
 			b.addUnusable(dir, Unavailable, errors.New("no configuration files or log directories found"))
 		}
 	}
+}
+
+// isConfiguredDirectory reports whether path is a log directory in the configuration of a node.
+func (b *setBuilder) isConfiguredDirectory(path string, overrides []config.Property) bool {
+	dir := Dir{Path: path, IsLocal: true}
+	return slices.ContainsFunc(b.set.Nodes, func(node *Node) bool {
+		return node.Config != nil && dir.IsOneOf(node.Config.Check(release.Newest(), overrides...).Node)
+	})
 }
 
 // isEmpty reports whether there is nothing to examine or to report.
@@ -256,7 +270,7 @@ func (b *setBuilder) addPath(path string) error {
 		// A directory can contain both configuration files and log directories. The linter
 		// reports a lack of permission, but does not read the log directories.
 		switch target, err := b.opener.OpenTarget(path, pathHint); {
-		case fsx.IsIOError(err):
+		case err != nil && !errors.Is(err, fs.ErrPermission):
 			b.addUnusable(path, Unreadable, err)
 		case err != nil || len(target.Logs) == 0 && target.Collection == nil:
 			b.dirsWithoutLogs = append(b.dirsWithoutLogs, path)
