@@ -160,7 +160,7 @@ func reportPendingElections(p *check.Pass, health *brokerHealth) {
 		return
 	}
 
-	f := partitionUnavailable.At(health.source, "no leader election has run for %s whose broker is unfenced",
+	f := partitionUnavailable.At(health.source, "a leader election is pending for %s whose broker is unfenced",
 		text.Count(len(pending), "partition"))
 	f.IsSymptom = false
 	f.Why = "If a disk was replaced, Kafka elects the new, empty replica only at the next preferred leader election."
