@@ -11,7 +11,8 @@
 //
 // They need java (17 or newer), mvn and fuser. Maven resolves the class path of each
 // Kafka version from pom/pom.xml. The result is cached in $KRAFTCTL_CONFORMANCE_CACHE, or
-// by default in kraftctl-conformance under the user's cache directory.
+// by default in kraftctl-conformance under the user's cache directory. That directory
+// must not be in /tmp, because some tests keep log directories there and expect no warning.
 //
 // By default, long tables run only their most important rows. With
 // KRAFTCTL_CONFORMANCE_ALL=1, which "make conformance-all" sets, every row of

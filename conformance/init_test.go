@@ -3,7 +3,9 @@
 package conformance
 
 import (
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -23,11 +25,11 @@ func TestInit(t *testing.T) {
 			{"--tls=false", "--sasl", "scram"},
 		},
 	}
-	for version, flagSets := range flagsByVersion {
+	for _, version := range sample(2, slices.Sorted(maps.Keys(flagsByVersion))) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			for _, flags := range flagSets {
+			for _, flags := range flagsByVersion[version] {
 				dir := filepath.Join(t.TempDir(), "cluster")
 				args := []string{
 					"init", "--kafka-version", version,

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -132,14 +131,10 @@ func readLogBatches(t *testing.T, path string) []byte {
 // TestLiveFollow follows the metadata log while topics are created, snapshots are taken
 // and leaders are killed. Every committed record must appear exactly once and in order.
 func TestLiveFollow(t *testing.T) {
+	requireFullSuite(t)
 	t.Parallel()
-	versions := []string{"4.3.1"}
-	duration := 15 * time.Second
-	if sampling.IsFullSuite() {
-		versions = liveVersions
-		duration = 2 * time.Minute
-	}
-	for _, version := range versions {
+	const duration = 2 * time.Minute
+	for _, version := range liveVersions {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
