@@ -157,6 +157,9 @@ func TestReplacedVoterReturns(t *testing.T) {
 
 	second.controllerPort = freePort(t)
 	second.set("listeners", "CONTROLLER://"+second.controllerAddress())
+	// The outcome must not depend on an election, so only the survivor becomes a candidate.
+	second.set("controller.quorum.election.timeout.ms", "3600000")
+	second.set("controller.quorum.fetch.timeout.ms", "3600000")
 	c.writeConfigs(t)
 	c.absent = []int{3}
 	c.carryOut(t, c.plan(t, append(c.brokerDirs(4, 5, 6), survivor.conf, second.conf, "--dead", "2,3")...))
