@@ -26,6 +26,7 @@ type connectionMutant struct {
 	pattern, replacement string // UNUSED stands for a port on which nothing listens
 	rule                 string // what validate reports; empty if the change is harmless
 	doctorRule           string // what doctor reports from the disk of controller 1
+	voterHost            string // the new host of controller 1 in the voter set, if it changes
 }
 
 var staticMutants = []connectionMutant{
@@ -53,12 +54,12 @@ var dynamicMutants = []connectionMutant{
 		pattern: `(\nlisteners=.*):\d+`, replacement: "$1:UNUSED",
 	},
 	{
-		name: "controller advertises localhost", id: 1, rule: "advertised-localhost",
+		name: "controller advertises localhost", id: 1, rule: "advertised-localhost", voterHost: "localhost",
 		pattern: `(advertised.*)kafka1`, replacement: "${1}localhost", doctorRule: "controller-address-unusable",
 	},
 	{
 		name: "controller advertises an unknown host", id: 1, rule: "listener-address-mismatch",
-		pattern: `(advertised.*)kafka1`, replacement: "${1}elsewhere",
+		pattern: `(advertised.*)kafka1`, replacement: "${1}elsewhere", voterHost: "elsewhere",
 	},
 	{name: "controller advertises its bound address", id: 1, pattern: `advertised.*`},
 	{name: "controller maps no broker listener", id: 1, pattern: `,PLAINTEXT:SASL.*`},
@@ -191,6 +192,9 @@ func (c *namedCluster) tryMutant(t *testing.T, m connectionMutant) {
 	}
 	mustWriteFile(t, n.conf, mutated, 0o644)
 	c.restart(t, affected...)
+	if m.voterHost != "" {
+		c.switchToVoterHost(t, m.voterHost)
+	}
 
 	if m.rule == "" {
 		c.mustWrite(t)
@@ -220,13 +224,19 @@ func mustReportRule(t *testing.T, rule string, args ...string) {
 	}
 }
 
-// restart stops the nodes in reverse order, and waits until each has started again or has failed to.
-func (c *namedCluster) restart(t *testing.T, nodes ...*node) {
+// stop stops the nodes in reverse order, and empties their server logs.
+func (c *namedCluster) stop(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range slices.Backward(nodes) {
 		c.host.send(t, fmt.Sprint("stop ", n.id))
 		mustWriteFile(t, n.conf+".log", "", 0o644)
 	}
+}
+
+// restart stops the nodes, and waits until each has started again or has failed to.
+func (c *namedCluster) restart(t *testing.T, nodes ...*node) {
+	t.Helper()
+	c.stop(t, nodes...)
 	for _, n := range nodes {
 		c.host.start(t, n)
 		if n.id == 1 && len(nodes) > 1 { // controller 2 is stopped too
@@ -254,6 +264,30 @@ func awaitEndOfEpoch(t *testing.T, n *node) {
 		}
 		return err
 	})
+}
+
+// switchToVoterHost makes broker 3, which forwards the client's requests, use the leader's new host. A
+// broker keeps using the old address until a request to it fails; see also
+// findings/kafka-broker-forwards-to-former-leader.sh.
+func (c *namedCluster) switchToVoterHost(t *testing.T, host string) {
+	t.Helper()
+	segment := filepath.Join(metadataLogOf(c.nodes[2]), "00000000000000000000.log")
+	eventually(t, "broker 3 has the voter's new address", func() error {
+		if !strings.Contains(mustReadFile(t, segment), host) {
+			return fmt.Errorf("%s does not contain %q", segment, host)
+		}
+		return nil
+	})
+
+	controllers := c.nodes[:2]
+	c.stop(t, controllers...)
+	eventually(t, "a request to the stopped controllers fails", func() error {
+		if c.write(t) == nil {
+			return errors.New("the writes succeeded")
+		}
+		return nil
+	})
+	c.restart(t, controllers...)
 }
 
 func (c *namedCluster) connect(t *testing.T) *kgo.Client {
