@@ -9,7 +9,7 @@ var ownOutput = text.LazyRegexp(`^\s*(?:` +
 	`|\{"type":"(?:file|finding)",` + // jsonl
 	`|\{\s*"\$schema":\s*"[^"]*/sarif-schema` +
 	`|\[\s*\{\s*"check_name":` + // gitlab
-	`|<\?xml[^>]*>\s*<(?:checkstyle |testsuites name="kraftctl)` +
+	`|<\?xml[^>]*>\s*<testsuites name="kraftctl` + // junit
 	`|::(?:error|warning|notice) (?:file|title)=` + // github
 	`|[^#\s]+: (?:error|warning|info): .* \[[a-z0-9-]+\]\r?\n` + // text
 	`)`)

@@ -33,18 +33,17 @@ type Options struct {
 }
 
 // Names lists the values of --output in the order in which the help shows them.
-var Names = []string{"text", "json", "jsonl", "sarif", "junit", "github", "gitlab", "checkstyle"}
+var Names = []string{"text", "json", "jsonl", "sarif", "junit", "github", "gitlab"}
 
 // Reporters maps each of [Names] to the function that writes a report in that format.
 var Reporters = map[string]func(out io.Writer, report *validate.Report, o Options) error{
-	"text":       Text,
-	"json":       JSON,
-	"jsonl":      JSONLines,
-	"sarif":      SARIF,
-	"junit":      JUnit,
-	"github":     GitHub,
-	"gitlab":     GitLab,
-	"checkstyle": Checkstyle,
+	"text":   Text,
+	"json":   JSON,
+	"jsonl":  JSONLines,
+	"sarif":  SARIF,
+	"junit":  JUnit,
+	"github": GitHub,
+	"gitlab": GitLab,
 }
 
 // unreadableRule is the rule ID of the finding that represents an unreadable file.

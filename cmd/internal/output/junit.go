@@ -1,4 +1,4 @@
-// This file writes reports in the XML formats of JUnit and Checkstyle.
+// This file writes reports in JUnit's XML format.
 
 package output
 
@@ -66,7 +66,13 @@ func JUnit(out io.Writer, report *validate.Report, o Options) error {
 		all.Skipped += suite.Skipped
 		all.Suites = append(all.Suites, suite)
 	}
-	return writeXML(out, all)
+
+	document, err := xml.MarshalIndent(all, "", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "%s%s\n", xml.Header, document)
+	return err
 }
 
 // add adds the test case of a finding to the suite.
@@ -94,53 +100,4 @@ func (s *junitSuite) add(f finding.Finding, failLevel finding.Severity) {
 		s.Skipped++
 	}
 	s.Cases = append(s.Cases, testCase)
-}
-
-type checkstyleReport struct {
-	XMLName xml.Name         `xml:"checkstyle"`
-	Version string           `xml:"version,attr"`
-	Files   []checkstyleFile `xml:"file"`
-}
-
-type checkstyleFile struct {
-	Name   string            `xml:"name,attr"`
-	Errors []checkstyleError `xml:"error"`
-}
-
-type checkstyleError struct {
-	Line     int    `xml:"line,attr"`
-	Column   int    `xml:"column,attr,omitempty"`
-	Severity string `xml:"severity,attr"`
-	Message  string `xml:"message,attr"`
-	Source   string `xml:"source,attr"`
-}
-
-// Checkstyle writes a report in Checkstyle's XML format 4.3, which many CI systems read.
-func Checkstyle(out io.Writer, report *validate.Report, _ Options) error {
-	all := checkstyleReport{Version: "4.3"}
-	paths, findings := groupByFile(report)
-	for _, path := range paths {
-		file := checkstyleFile{Name: path}
-		for _, f := range findings[path] {
-			file.Errors = append(file.Errors, checkstyleError{
-				Line:     f.Line,
-				Column:   f.Column,
-				Severity: f.Severity.String(),
-				Message:  fullMessage(f),
-				Source:   "kraftctl." + f.Rule,
-			})
-		}
-		all.Files = append(all.Files, file)
-	}
-	return writeXML(out, all)
-}
-
-// writeXML writes an indented XML document with a declaration.
-func writeXML(out io.Writer, document any) error {
-	text, err := xml.MarshalIndent(document, "", "  ")
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(out, "%s%s\n", xml.Header, text)
-	return err
 }
