@@ -127,7 +127,7 @@ func (n *node) check(profile Profile) {
 		return
 	}
 	if n.src.Container.IsFragment {
-		n.checkFragment(profile)
+		n.checkFragment()
 		return
 	}
 

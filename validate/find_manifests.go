@@ -116,10 +116,6 @@ func (f *finder) reportUnread(file *inputFile, result manifest.Result) {
 		file.kind = filekind.Template
 	case len(result.Unread) > 0:
 		reason := "kraftctl does not support " + text.And(sortedSet(result.Unread))
-		hasOverrides := func(n manifest.Node) bool { return n.IsFragment && !strings.HasPrefix(n.Name, "ConfigMap/") }
-		if slices.ContainsFunc(result.Nodes, hasOverrides) {
-			reason = "only configOverrides.server was checked, because the operator generates the other settings"
-		}
 		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Operator, reason))
 	}
 }

@@ -35,11 +35,8 @@ func (l storageLayout) compose(image string) []exampleFile {
 		"#END", "  init: {image: busybox, volumes: ["+volumes(l.chowned)+"]}",
 	).Replace(imageService)
 
-	switch {
-	case strings.HasPrefix(image, "bitnami"):
+	if strings.HasPrefix(image, "bitnami") {
 		service = strings.NewReplacer("KAFKA_", "KAFKA_CFG_", "CLUSTER_ID", "KAFKA_CLUSTER_ID").Replace(service)
-	case strings.HasPrefix(image, "debezium"):
-		service = strings.Replace(service, "KAFKA_NODE_ID", "NODE_ID", 1)
 	}
 	return []exampleFile{{Name: "compose.yaml", Text: service}}
 }
@@ -79,7 +76,6 @@ func TestStorageFixes(t *testing.T) {
 		"confluentinc/cp-kafka:8.0.0":        "/var/lib/kafka",
 		"confluentinc/confluent-local:8.0.0": "/var/lib/kafka",
 		"bitnamilegacy/kafka:4.0.0":          "/bitnami/kafka",
-		"debezium/kafka:3.2":                 "/kafka",
 	}
 	applied := map[string]int{}
 	for image, parent := range parents {

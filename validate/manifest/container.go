@@ -100,9 +100,6 @@ func (w *workspace) readContainer(r *Result, c container) {
 		return
 	}
 
-	if c.debeziumUsesZooKeeper() {
-		return
-	}
 	if len(c.env) > maxVariables {
 		r.Err = errTooLarge
 		return
@@ -119,9 +116,7 @@ func (c *container) identifyImage() {
 		return
 	}
 	c.Release, c.PrecedesOldestRelease = c.family.releaseOf(c.image.tag)
-	if c.family.kafkaVersions == nil {
-		c.Patch = release.PatchOf(c.image.tag)
-	}
+	c.Patch = release.PatchOf(c.image.tag)
 	c.isReleaseCertain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
 }
 

@@ -31,9 +31,6 @@ type family struct {
 	// isConfluent is true for Confluent's images, whose tags are versions of Confluent
 	// Platform instead of Kafka.
 	isConfluent bool
-	// kafkaVersions maps the MAJOR.MINOR of a tag to the version of Kafka, if the tags are the
-	// versions of another product.
-	kafkaVersions map[string]string
 
 	// clusterIDVariables hold the cluster ID. The first one that is set wins.
 	clusterIDVariables []string
@@ -50,13 +47,9 @@ type family struct {
 	generatedKeys []string
 	// prefix starts the names of the variables that become properties.
 	prefix string
-	// variables maps the keys that are not set with prefix to their variables.
-	variables map[string]string
 	// translate converts variables to properties. Properties that the image adds by itself
 	// get the given position.
 	translate func(env settings, at finding.Place) settings
-	// setQuorum, if not nil, adds the image's own quorum settings to the result of translate.
-	setQuorum func(props *settings, at finding.Place)
 	// defaultFile names the file in shippedFiles that applies if no variable sets a
 	// property. It is empty if the image does not start in that case.
 	defaultFile string
@@ -155,6 +148,10 @@ func familyOf(img image, env settings) (f *family, known bool) {
 		}
 	}
 	switch {
+	case img.is("debezium/kafka"):
+		// A guess would be wrong, because this image takes the node's ID, roles and
+		// listeners from variables of its own.
+		return nil, false
 	case env.has("KAFKA_CFG_PROCESS_ROLES"):
 		return bitnamiFamily, false
 	case env.has("KAFKA_PROCESS_ROLES"):
@@ -182,13 +179,6 @@ func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
 	match := tagVersion().FindStringSubmatch(tag)
 	if match == nil {
 		return nil, false
-	}
-
-	if f.kafkaVersions != nil {
-		match = tagVersion().FindStringSubmatch(f.kafkaVersions[match[1]+"."+match[2]])
-		if match == nil {
-			return nil, false
-		}
 	}
 
 	// Atoi fails only on overflow, and release.Parse then rejects the result.

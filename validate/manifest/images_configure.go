@@ -49,9 +49,6 @@ func (f *family) configure(in imageInput) imageConfig {
 	} else {
 		out.generated = f.translate(in.env, in.at)
 	}
-	if f.setQuorum != nil {
-		f.setQuorum(&out.generated, in.at)
-	}
 	if !out.isEmpty() || !in.isComplete || f.defaultFile == "" {
 		return out
 	}

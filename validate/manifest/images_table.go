@@ -13,7 +13,7 @@ import (
 // apache/kafka; confluentinc/kafka-images and dub.py of confluent-docker-utils;
 // libkafka.sh and kafka-env.sh of bitnami/containers, 3.x and 4.0. The owners of
 // directories come from the Dockerfiles.
-var families = []*family{apacheFamily, confluentFamily, bitnamiFamily, confluentLocalFamily, debeziumFamily}
+var families = []*family{apacheFamily, confluentFamily, bitnamiFamily, confluentLocalFamily}
 
 var apacheFamily = &family{
 	names:              []string{"apache/kafka", "apache/kafka-native"},
@@ -115,26 +115,6 @@ var confluentLocalFamily = &family{
 	volumes:            []string{"/var/lib/kafka/data", "/etc/kafka/secrets"},
 	lastZooKeeperTag:   "7.9.1",
 	user:               1000,
-}
-
-var debeziumFamily = &family{
-	names:              []string{"debezium/kafka"},
-	scripts:            []string{"/docker-entrypoint.sh start"},
-	configDirs:         []string{"/kafka/config"},
-	kafkaVersions:      debeziumVersions,
-	clusterIDVariables: []string{"CLUSTER_ID"},
-	defaultClusterID:   "ldlg5yhkQeWtnUrZrC6edg",
-	translate:          debeziumProperties,
-	variables:          map[string]string{"node.id": "NODE_ID"},
-	prefix:             "KAFKA_",
-	volumes:            []string{"/kafka/data", "/kafka/logs", "/kafka/config"},
-	lastZooKeeperTag:   "3.1",
-	user:               1001,
-	setQuorum:          defaultToLocalBootstrapServer,
-	variants: []variant{
-		{releases: release.Until(release.V3_9).Contains, change: func(f *family) { f.setQuorum = defaultToLocalVoter }},
-		{tags: []string{"3.4", "3.5", "3.6", "3.7"}, change: func(f *family) { f.setQuorum = bootstrapFromFirstVoter }},
-	},
 }
 
 // launcherVariables start with KAFKA_ but do not become properties. They are read by

@@ -171,9 +171,6 @@ func (res resource) read() {
 		}
 	case operatorKind().MatchString(kind):
 		res.result.Unread = append(res.result.Unread, kind+" of "+group)
-		if group == confluentGroup {
-			res.readConfluentOverrides()
-		}
 	}
 }
 

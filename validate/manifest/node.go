@@ -25,7 +25,7 @@ type Node struct {
 	// access to the comments in those files.
 	Origins map[string][]string
 
-	// IsFragment is true if Text has only some of the node's settings, and an operator generates
+	// IsFragment is true if Text has only some of the node's settings, and a start script generates
 	// the others. Nothing can be concluded from a key that a fragment lacks.
 	IsFragment bool
 

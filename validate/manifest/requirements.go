@@ -12,6 +12,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// The keys that locate the quorum.
+const (
+	votersKey    = "controller.quorum.voters"
+	bootstrapKey = "controller.quorum.bootstrap.servers"
+)
+
 // requirement is a variable that a start script requires or forbids.
 type requirement struct {
 	variable  string

@@ -27,9 +27,6 @@ func (c *container) startsKafka(args []string) bool {
 	if isBitnami && usesShortName {
 		return true
 	}
-	if c.family.is(debeziumFamily) && slices.Equal(args, []string{"start"}) {
-		return true // the argument of the image's entry point
-	}
 	return c.family.startedBy(args[0])
 }
 

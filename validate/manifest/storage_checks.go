@@ -113,15 +113,12 @@ func (c *container) reportUnusedVolume(m mount, node *config.Node) {
 		message = describeHiddenMount(hiding, m.target)
 	}
 
-	// An image without a known data directory may set log.dirs itself, as Debezium's does.
-	mayBeFixedDir := c.family.dataDir == "" && c.anonymousVolumeBetween("/", logDir) != ""
-
 	dir := c.logDirAt(m.target)
 	fix := "Set log.dirs=" + dir + ". If the volume already has a directory with meta.properties, use that directory."
 	switch {
 	case hiding != "" && len(c.Storage) == 1:
 		fix = "Mount the volume at " + hiding + " so that it holds log.dirs."
-	case mayBeFixedDir || !c.hasOnlyLogDir(node):
+	case !c.hasOnlyLogDir(node):
 		fix = "Remove the mount at " + m.target + ", and reuse its volume. " + c.adviseMounts(node)
 	case c.isNewVolumeUnwritable(m, dir) && c.canMountAtDataDir(node):
 		fix = adviseRemount(c.family.dataDir, "log.dirs", c.family.dataDir)

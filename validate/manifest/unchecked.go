@@ -222,8 +222,6 @@ func (c *container) whyUnchecked() obstacle {
 		return needsGeneratedFile("kraftctl cannot tell how the container's custom command configures Kafka")
 	case imageFamily == nil && c.Image == "":
 		return obstacle{reason: "the configuration depends on the container's image, which the file does not specify"}
-	case imageFamily.is(debeziumFamily) && c.debeziumUsesZooKeeper():
-		return obstacle{reason: "without CLUSTER_ID, Debezium's image uses ZooKeeper before version 3.2"}
 	case imageFamily == nil:
 		return obstacle{reason: "kraftctl does not know how image " + c.Image + " configures Kafka"}
 	}

@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -55,9 +54,8 @@ func DescribeVariables(message string) string {
 
 // variablesOf returns [Node.Variables]. A fix must name the variable that is in effect, because an alias
 // overrides the usual one.
-func (f *family) variablesOf(properties settings) map[string]string {
+func variablesOf(properties settings) map[string]string {
 	variables := map[string]string{}
-	maps.Copy(variables, f.variables)
 	for _, property := range properties {
 		if property.variable != "" {
 			variables[property.name] = property.variable

@@ -190,7 +190,7 @@ func (w *workspace) addWithConfig(r *Result, c *container, config imageConfig) {
 	c.Resolved = w.resolved
 	if len(config.generated) > 0 {
 		c.Prefix = c.family.prefix
-		c.Variables = c.family.variablesOf(config.generated)
+		c.Variables = variablesOf(config.generated)
 		c.Misprefixed = c.findMisprefixed(config.effective())
 	}
 	c.assumeNoBitnamiScripts()
