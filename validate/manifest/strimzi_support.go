@@ -11,17 +11,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// specifyStrimziVersion is the advice for a cluster whose operator has an unknown version.
-const specifyStrimziVersion = "set strimzi-version in .kraftctl.yaml"
-
-// checkOperatorSupport reports a cluster that none of its possible operators supports.
+// checkOperatorSupport reports a cluster that none of its possible operators supports. Operators
+// are usually installed from elsewhere, so a cluster whose operator is unknown still counts as checked.
 func (res resource) checkOperatorSupport(n *Node) {
 	if res.around.StrimziOperators == nil {
 		return
 	}
 	operators := res.nearestOperators()
 	if len(operators) == 0 {
-		res.skipOperatorSupport("the operator's version is not in the given files; " + specifyStrimziVersion)
 		return
 	}
 
@@ -30,7 +27,11 @@ func (res resource) checkOperatorSupport(n *Node) {
 	for i, operator := range operators {
 		known, isKnown := findStrimziRelease(operator.version)
 		if !isKnown {
-			res.skipOperatorSupport(operator.whyUnknown())
+			// The user asked for the comparison, and must not conclude that it has passed.
+			if res.around.StrimziVersion != "" {
+				res.result.addNote("strimzi-version %s was ignored; kraftctl knows only Strimzi %s to %s",
+					operator.version, strimziReleases[0], strimziReleases[len(strimziReleases)-1])
+			}
 			return
 		}
 
@@ -38,9 +39,7 @@ func (res resource) checkOperatorSupport(n *Node) {
 		if i == 0 {
 			faults = own
 		} else if (len(own) == 0) != (len(faults) == 0) {
-			res.skipOperatorSupport(fmt.Sprintf("the files install Strimzi %s and %s, and only one of them supports "+
-				"the cluster; check each environment separately", operators[0].version, operator.version))
-			return
+			return // the cluster may be meant for the operator that supports it
 		}
 	}
 
@@ -55,25 +54,6 @@ func (res resource) checkOperatorSupport(n *Node) {
 	for _, fault := range faults {
 		n.Faults = append(n.Faults, fault.WithEvidence(evidence))
 	}
-}
-
-// whyUnknown explains why the operator is not among strimziReleases.
-func (o StrimziOperator) whyUnknown() string {
-	if o.version == "" {
-		return o.file + " does not specify an exact Strimzi version; " + specifyStrimziVersion
-	}
-
-	origin := o.file + " installs"
-	if o.file == "" {
-		origin = "strimzi-version specifies"
-	}
-	return fmt.Sprintf("%s Strimzi %s, which is not in kraftctl's list of releases (%s to %s)",
-		origin, o.version, strimziReleases[0], strimziReleases[len(strimziReleases)-1])
-}
-
-func (res resource) skipOperatorSupport(reason string) {
-	res.result.Unknown = append(res.result.Unknown,
-		finding.Skipped{File: res.File, What: "the operator's support for Kafka/" + res.name(), Because: reason})
 }
 
 // numericVersion matches a version that is neither a placeholder nor that of a vendor's build.
