@@ -330,7 +330,7 @@ func TestChanges(t *testing.T) {
 			name: "name of the volume", base: compose, edit: []string{"{}", "{name: other}"},
 			want: "compose.yaml:4 the node's storage changes from volume store to volume other",
 		},
-		{name: "pinned volume", base: compose, edit: []string{"store: {}", "a: {name: app_store}", "[store", "[a"}},
+		{name: "pinned volume", base: compose, edit: []string{"store: {}", "new: {name: app_store}", "[store", "[new"}},
 		{
 			name: "project name", base: compose.edit("{}\n", "{}\nname: one\n"), edit: []string{"one", "two"},
 			want: "compose.yaml:4 the node's storage changes from volume store of the Compose project one",

@@ -64,7 +64,7 @@ func TestImageModel(t *testing.T) {
 		{name: "native", edits: []string{image, "apache/kafka-native:4.3.1"}, rule: unwritable, fix: "chown 1000"},
 		{
 			name:  "two new volumes",
-			edits: []string{mount, "'a:/a', 'b:/b'", dataDir, "/a,/b"},
+			edits: []string{mount, "'one:/a', 'two:/b'", dataDir, "/a,/b"},
 			rule:  unwritable,
 			fix:   "chown 1000 /b",
 		},

@@ -4,9 +4,13 @@ package manifest
 
 import (
 	"cmp"
+	"path"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // service is a Compose service with all of its definitions merged.
@@ -173,39 +177,75 @@ func (s *service) applyRuntimeOptions(definition *node) {
 	}
 }
 
-// readVolume converts an entry of a service's volumes. The entry is SOURCE:TARGET[:MODE],
-// a TARGET alone for an anonymous volume, or a mapping in the long syntax.
+// readVolume converts an entry of a service's volumes.
 func (p *project) readVolume(entry *node) mount {
-	var source, target string
-	var location Location
+	var m mount
 	if entry.kind == yaml.MappingNode {
-		target = entry.text("target")
-		if entry.text("type") != "tmpfs" {
-			source = entry.text("source")
-		}
-		location = p.locate(p.substitute(source))
+		m = p.readLongVolume(entry)
 	} else {
-		spec, unset := p.result.interpolate(entry.value, p.lookup)
-		source, target = parseVolumeOption(spec)
-		if strings.HasPrefix(spec, ":") {
-			// The source is an unset variable. An empty source would mean an anonymous
-			// volume, so the entry as written stands in for the source.
-			source = entry.value
-		}
-		location = p.locate(source)
-		if unset != "" {
-			location = Location{Kind: UnknownLocation}
-		}
+		m = p.readShortVolume(entry.value)
+	}
+
+	if m.target != "" {
+		m.target = path.Clean(m.target)
+	}
+	m.place = entry.Place
+	m.isVolume = isVolumeName(m.source)
+	m.isNew = p.substitute(entry.text("type")) != "tmpfs" && p.createsVolume(m.source)
+	return m
+}
+
+// readLongVolume reads the source, target and mode of a volume that is written as a mapping.
+func (p *project) readLongVolume(entry *node) mount {
+	value := func(key string) string { return p.substitute(entry.text(key)) }
+
+	source := value("source")
+	switch {
+	case value("type") == "tmpfs":
+		source = ""
+	case value("type") == "bind" && isVolumeName(source):
+		source = "./" + source // the type makes it a path, even without a leading dot
 	}
 	return mount{
 		source:     source,
-		target:     target,
-		place:      entry.Place,
-		location:   location,
-		isVolume:   isVolumeName(source),
-		isNew:      entry.text("type") != "tmpfs" && p.createsVolume(source),
-		isReadOnly: entry.text("read_only") == "true" || strings.HasSuffix(entry.value, ":ro"),
+		target:     value("target"),
+		location:   p.locate(source),
+		isReadOnly: value("read_only") == "true",
 	}
+}
+
+// readShortVolume reads SOURCE:TARGET[:OPTIONS], or a TARGET alone for an anonymous volume.
+func (p *project) readShortVolume(entry string) mount {
+	spec, unset := p.result.interpolate(entry, p.lookup)
+
+	var m mount
+	if first, rest, hasSource := cutVolumeField(spec); hasSource {
+		target, options, _ := cutVolumeField(rest)
+		// If the source is an unset variable, the entry as written stands in for the source,
+		// because an empty source would mean an anonymous volume.
+		m.source = cmp.Or(first, entry)
+		m.target = target
+		m.isReadOnly = slices.Contains(strings.Split(options, ","), "ro")
+	} else {
+		m.target = spec
+	}
+
+	m.location = p.locate(m.source)
+	if unset != "" {
+		m.location = Location{Kind: UnknownLocation}
+	}
+	return m
+}
+
+// windowsDrive matches the start of a path such as d:/kafka. Compose reads a single letter
+// before a colon as a drive on every operating system.
+var windowsDrive = text.LazyRegexp(`^\pL:`)
+
+// cutVolumeField cuts spec at the first colon that does not belong to a drive.
+func cutVolumeField(spec string) (field, rest string, found bool) {
+	drive := windowsDrive().FindString(spec)
+	field, rest, found = strings.Cut(spec[len(drive):], ":")
+	return drive + field, rest, found
 }
 
 // createsVolume reports whether Compose creates an ordinary volume for the source of a mount.
@@ -223,15 +263,5 @@ func (p *project) createsVolume(source string) bool {
 // isVolumeName reports whether the source of a Docker mount is the name of a volume. That
 // is the case unless it starts like a path or a variable.
 func isVolumeName(source string) bool {
-	return source != "" && !strings.ContainsAny(source[:1], "./~$")
-}
-
-// parseVolumeOption parses the value of --volume: TARGET or SOURCE:TARGET[:MODE].
-func parseVolumeOption(value string) (source, target string) {
-	source, targetAndMode, hasSource := strings.Cut(value, ":")
-	if !hasSource {
-		return "", value
-	}
-	target, _, _ = strings.Cut(targetAndMode, ":")
-	return source, target
+	return source != "" && !strings.ContainsAny(source[:1], `./~$\`) && !windowsDrive().MatchString(source)
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -127,8 +128,50 @@ volumes: {data: , other: }
 }
 
 func TestMergedServicesMatchComposeGo(t *testing.T) {
+	compareProject(t, layeredProject)
+}
+
+// volumeSamples covers the syntax of the entries in a service's volumes.
+var volumeSamples = []string{
+	`/anonymous`,
+	`data:/data`,
+	`data:/data/:nocopy`,
+	`data:/var//lib/./data`,
+	`./conf:/conf:ro`,
+	`../conf:/conf:ro,z`,
+	`/srv/kafka:/data:Z,ro`,
+	`/srv/kafka:/data:rw`,
+	`d:/kafka/node-1:/data`,
+	`C:\kafka\node-1:/data:ro`,
+	`\\server\share:/data`,
+	`.\data:/data`,
+	`v:/data`,
+	`${NONE:-d:/kafka}:${NONE:-/data}:${NONE:-ro}`,
+	`{type: volume, target: /anonymous}`,
+	`{type: volume, source: data, target: /data, read_only: true}`,
+	`{type: volume, source: "${NONE:-data}", target: "${NONE:-/data}", read_only: "${NONE:-true}"}`,
+	`{type: bind, source: data, target: /data}`,
+	`{type: bind, source: "${NONE:-./data}", target: /data/}`,
+	`{type: bind, source: 'd:\kafka', target: /data}`,
+	`{type: tmpfs, target: /data}`,
+}
+
+func TestVolumesMatchComposeGo(t *testing.T) {
+	for _, entry := range volumeSamples {
+		t.Run(entry, func(t *testing.T) {
+			compareProject(t, map[string]string{
+				"compose.yaml":          "services:\n  k:\n    image: apache/kafka\n    volumes:\n      - " + entry,
+				"compose.override.yaml": "volumes: {data: }",
+			})
+		})
+	}
+}
+
+// compareProject compares all services of a project, which is given as the content of each file.
+func compareProject(t *testing.T, contents map[string]string) {
+	t.Helper()
 	dir := t.TempDir()
-	for name, content := range layeredProject {
+	for name, content := range contents {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +179,7 @@ func TestMergedServicesMatchComposeGo(t *testing.T) {
 	var files []types.ConfigFile
 	for _, name := range []string{"compose.yaml", "compose.override.yaml"} {
 		path := filepath.Join(dir, name)
-		files = append(files, types.ConfigFile{Filename: path, Content: []byte(layeredProject[name])})
+		files = append(files, types.ConfigFile{Filename: path, Content: []byte(contents[name])})
 	}
 
 	// The loader of compose-go does not read .env, so it gets those variables directly.
@@ -154,7 +197,7 @@ func TestMergedServicesMatchComposeGo(t *testing.T) {
 
 	for name, want := range expected.Services {
 		t.Run(name, func(t *testing.T) {
-			compareService(t, p.mergeService(name), want)
+			compareService(t, dir, p.mergeService(name), want)
 		})
 	}
 }
@@ -182,8 +225,8 @@ func loadProject(t *testing.T, files []types.ConfigFile) *project {
 	return p
 }
 
-// compareService compares the image, environment and mounts of a service.
-func compareService(t *testing.T, got service, want types.ServiceConfig) {
+// compareService compares the image, environment and mounts of a service of the project in dir.
+func compareService(t *testing.T, dir string, got service, want types.ServiceConfig) {
 	t.Helper()
 	if got.Image != want.Image {
 		t.Errorf("image = %q, want %q", got.Image, want.Image)
@@ -208,12 +251,21 @@ func compareService(t *testing.T, got service, want types.ServiceConfig) {
 	}
 	for i, volume := range want.Volumes {
 		m := got.mounts[i]
-		if m.target != volume.Target {
+		if m.target != path.Clean(volume.Target) {
 			t.Errorf("target of mount %d = %q, want %q", i, m.target, volume.Target)
 		}
-		// compose-go makes host paths absolute, so only the names of volumes are compared.
-		if m.isVolume && m.source != volume.Source {
-			t.Errorf("source of mount %d = %q, want %q", i, m.source, volume.Source)
+
+		source := m.source
+		if m.isRelativeBind() {
+			source = filepath.Join(dir, source) // compose-go makes host paths absolute
+		}
+		if source != volume.Source {
+			t.Errorf("source of mount %d = %q, want %q", i, source, volume.Source)
+		}
+
+		isNamedVolume := volume.Type == types.VolumeTypeVolume && volume.Source != ""
+		if m.isVolume != isNamedVolume || m.isReadOnly != volume.ReadOnly {
+			t.Errorf("mount %d = %+v, want type %s and read_only %t", i, m, volume.Type, volume.ReadOnly)
 		}
 	}
 }
