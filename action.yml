@@ -30,7 +30,7 @@ inputs:
 
 outputs:
   exit-code:
-    description: 0 nothing at the fail level, 1 findings, 2 wrong usage or a named file that cannot be read
+    description: 0 nothing at the fail level, 1 findings, 2 wrong usage, no node checked, or a named file that cannot be read
     value: ${{ steps.validate.outputs.exit-code }}
 
 runs:

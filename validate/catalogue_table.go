@@ -32,14 +32,14 @@ var catalogue = []*Rule{
 
 	// Keys that Kafka ignores
 	{Rule: warning("unknown-key"), file: checkUnknownKey},
-	{Rule: advice("foreign-key"), file: checkForeignKey},
+	{Rule: advice("foreign-key"), Profile: Production, file: checkForeignKey},
 	{
 		Rule:  warning("key-not-yet-supported"),
 		file:  checkKeyNotYetSupported,
 		Range: release.Until(release.Newest() - 1), // the newest version supports every new key
 	},
 	{Rule: advice("removed-key"), Range: release.Since(release.V4_0), file: checkRemovedKey},
-	{Rule: advice("deprecated-key"), file: checkDeprecatedKey},
+	{Rule: advice("deprecated-key"), Profile: Production, file: checkDeprecatedKey},
 	ZooKeeperLeftover,
 
 	// Errors that prevent a node from starting
@@ -76,7 +76,6 @@ var catalogue = []*Rule{
 
 	// General best practices
 	{Rule: warning("super-users-separator"), file: checkSuperUsersSeparator},
-	{Rule: warning("authorizer-on-plaintext"), file: checkAuthorizerOnPlaintext},
 	{Rule: warning("min-isr-exceeds-replication"), file: checkMinISRExceedsReplication},
 	{Rule: advice("min-isr-no-spare"), file: checkMinISRNoSpare},
 
@@ -91,6 +90,7 @@ var catalogue = []*Rule{
 	MetadataDirShared,
 	{Rule: warning("broker-listener-plaintext"), Profile: Production, file: checkBrokerListenerPlaintext},
 	{Rule: advice("sasl-without-tls"), Profile: Production, file: checkSASLWithoutTLS},
+	{Rule: warning("authorizer-on-plaintext"), Profile: Production, file: checkAuthorizerOnPlaintext},
 	{Rule: warning("allow-everyone"), Profile: Production, file: checkAllowEveryone},
 	{Rule: warning("unclean-leader-election"), Profile: Production, file: checkUncleanLeaderElection},
 	{Rule: advice("auto-create-topics"), Profile: Production, file: checkAutoCreateTopics},
@@ -210,6 +210,7 @@ var catalogue = []*Rule{
 
 	// Changes to a running cluster
 	unsafeChange,
+	defaultChanged,
 
 	// Strimzi
 	{Rule: warning(manifest.StrimziNoController)},

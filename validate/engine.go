@@ -24,10 +24,14 @@ func Check(sources []Source, opts Options) *Report {
 	for _, c := range clusters {
 		c.mergeConsequences(comments, opts)
 	}
+	if opts.UpgradeFrom != nil {
+		reportChangedDefaults(nodes, *opts.UpgradeFrom, opts.Release)
+	}
 
 	report := &Report{
 		Release: opts.Release,
 		Profile: opts.Profile,
+		Partial: opts.Partial,
 		Files:   describeFiles(nodes, sources),
 	}
 	for _, c := range clusters {
@@ -44,14 +48,6 @@ func Check(sources []Source, opts Options) *Report {
 	}
 	report.suppress(comments, opts)
 	report.addExcerpts(texts)
-
-	if opts.UpgradeTo != nil {
-		report.Upgrade = &Upgrade{
-			To:       *opts.UpgradeTo,
-			Report:   finding.Report{Findings: report.findingsAfterUpgrade(sources, opts)},
-			Defaults: changedDefaults(nodes, opts.Release, *opts.UpgradeTo),
-		}
-	}
 	return report
 }
 

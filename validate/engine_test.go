@@ -57,40 +57,29 @@ func TestSourceOrderDoesNotAffectFindings(t *testing.T) {
 	}
 }
 
-func TestUpgradeReportsNewFindingsAndChangedDefaults(t *testing.T) {
-	const text = broker +
-		"zookeeper.session.timeout.ms=1\n" + // reported in both versions
-		"log.segment.bytes=1000\n" + // rejected only after the upgrade
-		"num.netwrok.threads=3\n" // reported in both versions
-	target := release.V4_3
-	sources := []validate.Source{{Path: "server.properties", Text: []byte(text)}}
+func TestUpgradeAddsOnlyTheChangedDefaults(t *testing.T) {
+	const text = broker + "log.segment.bytes=1000\n" // rejected only after the upgrade
+	sources := []validate.Source{
+		{Path: "a/server.properties", Text: []byte(text + "num.recovery.threads.per.data.dir=4\n")},
+		{Path: "b/server.properties", Text: []byte(text)},
+	}
+	opts := validate.Options{Release: release.V4_3, Partial: true}
+	want := validate.Check(sources, opts).Findings
 
-	report := validate.Check(sources, validate.Options{Release: release.V3_9, Partial: true, UpgradeTo: &target})
-	if report.Release != release.V3_9 {
-		t.Errorf("Release = %s, want %s", report.Release, release.V3_9)
-	}
-	if report.Upgrade == nil {
-		t.Fatalf("Upgrade = nil, want an upgrade to %s", target)
-	}
-	if report.Upgrade.To != target {
-		t.Errorf("Upgrade.To = %s, want %s", report.Upgrade.To, target)
-	}
+	opts.UpgradeFrom = new(release.V3_9)
+	report := validate.Check(sources, opts)
 
-	// The findings that already exist in 3.9 must not be attributed to the upgrade.
-	var rules []string
-	for _, f := range report.Upgrade.Findings {
-		rules = append(rules, f.Rule)
+	changed := findingsOfRule(report.Findings, "default-changed")
+	if len(changed) != 1 || changed[0].Severity != finding.Info {
+		t.Fatalf("findings of default-changed = %+v, want one of severity info", changed)
 	}
-	if want := []string{"kafka-rejects"}; !slices.Equal(rules, want) {
-		t.Errorf("the upgrade adds the findings %q, want %q", rules, want)
+	if want := "num.recovery.threads.per.data.dir changes from 1 to 2"; !slices.Contains(changed[0].Evidence, want) {
+		t.Errorf("evidence = %q, want it to include %q", changed[0].Evidence, want)
 	}
 
-	var changes []string
-	for _, change := range report.Upgrade.Defaults {
-		changes = append(changes, change.Key+": "+change.From+" to "+change.To)
-	}
-	if want := "num.recovery.threads.per.data.dir: 1 to 2"; !slices.Contains(changes, want) {
-		t.Errorf("got changed defaults %q, want them to include %q", changes, want)
+	others := slices.DeleteFunc(report.Findings, func(f finding.Finding) bool { return f.Rule == "default-changed" })
+	if !hasFinding(report, "kafka-rejects") || !reflect.DeepEqual(others, want) {
+		t.Errorf("other findings:\n%+v\nwant those without UpgradeFrom, including kafka-rejects:\n%+v", others, want)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -14,6 +15,9 @@ func TestExamples(t *testing.T) {
 	for _, rule := range validate.Rules() {
 		t.Run(rule.Slug, func(t *testing.T) {
 			opts := validate.Options{Release: rule.Until, Profile: rule.Profile}
+			if rule.Slug == "default-changed" {
+				opts.UpgradeFrom = new(release.V4_1)
+			}
 			bad := checkFiles(t, filesOf(rule.Bad), opts)
 			if !hasFinding(bad, rule.Slug) {
 				t.Errorf("the bad example has the findings %+v, want one of this rule", bad.Findings)

@@ -26,11 +26,12 @@ type Report struct {
 	Clusters   []ClusterSummary `json:"clusters,omitempty"`
 	Suppressed []Suppressed     `json:"suppressed,omitempty"`
 	// Notes describe the linter's assumptions.
-	Notes   []string `json:"notes,omitempty"`
-	Upgrade *Upgrade `json:"upgrade,omitempty"` // nil unless Options.UpgradeTo is set
+	Notes []string `json:"notes,omitempty"`
 
-	// FailOnUnchecked makes an unchecked node, or a run without any node, a failure.
+	// FailOnUnchecked makes an unchecked node a failure.
 	FailOnUnchecked bool `json:"-"`
+	// Partial is [Options.Partial]. Part of a cluster may have no node at all.
+	Partial bool `json:"-"`
 
 	oldValues map[changeID]string // for the findings about changes; see [Options.Base]
 }

@@ -27,7 +27,7 @@ const SettingsName = ".kraftctl.yaml"
 //	profile: production
 //	severities:
 //	  rack-unbalanced: warning
-//	  foreign-key: off
+//	  removed-key: off
 //	ignore:
 //	  - rule: log-dir-in-tmp
 //	    path: dev/*

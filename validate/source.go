@@ -107,6 +107,7 @@ type Options struct {
 
 	Settings *Settings // the project's severities and ignores, or nil
 	Ignored  []string  // the slugs of rules whose findings are suppressed
-	// UpgradeTo, if not nil, requests a [Report.Upgrade] for that Kafka version.
-	UpgradeTo *release.Release
+	// UpgradeFrom, if not nil, is the Kafka version that the nodes run before an upgrade to Release.
+	// It adds a finding about the defaults that change, and does not affect the other findings.
+	UpgradeFrom *release.Release
 }

@@ -81,7 +81,7 @@ func TestSettingsChangeFindings(t *testing.T) {
 profile: production
 severities:
   unknown-key: error
-  foreign-key: off
+  removed-key: off
 ignore:
   - {rule: log-dir-in-tmp, path: dev/*, reason: tests}
 `
@@ -96,12 +96,12 @@ ignore:
 		t.Errorf("Profile = %q, want %q", settings.Profile, "production")
 	}
 
-	report := checkDevFile(tmpDirConfig+"acme.x=1\n", settings)
+	report := checkDevFile(tmpDirConfig+"log.message.format.version=3.0\n", settings)
 	if got := strings.Join(summarizeFindings(report), ", "); !strings.Contains(got, "error unknown-key") {
 		t.Errorf("got findings %q, want unknown-key as an error", got)
 	}
 
-	for _, slug := range []string{"log-dir-in-tmp", "foreign-key"} {
+	for _, slug := range []string{"log-dir-in-tmp", "removed-key"} {
 		if hasFinding(report, slug) {
 			t.Errorf("%s is reported, want it suppressed", slug)
 		}
@@ -182,15 +182,15 @@ func TestBaseline(t *testing.T) {
 	}
 
 	t.Run("moved lines stay suppressed", func(t *testing.T) {
-		moved := checkDevFile("# a line more\n"+tmpDirConfig+"acme.x=1\n", nil)
+		moved := checkDevFile("# a line more\n"+tmpDirConfig+"num.oi.threads=1\n", nil)
 		if stale := baseline.Apply(moved, path.Clean); len(stale) > 0 {
 			t.Errorf("got stale entries %v, want none", stale)
 		}
 		if len(moved.Findings) != 1 {
 			t.Fatalf("got findings %+v, want only the new one", moved.Findings)
 		}
-		if got := moved.Findings[0].Rule; got != "foreign-key" {
-			t.Errorf("rule of the remaining finding = %q, want %q", got, "foreign-key")
+		if got := moved.Findings[0].Rule; got != "unknown-key" {
+			t.Errorf("rule of the remaining finding = %q, want %q", got, "unknown-key")
 		}
 	})
 

@@ -146,23 +146,15 @@ func firstFew(names []string, limit int) string {
 	return text.And(append(slices.Clone(names[:limit]), others))
 }
 
-// NoNodeChecked reports whether the run checked no node at all.
-func (r *Report) NoNodeChecked() bool {
-	return !slices.ContainsFunc(r.Files, func(f File) bool { return f.Error == "" })
+// FailsWithoutNode reports whether the run fails because it found no node to check.
+func (r *Report) FailsWithoutNode() bool {
+	return len(r.Files) == 0 && !r.Partial
 }
 
-// HasUncheckedNodes reports whether a whole node or file was not checked. A single setting
-// with an unknown value does not count.
-func (r *Report) HasUncheckedNodes() bool {
-	return slices.ContainsFunc(r.NotChecked, finding.Skipped.IsNode)
-}
-
-// FailsAsIncomplete reports whether the run fails because of what it did not check.
+// FailsAsIncomplete reports whether the run fails because a whole node or file was not checked.
+// A single setting with an unknown value does not count.
 func (r *Report) FailsAsIncomplete() bool {
-	if !r.FailOnUnchecked {
-		return false
-	}
-	return r.NoNodeChecked() || r.HasUncheckedNodes()
+	return r.FailOnUnchecked && slices.ContainsFunc(r.NotChecked, finding.Skipped.IsNode)
 }
 
 // Ignore removes the entries of f.NotChecked that settings ignore. settings may be nil.

@@ -1,72 +1,54 @@
 package validate
 
 import (
+	"cmp"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Upgrade describes what changes when the nodes are upgraded to a newer Kafka version.
-type Upgrade struct {
-	To             release.Release `json:"kafkaVersion"`
-	finding.Report                 // new or more severe findings
-	Defaults       []DefaultChange `json:"defaults,omitempty"` // changed defaults that a node relies on
+// defaultChanged is reported only if [Options.UpgradeFrom] is set.
+var defaultChanged = &Rule{Rule: advice("default-changed")}
+
+// defaultChange is a key whose default value differs between two Kafka versions.
+type defaultChange struct {
+	key      string
+	from, to string // empty if there is no default
 }
 
-// DefaultChange is a key whose default value differs between two Kafka versions.
-type DefaultChange struct {
-	Key  string `json:"key"`
-	From string `json:"before"`
-	To   string `json:"after"`
-}
-
-// findingsAfterUpgrade checks the sources again for opts.UpgradeTo, and returns the
-// findings that are new or more severe than in r.
-func (r *Report) findingsAfterUpgrade(sources []Source, opts Options) []finding.Finding {
-	opts.Release = *opts.UpgradeTo
-	opts.UpgradeTo = nil // Check would otherwise call this method again
-	opts.Base = nil
-	opts.Patch = release.Patch{}
-	opts.ReleaseAssumed = false
-
-	// The target version also replaces the versions from image tags.
-	sources = slices.Clone(sources)
-	for i := range sources {
-		sources[i].Release = nil
-	}
-
-	current := map[Accepted]finding.Severity{}
-	for _, f := range r.Findings {
-		for _, id := range identitiesOf(&f, f.File) {
-			current[id] = f.Severity
-		}
-	}
-
-	upgraded := Check(sources, opts)
-	return slices.DeleteFunc(upgraded.Findings, func(f finding.Finding) bool {
-		return !slices.ContainsFunc(identitiesOf(&f, f.File), func(id Accepted) bool {
-			severity, exists := current[id]
-			return !exists || f.Severity > severity
-		})
+// reportChangedDefaults records one finding with all changed defaults that any of nodes
+// relies on. The list is nearly the same for every node, so it is not repeated for each.
+func reportChangedDefaults(nodes []*node, from, to release.Release) {
+	changes := slices.DeleteFunc(changedDefaults(from, to), func(c defaultChange) bool {
+		return !slices.ContainsFunc(nodes, c.affects)
 	})
+	if len(changes) == 0 {
+		return
+	}
+
+	first := changes[0]
+	n := nodes[slices.IndexFunc(nodes, first.affects)]
+	f := defaultChanged.at(n, first.key, "the upgrade from Kafka %s to %s changes %s",
+		from, to, text.Count(len(changes), "default value"))
+	for _, c := range changes {
+		f.evidence("%s changes from %s to %s", c.key, cmp.Or(c.from, "(none)"), cmp.Or(c.to, "(none)"))
+	}
 }
 
-// changedDefaults returns the public keys whose default differs between two versions, and
-// that at least one node does not set.
-func changedDefaults(nodes []*node, from, to release.Release) []DefaultChange {
-	var changes []DefaultChange
+// affects reports whether n relies on the default value.
+func (c defaultChange) affects(n *node) bool { return !n.IsSet(c.key) }
+
+// changedDefaults returns the public keys whose default differs between two versions.
+func changedDefaults(from, to release.Release) []defaultChange {
+	var changes []defaultChange
 	for _, before := range release.ConfigKeys(from) {
 		after, exists := release.LookupConfigKey(to, before.Name)
 		if !exists || before.Internal || after.Internal {
 			continue
 		}
-		if after.Kind != release.DefaultValue || after.Default == before.Default {
-			continue
-		}
-
-		if slices.ContainsFunc(nodes, func(n *node) bool { return !n.IsSet(before.Name) }) {
-			changes = append(changes, DefaultChange{Key: before.Name, From: before.Default, To: after.Default})
+		if after.Kind == release.DefaultValue && after.Default != before.Default {
+			changes = append(changes, defaultChange{key: before.Name, from: before.Default, to: after.Default})
 		}
 	}
 	return changes

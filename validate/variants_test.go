@@ -152,7 +152,7 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "no authorizer in a template",
 			release: release.V4_3,
 			text:    broker + "authorizer.class.name=null\n",
-			want:    "error null-value authorizer.class.name:6, warning authorizer-on-plaintext listeners:1",
+			want:    "error null-value authorizer.class.name:6",
 		},
 		{
 			name:    "no trust store in a template, without TLS",

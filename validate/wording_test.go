@@ -96,7 +96,8 @@ func TestAdviceForUnknownKeys(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			report := checkFiles(t, filesOf(test.config), validate.Options{Release: release.Newest()})
+			opts := validate.Options{Release: release.Newest(), Profile: validate.Production}
+			report := checkFiles(t, filesOf(test.config), opts)
 
 			got := lastFindingOfRule(t, report, test.rule).Fix.Text
 			if !strings.Contains(got, test.want) {

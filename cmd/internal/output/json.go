@@ -57,9 +57,6 @@ func JSONLines(out io.Writer, report *validate.Report, _ Options) error {
 	for _, note := range report.Notes {
 		w.write("note", map[string]string{"text": note})
 	}
-	if report.Upgrade != nil {
-		w.write("upgrade", report.Upgrade)
-	}
 	w.write("summary", newSummary(report))
 	return w.err
 }

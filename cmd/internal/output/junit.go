@@ -79,7 +79,7 @@ func JUnit(out io.Writer, report *validate.Report, o Options) error {
 func (s *junitSuite) add(f finding.Finding, failLevel finding.Severity) {
 	fails := f.Severity >= failLevel
 	if f.Rule == validate.NotCheckedRule {
-		fails = f.Severity == finding.Error // --fail-on-unchecked decides, not --fail-level
+		fails = f.Severity == finding.Error // --fail-level does not apply
 	}
 
 	testCase := junitCase{

@@ -68,7 +68,7 @@ func sampleReport() *validate.Report {
 
 // reportOf returns a report that has only the given findings.
 func reportOf(findings ...finding.Finding) *validate.Report {
-	return &validate.Report{Report: finding.Report{Findings: findings}}
+	return &validate.Report{Report: finding.Report{Findings: findings}, Partial: true}
 }
 
 // render returns report in the named format.

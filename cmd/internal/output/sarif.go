@@ -39,7 +39,7 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 
 	driver := object{"name": "kraftctl", "version": o.Version, "informationUri": projectURL, "rules": rules}
 	invocation := object{
-		"executionSuccessful":        !report.HasUnreadableFiles(),
+		"executionSuccessful":        !report.HasUnreadableFiles() && !report.FailsWithoutNode(),
 		"toolExecutionNotifications": sarifNotifications(report),
 	}
 	run := object{

@@ -91,33 +91,32 @@ func (t *textReport) writeClusterTable(clusters []validate.ClusterSummary, width
 	t.b.WriteByte('\n')
 }
 
-// writeSummary writes the closing lines: what was found, and what was not checked or shown.
+// writeSummary writes the closing lines. They end with the number of findings, so that the last
+// line explains the exit code, unless the run fails for another reason, which then follows.
 func (t *textReport) writeSummary(report *validate.Report) {
-	if len(report.Files) == 0 {
-		t.writeNoNodeFound(report)
-		return
+	files := countFiles(report.Files)
+	if files.rejected > 0 {
+		t.printf("Kafka would reject %s at startup.\n", text.Count(files.rejected, "configuration"))
+	}
+	if count := len(report.Suppressed); count > 0 {
+		t.printf("Not shown: %s suppressed by %s.\n", text.Count(count, "finding"), describeSuppressors(report))
+	}
+	if len(report.NotChecked) > 0 {
+		t.printf("The result is incomplete (%s not checked). See the reasons above.\n", describeUnchecked(report))
 	}
 
-	files := countFiles(report.Files)
 	if files.read == 0 && len(report.Findings) == 0 {
 		t.b.WriteString("Nothing was checked.\n")
 	} else {
 		checked := text.Count(files.read, checkedNoun(report.Files))
 		t.printf("Found %s in %s (checked against %s).\n", describeFindings(report), checked, describeRelease(report))
 	}
-	if files.rejected > 0 {
-		t.printf("Kafka would reject %s at startup.\n", text.Count(files.rejected, "configuration"))
-	}
+
 	if files.unreadable > 0 {
 		t.printf("%s could not be read.\n", text.Count(files.unreadable, "file"))
 	}
-	if len(report.NotChecked) > 0 {
-		t.printf("The result is incomplete (%s not checked). See the reasons above.\n",
-			describeUnchecked(report))
-	}
-	t.b.WriteString(describeIncomplete(report))
-	if count := len(report.Suppressed); count > 0 {
-		t.printf("Not shown: %s suppressed by %s.\n", text.Count(count, "finding"), describeSuppressors(report))
+	if report.FailsAsIncomplete() {
+		t.b.WriteString("The run failed because fail-on-unchecked is set and not all nodes were checked.\n")
 	}
 }
 

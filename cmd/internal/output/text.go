@@ -40,9 +40,6 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 		}
 	}
 	t.writeFindings(report.Findings)
-	if report.Upgrade != nil {
-		t.writeUpgrade(report.Upgrade)
-	}
 	for _, note := range report.Notes {
 		t.printf("note: %s\n", plain(note))
 	}
@@ -137,25 +134,4 @@ func describeNodes(group []finding.Finding) string {
 		list += fmt.Sprintf(" and %d more (use --output json to list all)", total-listed)
 	}
 	return fmt.Sprintf("applies to %d nodes: %s", total, list)
-}
-
-// writeUpgrade writes the findings and changed defaults that --upgrade-from predicts.
-func (t *textReport) writeUpgrade(upgrade *validate.Upgrade) {
-	if len(upgrade.Findings) == 0 && len(upgrade.Defaults) == 0 {
-		t.printf("An upgrade to Kafka %s would not cause any new findings.\n\n", upgrade.To)
-		return
-	}
-
-	t.printf("After an upgrade to Kafka %s:\n\n", upgrade.To)
-	t.writeFindings(upgrade.Findings)
-	if len(upgrade.Defaults) == 0 {
-		return
-	}
-
-	t.printf("These keys are not set in the files and have a different default in Kafka %s:\n", upgrade.To)
-	for _, change := range upgrade.Defaults {
-		t.printf("  the default of %s changes from %s to %s\n",
-			change.Key, cmp.Or(plain(change.From), "(none)"), cmp.Or(plain(change.To), "(none)"))
-	}
-	t.b.WriteByte('\n')
 }

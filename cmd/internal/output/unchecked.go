@@ -11,44 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
-// writeNoNodeFound writes the summary of a run that had nothing to check. Such a run
-// passes by default, so the summary must not look like a success.
-func (t *textReport) writeNoNodeFound(report *validate.Report) {
-	severity := noNodeSeverity(report)
-	t.printf("%s this run did not check any Kafka node\n", t.severity[severity](severity.String()+":"))
-	if len(report.NotChecked) > 0 {
-		t.b.WriteString("Nothing was checked. See the reasons above.\n")
-	} else {
-		t.b.WriteString("No Kafka node configuration was found.\n")
-	}
-
-	if report.FailOnUnchecked {
-		t.b.WriteString(describeIncomplete(report))
-	} else {
-		t.b.WriteString("To fail the run when no node is checked, pass --fail-on-unchecked.\n")
-	}
-}
-
-// noNodeSeverity returns the severity of a run that did not check any node.
-func noNodeSeverity(report *validate.Report) finding.Severity {
-	if report.FailOnUnchecked {
-		return finding.Error
-	}
-	return finding.Warning
-}
-
-// describeIncomplete returns the line that explains why --fail-on-unchecked fails a run, or "" if the
-// flag does not fail the run.
-func describeIncomplete(report *validate.Report) string {
-	switch {
-	case !report.FailsAsIncomplete():
-		return ""
-	case report.NoNodeChecked():
-		return "The run failed because fail-on-unchecked is set and no node was checked.\n"
-	}
-	return "The run failed because fail-on-unchecked is set and not all nodes were checked.\n"
-}
-
 // describeUnchecked returns a phrase such as "2 files and 1 node".
 func describeUnchecked(report *validate.Report) string {
 	counts := map[string]int{}
@@ -74,7 +36,7 @@ func describeUnchecked(report *validate.Report) string {
 }
 
 // uncheckedFindings describes what was not checked, for formats that have only findings.
-// The findings are errors only if they fail the run because of --fail-on-unchecked.
+// The findings are errors only if they fail the run.
 func uncheckedFindings(report *validate.Report) []finding.Finding {
 	var all []finding.Finding
 	for _, skipped := range report.NotChecked {
@@ -93,14 +55,14 @@ func uncheckedFindings(report *validate.Report) []finding.Finding {
 		all = append(all, f)
 	}
 
-	if len(report.Files) == 0 && len(report.Findings) == 0 {
+	if report.FailsWithoutNode() {
 		reason := "no node configuration was found in the given paths"
 		if len(report.NotChecked) > 0 {
 			reason = "see the other messages for what was skipped"
 		}
 		all = append(all, finding.Finding{
 			Rule:     validate.NotCheckedRule,
-			Severity: noNodeSeverity(report),
+			Severity: finding.Error,
 			Message:  "this run did not check any Kafka node; " + reason,
 			Place:    finding.Place{File: "."},
 		})

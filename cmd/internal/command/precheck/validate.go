@@ -71,7 +71,8 @@ The command does not interpret templates. For a Helm chart or a Kustomize overla
 directory; see 'kraftctl help ansible' and 'kraftctl help terraform'.
 
 The report lists every other file that configures a KRaft node as not checked, with the reason and
-the next step. To exit with code 1 in that case, pass --fail-on-unchecked.
+the next step. To exit with code 1 in that case, pass --fail-on-unchecked. A run that checks no node
+at all exits with code 2, unless you pass --partial.
 
 The command reads the start scripts of containers, but never runs them. If a script computes a
 setting at run time, the report lists that setting as not checked.
@@ -88,9 +89,8 @@ elsewhere is listed as not checked. If you trust the configurations, and they re
 variables, config providers or other local files, pass --resolve-references to read those too.
 Without that flag, a path that you pass must not leave the working directory through a link.
 
-Before an upgrade, pass the new version as --kafka-version and the current one as --upgrade-from. The
-report then lists the findings for the current version, followed by the settings that the new version
-would reject or ignore, and the defaults that change.
+Before an upgrade, pass the new version as --kafka-version. To also list the default values that
+change, pass the current version as --upgrade-from.
 
 If you start Kafka with --override, pass the same settings with --set. They apply to every
 .properties file.
@@ -112,8 +112,9 @@ pass --baseline FILE on later runs.
 Exit codes:
   0  no finding has the --fail-level severity or higher (by default, no errors were found)
   1  at least one finding has the --fail-level severity or higher. With --fail-on-unchecked, the
-     code is also 1 if a node was not checked, or if no node was found.
-  2  the arguments are invalid, the input is too large, or a file that you passed cannot be read`,
+     code is also 1 if a node was not checked.
+  2  no node was checked, the arguments are invalid, the input is too large, or a file that you
+     passed cannot be read`,
 		Example: `  kraftctl validate .
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
@@ -145,14 +146,14 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
 	flags.StringVar(&o.upgradeFrom, "upgrade-from", "",
-		"report what changes in an upgrade from this `version` to --kafka-version (\"auto\" detects the version)")
+		"list the defaults that differ between this `version` and --kafka-version (\"auto\" detects the version)")
 	cli.RegisterChoice(cmd, &o.profile, "profile", "",
 		"rule `set` to apply: default, or production to add best-practice checks", "default", "production")
 	cli.RegisterChoice(cmd, &o.failLevel, "fail-level", "",
 		"exit with code 1 for findings of this `severity` or higher: error, warning or info",
 		"error", "warning", "info")
 	flags.BoolVar(&o.failOnUnchecked, "fail-on-unchecked", false,
-		"exit with code 1 if a node could not be checked, or if no node was found")
+		"exit with code 1 if a node could not be checked")
 	app.RegisterFormats(cmd, output.Names...)
 	flags.StringVar(&o.ClusterID, "cluster-id", "",
 		"require this cluster `ID` in every meta.properties (implies --cluster)")
@@ -227,10 +228,10 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	endStep := app.Progress.Begin("Checking " + text.Count(len(found.Sources), "node"))
 	defer endStep()
 	report := o.checkSources(found, detected)
-	if o.writeBaseline {
+	if o.writeBaseline && !report.FailsWithoutNode() {
 		return writeBaseline(app, o, report)
 	}
-	if o.baseline != "" {
+	if o.baseline != "" && !o.writeBaseline {
 		if err := applyBaseline(app, o, report); err != nil {
 			return err
 		}
@@ -335,9 +336,17 @@ func printReport(app *cli.App, report *validate.Report, failLevel finding.Severi
 	return nil
 }
 
-// exitError returns an error that carries only the exit code for a report that has already
-// been printed, or nil if the run passed.
+// exitError returns the error for a report that has already been printed, or nil if the run passed.
 func exitError(report *validate.Report, failLevel finding.Severity) error {
+	if report.FailsWithoutNode() {
+		hint := "pass a node's .properties file, a Compose file, a manifest, or a directory that contains them"
+		if len(report.NotChecked) > 0 {
+			hint = "follow the report's advice for what was not checked, or pass --partial to accept this result"
+		}
+		return cli.UsageError(errors.New("this run did not check any Kafka node"), hint)
+	}
+
+	// The report explains the other failures, so their errors carry only the exit code.
 	if report.HasUnreadableFiles() {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}

@@ -4,6 +4,7 @@
 package precheck
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -37,21 +38,23 @@ func (o *validateOptions) configureLinter(
 	o.Metas = found.Metas
 	o.NotChecked = found.NotChecked
 
-	detected, err := o.detectRelease(app, found, paths)
+	detected, err := o.detectRelease(app, o.kafkaVersion, found, paths)
 	if err != nil {
 		return kafkaversion.Result{}, err
 	}
 	o.Release = detected.Release
 	o.Patch = detected.Patch
 	o.ReleaseAssumed = detected.Guess != ""
-	adjustSourceReleases(found, detected)
 
+	// The current version may come from image tags, which adjustSourceReleases discards.
 	if o.upgradeFrom != "" {
-		o.UpgradeTo, err = parseUpgradeTarget(o.kafkaVersion, detected.Release)
+		o.UpgradeFrom, err = o.releaseBeforeUpgrade(app, found, paths)
 		if err != nil {
 			return kafkaversion.Result{}, err
 		}
 	}
+	adjustSourceReleases(found, detected)
+
 	if newest := o.newestRelease(found); newest.IsFuture() {
 		found.Notes = append(found.Notes, kafkaversion.FutureNote(newest))
 	}
@@ -61,9 +64,6 @@ func (o *validateOptions) configureLinter(
 // newestRelease returns the newest Kafka version against which any source is checked.
 func (o *validateOptions) newestRelease(found *validate.Found) release.Release {
 	newest := o.Release
-	if o.UpgradeTo != nil {
-		newest = *o.UpgradeTo
-	}
 	for _, source := range found.Sources {
 		if source.Release != nil {
 			newest = max(newest, *source.Release)
@@ -155,17 +155,13 @@ func isFromManifest(source validate.Source) bool {
 	return source.Container.Lines != nil && source.Container.HostFile == ""
 }
 
-// detectRelease returns the Kafka version to check against. If none is found, the result is
-// a guess, which is not an error.
+// detectRelease returns the Kafka version that flag specifies, or detects it if flag is empty.
+// If none is found, the result is a guess, which is not an error.
 func (o *validateOptions) detectRelease(
-	app *cli.App, found *validate.Found, paths []string,
+	app *cli.App, flag string, found *validate.Found, paths []string,
 ) (kafkaversion.Result, error) {
-	current, err := o.currentVersion()
-	if err != nil {
-		return kafkaversion.Result{}, err
-	}
 	hints := kafkaversion.Sources{
-		Flag:      current,
+		Flag:      flag,
 		LookupEnv: app.LookupEnv,
 		Paths:     paths,
 	}
@@ -207,31 +203,33 @@ func adjustSourceReleases(found *validate.Found, detected kafkaversion.Result) {
 	}
 }
 
-// currentVersion returns the Kafka version that the nodes run now according to the flags, or ""
-// if the version must be detected.
-func (o *validateOptions) currentVersion() (string, error) {
-	switch o.upgradeFrom {
-	case "":
-		return o.kafkaVersion, nil
-	case "auto":
-		return "", nil
-	}
-	if _, err := release.Parse(o.upgradeFrom); err != nil {
-		return "", cli.UsageError(fmt.Errorf("--upgrade-from: %w", err), "")
-	}
-	return o.upgradeFrom, nil
-}
+// releaseBeforeUpgrade returns the version that --upgrade-from specifies, which must be older
+// than o.Release.
+func (o *validateOptions) releaseBeforeUpgrade(
+	app *cli.App, found *validate.Found, paths []string,
+) (*release.Release, error) {
+	const hint = "pass the current version as --upgrade-from, and the new version as --kafka-version"
 
-// parseUpgradeTarget parses the value of --kafka-version for an upgrade from current.
-func parseUpgradeTarget(value string, current release.Release) (*release.Release, error) {
-	target, err := release.Parse(value)
-	if err != nil {
-		return nil, cli.UsageError(fmt.Errorf("--kafka-version: %w", err), "")
+	var current release.Release
+	if o.upgradeFrom == "auto" {
+		detected, err := o.detectRelease(app, "", found, paths)
+		if err != nil {
+			return nil, err
+		}
+		if detected.Guess != "" {
+			return nil, cli.UsageError(errors.New("--upgrade-from: cannot detect the current Kafka version"), hint)
+		}
+		current = detected.Release
+	} else {
+		var err error
+		if current, err = release.Parse(o.upgradeFrom); err != nil {
+			return nil, cli.UsageError(fmt.Errorf("--upgrade-from: %w", err), "")
+		}
 	}
-	if target <= current {
+
+	if o.Release <= current {
 		return nil, cli.UsageError(
-			fmt.Errorf("--kafka-version %s must be newer than the current Kafka version, %s", target, current),
-			"pass the current version as --upgrade-from, and the new version as --kafka-version")
+			fmt.Errorf("--kafka-version %s must be newer than the current Kafka version, %s", o.Release, current), hint)
 	}
-	return &target, nil
+	return &current, nil
 }

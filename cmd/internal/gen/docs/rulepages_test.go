@@ -123,8 +123,11 @@ func reportedBy(rule output.RuleInfo) (string, error) {
 
 // reportedByValidate is like reportedBy, for a rule of package validate.
 func reportedByValidate(rule output.RuleInfo) string {
-	if rule.Slug == "unsafe-change" {
+	switch rule.Slug {
+	case "unsafe-change":
 		return "`kraftctl validate --base`, which compares a configuration with its previous version."
+	case "default-changed":
+		return "`kraftctl validate --upgrade-from`, before an upgrade of Kafka."
 	}
 
 	text := "`kraftctl validate` and `kraftctl doctor`, when they check a node's configuration."
