@@ -54,6 +54,7 @@ func (n *node) readsKey(key string) bool {
 // checkUnknownKey reports keys that look like a misspelling of a Kafka key.
 func checkUnknownKey(n *node, r *Rule) {
 	reportMisprefixed(n, r)
+	reportMisspelledPrefixes(n, r)
 	for _, unread := range n.unreadKeys() {
 		if unread.inOtherVersions {
 			continue
@@ -93,6 +94,30 @@ func reportMisprefixed(n *node, r *Rule) {
 			warnOfDeletion(v.Key)
 		if n.IsSet(v.Key) && !n.isImageDefault(v.Key) {
 			f.advise("Remove %s, because %s is already set.", v.Name, correct)
+		}
+	}
+}
+
+// reportMisspelledPrefixes reports the keys that have the wrong separators in the name of a listener
+// or SASL mechanism. That is common in variables, where a single underscore stands for a dot.
+func reportMisspelledPrefixes(n *node, r *Rule) {
+	for _, e := range n.entries {
+		intended, isMisspelled := n.intendedListenerKey(e.Key)
+		if !isMisspelled {
+			continue
+		}
+
+		f := r.at(n, e.Key, "%s misspells the name of a listener or SASL mechanism", e.Key).
+			evidence("the correct key is %s", intended).
+			because("Kafka ignores the key, so the setting does not apply to the listener.")
+		switch {
+		case n.IsSet(intended) && !n.isImageDefault(intended):
+			f.advise("Remove %s, because %s is already set.", e.Key, intended)
+		case !manifest.HasVariable(n.src.Container.Prefix, intended):
+			f.advise("Move all settings to a mounted server.properties, and correct the key there. No variable " +
+				"of this image can set a key that has this dash or underscore.")
+		default:
+			f.advise("Rename %s to %s.", e.Key, intended)
 		}
 	}
 }
@@ -273,6 +298,54 @@ func (n *node) listenerNames() []string {
 	return names
 }
 
+// intendedListenerKey returns the key for one of the node's listeners that differs from key only
+// in its separators. It returns false if there is no such key, or if Kafka reads key as it is.
+func (n *node) intendedListenerKey(key string) (intended string, isMisspelled bool) {
+	if !strings.HasPrefix(key, listenerPrefix) {
+		return "", false
+	}
+
+	normalized := release.NormalizeName(key)
+	for _, prefix := range n.listenerPrefixes() {
+		// The setting decides between listeners such as INTERNAL and INTERNAL_SSL.
+		setting, hasPrefix := strings.CutPrefix(normalized, release.NormalizeName(prefix))
+		if !hasPrefix || !isKafkaKey(setting) {
+			continue
+		}
+		if strings.EqualFold(key, prefix+setting) {
+			return "", false
+		}
+		intended = prefix + setting
+	}
+	return intended, intended != ""
+}
+
+// listenerPrefixes returns listener.name.NAME. for each listener of the node, and
+// listener.name.NAME.MECHANISM. for each SASL mechanism that the node mentions.
+func (n *node) listenerPrefixes() []string {
+	mechanisms := []string{n.text(brokerMechanismKey), n.text(controllerMechanismKey)}
+	for _, e := range n.entries {
+		if strings.HasSuffix(e.Key, mechanismsKey) {
+			mechanisms = append(mechanisms, n.list(e.Key)...)
+		}
+	}
+
+	listeners := n.listenerNames()
+	if n.isUnknown(listenersKey) {
+		listeners = append(listeners, sliceutil.SortedKeys(n.ProtocolMap)...)
+	}
+
+	var prefixes []string
+	for _, listener := range listeners {
+		prefix := listenerPrefix + strings.ToLower(listener) + "."
+		prefixes = append(prefixes, prefix)
+		for _, mechanism := range mechanisms {
+			prefixes = append(prefixes, prefix+strings.ToLower(mechanism)+".")
+		}
+	}
+	return prefixes
+}
+
 // checkListenerPrefixCase reports listener-specific keys that Kafka ignores because the
 // listener name is not in lower case.
 func checkListenerPrefixCase(n *node, r *Rule) {
@@ -311,6 +384,9 @@ func reportUnknownListeners(n *node, r *Rule, known []string) {
 		name, _ := n.splitListenerKey(e.Key)
 		if name == "" || name != strings.ToLower(name) {
 			continue // not a listener key, or reported by listener-prefix-case
+		}
+		if _, isMisspelled := n.intendedListenerKey(e.Key); isMisspelled {
+			continue // reported by unknown-key
 		}
 
 		hasName := func(listener string) bool { return strings.EqualFold(listener, name) }

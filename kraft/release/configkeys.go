@@ -139,7 +139,7 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 		bytesPerEdit = 4 // a name must have this many bytes for each edit
 	)
 
-	normalized := normalizeName(name)
+	normalized := NormalizeName(name)
 	candidates := otherBrokerConfigs.Names(r)
 	for _, key := range ConfigKeys(r) {
 		candidates = append(candidates, key.Name)
@@ -153,7 +153,7 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 		if lengthDiff > allowedEdits || lengthDiff < -allowedEdits {
 			continue
 		}
-		if distance := text.Distance(normalized, normalizeName(candidate)); distance <= allowedEdits {
+		if distance := text.Distance(normalized, NormalizeName(candidate)); distance <= allowedEdits {
 			best = candidate
 			allowedEdits = distance - 1 // a later candidate must be strictly closer
 		}
@@ -192,7 +192,7 @@ func ConfigKeys(r Release) []*ConfigKey {
 	return keys
 }
 
-// normalizeName converts name to lower case and replaces "_" and "-" with ".".
-func normalizeName(name string) string { return separators.Replace(strings.ToLower(name)) }
+// NormalizeName converts name to lower case and replaces "_" and "-" with ".".
+func NormalizeName(name string) string { return separators.Replace(strings.ToLower(name)) }
 
 var separators = strings.NewReplacer("_", ".", "-", ".")

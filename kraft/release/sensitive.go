@@ -76,7 +76,7 @@ func LooksSecret(name string) bool {
 		return secret
 	}
 
-	normalized := normalizeName(name)
+	normalized := NormalizeName(name)
 	if slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(normalized, word) }) {
 		return true
 	}
@@ -133,7 +133,7 @@ func findServerKey(name string) []ConfigKey {
 // type matches returns true.
 func isTypoOf(name string, matches func(ConfigType) bool) bool {
 	const maxEdits = 2
-	normalized := normalizeName(trimListenerPrefix(name))
+	normalized := NormalizeName(trimListenerPrefix(name))
 	for i := range configKeys {
 		key := &configKeys[i]
 
@@ -143,7 +143,7 @@ func isTypoOf(name string, matches func(ConfigType) bool) bool {
 		if !hasSimilarLength || !matches(key.Type) {
 			continue
 		}
-		if text.Distance(normalized, normalizeName(key.Name)) <= maxEdits {
+		if text.Distance(normalized, NormalizeName(key.Name)) <= maxEdits {
 			return true
 		}
 	}

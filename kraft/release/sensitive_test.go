@@ -9,7 +9,7 @@ func TestMisspelledPasswordsAreSensitive(t *testing.T) {
 		if key.Type != TypePassword {
 			continue
 		}
-		for _, typo := range typosOf(normalizeName(key.Name)) {
+		for _, typo := range typosOf(NormalizeName(key.Name)) {
 			if _, isRealKey := ConfigKeyReleases(typo); isRealKey {
 				continue
 			}

@@ -80,6 +80,11 @@ func VariableName(prefix, key string) string {
 	return prefix + strings.ToUpper(escaped)
 }
 
+// HasVariable reports whether a variable can set a property in an image with the given prefix.
+func HasVariable(prefix, key string) bool {
+	return prefix != bitnamiFamily.prefix || bitnamiKey(VariableName(prefix, key)) == key
+}
+
 // DefaultClusterID returns the cluster ID that the image uses if [ClusterIDVariable] is empty,
 // or "" if it has none.
 func (l Launcher) DefaultClusterID() string { return l.family.defaultClusterID }

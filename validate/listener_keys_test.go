@@ -1,0 +1,57 @@
+package validate_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestSeparatorsInListenerVariables(t *testing.T) {
+	const compose = `services:
+  kafka:
+    image: apache/kafka:4.1.0
+    environment:
+      KAFKA_NODE_ID: 1
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@localhost:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
+      KAFKA_INTER_BROKER_LISTENER_NAME: IN
+      KAFKA_LISTENERS: IN://kafka:9092,CONTROLLER://:9093,IN_SSL://kafka:9094,MY-APP://kafka:9095
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: IN:PLAINTEXT,CONTROLLER:PLAINTEXT,IN_SSL:PLAINTEXT,MY-APP:PLAINTEXT
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN,SCRAM-SHA-512
+      KAFKA_LISTENER_NAME_%s: 1
+`
+	for written, want := range map[string]string{
+		"IN_SCRAM_SHA_512_CONNECTIONS_MAX_REAUTH_MS":     "IN_SCRAM___SHA___512_CONNECTIONS_MAX_REAUTH_MS",
+		"IN_SCRAM__SHA__512_CONNECTIONS_MAX_REAUTH_MS":   "IN_SCRAM___SHA___512_CONNECTIONS_MAX_REAUTH_MS",
+		"MY_APP_SCRAM_SHA_512_CONNECTIONS_MAX_REAUTH_MS": "MY___APP_SCRAM___SHA___512_CONNECTIONS_MAX_REAUTH_MS",
+		"MY_APP_MAX_CONNECTIONS":                         "MY___APP_MAX_CONNECTIONS",
+		"IN_SSL_SSL_KEY_PASSWORD":                        "IN__SSL_SSL_KEY_PASSWORD",
+		"IN_SSL_KEY_PASSWORD":                            "", // a setting of listener IN
+		"IN_SSL_PLUGIN_OPTION":                           "",
+	} {
+		faults, got := faultsIn(t, fmt.Sprintf(compose, written))
+		if want == "" {
+			if got != "" {
+				t.Errorf("%s: got findings %q, want none", written, got)
+			}
+			continue
+		}
+
+		wantFix := "Rename KAFKA_LISTENER_NAME_" + written + " to KAFKA_LISTENER_NAME_" + want + "."
+		if got != "warning unknown-key" || faults[0].Fix.Text != wantFix {
+			t.Errorf("%s: got findings %v, want only unknown-key with the fix %q", written, faults, wantFix)
+		}
+		if _, left := faultsIn(t, fmt.Sprintf(compose, want)); left != "" {
+			t.Errorf("%s: got findings %q, want none", want, left)
+		}
+	}
+
+	// Bitnami's image has no escapes, so no variable works.
+	bitnami := strings.NewReplacer("apache/kafka:4.1.0", "bitnamilegacy/kafka:4.0.0", "KAFKA_", "KAFKA_CFG_")
+	faults, got := faultsIn(t, bitnami.Replace(fmt.Sprintf(compose, "MY_APP_MAX_CONNECTIONS")))
+	if got != "warning unknown-key" || !strings.Contains(faults[0].Fix.Text, "mounted server.properties") {
+		t.Errorf("Bitnami: got findings %v, want only unknown-key with the advice to mount a file", faults)
+	}
+}
