@@ -66,7 +66,9 @@ func LoadNode(input Input, notes Notes) (*Node, error) {
 		}
 	}
 
-	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 {
+	// Inferred roles would make a ZooKeeper broker look like a KRaft node that lacks a few settings.
+	needsMigration := parsed.Refusal != nil && parsed.Refusal.Code == config.ZooKeeperUnsupported
+	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 && !needsMigration {
 		for _, property := range inferred {
 			notes.Advise(fmt.Sprintf("%s does not set %s; assuming %s=%s, based on the log directories",
 				options.File, property.Key, property.Key, property.Value))

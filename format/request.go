@@ -134,7 +134,8 @@ func (r *Request) checkRoles() error {
 	if r.Node.IsBroker() || r.Node.IsController() {
 		return nil
 	}
-	return r.configErrorf("process.roles", "set process.roles to broker, controller or both",
+	return r.configErrorf("process.roles",
+		"a ZooKeeper broker needs no formatting; to migrate it to KRaft, see 'kraftctl help upgrade'",
 		"process.roles is not set, so this is a ZooKeeper broker; only KRaft nodes can be formatted")
 }
 

@@ -12,6 +12,7 @@ import (
 // These rules describe faults that package check also detects, from other evidence.
 var (
 	LoginUnreadable               = &Rule{Rule: failure("jaas-config-invalid"), file: checkLoginUnreadable}
+	ZooKeeperUnsupported          = &Rule{Rule: failure(manifest.ZooKeeperGone)}
 	AdvertisedUnroutable          = &Rule{Rule: failure("advertised-unroutable"), file: checkAdvertisedUnroutable}
 	AdvertisedMissing             = &Rule{Rule: advice("advertised-missing"), cluster: checkAdvertisedMissing}
 	ClusterIDDiffers              = &Rule{Rule: failure("cluster-id-differs"), cluster: checkClusterIDDiffers}

@@ -36,6 +36,13 @@ var structuralKeys = []string{
 // reportRefusals reports Kafka's errors for the node. It must run after all rules, because
 // it omits the errors that a rule has already explained.
 func (n *node) reportRefusals() {
+	if refusal := n.verdict.Refusal; refusal != nil && refusal.Code == config.ZooKeeperUnsupported {
+		// The rules have judged the broker as a KRaft node, and their fixes would skip the migration.
+		n.findings = nil
+		ZooKeeperUnsupported.at(n, zookeeperKey, "%s", refusal.Headline).evidence("Kafka's error: %s", refusal.Message)
+		return
+	}
+
 	ruleFindings := n.findings // the loop below appends to n.findings
 	hasError := slices.ContainsFunc(ruleFindings, func(f *draft) bool { return f.Severity == finding.Error })
 

@@ -12,9 +12,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 func describeRejectedConfig(r *survey.Result, o survey.Obstacle) finding.Finding {
+	if o.Type == validate.ZooKeeperUnsupported.Slug {
+		return validate.ZooKeeperUnsupported.Finding(placeOf(o), "%s", o.Headline)
+	}
+
 	// Package validate registers and documents the rules for configurations.
 	rule := finding.Rule{Slug: o.Type}
 	f := rule.At(placeOf(o), "%s", o.Headline)

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -16,7 +17,7 @@ import (
 // picks one that accepts the file, so a rejection means that every version rejects it.
 var configurationIsAcceptedCheck = &check.Check{
 	Subject:  "the configuration",
-	Rules:    []*finding.Rule{&validate.KafkaRejects.Rule},
+	Rules:    []*finding.Rule{&validate.KafkaRejects.Rule, &validate.ZooKeeperUnsupported.Rule},
 	Needs:    facts.KindConfig,
 	Optional: facts.KindVersion,
 	Linted:   true,
@@ -65,6 +66,11 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 		Why: fmt.Sprintf("Kafka %s will reject the configuration and exit before it reads any log directory.",
 			p.Version),
 		Fix: finding.Advice(problem.Hint).Or(validateFix(n)),
+	}
+	if problem.Code == config.ZooKeeperUnsupported {
+		f = validate.ZooKeeperUnsupported.Finding(n.Place("zookeeper.connect"), "%s", problem.Headline).
+			WithEvidence(f.Evidence...)
+		f.Key = "zookeeper.connect"
 	}
 	p.Exit(n, f, problem.Message)
 

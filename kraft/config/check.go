@@ -138,6 +138,7 @@ func (c *checker) check() *Verdict {
 	}
 	c.readRemainingFields()
 	c.blameListenerMistake()
+	c.blameZooKeeperMode()
 	return c.verdict()
 }
 

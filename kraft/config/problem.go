@@ -41,6 +41,7 @@ const (
 	BadEscape                  Code = "bad-unicode-escape"
 	IDsDiffer                  Code = "broker-id-mismatch"
 	RolesMissing               Code = "process-roles-missing"
+	ZooKeeperUnsupported       Code = "zookeeper-mode-unsupported"
 	MigrationIncomplete        Code = "migration-incomplete-settings"
 	MigrationProtocolOld       Code = "migration-ibp-too-low"
 	QuorumMissing              Code = "quorum-not-configured"

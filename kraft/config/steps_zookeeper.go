@@ -2,12 +2,41 @@ package config
 
 import (
 	"fmt"
+	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file has the checks of KafkaConfig.validateValues for brokers in ZooKeeper mode,
-// including brokers that are migrating to KRaft. They apply up to Kafka 3.9.
+// including brokers that are migrating to KRaft. They apply up to Kafka 3.9. Later versions
+// reject such a broker without mentioning ZooKeeper.
+
+// blameZooKeeperMode reduces the problems of a ZooKeeper broker on Kafka 4 to the one that Kafka
+// logs, and gives it the actual cause. Kafka's errors ask for the KRaft settings, but a broker
+// that gets them without a migration marks all of its replicas as stray.
+func (c *checker) blameZooKeeperMode() {
+	if len(c.problems) == 0 || !c.since(release.V4_0) || !c.isZooKeeperBroker() {
+		return
+	}
+
+	c.problems = c.problems[:1]
+	problem := c.problems[0]
+	problem.Code = ZooKeeperUnsupported
+	problem.Headline = fmt.Sprintf("the broker is configured for ZooKeeper, which Kafka %s does not support", c.Release)
+	problem.Hint = "this broker uses ZooKeeper, so migrate the cluster to KRaft on Kafka 3.9 before you upgrade"
+}
+
+// isZooKeeperBroker reports whether the file is meant for a broker in ZooKeeper mode. Outside a
+// migration, a file that names controllers is rather a KRaft node that lacks its roles.
+func (c *checker) isZooKeeperBroker() bool {
+	// Kafka 4 does not define the ZooKeeper keys, so only their text is available.
+	textOf := func(key string) string { return java.Trim(c.originals[key]) }
+
+	namesControllers := textOf(votersKey) != "" || textOf(bootstrapKey) != ""
+	isMigrating := strings.EqualFold(textOf(migrationKey), "true")
+	return textOf(zookeeperKey) != "" && textOf(rolesKey) == "" && (isMigrating || !namesControllers)
+}
 
 // checkZooKeeperMode checks zookeeper.connect and the range of broker.id.
 func (c *checker) checkZooKeeperMode() {

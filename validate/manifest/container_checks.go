@@ -34,8 +34,8 @@ func (c *container) checkKnownImage(config imageConfig) {
 	if c.runsKafka4() && usesZooKeeperOnly(props) {
 		c.addFault(ZooKeeperGone, "zookeeper.connect", props.get("zookeeper.connect").place,
 			c.Image+" runs Kafka 4, which does not support zookeeper.connect",
-			"Pin "+c.image.name+":"+c.family.lastZooKeeperTag+
-				" to stay with ZooKeeper, or configure the node for KRaft.")
+			"Pin "+c.image.name+":"+c.family.lastZooKeeperTag+", and migrate the cluster to KRaft before you "+
+				"upgrade; see 'kraftctl help upgrade'. Only a cluster without data can skip the migration.")
 		c.ExitsBeforeKafka = true
 		return
 	}
