@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -193,17 +192,14 @@ func TestPortableDynamic(t *testing.T) {
 	}
 }
 
-// TestPortableWarning verifies the warning that format prints without --portable: Kafka
-// 4.3 ignores the features and users in a directory that was formatted for 4.4.
-func TestPortableWarning(t *testing.T) {
+// TestPortableOmitted verifies the reason for --portable: Kafka 4.3 ignores the features and
+// users in a directory that was formatted for 4.4 without it.
+func TestPortableOmitted(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	staticQuorum(t, n)
 	formatted := kraftctlFormatterFor("4.4.0")(t, n, "--release-version", "3.7", "--add-scram", alice)
 	formatted.mustSucceed(t, "format")
-	if !strings.Contains(formatted.stderr, "--portable") {
-		t.Errorf("format as 4.4 does not warn: %s", formatted.stderr)
-	}
 
 	startAll(t, n)
 	mustHaveFeaturesAndUsers(t, n, featuresAndUsers{Features: map[string]int16{"metadata.version": metadataLevel43}})

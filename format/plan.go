@@ -97,7 +97,7 @@ func (p *Plan) build() error {
 		return err
 	}
 
-	p.addWarnings(scan.unformatted)
+	p.addWarnings()
 	return nil
 }
 

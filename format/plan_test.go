@@ -153,7 +153,6 @@ func TestWarnings(t *testing.T) {
 	wantWarnings := []string{
 		"is not a canonical base64 UUID",
 		"contains lost+found",
-		"stores the bootstrap records only in", // the request is not portable
 	}
 
 	for _, want := range wantWarnings {

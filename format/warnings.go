@@ -16,14 +16,12 @@ import (
 // formatting. Problems that the configuration alone reveals are rules of the linter.
 
 // addWarnings appends the warnings about the request, and then those about each directory,
-// to p.Warnings. unformatted lists the directories to be formatted.
-func (p *Plan) addWarnings(unformatted []string) {
+// to p.Warnings.
+func (p *Plan) addWarnings() {
 	p.warnClusterID()
 	p.warnScram()
 	if p.Portable {
 		p.warnUnportableVersion()
-	} else if slices.Contains(unformatted, p.Node.MetadataLogDir) {
-		p.warnSnapshotBootstrap()
 	}
 
 	for _, skipped := range p.Skipped {
@@ -114,23 +112,6 @@ func (p *Plan) warnUnportableVersion() {
 		p.warnf("metadata.version %[1]s is not supported by Kafka %[2]s, even with --portable. If Kafka %[2]s "+
 			"must read this directory, format it with --release-version %[2]s", p.MetadataVersion.Name, previous)
 	}
-}
-
-// warnSnapshotBootstrap warns if an older Kafka version would start on the new metadata
-// directory and silently ignore its bootstrap records.
-func (p *Plan) warnSnapshotBootstrap() {
-	if !p.bootstrapsFromSnapshot() || !p.Node.IsController() {
-		return
-	}
-
-	ignored := "feature levels"
-	if len(p.Scram) > 0 {
-		ignored = "feature levels and SCRAM users"
-	}
-	p.advisef("use --portable if Kafka 4.3 or earlier may start on this directory; otherwise, no action is needed. "+
-		"Kafka %s stores the bootstrap records only in %s. Kafka 4.3 would silently ignore the initial %s, "+
-		"and brokers on Kafka 4.2 or earlier would fail to start",
-		p.Release, initialSnapshotPath, ignored)
 }
 
 // warnLostAndFound warns if dir contains lost+found, which a broker mistakes for a

@@ -69,7 +69,6 @@ With --strict, any warning blocks the start, and nothing is formatted. These war
 because a correct setup can cause them:
   - --add-scram has no effect on this node, or --add-scram-file is unreadable and not needed.
   - A setting has an unknown value, and Kafka is newer than kraftctl.
-  - Older Kafka versions would need --portable.
   - A setting that formatting does not need has an unresolved config provider reference.
   - node.id or process.roles was taken from the log directories.
 
