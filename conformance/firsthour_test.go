@@ -59,6 +59,9 @@ func TestFirstHour(t *testing.T) {
 			t.Errorf("%s\nwant %q in the output, got %v", block, want, got)
 		}
 	}
+	if strings.Contains(got.stdout+got.stderr, "warning: ") {
+		t.Errorf("%s\nwant no warning, got %v", block, got)
+	}
 	if _, err := os.Stat(filepath.Join(work, "metadata.tar.zst")); err != nil {
 		t.Error(err)
 	}

@@ -21,6 +21,20 @@ var (
 
 	// The age of the sample data depends on the day of the test.
 	sampleAge = regexp.MustCompile(`\d+ \w+ ago|in the future; check the clocks`)
+
+	// commandBlock captures the language and the content of a fenced block with commands.
+	commandBlock = regexp.MustCompile("(?ms)^```(console|sh)\n(.*?)^```$")
+
+	// kraftctlCommand matches a line that runs kraftctl, possibly in a loop that init has printed.
+	kraftctlCommand = regexp.MustCompile(`^(for .*; do )?kraftctl `)
+
+	// needsRunningNodes matches the commands that only TestFirstHour in conformance can run.
+	needsRunningNodes = regexp.MustCompile(`kraftctl (ready|status|doctor|inspect timeline|backup) `)
+
+	versionFlag = regexp.MustCompile(`--kafka-version [\d.]+`)
+
+	// complaint matches a warning or an error, as a message or as a finding, and a failing exit code.
+	complaint = regexp.MustCompile(`(?mi)^.*\b(warning|error): .*|^\(exit code .*`)
 )
 
 // TestReadme pastes the console blocks of the pages for newcomers into a shell and compares
@@ -49,6 +63,81 @@ func TestReadme(t *testing.T) {
 			},
 			Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){"sessions": checkSessions},
 		})
+	}
+}
+
+// TestCorrectInputIsSilent runs the commands of the pages for newcomers for several Kafka
+// versions, and expects no warning except about a temporary directory.
+func TestCorrectInputIsSilent(t *testing.T) {
+	root, err := filepath.Abs(repoPath("."))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	dir := t.TempDir()
+	for _, version := range []string{"3.9", "4.3", "4.4"} {
+		script := "env KRAFTCTL_KAFKA_VERSION=" + version + `
+mkdir testdata
+exec cp -R $ROOT/testdata/examples testdata
+silent $ROOT/README.md
+exists demo/first-node/meta.properties
+silent $ROOT/docs/start/tutorial.md
+exists demo/kafka-3/data/meta.properties
+`
+		if err := os.WriteFile(filepath.Join(dir, version+".txt"), []byte(script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	testscript.Run(t, testscript.Params{
+		Dir: dir,
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("ROOT", root)
+			return nil
+		},
+		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){"silent": checkSilence},
+	})
+}
+
+// checkSilence implements the script command "silent PAGE". It runs the kraftctl commands of the
+// page for the version in $KRAFTCTL_KAFKA_VERSION, and fails if one of them warns or fails.
+func checkSilence(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: silent PAGE")
+	}
+	for _, match := range commandBlock.FindAllStringSubmatch(ts.ReadFile(args[0]), -1) {
+		language, block := match[1], match[2]
+		if strings.Contains(block, "(exit code ") {
+			continue // The page shows a fault on purpose.
+		}
+
+		prompt := ""
+		if language == "console" {
+			prompt = "$ "
+		}
+		for line := range strings.Lines(block) {
+			if command, isCommand := strings.CutPrefix(line, prompt); isCommand {
+				runSilently(ts, command)
+			}
+		}
+	}
+}
+
+// runSilently runs a line if it is a kraftctl command that needs no running node. Like the reader
+// of the tutorial, it then runs the commands in the output.
+func runSilently(ts *testscript.TestScript, line string) {
+	if !kraftctlCommand.MatchString(line) || needsRunningNodes.MatchString(line) {
+		return
+	}
+	command := versionFlag.ReplaceAllString(line, "--kafka-version "+ts.Getenv("KRAFTCTL_KAFKA_VERSION"))
+	transcript := runSession(ts, "$ "+command)
+
+	for _, found := range complaint.FindAllString(transcript, -1) {
+		if !strings.Contains(found, "[log-dir-in-tmp]") {
+			ts.Fatalf("want no warning or failure on correct input, got %q in:\n%s", found, transcript)
+		}
+	}
+	for printed := range strings.Lines(transcript) {
+		runSilently(ts, printed)
 	}
 }
 
