@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -95,8 +96,17 @@ func Parse(text string) (ID, error) {
 	return ID(raw), nil
 }
 
-// IsCanonical reports whether text is exactly what [ID.String] returns for some ID.
-func IsCanonical(text string) bool {
-	id, err := Parse(text)
-	return err == nil && id.String() == text
+// StoredSpelling returns the spelling under which a user's cluster ID appears among the stored IDs,
+// or given itself if it does not appear.
+//
+// [Parse] accepts several spellings of one ID. Kafka 3.6 and earlier store the canonical one, which
+// [ID.String] returns, so MkU3OEVBNTcwNTJENDM2Qk becomes MkU3OEVBNTcwNTJENDM2Qg. Later versions store
+// the text as given. Kafka compares stored IDs as strings, so two of them match only if they are
+// equal, and a further log directory must get the stored spelling.
+func StoredSpelling(given string, stored ...string) string {
+	id, err := Parse(given)
+	if err == nil && !slices.Contains(stored, given) && slices.Contains(stored, id.String()) {
+		return id.String()
+	}
+	return given
 }

@@ -45,22 +45,30 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestIsCanonical(t *testing.T) {
+func TestStoredSpelling(t *testing.T) {
+	const (
+		canonical = "MkU3OEVBNTcwNTJENDM2Qg"
+		spareBits = "MkU3OEVBNTcwNTJENDM2Qk"
+		other     = "MkU3OEVBNTcwNTJENDM2Rg"
+	)
 	tests := []struct {
-		name  string
-		input string
-		want  bool
+		name   string
+		given  string
+		stored []string
+		want   string
 	}{
-		{name: "canonical", input: "XcZZOzUqS4yHOjhMQB6JLQ", want: true},
-		{name: "unused bits set", input: "XcZZOzUqS4yHOjhMQB6JLR", want: false},
-		{name: "padded", input: "XcZZOzUqS4yHOjhMQB6JLQ==", want: false},
-		{name: "not base64", input: "my cluster", want: false},
+		{"spare bits", spareBits, []string{other, canonical}, canonical},
+		{"padding", canonical + "==", []string{canonical}, canonical},
+		{"nothing is stored", spareBits, nil, spareBits},
+		{"another ID is stored", spareBits, []string{other}, spareBits},
+		{"both spellings are stored", spareBits, []string{canonical, spareBits}, spareBits},
+		{"no formatter sets spare bits", canonical, []string{spareBits}, canonical},
+		{"not a UUID", "my-cluster", []string{clusterid.Zero.String()}, "my-cluster"},
 	}
-
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			if got := clusterid.IsCanonical(test.input); got != test.want {
-				t.Errorf("IsCanonical(%q) = %t, want %t", test.input, got, test.want)
+			if got := clusterid.StoredSpelling(test.given, test.stored...); got != test.want {
+				t.Errorf("StoredSpelling(%q, %q) = %q, want %q", test.given, test.stored, got, test.want)
 			}
 		})
 	}
@@ -76,8 +84,8 @@ func TestTextRoundTrip(t *testing.T) {
 		if back != id {
 			t.Errorf("Parse(%s) = %s; want the same ID", id, back)
 		}
-		if !clusterid.IsCanonical(id.String()) {
-			t.Errorf("IsCanonical(%s) = false; want true", id)
+		if parsed, err := clusterid.Parse(id.String()); err != nil || parsed != id {
+			t.Errorf("Parse(%s) = %s, %v; want the same ID", id, parsed, err)
 		}
 	})
 }

@@ -79,6 +79,9 @@ func (r *Request) planFormatting(ctx context.Context, cluster *facts.Cluster) (p
 		return plannedFormatting{}, err
 	}
 
+	if r.Format.ClusterID != Auto {
+		req.ClusterID = cluster.ExpectedClusterID(stored)
+	}
 	if !r.IsClusterIDKnown {
 		if err := CheckNewClusterID(r.Env.Connector, req.Node, r.ExplicitClusterID()); err != nil {
 			return plannedFormatting{}, err

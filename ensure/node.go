@@ -140,5 +140,6 @@ func (n *Node) collect(ctx context.Context, env *Env, skipUnchangedReplicas bool
 		SkipUnchangedReplicas: skipUnchangedReplicas,
 	}).Clusters[0]
 	cluster.Partial = true
+	cluster.Nodes[0].ImageClusterID = n.input.File.ImageClusterID
 	return cluster
 }

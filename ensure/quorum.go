@@ -93,8 +93,8 @@ func (r *Request) resolveAuto(
 
 	newcomer := quorum.Newcomer{ID: node.NodeID, FirstVoter: r.FirstVoter, Until: r.FirstDeploymentUntil}
 	newcomer.ClusterID, newcomer.Blank = format.ReadClusterID(node)
-	if r.Format.ClusterID != Auto {
-		newcomer.ClusterID = r.Format.ClusterID
+	if req.ClusterID != Auto {
+		newcomer.ClusterID = req.ClusterID
 	}
 	decision, err := r.decideBootstrap(ctx, cluster, node, newcomer)
 	if err != nil {

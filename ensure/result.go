@@ -48,7 +48,7 @@ func newResult(cluster *facts.Cluster, decision start.Decision, notChecked []fin
 		Decision:     decision,
 		Report:       finding.NewReport(decision.Findings(), notChecked),
 		KafkaVersion: cluster.Version.Value,
-		ClusterID:    cluster.Intent.ClusterID,
+		ClusterID:    cluster.ExpectedClusterID(node),
 		NodeID:       node.Settings().NodeID,
 		Directories:  []format.Directory{},
 	}

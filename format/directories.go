@@ -229,8 +229,9 @@ func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
 		}
 		nested := LoadDirectories(r.Node.Disk, []string{fsx.Join(dir, entry.Name())})[0]
 		stored := nested.Properties
+		expectedID := clusterid.StoredSpelling(clusterID, stored.ClusterID)
 		isOwn := nested.State == metaprops.Formatted && stored.NodeID == r.Node.NodeID &&
-			(r.MatchesAnyCluster || identity.SameCluster(stored.ClusterID, clusterID))
+			(r.MatchesAnyCluster || identity.SameCluster(stored.ClusterID, expectedID))
 		if _, isConfigured := r.findSameDir(sortedDirectories(r.Node), nested.Path); isOwn && !isConfigured {
 			return &fault.Error{
 				Code: fault.Conflict,

@@ -151,7 +151,7 @@ func TestWarnings(t *testing.T) {
 	plan := mustPlan(t, req)
 	text := strings.Join(plan.Warnings, "\n")
 	wantWarnings := []string{
-		"is not a canonical base64 UUID",
+		"is not a base64 UUID",
 		"contains lost+found",
 	}
 

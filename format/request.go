@@ -139,6 +139,17 @@ func (r *Request) checkRoles() error {
 		"process.roles is not set, so this is a ZooKeeper broker; only KRaft nodes can be formatted")
 }
 
+// UseStoredSpelling changes r.ClusterID to the spelling that the node's log directories have, if any
+// (see [clusterid.StoredSpelling]). Kafka's tool does not do that, and rejects such directories
+// since Kafka 3.7.
+func (r *Request) UseStoredSpelling() {
+	var stored []string
+	for _, dir := range LoadDirectories(r.Node.Disk, sortedDirectories(r.Node)) {
+		stored = append(stored, dir.Properties.ClusterID)
+	}
+	r.ClusterID = clusterid.StoredSpelling(r.ClusterID, stored...)
+}
+
 // normalizedClusterID returns the cluster ID as Kafka writes it. Kafka 3.6 and earlier
 // require a UUID and write its canonical form. Later versions accept any text.
 func (r *Request) normalizedClusterID() (string, error) {

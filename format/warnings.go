@@ -62,9 +62,10 @@ func (p *Plan) warnLostProperties(dir string, id *clusterid.ID) {
 // warnClusterID warns about an ID that some Kafka versions or tools reject.
 func (p *Plan) warnClusterID() {
 	id := p.Request.ClusterID
+	_, err := clusterid.Parse(id)
 	switch {
-	case !clusterid.IsCanonical(id):
-		p.warnf("cluster ID %q is not a canonical base64 UUID; Kafka %s accepts it, but older versions and "+
+	case err != nil:
+		p.warnf("cluster ID %q is not a base64 UUID; Kafka %s accepts it, but older versions and "+
 			"many tools reject it. Generate a valid ID with 'kraftctl random-uuid'", id, p.Release)
 	case strings.HasPrefix(id, "-"):
 		p.warnf("cluster ID %q begins with a dash; Kafka's tools mistake it for an option unless you pass "+

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -321,6 +322,14 @@ func (n *node) clusterID() (id string, place finding.Place) {
 func (c *comparison) checkClusterID(p nodePair) {
 	old, _ := p.before.clusterID()
 	current, place := p.after.clusterID()
+
+	// Kafka 3.6 and earlier accept any spelling of the ID, and store the canonical one.
+	if release.FormatsByName.Contains(p.before.Release) {
+		old = clusterid.StoredSpelling(old, current)
+	}
+	if release.FormatsByName.Contains(p.after.Release) {
+		current = clusterid.StoredSpelling(current, old)
+	}
 	if old == "" || current == "" || old == current {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -51,12 +52,31 @@ func (c *cluster) survey(opts Options) {
 	}
 
 	slices.SortFunc(c.metas, func(a, b *metaFile) int { return cmp.Compare(a.Path, b.Path) })
+	c.useStoredSpellings()
 
 	hosts, allKnown := mentionedHosts(c.nodes)
 	c.hasNamedHost = slices.ContainsFunc(hosts, isNamed)
 
 	// An unknown setting could name another machine, and wildcards alone prove nothing.
 	c.isLocal = !c.hasNamedHost && allKnown && slices.ContainsFunc(hosts, isLoopback)
+}
+
+// useStoredSpellings changes the cluster IDs that the user has given to the spelling on the disks, so
+// that the rules can compare strings, as Kafka does.
+func (c *cluster) useStoredSpellings() {
+	for _, n := range c.nodes {
+		for _, m := range n.metas {
+			// Since Kafka 3.7, the storage tool in a container takes the ID literally.
+			if m.ClusterIDPlace == nil || !release.FormatsByName.Contains(n.Release) {
+				continue
+			}
+			for _, other := range c.metas {
+				m.ClusterID = clusterid.StoredSpelling(m.ClusterID, other.ClusterID)
+			}
+			m.ClusterID = clusterid.StoredSpelling(m.ClusterID, c.clusterID)
+		}
+	}
+	c.clusterID = clusterid.StoredSpelling(c.clusterID, mostCommonID(c.metas))
 }
 
 // mentionedHosts returns the hosts in the listeners and quorum settings of nodes, and

@@ -1,7 +1,6 @@
 package start
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -72,7 +71,7 @@ func checkDirectoryOwners(p *check.Pass, n *check.Node) {
 // expectedOwner returns the IDs that each log directory of a node must have: node.id, and
 // --cluster-id, the ID of the node's image or else the ID that prevails among the directories.
 func expectedOwner(cluster *facts.Cluster, n *facts.Node) identity.Owner {
-	expected := identity.Node(cmp.Or(cluster.Intent.ClusterID, n.ImageClusterID), n.Settings().NodeID)
+	expected := identity.Node(cluster.ExpectedClusterID(n), n.Settings().NodeID)
 	if stored := storedClusterIDs(n); expected.ClusterID == nil && len(stored) > 0 {
 		expected.ClusterID = new(stored.Prevailing())
 	}

@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -270,6 +271,25 @@ func (n *Node) ClusterID() string {
 		}
 	}
 	return ""
+}
+
+// ExpectedClusterID returns the cluster ID that the user or the image expects in the directories of n,
+// in the spelling that is stored there. It returns "" if no particular ID is expected.
+func (c *Cluster) ExpectedClusterID(n *Node) string {
+	given := cmp.Or(c.Intent.ClusterID, n.ImageClusterID)
+
+	// An image runs kafka-storage at every start, which rejects another spelling since Kafka 3.7.
+	isVersionStated := c.Version.Certainty == Observed || c.Intent.HasVersion
+	comparesText := isVersionStated && !release.FormatsByName.Contains(c.Version.Value)
+	if n.ImageClusterID != "" && comparesText {
+		return given
+	}
+
+	var stored []string
+	for _, dir := range n.Directories {
+		stored = append(stored, dir.Meta.Value.ClusterID)
+	}
+	return clusterid.StoredSpelling(given, stored...)
 }
 
 // Owner returns the IDs in the first of the node's directories that has a cluster ID.

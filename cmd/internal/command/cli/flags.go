@@ -76,14 +76,15 @@ func RegisterClusterID(cmd *cobra.Command, into *string, name, usage string) {
 	})
 }
 
-// isValidClusterID reports whether s is the canonical form of a UUID that is not reserved.
+// isValidClusterID reports whether s is a UUID that is not reserved. It need not be in
+// canonical form, because Kafka 3.7 and later store any spelling.
 func isValidClusterID(s string) bool {
 	id, err := clusterid.Parse(s)
 	if err != nil {
 		return false
 	}
 	isReserved := id == clusterid.Zero || id == clusterid.One
-	return id.String() == s && !isReserved
+	return !isReserved
 }
 
 // RegisterDigest adds the --digest flag. It rejects an empty value, as from an unset shell

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -184,6 +185,11 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	}
 	if err := ensure.CheckNewClusterID(app.Opener, req.Node, req.ClusterID); err != nil {
 		return req, err
+	}
+
+	// An image passes its ID to Kafka's tool at every start, so kraftctl must be as strict as that tool.
+	if !source.IsEnvironment(o.config.File) {
+		req.UseStoredSpelling()
 	}
 	err = o.readScramFiles(app, &req)
 	return req, err
