@@ -17,6 +17,8 @@ var (
 	validFiles = map[string]string{
 		"README.md":    "# Kafka\n",
 		"compose.yaml": "services: {redis: {image: redis}}\n",
+		"conf/server.properties": "process.roles=broker\nnode.id=1\nlog.dirs=/data\n" +
+			"controller.quorum.voters=2@c2:9093\ncontroller.listener.names=CONTROLLER\n",
 	}
 	brokenFiles = map[string]string{
 		"README.md":              validFiles["README.md"],
