@@ -160,13 +160,15 @@ func (res resource) read() {
 		res.readStrimziCluster()
 	case kind == "KafkaNodePool":
 		// A pool is read as a part of its Kafka resource.
-		clusters := res.findResources("Kafka", res.text("metadata", "labels", "strimzi.io/cluster"))
+		cluster := res.text("metadata", "labels", "strimzi.io/cluster")
+		clusters := res.findResources("Kafka", cluster)
 		if slices.ContainsFunc(clusters, func(kafka resource) bool { return kafka.owns(res) }) {
 			res.result.Merged = true
 		} else {
 			res.result.leaveOutBecause("KafkaNodePool/"+res.name(), obstacle{
-				reason: "its Kafka resource is not in the given files, or is ambiguous",
-				advice: passOneCluster,
+				reason: fmt.Sprintf("its label strimzi.io/cluster is %q, but the files do not have exactly one Kafka "+
+					"resource with that name", cluster),
+				advice: "correct the label, or " + passOneCluster,
 			})
 		}
 	case operatorKind().MatchString(kind):

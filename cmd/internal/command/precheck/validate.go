@@ -341,7 +341,7 @@ func exitError(report *validate.Report, failLevel finding.Severity) error {
 	if report.FailsWithoutNode() {
 		hint := "pass a node's .properties file, a Compose file, a manifest, or a directory that contains them"
 		if len(report.NotChecked) > 0 {
-			hint = "follow the report's advice for what was not checked, or pass --partial to accept this result"
+			hint = "follow the report's advice for what was not checked"
 		}
 		return cli.UsageError(errors.New("this run did not check any Kafka node"), hint)
 	}
