@@ -57,7 +57,10 @@ func TestOAuthURL(t *testing.T) {
 			"CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT\n" +
 			"      KAFKA_LISTENER_NAME_LOGIN_OAUTHBEARER_SASL_SERVER_CALLBACK_HANDLER_CLASS: " +
 			"org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler\n" +
-			"      KAFKA_SASL_OAUTHBEARER_JWKS_ENDPOINT_URL: https://idp.example/jwks\n"
+			"      KAFKA_SASL_OAUTHBEARER_JWKS_ENDPOINT_URL: https://idp.example/jwks\n" +
+			"      KAFKA_SASL_ENABLED_MECHANISMS: OAUTHBEARER\n" +
+			"      KAFKA_LISTENER_NAME_LOGIN_OAUTHBEARER_SASL_JAAS_CONFIG: " +
+			"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;\n"
 		refused = "error value-rejected-at-startup sasl.oauthbearer.jwks.endpoint.url:16"
 	)
 	text := strings.Replace(singleNodeCompose, "KAFKA_LISTENERS: ", "KAFKA_LISTENERS: LOGIN://:9094,", 1)

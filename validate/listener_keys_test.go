@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 func TestSeparatorsInListenerVariables(t *testing.T) {
@@ -53,5 +55,54 @@ func TestSeparatorsInListenerVariables(t *testing.T) {
 	faults, got := faultsIn(t, bitnami.Replace(fmt.Sprintf(compose, "MY_APP_MAX_CONNECTIONS")))
 	if got != "warning unknown-key" || !strings.Contains(faults[0].Fix.Text, "mounted server.properties") {
 		t.Errorf("Bitnami: got findings %v, want only unknown-key with the advice to mount a file", faults)
+	}
+}
+
+// Kafka 3.9.2 exits with "Could not find a 'KafkaServer' ... entry" on the properties of the faulty rows.
+func TestContainerWithoutJAASConfiguration(t *testing.T) {
+	const compose = `services:
+  kafka:
+    image: apache/kafka:4.1.0
+    environment:
+      KAFKA_NODE_ID: 1
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@localhost:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
+      KAFKA_INTER_BROKER_LISTENER_NAME: IN
+      KAFKA_LISTENERS: IN://kafka:9092,CONTROLLER://:9093,MY_APP://kafka:9094
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: IN:PLAINTEXT,CONTROLLER:PLAINTEXT,MY_APP:SASL_PLAINTEXT
+`
+	const (
+		plain      = "KAFKA_SASL_ENABLED_MECHANISMS: PLAIN"
+		jaas       = "KAFKA_LISTENER_NAME_MY__APP_PLAIN_SASL_JAAS_CONFIG: a.PlainLoginModule required;"
+		misspelled = "KAFKA_LISTENER_NAME_MY_APP_PLAIN_SASL_JAAS_CONFIG: a.PlainLoginModule required;"
+	)
+	tests := []struct {
+		variables []string
+		wantRule  string
+		wantFix   string
+	}{
+		{variables: []string{plain, jaas}},
+		{variables: []string{plain, "KAFKA_OPTS: -Djava.security.auth.login.config=/etc/kafka/jaas.conf"}},
+		{variables: []string{plain, "KAFKA_OPTS: ${OPTIONS}"}},
+		{variables: []string{plain}, wantRule: "security-setting-missing", wantFix: "MY__APP_PLAIN_SASL_JAAS_CONFIG"},
+		{variables: []string{jaas}, wantRule: "security-setting-missing", wantFix: "KAFKA_SASL_ENABLED_MECHANISMS"},
+		{variables: []string{plain, misspelled}, wantRule: "unknown-key", wantFix: "MY__APP_PLAIN_SASL_JAAS_CONFIG"},
+	}
+	for _, test := range tests {
+		faults, got := faultsIn(t, compose+"      "+strings.Join(test.variables, "\n      ")+"\n")
+		if test.wantRule == "" {
+			if got != "" {
+				t.Errorf("%q: got findings %q, want none", test.variables, got)
+			}
+			continue
+		}
+
+		isExpected := len(faults) == 1 && faults[0].Rule == test.wantRule && faults[0].Severity == finding.Error
+		if !isExpected || !strings.Contains(faults[0].Fix.Text, test.wantFix) {
+			t.Errorf("%q: got findings %+v, want one error of %s whose fix names %s",
+				test.variables, faults, test.wantRule, test.wantFix)
+		}
 	}
 }

@@ -100,13 +100,18 @@ func (k credentialKind) isNeededBy(n *node, key string) bool {
 	})
 }
 
-// checkSecuritySettingMissing reports a node that lacks a JAAS or keystore setting of all its peers.
+// checkSecuritySettingMissing reports a node that lacks a JAAS configuration that it certainly needs,
+// or a JAAS or keystore setting of all its peers.
 func checkSecuritySettingMissing(c *cluster, r *Rule) {
 	const minNodes = 3 // of two nodes, neither is the exception
 
 	isComplete := func(n *node) bool {
 		return n.kraft && !n.src.Container.IsFragment && !n.src.Container.ExitsBeforeKafka
 	}
+	for _, n := range sliceutil.Filter(c.nodes, isComplete) {
+		reportMissingJAAS(n, r)
+	}
+
 	roles := func(n *node) config.Roles { return config.Roles{Broker: n.broker, Controller: n.controller} }
 	for _, peers := range sliceutil.GroupBy(sliceutil.Filter(c.nodes, isComplete), roles) {
 		if len(peers) >= minNodes {
@@ -114,6 +119,49 @@ func checkSecuritySettingMissing(c *cluster, r *Rule) {
 			reportMissingCredentials(r, peers, keystoreSettings)
 		}
 	}
+}
+
+// reportMissingJAAS reports the keys of [node.missingJAASKeys], except those that the node misspells.
+// unknown-key has the better fix for them.
+func reportMissingJAAS(n *node, r *Rule) {
+	for _, key := range n.missingJAASKeys() {
+		isMisspelled := slices.ContainsFunc(n.entries, func(e java.Entry) bool {
+			intended, _ := n.intendedListenerKey(e.Key)
+			return intended == key
+		})
+		if isMisspelled {
+			continue
+		}
+
+		listener, setting := n.splitListenerKey(key)
+		mechanism := strings.ToUpper(strings.TrimSuffix(setting, "."+jaasConfigKey))
+		f := r.at(n, key, "listener %s has no JAAS configuration for SASL mechanism %s",
+			strings.ToUpper(listener), mechanism)
+		f.Place = n.place(n.firstSetKey(mechanismsKey, protocolsKey, listenersKey))
+		f.Severity = finding.Error
+		f.because("The node will fail to start, because KAFKA_OPTS does not specify a JAAS file either.").
+			advise("Set %s, or list only the mechanisms that you use in %s.", n.src.spelling(key), mechanismsKey)
+	}
+}
+
+// missingJAASKeys returns the keys without which the node's SASL listeners cannot start
+// (JaasContext.loadServerContext). It is empty if the node may have a JAAS file.
+func (n *node) missingJAASKeys() []string {
+	if !n.src.Container.HasNoJAASFile || n.verdict.Refusal != nil {
+		return nil
+	}
+
+	var keys []string
+	for _, e := range n.listeners {
+		_, mechanisms := n.listenerSetting(e.Name, mechanismsKey)
+		if !n.usesSASL(e.Name) || config.HasReference(mechanisms) {
+			continue
+		}
+		for _, mechanism := range java.List(mechanisms, ",") {
+			keys = append(keys, config.ListenerPrefix(e.Name)+strings.ToLower(mechanism)+"."+jaasConfigKey)
+		}
+	}
+	return sliceutil.Reject(keys, n.IsSet)
 }
 
 // reportMissingCredentials reports each of peers that is the only one without a key of a kind.

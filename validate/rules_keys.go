@@ -110,6 +110,10 @@ func reportMisspelledPrefixes(n *node, r *Rule) {
 		f := r.at(n, e.Key, "%s misspells the name of a listener or SASL mechanism", e.Key).
 			evidence("the correct key is %s", intended).
 			because("Kafka ignores the key, so the setting does not apply to the listener.")
+		if slices.Contains(n.missingJAASKeys(), intended) {
+			f.Severity = finding.Error
+			f.because("Kafka ignores the key, and the node will fail to start without a JAAS configuration.")
+		}
 		switch {
 		case n.IsSet(intended) && !n.isImageDefault(intended):
 			f.advise("Remove %s, because %s is already set.", e.Key, intended)

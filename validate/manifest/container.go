@@ -197,6 +197,7 @@ func (c *container) checkDeployment() *config.Node {
 	c.checkReferences(verdict.Problems)
 	c.BlockedProbe = c.findBlockedProbe(node)
 	c.JavaOptions = c.javaOptions()
+	c.HasNoJAASFile = c.hasNoJAASFile()
 	c.checkProbeBootstrapPort(node)
 	c.checkHealth(node)
 	c.checkStorage(node)

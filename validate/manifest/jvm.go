@@ -5,10 +5,12 @@ package manifest
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // heapSize captures the value of the last -Xmx option, which is the one that Java uses.
@@ -95,6 +97,20 @@ func (c *container) javaOptions() string {
 		}
 	}
 	return strings.Join(options, " ")
+}
+
+// hasNoJAASFile reports whether nothing can pass a JAAS file to Kafka. Bitnami's start script
+// uses a mounted file without a variable, and a custom script can set any variable.
+func (c *container) hasNoJAASFile() bool {
+	isKnown := c.hasKnownImage && !c.hasCustomScript && c.whyEnvIncomplete == ""
+	if !isKnown || c.family.prefix != apacheFamily.prefix || config.HasReference(c.javaOptions()) {
+		return false
+	}
+
+	// The JVM reads further variables, such as JAVA_TOOL_OPTIONS.
+	return !slices.ContainsFunc(c.env, func(variable setting) bool {
+		return strings.Contains(variable.value, "java.security.")
+	})
 }
 
 // checkJavaOptions reports the first variable whose value prevents Java from starting.

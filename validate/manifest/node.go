@@ -60,6 +60,8 @@ type Node struct {
 	Profile string
 	// JavaOptions are the JVM options from the container's variables.
 	JavaOptions string
+	// HasNoJAASFile is true if Kafka certainly starts without java.security.auth.login.config.
+	HasNoJAASFile bool
 	// Prefix is the prefix of the variables that become properties, such as "KAFKA_". It is
 	// empty if the properties do not come from variables.
 	Prefix string
