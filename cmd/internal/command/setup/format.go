@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -188,7 +187,7 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	}
 
 	// An image passes its ID to Kafka's tool at every start, so kraftctl must be as strict as that tool.
-	if !source.IsEnvironment(o.config.File) {
+	if !req.Node.FromVariables {
 		req.UseStoredSpelling()
 	}
 	err = o.readScramFiles(app, &req)
