@@ -41,8 +41,14 @@ func NamesBroker(id int32, lists ...[]int32) bool {
 	return slices.ContainsFunc(lists, func(list []int32) bool { return slices.Contains(list, id) })
 }
 
-// IsNamedBy reports whether rec itself has the ID of the broker. That decides for the records of a
-// snapshot, which replace no earlier value.
+// MatchesConfig reports whether the configuration of resource can apply to the broker.
+func (b *Broker) MatchesConfig(resource image.Resource) bool {
+	return resource == clusterDefaults ||
+		(resource.Type == image.BrokerConfig && resource.Name == strconv.Itoa(int(b.id)))
+}
+
+// IsNamedBy reports whether rec itself has the ID of the broker, or sets a default for all brokers. That
+// decides for the records of a snapshot, which replace no earlier value.
 func (b *Broker) IsNamedBy(rec metadata.Record) bool {
 	switch r := rec.(type) {
 	case *metadata.RegisterBrokerRecord:
@@ -58,7 +64,7 @@ func (b *Broker) IsNamedBy(rec metadata.Record) bool {
 	case *metadata.ProducerIdsRecord:
 		return r.BrokerId == b.id
 	case *metadata.ConfigRecord:
-		return r.ResourceType == image.BrokerConfig && r.ResourceName == strconv.Itoa(int(b.id))
+		return b.MatchesConfig(image.Resource{Type: r.ResourceType, Name: r.ResourceName})
 	case *metadata.PartitionRecord:
 		return r.Leader == b.id || NamesBroker(b.id,
 			r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)

@@ -10,6 +10,10 @@ import (
 // wildcard is the resource name of an ACL for all resources, and the user name of one for all users.
 const wildcard = "*"
 
+// clusterDefaults is the resource of the configuration that all brokers share. It also has the defaults
+// of all topics, under other keys: log.retention.ms is the default of retention.ms.
+var clusterDefaults = image.Resource{Type: image.BrokerConfig}
+
 // IsGlob reports whether pattern has a character with a special meaning in [path.Match].
 func IsGlob(pattern string) bool { return strings.ContainsAny(pattern, `*?[\`) }
 

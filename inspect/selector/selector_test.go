@@ -73,3 +73,38 @@ func TestRemovalConcernsTheUserOfWhatItRemoves(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectionIncludesTheDefaultsOfItsKind(t *testing.T) {
+	config := func(resourceType int8, name string) metadata.Record {
+		return &metadata.ConfigRecord{ResourceType: resourceType, ResourceName: name}
+	}
+	quota := func(entityType, name string) metadata.Record {
+		entity := metadata.QuotaEntity{EntityType: entityType}
+		entity.EntityName.String = name
+		entity.EntityName.Valid = name != ""
+		return &metadata.ClientQuotaRecord{Entity: []metadata.QuotaEntity{entity}}
+	}
+
+	type matches struct{ topic, broker, user bool }
+	for rec, want := range map[metadata.Record]matches{
+		config(image.BrokerConfig, ""):      {topic: true, broker: true},
+		config(image.BrokerConfig, "1"):     {broker: true},
+		config(image.BrokerConfig, "2"):     {},
+		config(image.TopicConfig, "orders"): {topic: true},
+		config(image.TopicConfig, "1"):      {},
+		config(image.GroupConfig, ""):       {},
+		quota("user", ""):                   {user: true},
+		quota("user", "alice"):              {user: true},
+		quota("user", "bob"):                {},
+		quota("ip", ""):                     {},
+	} {
+		got := matches{
+			topic:  selector.NewTopic("orders").MatchesRecord(rec),
+			broker: selector.NewBroker(1).MatchesRecord(rec, 0),
+			user:   selector.ConcernsUser(rec, "alice"),
+		}
+		if got != want {
+			t.Errorf("%+v matches %+v, want %+v", rec, got, want)
+		}
+	}
+}

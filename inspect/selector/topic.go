@@ -85,13 +85,18 @@ func (t *Topic) MatchesRecord(rec metadata.Record) bool {
 	case *metadata.ClearElrRecord:
 		return t.matchesName(r.TopicName)
 	case *metadata.ConfigRecord:
-		return r.ResourceType == image.TopicConfig && t.matchesName(r.ResourceName)
+		return t.MatchesConfig(image.Resource{Type: r.ResourceType, Name: r.ResourceName})
 	case *metadata.AccessControlEntryRecord:
 		return t.isCoveredBy(r.ResourceType, r.PatternType, r.ResourceName)
 	case *metadata.AccessControlRecord:
 		return t.isCoveredBy(r.ResourceType, r.PatternType, r.ResourceName.String)
 	}
 	return false
+}
+
+// MatchesConfig reports whether the configuration of resource can apply to a selected topic.
+func (t *Topic) MatchesConfig(resource image.Resource) bool {
+	return resource == clusterDefaults || (resource.Type == image.TopicConfig && t.matchesName(resource.Name))
 }
 
 func (t *Topic) matchesName(name string) bool { return t.names[name] || MatchName(t.pattern, name) }

@@ -25,6 +25,7 @@ func CoversUser(principal, pattern string) bool {
 }
 
 // ConcernsUser reports whether rec is a credential, token, ACL or quota of a user that matches pattern.
+// A quota of the default user, whose name is null, concerns every user.
 func ConcernsUser(rec metadata.Record, pattern string) bool {
 	matches := func(user string) bool { return MatchUser(pattern, user) }
 	switch r := rec.(type) {
@@ -40,7 +41,7 @@ func ConcernsUser(rec metadata.Record, pattern string) bool {
 		return CoversUser(r.Principal, pattern)
 	case *metadata.ClientQuotaRecord:
 		return slices.ContainsFunc(r.Entity, func(e metadata.QuotaEntity) bool {
-			return e.EntityType == "user" && e.EntityName.Valid && matches(e.EntityName.String)
+			return e.EntityType == "user" && (!e.EntityName.Valid || matches(e.EntityName.String))
 		})
 	}
 	return false
