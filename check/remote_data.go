@@ -6,7 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
-	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -66,7 +66,7 @@ func (p *Pass) DependsOnRemoteData(r *facts.Replica) bool {
 func (p *Pass) WithRemoteData(names []string) []string {
 	metadata := p.BestMetadata()
 	return sliceutil.Filter(names, func(name string) bool {
-		topicName, number, isValid := history.SplitTopicPartition(name)
+		topicName, number, isValid := selector.SplitTopicPartition(name)
 		if !isValid || metadata == nil {
 			return false
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -184,7 +184,7 @@ func hasLastCopyInLeftover(p *check.Pass, n *check.Node, inventory disks.Invento
 		if _, hasReplica := n.FindReplica(orphan.Partition); hasReplica || orphan.Kind == "stray" {
 			return false
 		}
-		topic, number, _ := history.SplitTopicPartition(orphan.Partition)
+		topic, number, _ := selector.SplitTopicPartition(orphan.Partition)
 		partition, exists := p.Metadata.Topics.ByName(topic).Partition(number)
 		return exists && slices.Contains(partition.Replicas, n.NodeID)
 	})
@@ -242,7 +242,7 @@ func reportStrayDirectories(p *check.Pass, n *check.Node, inventory disks.Invent
 	// A topic that exists again under its name has been restored or recreated.
 	var missing, unrecorded []string
 	for _, orphan := range inventory.Orphans {
-		topic, _, _ := history.SplitTopicPartition(orphan.Partition)
+		topic, _, _ := selector.SplitTopicPartition(orphan.Partition)
 		if orphan.Kind != "stray" || p.Metadata.Topics.ByName(topic) != nil || slices.Contains(missing, topic) {
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect/facts"
-	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -122,7 +122,7 @@ func isBehindRunningPeer(p *check.Pass, n *check.Node, topic *image.Topic, parti
 
 // lookUpPartition returns a partition of p.Metadata by a name such as "orders-0".
 func lookUpPartition(p *check.Pass, name string) (*image.Topic, *image.Partition) {
-	topicName, number, _ := history.SplitTopicPartition(name)
+	topicName, number, _ := selector.SplitTopicPartition(name)
 	topic := p.Metadata.Topics.ByName(topicName)
 	partition, _ := topic.Partition(number)
 	return topic, &partition

@@ -9,15 +9,11 @@
 package history
 
 import (
-	"cmp"
 	"errors"
-	"iter"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -153,42 +149,4 @@ func (r *replayer) replaySpan(span metalog.Span, records *metalog.EarlyRecords) 
 		return err
 	}
 	return r.replay(next, rest)
-}
-
-// Between returns the differences between two states at or below path. As in [Replay], the path of a
-// topic or broker includes its configuration.
-func Between(from, to *image.Image, path string) iter.Seq[tree.Change] {
-	paths := coveredPaths(path, func(id metadata.UUID) string {
-		return cmp.Or(topicName(from, id), topicName(to, id))
-	})
-
-	// tree.Changes lists each topic only once, under its name.
-	if IsAtOrBelow(path, topicsByID) {
-		var changes []tree.Change
-		for _, covered := range paths {
-			before := findPart(from, path, covered)
-			after := findPart(to, path, covered)
-			changes = append(changes, tree.DiffNodes(covered, before, after)...)
-		}
-		return slices.Values(changes)
-	}
-
-	return func(yield func(tree.Change) bool) {
-		for change := range tree.Changes(from, to) {
-			isCovered := slices.ContainsFunc(paths, func(dir string) bool { return IsAtOrBelow(change.Path, dir) })
-			if isCovered && !yield(change) {
-				return
-			}
-		}
-	}
-}
-
-// findPart returns the node at the path part, or nil if state lacks the path owner. A configuration then
-// belongs to another topic with the same name.
-func findPart(state *image.Image, owner, part string) *tree.Node {
-	root := tree.Root(state)
-	if root.Find(owner) == nil {
-		return nil
-	}
-	return root.Find(part)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -43,7 +44,7 @@ func writeHistory(t *testing.T, writer history.Writer, log *metalog.Log, path st
 	}
 	ignoreDamage := func(*metalog.Damage) {}
 
-	if _, err := history.Replay(log, history.ExpandPath(path), metalog.Whole(), ignoreDamage, write); err != nil {
+	if _, err := history.Replay(log, tree.ExpandPath(path), metalog.Whole(), ignoreDamage, write); err != nil {
 		t.Fatalf("Replay(%q): %v", path, err)
 	}
 	return out.String()
@@ -121,30 +122,6 @@ func TestHistoryOfEachKindOfObject(t *testing.T) {
 		t.Run(test.path, func(t *testing.T) {
 			checkContains(t, historyOf(t, test.log, test.path), test.want)
 		})
-	}
-}
-
-func TestExpandPath(t *testing.T) {
-	wantByInput := map[string]string{
-		"/":                        "/",
-		"/brokers":                 "/brokers",
-		"/image/acls/byId/x":       "/acls/x",
-		"/image/cluster/brokers/1": "/brokers/1",
-		"/image/topics/byName/a":   "/topics/byName/a",
-		"/topics/byName/a/":        "/topics/byName/a",
-		"/topics/orders/0":         "/topics/byName/orders/0",
-		"broker/3":                 "/brokers/3",
-		"migration":                "/migration",
-		"orders/0":                 "/topics/byName/orders/0",
-		"partition/my-topic-12":    "/topics/byName/my-topic/12",
-		"partition/orders/0":       "/topics/byName/orders/0",
-		"topic/orders":             "/topics/byName/orders",
-		"user":                     "/users",
-	}
-	for input, want := range wantByInput {
-		if got := history.ExpandPath(input); got != want {
-			t.Errorf("ExpandPath(%q) = %q, want %q", input, got, want)
-		}
 	}
 }
 

@@ -1,12 +1,10 @@
 package history_test
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
-	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -68,44 +66,4 @@ func TestEarlyConfigurationByTopicID(t *testing.T) {
 			t.Errorf("%s: got offsets %v and error %v, want %v", test.name, got, err, test.want)
 		}
 	}
-}
-
-func TestBetweenIncludesConfiguration(t *testing.T) {
-	stateOf := func(records ...metadata.Record) *image.Image {
-		builder := image.NewBuilder(image.Options{})
-		for step, err := range lab.NewNode(1).Append(1, records...).Log(t).Replay(metalog.Since(0)) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			builder.Step(step)
-		}
-		return builder.Image()
-	}
-	first := metadata.UUID{0: 1}
-	second := metadata.UUID{0: 2}
-	from := stateOf(&metadata.TopicRecord{Name: "orders", TopicId: first}, settingOf(image.TopicConfig, "orders", "a"))
-	to := stateOf(&metadata.TopicRecord{Name: "orders", TopicId: second}, settingOf(image.TopicConfig, "orders", "b"),
-		settingOf(image.BrokerConfig, "1", "c"), settingOf(image.BrokerConfig, "12", "d"))
-
-	for path, want := range map[string][]string{
-		"topic/orders":                    {"removed /configs/topic/orders/a", "added /configs/topic/orders/b"},
-		"/topics/byId/" + first.String():  {"removed /configs/topic/orders/a"},
-		"/topics/byId/" + second.String(): {"added /configs/topic/orders/b"},
-		"broker/1":                        {"added /configs/broker/1/c"},
-		"topic/orders/0":                  nil,
-	} {
-		var got []string
-		for change := range history.Between(from, to, history.ExpandPath(path)) {
-			if history.IsAtOrBelow(change.Path, "/configs") {
-				got = append(got, describeChange(change))
-			}
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("Between(%q) = %q, want %q", path, got, want)
-		}
-	}
-}
-
-func describeChange(change tree.Change) string {
-	return fmt.Sprintf("%s %s", change.Operation, change.Path)
 }

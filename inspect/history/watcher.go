@@ -92,7 +92,7 @@ func (w *watcher) watchedPaths() []string {
 
 // overlaps reports whether a change to path can change the watched path.
 func (w *watcher) overlaps(path string) bool {
-	return IsAtOrBelow(path, w.path) || IsAtOrBelow(w.path, path)
+	return tree.IsAtOrBelow(path, w.path) || tree.IsAtOrBelow(w.path, path)
 }
 
 // canSkip reports whether an encoded record does not have to be replayed. It must see the
@@ -222,15 +222,15 @@ func (w *watcher) watchedPartsOf(subtrees []string) []string {
 	watchedPaths := w.watchedPaths()
 	for _, touched := range subtrees {
 		// The tree lists each topic twice. Report the change only under the topic's name.
-		if IsAtOrBelow(touched, topicsByID) && !IsAtOrBelow(w.path, topicsByID) {
+		if tree.IsAtOrBelow(touched, topicsByID) && !tree.IsAtOrBelow(w.path, topicsByID) {
 			continue
 		}
 
 		for _, watched := range watchedPaths {
 			switch {
-			case IsAtOrBelow(touched, watched):
+			case tree.IsAtOrBelow(touched, watched):
 				paths = append(paths, touched)
-			case IsAtOrBelow(watched, touched):
+			case tree.IsAtOrBelow(watched, touched):
 				paths = append(paths, watched)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -69,8 +70,8 @@ func (s *Session) diff(args []string) error {
 		}
 	}
 
-	changes := history.Between(from, to, path)
-	_, err = s.changeWriter().Difference(describePosition(from), describePosition(to), changes)
+	changes := tree.Between(from, to, path)
+	_, err = (*tree.Writer)(s.changeWriter()).Difference(describePosition(from), describePosition(to), changes)
 	return err
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/lifetime"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
@@ -222,7 +223,7 @@ func knowledgeOf(t *testing.T, names map[string]bool, logs ...*metalog.Log) map[
 func TestAnotherCopyHidesNothing(t *testing.T) {
 	for seed := range uint64(3) {
 		complete := randomLog(t, seed)
-		lifetimes, err := history.ReadLifetimes(complete)
+		lifetimes, err := lifetime.Read(complete)
 		if err != nil {
 			t.Fatal(err)
 		}

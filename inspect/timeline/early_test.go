@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/lifetime"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -72,7 +72,7 @@ func TestEventsAfterRetention(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := eventsByOffset(t, complete)
-		lifetimes, err := history.ReadLifetimes(complete)
+		lifetimes, err := lifetime.Read(complete)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,9 +106,9 @@ func TestEventsAfterRetention(t *testing.T) {
 }
 
 // compareDeletions checks that log shows each of the deletions in want that it has the record of.
-func compareDeletions(t *testing.T, want history.Lifetimes, log *metalog.Log) {
+func compareDeletions(t *testing.T, want lifetime.Lifetimes, log *metalog.Log) {
 	t.Helper()
-	got, err := history.ReadLifetimes(log)
+	got, err := lifetime.Read(log)
 	if err != nil {
 		t.Fatal(err)
 	}

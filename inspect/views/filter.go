@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -121,7 +120,7 @@ func (f *Filter) resolveNames(img *image.Image, v *View) {
 		f.Names[i] = name
 
 		// A name such as orders-0 means a partition only if no topic has that name.
-		topic, partition, ok := history.SplitTopicPartition(name)
+		topic, partition, ok := selector.SplitTopicPartition(name)
 		if ok && v.ListsPartitions && img.Topics.ByName(name) == nil {
 			f.namedPartitions = append(f.namedPartitions, metadata.TopicPartition{Topic: topic, Partition: partition})
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -222,13 +221,13 @@ func resolveDiffPath(before, after *diffSide, input string) (string, error) {
 		return "", nil
 	}
 
-	path := history.ExpandPath(input)
+	path := tree.ExpandPath(input)
 	if _, found, err := findNode(before.img, path); err == nil {
 		return found, nil
 	}
 	_, found, err := findNode(after.img, path)
 	if err != nil {
-		return "", after.loader.missingTopicError(after.img, history.TopicSelector(path), err)
+		return "", after.loader.missingTopicError(after.img, tree.TopicSelector(path), err)
 	}
 	return found, nil
 }
@@ -240,7 +239,7 @@ func printDiff(app *cli.App, before, after *diffSide, flags *diffFlags) (int, er
 	}
 
 	out := bufio.NewWriter(app.Out)
-	w := history.Writer{
+	w := tree.Writer{
 		Out:         out,
 		ShowSecrets: flags.showSecrets,
 		Colored:     output.Colored(app.Out, app.LookupEnv),
@@ -251,7 +250,7 @@ func printDiff(app *cli.App, before, after *diffSide, flags *diffFlags) (int, er
 		write = w.Unified
 	}
 
-	changes := history.Between(before.img, after.img, flags.path)
+	changes := tree.Between(before.img, after.img, flags.path)
 	count, err := write(before.label(), after.label(), changes)
 	return count, errors.Join(err, out.Flush())
 }
@@ -259,7 +258,7 @@ func printDiff(app *cli.App, before, after *diffSide, flags *diffFlags) (int, er
 // printStructuredDiff implements printDiff for JSON and YAML.
 func printStructuredDiff(app *cli.App, before, after *diffSide, flags *diffFlags) (int, error) {
 	// The changes are streamed, so their number is known only after they are printed.
-	changes := history.Between(before.img, after.img, flags.path)
+	changes := tree.Between(before.img, after.img, flags.path)
 	count := 0
 	items := encode.Items(func(add func(any)) {
 		for change := range changes {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 )
 
 // resourceFlags lets a command that takes a path in the metadata accept the flags with which the
@@ -74,7 +74,7 @@ func parsePartition(topicFlag, partitionFlag string) (topic string, partition *i
 		return topicFlag, new(int32(number)), nil
 	}
 
-	topic, number, ok := history.SplitTopicPartition(partitionFlag)
+	topic, number, ok := selector.SplitTopicPartition(partitionFlag)
 	if !ok {
 		return "", nil, invalidPartitionError(partitionFlag)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/shell"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -70,7 +71,7 @@ func runInspectShell(app *cli.App, path string, words []string, flags *StateFlag
 		Verbose:     app.IsVerbose(),
 		State:       loader.At,
 		NotFound: func(state *image.Image, path string) []string {
-			return loader.explainMissingTopic(state, history.TopicSelector(path))
+			return loader.explainMissingTopic(state, tree.TopicSelector(path))
 		},
 		History: func(resource string, visit func(*history.Change) error) error {
 			return loader.replayChanges(resource, metalog.Whole(), visit)

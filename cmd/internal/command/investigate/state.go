@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -81,11 +80,11 @@ func runState(app *cli.App, args []string, flags *StateFlags) error {
 	// The whole tree can have millions of entries, so it is printed only on request.
 	path := "/provenance"
 	if len(args) > 1 {
-		path = history.ExpandPath(args[1])
+		path = tree.ExpandPath(args[1])
 	}
 
 	// Loading the partitions is expensive, so they are skipped if path cannot contain any.
-	overlapsTopics := history.IsAtOrBelow("/topics", path) || history.IsAtOrBelow(path, "/topics")
+	overlapsTopics := tree.IsAtOrBelow("/topics", path) || tree.IsAtOrBelow(path, "/topics")
 	flags.SkipPartitions = !overlapsTopics
 	return WithState(app, args[0], flags, func(loader *StateLoader, img *image.Image) error {
 		if len(args) == 1 && app.Output == cli.OutputText {
@@ -93,7 +92,7 @@ func runState(app *cli.App, args []string, flags *StateFlags) error {
 		}
 		node, nodePath, err := findNode(img, path)
 		if err != nil {
-			return loader.missingTopicError(img, history.TopicSelector(path), err)
+			return loader.missingTopicError(img, tree.TopicSelector(path), err)
 		}
 		return printState(app, img, node, nodePath, flags.showSecrets)
 	})
@@ -132,7 +131,7 @@ func findNode(img *image.Image, path string) (node *tree.Node, nodePath string, 
 	}
 
 	// A name means a partition or a topic ID only if no topic has that name.
-	for _, alternative := range history.Alternatives(path) {
+	for _, alternative := range tree.Alternatives(path) {
 		if node = root.Find(alternative); node != nil {
 			return node, alternative, nil
 		}

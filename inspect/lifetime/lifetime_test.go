@@ -1,12 +1,10 @@
-package history_test
+package lifetime_test
 
 import (
-	"bytes"
 	"fmt"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/history"
-	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/inspect/lifetime"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -30,7 +28,7 @@ func TestExplainAbsence(t *testing.T) {
 		&metadata.RemoveTopicRecord{TopicId: second},          // offset 10
 		&metadata.TopicRecord{Name: "orders", TopicId: third}, // offset 11
 	)
-	lifetimes, err := history.ReadLifetimes(node.Log(t))
+	lifetimes, err := lifetime.Read(node.Log(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,28 +64,4 @@ func TestExplainAbsence(t *testing.T) {
 			t.Errorf("Explain(%q, %d) = %q, want %q", test.selector, test.offset, got, test.want)
 		}
 	}
-}
-
-func TestBookkeepingIsShownIfNothingElseChanged(t *testing.T) {
-	epoch := tree.FieldChange{Name: "partitionEpoch", Old: int64(1), New: int64(2)}
-	directories := tree.FieldChange{Name: "directories", Old: []string{"a"}, New: []string{"b"}}
-	leader := tree.FieldChange{Name: "leader", Old: int64(1), New: int64(2)}
-	changed := func(path string, fields ...tree.FieldChange) tree.Change {
-		return tree.Change{Path: path, Operation: tree.Changed, Fields: fields}
-	}
-
-	var out bytes.Buffer
-	writer := history.Writer{Out: &out}
-	err := writer.Text(&history.Change{Paths: []tree.Change{
-		changed("/topics/byName/a/0", leader, epoch, directories),
-		changed("/topics/byName/a/1", epoch, directories),
-		changed("/brokers/1", tree.FieldChange{Name: "epoch", Old: int64(1), New: int64(2)}, directories),
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	checkContains(t, out.String(),
-		"/a/0: leader 1 → 2\n",
-		"/a/1: partitionEpoch 1 → 2, directories [a] → [b]\n",
-		"/brokers/1: epoch 1 → 2, directories [a] → [b]\n")
 }

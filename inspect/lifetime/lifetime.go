@@ -1,4 +1,6 @@
-package history
+// Package lifetime finds when each topic in a metadata log was created and deleted, and explains why
+// a topic is missing from the state at some offset.
+package lifetime
 
 import (
 	"errors"
@@ -47,15 +49,15 @@ type Moment struct {
 // can come later.
 type Lifetimes []*Lifetime
 
-// ReadLifetimes returns every topic that log contains, from its oldest record to its end. It skips
+// Read returns every topic that log contains, from its oldest record to its end. It skips
 // corrupt regions.
-func ReadLifetimes(log *metalog.Log) (Lifetimes, error) {
+func Read(log *metalog.Log) (Lifetimes, error) {
 	early, span, err := log.SplitEarly(metalog.Since(0))
 	if err != nil {
 		return nil, err
 	}
 
-	r := newLifetimeReader()
+	r := newReader()
 	if early != nil {
 		r.isEarly = true
 		if err := r.read(log, early.Span); err != nil {
@@ -76,8 +78,8 @@ func ReadLifetimes(log *metalog.Log) (Lifetimes, error) {
 	return r.lifetimes, nil
 }
 
-// A lifetimeReader holds the state of [ReadLifetimes].
-type lifetimeReader struct {
+// A reader holds the state of [Read].
+type reader struct {
 	lifetimes       Lifetimes
 	existing        map[metadata.UUID]*Lifetime
 	partitionCounts map[metadata.UUID]int
@@ -85,12 +87,12 @@ type lifetimeReader struct {
 	hasDamage       bool // some of the records so far could not be read
 }
 
-func newLifetimeReader() *lifetimeReader {
-	return &lifetimeReader{existing: map[metadata.UUID]*Lifetime{}, partitionCounts: map[metadata.UUID]int{}}
+func newReader() *reader {
+	return &reader{existing: map[metadata.UUID]*Lifetime{}, partitionCounts: map[metadata.UUID]int{}}
 }
 
 // addFromSnapshots adds or names the topics whose creation could not be read, if a snapshot has them.
-func (l *lifetimeReader) addFromSnapshots(log *metalog.Log) error {
+func (l *reader) addFromSnapshots(log *metalog.Log) error {
 	if !l.hasDamage {
 		return nil
 	}
@@ -100,7 +102,7 @@ func (l *lifetimeReader) addFromSnapshots(log *metalog.Log) error {
 	}
 
 	for _, snapshot := range log.Snapshots {
-		state := newLifetimeReader()
+		state := newReader()
 		if err := state.read(log, metalog.Until(snapshot.Offset)); err != nil {
 			return err
 		}
@@ -121,7 +123,7 @@ func (l *lifetimeReader) addFromSnapshots(log *metalog.Log) error {
 	return nil
 }
 
-func (l *lifetimeReader) addDamage(damage *metalog.Damage) {
+func (l *reader) addDamage(damage *metalog.Damage) {
 	if !damage.HidesRecords() {
 		return
 	}
@@ -136,7 +138,7 @@ func (l *lifetimeReader) addDamage(damage *metalog.Damage) {
 	}
 }
 
-func (l *lifetimeReader) read(log *metalog.Log, span metalog.Span) error {
+func (l *reader) read(log *metalog.Log, span metalog.Span) error {
 	// Partition records make up most of a log, so they are counted without being decoded.
 	isIrrelevant := metadata.SkipAllExcept(
 		(*metadata.TopicRecord)(nil), (*metadata.RemoveTopicRecord)(nil), (*metadata.BeginTransactionRecord)(nil),
@@ -167,7 +169,7 @@ func (l *lifetimeReader) read(log *metalog.Log, span metalog.Span) error {
 	return nil
 }
 
-func (l *lifetimeReader) addCreation(step *metalog.Step, r *metadata.TopicRecord) {
+func (l *reader) addCreation(step *metalog.Step, r *metadata.TopicRecord) {
 	// The oldest snapshot repeats the topics that early records have created.
 	if step.InSnapshot() && l.existing[r.TopicId] != nil {
 		return
@@ -177,7 +179,7 @@ func (l *lifetimeReader) addCreation(step *metalog.Step, r *metadata.TopicRecord
 	l.lifetimes = append(l.lifetimes, topic)
 }
 
-func (l *lifetimeReader) addDeletion(step *metalog.Step, id metadata.UUID) {
+func (l *reader) addDeletion(step *metalog.Step, id metadata.UUID) {
 	topic := l.existing[id]
 	if topic == nil && (l.isEarly || l.hasDamage) {
 		topic = &Lifetime{Name: id.String(), ID: id, IsUnnamed: true}
@@ -270,7 +272,7 @@ func (l Lifetimes) explainDeletion(deleted *Lifetime) *Absence {
 // Select returns the topics that a name, an ID or a glob matches. If there is none, and pattern has
 // the form TOPIC-PARTITION, it returns the topics that had this partition.
 func (l Lifetimes) Select(pattern string) Lifetimes {
-	name, partition, isPartition := SplitTopicPartition(pattern)
+	name, partition, isPartition := selector.SplitTopicPartition(pattern)
 	selected := selector.NewTopic(pattern)
 
 	var topics, owners Lifetimes
