@@ -61,6 +61,9 @@ func checkAgreement(t *testing.T, log *metalog.Log, opts timeline.Options, filte
 	offsets := dumpedOffsets(t, log, filter, opts.Range)
 	events := unfoldedEvents(t, log, opts)
 	for _, e := range events {
+		if e.Kind == timeline.TopicCreated && opts.Broker != nil {
+			continue // the event has all partitions of the topic
+		}
 		for offset := e.Offset; offset <= e.LastOffset; offset++ {
 			if !slices.Contains(offsets, offset) {
 				t.Errorf("from offset %d: the dump lacks offset %d: %s", opts.From, offset, e.Text)
@@ -99,12 +102,12 @@ func TestDumpSelectsTheRecordsOfTheTimeline(t *testing.T) {
 				within := metalog.Whole()
 				within.From = from
 				for id := range brokers {
-					opts := timeline.Options{Range: within, Broker: &id}
-					checked += checkAgreement(t, log, opts, Filter{Broker: selector.NewBroker(id)})
+					opts := timeline.Options{Range: within, Selection: selector.Selection{Broker: selector.NewBroker(id)}}
+					checked += checkAgreement(t, log, opts, Filter{Selection: selector.Selection{Broker: selector.NewBroker(id)}})
 				}
 				for name := range topics {
-					opts := timeline.Options{Range: within, Topic: name}
-					checked += checkAgreement(t, log, opts, Filter{Topic: selector.NewTopic(name)})
+					opts := timeline.Options{Range: within, Selection: selector.Selection{Topic: selector.NewTopic(name)}}
+					checked += checkAgreement(t, log, opts, Filter{Selection: selector.Selection{Topic: selector.NewTopic(name)}})
 				}
 			}
 			if checked == 0 {
@@ -171,7 +174,7 @@ func TestBrokerSelectsThePartitionsThatItHosts(t *testing.T) {
 	}
 	for _, test := range tests {
 		log := test.node.Log(t)
-		got := dumpedOffsets(t, log, Filter{Broker: selector.NewBroker(broker)}, metalog.Whole())
+		got := dumpedOffsets(t, log, Filter{Selection: selector.Selection{Broker: selector.NewBroker(broker)}}, metalog.Whole())
 		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: got offsets %v, want %v", test.name, got, test.want)
 		}
@@ -181,7 +184,7 @@ func TestBrokerSelectsThePartitionsThatItHosts(t *testing.T) {
 			single := metalog.Whole()
 			single.From = offset
 			single.To = offset
-			got := dumpedOffsets(t, log, Filter{Broker: selector.NewBroker(broker)}, single)
+			got := dumpedOffsets(t, log, Filter{Selection: selector.Selection{Broker: selector.NewBroker(broker)}}, single)
 			if want := slices.Contains(test.want, offset); (len(got) > 0) != want {
 				t.Errorf("%s: offset %d alone is selected = %t, want %t", test.name, offset, !want, want)
 			}
@@ -202,8 +205,10 @@ func TestTimelineSelectsTheLossOfAnOutOfSyncReplica(t *testing.T) {
 		change,
 	).Log(t)
 
-	opts := timeline.Options{Range: metalog.Whole(), Broker: new(int32(2))}
-	if got := checkAgreement(t, log, opts, Filter{Broker: selector.NewBroker(2)}); got != 1 {
+	selection := selector.Selection{Broker: selector.NewBroker(2)}
+	opts := timeline.Options{Range: metalog.Whole(), Kinds: []timeline.Kind{timeline.ReassignmentEnded}}
+	opts.Selection = selection
+	if got := checkAgreement(t, log, opts, Filter{Selection: selection}); got != 1 {
 		t.Errorf("broker 2 has %d events, want 1", got)
 	}
 }

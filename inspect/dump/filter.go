@@ -19,18 +19,14 @@ type Filter struct {
 	Epoch *int32         // the leader epoch of the batch
 	Types *TypeSet
 
-	// These fields select records by the entity that they refer to.
-	Topic     *selector.Topic
-	Partition *int32
-	Broker    *selector.Broker
-	Group     string // a consumer, share or streams group in a coordinator's topic
-	User      string // a name, a principal or a glob
+	// These fields select records by the entity that they refer to; see [LearnTopics].
+	selector.Selection
+	Group string // a consumer, share or streams group in a coordinator's topic
 
 	Grep  *regexp.Regexp // must match the printed line
 	Query *Query         // runs on the record's JSON object
 
-	removals      selector.Removals // filled by [LearnTopics]
-	keepsLearning bool              // [Filter.learn] sees each record, because the log is still growing
+	keepsLearning bool // [Filter.learn] sees each record, because the log is still growing
 
 	// decodesAll disables [Filter.topicIDsFor], so that tests can compare the results.
 	decodesAll bool
@@ -56,7 +52,7 @@ func (f *Filter) learn(r *recordView) {
 	if topic, ok := r.value.Record.(*metadata.TopicRecord); ok && f.Topic != nil {
 		f.Topic.Learn(strings.Clone(topic.Name), topic.TopicId)
 	}
-	f.removals.Add(selector.CloneRemovable(r.value.Record))
+	f.Removals.Add(selector.CloneRemovable(r.value.Record))
 	if sighting, ok := f.sightBroker(r); ok {
 		f.Broker.Learn(sighting)
 	}
@@ -84,14 +80,6 @@ func (f *Filter) sightBroker(r *recordView) (selector.Sighting, bool) {
 	return f.Broker.Sight(r.value.Record, r.batch.Offset(r.rec))
 }
 
-// matchesBroker reports whether the decoded record in r concerns f.Broker, which must not be nil.
-func (f *Filter) matchesBroker(r *recordView) bool {
-	if r.isInSnapshot() {
-		return f.Broker.IsNamedBy(r.value.Record)
-	}
-	return f.Broker.MatchesRecord(r.value.Record, r.batch.Offset(r.rec))
-}
-
 // topicIDsFor returns the filter that rejects records of the batch in r without decoding them, or nil
 // if there is none.
 func (f *Filter) topicIDsFor(r *recordView) *metadata.TopicFilter {
@@ -114,9 +102,7 @@ func (f *Filter) needsContent() bool {
 
 // needsFields reports whether f depends on the decoded fields of a record.
 func (f *Filter) needsFields() bool {
-	selectsPartitions := f.Topic != nil || f.Partition != nil
-	selectsClients := f.User != "" || f.Group != ""
-	return selectsPartitions || selectsClients || f.Broker != nil
+	return !f.IsAll() || f.Group != ""
 }
 
 // matchesBatch reports whether the batch header allows any of its records to match.
@@ -180,17 +166,10 @@ func (f *Filter) matchesFields(r *recordView) bool {
 		return false // no metadata record refers to a group
 	}
 
-	rec = f.removals.Subject(rec)
-	if f.Topic != nil && !f.Topic.MatchesRecord(rec) {
-		return false
+	if r.isInSnapshot() {
+		return f.MatchesInSnapshot(rec)
 	}
-	if f.Partition != nil && !selector.ConcernsPartition(rec, *f.Partition) {
-		return false
-	}
-	if f.Broker != nil && !f.matchesBroker(r) {
-		return false
-	}
-	return f.User == "" || selector.ConcernsUser(rec, f.User)
+	return f.MatchesRecord(rec, r.batch.Offset(r.rec))
 }
 
 // matchesCoordinatorRecord checks a record of a coordinator's topic, such as

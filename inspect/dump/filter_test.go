@@ -37,7 +37,7 @@ func mustCompileQuery(t *testing.T, expression string) *dump.Query {
 func resolveTopic(t *testing.T, fsys fs.FS, pattern string) *selector.Topic {
 	t.Helper()
 	topic := selector.NewTopic(pattern)
-	opts := &dump.Options{Filter: dump.Filter{Topic: topic}, Workers: 2}
+	opts := &dump.Options{Filter: dump.Filter{Selection: selector.Selection{Topic: topic}}, Workers: 2}
 	if err := dump.LearnTopics([]*metalog.File{openFile(t, fsys, logFile)}, opts); err != nil {
 		t.Fatal(err)
 	}
@@ -85,35 +85,43 @@ func TestFiltersSelectRecords(t *testing.T) {
 			wantOffsets: "2 3 4 5 6 198",
 		},
 		{
-			name:        "topic by name",
-			filter:      dump.Filter{Topic: resolveTopic(t, files, "plain-0"), Range: offsetRange(0, 200)},
+			name: "topic by name",
+			filter: dump.Filter{
+				Selection: selector.Selection{Topic: resolveTopic(t, files, "plain-0")},
+				Range:     offsetRange(0, 200),
+			},
 			wantOffsets: "16 17 142 143 144 145 180 182",
 		},
 		{
 			name: "topic by ID",
 			filter: dump.Filter{
-				Topic: resolveTopic(t, files, "DeJmGElXRhKErme3jyTMzA"), // plain-0
-				Range: offsetRange(0, 200),
+				Selection: selector.Selection{Topic: resolveTopic(t, files, "DeJmGElXRhKErme3jyTMzA")}, // plain-0
+				Range:     offsetRange(0, 200),
 			},
 			wantOffsets: "16 17 142 143 144 145 180 182",
 		},
 		{
 			name: "topic and partition",
 			filter: dump.Filter{
-				Topic:     resolveTopic(t, files, "plain-2"),
-				Partition: new(int32(2)),
+				Selection: selector.Selection{Topic: resolveTopic(t, files, "plain-2"), Partition: new(int32(2))},
 				Range:     offsetRange(0, 200),
 			},
 			wantOffsets: "25",
 		},
 		{
-			name:        "broker",
-			filter:      dump.Filter{Broker: selector.NewBroker(1), Range: offsetRange(0, 17)},
+			name: "broker",
+			filter: dump.Filter{
+				Selection: selector.Selection{Broker: selector.NewBroker(1)},
+				Range:     offsetRange(0, 17),
+			},
 			wantOffsets: "10 12 13 17",
 		},
 		{
-			name:        "user",
-			filter:      dump.Filter{User: "bob", Range: offsetRange(0, 190)},
+			name: "user",
+			filter: dump.Filter{
+				Selection: selector.Selection{User: "bob"},
+				Range:     offsetRange(0, 190),
+			},
 			wantOffsets: "170 178 179 182 183 187",
 		},
 		{

@@ -66,7 +66,7 @@ func TestTopicIsNotLearnedFromCorruptBatch(t *testing.T) {
 
 	for name, want := range map[string]bool{"valid": true, "corrupt": false} {
 		topic := selector.NewTopic(name)
-		dumpWithNotes(t, node.Log(t), Options{Filter: Filter{Topic: topic}})
+		dumpWithNotes(t, node.Log(t), Options{Filter: Filter{Selection: selector.Selection{Topic: topic}}})
 		if got := topic.HasID(); got != want {
 			t.Errorf("topic %s: HasID() = %t, want %t", name, got, want)
 		}

@@ -35,6 +35,9 @@ const (
 	Cordoned
 )
 
+// PartitionFields are all fields of a partition.
+const PartitionFields = Leader | Recovery | Replicas | ISR | Adding | Removing | ELR | LastKnownELR | Directories
+
 // Has reports whether f includes all of the given fields.
 func (f Fields) Has(fields Fields) bool { return f&fields == fields }
 

@@ -24,7 +24,6 @@ type PartitionChange struct {
 
 // replacePartition applies a record that has the whole state of a partition.
 func (t *Topic) replacePartition(r *metadata.PartitionRecord) *PartitionChange {
-	const allFields = Leader | Recovery | Replicas | ISR | Adding | Removing | ELR | LastKnownELR | Directories
 	after := image.Partition{
 		ID:           r.PartitionId,
 		Leader:       r.Leader,
@@ -38,8 +37,8 @@ func (t *Topic) replacePartition(r *metadata.PartitionRecord) *PartitionChange {
 		Directories:  slices.Clone(r.Directories),
 	}
 
-	c := &PartitionChange{Topic: t, Before: t.partitions[r.PartitionId], Set: allFields}
-	c.After = Partition{Partition: after, Known: allFields}
+	c := &PartitionChange{Topic: t, Before: t.partitions[r.PartitionId], Set: PartitionFields}
+	c.After = Partition{Partition: after, Known: PartitionFields}
 	t.partitions[r.PartitionId] = c.After
 	return c
 }

@@ -36,6 +36,9 @@ func NewBroker(id int32) *Broker {
 	return &Broker{id: id, assignments: map[metadata.UUID][]assignment{}}
 }
 
+// ID returns the ID of the broker.
+func (b *Broker) ID() int32 { return b.id }
+
 // NamesBroker reports whether any of lists has the broker with the given ID.
 func NamesBroker(id int32, lists ...[]int32) bool {
 	return slices.ContainsFunc(lists, func(list []int32) bool { return slices.Contains(list, id) })

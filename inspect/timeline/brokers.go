@@ -27,7 +27,7 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	if old != nil && !old.Fenced && old.Incarnation != broker.Incarnation {
 		how = departureOf(old, true)
 	}
-	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker, o.isPreviousUnknown))
+	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker, o.older.IsPreviousUnknown))
 	if old != nil {
 		o.observeTakeover(broker.ID, process{old.Incarnation, old.Endpoints},
 			process{broker.Incarnation, broker.Endpoints})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/lifetime"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
@@ -86,11 +87,11 @@ func randomSelection(random *rand.Rand, events []timeline.Event) timeline.Option
 		opts.Kinds = []timeline.Kind{e.Kind}
 	case 1:
 		if len(e.Topics) > 0 {
-			opts.Topic = e.Topics[0]
+			opts.Topic = selector.NewTopic(e.Topics[0])
 		}
 	case 2:
 		if len(e.Nodes) > 0 {
-			opts.Broker = &e.Nodes[0]
+			opts.Broker = selector.NewBroker(e.Nodes[0])
 		}
 	}
 	return opts
@@ -108,7 +109,7 @@ func checkFolding(t *testing.T, folded, unfolded []timeline.Event) {
 	t.Helper()
 	counts := map[string]int{}
 	tally := func(e timeline.Event, sign int) {
-		counts[string(e.Kind)] += sign * e.Changes()
+		counts[string(e.Kind)] += sign * e.PartitionChanges()
 		if e.Kind == timeline.TopicCreated {
 			counts["topics"] += sign * len(e.Topics)
 		}

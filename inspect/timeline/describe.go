@@ -208,16 +208,19 @@ func (e *Event) partitionsByTopic(yield func(topic string, changes []partitionCh
 	}
 }
 
-// appendRanges appends the partition IDs of sorted changes as ranges, such as "0-11,14".
-func appendRanges(dst []byte, changes []partitionChange) []byte {
+// partitionID returns the ID of the partition that c changes.
+func partitionID(c partitionChange) int32 { return c.partition }
+
+// appendRanges appends the IDs of sorted elements as ranges, such as "0-11,14". IDs may repeat.
+func appendRanges[E any](dst []byte, sorted []E, id func(E) int32) []byte {
 	separator := ""
-	for remaining := changes; len(remaining) > 0; {
-		run := leadingRun(remaining)
+	for remaining := sorted; len(remaining) > 0; {
+		run := leadingRun(remaining, id)
 		remaining = remaining[len(run):]
 
-		first := run[0].partition
+		first := id(run[0])
 		dst = strconv.AppendInt(append(dst, separator...), int64(first), 10)
-		if last := run[len(run)-1].partition; last > first {
+		if last := id(run[len(run)-1]); last > first {
 			dst = strconv.AppendInt(append(dst, '-'), int64(last), 10)
 		}
 		separator = ","
@@ -225,12 +228,12 @@ func appendRanges(dst []byte, changes []partitionChange) []byte {
 	return dst
 }
 
-// leadingRun returns the longest prefix of sorted changes whose partition IDs have no gap. IDs may repeat.
-func leadingRun(changes []partitionChange) []partitionChange {
-	for i := 1; i < len(changes); i++ {
-		if changes[i].partition > changes[i-1].partition+1 {
-			return changes[:i]
+// leadingRun returns the longest prefix of sorted whose IDs have no gap.
+func leadingRun[E any](sorted []E, id func(E) int32) []E {
+	for i := 1; i < len(sorted); i++ {
+		if id(sorted[i]) > id(sorted[i-1])+1 {
+			return sorted[:i]
 		}
 	}
-	return changes
+	return sorted
 }

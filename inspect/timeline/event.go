@@ -3,6 +3,7 @@ package timeline
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -33,12 +34,20 @@ type Event struct {
 	Partitions map[string]string `json:"partitionsByTopic,omitempty"`
 	Count      int               `json:"count"` // the number of affected partitions or other items
 
+	// Changes has the fields that the records change, with their old and new values, if
+	// [Options.ListsChanges] is set. Like Partitions, it only declares the JSON form. OmittedChanges is the
+	// number of further changes, if there are more than 1,000.
+	Changes        []tree.Change `json:"changes,omitempty"`
+	OmittedChanges int           `json:"omittedChangeCount,omitempty"`
+
 	// Copies names the copies of the log that contain the event. It is empty if all do.
 	Copies []string `json:"copyNames,omitempty"`
 	// History is an index into [Timeline.Histories]. It is 0 unless the copies diverge.
 	History int `json:"history,omitempty"`
 
-	// edit is set for events that replace a value, if [Options.needsEdits]. It never contains a secret.
+	// changes is the content of Changes. Secrets are masked unless [Options.ShowSecrets] is set.
+	changes []changeGroup
+	// edit is set for events that replace a value, if [Options.recordsEdits]. It never contains a secret.
 	edit *Edit
 	// endsReassignment is true if brokers left an ISR because they are no longer replicas.
 	endsReassignment bool
@@ -56,6 +65,8 @@ type Event struct {
 	nextPartition int32    // the partition ID that is expected next for the last topic
 	newTopicID    string   // set if the topic reuses the name of a deleted topic
 	settings      []string // the initial configuration of the first topic, as KEY=VALUE
+	// awaitsSelectedPartition hides the event unless it gets a partition that the selection includes.
+	awaitsSelectedPartition bool
 
 	// For folded events, which combine the same change to several partitions.
 	subject    *subject // the wording of the description

@@ -28,9 +28,9 @@ func (e *Event) fillExportedFields() {
 	}
 	e.Partitions = make(map[string]string, len(e.Topics))
 	for topic, changes := range e.partitionsByTopic {
-		e.Partitions[topic] = string(appendRanges(nil, changes))
+		e.Partitions[topic] = string(appendRanges(nil, changes, partitionID))
 	}
 }
 
-// Changes is like Count, but counts each change of a partition that changed repeatedly.
-func (e *Event) Changes() int { return max(e.Count, len(e.partitions)) }
+// PartitionChanges is like Count, but counts each change of a partition that changed repeatedly.
+func (e *Event) PartitionChanges() int { return max(e.Count, len(e.partitions)) }

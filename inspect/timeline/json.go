@@ -53,6 +53,10 @@ func (e *Event) appendJSON(dst []byte) []byte {
 	dst = appendListMember(dst, `,"topics":[`, e.Topics, encode.AppendString)
 	dst = e.appendPartitionsMember(dst)
 	dst = strconv.AppendInt(append(dst, `,"count":`...), int64(e.Count), 10)
+	dst = appendListMember(dst, `,"changes":[`, e.changes, appendChangeJSON)
+	if e.OmittedChanges > 0 {
+		dst = strconv.AppendInt(append(dst, `,"omittedChangeCount":`...), int64(e.OmittedChanges), 10)
+	}
 	dst = appendListMember(dst, `,"copyNames":[`, e.Copies, encode.AppendString)
 	if e.History != mainHistory {
 		dst = strconv.AppendInt(append(dst, `,"history":`...), int64(e.History), 10)
@@ -90,9 +94,18 @@ func (e *Event) appendPartitionsMember(dst []byte) []byte {
 	separator := `,"partitionsByTopic":{`
 	for topic, changes := range e.partitionsByTopic {
 		dst = encode.AppendString(append(dst, separator...), topic)
-		dst = appendRanges(append(dst, `:"`...), changes)
+		dst = appendRanges(append(dst, `:"`...), changes, partitionID)
 		dst = append(dst, '"')
 		separator = ","
 	}
+	return append(dst, '}')
+}
+
+// appendChangeJSON appends g in the JSON form of a [tree.Change].
+func appendChangeJSON(dst []byte, g changeGroup) []byte {
+	var path [128]byte // keeps most paths on the stack
+	dst = encode.AppendString(append(dst, `{"path":`...), g.appendPath(path[:0]))
+	dst = encode.AppendString(append(dst, `,"change":`...), string(g.change.Operation))
+	dst = append(append(dst, `,"fields":`...), g.change.fieldsJSON()...)
 	return append(dst, '}')
 }

@@ -1,5 +1,7 @@
 package timeline
 
+import "slices"
+
 // A Kind identifies a type of event.
 type Kind string
 
@@ -84,3 +86,15 @@ const (
 	Warn Level = "warn" // may need attention
 	Bad  Level = "bad"  // a failure or a risk of data loss
 )
+
+// controllerKinds are the kinds of events whose nodes are controllers.
+var controllerKinds = []Kind{
+	ControllerElected, ControllerRegistered, ControllerUnregistered,
+	VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders,
+}
+
+// concernsBrokers reports whether the events of kind k affect their nodes in the role of brokers.
+func (k Kind) concernsBrokers() bool {
+	// Nodes of both roles take snapshots.
+	return k != SnapshotTaken && !slices.Contains(controllerKinds, k)
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/early"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -23,12 +24,18 @@ type observer struct {
 
 	// early is nil unless the state lacks everything that precedes the first record.
 	early *early.State
-	// isPreviousUnknown is [early.Change.IsPreviousUnknown] for the current record.
-	isPreviousUnknown bool
+	// olderReplicas replaces the selected broker for the topics that such a state lacks.
+	olderReplicas *selector.Broker
 
 	step       *metalog.Step // the current record
 	consumed   metalog.Step  // the storage for step in observeTransition
 	isSelected bool          // the record is in the requested range and not in a snapshot
+	isMatch    bool          // [Options.Selection] includes the record
+	older      early.Change  // the record's effect on entries that the state lacks
+
+	recordEvents    []*Event      // the events that the record has started or joined, except for folded ones
+	partitionChange *sharedChange // the record's change of a partition, or nil; see [observer.diffPartition]
+	differ          partitionDiffer
 
 	terms      []Term  // the periods of the leaders so far
 	scratchIDs []int32 // reused to avoid an allocation for each ISR change
@@ -54,7 +61,7 @@ func (o *observer) state() *image.Image { return o.builder.Image() }
 func (o *observer) apply() { o.builder.Step(o.step) }
 
 // wants reports whether the current record should produce events of the given kind.
-func (o *observer) wants(kind Kind) bool { return o.isSelected && o.opts.wants(kind) }
+func (o *observer) wants(kind Kind) bool { return o.isSelected && o.isMatch && o.opts.wants(kind) }
 
 // wantsAny is like [observer.wants] for an event that the complete log might show as one of the kinds in mayBe.
 func (o *observer) wantsAny(kind Kind, mayBe []Kind) bool {
@@ -71,6 +78,7 @@ func (o *observer) startEvent(kind Kind, mayBe ...Kind) *Event {
 	o.setPosition(e)
 	if o.wantsAny(kind, mayBe) {
 		o.push(e)
+		o.recordEvents = append(o.recordEvents, e)
 	}
 	return e
 }
@@ -100,7 +108,7 @@ func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 // attachEdit sets the edit of the last event, if the current record has produced that event.
 // edit is called only then, because most records produce no event, and only if edits are needed.
 func (o *observer) attachEdit(edit func() Edit) {
-	if !o.isSelected || len(o.waiting) == 0 || !o.opts.needsEdits() {
+	if !o.isSelected || len(o.waiting) == 0 || !o.opts.recordsEdits {
 		return
 	}
 	if last := o.waiting[len(o.waiting)-1]; last.Offset == o.step.Offset {
@@ -113,6 +121,8 @@ func (o *observer) advance(step *metalog.Step, isSelected bool) {
 	o.releaseComplete(step.Timestamp, step.Epoch)
 	o.step = step
 	o.isSelected = isSelected
+	o.recordEvents = o.recordEvents[:0]
+	o.partitionChange = nil
 }
 
 // observeTransition is like observe, for a record that the builder has applied without decoding it.
@@ -150,13 +160,23 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	}
 	o.catchUp()
 	o.advance(step, isSelected)
-	if o.early != nil && o.observeEarly() {
-		o.trackTerm()
-		return
+	o.isMatch = o.matchesRecord()
+	if o.early != nil {
+		o.interpretEarly()
 	}
 
-	decoded := step.Record.Record
-	switch r := decoded.(type) {
+	entries := o.copyAffectedEntries()
+	if !o.observeOlder() {
+		o.observeRecord()
+	}
+	o.addChanges(entries)
+	o.trackTerm()
+}
+
+// observeRecord applies the current record to a state that has the entry which it changes, and
+// queues its events.
+func (o *observer) observeRecord() {
+	switch r := o.step.Record.Record.(type) {
 	case nil:
 		o.observeControl()
 	case *metadata.PartitionRecord:
@@ -181,7 +201,6 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 		o.attachEdit(func() Edit { return editOf(r, o.state()) })
 		o.apply()
 	}
-	o.trackTerm()
 }
 
 // observeACL applies and reports a new ACL.

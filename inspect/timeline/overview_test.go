@@ -2,9 +2,11 @@ package timeline_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
@@ -98,16 +100,18 @@ func TestDamageIsNotALeaderGap(t *testing.T) {
 
 func TestSelectTopic(t *testing.T) {
 	opts := timeline.DefaultOptions()
-	opts.Topic = "t-uncl*"
+	opts.Topic = selector.NewTopic("t-uncl*")
 	events := readEvents(t, opts, quorumLog(t))
 
 	checkContains(t, events.String(),
 		"topic t-unclean was created with 2 partitions",
 		"topic t-unclean: unclean.leader.election.enable changed",
 		"321 isr-shrunk broker 12 left the ISR of 2 partitions (t-unclean-0, t-unclean-1)",
+		"broker defaults (cluster-wide): min.insync.replicas changed",
 	)
 	for _, e := range events.Events {
-		if len(e.Topics) != 1 || e.Topics[0] != "t-unclean" {
+		isDefault := strings.Contains(e.Text, "defaults (cluster-wide)")
+		if !isDefault && !slices.Equal(e.Topics, []string{"t-unclean"}) {
 			t.Errorf("event %q has topics %q, want only t-unclean", e.Text, e.Topics)
 		}
 	}
@@ -132,7 +136,7 @@ func TestSelectTopicIncludesItsACLs(t *testing.T) {
 	}
 
 	opts := timeline.DefaultOptions()
-	opts.Topic = "orders"
+	opts.Topic = selector.NewTopic("orders")
 	got := readEvents(t, opts, node.Log(t)).String()
 	if strings.Count(got, "User:applies") != 3 || strings.Contains(got, "User:other") {
 		t.Errorf("got\n%swant only the 3 ACLs of User:applies", got)
@@ -141,19 +145,22 @@ func TestSelectTopicIncludesItsACLs(t *testing.T) {
 
 func TestSelectBroker(t *testing.T) {
 	opts := timeline.DefaultOptions()
-	opts.Broker = new(int32(12))
+	opts.Broker = selector.NewBroker(12)
 	got := readEvents(t, opts, quorumLog(t)).String()
-	checkContains(t, got, "broker 12 was fenced", "broker 12 left the ISR", "from broker 11 to broker 12")
-	for _, unwanted := range []string{"broker 11 was fenced", "broker 11 left the ISR", "elected", "was created"} {
+	checkContains(t, got, "broker 12 was fenced", "broker 12 left the ISR", "from broker 11 to broker 12",
+		"topic t-rf2 was created", "broker 11 left the ISR") // broker 12 hosts those partitions too
+	for _, unwanted := range []string{"broker 11 was fenced", "elected"} {
 		if strings.Contains(got, unwanted) {
 			t.Errorf("the events of broker 12 contain %q:\n%s", unwanted, got)
 		}
 	}
 
 	// Node 1 is only a controller.
-	opts.Broker = new(int32(1))
-	if got := readEvents(t, opts, quorumLog(t)).String(); got != "" {
-		t.Errorf("got events for broker 1, want none:\n%s", got)
+	opts.Broker = selector.NewBroker(1)
+	for _, e := range readEvents(t, opts, quorumLog(t)).Events {
+		if !strings.Contains(e.Text, "defaults (cluster-wide)") {
+			t.Errorf("got event %q for broker 1, want only the defaults", e.Text)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -19,14 +20,9 @@ import (
 // In the event's description, the partitions replace the first %s of key.format, and detail
 // replaces the second.
 func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, detail string, nodes []int32) {
-	if o.wantsChange(key.kind, topic, nodes) {
+	if o.wants(key.kind) {
 		o.join(o.subjectFor(key), partitionChange{topic: topic.Name, partition: partitionID, detail: detail}, nodes)
 	}
-}
-
-// wantsChange reports whether a change to a partition of topic, which affects nodes, is selected.
-func (o *observer) wantsChange(kind Kind, topic *image.Topic, nodes []int32) bool {
-	return o.wants(kind) && o.opts.wantsTopic(topic.Name) && o.opts.wantsBrokers(nodes)
 }
 
 // join adds a change to the open event of s, which it starts if necessary.
@@ -46,6 +42,7 @@ func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 	}
 	o.makeRoom(s.event)
 	s.event.addPartition(o.step, change, nodes)
+	s.event.addPartitionChange(change.topic, change.partition, o.partitionChange)
 }
 
 // observePartitionChange applies the current record, and reports how it changed the
@@ -78,9 +75,17 @@ func (o *observer) reportTransition(t *image.Transition) {
 		o.health.add(after)
 		o.sampleHealth()
 	}
-	if !o.isSelected {
+	o.isMatch = o.opts.MatchesPartition(t.Topic, before) || o.opts.MatchesPartition(t.Topic, after)
+	if !o.isSelected || !o.isMatch {
 		return
 	}
+
+	// A transition has the directories only if the record can have changed them.
+	fields := early.PartitionFields
+	if !t.ChangesReplicas {
+		fields &^= early.Directories
+	}
+	o.diffPartition(partitionDelta{before: before, after: after, known: fields, set: fields})
 
 	o.reportISRChange(t.Topic, before, after)
 	if before.Leader != after.Leader {
@@ -124,7 +129,7 @@ func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Part
 	partition := partitionChange{topic: topic.Name, partition: after.ID}
 
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], before.ISR, after.ISR)
-	if left := o.scratchIDs; len(left) > 0 && o.wantsChange(ISRShrunk, topic, left) {
+	if left := o.scratchIDs; len(left) > 0 && o.wants(ISRShrunk) {
 		change := leftISR
 		if !slices.Contains(after.Replicas, left[0]) {
 			change = leftReplicas
@@ -133,7 +138,7 @@ func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Part
 	}
 
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], after.ISR, before.ISR)
-	if joined := o.scratchIDs; len(joined) > 0 && o.wantsChange(ISRExpanded, topic, joined) {
+	if joined := o.scratchIDs; len(joined) > 0 && o.wants(ISRExpanded) {
 		o.join(o.isrSubject(joinedISR, joined), partition, joined)
 	}
 }

@@ -46,7 +46,7 @@ func (o *observer) observeControl() {
 	case *metadata.LeaderChangeMessage:
 		o.emit(ControllerElected, []int32{r.LeaderId}, "%s", describeElection(r, o.step.Epoch, oldLeader))
 	case *metadata.KRaftVersionRecord:
-		if o.isPreviousUnknown {
+		if o.older.IsPreviousUnknown {
 			o.emit(FeatureChanged, nil, "kraft.version was set to %d", r.KRaftVersion)
 		} else if r.KRaftVersion != oldVersion {
 			o.emit(FeatureChanged, nil, "kraft.version changed from %d to %d", oldVersion, r.KRaftVersion)
@@ -93,7 +93,7 @@ func sortedVoterIDs(voters []metadata.LeaderChangeVoter) []int32 {
 func (o *observer) reportVoterChanges(old map[int32]*image.Voter) {
 	voters := o.state().Voters
 	ids := sliceutil.SortedKeys(voters)
-	if o.isPreviousUnknown {
+	if o.older.IsPreviousUnknown {
 		e := o.startEvent(VoterUpdated, VoterAdded, VoterRemoved)
 		e.Nodes = append(e.Nodes, ids...)
 		e.Text = "the voters were set to " + text.IDList(ids) + "; the previous voters are unknown"

@@ -60,7 +60,7 @@ func (e *Event) rangesOfTopics() string {
 
 	var ranges []byte
 	for _, topic := range e.Topics {
-		ranges = append(appendRanges(ranges, byTopic[topic]), ' ')
+		ranges = append(appendRanges(ranges, byTopic[topic], partitionID), ' ')
 	}
 	return string(ranges)
 }

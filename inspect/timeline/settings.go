@@ -21,10 +21,8 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		return
 	}
 
-	// The description is expensive, so it is not built for an event that the selected topic hides.
-	isHidden := o.opts.Topic != "" && (r.ResourceType != image.TopicConfig || !o.opts.wantsTopic(r.ResourceName))
-	if !o.wants(ConfigChanged) || isHidden {
-		return
+	if !o.wants(ConfigChanged) {
+		return // the description is expensive
 	}
 
 	e := o.startEvent(ConfigChanged)
@@ -54,7 +52,7 @@ func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	after := formatConfigValue(r.Value.String, r.Value.Valid, isMasked)
 	switch {
 	case wasSet:
-	case o.isPreviousUnknown:
+	case o.older.IsPreviousUnknown:
 		before = unknownValue
 	case !r.Value.Valid:
 		after = "default (was already unset)"
@@ -85,7 +83,7 @@ func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
 	entity := image.QuotaEntityName(r)
 
 	before := "none"
-	if o.isPreviousUnknown {
+	if o.older.IsPreviousUnknown {
 		before = unknownValue
 	}
 	if quota := o.state().Quotas[entity]; quota != nil {
@@ -155,7 +153,7 @@ func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
 	action := "issued"
 	if o.state().Tokens[r.TokenId] != nil {
 		action = "renewed"
-	} else if o.isPreviousUnknown {
+	} else if o.older.IsPreviousUnknown {
 		action = "issued or renewed"
 	}
 	o.emit(TokenChanged, nil, "delegation token %s for %s was %s (expires %s)",

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
@@ -85,7 +86,7 @@ func TestNoFilterHidesGap(t *testing.T) {
 	opts.From = complete.Segments[3].Offset + 2
 	opts.To = opts.From + 2
 	opts.Kinds = []timeline.Kind{timeline.ACLAdded}
-	opts.Topic = "orders"
+	opts.Topic = selector.NewTopic("orders")
 	events := readEvents(t, opts, log)
 	checkCount(t, events, timeline.Damage, 1)
 	checkContains(t, events.String(), " are missing before file ")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/topiclog"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -19,7 +20,8 @@ func TestTopicFilterChangesNoOutput(t *testing.T) {
 		}
 		log := topiclog.New(t, seed)
 		for _, pattern := range topiclog.Patterns {
-			opts := Options{Range: topiclog.Range(seed), Topic: pattern, Fold: time.Duration(seed%3) * time.Second}
+			opts := Options{Range: topiclog.Range(seed), Fold: time.Duration(seed%3) * time.Second}
+			opts.Topic = selector.NewTopic(pattern)
 			got := writeAllFormats(t, log, opts)
 			opts.replaysAllTopics = true
 			want := writeAllFormats(t, log, opts)

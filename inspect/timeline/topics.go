@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -32,7 +33,7 @@ func (o *observer) openCreation() *Event {
 // PartitionRecords will also join.
 func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 	o.setupOffset = o.step.Offset + 1
-	if o.step.InSnapshot() || !o.opts.wantsTopic(r.Name) {
+	if o.step.InSnapshot() || !o.isMatch {
 		o.lastCreated = nil // the previous topic is complete
 		return
 	}
@@ -49,7 +50,7 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 	case !o.wants(TopicCreated):
 		// The event only absorbs the topic's partitions. It is not shown, so it starts no series.
 		o.startCreation(name, 0)
-	case previous == nil, o.opts.Topic != "": // a selected topic must not share an event with others
+	case previous == nil, !o.opts.IsAll(): // a selected topic must not share an event with others
 		o.startCreation(name, 1)
 	case previous.seriesIndex <= maxSeparateTopics || o.opts.Fold <= 0:
 		o.startCreation(name, previous.seriesIndex+1)
@@ -59,6 +60,7 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 		previous.nextPartition = 0
 		previous.LastOffset = o.step.Offset
 		previous.LastTime = o.step.Timestamp
+		o.recordEvents = append(o.recordEvents, previous)
 	}
 
 	if isRecreation {
@@ -77,8 +79,14 @@ func (o *observer) joinTopicSetup(r *metadata.ConfigRecord) bool {
 	}
 	o.setupOffset++
 
-	// The event that a series of topics shares has no room for their settings.
-	if created := o.openCreation(); created != nil && len(created.Topics) == 1 && r.Value.Valid {
+	created := o.openCreation()
+	if created == nil {
+		return true
+	}
+	o.recordEvents = append(o.recordEvents, created)
+
+	// The description of the event that a series of topics shares has no room for their settings.
+	if len(created.Topics) == 1 && r.Value.Valid {
 		isMasked := release.SensitiveValue(r.Name, r.Value.String) && !o.opts.ShowSecrets
 		created.settings = append(created.settings, r.Name+"="+formatConfigValue(r.Value.String, true, isMasked))
 	}
@@ -103,6 +111,7 @@ func (o *observer) startCreation(name string, seriesIndex int32) {
 	e.Topics = append(e.Topics, name)
 	e.Count = 0 // each PartitionRecord increments it
 	e.seriesIndex = seriesIndex
+	e.awaitsSelectedPartition = o.opts.selectsSomePartitions()
 	e.isOpen = true
 	// The partitions belong to the event even if folding is disabled.
 	e.foldWindow = max(o.opts.Fold, time.Second).Milliseconds()
@@ -123,7 +132,7 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 		o.sampleHealth()
 	}
 
-	if !o.opts.wantsTopic(topic.Name) {
+	if !o.opts.AllowsTopic(topic.Name, topic.ID) {
 		return
 	}
 
@@ -141,17 +150,17 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 // observePartition applies and reports a PartitionRecord.
 func (o *observer) observePartition(r *metadata.PartitionRecord) {
 	topicID := r.TopicId
-	partitionID := r.PartitionId
+	id := r.PartitionId
 	topic := o.state().Topics.ByID(topicID)
-	if _, exists := topic.Partition(partitionID); exists {
+	if _, exists := topic.Partition(id); exists {
 		// The record replaces the state of the partition, as after "kraftctl recover" or a restore.
 		// observePartitionChange applies the current record, and needs only the IDs from its argument.
-		o.observePartitionChange(&metadata.PartitionChangeRecord{TopicId: topicID, PartitionId: partitionID})
+		o.observePartitionChange(&metadata.PartitionChangeRecord{TopicId: topicID, PartitionId: id})
 		return
 	}
 
 	o.apply()
-	if p, ok := topic.Partition(partitionID); ok {
+	if p, ok := topic.Partition(id); ok {
 		o.reportNewPartition(topic, &p)
 	}
 }
@@ -163,8 +172,15 @@ func (o *observer) reportNewPartition(topic *image.Topic, p *image.Partition) {
 		o.sampleHealth()
 	}
 
+	// The directories of a new partition would make each change unique.
+	const fields = early.PartitionFields &^ early.Directories
+	o.isMatch = o.opts.MatchesPartition(topic, p)
+	o.diffPartition(partitionDelta{after: p, known: fields, set: fields})
+
 	if o.continuesCreation(topic, p.ID) {
 		created := o.lastCreated
+		created.awaitsSelectedPartition = created.awaitsSelectedPartition && !o.isMatch
+		created.addPartitionChange(topic.Name, p.ID, o.partitionChange)
 		created.Count++
 		created.nextPartition++
 		created.LastOffset = o.step.Offset

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -120,12 +121,30 @@ func (t *Timeline) writeEvents(out *bufio.Writer, events iter.Seq2[*Event, error
 			line = append(line[:0], opts.Wrap(string(line))...)
 		}
 
-		line = append(line, '\n')
+		line = appendChangeLines(append(line, '\n'), e, opts)
 		if _, err := out.Write(line); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// appendChangeLines appends an indented line for each of the changes of e.
+func appendChangeLines(dst []byte, e *Event, opts TextOptions) []byte {
+	const indent = "    "
+
+	// The secrets that are to be hidden have already been masked.
+	writer := tree.Writer{ShowSecrets: true, Colored: opts.Colored, Verbose: true}
+	for _, g := range e.changes {
+		change := g.change.Change
+		change.Path = string(g.appendPath(nil))
+		dst = writer.AppendChange(append(dst, indent...), &change)
+	}
+	if e.OmittedChanges > 0 {
+		dst = fmt.Appendf(dst, "%s%s not shown; to see all, pass --fold 0 or select a topic\n",
+			indent, text.Count(e.OmittedChanges, "more change"))
+	}
+	return dst
 }
 
 // appendPositionColumns appends the offsets ("91-103") and the epoch and controller ("e5 c1").

@@ -185,7 +185,8 @@ func diffFields(old, current []Field) []FieldChange {
 		if ok && reflect.DeepEqual(f.Value, other.Value) {
 			continue
 		}
-		changes = append(changes, FieldChange{Name: f.Name, Old: f.Value, New: other.Value, Secret: f.Secret})
+		isSecret := f.Secret || other.Secret // that can depend on the value
+		changes = append(changes, FieldChange{Name: f.Name, Old: f.Value, New: other.Value, Secret: isSecret})
 	}
 	for _, f := range current {
 		if _, ok := findField(old, f.Name); !ok {

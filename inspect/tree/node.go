@@ -140,6 +140,24 @@ func (n *Node) Find(path string) *Node {
 	return n
 }
 
+// Clone returns a copy of the subtree that later records do not change. The original nodes read
+// directly from the image.
+func (n *Node) Clone() *Node {
+	if n == nil {
+		return nil
+	}
+	if !n.IsDir() {
+		fields := n.Fields()
+		return Leaf(func() []Field { return fields })
+	}
+
+	children := Nodes{}
+	for _, name := range n.Names() {
+		children[name] = n.Child(name).Clone()
+	}
+	return children.Dir()
+}
+
 // Join appends a child's name to the path of its directory.
 func Join(path, name string) string {
 	if strings.HasSuffix(path, "/") {

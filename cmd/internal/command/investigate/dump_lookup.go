@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
@@ -77,7 +78,7 @@ func learnTopicNames(targets *source.Targets, paths []string, opts *dump.Options
 // as each coordinator partition, because some coordinator records have only the topic ID.
 func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options) error {
 	// The other filters refer to the partition, not to the metadata log.
-	topicOnly := dump.Options{Filter: dump.Filter{Topic: opts.Filter.Topic}, Workers: opts.Workers}
+	topicOnly := dump.Options{Filter: dump.Filter{Selection: selector.Selection{Topic: opts.Filter.Topic}}, Workers: opts.Workers}
 
 	seen := map[string]bool{}
 	for _, name := range paths {
