@@ -330,9 +330,6 @@ func (c *collector) readFiles(cluster *online.Cluster) {
 	cluster.Facts = collected
 
 	needs := c.needs.readOptions()
-	if c.queriesNodes() {
-		needs.Changes = new(ondisk.ChangeFinder)
-	}
 
 	cluster.Logs = map[*facts.Node]*metalog.Log{}
 	add := func(node *facts.Node, log *metalog.Log) {

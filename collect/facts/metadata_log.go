@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -117,9 +116,6 @@ type MetadataLog struct {
 
 	// NewestSnapshot is the newest snapshot. Its offset is 0 if there is none.
 	NewestSnapshot metalog.Name `json:"-"`
-
-	// Recent has the recent changes, if they were found while the log was loaded.
-	Recent *timeline.Recent `json:"-"`
 }
 
 // End returns the position by which voters compare their logs.

@@ -53,9 +53,6 @@ func ReadMetadataLog(node *facts.Node, log *metalog.Log, opts *Options) (*facts.
 		VerifyOnlyIfDamaged: !opts.VerifyAllSegments,
 		LogFilesOnly:        true,
 	}
-	if opts.Changes != nil {
-		options.NewBuilder = opts.Changes.newBuilder
-	}
 	surveyed, prediction, err := survey.Take(log, options)
 	if err != nil {
 		return nil, err
@@ -76,9 +73,6 @@ func ReadMetadataLog(node *facts.Node, log *metalog.Log, opts *Options) (*facts.
 	}
 	result.NewestSnapshot, _ = log.SnapshotBefore(metalog.End)
 	result.HasOnlySnapshots = prediction.EndOffset > 0 && len(log.Segments) == 0
-	if opts.Changes != nil {
-		result.Recent = opts.Changes.finishLog(prediction)
-	}
 	if failure := prediction.Failure; failure != nil && failure.Cause == load.Inconsistent {
 		result.InconsistentOffset = failure.Offset
 	}

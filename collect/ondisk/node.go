@@ -30,9 +30,6 @@ type Options struct {
 	KeepRunningReplicas   bool
 	SkipUnchangedReplicas bool
 
-	// Changes is nil unless the recent changes of the cluster are needed.
-	Changes *ChangeFinder
-
 	copiedConfig *source.ConfigFile // set by [Disks.Read]; see [source.Node.CopiedConfig]
 }
 

@@ -21,10 +21,6 @@ type Options struct {
 
 	// Observer, if not nil, receives the records that the release reads.
 	Observer Observer
-
-	// NewBuilder, if not nil, creates the builder for the first replay, which assumes that the log
-	// is intact. If the log may be damaged, [Prediction.State] comes from another builder.
-	NewBuilder BuilderFactory
 }
 
 // A Prediction describes how a Kafka release loads a metadata log.
@@ -92,11 +88,7 @@ func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
 		LastEpochStart: files.lastEpochStart(),
 	}
 
-	newBuilder := opts.NewBuilder
-	if newBuilder == nil {
-		newBuilder = newImageBuilder
-	}
-	intact := newReplay(log, p.Visible, newBuilder)
+	intact := newReplay(log, p.Visible)
 	if err := intact.runOptimistically(opts.Observer); err != nil {
 		return nil, err
 	}

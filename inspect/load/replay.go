@@ -32,21 +32,6 @@ type Observer interface {
 	Partition(r *metalog.Record)
 }
 
-// A Builder replays records into a state. Its methods are those of [image.Builder].
-type Builder interface {
-	Consume(r *metalog.Record, value []byte) bool
-	Apply(r *metalog.Record)
-	Finish()
-	Image() *image.Image
-}
-
-// A BuilderFactory returns a builder with the given options, which will receive the [WholeLog]
-// span of log.
-type BuilderFactory func(log *metalog.Log, opts image.Options) Builder
-
-// newImageBuilder is the default [BuilderFactory].
-func newImageBuilder(_ *metalog.Log, opts image.Options) Builder { return image.NewBuilder(opts) }
-
 // A replay loads the records of a log into a state, and finds the first record on which a
 // controller fails.
 type replay struct {
@@ -54,7 +39,7 @@ type replay struct {
 	snapshot      metalog.Name // the snapshot that is read; its Kind is Other if there is none
 	skipsSnapshot bool         // the snapshot is the bootstrap snapshot, and is not visible
 
-	builder       Builder
+	builder       *image.Builder
 	expectsHeader bool // the next record is the first of the snapshot
 	inSnapshot    bool // the current record is in the snapshot
 
@@ -69,7 +54,7 @@ type replay struct {
 }
 
 // newReplay returns a replay of log for a release that sees only the snapshots of visible.
-func newReplay(log, visible *metalog.Log, newBuilder BuilderFactory) *replay {
+func newReplay(log, visible *metalog.Log) *replay {
 	// A release that skips the metadata records of the bootstrap snapshot still reads the
 	// file, because its control records define the voters.
 	r := &replay{log: visible}
@@ -79,7 +64,7 @@ func newReplay(log, visible *metalog.Log, newBuilder BuilderFactory) *replay {
 	}
 
 	r.snapshot, r.expectsHeader = r.log.SnapshotBefore(metalog.End)
-	r.builder = newBuilder(r.log, image.Options{
+	r.builder = image.NewBuilder(image.Options{
 		Release:            release.Newest(),
 		OnProblem:          r.handleProblem,
 		IgnoreLeaders:      true,

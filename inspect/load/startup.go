@@ -26,7 +26,7 @@ func simulate(log *metalog.Log, rel release.Release, verified *verify.Report) (*
 	if !recovered.discardsLog {
 		visible = visibleLog(log, rel)
 	}
-	s := &startup{recovery: recovered, replay: newReplay(log, visible, newImageBuilder)}
+	s := &startup{recovery: recovered, replay: newReplay(log, visible)}
 	readErr := s.runAfter(recovered)
 
 	for _, f := range s.damaged {

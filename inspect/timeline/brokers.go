@@ -155,6 +155,17 @@ const (
 	unclearDeparture
 )
 
+// trackDeposed notes that the current record takes the leadership of a partition from broker.
+func (o *observer) trackDeposed(broker int32) {
+	if !o.opts.findsDepartures {
+		return
+	}
+	if o.deposedAt == nil {
+		o.deposedAt = map[int32]int64{}
+	}
+	o.deposedAt[broker] = o.step.Timestamp
+}
+
 // departureOf classifies the end of the unfenced registration old. wasActive is true if a clean
 // stop would have left a record of its own.
 func departureOf(old *image.Broker, wasActive bool) departure {

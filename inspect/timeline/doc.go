@@ -19,5 +19,4 @@
 // [NewPage] can place an [Incident], such as the report of doctor, above the timeline.
 //
 // [ReadRecent] summarizes the last day of a log, for commands that explain a current fault.
-// A [RecentBuilder] does the same during a replay that the caller needs anyway.
 package timeline

@@ -107,8 +107,9 @@ func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 
 // attachEdit sets the edit of the last event, if the current record has produced that event.
 // edit is called only then, because most records produce no event, and only if edits are needed.
+// An event has no edit if the previous value is unknown.
 func (o *observer) attachEdit(edit func() Edit) {
-	if !o.isSelected || len(o.waiting) == 0 || !o.opts.recordsEdits {
+	if !o.isSelected || len(o.waiting) == 0 || !o.opts.recordsEdits || o.older.IsPreviousUnknown {
 		return
 	}
 	if last := o.waiting[len(o.waiting)-1]; last.Offset == o.step.Offset {

@@ -176,12 +176,7 @@ const (
 
 // reportLeaderChange reports a clean or unclean election, or the loss of the leader.
 func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.Partition) {
-	if o.opts.findsDepartures {
-		if o.deposedAt == nil {
-			o.deposedAt = map[int32]int64{}
-		}
-		o.deposedAt[before.Leader] = o.step.Timestamp
-	}
+	o.trackDeposed(before.Leader)
 
 	nodes := []int32{before.Leader, after.Leader}
 	previousLeader := max(before.Leader, image.NoLeader) // all negative IDs mean the same

@@ -87,6 +87,10 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 		key := foldKey{kind: ReplicaMoved, format: brokerName(broker) + " moved %s %s"}
 		o.fold(topic, after.ID, key, "to log directory "+to.String(), []int32{broker})
 
+		// Early records may not show which other replicas of an older topic were in sync.
+		if isOlder := o.state().Topics.ByID(topic.ID) == nil; isOlder {
+			continue
+		}
 		replica := AbandonedReplica{
 			Time:      image.Timestamp(o.step.Timestamp),
 			Broker:    broker,

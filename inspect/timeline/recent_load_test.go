@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -75,17 +74,17 @@ func mustReadRecent(t *testing.T, log *metalog.Log, end image.Provenance) *Recen
 	return recent
 }
 
-func TestRecentReadsTheSnapshotOnce(t *testing.T) {
+func TestRecentDoesNotValidateTheSnapshot(t *testing.T) {
 	busy := openBusyLog(t)
 	log := busy.log
 	log.Snapshots = log.Snapshots[1:] // hide the older snapshot
 	end := loadState(t, log).Provenance
 	busy.counter.opened = 0
 
-	// The snapshot is opened once for its records and once for its timestamp.
+	// The snapshot is opened for its records, its timestamp and the topic names of the early records.
 	mustReadRecent(t, log, end)
-	if got := busy.counter.opened; got > 2 {
-		t.Errorf("the snapshot was opened %d times, want at most 2", got)
+	if got := busy.counter.opened; got > 3 {
+		t.Errorf("the snapshot was opened %d times, want at most 3", got)
 	}
 }
 
@@ -128,76 +127,29 @@ func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 	}
 }
 
-// replayWith passes log to builder as a node would read it. If decodesAll is false, partition
-// records are offered undecoded.
-func replayWith(t *testing.T, builder *RecentBuilder, log *metalog.Log, end int64, decodesAll bool) {
-	t.Helper()
-	span := metalog.Span{From: metalog.End, To: end, AsKafka: true}
-	if !decodesAll {
-		span.Consume = builder.Consume
+// TestRecentReadsOnlyTheLastEarlyRecords reads a log whose only snapshot is in the middle of its segment.
+func TestRecentReadsOnlyTheLastEarlyRecords(t *testing.T) {
+	log := openBusyLog(t).log
+	log.Snapshots = log.Snapshots[1:]
+	from := (log.FirstOffset() + log.Snapshots[0].Offset) / 2
+
+	timeline, err := Read([]*metalog.Log{log}, recentOptions(from+maxRecentRecords))
+	if err != nil {
+		t.Fatal(err)
 	}
-	for record, err := range log.Records(span) {
+	if got := timeline.parts[0].span.From; got != from {
+		t.Errorf("the replay starts at offset %d, want %d", got, from)
+	}
+
+	firstOffset := int64(endOfLog)
+	for event, err := range timeline.undescribedEvents() {
 		if err != nil {
 			t.Fatal(err)
 		}
-		builder.Apply(record)
+		firstOffset = min(firstOffset, event.Offset)
 	}
-	builder.Finish()
-}
-
-// mustNewRecentBuilder returns a builder for a log that must permit one.
-func mustNewRecentBuilder(t *testing.T, log *metalog.Log) *RecentBuilder {
-	t.Helper()
-	builder, err := NewRecentBuilder(log, image.Options{})
-	if builder == nil {
-		t.Fatalf("NewRecentBuilder() = nil, %v, want a builder", err)
-	}
-	return builder
-}
-
-// openLogWithOneSnapshot returns a busyLog without its older snapshot.
-func openLogWithOneSnapshot(t *testing.T) *metalog.Log {
-	t.Helper()
-	log := openBusyLog(t).log
-	log.Snapshots = log.Snapshots[1:]
-	return log
-}
-
-func TestRecentBuilderAgreesWithSeparateReplays(t *testing.T) {
-	log := openLogWithOneSnapshot(t)
-	wantState := loadState(t, log)
-	want := mustReadRecent(t, log, wantState.Provenance)
-	if len(want.Changes) == 0 || len(want.Interruptions) == 0 {
-		t.Fatalf("the log lacks a type of event: %+v", want)
-	}
-
-	for _, decodesAll := range []bool{false, true} {
-		builder := mustNewRecentBuilder(t, log)
-		replayWith(t, builder, log, metalog.End, decodesAll)
-
-		if got := builder.Recent(); !reflect.DeepEqual(got, want) {
-			t.Errorf("decodesAll=%v: got events %+v, want %+v", decodesAll, got, want)
-		}
-		if changes := tree.Diff(wantState, builder.Image()); len(changes) > 0 {
-			t.Errorf("decodesAll=%v: the state differs at %s", decodesAll, changes[0].Path)
-		}
-	}
-}
-
-func TestNoRecentBuilderIfEventsPrecedeTheNewestSnapshot(t *testing.T) {
-	builder, err := NewRecentBuilder(openBusyLog(t).log, image.Options{})
-	if builder != nil || err != nil {
-		t.Errorf("NewRecentBuilder() = %v, %v, want neither a builder nor an error", builder, err)
-	}
-}
-
-func TestRecentBuilderHasNoResultAfterAnIncompleteReplay(t *testing.T) {
-	log := openLogWithOneSnapshot(t)
-	builder := mustNewRecentBuilder(t, log)
-
-	const decodesAll = false
-	replayWith(t, builder, log, builder.logEnd.Offset-1, decodesAll)
-	if got := builder.Recent(); got != nil {
-		t.Errorf("got events up to %v, want none", got.End)
+	if firstOffset < from || firstOffset >= log.Snapshots[0].Offset || timeline.Damaged {
+		t.Errorf("the first event is at offset %d (damaged: %v), want one from %d to the snapshot at %d",
+			firstOffset, timeline.Damaged, from, log.Snapshots[0].Offset)
 	}
 }

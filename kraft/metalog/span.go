@@ -31,6 +31,9 @@ type Span struct {
 	// Unchecked assumes that snapshots are valid, which avoids reading them twice. A damaged
 	// snapshot is then read and reported. To use an older one, start again without Unchecked.
 	Unchecked bool
+	// LimitsEarly makes [Log.SplitEarly] omit the early records before From. That bounds the work, but
+	// leaves more previous values unknown.
+	LimitsEarly bool
 	// NeedsBase makes reading fail with a [*NoBaseError] unless the records continue a complete state.
 	// Every reader that presents the result as the cluster's metadata must set it.
 	NeedsBase bool

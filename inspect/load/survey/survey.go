@@ -34,9 +34,6 @@ type Options struct {
 	// LogFilesOnly omits the obstacles about meta.properties, foreign files and topic configs, for
 	// callers that check those themselves. An unsupported version of meta.properties is still reported.
 	LogFilesOnly bool
-
-	// NewBuilder is passed to [load.Predict]. It may be nil.
-	NewBuilder load.BuilderFactory
 }
 
 // Take predicts whether opts.Release can load the log directory that contains log. It also
@@ -50,10 +47,9 @@ func Take(log *metalog.Log, opts Options) (*Result, *load.Prediction, error) {
 
 	c := newSurveyor(log, opts)
 	prediction, err := load.Predict(log, load.Options{
-		Release:    opts.Release,
-		Verified:   verified,
-		Observer:   c.loaded,
-		NewBuilder: opts.NewBuilder,
+		Release:  opts.Release,
+		Verified: verified,
+		Observer: c.loaded,
 	})
 	if err != nil {
 		return nil, nil, err
