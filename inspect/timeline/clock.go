@@ -32,17 +32,3 @@ func (t *Timeline) allNotes() []string {
 	}
 	return t.Notes
 }
-
-// isDistortedBy reports whether the length of g cannot be derived from its timestamps, because of c.
-func (g leaderGap) isDistortedBy(c metalog.ClockCorrection) bool {
-	if g.before.lastOffset < c.Offset && c.Offset <= g.after.firstOffset {
-		return true
-	}
-
-	// The log does not show a jump forward, but c may undo one, or be undone by one. The gap is taken to
-	// contain that jump if the jump would fit, and would be most of the gap.
-	fits := g.duration()/2 <= c.Size() && c.Size() <= g.duration()
-	isInEitherTerm := g.before.firstOffset <= c.Offset && c.Offset <= g.after.lastOffset
-	returnsIntoGap := c.Offset > g.after.firstOffset && c.To < g.after.From
-	return fits && (isInEitherTerm || returnsIntoGap)
-}

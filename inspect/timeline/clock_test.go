@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-func TestClockCorrectionIsNotALeaderGap(t *testing.T) {
+func TestClockIsMentionedOnlyIfTheTimeGoesBack(t *testing.T) {
 	const hour = 3_600_000
 	tests := []struct {
 		name string
@@ -19,11 +19,9 @@ func TestClockCorrectionIsNotALeaderGap(t *testing.T) {
 		wantsNote bool
 	}{
 		{name: "real outage", delays: [3]int64{0, hour, hour}, want: "leader, up to 1h0m1s in total\n"},
-		{name: "fast, then corrected", delays: [3]int64{0, hour, 0}, want: "of unknown length", wantsNote: true},
-		{name: "slow, then replaced", delays: [3]int64{-hour, 0, 0}, want: "of unknown length", wantsNote: true},
-		{name: "slow new leader", delays: [3]int64{0, -hour, -hour}, want: "of unknown length", wantsNote: true},
+		{name: "fast, then corrected", delays: [3]int64{0, hour, 0}, want: "up to 1h0m1s in", wantsNote: true},
+		{name: "slow new leader", delays: [3]int64{0, -hour, -hour}, want: "epoch 2", wantsNote: true},
 		{name: "set back earlier", delays: [3]int64{-hour, -hour, -hour}, want: "up to 1s in total\n", wantsNote: true},
-		{name: "small correction", delays: [3]int64{0, hour, hour - 5000}, want: "up to 1h0m1s in", wantsNote: true},
 	}
 	for _, test := range tests {
 		node := newSingleVoter()
@@ -39,6 +37,19 @@ func TestClockCorrectionIsNotALeaderGap(t *testing.T) {
 		if !strings.Contains(text, test.want) || notes > 1 || (notes == 1) != test.wantsNote {
 			t.Errorf("%s: got\n%s\nwant %q, and a note: %t", test.name, text, test.want, test.wantsNote)
 		}
+	}
+}
+
+func TestManyElectionsAreNotBlamedOnAClock(t *testing.T) {
+	const elections = 8
+	node := newSingleVoter()
+	for i := range int32(elections) {
+		node.Elect(epoch2+i, 1, 1)
+	}
+
+	text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
+	if !strings.Contains(text, "8 gaps without a quorum leader") || strings.Contains(text, "clock") {
+		t.Errorf("got\n%s\nwant %d gaps, and nothing about a clock", text, elections)
 	}
 }
 

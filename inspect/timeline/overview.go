@@ -171,7 +171,6 @@ func formatLatest(ms int64) string {
 // the next. The quorum had no working leader for at most that long.
 type leaderGap struct {
 	before, after Term
-	isDistorted   bool // a clock correction makes the duration meaningless
 }
 
 func (g leaderGap) duration() time.Duration {
@@ -185,12 +184,11 @@ func (t *Timeline) leaderGaps() []leaderGap {
 	var gaps []leaderGap
 	for i := 1; i < len(terms); i++ {
 		gap := leaderGap{before: terms[i-1], after: terms[i]}
-		gap.isDistorted = slices.ContainsFunc(t.clock.Corrections, gap.isDistortedBy)
 
-		// A term that is read from two copies appears twice. If the clocks of the leaders differ
-		// slightly, a term can seem to begin before the previous term has ended.
+		// A term that is read from two copies appears twice. If the clocks of the leaders differ,
+		// a term can seem to begin before the previous term has ended.
 		isElection := gap.before.Epoch != gap.after.Epoch
-		if isElection && !gap.before.endsInDamage && (gap.duration() > 0 || gap.isDistorted) {
+		if isElection && !gap.before.endsInDamage && gap.duration() > 0 {
 			gaps = append(gaps, gap)
 		}
 	}
@@ -199,9 +197,6 @@ func (t *Timeline) leaderGaps() []leaderGap {
 
 // writeLeaderGaps writes the longest gaps in order of time. It writes nothing if there are none.
 func writeLeaderGaps(out io.Writer, gaps []leaderGap) {
-	all := len(gaps)
-	gaps = slices.DeleteFunc(gaps, func(gap leaderGap) bool { return gap.isDistorted })
-
 	var total time.Duration
 	for _, gap := range gaps {
 		total += gap.duration()
@@ -224,11 +219,6 @@ func writeLeaderGaps(out io.Writer, gaps []leaderGap) {
 		listed.Add(text.FormatTime(gap.before.lastTime), formatGap(gap.duration()), election)
 	}
 	fmt.Fprint(out, listed)
-
-	if distorted := all - len(gaps); distorted > 0 {
-		fmt.Fprintf(out, "#\n# %s of unknown length without a quorum leader, because a controller's clock was wrong\n",
-			text.Count(distorted, "gap"))
-	}
 }
 
 // formatGap formats a duration with a precision that suits its length.

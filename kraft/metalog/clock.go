@@ -21,9 +21,6 @@ type ClockCorrection struct {
 	From, To int64 // the timestamps of the predecessor and the record, in Unix milliseconds
 }
 
-// Size returns how far the time has gone back.
-func (c ClockCorrection) Size() time.Duration { return time.Duration(c.From-c.To) * time.Millisecond }
-
 // A ClockWatcher finds the corrections in a sequence of records. The zero value is ready to use.
 type ClockWatcher struct {
 	Corrections []ClockCorrection // in log order
