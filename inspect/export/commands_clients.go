@@ -8,17 +8,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // This file writes the script sections for quotas, SCRAM users and delegation tokens.
-
-// The quotas that kafka-configs.sh supports for users and clients, and for IP addresses.
-var (
-	clientQuotas = []string{
-		"consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage",
-	}
-	ipQuotas = []string{"connection_creation_rate"}
-)
 
 // addTo writes the command that sets the quotas of the entity, and records the quotas that
 // kafka-configs.sh would reject as lost.
@@ -54,9 +47,9 @@ func (q *quota) describe(key string) string {
 func (q *quota) supportedKeys() []string {
 	entity := q.Metadata.Entity
 	if len(entity) == 1 && entity[0].Type == "ip" {
-		return ipQuotas
+		return image.IPQuotaKeys
 	}
-	return clientQuotas
+	return image.ClientQuotaKeys
 }
 
 // entityArgs returns the arguments of kafka-configs.sh that select the entity for

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -12,6 +13,9 @@ const userPrefix = "User:"
 
 // allUsers is the principal of an ACL that applies to every user.
 const allUsers = userPrefix + wildcard
+
+// userEntity is the type of entity that a quota has for a user.
+const userEntity = "user"
 
 // UserName returns the name of a user that is given as a name or as a principal, such as User:alice.
 func UserName(user string) string { return strings.TrimPrefix(user, userPrefix) }
@@ -22,6 +26,13 @@ func MatchUser(pattern, user string) bool { return MatchName(UserName(pattern), 
 // CoversUser reports whether an ACL for principal applies to a user that matches pattern.
 func CoversUser(principal, pattern string) bool {
 	return principal == allUsers || MatchUser(pattern, principal)
+}
+
+// QuotaCoversUser reports whether entity has the default user or a user that matches pattern.
+func QuotaCoversUser(entity []image.QuotaEntity, pattern string) bool {
+	return slices.ContainsFunc(entity, func(e image.QuotaEntity) bool {
+		return e.Type == userEntity && (e.Default || MatchUser(pattern, *e.Name))
+	})
 }
 
 // ConcernsUser reports whether rec is a credential, token, ACL or quota of a user that matches pattern.
@@ -41,7 +52,7 @@ func ConcernsUser(rec metadata.Record, pattern string) bool {
 		return CoversUser(r.Principal, pattern)
 	case *metadata.ClientQuotaRecord:
 		return slices.ContainsFunc(r.Entity, func(e metadata.QuotaEntity) bool {
-			return e.EntityType == "user" && (!e.EntityName.Valid || matches(e.EntityName.String))
+			return e.EntityType == userEntity && (!e.EntityName.Valid || matches(e.EntityName.String))
 		})
 	}
 	return false

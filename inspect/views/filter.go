@@ -29,8 +29,7 @@ type Filter struct {
 
 	namedPartitions []metadata.TopicPartition // the names of the form TOPIC-PARTITION
 
-	// namedACLs has the IDs of the ACLs that apply to a name, in the list of ACLs.
-	namedACLs map[string]bool
+	namedRows []rowTest // for each name, the result of [View.rowsApplyingTo]
 
 	userCells []int // the indexes of the cells that have users
 }
@@ -112,12 +111,15 @@ func (f *Filter) matchesPartition(p *image.Partition) bool {
 }
 
 // resolveNames replaces topic IDs in f.Topic and the names with topic names, and
-// sets f.namedPartitions, f.namedACLs and f.userCells.
+// sets f.namedPartitions, f.namedRows and f.userCells.
 func (f *Filter) resolveNames(img *image.Image, v *View) {
 	f.Topic = resolveTopicID(img, f.Topic)
 	for i, name := range f.Names {
 		name = resolveTopicID(img, name)
 		f.Names[i] = name
+		if v.rowsApplyingTo != nil {
+			f.namedRows = append(f.namedRows, v.rowsApplyingTo(img, f, name))
+		}
 
 		// A name such as orders-0 means a partition only if no topic has that name.
 		topic, partition, ok := selector.SplitTopicPartition(name)
@@ -130,9 +132,6 @@ func (f *Filter) resolveNames(img *image.Image, v *View) {
 			f.userCells = append(f.userCells, i)
 		}
 	}
-	if v.ListsACLs {
-		f.namedACLs = aclsFor(img, f.Names)
-	}
 }
 
 // UnmatchedNames returns the names that select no row. It ignores the other filters,
@@ -140,37 +139,57 @@ func (f *Filter) resolveNames(img *image.Image, v *View) {
 func (s *Selection) UnmatchedNames() []string {
 	var pending []*Filter
 	for _, name := range s.filter.Names {
-		single := &Filter{Names: []string{name}}
+		single := &Filter{Names: []string{name}, resourceType: s.filter.resourceType}
 		single.resolveNames(s.img, s.view)
 		pending = append(pending, single)
 	}
 
 	unfiltered := NewFilter()
 	unfiltered.RevealsSecrets = s.filter.RevealsSecrets
-	unfiltered.resourceType = s.filter.resourceType
 	s.view.Rows(s.img, &unfiltered, func(row ...any) {
 		pending = slices.DeleteFunc(pending, func(single *Filter) bool { return single.matchesRow(row) })
 	})
 	return sliceutil.Map(pending, func(single *Filter) string { return single.Names[0] })
 }
 
-// aclsFor returns the IDs of the ACLs that apply to any of names.
-func aclsFor(img *image.Image, names []string) map[string]bool {
-	ids := map[string]bool{}
-	for _, name := range names {
-		applies := selector.ACLsFor(img, name)
-		for id, acl := range img.ACLs {
-			if applies(acl) {
-				ids[id.String()] = true
-			}
+// A rowTest reports whether a row is selected.
+type rowTest func(row []any) bool
+
+// aclsApplyingTo selects the ACLs that apply to name, including prefixes and wildcards.
+func aclsApplyingTo(img *image.Image, _ *Filter, name string) rowTest {
+	applies := selector.ACLsFor(img, name)
+	ids := map[any]bool{}
+	for id, acl := range img.ACLs {
+		if applies(acl) {
+			ids[id.String()] = true
 		}
 	}
-	return ids
+	return func(row []any) bool { return ids[row[len(row)-1]] } // the row of an ACL ends with its ID
 }
 
-// matchesRow reports whether row passes f.User and, if there are names, has one of them.
+// configsApplyingTo selects the cluster-wide defaults if name is an existing topic or broker. Any other
+// name is a key, a value or a mistake.
+func configsApplyingTo(img *image.Image, f *Filter, name string) rowTest {
+	isTopic := f.resourceType != "broker" && len(selector.NewTopic(name).In(img)) > 0
+	isBroker := f.resourceType != "topic" && selector.IsKnownBroker(img, name)
+	return func(row []any) bool { return (isTopic || isBroker) && row[0] == "broker" && row[1] == defaultName }
+}
+
+// quotasApplyingTo selects the default quotas for the types of entity that name can be.
+func quotasApplyingTo(img *image.Image, _ *Filter, name string) rowTest {
+	types := selector.QuotaDefaultsFor(img, name)
+	cells := map[string]int{"user": 0, "client-id": 1, "ip": 2}
+	return func(row []any) bool {
+		return slices.ContainsFunc(types, func(entityType string) bool { return row[cells[entityType]] == defaultName })
+	}
+}
+
+// matchesRow reports whether there are no names, or row has one of them or applies to one of them.
 func (f *Filter) matchesRow(row []any) bool {
-	if f.User != "" && len(f.userCells) > 0 && !f.rowHasUser(row, f.User) {
+	if len(f.Names) == 0 || slices.ContainsFunc(f.namedRows, func(applies rowTest) bool { return applies(row) }) {
+		return true
+	}
+	if f.resourceType != "" && row[0] != f.resourceType {
 		return false
 	}
 
@@ -182,14 +201,6 @@ func (f *Filter) matchesRow(row []any) bool {
 		}
 	}
 
-	// The row of an ACL ends with its ID.
-	if id, isString := row[len(row)-1].(string); isString && f.namedACLs[id] {
-		return true
-	}
-
-	if len(f.Names) == 0 {
-		return true
-	}
 	return slices.ContainsFunc(f.Names, func(name string) bool {
 		return rowHasName(row, name) || f.rowHasUser(row, name)
 	})

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -14,11 +13,15 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // This file has the row functions of the views of nodes, configurations and security. Each
 // function passes the cells of a row to add in the order of the view's columns in
 // table.go. A nil cell is empty.
+
+// defaultName is the cell of a default resource or entity, which has no name.
+const defaultName = "<default>"
 
 // cellIf returns value if isPresent is true, and an empty cell otherwise.
 func cellIf[T any](value T, isPresent bool) any {
@@ -76,23 +79,22 @@ func voterRows(img *image.Image, _ *Filter, add func(...any)) {
 
 // configRows adds a row for each key of each dynamic configuration.
 func configRows(img *image.Image, f *Filter, add func(...any)) {
-	configs := tree.Root(img).Child("configs")
-	for _, kind := range configs.Sorted() {
-		if f.resourceType != "" && kind != f.resourceType {
-			continue
+	topic := selector.NewTopic(f.Topic)
+	broker := selector.NewBroker(f.Broker)
+	selected := maps.Clone(img.Configs)
+	for resource := range selected {
+		hasTopic := f.Topic == "" || topic.MatchesConfig(resource)
+		hasBroker := f.Broker < 0 || broker.MatchesConfig(resource)
+		if !hasTopic || !hasBroker {
+			delete(selected, resource)
 		}
+	}
+
+	// The tree names and sorts the resources, and masks secrets.
+	configs := tree.Root(&image.Image{Configs: selected}).Child("configs")
+	for _, kind := range configs.Sorted() {
 		resources := configs.Child(kind)
 		for _, name := range resources.Sorted() {
-			isSelectedTopic := kind == "topic" && selector.MatchName(f.Topic, name)
-			if f.Topic != "" && !isSelectedTopic {
-				continue
-			}
-
-			isSelectedBroker := kind == "broker" && (name == strconv.Itoa(int(f.Broker)) || name == "<default>")
-			if f.Broker >= 0 && !isSelectedBroker {
-				continue
-			}
-
 			keys := resources.Child(name)
 			for _, key := range keys.Sorted() {
 				value := keys.Child(key).Fields()[0] // the node of a key has exactly one field
@@ -103,13 +105,17 @@ func configRows(img *image.Image, f *Filter, add func(...any)) {
 }
 
 // quotaRows adds a row for each quota of each entity, such as a user or a client ID.
-func quotaRows(img *image.Image, _ *Filter, add func(...any)) {
+func quotaRows(img *image.Image, f *Filter, add func(...any)) {
 	for _, key := range sliceutil.SortedKeys(img.Quotas) {
 		q := img.Quotas[key]
+		if f.User != "" && !selector.QuotaCoversUser(q.Entity, f.User) {
+			continue
+		}
+
 		cells := map[string]any{} // the name for each type of entity
 		for _, e := range q.Entity {
 			if e.Default {
-				cells[e.Type] = "<default>"
+				cells[e.Type] = defaultName
 			} else {
 				cells[e.Type] = *e.Name
 			}
@@ -130,6 +136,9 @@ func userRows(img *image.Image, f *Filter, add func(...any)) {
 
 	secret := func(key []byte) string { return tree.Field{Value: key, Secret: true}.Text(f.RevealsSecrets) }
 	for _, user := range users {
+		if f.User != "" && !selector.MatchUser(f.User, user.Name) {
+			continue
+		}
 		credential := img.Users[user]
 		add(user.Name, image.Mechanisms[user.Mechanism], credential.Iterations,
 			secret(credential.Salt), secret(credential.StoredKey), secret(credential.ServerKey))
@@ -207,9 +216,13 @@ func commonLevels(nodes []map[string]image.Range, name string) any {
 }
 
 // tokenRows adds a row for each delegation token.
-func tokenRows(img *image.Image, _ *Filter, add func(...any)) {
+func tokenRows(img *image.Image, f *Filter, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Tokens) {
 		t := img.Tokens[id]
+		principals := &metadata.DelegationTokenRecord{Owner: t.Owner, Requester: t.Requester, Renewers: t.Renewers}
+		if f.User != "" && !selector.ConcernsUser(principals, f.User) {
+			continue
+		}
 		add(t.ID, t.Owner, t.Requester, t.Renewers, t.Issued.String(), t.Expires.String(), t.Max.String())
 	}
 }

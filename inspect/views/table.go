@@ -106,6 +106,7 @@ var Configs = &View{
 	Name:           "configs",
 	Noun:           "dynamic configurations",
 	Rows:           configRows,
+	rowsApplyingTo: configsApplyingTo,
 	HasTopicFilter: true,
 	Columns: []Column{
 		{Heading: "TYPE", Key: "type"},
@@ -117,9 +118,10 @@ var Configs = &View{
 
 // Quotas lists the quotas.
 var Quotas = &View{
-	Name: "quotas",
-	Noun: "quotas",
-	Rows: quotaRows,
+	Name:           "quotas",
+	Noun:           "quotas",
+	Rows:           quotaRows,
+	rowsApplyingTo: quotasApplyingTo,
 	Columns: []Column{
 		{Heading: "USER", Key: "user", hasUsers: true},
 		{Heading: "CLIENT", Key: "client"},
@@ -146,10 +148,11 @@ var Users = &View{
 
 // ACLs lists the ACLs.
 var ACLs = &View{
-	Name:      "acls",
-	Noun:      "ACLs",
-	Rows:      aclRows,
-	ListsACLs: true,
+	Name:           "acls",
+	Noun:           "ACLs",
+	Rows:           aclRows,
+	rowsApplyingTo: aclsApplyingTo,
+	ListsACLs:      true,
 	Columns: []Column{
 		{Heading: "PRINCIPAL", Key: "principal"},
 		{Heading: "PERMISSION", Key: "permission"},

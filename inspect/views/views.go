@@ -23,9 +23,13 @@ type View struct {
 	// Rows calls add for each row, without regard to [Filter.Names]. The cells are valid only during the call.
 	Rows func(img *image.Image, f *Filter, add func(row ...any))
 
+	// rowsApplyingTo selects the rows that apply to a name without having it in a cell, such as defaults
+	// and wildcards. It can be nil.
+	rowsApplyingTo func(img *image.Image, f *Filter, name string) rowTest
+
 	NeedsPartitions bool // the rows depend on the partitions of topics
 	ListsPartitions bool // each row starts with a topic name and a partition number
-	ListsACLs       bool // each row ends with the ID of an ACL
+	ListsACLs       bool // [Filter.Topic] and [Filter.User] select the ACLs that apply to them
 	BrokerCanSupply bool // the rows can come from a broker instead of the metadata log
 
 	HasTopicFilter      bool // [Filter.Topic] selects the rows of existing topics

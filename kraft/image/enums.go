@@ -12,6 +12,14 @@ const (
 	GroupConfig         int8 = 32
 )
 
+// The quotas that Kafka supports for users and clients, and for IP addresses.
+var (
+	ClientQuotaKeys = []string{
+		"consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage",
+	}
+	IPQuotaKeys = []string{"connection_creation_rate"}
+)
+
 // The SCRAM mechanisms (org.apache.kafka.clients.admin.ScramMechanism).
 const (
 	ScramSHA256 int8 = 1

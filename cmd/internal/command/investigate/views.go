@@ -151,7 +151,7 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.Vie
 		return loader.missingTopicError(img, flags.Names[0], err)
 	}
 	loader.noteMissingTopic(img, flags.Topic)
-	isUnmatched := flags.Topic != "" && !selection.HasRows() && len(topicsNamed(img, flags.Topic)) == 0
+	isUnmatched := flags.Topic != "" && len(topicsNamed(img, flags.Topic)) == 0
 	if isUnmatched && loader.explainMissingTopic(img, flags.Topic) == nil {
 		app.Notes().Note(fmt.Sprintf("no topic matches %q as of offset %d", flags.Topic, img.Provenance.Offset))
 	}

@@ -41,12 +41,14 @@ var viewCommands = []viewCommand{
 		brokerUsage:      "show only the configurations of the broker with this `ID`, and the defaults for all brokers",
 		hasEffectiveFlag: true,
 		nameHelp: "a resource type (such as topic), a resource name, a configuration key or a value.\n" +
-			"A leading topic or broker limits the other names to that type, as in 'topic orders'",
+			"A leading topic or broker limits the other names to that type, as in 'topic orders'.\n" +
+			"A topic or a broker also selects the cluster-wide defaults",
 	},
 	{
-		View:     views.Quotas,
-		short:    "List client quotas",
-		nameHelp: "a user name, a client ID, an IP address, or a quota such as producer_byte_rate",
+		View:  views.Quotas,
+		short: "List client quotas",
+		nameHelp: "a user name, a client ID, an IP address, or a quota such as producer_byte_rate.\n" +
+			"A user, a client ID or an IP address also selects the default quotas of its type",
 	},
 	{
 		View:     views.Users,
