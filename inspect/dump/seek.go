@@ -10,16 +10,20 @@ import (
 // This file finds the files, and the parts of a file, that a Filter can select records
 // from, so that the rest is never read.
 
-// Files returns the files of log to print, in order: the bootstrap snapshot, the other
-// snapshots and the segments. A filter on offsets, times or epochs excludes all snapshots,
-// because those values refer to the log. Segments outside the offset range are also excluded.
+// Files returns the files of log to print, in order: the bootstrap snapshot, the oldest
+// snapshot and the segments. Later snapshots only repeat what those files contain.
+//
+// A filter on offsets, times or epochs excludes all snapshots, because those values refer to
+// the log. Segments outside the offset range are also excluded.
 func Files(log *metalog.Log, filter *Filter) []metalog.Name {
 	var names []metalog.Name
 	if filter.Range == nil && filter.Epoch == nil {
 		if log.Bootstrap.Kind == metalog.Bootstrap {
 			names = append(names, log.Bootstrap)
 		}
-		names = append(names, log.Snapshots...)
+		if len(log.Snapshots) > 0 {
+			names = append(names, oldestContinuedSnapshot(log))
+		}
 		return append(names, log.Segments...)
 	}
 
@@ -34,6 +38,17 @@ func Files(log *metalog.Log, filter *Filter) []metalog.Name {
 		names = append(names, segment)
 	}
 	return names
+}
+
+// oldestContinuedSnapshot returns the oldest snapshot after which the segments continue without a
+// gap, or else the newest snapshot. log must have a snapshot.
+func oldestContinuedSnapshot(log *metalog.Log) metalog.Name {
+	for _, snapshot := range log.Snapshots {
+		if len(log.Segments) > 0 && snapshot.Offset >= log.Segments[0].Offset {
+			return snapshot
+		}
+	}
+	return log.Snapshots[len(log.Snapshots)-1]
 }
 
 // startPosition returns a byte position at or before the first batch that f can select.

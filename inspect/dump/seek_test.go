@@ -52,6 +52,30 @@ func TestFilesSelectsSegmentsByOffset(t *testing.T) {
 	}
 }
 
+func TestFilesHasOneSnapshot(t *testing.T) {
+	older := metalog.Name{Kind: metalog.Snapshot, Offset: 100}
+	newer := metalog.Name{Kind: metalog.Snapshot, Offset: 200}
+	segmentAt := func(offset int64) []metalog.Name { return []metalog.Name{{Kind: metalog.Segment, Offset: offset}} }
+
+	tests := []struct {
+		name     string
+		segments []metalog.Name
+		want     metalog.Name
+	}{
+		{name: "the log starts before the oldest snapshot", segments: segmentAt(50), want: older},
+		{name: "the log starts at the oldest snapshot", segments: segmentAt(100), want: older},
+		{name: "records are missing after the oldest snapshot", segments: segmentAt(150), want: newer},
+		{name: "no segments", want: newer},
+	}
+	for _, test := range tests {
+		log := &metalog.Log{Snapshots: []metalog.Name{older, newer}, Segments: test.segments}
+		want := append([]metalog.Name{test.want}, test.segments...)
+		if got := dump.Files(log, &dump.Filter{}); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", test.name, got, want)
+		}
+	}
+}
+
 // countingFS counts the bytes that are read from its files with ReadAt.
 type countingFS struct {
 	fs.FS

@@ -84,7 +84,7 @@ var equivalents = map[string][]equivalent{
 				"--remote-log-metadata-decoder --share-group-state-decoder --print-data-log --deep-iteration",
 			hint: "remove the flag; " + dumpHint,
 		},
-		{words: "--skip-record-metadata", hint: "pass --output compact to print one short line for each record"},
+		{words: "--skip-record-metadata", hint: "pass --no-data to omit the record payloads"},
 		{words: "--index-sanity-check --verify-index-only", hint: verifyHint},
 	},
 	"kraftctl inspect shell": {

@@ -32,13 +32,18 @@ func newInspectDump(app *cli.App) *cobra.Command {
 		Long: `Print the records of KRaft metadata logs and snapshots. PATH is a log directory, a segment or
 snapshot file, an archive, or a running cluster (kafka://HOST:PORT or k8s://NAMESPACE/NAME).
 
+For a directory, the command prints the oldest snapshot and then the segments. To print another
+snapshot, pass its file.
+
 Choose the format with --output:
-  compact  one short line per record, with consecutive no-op records collapsed (default on a terminal)
-  text     the format of kafka-dump-log.sh (default when the output is piped or redirected)
+  compact  one short line per record, with consecutive no-op records collapsed (default)
+  text     the format of kafka-dump-log.sh (default with --headers-only)
   json     one JSON object, with the "records" and the period that was "searched"
   jsonl    JSON Lines, with one object per line
 
 If you pass several filters, such as --topic and --type, a record must match all of them.
+--topic and --broker include the cluster-wide default configurations, and --user includes the quotas
+of the default user.
 
 --tail does not count no-op records, and only the compact format shows them. To include no-op records,
 select them with --type, --grep or --jq.
@@ -140,16 +145,20 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		return err
 	}
 
+	// The records of a coordinator can name a topic without its ID.
+	topic := opts.Filter.Topic
+	isTopicUnknown := topic != nil && !topic.HasID() && !slices.ContainsFunc(paths, inCoordinatorPartition)
+
 	noteSkipped(app, *opts.Omitted)
-	if out.Empty() {
+	switch {
+	case out.Empty():
 		err = noteNoRecords(app, scope, paths, &opts.Filter)
-	} else {
+	case isTopicUnknown: // the output has only defaults and wildcard ACLs
+		err = noteEmpty(app, "topics", scope)
+	default:
 		err = noteUnattributed(app, search, targets.List...)
 	}
-
-	// The records of a coordinator can name a topic without its ID.
-	hasCoordinatorLog := slices.ContainsFunc(paths, inCoordinatorPartition)
-	if topic := opts.Filter.Topic; topic != nil && !topic.HasID() && !hasCoordinatorLog {
+	if isTopicUnknown {
 		noteUnknownTopic(app, topic.String())
 	}
 	return cli.Verdict(err, !damage.foundCorruption)

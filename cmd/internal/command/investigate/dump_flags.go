@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -43,10 +42,8 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	app.RegisterFormats(cmd, append(slices.Clone(streamFormats), outputCompact)...)
 
-	// The default format depends on where the output goes, so the description states it.
-	format := flags.Lookup("output")
-	format.Usage += " (default: compact on a terminal, otherwise text)"
-	format.DefValue = ""
+	// All commands share app.Output and its initial value, so chooseFormat applies this default.
+	flags.Lookup("output").DefValue = outputCompact
 
 	cli.RegisterPeriod(app, cmd, &f.period)
 	flags.BoolVar(&f.NoData, "no-data", false, "omit the record payloads")
@@ -105,8 +102,8 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	return f.compileFilters()
 }
 
-// chooseFormat applies --output. The compact format is the default only on a terminal,
-// because scripts parse the format of kafka-dump-log.
+// chooseFormat applies --output. The compact format has no batches, so --headers-only changes the
+// default to text.
 func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
 	if app.Output == outputCompact && f.HeadersOnly {
 		return cli.UsageError(
@@ -114,7 +111,7 @@ func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
 			"use --output text or --output jsonl")
 	}
 
-	compactByDefault := !flags.Changed("output") && !f.HeadersOnly && output.IsTerminal(app.Out)
+	compactByDefault := !flags.Changed("output") && !f.HeadersOnly
 	f.Compact = app.Output == outputCompact || compactByDefault
 	f.JSON = app.Output == cli.OutputJSON || app.Output == cli.OutputLines
 	if f.Compact {

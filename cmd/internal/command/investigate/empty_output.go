@@ -85,7 +85,7 @@ func noteDeletedSegments(app *cli.App, logs ...*metalog.Log) {
 }
 
 // noteUnknownTopic reports that no record has a topic that pattern selects. The output need not be
-// empty, because a wildcard ACL concerns every name.
+// empty, because defaults and wildcard ACLs concern every name.
 func noteUnknownTopic(app *cli.App, pattern string) {
 	app.Logf("kraftctl: note: no record names a topic that matches %q\n", pattern)
 }
