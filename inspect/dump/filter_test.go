@@ -90,7 +90,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 				Selection: selector.Selection{Topic: resolveTopic(t, files, "plain-0")},
 				Range:     offsetRange(0, 200),
 			},
-			wantOffsets: "16 17 142 143 144 145 180 182",
+			wantOffsets: "16 17 142 143 144 145 159 160 161 162 180 182",
 		},
 		{
 			name: "topic by ID",
@@ -98,7 +98,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 				Selection: selector.Selection{Topic: resolveTopic(t, files, "DeJmGElXRhKErme3jyTMzA")}, // plain-0
 				Range:     offsetRange(0, 200),
 			},
-			wantOffsets: "16 17 142 143 144 145 180 182",
+			wantOffsets: "16 17 142 143 144 145 159 160 161 162 180 182",
 		},
 		{
 			name: "topic and partition",
@@ -122,7 +122,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 				Selection: selector.Selection{User: "bob"},
 				Range:     offsetRange(0, 190),
 			},
-			wantOffsets: "170 178 179 182 183 187",
+			wantOffsets: "167 169 170 178 179 182 183 187",
 		},
 		{
 			name:        "grep",
