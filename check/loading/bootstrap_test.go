@@ -196,10 +196,24 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 		}
 	})
 
-	t.Run("log with metadata.version", func(t *testing.T) {
+	t.Run("log with the initial records of another controller", func(t *testing.T) {
+		fsys := newDirectory(
+			files{bootstrapSnapshot: snapshotOf(metadataVersion(33), scramUser("alice"))},
+			batch(1, metadataVersion(7)),
+		)
+		for _, version := range []string{"4.3", "4.4"} {
+			assertFindings(t, check(t, fsys, version), "")
+		}
+
+		// Kafka 4.2 loads the snapshot in any case.
+		fsys = newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(33))}, batch(1, metadataVersion(7)))
+		requireFinding(t, check(t, fsys, "4.2"), "feature-level-unsupported")
+	})
+
+	t.Run("log with a later upgrade of metadata.version", func(t *testing.T) {
 		fsys := newDirectory(
 			files{bootstrapSnapshot: snapshotOf(metadataVersion(7), scramUser("alice"))},
-			batch(1, metadataVersion(7)),
+			batch(1, noOp(), metadataVersion(8)),
 		)
 		f := requireFinding(t, check(t, fsys, "4.3"), "bootstrap-records-ignored")
 		const want = "(affects 2 records; the node would start without"

@@ -41,7 +41,7 @@ type Prediction struct {
 
 	// State is the metadata at EndOffset, or as much of it as precedes fatal corruption. It lacks
 	// the inconsistent records that a broker skips. It includes the initial records that
-	// formatting wrote, unless the node loads a later snapshot. It is never nil.
+	// formatting wrote if the log has none of its own, or if the release loads them. It is never nil.
 	State *image.Image
 
 	// Failure is the first reason why a controller fails to load the log, or nil.

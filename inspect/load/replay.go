@@ -73,11 +73,19 @@ func newReplay(log, visible *metalog.Log) *replay {
 	return r
 }
 
+// span returns the records to replay. A release that loads the bootstrap snapshot applies its records
+// even if the log has its own initial records.
+func (r *replay) span() metalog.Span {
+	span := WholeLog
+	span.KeepsInitialRecords = !r.skipsSnapshot
+	return span
+}
+
 // runOptimistically replays the whole log as fast as possible, and passes the records to
 // observer, which may be nil. The state and the failure are exact only if
 // [replay.needsExplanation] is false.
 func (r *replay) runOptimistically(observer Observer) error {
-	span := WholeLog
+	span := r.span()
 	span.Consume = func(record *metalog.Record, value []byte) bool {
 		isObserved := observer != nil && r.isVisible(record)
 		needsDecoding := r.expectsHeader || (isObserved && !observer.IsPlainPartition(value))
@@ -146,7 +154,7 @@ func (r *replay) runAfter(recovered *recovery) error {
 	}
 
 	// Kafka loads a snapshot of an earlier epoch even if the log ends before it.
-	span := WholeLog
+	span := r.span()
 	span.To = max(recovered.end, r.snapshot.Offset)
 	for record, err := range r.log.Records(span) {
 		damage, isDamaged := errors.AsType[*metalog.Damage](err)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -33,7 +32,6 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	b := image.NewBuilder(opts)
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
-	skipsBootstrap := hasUnusedBootstrapSnapshot(log)
 	span := metalog.Since(0)
 	span.NeedsBase = true
 	for r, readErr := range log.Records(span) {
@@ -50,9 +48,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 
 		// If the beginning of the log was deleted, the replay starts from a snapshot.
 		if r.InSnapshot() {
-			if !skipsBootstrap || r.Control != nil {
-				b.Apply(r)
-			}
+			b.Apply(r)
 			continue
 		}
 
@@ -86,25 +82,6 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 		checked[next] = result
 	}
 	return state, checked, nil
-}
-
-// hasUnusedBootstrapSnapshot reports whether the replay starts from the snapshot that formatting
-// wrote, although the log has its own initial records. Those come from the first leader, which may
-// have been formatted with other users or features than this node.
-func hasUnusedBootstrapSnapshot(log *metalog.Log) bool {
-	if len(log.Snapshots) == 0 || log.Snapshots[0].Offset != 0 {
-		return false
-	}
-	for r, err := range log.Records(metalog.Since(0)) {
-		if err != nil || (r.InSnapshot() && r.File.Name.Offset != 0) {
-			return false
-		}
-		feature, isFeature := r.Record.(*metadata.FeatureLevelRecord)
-		if isFeature && !r.InSnapshot() && feature.Name == image.MetadataVersionFeature {
-			return true
-		}
-	}
-	return false
 }
 
 // compareSnapshot compares a snapshot with the replayed state at the same offset.

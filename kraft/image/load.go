@@ -25,8 +25,8 @@ type States struct {
 }
 
 // Before returns the state before offset end, replayed from the newest valid snapshot at
-// or before that offset. A directory that has only been formatted yields the state in its
-// bootstrap snapshot. The error is a [*metalog.UnknownError] or an I/O error. The former is
+// or before that offset. A log that has no metadata records yet yields the state that formatting
+// wrote. The error is a [*metalog.UnknownError] or an I/O error. The former is
 // wrapped in a [*metalog.NoBaseError] if the segments have no complete state to continue.
 func (s *States) Before(end int64) (*Image, error) {
 	span := metalog.Until(end)

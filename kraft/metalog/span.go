@@ -28,6 +28,9 @@ type Span struct {
 	InTransaction bool
 	// AsKafka selects the newest snapshot even if it is damaged, as a node does.
 	AsKafka bool
+	// KeepsInitialRecords reads all records of the snapshot at offset 0 even if the log has its own
+	// initial records, as Kafka 3.6 to 4.2 do. See [Log.Start].
+	KeepsInitialRecords bool
 	// Unchecked assumes that snapshots are valid, which avoids reading them twice. A damaged
 	// snapshot is then read and reported. To use an older one, start again without Unchecked.
 	Unchecked bool
@@ -72,6 +75,8 @@ type Base struct {
 	Skipped     []*Damage // damage of the preferred snapshots that were skipped
 
 	damage *Damage // first damage of Snapshot, if it was chosen although it failed validation
+
+	omitsMetadata bool // only the control records of Snapshot, which list the first voters, are read
 }
 
 // snapshotBase returns the base for a replay that starts with a snapshot.
@@ -109,17 +114,25 @@ func (e *UnknownError) Error() string {
 //  2. the first segment, if the log is complete from its beginning
 //  3. the oldest valid snapshot after span.From
 //
-// A snapshot of another history is not valid; see [SnapshotFault]. Start returns only I/O errors.
-func (l *Log) Start(span Span) (Base, error) {
+// A snapshot of another history is not valid; see [SnapshotFault].
+//
+// The initial records that formatting wrote are part of the base only if the log does not begin with a
+// metadata.version of its own, as before the first election.
+//
+// Start returns only I/O errors.
+func (l *Log) Start(span Span) (base Base, err error) {
 	switch {
 	case span.Known:
 		return Base{Offset: span.From}, nil
 	case span.AsKafka:
-		return l.startAsKafka(span.From), nil
-	case l.isNewlyFormatted():
-		return snapshotBase(l.Bootstrap), nil
+		base = l.startAsKafka(span.From)
+	default:
+		base, err = l.startWithoutOtherHistory(span)
 	}
-	return l.startWithoutOtherHistory(span)
+	if err != nil || base.Offset > 0 {
+		return base, err
+	}
+	return l.withInitialRecords(base, span)
 }
 
 // startAtBestCandidate returns the base for the first usable file of [Log.baseCandidates].
@@ -172,13 +185,6 @@ func (l *Log) fallbackBase(from int64, skipped []*Damage) Base {
 		}
 	}
 	return base
-}
-
-// isNewlyFormatted reports whether the node was formatted but has never run. Such a node
-// has a bootstrap snapshot and, at most, a snapshot at offset 0 that lists the voters.
-func (l *Log) isNewlyFormatted() bool {
-	hasLaterSnapshot := len(l.Snapshots) > 0 && l.Snapshots[len(l.Snapshots)-1].Offset != 0
-	return len(l.Segments) == 0 && !hasLaterSnapshot && l.Bootstrap.Kind == Bootstrap
 }
 
 // baseCandidates returns the files at which a replay can start, in order of preference.

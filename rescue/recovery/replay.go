@@ -31,26 +31,14 @@ type replayed struct {
 type replayOptions struct {
 	// isExact disables the fast path, which can attribute a problem to a later offset.
 	isExact bool
-	// skipsSnapshot omits the metadata records of the snapshot, but not its voters.
-	skipsSnapshot bool
 }
 
 // replay applies the newest snapshot of log and the records that follow it. It skips
 // damaged records, and fails only if the log cannot be read.
 func replay(log *metalog.Log) (*replayed, error) {
-	// Since Kafka 4.3, the bootstrap snapshot has the features and users with which this node was
-	// formatted. They are not part of a cluster whose log has its own initial records.
-	snapshot, hasSnapshot := log.SnapshotBefore(metalog.End)
-	opts := replayOptions{skipsSnapshot: hasSnapshot && load.IsBootstrapSnapshot(snapshot)}
-	result, err := replaySpan(log, load.WholeLog, opts)
-	if err == nil && opts.skipsSnapshot && len(result.state.Features) == 0 {
-		opts.skipsSnapshot = false
-		result, err = replaySpan(log, load.WholeLog, opts)
-	}
-
+	result, err := replaySpan(log, load.WholeLog, replayOptions{})
 	if err == nil && result.fatal != nil {
-		opts.isExact = true
-		return replaySpan(log, load.WholeLog, opts)
+		return replaySpan(log, load.WholeLog, replayOptions{isExact: true})
 	}
 	return result, err
 }
@@ -78,9 +66,6 @@ func replaySpan(log *metalog.Log, span metalog.Span, opts replayOptions) (*repla
 			if damage.Kind == metalog.Undecodable && result.fatal == nil {
 				result.fatal = &fatalRecord{offset: damage.FirstOffset, message: damage.Error()}
 			}
-			continue
-		}
-		if opts.skipsSnapshot && step.InSnapshot() && step.Control == nil {
 			continue
 		}
 

@@ -124,7 +124,7 @@ func (c *surveyor) unreplicatedRecordsObstacle() Obstacle {
 }
 
 // ignoredMetadata returns the changes from the state that the release would load to the
-// state that the whole directory describes.
+// state that the whole directory describes. There are none if the log has its own initial records.
 func (c *surveyor) ignoredMetadata() ([]tree.Change, error) {
 	complete := image.NewBuilder(image.Options{})
 	loaded := image.NewBuilder(image.Options{})
