@@ -142,11 +142,16 @@ func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 	}
 	l.reportExtensions(img.Extensions)
 
-	// An offset in the image is negative if no such record was replayed.
+	// An offset in the image is negative if no such record was replayed. What formatting wrote
+	// precedes offset 0, and is all that describes a node until the first election.
 	hasRecords := img.Provenance.Offset >= 0
 	hasElection := img.Leader.Offset >= 0
-	if !hasRecords && !hasElection {
-		return nil, l.noRecordsError()
+	isFormatted := end == image.End && l.Damages == 0 && len(img.Features)+len(img.Voters) > 0
+	if !hasRecords && !hasElection && !isFormatted {
+		return nil, l.noRecordsError(end)
+	}
+	if !hasElection {
+		l.noteEmptyLog()
 	}
 
 	// If the replayed records contain no election, the quorum-state file may name the leader.
@@ -155,6 +160,17 @@ func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 		l.addStoredLeader(img)
 	}
 	return img, nil
+}
+
+// noteEmptyLog prints a note if the log has no records. The state would otherwise look like that of an
+// empty cluster, although the node may have lost its records.
+func (l *StateLoader) noteEmptyLog() {
+	if l.Log == nil || l.Damages > 0 {
+		return
+	}
+	if end, err := l.Log.End(); err == nil && end.Offset == 0 {
+		l.Report("note: the metadata log in %s has no records; showing what the node was formatted with", l.Path)
+	}
 }
 
 // addStoredLeader sets the leader of img from the quorum-state file, unless the file names no
@@ -182,8 +198,9 @@ func (l *StateLoader) load(end int64) (*image.Image, error) {
 	return image.LoadFile(f, end, l.Options)
 }
 
-// noRecordsError explains why the state is empty: the records are either corrupt or too new.
-func (l *StateLoader) noRecordsError() error {
+// noRecordsError explains why the state is empty: the records before the offset end are corrupt or
+// do not exist.
+func (l *StateLoader) noRecordsError(end int64) error {
 	if l.Damages > 0 {
 		return &cli.ExitError{
 			Code: cli.ExitFindings,
@@ -191,6 +208,10 @@ func (l *StateLoader) noRecordsError() error {
 			Hint: "make sure that the file is a metadata log segment or snapshot, " +
 				"and check it with: " + l.app.Suggest("inspect verify", l.Path).String(),
 		}
+	}
+	if end == image.End {
+		return cli.UsageError(fmt.Errorf("the metadata log in %s contains no records", l.Path),
+			"pass the log directory of a node that has joined the cluster")
 	}
 	return cli.UsageError(
 		fmt.Errorf("the metadata log in %s contains no records before the requested offset or time", l.Path),
