@@ -1,92 +1,129 @@
 package tree
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// Between returns the differences between two states at or below path. The path of a
-// topic or broker includes its configuration.
-func Between(from, to *image.Image, path string) iter.Seq[Change] {
-	paths := coveredPaths(path, func(id metadata.UUID) string {
-		return cmp.Or(topicName(from, id), topicName(to, id))
-	})
+// clusterDefaults is the path of the configuration that applies to all brokers and topics.
+const clusterDefaults = configs + "/broker/" + defaultName
 
-	// Changes lists each topic only once, under its name.
+// Between returns the differences between two states at or below path and its [RelatedPaths].
+func Between(from, to *image.Image, path string) iter.Seq[Change] {
+	related := slices.Concat(RelatedPaths(from, path), RelatedPaths(to, path))
 	if IsAtOrBelow(path, topicsByID) {
-		var changes []Change
-		for _, covered := range paths {
-			before := findPart(from, path, covered)
-			after := findPart(to, path, covered)
-			changes = append(changes, DiffNodes(covered, before, after)...)
-		}
-		return slices.Values(changes)
+		return slices.Values(diffTopicByID(from, to, path, related))
 	}
 
+	covered := map[string]bool{strings.TrimSuffix(path, "/"): true}
+	for _, directory := range related {
+		covered[directory] = true
+	}
 	return func(yield func(Change) bool) {
 		for change := range Changes(from, to) {
-			isCovered := slices.ContainsFunc(paths, func(dir string) bool { return IsAtOrBelow(change.Path, dir) })
-			if isCovered && !yield(change) {
+			if isBelowAny(change.Path, covered) && !yield(change) {
 				return
 			}
 		}
 	}
 }
 
-// findPart returns the node at the path part, or nil if state lacks the path owner. A configuration then
-// belongs to another topic with the same name.
-func findPart(state *image.Image, owner, part string) *Node {
-	root := Root(state)
-	if root.Find(owner) == nil {
-		return nil
+// isBelowAny reports whether path or one of its ancestors is in directories. The root is "".
+func isBelowAny(path string, directories map[string]bool) bool {
+	for path != "" && !directories[path] {
+		path, _ = splitPath(path)
 	}
-	return root.Find(part)
+	return directories[path]
+}
+
+// diffTopicByID implements [Between] for a path that [Changes] omits, because it lists each topic only
+// once, under its name.
+func diffTopicByID(from, to *image.Image, path string, related []string) []Change {
+	find := func(state *image.Image, part string) *Node {
+		root := Root(state)
+		if IsAtOrBelow(part, configs+"/topic") && root.Find(path) == nil {
+			return nil // the configuration belongs to another topic with the same name
+		}
+		return root.Find(part)
+	}
+
+	slices.Sort(related)
+	changes := DiffNodes(path, find(from, path), find(to, path))
+	for _, part := range slices.Compact(related) {
+		changes = append(changes, DiffNodes(part, find(from, part), find(to, part))...)
+	}
+	return changes
+}
+
+// RelatedPaths returns the paths of what applies to the topic, broker or user at path, as package selector
+// defines it: configurations and their defaults, credentials, quotas, ACLs and delegation tokens. The
+// paths of configurations need not exist in state. The result is nil for any other path.
+func RelatedPaths(state *image.Image, path string) []string {
+	switch directory, name := splitPath(path); directory {
+	case brokers:
+		return []string{configs + "/broker/" + name, clusterDefaults}
+	case users:
+		return pathsOfUser(state, name)
+	case topicsByName:
+		return pathsOfTopic(state, name)
+	case topicsByID:
+		if id, err := clusterid.Parse(name); err == nil && state.Topics.ByID(id) != nil {
+			return pathsOfTopic(state, state.Topics.ByID(id).Name)
+		}
+	}
+	return nil
+}
+
+func pathsOfTopic(state *image.Image, name string) []string {
+	paths := []string{configs + "/topic/" + name, clusterDefaults}
+	for id, acl := range state.ACLs {
+		if selector.CoversTopic(acl, name) {
+			paths = append(paths, "/acls/"+id.String())
+		}
+	}
+	return paths
+}
+
+func pathsOfUser(state *image.Image, pattern string) []string {
+	var paths []string
+	for user := range state.Users {
+		if selector.MatchUser(pattern, user.Name) {
+			paths = append(paths, users+"/"+user.Name)
+		}
+	}
+	for name, quota := range state.Quotas {
+		if selector.QuotaCoversUser(quota.Entity, pattern) {
+			paths = append(paths, "/quotas/"+name)
+		}
+	}
+	for id, acl := range state.ACLs {
+		if selector.CoversUser(acl.Principal, pattern) {
+			paths = append(paths, "/acls/"+id.String())
+		}
+	}
+	for id, token := range state.Tokens {
+		r := metadata.DelegationTokenRecord{Owner: token.Owner, Requester: token.Requester, Renewers: token.Renewers}
+		if selector.ConcernsUser(&r, pattern) {
+			paths = append(paths, "/tokens/"+id)
+		}
+	}
+	return paths
+}
+
+// IsUser reports whether path is that of one user, such as /users/alice.
+func IsUser(path string) bool {
+	directory, _ := splitPath(path)
+	return directory == users
 }
 
 // splitPath returns the directory that contains path, and the last element of path.
 func splitPath(path string) (directory, name string) {
 	slash := strings.LastIndexByte(path, '/')
 	return path[:max(slash, 0)], path[slash+1:]
-}
-
-// coveredPaths returns all that path stands for: path itself and, for a topic or broker, the path of its
-// dynamic configuration. nameOf returns the name of the topic with an ID, or "" if it does not exist.
-func coveredPaths(path string, nameOf func(metadata.UUID) string) []string {
-	directory, name := splitPath(path)
-	switch directory {
-	case brokers:
-		return []string{path, configs + "/broker/" + name}
-	case topicsByName:
-		return []string{path, configs + "/topic/" + name}
-	}
-
-	// A configuration refers to its topic by name, which a later topic can reuse.
-	if id, ok := topicIDOf(path); ok && nameOf(id) != "" {
-		return []string{path, configs + "/topic/" + nameOf(id)}
-	}
-	return []string{path}
-}
-
-// topicIDOf returns the ID in path, if that is the path of a whole topic by ID.
-func topicIDOf(path string) (metadata.UUID, bool) {
-	directory, name := splitPath(path)
-	if directory != topicsByID {
-		return metadata.UUID{}, false
-	}
-	id, err := clusterid.Parse(name)
-	return id, err == nil
-}
-
-// topicName returns the name of the topic with an ID, or "" if state has no such topic.
-func topicName(state *image.Image, id metadata.UUID) string {
-	if topic := state.Topics.ByID(id); topic != nil {
-		return topic.Name
-	}
-	return ""
 }
