@@ -63,7 +63,7 @@ func TestQuestionsAfterRetention(t *testing.T) {
 		{"timeline DIR --topic orders", `retention.ms changed from an unknown value to "60000"`},
 		{"timeline DIR --kind topic-deleted", "topic scratch was deleted"},
 		{"timeline DIR --kind topic-deleted", "its name is no longer in the log"},
-		{"history DIR topic/orders", `unknown → "60000"`},
+		{"timeline DIR --topic orders --verbose", `unknown → "60000"`},
 		{"topics DIR scratch", `topic "scratch" was deleted at`},
 		{"topics DIR audit", "the deletion of 1 topic whose name is unknown"},
 		{"topics kafka://" + n.controllerAddress() + " scratch", "its disk may have them"},

@@ -257,12 +257,6 @@ func (s *recordSurvey) addDamage(damage *metalog.Damage) {
 	s.unreadable = append(s.unreadable, added)
 }
 
-// LacksRecords reports whether records that the cluster has written are deleted, missing or corrupt.
-func (s Searched) LacksRecords() bool {
-	// A running cluster may not serve offset 0, which holds only the first election.
-	return len(s.Unreadable) > 0 || s.Present.FirstOffset != nil && *s.Present.FirstOffset > 1
-}
-
 // String returns a clause such as "searched only from offset 500; the log has offsets 102 to 1225, from
 // TIME to TIME; offsets 600 to 700 are missing".
 func (s Searched) String() string {

@@ -3,8 +3,8 @@
 // A replay of those records starts from an empty [image.Image], which then has only what they have
 // created. Everything else is "older": it may have existed before the first record, with unknown
 // values. A [State] accompanies such a replay. It collects what the records reveal about the older
-// entries, and decides for each record which previous values are known. Packages timeline and history
-// only put the result into words.
+// entries, and decides for each record which previous values are known. Package timeline only
+// puts the result into words.
 package early
 
 import (

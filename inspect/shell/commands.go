@@ -20,7 +20,7 @@ type command struct {
 	minArgs int
 	maxArgs int // may be unlimited
 
-	// needsLog is true if the command requires Session.State and Session.History.
+	// needsLog is true if the command requires Session.State.
 	needsLog bool
 
 	// takesPoints is true if a date and the time of day after it are one argument.
@@ -65,16 +65,6 @@ func allCommands() []command {
 			run:     (*Session).cd,
 		},
 		{
-			name:        "diff",
-			usage:       diffUsage,
-			help:        "Compare with another offset or time, or compare two points.",
-			minArgs:     1,
-			maxArgs:     3,
-			needsLog:    true,
-			takesPoints: true,
-			run:         (*Session).diff,
-		},
-		{
 			name: "exit",
 			help: "Exit the metadata shell.",
 			run:  func(*Session, []string) error { return errExit },
@@ -97,14 +87,6 @@ func allCommands() []command {
 			help:    "Print command history.",
 			maxArgs: 1,
 			run:     (*Session).printEnteredLines,
-		},
-		{
-			name:     "log",
-			usage:    "[PATH]",
-			help:     "Show the change history of a path.",
-			maxArgs:  1,
-			needsLog: true,
-			run:      (*Session).log,
 		},
 		{
 			name:    "ls",

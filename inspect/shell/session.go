@@ -3,7 +3,7 @@
 //
 // A [Session] runs Kafka's commands, such as ls, find, cat and tree, on a tree of [tree.Node]
 // values, and supports the same globs. If the session has access to the log, the additional
-// commands at, diff and log show other points in time. The caller reads the input lines and
+// command at shows other points in time. The caller reads the input lines and
 // handles the terminal.
 package shell
 
@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -34,19 +33,14 @@ type Session struct {
 	// Exact reproduces the output of Kafka's shell: numbers in names are sorted as text, and
 	// control characters are not escaped.
 	Exact bool
-	// Colored highlights directories and changes with ANSI escape sequences.
+	// Colored highlights directories with ANSI escape sequences.
 	Colored bool
 	// ShowSecrets prints passwords and keys instead of redacting them.
 	ShowSecrets bool
-	// Verbose sets [history.Writer.Verbose] for diff and log.
-	Verbose bool
 
 	// State returns the state at a point in the log, in the syntax of "inspect state --at". An
-	// empty point means the end of the log. If State is nil, at, diff and log are unavailable.
+	// empty point means the end of the log. If State is nil, the at command is unavailable.
 	State func(point string) (*image.Image, error)
-	// History calls found for each change at or below a path, from the beginning of the log.
-	// It must be set if State is set.
-	History func(path string, found func(*history.Change) error) error
 	// NotFound returns lines that explain why an absolute path does not exist in state. It may be nil.
 	NotFound func(state *image.Image, path string) []string
 

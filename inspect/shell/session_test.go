@@ -8,11 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // newSession opens a session at the end of a log with three records: broker 1 registers at
@@ -50,11 +48,6 @@ func newSession(t *testing.T) *Session {
 			}
 			return image.Load(log, endOffset, nil)
 		},
-		History: func(path string, found func(*history.Change) error) error {
-			onDamage := func(damage *metalog.Damage) { t.Errorf("unexpected corruption: %v", damage) }
-			_, err := history.Replay(log, path, metalog.Whole(), onDamage, found)
-			return err
-		},
 	}
 	if err := session.Open(""); err != nil {
 		t.Fatal(err)
@@ -80,7 +73,6 @@ func TestInteractiveSession(t *testing.T) {
 	const (
 		timestamp = "2026-11-18T11:06:40.000Z" // of every record in the test log
 		offset0   = "offset 0, epoch 1, " + timestamp + "\n"
-		offset1   = "offset 1, epoch 1, " + timestamp + "\n"
 		offset2   = "offset 2, epoch 1, " + timestamp + "\n"
 	)
 
@@ -110,36 +102,6 @@ func TestInteractiveSession(t *testing.T) {
 				{line: "ls /users"}, // alice does not exist yet
 				{line: "at", want: offset2},
 				{line: "at noon", want: "no such point\n"},
-			},
-		},
-		{
-			name: "diff compares one point with the current state",
-			steps: []step{
-				{line: "at 0", want: offset0},
-				{
-					line: "diff 1",
-					want: "from " + offset1 + "  to " + offset0 +
-						"~ /brokers/1: state \"up\" → \"fenced\", fenced false → true\n",
-				},
-			},
-		},
-		{
-			name: "diff compares two points below a path",
-			steps: []step{
-				{line: "diff 0 1 /users", want: "from " + offset0 + "  to " + offset1 + "no differences\n"},
-				{line: "diff /users", want: "diff: missing offset or time; usage: diff POINT [POINT] [PATH]\n"},
-			},
-		},
-		{
-			name: "log shows the changes of a path",
-			steps: []step{
-				{
-					line: "log /users/alice",
-					want: timestamp + "  offset 2  epoch 1  USER_SCRAM_CREDENTIAL_RECORD\n" +
-						"  + /users/alice/SCRAM-SHA-256: iterations 4096, salt (redacted), " +
-						"storedKey (redacted), serverKey (redacted)\n",
-				},
-				{line: "log /topics", want: "log: /topics: no changes found\n"},
 			},
 		},
 		{
@@ -256,11 +218,9 @@ func TestColoredOutput(t *testing.T) {
 	session := newSession(t)
 	session.Colored = true
 
-	const green = "\x1b[32m"
 	tests := []struct{ name, line, want string }{
 		{name: "a directory is colored", line: "ls", want: directoryColor + "brokers" + resetColor + "\n"},
 		{name: "a file is not colored", line: "ls", want: "\nquorum\n"},
-		{name: "an addition is green", line: "diff 1", want: green + "+ /users/alice/SCRAM-SHA-256" + resetColor},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

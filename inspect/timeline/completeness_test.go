@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/lifetime"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -298,16 +297,7 @@ func TestRenamedSegmentHasEarlyRecords(t *testing.T) {
 	complete := randomLog(t, 1)
 	segment := complete.Segments[2]
 	log := copyFiles(t, complete, segment)
-	countChanges := func(log *metalog.Log, path string) (count int) {
-		_, err := history.Replay(log, path, metalog.Whole(), func(*metalog.Damage) {},
-			func(*history.Change) error { count++; return nil })
-		if err != nil {
-			t.Fatal(err)
-		}
-		return count
-	}
-	// Without a snapshot, the older topics have only IDs.
-	want := countChanges(log, "/topics/byId")
+	want := len(readClaims(t, log, timeline.Options{}))
 
 	if err := os.Rename(log.Path(segment.Base), log.Path("00000000000000000000.log")); err != nil {
 		t.Fatal(err)
@@ -316,7 +306,7 @@ func TestRenamedSegmentHasEarlyRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := countChanges(renamed, "/topics"); got != want || got == 0 {
+	if got := len(readClaims(t, renamed, timeline.Options{})); got != want || got == 0 {
 		t.Errorf("got %d changes, want %d", got, want)
 	}
 }

@@ -4,15 +4,12 @@ package timeline_test
 
 import (
 	"fmt"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -129,57 +126,21 @@ func checkReassignmentOutcomes(t *testing.T, log *metalog.Log, statements map[in
 	}
 }
 
-// A fieldAt identifies the change that one record makes to one field.
-type fieldAt struct {
-	offset     int64
-	path, name string
-}
-
-// readFieldChanges returns the changes of all records in log, and their order.
-func readFieldChanges(t *testing.T, log *metalog.Log) (map[fieldAt]tree.FieldChange, []fieldAt) {
-	t.Helper()
-	changes := map[fieldAt]tree.FieldChange{}
-	var order []fieldAt
-	collect := func(change *history.Change) error {
-		for _, entry := range change.Paths {
-			for _, field := range entry.Fields {
-				if key := (fieldAt{change.Offset, entry.Path, field.Name}); !change.Initial {
-					changes[key] = field
-					order = append(order, key)
-				}
-			}
-		}
-		return nil
-	}
-	onDamage := func(d *metalog.Damage) {
-		if !d.HidesRecords() {
-			t.Error(d)
-		}
-	}
-	if _, err := history.Replay(log, "/", metalog.Whole(), onDamage, collect); err != nil {
-		t.Fatal(err)
-	}
-	return changes, order
-}
-
-func TestEarlyHistoryFollowsFromTheCompleteLog(t *testing.T) {
+func TestEarlyChangesFollowFromTheCompleteLog(t *testing.T) {
 	forEachCut(t, func(t *testing.T, complete, pruned *metalog.Log) {
-		want, _ := readFieldChanges(t, complete)
-		got, order := readFieldChanges(t, pruned)
+		claims := readClaims(t, pruned, timeline.Options{})
+		checkClaims(t, complete, claims)
 
-		wasSet := map[fieldAt]bool{}
-		for _, key := range order {
-			field := fieldAt{path: key.path, name: key.name}
-			full, hasChanged := want[key]
-			switch change := got[key]; {
-			case !change.IsOldUnknown && !reflect.DeepEqual(change, full):
-				t.Errorf("%v: got %+v, want %+v", key, change, full)
-			case change.IsOldUnknown && wasSet[field]:
-				t.Errorf("%v: the previous value is unknown, although an earlier record has set it", key)
-			case hasChanged && !reflect.DeepEqual(change.New, full.New):
-				t.Errorf("%v: the new value is %v, want %v", key, change.New, full.New)
+		// One record can have several events, which list the same change.
+		firstSet := map[string]int64{}
+		for _, c := range claims {
+			field := c.path + " " + c.Name
+			offset, wasSet := firstSet[field]
+			if !wasSet {
+				firstSet[field] = c.last
+			} else if c.IsOldUnknown && offset < c.first {
+				t.Errorf("%v: the previous value is unknown, although offset %d has set it", c, offset)
 			}
-			wasSet[field] = true
 		}
 	})
 }

@@ -4,12 +4,10 @@ package timeline_test
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -105,15 +103,7 @@ func TestRecordsAfterALossFollowFromTheCompleteLog(t *testing.T) {
 				}
 			}
 
-			wantChanges, _ := readFieldChanges(t, complete)
-			gotChanges, _ := readFieldChanges(t, damaged)
-			for key, change := range gotChanges {
-				full, hasChanged := wantChanges[key]
-				hasWrongOld := !change.IsOldUnknown && !reflect.DeepEqual(change, full)
-				if hasWrongOld || hasChanged && !reflect.DeepEqual(change.New, full.New) {
-					t.Errorf("%v: got %+v, want %+v", key, change, full)
-				}
-			}
+			checkClaims(t, complete, readClaims(t, damaged, timeline.Options{}))
 		})
 	}
 }
@@ -146,14 +136,10 @@ func TestSnapshotRestoresTheStateAndKeepsTheLeader(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 
-	check := func(c *history.Change) error {
-		if !c.Initial && (c.Controller != 7 || c.PreviousUnknown != (c.Offset == 4)) {
-			t.Errorf("got %+v, want controller 7, and an unknown value only at offset 4", c)
+	for _, c := range readClaims(t, log, timeline.Options{}) {
+		if c.IsOldUnknown != (c.first == 4) {
+			t.Errorf("got %v, want an unknown value only at offset 4", c)
 		}
-		return nil
-	}
-	if _, err := history.Replay(log, "/configs", metalog.Whole(), func(*metalog.Damage) {}, check); err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -121,7 +121,7 @@ func (t *Timeline) writeEvents(out *bufio.Writer, events iter.Seq2[*Event, error
 			line = append(line[:0], opts.Wrap(string(line))...)
 		}
 
-		line = appendChangeLines(append(line, '\n'), e, opts)
+		line = t.appendChangeLines(append(line, '\n'), e, opts.Colored)
 		if _, err := out.Write(line); err != nil {
 			return err
 		}
@@ -130,11 +130,10 @@ func (t *Timeline) writeEvents(out *bufio.Writer, events iter.Seq2[*Event, error
 }
 
 // appendChangeLines appends an indented line for each of the changes of e.
-func appendChangeLines(dst []byte, e *Event, opts TextOptions) []byte {
+func (t *Timeline) appendChangeLines(dst []byte, e *Event, isColored bool) []byte {
 	const indent = "    "
 
-	// The secrets that are to be hidden have already been masked.
-	writer := tree.Writer{ShowSecrets: true, Colored: opts.Colored, Verbose: true}
+	writer := tree.Writer{ShowSecrets: t.opts.ShowSecrets, Colored: isColored, Verbose: true}
 	for _, g := range e.changes {
 		change := g.change.Change
 		change.Path = string(g.appendPath(nil))

@@ -80,7 +80,7 @@ var shapes = []shape{
 		jobs: []job{
 			{args: "inspect topics DIR/log", repeat: 5},
 			{args: "inspect timeline DIR/log", repeat: 5},
-			{args: "inspect history DIR/log broker/1", repeat: 5},
+			{args: "inspect timeline DIR/log --broker 1 --verbose", repeat: 5},
 			{args: "inspect dump DIR/log -o compact"},
 			{args: "inspect dump DIR/log -o text --topic " + oneTopic},
 			{args: "inspect verify DIR/log"},

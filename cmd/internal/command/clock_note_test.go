@@ -22,7 +22,7 @@ func TestClockCorrectionIsMentionedOnce(t *testing.T) {
 		writeFile(t, filepath.Join(dir, path), file.Data)
 	}
 
-	for _, args := range [][]string{{"timeline", dir}, {"timeline", dir, "-o", "jsonl"}, {"history", dir, "orders"}} {
+	for _, args := range [][]string{{"timeline", dir}, {"timeline", dir, "-o", "jsonl"}} {
 		app, stdout, stderr := newCapturingApp()
 		command.Main(append([]string{"kraftctl", "inspect"}, args...), app)
 		if got := stdout.String() + stderr.String(); strings.Count(got, "the time goes back") != 1 {

@@ -150,7 +150,6 @@ log.dirs=%[2]s
 		"inspect compare":          {cluster, cluster},
 		"inspect diff":             {cluster, "1000", "2000"}, // two offsets in the served log
 		"inspect state":            {cluster, "/"},
-		"inspect history":          {cluster, "/brokers/1"},
 		"inspect impact":           {cluster, "--down", "1"},
 		"inspect shell":            {cluster, "ls", "/"},
 		"inspect timeline":         {cluster},

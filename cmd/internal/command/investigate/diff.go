@@ -49,9 +49,11 @@ To use A or B as it was at an earlier point, append @POINT, as in controller1@12
 
 A topic that was deleted and created again is shown as one removed and one added topic.
 
-As in 'kraftctl inspect history', the --path of a topic or broker includes its configuration.
+A topic or broker includes its configuration and the cluster-wide defaults, and a topic also includes
+its ACLs. A user includes the credentials, quotas, ACLs and delegation tokens that apply to that user.
 
-` + bookkeepingHelp,
+The text output omits the partition epoch and the directory IDs of a partition, unless nothing else
+has changed. To always see them, pass --verbose.`,
 		Example: `  kraftctl inspect diff /var/lib/kafka --from 1200 --to 1295
   kraftctl inspect diff /var/lib/kafka --from 1h --path /topics
   kraftctl inspect diff controller1/ controller2/ --output unified`,
@@ -222,6 +224,11 @@ func resolveDiffPath(before, after *diffSide, input string) (string, error) {
 	}
 
 	path := tree.ExpandPath(input)
+
+	// A user needs no credentials to have quotas or ACLs.
+	if tree.IsUser(path) && len(tree.RelatedPaths(before.img, path))+len(tree.RelatedPaths(after.img, path)) > 0 {
+		return path, nil
+	}
 	if _, found, err := findNode(before.img, path); err == nil {
 		return found, nil
 	}

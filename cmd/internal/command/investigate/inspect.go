@@ -44,7 +44,7 @@ If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process o
 	}
 
 	addGroup(cmd, "Investigate an incident:",
-		newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
+		newInspectTimeline(app), newInspectDiff(app))
 	addGroup(cmd, "Check health and risk:",
 		newInspectVerify(app), newInspectCompare(app), newInspectImpact(app))
 	addGroup(cmd, "Browse records and metadata:",

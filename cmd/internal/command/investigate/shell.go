@@ -12,12 +12,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -31,10 +29,7 @@ func newInspectShell(app *cli.App) *cobra.Command {
 metadata snapshot (FILE) or a running cluster (kafka://HOST:PORT).
 
 The shell supports the commands of kafka-metadata-shell.sh (ls, cd, cat, tree, find, pwd, help,
-history and exit) and adds these:
-  at POINT    switch to the metadata as it was at POINT
-  diff POINT  compare with the metadata as it was at POINT
-  log PATH    list the changes to a path, such as /topics/byName/orders
+history and exit). It adds the command 'at POINT', which switches to the metadata as it was at POINT.
 
 POINT is an offset (1295), a time (2026-01-31T12:00:00Z), a local time ('2026-01-31 13:00:00,261'
 or 13:00) or an age (15m means 15 minutes ago).
@@ -43,8 +38,7 @@ If you pass COMMAND, the shell runs that command and exits. Otherwise, it reads 
 standard input. On a terminal, press Tab to complete commands and paths.`,
 		Example: `  kraftctl inspect shell /var/lib/kafka
   kraftctl inspect shell /var/lib/kafka ls /topics/byName
-  kraftctl inspect shell /var/lib/kafka --at 1295 cat '/brokers/*'
-  kraftctl inspect shell /var/lib/kafka log /topics/byName/orders/0`,
+  kraftctl inspect shell /var/lib/kafka --at 1295 cat '/brokers/*'`,
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: completeFromState(app, completeShellLine),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -68,13 +62,9 @@ func runInspectShell(app *cli.App, path string, words []string, flags *StateFlag
 		Dir:         "/",
 		ShowSecrets: flags.showSecrets,
 		Colored:     output.Colored(app.Out, app.LookupEnv),
-		Verbose:     app.IsVerbose(),
 		State:       loader.At,
 		NotFound: func(state *image.Image, path string) []string {
 			return loader.explainMissingTopic(state, tree.TopicSelector(path))
-		},
-		History: func(resource string, visit func(*history.Change) error) error {
-			return loader.replayChanges(resource, metalog.Whole(), visit)
 		},
 	}
 	if err := session.Open(flags.At); err != nil {

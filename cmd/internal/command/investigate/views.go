@@ -139,7 +139,7 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.Vie
 	if err != nil && v == views.Brokers && loader.Log != nil && len(flags.Names) == 1 {
 		if _, parseErr := strconv.Atoi(flags.Names[0]); parseErr == nil {
 			app.Notes().Note("to see whether the broker was unregistered, run: " +
-				app.Suggest("inspect history", loader.Path, "--broker", flags.Names[0]).String())
+				app.Suggest("inspect timeline", loader.Path, "--broker", flags.Names[0]).String())
 		}
 	}
 	if !v.HasTopicFilter {
