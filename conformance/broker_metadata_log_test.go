@@ -181,7 +181,7 @@ func (l rejoinLab) moveLogAside(t *testing.T) {
 }
 
 // corruptLog stops the broker, corrupts its newest snapshot and the record of its newest topic,
-// and returns the advice of "inspect compare".
+// and returns the advice of doctor.
 func (l rejoinLab) corruptLog(t *testing.T) finding.Fix {
 	t.Helper()
 	l.stop(t, l.broker)
@@ -190,7 +190,7 @@ func (l rejoinLab) corruptLog(t *testing.T) finding.Fix {
 	content[len(content)/2] ^= 1
 	mustWriteFile(t, newest, string(content), 0o644)
 	l.corruptRecordOf(t, slices.Max(l.topics))
-	return compareRepair(t, l.broker.logDir, controllersURL(l.controller))
+	return awaitRejoinFix(t, l.broker, controllersURL(l.controller))
 }
 
 func (l rejoinLab) corruptRecordOf(t *testing.T, topic string) {

@@ -5,7 +5,6 @@ package conformance
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -197,7 +196,7 @@ func (l *metadataLab) restoreDirectoryID(t *testing.T, n *node) {
 }
 
 // moveCorruptSnapshot corrupts the newest snapshot of a controller in a stopped cluster, and
-// follows the advice of "inspect compare".
+// follows the advice of doctor.
 func (l *metadataLab) moveCorruptSnapshot(t *testing.T, n *node) {
 	t.Helper()
 	l.stop(t, l.nodes...)
@@ -207,11 +206,7 @@ func (l *metadataLab) moveCorruptSnapshot(t *testing.T, n *node) {
 	mustWriteFile(t, newest, string(content), 0o644)
 
 	follows(t, risky.MoveCorruptSnapshot)
-	advice := compareAdvice(t, sliceutil.Map(l.nodes, func(n *node) string { return n.logDir })...)
-	snapshot := textBetween(advice, "move its corrupt snapshot ", " out of the log directory")
-	if err := os.Rename(snapshot, filepath.Join(n.dir, "snapshot")); err != nil {
-		t.Fatalf("%v; the advice is: %s", err, advice)
-	}
+	operator{kafka: l.kafka}.follow(t, awaitProcedure(t, risky.MoveCorruptSnapshot, "doctor", n).FixOptions)
 	l.start(t, l.nodes...)
 	l.checkAndWrite(t)
 }

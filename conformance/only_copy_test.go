@@ -145,7 +145,7 @@ func TestForgottenVoters(t *testing.T) {
 
 			h.start(t, others...)
 			others[0].mustQuery(t, exitOK, "ready", "--wait", "120s")
-			repair := compareRepair(t, first.logDir, controllersURL(others[0]))
+			repair := awaitRejoinFix(t, first, controllersURL(others[0]))
 			rejoinOperator(t, others...).follow(t, repair.Options)
 
 			first.ensure(t).mustSucceed(t, "ensure")

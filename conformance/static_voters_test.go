@@ -135,20 +135,24 @@ func (q *growingQuorum) awaitFix(t *testing.T, nodes []*node, rule, want string)
 	return found
 }
 
-// compareRepair returns the first repair that "inspect compare" advises, or an empty fix.
-func compareRepair(t *testing.T, args ...string) finding.Fix {
+// awaitRejoinFix waits until doctor advises that a stopped node replace its metadata log with that of
+// the leader at address, and returns that fix.
+func awaitRejoinFix(t *testing.T, n *node, address string) finding.Fix {
 	t.Helper()
-	got := runCommand(t, "", kraftctl(t), append([]string{"inspect", "compare", "--output", "json"}, args...)...)
-	var report struct {
-		Assessment struct{ Repairs []finding.Fix }
-	}
-	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
-		t.Fatalf("cannot parse the output of inspect compare: %v\n%v", err, got)
-	}
-	if len(report.Assessment.Repairs) == 0 {
-		return finding.Fix{}
-	}
-	return report.Assessment.Repairs[0]
+	var found finding.Fix
+	eventually(t, "doctor advises replacing the metadata log", func() error {
+		fixes := printedFixes(t, n.kafka, "doctor", n.logDir, address)
+		var isFound bool
+		found, isFound = sliceutil.Find(fixes, func(fix finding.Fix) bool {
+			return slices.Contains(fix.Procedures, risky.CopyLeaderMetadataLog.Name) ||
+				slices.Contains(fix.Procedures, risky.RefetchMetadataLog.Name)
+		})
+		if !isFound {
+			return fmt.Errorf("the fixes are %v", fixes)
+		}
+		return nil
+	})
+	return found
 }
 
 // rejoinOperator returns an operator who has a copy of the log of the running voters' leader.
@@ -248,9 +252,8 @@ func (q *growingQuorum) fixEmptyLeader(t *testing.T) {
 	q.start(t, q.added...)
 	createAssignedTopic(t, connect(t, q.added[0].address()), "scratch", nil, []int32{2, 3})
 
-	advice := compareAdvice(t, q.first.logDir, controllersURL(q.added...))
-	repair := compareRepair(t, q.first.logDir, controllersURL(q.added...))
-	if !strings.Contains(advice, "Do not start node 1") || !repair.IsEmpty() {
+	advice := compareConclusion(t, q.first.logDir, controllersURL(q.added...))
+	if !strings.Contains(advice, "Do not start node 1") {
 		t.Errorf("inspect compare must keep node 1 stopped, got: %s", advice)
 	}
 
@@ -346,8 +349,8 @@ func queryQuorumStatus(t *testing.T, args ...string) printedQuorum {
 	return status
 }
 
-// compareAdvice returns the conclusion of "kraftctl inspect compare", which must find a problem.
-func compareAdvice(t *testing.T, args ...string) string {
+// compareConclusion returns the conclusion of "kraftctl inspect compare", which must find a problem.
+func compareConclusion(t *testing.T, args ...string) string {
 	t.Helper()
 	args = append([]string{"inspect", "compare"}, args...)
 	t.Log(runCommand(t, "", kraftctl(t), args...))
@@ -363,7 +366,7 @@ func compareAdvice(t *testing.T, args ...string) string {
 }
 
 // TestCompareWithRunningMajority corrupts the metadata log of one of three voters, and follows
-// the advice of "inspect compare" while the other voters keep running.
+// the advice of doctor while the other voters keep running.
 func TestCompareWithRunningMajority(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
@@ -393,14 +396,15 @@ func TestCompareWithRunningMajority(t *testing.T) {
 	data[strings.Index(string(data), "orders")] ^= 1
 	mustWriteFile(t, segment, string(data), 0o644)
 
-	if advice := compareAdvice(t, bad.logDir, nodes[1].logDir); !strings.Contains(advice, "was not read") {
+	if advice := compareConclusion(t, bad.logDir, nodes[1].logDir); !strings.Contains(advice, "was not read") {
 		t.Errorf("without the leader's log, node 3 must stay stopped, got: %s", advice)
 	}
-	if compareRepair(t, bad.logDir, nodes[0].logDir, nodes[1].logDir).IsEmpty() {
-		t.Error("the directories of the running voters must be enough for a repair")
+	advice := compareConclusion(t, bad.logDir, nodes[0].logDir, nodes[1].logDir)
+	if !strings.Contains(advice, "The running voters need no repair") {
+		t.Errorf("the directories of the running voters must show that the leader has the history, got: %s", advice)
 	}
 	follows(t, risky.CopyLeaderMetadataLog)
-	rejoinOperator(t, nodes[:2]...).follow(t, compareRepair(t, bad.logDir, controllersURL(nodes[0])).Options)
+	rejoinOperator(t, nodes[:2]...).follow(t, awaitRejoinFix(t, bad, controllersURL(nodes[0])).Options)
 
 	h.start(t, bad)
 	waitForBroker(t, bad)

@@ -50,12 +50,16 @@ func (l *metadataLab) startInAdvisedOrder(t *testing.T) {
 	mustWriteFile(t, segment, strings.Replace(mustReadFile(t, segment), topic, "damaged", 1), 0o644)
 
 	// Without the only complete log, no start is safe.
-	if advice := compareAdvice(t, second.logDir, third.logDir); !strings.Contains(advice, "Do not start") {
+	if advice := compareConclusion(t, second.logDir, third.logDir); !strings.Contains(advice, "Do not start") {
 		t.Fatalf("the log of controller 1 was not read, but the advice is: %s", advice)
 	}
 
 	follows(t, risky.StartCompleteVoters)
-	advice := compareAdvice(t, first.logDir, second.logDir, third.logDir)
+	conclusion := compareConclusion(t, first.logDir, second.logDir, third.logDir)
+	if !strings.Contains(conclusion, "Do not start node 2 before a leader is elected") {
+		t.Fatalf("want a warning about controller 2, got: %s", conclusion)
+	}
+	advice := awaitProcedure(t, risky.StartCompleteVoters, "doctor", first, second, third).Fix
 	if !strings.Contains(advice, "Start nodes 1 and 3 first") || !strings.Contains(advice, "node 2 only after") {
 		t.Fatalf("want controller 2 to start last, got: %s", advice)
 	}

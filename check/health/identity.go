@@ -194,6 +194,7 @@ func checkSharedHistory(p *check.Pass) {
 		"replicas as stray."
 	f.Fix = finding.Forbidf(finding.Start(), "Do not start or restart any node yet.").
 		Thenf("Compare the metadata logs.").
-		Run(finding.NewCommand("kraftctl", "inspect", "compare").With(comparison.Paths...))
+		Run(finding.NewCommand("kraftctl", "inspect", "compare").With(comparison.Paths...)).
+		Casef("If no other finding names the node with the wrong log").Then(start.ChooseLogFix())
 	p.Report(f.WithEvidence(comparison.DivergenceEvidence...))
 }

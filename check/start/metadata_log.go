@@ -32,8 +32,9 @@ var metadataLogIsSupportedCheck = &check.Check{
 }
 
 var metadataLogIsIntactCheck = &check.Check{
-	Subject: "the metadata log",
-	Needs:   facts.KindMetadataLog,
+	Subject:  "the metadata log",
+	Needs:    facts.KindMetadataLog,
+	Optional: returnFacts | facts.KindVoters | facts.KindReplicas,
 	// The checks for hazards compare the disks with this log.
 	FindsHazards: true,
 	Rules:        []*finding.Rule{metadataLogShortened},
@@ -101,6 +102,9 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 	}
 	isFatal := false
 	for obstacle, f := range loading.Findings(&n.Log.Survey) {
+		if obstacle.DamagesRecords() {
+			f = withLogRepair(p, n, f)
+		}
 		switch {
 		case !obstacle.IsCorruption():
 		case !n.Log.Survey.IsFatal(obstacle):

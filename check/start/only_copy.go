@@ -20,7 +20,7 @@ import (
 var onlyCopyCheck = &check.Check{
 	Subject:      "the metadata log",
 	Needs:        facts.KindMetadataLog | facts.KindVoters,
-	Optional:     facts.KindDirectories,
+	Optional:     facts.KindDirectories | facts.KindLeaderComparison,
 	FindsHazards: true,
 	EachNode:     checkOnlyCopy,
 }
@@ -68,6 +68,7 @@ func forgottenVoters(n *check.Node) []int32 {
 func onlyCopyFix(p *check.Pass, n *check.Node) finding.Fix {
 	loss := n.Log.Loss
 	others := forgottenVoters(n)
+	comparison := n.Facts.LeaderComparison
 	recovery := NewQuorumRecovery(p.Cluster, others, []int32{n.NodeID})
 
 	switch {
@@ -78,11 +79,11 @@ func onlyCopyFix(p *check.Pass, n *check.Node) finding.Fix {
 	case len(others) == 0:
 		return finding.Fixf("Recover the quorum. A broker's metadata log may have the records, so add the log " +
 			"directories of every broker to the next command.").Then(recovery.Advice())
+	case comparison.Known() && comparison.Value.Leader.LeaderID != n.NodeID:
+		return leaderRejoin(n).Advice(comparison.Value.HasHistory())
 	case majority.Reached(len(others), len(loss.Voters)):
 		return finding.Fixf("Start %s, and wait until there is a leader.", text.Nodes("controller", others)).
-			Does(finding.Start(others...)).
-			Thenf("Replace LEADER with the leader's host and port, and follow the advice printed by:").
-			Run(finding.NewCommand("kraftctl", "inspect", "compare", n.Facts.MetadataLogPath(), "kafka://LEADER"))
+			Does(finding.Start(others...)).Then(askLeaderFix(p, n))
 	default:
 		return finding.Fixf("Recover the quorum, because the other voters are not a majority. Add the log "+
 			"directories of %s and of every broker to the next command.", text.Nodes("controller", others)).

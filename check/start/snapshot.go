@@ -130,17 +130,14 @@ func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.Snaps
 	comparison := n.Facts.LeaderComparison
 	switch {
 	case fault.IsRedundant && hasReturned(p, n):
-		f.Fix = prepareRejoinFix(p, n).Then(renameSnapshotsFix(n, fault)).
+		f.Fix = prepareRejoinFix(p, n).Then(renameSnapshotsFix(n, fault.Snapshots, fault.IsRedundant)).
 			Thenf("Start %s.", n.Title()).Does(finding.Start(n.NodeID))
 	case fault.IsRedundant:
-		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault))
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault.Snapshots, fault.IsRedundant))
 	case comparison.Known() && comparison.Value.Coverage != copies.OtherHistory:
 		f.Fix = adoptLeaderHistoryFix(p, n)
 	case slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID}):
-		recovery := NewQuorumRecovery(p.Cluster, n.EffectiveVoterIDs(), []int32{n.NodeID})
-		f.Fix = stopIfRunning(n).
-			Thenf("Recover the quorum, and add the log directories of every broker to the next command.").
-			Then(recovery.Advice())
+		f.Fix = recoverOnlyVoterFix(p, n)
 	default:
 		f.Fix = stopIfRunning(n).
 			Thenf("The node needs the leader's log. When the other controllers have a leader, get the next step.").
@@ -239,8 +236,15 @@ func oldQuorumFinding(n *check.Node) finding.Finding {
 // adoptLeaderHistoryFix returns the steps that replace the node's metadata log with the leader's. The
 // comparison with the leader must be known.
 func adoptLeaderHistoryFix(p *check.Pass, n *check.Node) finding.Fix {
+	isCompared := n.Facts.LeaderComparison.Value.Snapshot != nil
+	return prepareRejoinFix(p, n).Then(leaderRejoin(n).Steps()).
+		Risky(risky.DiscardDivergedLog, risky.Observed{risky.DivergedTopicsAreKnown: isCompared})
+}
+
+// leaderRejoin describes how n gets the leader's metadata log. The comparison with the leader must be known.
+func leaderRejoin(n *check.Node) copies.Rejoin {
 	comparison := n.Facts.LeaderComparison.Value
-	rejoin := copies.Rejoin{
+	return copies.Rejoin{
 		NodeID:          n.NodeID,
 		Node:            n.Title(),
 		Leader:          leaderTitle(comparison),
@@ -248,8 +252,6 @@ func adoptLeaderHistoryFix(p *check.Pass, n *check.Node) finding.Fix {
 		MetadataVersion: n.Log.State.Features[image.MetadataVersionFeature],
 		Snapshot:        comparison.Snapshot,
 	}
-	return prepareRejoinFix(p, n).Then(rejoin.Steps()).
-		Risky(risky.DiscardDivergedLog, risky.Observed{risky.DivergedTopicsAreKnown: comparison.Snapshot != nil})
 }
 
 // prepareRejoinFix returns the steps that stop a node, and save what it would lose with its own history.
@@ -299,8 +301,9 @@ func unassignedReplicas(n *check.Node, state *image.Image) []string {
 }
 
 // renameSnapshotsFix returns the steps that make a stopped node load its state from its other files.
-func renameSnapshotsFix(n *check.Node, fault *metalog.SnapshotFault) finding.Fix {
-	commands := sliceutil.Map(fault.Snapshots, func(name string) finding.Command {
+// names are the file names of the snapshots. The steps are withheld unless those are redundant.
+func renameSnapshotsFix(n *check.Node, names []string, areRedundant bool) finding.Fix {
+	commands := sliceutil.Map(names, func(name string) finding.Command {
 		return finding.MoveAside(snapshotPath(n, name))
 	})
 	what := "the snapshot"
@@ -309,7 +312,7 @@ func renameSnapshotsFix(n *check.Node, fault *metalog.SnapshotFault) finding.Fix
 	}
 	return finding.Fixf("While %s is stopped, rename %s. The log has all of the metadata.", n.Title(), what).
 		Run(finding.Sequence(commands...)).
-		Risky(risky.MoveCorruptSnapshot, risky.Observed{risky.SegmentsCoverSnapshot: fault.IsRedundant})
+		Risky(risky.MoveCorruptSnapshot, risky.Observed{risky.SegmentsCoverSnapshot: areRedundant})
 }
 
 // wrongVotersFinding describes a snapshot with the wrong voters. It is no hazard, because the general
@@ -323,7 +326,7 @@ func wrongVotersFinding(n *check.Node, fault *metalog.SnapshotFault) finding.Fin
 	f = f.WithEvidence(fault.Evidence)
 
 	if fault.IsRedundant {
-		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault))
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault.Snapshots, fault.IsRedundant))
 		return f
 	}
 

@@ -164,16 +164,24 @@ func unsafeElection(cluster *facts.Cluster) *finding.Finding {
 	remaining := len(comparison.Voters) - len(comparison.UnsafeVoters)
 	switch {
 	case comparison.Diverged:
-		// Only the operator can choose between the logs.
+		f.Fix = f.Fix.Then(ChooseLogFix())
 	case len(comparison.SafeVoters) > 0:
 		f.Severity = finding.Warning
 		f.Fix = f.Fix.Then(comparison.Advice)
 	case comparison.DependsOnUnread:
 		f.Severity = finding.Warning // the right order of starts may avoid the loss
+		f.Fix = hold.Thenf("Run this command again with the log directories of all surviving voters.")
 	case !majority.Reached(remaining, len(comparison.Voters)):
 		recovery := NewQuorumRecovery(cluster, comparison.Voters, comparison.UnsafeVoters)
 		recovery.Nodes = cluster.Nodes // the log of an unsafe voter may still be the best one
 		f.Fix = hold.Casef("To recover the quorum").Then(recovery.Advice())
 	}
 	return &f
+}
+
+// ChooseLogFix returns the steps that end a split brain. Only the operator can choose between the logs.
+func ChooseLogFix() finding.Fix {
+	return finding.Fixf("Stop all nodes, and back up their log directories.").Does(finding.Stop()).
+		Thenf("Run 'kraftctl inspect diff' on the diverged logs to see what only one of them has.").
+		Thenf("Select the log to keep with 'kraftctl recover plan --copy'.")
 }

@@ -202,7 +202,7 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 		f.Why = "If the leader lacks this node's topics, following the leader will lose them. " + secondLeaderRisk
 		f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Keep %s stopped, and change nothing yet.", n.Title()).
 			Thenf("Check whether the leader has the node's metadata.").
-			Run(finding.NewCommand("kraftctl", "inspect", "diff", n.Facts.MetadataLogPath(), leaderAddress(p, change))).
+			Run(finding.NewCommand("kraftctl", "inspect", "diff", n.Facts.MetadataLogPath(), leaderAddress(p, comparison))).
 			Casef("If the leader lacks topics that you have not deleted").Thenf("See 'kraftctl recover --help'.").
 			Casef("Otherwise").Thenf("Follow the runbook.").
 			See(votersRunbook)
@@ -211,8 +211,8 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 }
 
 // leaderAddress returns the address at which the leader has answered, or else a placeholder.
-func leaderAddress(p *check.Pass, change voterChange) string {
-	server := change.comparison.Value.Leader.Answered
+func leaderAddress(p *check.Pass, comparison facts.LeaderComparison) string {
+	server := comparison.Leader.Answered
 	if query := p.Cluster.LeaderQuery(); query != nil {
 		server = cmp.Or(server, query.Status.Value.Answered)
 	}
@@ -336,10 +336,7 @@ func doctorCommand(p *check.Pass, n *check.Node) finding.Command {
 // WithSplitBrainAdvice returns f, a finding about two leaders, with the result of comparing
 // their logs and the fix that follows from it.
 func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
-	f.Fix = finding.Fixf("Stop all nodes.").Does(finding.Stop()).
-		Thenf("Back up their log directories.").
-		Thenf("Run 'kraftctl inspect compare' on those directories.").
-		Thenf("Select the log to keep with 'kraftctl recover plan --copy'.")
+	f.Fix = ChooseLogFix()
 	if !p.Cluster.SplitBrain.Known() {
 		p.SkipUnknown("the metadata logs of the two leaders", p.Cluster.SplitBrain.Reason)
 		return f

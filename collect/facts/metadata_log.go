@@ -116,6 +116,17 @@ type MetadataLog struct {
 
 	// NewestSnapshot is the newest snapshot. Its offset is 0 if there is none.
 	NewestSnapshot metalog.Name `json:"-"`
+
+	// RedundantSnapshots are the file names of the corrupt snapshots that keep the node from starting,
+	// if the other files of the log have the same metadata.
+	RedundantSnapshots []string `json:"redundantSnapshots,omitempty"`
+}
+
+// NeedsOtherCopy reports whether the log has damage that only another node's log can repair. Kafka
+// itself truncates an unfinished write.
+func (l *MetadataLog) NeedsOtherCopy() bool {
+	isRoutine := l.HasTornTail && !l.Survey.FailsToLoad()
+	return l.Survey.Has(survey.Obstacle.DamagesRecords) && len(l.RedundantSnapshots) == 0 && !isRoutine
 }
 
 // End returns the position by which voters compare their logs.

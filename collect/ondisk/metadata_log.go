@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
@@ -80,6 +81,11 @@ func ReadMetadataLog(node *facts.Node, log *metalog.Log, opts *Options) (*facts.
 	if !node.HasConfigFile() && opts.copiedConfig == nil {
 		result.Survey.ConfigFile = "" // the layout of the directories is not a file
 	}
+	if surveyed.Has(survey.Obstacle.DamagesRecords) {
+		if result.RedundantSnapshots, err = findRedundantSnapshots(log); err != nil {
+			return nil, err
+		}
+	}
 	if err := checkDistribution(result, log); err != nil {
 		return nil, err
 	}
@@ -87,6 +93,18 @@ func ReadMetadataLog(node *facts.Node, log *metalog.Log, opts *Options) (*facts.
 		return nil, err
 	}
 	return result, nil
+}
+
+// findRedundantSnapshots returns the value of [facts.MetadataLog.RedundantSnapshots].
+func findRedundantSnapshots(log *metalog.Log) ([]string, error) {
+	if len(log.Snapshots) == 0 {
+		return nil, nil
+	}
+	read, err := copies.Read([]*metalog.Log{log})
+	if err != nil {
+		return nil, err
+	}
+	return read[0].RedundantSnapshots(), nil
 }
 
 // settingsForSurvey returns the configuration with which the log of node is loaded, or nil.

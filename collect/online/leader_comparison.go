@@ -89,7 +89,7 @@ func compareOtherLogsWithLeader(
 
 // mayHaveOtherHistory reports whether the leader, whose metadata is live, may lack the history of
 // the node, or contradict its snapshot. Topic IDs are random, so a leader that has all of the node's
-// topics has the same origin.
+// topics has the same origin. A damaged log may hide some topics.
 func mayHaveOtherHistory(n *facts.Node, connector Connector, options remote.Options, live *facts.Metadata) bool {
 	if !n.MetadataLog.Known() || n.MetadataLog.Value.EndOffset == 0 {
 		return false
@@ -97,7 +97,7 @@ func mayHaveOtherHistory(n *facts.Node, connector Connector, options remote.Opti
 	log := n.MetadataLog.Value
 	hasOtherVoters := log.NewestSnapshot.Offset > 0 && !slices.Equal(log.State.VoterKeys(), live.VoterKeys())
 	missedRecovery := timeline.IsRecoveryBetween(log.EndEpoch, live.Provenance.Epoch)
-	if hasOtherVoters || missedRecovery || log.SnapshotFault.Is(metalog.OtherHistory) {
+	if hasOtherVoters || missedRecovery || log.SnapshotFault.Is(metalog.OtherHistory) || log.NeedsOtherCopy() {
 		return true
 	}
 	if n.Ready {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -49,7 +48,7 @@ func compareLogs(t *testing.T, opts compare.Options, logs ...*metalog.Log) *comp
 
 // textOf returns the text form of the report.
 func textOf(report *compare.Report) string {
-	return golden.Sections(report.Sections(finding.Fix.String, 0))
+	return golden.Sections(report.Sections(0))
 }
 
 // assertTextContains checks that the report contains each part, ignoring line breaks and

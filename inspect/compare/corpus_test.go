@@ -4,6 +4,7 @@ package compare_test
 
 import (
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -98,7 +99,7 @@ func TestVerdictWithDeadVoters(t *testing.T) {
 		assertTextContains(t, report,
 			"logs were provided for all voters except node 1,",
 			"the leader of epoch 5 was node 1, but no provided log contains records from that epoch",
-			"It is safe to start nodes 2 and 3",
+			"A leader elected by nodes 2 and 3 will have every committed record",
 		)
 	})
 
@@ -176,16 +177,12 @@ func TestMissingAndCorruptSnapshots(t *testing.T) {
 			openWithDamage(t, corruptSnapshot),
 			openWithDamage(t, corruptSnapshot))
 		assertAgreement(t, report, wantDisagreement)
-		assertTextContains(t, report, "Before you start node 1, move its corrupt snapshot "+
-			"node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
-		want := []string{"move-corrupt-snapshot", "start-complete-voters"}
-		if got := report.Verdict.Procedures; !slices.Equal(got, want) {
-			t.Errorf("Verdict.Procedures = %q, want %q", got, want)
-		}
+		assertTextContains(t, report, "Kafka will fail to start on node 1, because snapshot "+
+			"node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint is corrupt")
 	})
 
 	// Kafka would load the older snapshot next, and fail again.
-	t.Run("every corrupt snapshot after the newest valid one must be moved", func(t *testing.T) {
+	t.Run("every corrupt snapshot after the newest valid one is redundant", func(t *testing.T) {
 		const older = "node/__cluster_metadata-0/00000000000000010195-0000000001.checkpoint"
 		const newest = "node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint"
 		files := maps.Clone(original)
@@ -197,8 +194,14 @@ func TestMissingAndCorruptSnapshots(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		report := compareLogs(t, compare.Options{}, log, log)
-		assertTextContains(t, report, "move its corrupt snapshots "+older+" and "+newest+" out of")
+		read, err := copies.Read([]*metalog.Log{log})
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := []string{path.Base(older), path.Base(newest)}
+		if got := read[0].RedundantSnapshots(); !slices.Equal(got, want) {
+			t.Errorf("RedundantSnapshots() = %q, want %q", got, want)
+		}
 	})
 
 	t.Run("log that ends before the corrupt snapshot is incomplete", func(t *testing.T) {

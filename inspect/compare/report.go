@@ -27,10 +27,6 @@ type Options struct {
 	Dead        []int32 // voters that will not vote again
 	ShowSecrets bool    // show secrets in batches and states instead of masking them
 	NoStates    bool    // skip the comparison of states
-
-	// Local lists the copies that are directories on this machine. Only their paths can be
-	// used in commands.
-	Local []*copies.Copy
 }
 
 // reportVersion is the value of [Report.Version].
@@ -180,7 +176,7 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 			return nil, err
 		}
 		if len(outsiders) > 0 {
-			r.Verdict.adviseOnOutsiders(quorum, outsiders, opts)
+			r.Verdict.describeOutsiders(quorum, outsiders)
 			r.hasOutsider = true
 		}
 	}

@@ -18,15 +18,11 @@ import (
 const maxShownChanges = 10
 
 // Sections returns the text form of the report: the conclusion, and then the evidence.
-// formatFix returns the lines of a fix, without control characters. The table of copies is fitted
-// to width, unless width is 0.
-func (r *Report) Sections(formatFix func(finding.Fix) string, width int) []finding.Section {
+// The table of copies is fitted to width, unless width is 0.
+func (r *Report) Sections(width int) []finding.Section {
 	// Names and values come from untrusted logs and may contain control characters.
 	escaped := text.Escaped(r)
 	conclusion := "Conclusion\n- " + strings.Join(escaped.Verdict.Words, "\n- ") + "\n\n"
-	for _, fix := range r.Verdict.Fixes {
-		conclusion += formatFix(fix) + "\n"
-	}
 
 	var overview, analysis strings.Builder
 	escaped.writeOverview(&overview, width)
@@ -40,7 +36,7 @@ func (r *Report) Sections(formatFix func(finding.Fix) string, width int) []findi
 }
 
 // DifferenceText returns the notes about the copies, and where the logs stop agreeing. Unlike
-// [Report.Sections], it gives no advice, so it does not depend on which nodes are running.
+// [Report.Sections], it has no conclusion, so it does not depend on which nodes are running.
 func (r *Report) DifferenceText() string {
 	var b strings.Builder
 	escaped := text.Escaped(r)
@@ -54,7 +50,7 @@ func (r *Report) findingsSection() finding.Section {
 	var findings []finding.Finding
 	for _, c := range r.Copies {
 		for _, f := range c.Findings {
-			// The advice for a single copy could contradict the conclusion, which considers all.
+			// Only doctor gives advice.
 			f.Fix = finding.Fix{}
 			findings = append(findings, f)
 		}

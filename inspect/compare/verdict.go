@@ -5,13 +5,12 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // A Verdict states whether the nodes' copies of the metadata log contain every committed
-// record, and which copy to use.
+// record, and which copy is the most recent.
 type Verdict struct {
 	// Complete reports whether the copy named by Trust certainly has every committed record.
 	Complete bool `json:"complete"`
@@ -29,20 +28,6 @@ type Verdict struct {
 	Hold []int32 `json:"holdNodeIds"`
 	// Words explains the verdict in short paragraphs.
 	Words []string `json:"explanation"`
-	// Fixes follow Words. They are the advice that includes commands.
-	Fixes []finding.Fix `json:"repairs,omitempty"`
-	// Procedures names the risky procedures that Words and Fixes recommend.
-	Procedures []string `json:"riskyProcedures,omitempty"`
-}
-
-// addAdvice adds advice that may recommend risky procedures.
-func (v *Verdict) addAdvice(fix finding.Fix) {
-	if len(fix.Commands()) > 0 {
-		v.Fixes = append(v.Fixes, fix)
-	} else {
-		v.Words = append(v.Words, fix.Text)
-	}
-	v.Procedures = slices.Compact(slices.Sorted(slices.Values(slices.Concat(v.Procedures, fix.Procedures))))
 }
 
 // verdict summarizes the assessment of the copies in all. r.Copies[i] must describe all[i].
@@ -67,8 +52,8 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 			"different metadata before offset %d, so one of their snapshots is wrong. To find out which, run "+
 			"'kraftctl inspect verify --replay' on each, and compare them with further nodes.",
 			difference.Copy, r.Reference, difference.Offset))
-	} else if len(a.Voters) > 0 && needsStartAdvice(a, runningNodes(all)) {
-		v.addAdvice(a.StartAdvice())
+	} else if len(a.Voters) > 0 && mayBeStarted(a, runningNodes(all)) {
+		v.Words = append(v.Words, a.ExplainStart()...)
 	}
 	return v
 }
@@ -84,7 +69,7 @@ func (r *Report) findUnexplainedState(all []*copies.Copy) (StateDifference, bool
 	})
 }
 
-// explainVerdict returns the paragraphs of [Verdict.Words] that precede the advice.
+// explainVerdict returns the paragraphs of [Verdict.Words] that describe the logs.
 func (r *Report) explainVerdict(all []*copies.Copy, a *copies.Assessment) []string {
 	paragraphs := a.Explain()
 	if len(a.Voters) == 0 {
@@ -93,9 +78,9 @@ func (r *Report) explainVerdict(all []*copies.Copy, a *copies.Assessment) []stri
 	paragraphs = append(paragraphs, describeUnidentifiedLogs(all)...)
 	paragraphs = append(paragraphs, describeSnapshotFaults(all)...)
 
-	// After a split brain, no log can be recommended.
+	// After a split brain, no log is the best one.
 	if a.Conflict == nil {
-		paragraphs = append(paragraphs, recommendLog(a))
+		paragraphs = append(paragraphs, describeBestLog(a))
 		if uncertain := describeUncertainOffsets(a); uncertain != "" {
 			paragraphs = append(paragraphs, uncertain)
 		}
@@ -111,9 +96,9 @@ func (r *Report) explainVerdict(all []*copies.Copy, a *copies.Assessment) []stri
 	return paragraphs
 }
 
-// needsStartAdvice reports whether to explain how to start the voters. That advice is
+// mayBeStarted reports whether to explain what a start of the voters would do. That is
 // pointless if all voters are running and nothing is wrong.
-func needsStartAdvice(a *copies.Assessment, running []int32) bool {
+func mayBeStarted(a *copies.Assessment, running []int32) bool {
 	if a.Conflict != nil || len(a.Hold) > 0 {
 		return true
 	}
@@ -140,8 +125,8 @@ func describeSnapshotFaults(all []*copies.Copy) []string {
 	var paragraphs []string
 	for _, c := range all {
 		if fault := c.SnapshotFault; fault != nil {
-			paragraphs = append(paragraphs, fmt.Sprintf("On %s, %s. Kafka loads that state without an error. "+
-				"To get the fix, pass the same arguments to 'kraftctl doctor'.", c.Title(), fault.Evidence))
+			paragraphs = append(paragraphs, fmt.Sprintf("On %s, %s. Kafka loads that state without an error.",
+				c.Title(), fault.Evidence))
 		}
 	}
 	return paragraphs
@@ -212,18 +197,16 @@ func runningNodes(all []*copies.Copy) []int32 {
 	return slices.Compact(ids)
 }
 
-// recommendLog returns which metadata log to use. If that log may lack committed records,
+// describeBestLog names the most recent metadata log. If that log may lack committed records,
 // the result also names the voters that could still have them.
-func recommendLog(a *copies.Assessment) string {
+func describeBestLog(a *copies.Assessment) string {
 	best := a.Best()
-	if a.Complete {
-		return fmt.Sprintf("Use the metadata log of %s. It ends at offset %d in epoch %d, "+
-			"and no other log is more recent.",
-			best.Title(), best.End-1, best.LastEpoch)
-	}
-
 	latest := fmt.Sprintf("The most recent metadata log is from %s and ends at offset %d in epoch %d.",
 		best.Title(), best.End-1, best.LastEpoch)
+	if a.Complete {
+		return latest
+	}
+
 	missing := slices.DeleteFunc(slices.Concat(a.Missing, a.EarlierMissing), a.HasIntactCopyOf)
 	if len(missing) == 0 {
 		return latest + " Even that log may lack committed records."

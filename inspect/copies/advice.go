@@ -3,6 +3,7 @@
 package copies
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -19,6 +20,40 @@ func (a *Assessment) StartAdvice() finding.Fix {
 		return a.describeSafeStart()
 	}
 	return a.describeUnsafeStart()
+}
+
+// ExplainStart returns paragraphs that state what a start of the surviving voters would do. Unlike
+// [Assessment.StartAdvice], they have warnings but no steps.
+func (a *Assessment) ExplainStart() []string {
+	if a.Conflict != nil || len(a.Start) == 0 {
+		return []string{a.describeUnsafeStart().Text}
+	}
+
+	var paragraphs []string
+	byVoter := a.voterCopies()
+	for _, id := range a.Start {
+		if c := byVoter[id]; c != nil && c.SnapshotFault == nil && c.newestCorruptSnapshot().Offset > 0 {
+			paragraphs = append(paragraphs, fmt.Sprintf(
+				"Kafka will fail to start on %s, because snapshot %s is corrupt.",
+				c.Title(), c.Log.Path(c.newestCorruptSnapshot().Base)))
+		}
+	}
+
+	nodes := text.Nodes("node", a.Start)
+	if a.HasIntactCopyOf(a.Start[0]) {
+		paragraphs = append(paragraphs, fmt.Sprintf("A leader elected by %s will have every committed record.", nodes))
+	} else {
+		paragraphs = append(paragraphs, fmt.Sprintf("The metadata log of %s is damaged, but Kafka will keep every "+
+			"valid record, and no other given log has more records.", nodes))
+	}
+	if len(a.Hold) > 0 {
+		paragraphs = append(paragraphs, fmt.Sprintf("Do not start %s before a leader is elected, because a vote "+
+			"with an incomplete log can elect a leader that lacks committed records.", text.Nodes("node", a.Hold)))
+	}
+	if len(a.Unread) > 0 {
+		paragraphs = append(paragraphs, a.UnreadAdvice().Text)
+	}
+	return paragraphs
 }
 
 // describeUnsafeStart explains why no voter can be started now.
@@ -119,12 +154,29 @@ func (a *Assessment) CorruptSnapshotAdvice() []finding.Fix {
 
 // moveCorruptSnapshotsFix returns the advice to move c.corruptSnapshots, which must not be empty.
 func (c *Copy) moveCorruptSnapshotsFix() finding.Fix {
+	return c.moveSnapshotsFix("corrupt", c.corruptSnapshotNames(), c.coversCorruptSnapshots())
+}
+
+// RedundantSnapshots returns the file names of the corrupt snapshots that a node would try to load,
+// if they are the only damage and the other files have the same metadata.
+func (c *Copy) RedundantSnapshots() []string {
+	if len(c.corruptSnapshots) == 0 || c.Damage != nil || !c.coversCorruptSnapshots() {
+		return nil
+	}
+	return c.corruptSnapshotNames()
+}
+
+func (c *Copy) corruptSnapshotNames() []string {
+	return sliceutil.Map(c.corruptSnapshots, func(name metalog.Name) string { return name.Base })
+}
+
+// coversCorruptSnapshots reports whether the other files have the metadata of c.corruptSnapshots,
+// which must not be empty.
+func (c *Copy) coversCorruptSnapshots() bool {
 	// The valid part of a usable log has no gaps, and starts at offset 0 or at a valid snapshot.
 	// The snapshot at offset 0 precedes the segments, so they cannot replace it.
 	isCovered := c.isUsable() && c.End >= c.newestCorruptSnapshot().Offset && c.corruptSnapshots[0].Offset > 0
-
-	names := sliceutil.Map(c.corruptSnapshots, func(name metalog.Name) string { return name.Base })
-	return c.moveSnapshotsFix("corrupt", names, isCovered && !c.SnapshotFault.Is(metalog.OtherHistory))
+	return isCovered && !c.SnapshotFault.Is(metalog.OtherHistory)
 }
 
 // moveSnapshotsFix returns the advice to move the named snapshots, which adjective describes. It is

@@ -170,12 +170,11 @@ func (a *Assessment) historyOf(ref *Copy, divergedAt int64) History {
 	return history
 }
 
-// resolveConflictAdvice is the last paragraph of [Conflict.Explain].
-const resolveConflictAdvice = "Do not start these nodes together, because the elected leader would silently " +
-	"overwrite the other versions of the log. Stop all nodes, back up each log directory, and compare the logs " +
-	"with 'kraftctl inspect diff'. Then select the log to keep with 'kraftctl recover plan --copy'."
+// conflictWarning is the last paragraph of [Conflict.Explain].
+const conflictWarning = "Do not start these nodes together, because the elected leader would silently " +
+	"overwrite the other versions of the log."
 
-// Explain returns paragraphs that describe the conflict and how to resolve it.
+// Explain returns paragraphs that describe the conflict.
 func (c *Conflict) Explain() []string {
 	headline := fmt.Sprintf("SPLIT BRAIN: the metadata logs diverge at offset %d into %d versions, and more "+
 		"than one version may contain committed records.", c.Offset, len(c.Histories))
@@ -185,7 +184,7 @@ func (c *Conflict) Explain() []string {
 		paragraphs = append(paragraphs, history.describe(c.Offset))
 	}
 	paragraphs = append(paragraphs, c.Proofs...)
-	return append(paragraphs, resolveConflictAdvice)
+	return append(paragraphs, conflictWarning)
 }
 
 // describe returns a sentence about the records of h from the offset divergedAt onward.

@@ -122,8 +122,7 @@ func (a *Assessment) describeOverwrittenCommits() []string {
 
 		line := fmt.Sprintf("The metadata log of %s is the most recent but lacks committed records. "+
 			"The log of %s is committed up to offset %d (%s), but %s has different records starting at offset %d. "+
-			"Compare the logs with '%s', then select the log to keep with "+
-			"'kraftctl recover plan --copy'.",
+			"To see the differences, run '%s'.",
 			best.Title(), c.Title(), committed.Certain-1, committed.Why, best.Title(), agreement.At,
 			finding.NewCommand("kraftctl", "inspect", "diff", best.Name, c.Name))
 		lines = append(lines, line)

@@ -88,8 +88,8 @@ type Outsider struct {
 	IsNeeded bool
 }
 
-// CanDiscardLog reports whether the leader's metadata log can replace the node's; see [Rejoin].
-func (o Outsider) CanDiscardLog() bool {
+// IsReplaceable reports whether the quorum has the node's history, and a majority without the node.
+func (o Outsider) IsReplaceable() bool {
 	return o.Inclusion != nil && o.Inclusion.HasHistory() && !o.IsNeeded
 }
 
@@ -125,7 +125,7 @@ func (a *Assessment) Outsiders(quorum *RunningQuorum) ([]Outsider, error) {
 		}
 
 		// Kafka itself truncates the uncommitted records of a former leader.
-		isRoutine := !isBad && a.Conflict == nil && outsider.CanDiscardLog()
+		isRoutine := !isBad && a.Conflict == nil && outsider.IsReplaceable()
 		if !isRoutine {
 			outsiders = append(outsiders, outsider)
 		}

@@ -399,7 +399,6 @@ var Table = []Key{
 	{"removedCount", Number, "the number of removed items"},
 	{"removing", Numbers, "the IDs of the brokers that a reassignment removes"},
 	{"renewers", Texts, "the principals that can renew a delegation token"},
-	{"repairs", Objects, "the fixes that let stopped nodes rejoin the quorum"},
 	{"replacesTopicId", Text, "the ID of the deleted topic that an adopted topic of the same name replaces"},
 	{"replays", Objects, "the result of replaying each metadata log"},
 	{"replicaCount", Number, "the number of replicas on a broker"},

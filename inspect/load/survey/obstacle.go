@@ -2,7 +2,11 @@ package survey
 
 import (
 	"cmp"
+	"path/filepath"
 	"slices"
+
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // An Effect is the consequence of an obstacle for the node.
@@ -165,6 +169,13 @@ func (o Obstacle) IsAboutMetaProperties() bool {
 // IsCorruption reports whether a file is damaged or a record is inconsistent. Otherwise, the
 // obstacle may not apply to another release.
 func (o Obstacle) IsCorruption() bool { return o.Effect == Breaks || o.Kind == InconsistentRecord }
+
+// DamagesRecords reports whether the obstacle is a corrupt or missing segment or snapshot.
+func (o Obstacle) DamagesRecords() bool {
+	kind := metalog.ParseName(filepath.Base(o.File)).Kind
+	hasRecords := kind == metalog.Segment || kind == metalog.Snapshot || o.Type == string(verify.MissingSegment)
+	return o.Effect == Breaks && hasRecords
+}
 
 // isAboutLevel reports whether the obstacle is an unsupported feature level.
 func (o Obstacle) isAboutLevel() bool {

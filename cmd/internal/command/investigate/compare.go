@@ -21,19 +21,19 @@ func newInspectCompare(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "compare DIR DIR...",
 		Short: "Compare the metadata logs of several nodes and find where they diverge",
-		Long: `Compare the metadata logs of several nodes. Use this command after an outage to decide which nodes
-are safe to start. The report shows:
+		Long: `Compare the metadata logs of several nodes. The report shows:
   - where each log ends, and where the logs diverge
   - which controllers could be elected leader
   - whether any committed metadata records are missing
+
+If there is a problem, the report ends with the 'kraftctl doctor' command that prints the fix.
 
 Pass one log directory per node, or an archive that contains the directories of several nodes. If a
 directory has no meta.properties file, put its node ID in front, as in 3=DIR. If any voters are
 permanently lost, list them in --dead.
 
 Pass the logs of as many voters as you can. With too few logs, kraftctl cannot rule out that the
-other voters committed more records, and reports that committed records may be missing. It never
-reports that a node is safe to start unless it has read that node's log.
+other voters committed more records, and reports that committed records may be missing.
 
 For an accurate result, stop the nodes first or copy all directories at the same time. If a majority
 of the voters is still running, leave it running, and pass kafka://HOST:PORT together with the
@@ -80,9 +80,6 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	for i, group := range ondisk.GroupByTarget(targets, logCopies) {
 		for _, c := range group {
 			markIfRunning(app, c, paths[i], targets.List[i])
-			if targets.List[i].IsLocal() {
-				opts.Local = append(opts.Local, c)
-			}
 		}
 	}
 
@@ -94,8 +91,11 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 		app.Logf("kraftctl: note: compared the records but not the cluster states, because a log has %s\n",
 			report.Skipped)
 	}
-	renderer := app.Renderer()
-	err = app.Print(report, cli.Text(renderer.Sections(report.Sections(renderer.Fix, app.TableWidth()))))
+	output := app.Renderer().Sections(report.Sections(app.TableWidth()))
+	if !report.Agree() {
+		output += suggestDoctor(app, paths, targets.List)
+	}
+	err = app.Print(report, cli.Text(output))
 	return cli.Verdict(err, report.Agree())
 }
 

@@ -1,7 +1,6 @@
 package compare_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +13,7 @@ import (
 
 func TestUnreadNodeIsNeverSafeToStart(t *testing.T) {
 	report := compareLogs(t, compare.Options{}, newNode(1).Log(t), newNode(2).Log(t))
-	assertTextContains(t, report, "It is safe to start nodes 1 and 2.", "No metadata log was read from node 3.")
+	assertTextContains(t, report, "A leader elected by nodes 1 and 2 ", "No metadata log was read from node 3.")
 
 	// The unread node cannot stand in for a voter with an empty log.
 	report = compareLogs(t, compare.Options{}, newNode(1).Log(t), lab.NewNode(2).Log(t))
@@ -33,7 +32,7 @@ func TestLogsWithoutCommonRecords(t *testing.T) {
 	assertTextContains(t, report, "have no record in common", "Do not start nodes 1, 2 and 3")
 }
 
-func TestAdviceWithRunningMajority(t *testing.T) {
+func TestVerdictWithRunningMajority(t *testing.T) {
 	orders := &metadata.TopicRecord{Name: "orders", TopicId: metadata.UUID{1}}
 	late := &metadata.TopicRecord{Name: "late", TopicId: metadata.UUID{2}}
 	shared := func(id int32) *lab.Node {
@@ -46,7 +45,7 @@ func TestAdviceWithRunningMajority(t *testing.T) {
 	// This log has another record than the members at the same offset and epoch.
 	diverged := func() *lab.Node { return shared(3).Append(firstEpoch, &metadata.FenceBrokerRecord{Id: 3}) }
 
-	const moveAside = "aside: mv -n node3/__cluster_metadata-0 node3/__cluster_metadata-0."
+	const isReplaceable = "The running voters need no repair for that node"
 	tests := []struct {
 		name     string
 		running  []*lab.Node
@@ -58,38 +57,38 @@ func TestAdviceWithRunningMajority(t *testing.T) {
 			name:    "leader has every topic",
 			running: []*lab.Node{member(1), member(2)},
 			stopped: diverged(),
-			want:    []string{moveAside, "from offset 2 onward"},
+			want:    []string{isReplaceable, "from offset 2 onward"},
 		},
 		{
 			name:     "leader reports its followers",
 			running:  []*lab.Node{member(1)},
 			caughtUp: allVoters,
 			stopped:  member(3).FlipBit(1).Append(firstEpoch, &metadata.NoOpRecord{}),
-			want:     []string{moveAside, "(nodes 1 and 2) is running"},
+			want:     []string{isReplaceable, "(nodes 1 and 2) is running"},
 		},
 		{
 			name:    "leader lacks a topic",
 			running: []*lab.Node{member(1), member(2)},
 			stopped: diverged().Append(firstEpoch, late),
-			want:    []string{"Do not start node 3", "lacks topic late", "kraftctl recover"},
+			want:    []string{"Do not start node 3", "lacks topic late"},
 		},
 		{
 			name:    "majority started empty",
 			running: []*lab.Node{startedEmpty(1), startedEmpty(2)},
 			stopped: shared(3),
-			want:    []string{"Do not start node 3", "lacks topic orders", "kraftctl recover"},
+			want:    []string{"Do not start node 3", "lacks topic orders"},
 		},
 		{
 			name:    "leader was not read",
 			running: []*lab.Node{member(2)},
 			stopped: diverged(),
-			want:    []string{"Do not start node 3", "the leader (node 1) was not read", "kraftctl recover"},
+			want:    []string{"Do not start node 3", "the leader (node 1) was not read"},
 		},
 		{
 			name:    "no majority is running",
 			running: []*lab.Node{member(1)},
 			stopped: diverged(),
-			want:    []string{"Stop all nodes"},
+			want:    []string{"Do not start these nodes together"},
 		},
 	}
 	for _, test := range tests {
@@ -107,14 +106,14 @@ func TestAdviceWithRunningMajority(t *testing.T) {
 			}
 			all[0].CaughtUpVoters = test.caughtUp
 
-			report, err := compare.Copies(all, compare.Options{Local: all})
+			report, err := compare.Copies(all, compare.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
 			assertTextContains(t, report, test.want...)
 			assertAgreement(t, report, wantDisagreement)
-			if strings.Contains(textOf(report), "mv ") && !slices.Contains(test.want, moveAside) {
-				t.Errorf("the report advises moving a log:\n%s", textOf(report))
+			if strings.Contains(textOf(report), "mv ") || strings.Contains(textOf(report), "kraftctl recover") {
+				t.Errorf("the report has repair steps:\n%s", textOf(report))
 			}
 		})
 	}

@@ -1,0 +1,92 @@
+// This file chooses the repair for a corrupt or missing segment or snapshot of the metadata log.
+
+package start
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// withLogRepair returns f with the least invasive repair of the node's metadata log. f must describe
+// an obstacle for which [survey.Obstacle.DamagesRecords] is true.
+func withLogRepair(p *check.Pass, n *check.Node, f finding.Finding) finding.Finding {
+	isOnlyVoter := slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID})
+
+	switch redundant := n.Log.RedundantSnapshots; {
+	case isReplaced(p, n) || hasVoterAdvice(n) || losesOnlyCopy(n) || divergesFromLeader(n):
+		// Another finding decides what happens to the log.
+	case slices.Contains(redundant, filepath.Base(f.File)):
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, redundant, true))
+	case !n.Log.NeedsOtherCopy():
+	case isOnlyVoter && n.Log.Survey.FailsToLoad():
+		f.Fix = recoverOnlyVoterFix(p, n)
+	case isOnlyVoter:
+		// No other voter has a log to copy.
+	case n.Facts.LeaderComparison.Known():
+		return withLeaderLogFix(p, n, f)
+	case len(f.Forbids) == 0:
+		f.Fix = askLeaderFix(p, n).Casef("If the controllers cannot elect a leader").
+			Thenf("Run 'kraftctl doctor' with the log directories of all nodes.")
+	}
+	return f
+}
+
+// withLeaderLogFix returns f with the steps that replace the node's metadata log with the leader's, if
+// that loses nothing. The comparison with the leader must be known.
+func withLeaderLogFix(p *check.Pass, n *check.Node, f finding.Finding) finding.Finding {
+	comparison := n.Facts.LeaderComparison.Value
+	leader := &comparison.Leader
+	if leader.LeaderID == n.NodeID {
+		return f
+	}
+	f = f.WithEvidence(comparison.Describe(leaderTitle(comparison)+" (the quorum leader)", n.Title()))
+
+	// For a few seconds, the leader still reports a node that has stopped as caught up.
+	others := sliceutil.Reject(leader.CaughtUpVoterIDs(), func(id int32) bool { return id == n.NodeID })
+	switch {
+	case !comparison.HasHistory():
+		// The running voters may have started from empty or stale disks.
+		diff := finding.NewCommand("kraftctl", "inspect", "diff", n.Facts.MetadataLogPath(),
+			leaderAddress(p, comparison))
+		f.Fix = finding.Forbidf(finding.Start(n.NodeID),
+			"Do not start %s, and do not move its metadata log.", n.Title()).
+			Thenf("Check whether the leader lacks metadata that you need.").
+			Run(diff.With(p.Cluster.Access.Flags...)).
+			Casef("If the leader lacks such metadata").Thenf("See 'kraftctl recover --help'.").
+			Casef("Otherwise").Then(adoptLeaderHistoryFix(p, n))
+	case !majority.Reached(len(others), len(leader.Voters)):
+		f.Fix = finding.Forbidf(finding.Stop(n.NodeID), "Do not stop %s or move its metadata log yet, because the "+
+			"quorum has no majority without that node.", n.Title()).
+			Thenf("When the other voters have caught up, run this command again.")
+	default:
+		f.Fix = stopIfRunning(n).Then(leaderRejoin(n).Advice(comparison.HasHistory()))
+	}
+	return f
+}
+
+// askLeaderFix returns the step that has doctor compare the node's metadata log with the leader's.
+func askLeaderFix(p *check.Pass, n *check.Node) finding.Fix {
+	arguments := n.Facts.PresentArguments()
+	command := finding.NewCommand("kraftctl", "doctor").With(arguments...)
+
+	// The configuration of a node that has bootstrapped the quorum may name no other controller.
+	findsControllers := n.Facts.HasConfigFile() && slices.Contains(arguments, n.File) && !losesOnlyCopy(n)
+	if !findsControllers {
+		command = command.With("kafka://CONTROLLER:PORT")
+	}
+	return finding.Fixf("When the quorum has a leader, get the next step for %s.", n.Title()).
+		Run(command.With(p.Cluster.Access.Flags...))
+}
+
+// recoverOnlyVoterFix returns the steps for the only voter if its own files cannot provide the metadata.
+func recoverOnlyVoterFix(p *check.Pass, n *check.Node) finding.Fix {
+	recovery := NewQuorumRecovery(p.Cluster, n.EffectiveVoterIDs(), []int32{n.NodeID})
+	return stopIfRunning(n).
+		Thenf("Recover the quorum, and add the log directories of every broker to the next command.").
+		Then(recovery.Advice())
+}
