@@ -168,11 +168,15 @@ func aclsApplyingTo(img *image.Image, _ *Filter, name string) rowTest {
 }
 
 // configsApplyingTo selects the cluster-wide defaults if name is an existing topic or broker. Any other
-// name is a key, a value or a mistake.
+// name is a key, a value or a mistake. A topic's key also selects its default, which has a prefix: the default
+// of retention.ms is log.retention.ms.
 func configsApplyingTo(img *image.Image, f *Filter, name string) rowTest {
 	isTopic := f.resourceType != "broker" && len(selector.NewTopic(name).In(img)) > 0
 	isBroker := f.resourceType != "topic" && selector.IsKnownBroker(img, name)
-	return func(row []any) bool { return (isTopic || isBroker) && row[0] == "broker" && row[1] == defaultName }
+	return func(row []any) bool {
+		isDefault := row[0] == "broker" && row[1] == defaultName
+		return isDefault && (isTopic || isBroker || selector.MatchName("log."+name, fmt.Sprint(row[2])))
+	}
 }
 
 // quotasApplyingTo selects the default quotas for the types of entity that name can be.
