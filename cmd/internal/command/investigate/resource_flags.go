@@ -26,7 +26,7 @@ func (f *resourceFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.topic, "topic", "", "select this `topic` by name or ID (same as the path topic/NAME)")
 	flags.StringVar(&f.partition, "partition", "",
 		"select this `partition` (TOPIC-PARTITION, or a number with --topic)")
-	flags.StringVar(&f.user, "user", "", "select this `user` (same as the path user/NAME)")
+	flags.StringVar(&f.user, "user", "", "show only the entries of this `user` (same as the path user/NAME)")
 	cli.RegisterNodeID(flags, &f.broker, "broker", "show only the broker with this `ID` (same as the path broker/ID)")
 	cmd.MarkFlagsMutuallyExclusive("topic", "broker", "user")
 	cmd.MarkFlagsMutuallyExclusive("partition", "broker", "user")
