@@ -161,15 +161,17 @@ func (a *Assessment) describeReplication(voters []int32, epoch int32) string {
 		text.Nodes("node", voters), text.Count(len(a.Voters), "voter"), epoch)
 }
 
-// replicatedDuring reports whether the node certainly received the batch before offset end
-// while epoch lasted. That is the case if the node never reached a later epoch, or if it
-// won the very next election, because no later leader can have sent the batch then.
+// replicatedDuring reports whether the node certainly had the batch before offset end while
+// epoch lasted. That is the case if the node wrote the batch as the leader of epoch. It is also
+// the case if the node never reached a later epoch, or if it won the very next election,
+// because no later leader can have sent the batch then.
 func (c *Copy) replicatedDuring(epoch int32, end int64) bool {
 	if c.Quorum != nil && c.CurrentEpoch() == epoch {
 		return true
 	}
 	return slices.ContainsFunc(c.Epochs, func(e Epoch) bool {
-		return e.Epoch == epoch+1 && e.Leader == c.NodeID && e.Start >= end
+		isNextEpoch := e.Epoch == epoch+1 && e.Start >= end
+		return e.Leader == c.NodeID && (e.Epoch == epoch || isNextEpoch)
 	})
 }
 

@@ -17,7 +17,8 @@
 //   - Snapshots contain only committed records, so every offset before the end of a
 //     finished snapshot is committed.
 //   - If a majority of the voters has the same batch of epoch E, and their quorum-state
-//     files show no later epoch, they fetched the batch from the leader of E.
+//     files show no later epoch, they fetched the batch from the leader of E. That leader
+//     wrote the batch, so it counts toward the majority even if it has reached a later epoch.
 //   - If the logs of all voters are available, a batch that only a minority has cannot
 //     have been committed.
 //

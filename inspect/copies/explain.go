@@ -131,8 +131,13 @@ func (a *Assessment) describeOverwrittenCommits() []string {
 }
 
 // describeLostTails returns a paragraph for each damaged copy with readable records beyond
-// the end of the best copy.
+// the end of the best copy. It describes only the records that no usable copy has.
 func (a *Assessment) describeLostTails() []string {
+	subject := "Metadata records"
+	if a.Complete {
+		subject = "Uncommitted metadata records" // the best copy has all committed ones
+	}
+
 	var lines []string
 	bestEnd := a.Best().End
 	for _, c := range a.Ranked {
@@ -140,15 +145,19 @@ func (a *Assessment) describeLostTails() []string {
 		if tail == nil || tail.Until <= bestEnd {
 			continue
 		}
-
-		line := fmt.Sprintf("Metadata records are lost: %s had records up to offset %d, but the most recent usable "+
-			"metadata log ends at offset %d.", c.Title(), tail.Until-1, bestEnd-1)
-		if len(tail.Created) > 0 {
-			line += fmt.Sprintf(" The lost records include the creation of %s.", FormatTopics(tail.Created))
+		lostFrom := tail.firstLostOffset(a.Ranked)
+		if lostFrom >= tail.Until {
+			continue
 		}
-		if len(tail.Topics) > 0 {
+
+		line := fmt.Sprintf("%s are lost: %s had records up to offset %d, but the most recent usable "+
+			"metadata log ends at offset %d.", subject, c.Title(), tail.Until-1, bestEnd-1)
+		if created := tail.created.namesFrom(lostFrom); len(created) > 0 {
+			line += fmt.Sprintf(" The lost records include the creation of %s.", FormatTopics(created))
+		}
+		if affected := tail.affected.namesFrom(lostFrom); len(affected) > 0 {
 			line += fmt.Sprintf(" Some lost records can still be decoded, and they affect %s. To list those records, "+
-				"run '%s'.", FormatTopics(tail.Topics), c.DumpCommand(bestEnd))
+				"run '%s'.", FormatTopics(affected), c.DumpCommand(lostFrom))
 		}
 		lines = append(lines, line)
 	}

@@ -95,8 +95,8 @@ func (c *Copy) checkLogEnd() {
 func (c *Copy) describeTail() string {
 	description := fmt.Sprintf("Kafka cannot read %s between offset %d and offset %d",
 		text.Count(c.Tail.Records, "record"), c.End, c.Tail.Until-1)
-	if len(c.Tail.Topics) > 0 {
-		description += "; the unreadable records affect " + FormatTopics(c.Tail.Topics)
+	if topics := c.Tail.affected.namesFrom(c.End); len(topics) > 0 {
+		description += "; the unreadable records affect " + FormatTopics(topics)
 	}
 	return description
 }

@@ -2,6 +2,7 @@ package copies
 
 import (
 	"errors"
+	"math"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -11,12 +12,41 @@ import (
 
 // A Tail describes the records that are still readable after the valid (undamaged) part of
 // a node's copy of the metadata log. It proves that a node that starts from the valid part
-// has lost records.
+// has lost records, but other copies may still have them.
 type Tail struct {
-	Until   int64    // offset after the last readable record
-	Records int      // number of readable metadata records
-	Created []string // topics that the records create, in log order
-	Topics  []string // topics that the records affect, sorted
+	From    int64 // offset of the first readable record
+	Until   int64 // offset after the last readable record
+	Records int   // number of readable metadata records
+
+	epochEnds map[int32]int64 // offset after the last readable record of each epoch
+	created   topicOffsets    // the records that create a topic
+	affected  topicOffsets    // all records that affect a topic
+}
+
+// topicOffsets maps the name of a topic to the offset of its last record of some kind.
+type topicOffsets map[string]int64
+
+// namesFrom returns the sorted names of the topics that have a record at or after offset.
+func (t topicOffsets) namesFrom(offset int64) []string {
+	return sliceutil.Filter(sliceutil.SortedKeys(t), func(name string) bool { return t[name] >= offset })
+}
+
+// firstLostOffset returns the offset from which none of the copies has the records of the
+// tail in its valid part. It is at least t.Until if no record is lost.
+func (t *Tail) firstLostOffset(copies []*Copy) int64 {
+	offset := t.From
+	for _, c := range sliceutil.Filter(copies, (*Copy).isUsable) {
+		// A snapshot has every record before its end that was committed.
+		offset = max(offset, c.snapshotEnd())
+
+		// Two logs are identical up to the shorter version of an epoch that both have (KIP-595).
+		for _, end := range c.epochEnds() {
+			if tailEnd, isShared := t.epochEnds[end.Epoch]; isShared {
+				offset = max(offset, min(end.Offset, tailEnd))
+			}
+		}
+	}
+	return offset
 }
 
 // readTail returns the tail of the copy, or nil if no record after the valid part is
@@ -31,7 +61,8 @@ func (c *Copy) readTail() (*Tail, error) {
 		return nil, err
 	}
 
-	reader := tailReader{source: c, topicNames: names, affected: map[string]bool{}}
+	tail := &Tail{From: math.MaxInt64, epochEnds: map[int32]int64{}, created: topicOffsets{}, affected: topicOffsets{}}
+	reader := tailReader{source: c, topicNames: names, tail: tail}
 	segments := c.Log.Segments
 	for i, segment := range segments {
 		endsBeforeTail := i+1 < len(segments) && segments[i+1].Offset <= c.End
@@ -42,13 +73,10 @@ func (c *Copy) readTail() (*Tail, error) {
 			return nil, err
 		}
 	}
-	if reader.tail.Until <= c.End {
+	if tail.Until <= c.End {
 		return nil, nil
 	}
-
-	tail := reader.tail
-	tail.Topics = sliceutil.SortedKeys(reader.affected)
-	return &tail, nil
+	return tail, nil
 }
 
 // readTopicNames returns the names of the topics in the valid part, by topic ID.
@@ -79,8 +107,7 @@ func (c *Copy) readTopicNames() (map[metadata.UUID]string, error) {
 type tailReader struct {
 	source     *Copy
 	topicNames map[metadata.UUID]string
-	affected   map[string]bool // set of names for Tail.Topics
-	tail       Tail
+	tail       *Tail
 }
 
 // readSegment adds the readable records of a segment that follow the valid part.
@@ -109,16 +136,18 @@ func (t *tailReader) readSegment(segment metalog.Name) (err error) {
 			continue
 		}
 
+		t.tail.From = min(t.tail.From, r.Offset)
 		t.tail.Until = max(t.tail.Until, r.Offset+1)
+		t.tail.epochEnds[r.Epoch] = r.Offset + 1
 		if r.Record != nil {
-			t.addRecord(r.Record)
+			t.addRecord(r.Offset, r.Record)
 		}
 	}
 	return nil
 }
 
 // addRecord counts a metadata record and notes the topic that it affects.
-func (t *tailReader) addRecord(record metadata.Record) {
+func (t *tailReader) addRecord(offset int64, record metadata.Record) {
 	t.tail.Records++
 
 	var name string
@@ -126,7 +155,7 @@ func (t *tailReader) addRecord(record metadata.Record) {
 	case *metadata.TopicRecord:
 		name = strings.Clone(r.Name)
 		t.topicNames[r.TopicId] = name
-		t.tail.Created = append(t.tail.Created, name)
+		t.tail.created[name] = offset
 	case *metadata.PartitionRecord:
 		name = t.topicNames[r.TopicId]
 	case *metadata.PartitionChangeRecord:
@@ -135,6 +164,6 @@ func (t *tailReader) addRecord(record metadata.Record) {
 		name = t.topicNames[r.TopicId]
 	}
 	if name != "" {
-		t.affected[name] = true
+		t.tail.affected[name] = offset
 	}
 }
