@@ -76,7 +76,7 @@ var (
 		Severity: finding.Error,
 		What:     "A file in the metadata log directory is corrupt, truncated or missing.",
 		Why:      "Metadata records may be lost, or the node may fail to start.",
-		Fix:      "Run 'kraftctl inspect verify' to see which records are lost and how Kafka will handle the file.",
+		Fix:      "Run 'kraftctl doctor' with the log directories of all nodes to get the steps for the file.",
 	})
 
 	replayFailure = finding.Register(finding.Rule{

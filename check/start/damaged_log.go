@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // withLogRepair returns f with the least invasive repair of the node's metadata log. f must describe
@@ -17,23 +18,57 @@ import (
 func withLogRepair(p *check.Pass, n *check.Node, f finding.Finding) finding.Finding {
 	isOnlyVoter := slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID})
 
+	// The general fix refers to inspect verify or inspect compare, which refer back to doctor.
+	f.Fix = finding.Fix{Forbids: f.Forbids}
+
 	switch redundant := n.Log.RedundantSnapshots; {
 	case isReplaced(p, n) || hasVoterAdvice(n) || losesOnlyCopy(n) || divergesFromLeader(n):
-		// Another finding decides what happens to the log.
+		f.Fix = f.Fix.Thenf("Follow the fix of the other finding about the metadata log of %s.", n.Title())
 	case slices.Contains(redundant, filepath.Base(f.File)):
 		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, redundant, true))
+	case len(redundant) > 0:
+		f.Fix = f.Fix.Thenf("Repair the corrupt snapshot first, and run this command again.")
 	case !n.Log.NeedsOtherCopy():
+		f.Fix = f.Fix.Thenf("No repair is needed, because Kafka truncates an unfinished write at startup.")
 	case isOnlyVoter && n.Log.Survey.FailsToLoad():
 		f.Fix = recoverOnlyVoterFix(p, n)
 	case isOnlyVoter:
-		// No other voter has a log to copy.
+		f.Fix = f.Fix.Thenf("No other voter has the records. To restore them from a backup or from a broker's " +
+			"metadata log, see 'kraftctl recover --help'.")
 	case n.Facts.LeaderComparison.Known():
 		return withLeaderLogFix(p, n, f)
-	case len(f.Forbids) == 0:
-		f.Fix = askLeaderFix(p, n).Casef("If the controllers cannot elect a leader").
-			Thenf("Run 'kraftctl doctor' with the log directories of all nodes.")
+	case len(f.Forbids) == 0 && catchesUpAfterElection(p, n):
+		f = f.WithEvidence("the other voters have every committed record, and " + n.Title() +
+			" will fetch those records from the leader")
+		f.Fix = p.Cluster.LogComparison.Value.Advice
+	default:
+		f.Fix = f.Fix.Then(electLeaderFix(p, n))
 	}
 	return f
+}
+
+// catchesUpAfterElection reports whether the compared logs show that the other voters can elect a leader
+// with every committed record, and that the node then only has to start. A broker does not qualify,
+// because it can mark replicas as stray while its metadata is incomplete.
+func catchesUpAfterElection(p *check.Pass, n *check.Node) bool {
+	comparison := p.Cluster.LogComparison.Value
+	return comparison != nil && len(comparison.SafeVoters) > 0 && slices.Contains(comparison.UnsafeVoters, n.NodeID) &&
+		!n.IsBroker() && !isRunning(n) && !n.Log.Survey.FailsToLoad()
+}
+
+// electLeaderFix returns the steps for a node whose repair depends on a leader that has not answered.
+func electLeaderFix(p *check.Pass, n *check.Node) finding.Fix {
+	switch comparison := p.Cluster.LogComparison.Value; {
+	case comparison == nil || comparison.DependsOnUnread:
+		return askLeaderFix(p, n).Casef("If the controllers cannot elect a leader").
+			Thenf("Run 'kraftctl doctor' with the log directories of all nodes.")
+	case len(comparison.SafeVoters) > 0 && !slices.Contains(comparison.SafeVoters, n.NodeID):
+		voters := text.Nodes("controller", comparison.SafeVoters)
+		return finding.Fixf("Start %s, unless the quorum has a leader.", voters).
+			Does(finding.Start(comparison.SafeVoters...)).Then(askLeaderFix(p, n))
+	default:
+		return askLeaderFix(p, n) // checkElectedLog reports an election that would lose records
+	}
 }
 
 // withLeaderLogFix returns f with the steps that replace the node's metadata log with the leader's, if

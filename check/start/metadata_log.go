@@ -16,8 +16,8 @@ var metadataLogShortened = finding.Register(finding.Rule{
 		"Segments may have been deleted or truncated, or the controller stopped while it was truncating its log.",
 	Why: "The controller copies the missing records from the leader. If it is the only voter, " +
 		"those records are lost, and brokers will set aside the replicas of the topics that they defined.",
-	Fix: "If another controller has a complete log, start that controller first.\nOtherwise, compare the log " +
-		"with the brokers' copies by running 'kraftctl inspect compare' before you start this controller.",
+	Fix: "If another controller has a complete log, start that controller first.\nOtherwise, run " +
+		"'kraftctl doctor' with the log directories of all nodes before you start this controller.",
 })
 
 // The rules of these checks are in package loading.
@@ -118,8 +118,8 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 			isFatal = true
 		}
 	}
-	if isFatal {
-		return
+	if isFatal || n.Log.NeedsOtherCopy() {
+		return // the damage explains a log that ends early, and its finding has the repair
 	}
 
 	// An epoch that starts after the end of the log suggests lost records. It is only a warning,
@@ -131,8 +131,10 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 		f.Fix = finding.Casef("If another controller has a complete log").
 			Thenf("Start that controller first.").Does(finding.StartOthers(n.NodeID)).
 			Casef("Otherwise").
-			Thenf("Before you start %s, compare its log with the brokers' copies ('kraftctl inspect compare').",
-				n.Title())
+			Thenf("Before you start %s, run 'kraftctl doctor' with the log directories of all nodes.", n.Title())
+		if catchesUpAfterElection(p, n) {
+			f.Fix = p.Cluster.LogComparison.Value.Advice
+		}
 		p.Report(f)
 	}
 }

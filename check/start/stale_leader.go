@@ -167,7 +167,8 @@ func unsafeElection(cluster *facts.Cluster) *finding.Finding {
 		f.Fix = f.Fix.Then(ChooseLogFix())
 	case len(comparison.SafeVoters) > 0:
 		f.Severity = finding.Warning
-		f.Fix = f.Fix.Then(comparison.Advice)
+		f.Fix = finding.Forbidf(finding.Start(comparison.UnsafeVoters...), "Do not start %s yet.",
+			text.Nodes("node", comparison.UnsafeVoters)).Then(comparison.Advice)
 	case comparison.DependsOnUnread:
 		f.Severity = finding.Warning // the right order of starts may avoid the loss
 		f.Fix = hold.Thenf("Run this command again with the log directories of all surviving voters.")

@@ -28,7 +28,7 @@ type Failure struct {
 	// Offset is the offset of the record at which loading fails, or nil if the node fails
 	// before it reads a record.
 	Offset *int64
-	// File is the file with the record. It is set only if Cause is Inconsistent.
+	// File is the file with the record. It is set only for an inconsistent or unreadable record.
 	File metalog.Name
 }
 
@@ -38,7 +38,8 @@ func (f *Failure) IsDamage() bool { return f != nil && f.Cause != Unsupported }
 
 // String returns the offset, if any, and the message.
 func (f *Failure) String() string {
-	if f.Offset == nil {
+	// An offset in a snapshot would be mistaken for an offset of the log.
+	if f.Offset == nil || f.File.Kind == metalog.Snapshot {
 		return f.Message
 	}
 	return fmt.Sprintf("offset %d: %s", *f.Offset, f.Message)

@@ -5,6 +5,7 @@ package load
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -165,7 +166,12 @@ func (r *replay) runAfter(recovered *recovery) error {
 			break // recovery removes the rest of the log too
 		}
 		if isDamaged && isFatalToRead(damage) {
-			r.failAt(Corrupt, max(damage.FirstOffset, 0), "%s: %v", damage.File, damage.Err)
+			r.fail(&Failure{
+				Cause:   Corrupt,
+				Message: fmt.Sprintf("%s: %v", damage.File, damage.Err),
+				Offset:  new(max(damage.FirstOffset, 0)),
+				File:    metalog.ParseName(filepath.Base(damage.File)),
+			})
 		}
 
 		// record is not nil even if there is damage, so damage in place of the header fails too.

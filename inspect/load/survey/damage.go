@@ -112,14 +112,17 @@ func damageObstacle(path string, problem *verify.Problem) Obstacle {
 	o.Headline = problem.Headline(path)
 	o.Cause = problem.Message
 	o.Type = string(problem.Kind)
-	if problem.FirstOffset >= 0 {
+
+	// The offsets in a snapshot are positions in that file, and the segments may have the same metadata.
+	isSnapshot := metalog.ParseName(filepath.Base(path)).Kind == metalog.Snapshot
+	if problem.FirstOffset >= 0 && !isSnapshot {
 		o.Offset = new(int64(problem.FirstOffset))
 	}
 
 	if problem.Deleted != "" {
 		o.Headline = "starting this node will delete metadata " + problem.Deleted
 		o.Cause = "the segment is corrupt: " + problem.Message
-	} else if problem.Lost != "" {
+	} else if problem.Lost != "" && !isSnapshot {
 		o.Details = append(o.Details, "lost from the metadata log: "+problem.Lost)
 	}
 	o.Details = append(o.Details, "at startup, Kafka "+problem.Kafka)

@@ -5,9 +5,11 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -25,6 +27,17 @@ func suggestDoctor(app *cli.App, paths []string, targets []source.Target) string
 	}
 	command := finding.NewCommand("kraftctl", "doctor").With(arguments...).With(app.ConnectionArguments...)
 	return "\nTo get the fix, run:\n  " + text.Escape(command.String()) + "\n"
+}
+
+// needsRepair reports whether doctor finds a fault in log. It does not report damage that has no effect
+// on a startup, such as a corrupt index or a corrupt older snapshot.
+func needsRepair(log *metalog.Log) bool {
+	if log.IsTopic {
+		return false
+	}
+	options := survey.Options{Release: release.Newest(), VerifyOnlyIfDamaged: true}
+	surveyed, prediction, err := survey.Take(log, options)
+	return err != nil || surveyed.HasFault() || prediction.SnapshotFault != nil
 }
 
 // doctorArgument returns the argument with which doctor examines target, or "" if there is none.

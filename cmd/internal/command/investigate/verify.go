@@ -32,7 +32,8 @@ an archive.
 
 The command checks every batch, record, index and snapshot, as well as related files such as
 meta.properties and quorum-state. For each problem, the report shows which data is lost and what
-Kafka will do at startup. It then ends with the 'kraftctl doctor' command that prints the fix.
+Kafka will do at startup. Unless Kafka skips or repairs the damage, the report ends with the
+'kraftctl doctor' command that prints the fix.
 
 The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
 		Example: `  kraftctl inspect verify /var/lib/kafka
@@ -98,7 +99,7 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 	}
 
 	output := report.Text(flags.quiet)
-	if !isHealthy && unsupported == nil {
+	if !isHealthy && unsupported == nil && slices.ContainsFunc(allLogs, needsRepair) {
 		output += suggestDoctor(app, paths, targets.List)
 	}
 	err = app.Print(report, cli.Text(output))
