@@ -23,7 +23,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
@@ -61,20 +60,9 @@ func conditionCheck(subject string, examine func(*check.Pass)) *check.Check {
 	return &check.Check{Subject: subject, Needs: facts.KindQuorum, Optional: conditionFacts, Cluster: examine}
 }
 
-const (
-	offsetsSegmentKey = "offsets.topic.segment.bytes"
-	authorizerKey     = "authorizer.class.name"
-)
-
 // ConditionKeys returns the settings of a running broker that [Conditions] reads.
 func ConditionKeys() []string {
-	keys := []string{
-		offsetsTopic.factorKey, transactionsTopic.factorKey, offsetsSegmentKey, impact.MinISR, authorizerKey,
-	}
-	for _, limit := range limits {
-		keys = append(keys, limit.keys...)
-	}
-	return keys
+	return []string{offsetsTopic.factorKey, impact.MinISR}
 }
 
 // Conditions runs only the checks that decide the verdict, and returns their evidence.
@@ -566,8 +554,7 @@ func countWithDownLeader(metadata *image.Image, table nodestate.Table) int {
 	return count
 }
 
-// examineSettings concludes [verdict.SettingsAllowClients]. A value that only some clients can
-// work with is a caveat.
+// examineSettings concludes [verdict.SettingsAllowClients].
 func examineSettings(p *check.Pass) {
 	metadata := assessedMetadata(p)
 	if metadata == nil || p.Cluster.StoredMetadata.Known() {
@@ -578,36 +565,6 @@ func examineSettings(p *check.Pass) {
 	if cause := whyGroupsCannotWork(p, metadata); cause != "" {
 		c.Problems = append(c.Problems, "consumer groups cannot work, because "+cause)
 	}
-	blocking := findStaticLimits(p)
-	for _, problem := range slices.Concat(assessConfigs(p, metadata), assessQuotas(metadata)) {
-		problem.Key = problem.stored.key
-		blocking = append(blocking, problem.Finding)
-	}
-	for _, acl := range sliceutil.Filter(denyRules(metadata), blocksEveryone) {
-		f := denyAllFinding(acl, finding.Place{}, metadata)
-		if acl.ResourceName == "*" { // a rule for some names may be meant to lock them
-			f.Severity = finding.Error
-		}
-		blocking = append(blocking, f)
-	}
-	if problem := summarizeFindings(blocking, finding.Error); problem != "" {
-		c.Problems = append(c.Problems, problem)
-	}
-
-	c.Caveats = append(c.Caveats, describeImplicitDenials(metadata)...)
-
-	// This is the default with fewer than three brokers, and most such clusters never need transactions.
-	factors := reportedSettings(p, transactionsTopic.factorKey)
-	if _, isTooHigh := findExcessiveFactor(p, transactionsTopic, factors); isTooHigh {
-		c.Caveats = append(c.Caveats, "there are too few brokers for transactions")
-	}
-
-	// A short retention is often intended, and stops no client.
-	blocking = sliceutil.Reject(blocking, func(f finding.Finding) bool { return isRetentionLimit(f.Key) })
-	if doubt := summarizeFindings(blocking, finding.Warning); doubt != "" {
-		c.Caveats = append(c.Caveats, doubt)
-	}
-
 	requireSettings(p, &c)
 	p.Conclude(c)
 }
@@ -636,36 +593,7 @@ func whyGroupsCannotWork(p *check.Pass, metadata *image.Image) string {
 	if factor, isTooHigh := findExcessiveFactor(p, offsetsTopic, factors); isTooHigh {
 		return offsetsTopic.describeFactor(factor, metadata)
 	}
-	if limit, isKnown := offsetsMessageLimit(p, metadata); isKnown && limit < minOffsetCommitSize {
-		return fmt.Sprintf("%s accepts at most %v bytes in a batch", offsetsTopic.name, limit)
-	}
-	if !lacksTopic(p, offsetsTopic.name) {
-		return ""
-	}
-	for _, size := range slices.Sorted(slices.Values(runningValues(p, offsetsSegmentKey))) {
-		if minimum, isBelow := release.TopicMinimum(oldestReleaseFor(metadata), "segment.bytes", size); isBelow {
-			return fmt.Sprintf("%s is %s, but the minimum is %d", offsetsSegmentKey, size, minimum)
-		}
-	}
 	return ""
-}
-
-// offsetsMessageLimit returns the largest batch, in bytes, that any broker accepts for the offsets topic.
-func offsetsMessageLimit(p *check.Pass, metadata *image.Image) (limit float64, isKnown bool) {
-	resource := image.Resource{Type: image.TopicConfig, Name: offsetsTopic.name}
-	if value, isSet := metadata.Configs[resource]["max.message.bytes"]; isSet {
-		return numberOf(&value)
-	}
-	if view := p.Cluster.BrokerView; view != nil && view.TopicConfigsFailure != nil {
-		return 0, false // the topic may have a higher value of its own
-	}
-	for _, value := range runningValues(p, "message.max.bytes") {
-		if number, isNumber := numberOf(&value); isNumber {
-			limit = max(limit, number)
-			isKnown = true
-		}
-	}
-	return limit, isKnown
 }
 
 // requireSettings adds the settings that could not be read to c. Reading them takes a permission
@@ -693,12 +621,6 @@ func requireSettings(p *check.Pass, c *verdict.Condition) {
 	if view := p.Cluster.BrokerView; view != nil {
 		if view.TopicConfigsFailure != nil {
 			add("some topic settings", *view.TopicConfigsFailure)
-		}
-		// A broker's answers have neither. A cluster without an authorizer rarely has quotas.
-		authorizers := runningValues(p, authorizerKey)
-		mayBeDenied := len(unchecked) > 0
-		if mayBeDenied || slices.ContainsFunc(authorizers, func(class string) bool { return class != "" }) {
-			unchecked = append(unchecked, "the ACLs", "the quotas")
 		}
 	}
 	c.Unchecked = unchecked

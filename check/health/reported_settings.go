@@ -19,6 +19,11 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
+const (
+	offsetsSegmentKey = "offsets.topic.segment.bytes"
+	authorizerKey     = "authorizer.class.name"
+)
+
 var reportedSettingsCheck = &check.Check{
 	Subject: "the settings of the running brokers",
 	Needs:   facts.KindRemoteConfigs,

@@ -102,15 +102,6 @@ func mixProtocols(f fixture) {
 	f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: ssl}}
 }
 
-// minISRAboveReplicas uses the view of a broker that supports metadata.version up to level.
-func minISRAboveReplicas(level int16) func(fixture) {
-	return all(
-		withSetting("min.insync.replicas", "2"),
-		withPartition(image.Partition{Leader: 3, Replicas: []int32{3}, ISR: []int32{3}}),
-		func(f fixture) { f.BrokerView = &facts.BrokerView{NewestMetadataVersion: level} },
-	)
-}
-
 func all(changes ...func(fixture)) func(fixture) {
 	return func(f fixture) {
 		for _, change := range changes {
@@ -264,15 +255,6 @@ func TestSummarize(t *testing.T) {
 				"2 brokers",
 		},
 		{
-			"no record fits", withSetting("message.max.bytes", "10"),
-			verdict.Unhealthy, "consumer groups cannot work, because __consumer_offsets accepts at most 10 bytes in " +
-				"a batch; message.max.bytes is 10 for broker 3, which is too low",
-		},
-		{
-			"no offset fits", withSetting("message.max.bytes", "100"), verdict.Unhealthy,
-			"consumer groups cannot work, because __consumer_offsets accepts at most 100 bytes in a batch",
-		},
-		{
 			"expired certificate", expireCertificate,
 			verdict.Unhealthy, "listener CLIENT of node 4 serves a certificate that expired on 2026-01-01",
 		},
@@ -288,16 +270,6 @@ func TestSummarize(t *testing.T) {
 		{
 			"late disks", withDisk(facts.NotKnown[[]remote.LogDir](facts.Reason{Cause: facts.TimedOut})),
 			verdict.Unknown, "",
-		},
-		{"minimum above the replicas", minISRAboveReplicas(15), verdict.Healthy, ""},
-		{
-			"minimum above the replicas before Kafka 3.7", minISRAboveReplicas(14),
-			verdict.Unhealthy, "min.insync.replicas is 2 for topic orders, which has only 1 replica",
-		},
-		{"few records fit", withSetting("message.max.bytes", "500"), verdict.Healthy, ""},
-		{
-			"tiny segments", withSetting("offsets.topic.segment.bytes", "10"), verdict.Unhealthy,
-			"consumer groups cannot work, because offsets.topic.segment.bytes is 10, but the minimum is 14",
 		},
 		{"denied settings", failSettings(facts.ClientSettings), verdict.Healthy, ""},
 
@@ -389,21 +361,6 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-func TestConclusionNamesALowLimit(t *testing.T) {
-	for key, want := range map[string]string{
-		"message.max.bytes": "the cluster is healthy, but message.max.bytes is 500 for broker 3, which is too low",
-		"transaction.state.log.replication.factor": "the cluster is healthy, but there are too few brokers for " +
-			"transactions",
-		"group.max.session.timeout.ms": "the cluster is healthy, but group.max.session.timeout.ms is 500 for " +
-			"broker 3, which is too low",
-		"log.retention.ms": "the cluster is healthy",
-	} {
-		if got := summarize(withSetting(key, "500")).Conclusion(); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
 func TestConclusionStatesItsLimits(t *testing.T) {
 	for limit, change := range map[string]func(fixture){
 		"only doctor checks for hanging transactions": func(f fixture) {
@@ -423,15 +380,6 @@ func TestConclusionStatesItsLimits(t *testing.T) {
 		"the brokers use different security protocols on listener CLIENT (PLAINTEXT, SSL)": all(
 			mixProtocols, func(f fixture) { f.Contacts[0].IsForClients = true },
 		),
-		"the ACLs allow only super users to use a group": func(f fixture) {
-			f.state.ACLs[metadata.UUID{1}] = &image.ACL{
-				ResourceType: "GROUP", PatternType: "LITERAL", ResourceName: "*",
-				Principal: "User:monitor", Operation: "DESCRIBE", Permission: "ALLOW",
-			}
-		},
-		"producer_byte_rate is 1 for user alice, which is too low": func(f fixture) {
-			f.state.Quotas["user alice"] = &image.Quota{Values: map[string]float64{"producer_byte_rate": 1}}
-		},
 	} {
 		if got, want := summarize(change).Conclusion(), "the cluster is healthy, but "+limit; got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -451,19 +399,5 @@ func TestSilentBrokerProvesNoCondition(t *testing.T) {
 	want := []verdict.Type{verdict.BrokersServe, verdict.SettingsAllowClients, verdict.DisksUsable}
 	if !slices.Equal(got, want) {
 		t.Errorf("got the unknown conditions %v, want %v", got, want)
-	}
-}
-
-func TestACLThatDeniesEveryone(t *testing.T) {
-	for topic, want := range map[string]verdict.Verdict{"*": verdict.Unhealthy, "archive": verdict.Healthy} {
-		got := summarize(func(f fixture) {
-			f.state.ACLs[metadata.UUID{1}] = &image.ACL{
-				ResourceType: "TOPIC", PatternType: "LITERAL", ResourceName: topic,
-				Principal: "User:*", Host: "*", Operation: "ALL", Permission: "DENY",
-			}
-		})
-		if got.Verdict != want {
-			t.Errorf("with topic %s denied: got %q, want %s", topic, got.Conclusion(), want)
-		}
 	}
 }

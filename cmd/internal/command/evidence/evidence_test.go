@@ -17,7 +17,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -60,20 +59,6 @@ var (
 		name:    "offsets topic cannot be created",
 		symptom: "offsets.topic.replication.factor",
 		inject:  func(c *live.Cluster) { c.Settings["offsets.topic.replication.factor"] = "5" },
-	}
-	brokerConfigBlocks = fault{
-		name:    "blocking broker config",
-		symptom: "message.max.bytes",
-		inject: func(c *live.Cluster) {
-			c.SetDynamicConfig(image.Resource{Type: image.BrokerConfig}, "message.max.bytes", "10")
-		},
-	}
-	topicConfigBlocks = fault{
-		name:    "blocking topic config",
-		symptom: "max.message.bytes",
-		inject: func(c *live.Cluster) {
-			c.SetDynamicConfig(image.Resource{Type: image.TopicConfig, Name: live.Topic}, "max.message.bytes", "10")
-		},
 	}
 	brokerFrozen = fault{
 		name:    "frozen broker",
@@ -247,7 +232,7 @@ const otherID = "4L6g3nShT-eMCtK--X86sw"
 
 var (
 	clusterFaults = []fault{
-		offsetsTopicImpossible, brokerConfigBlocks, topicConfigBlocks, brokerFrozen, brokerHung, brokerStopped,
+		offsetsTopicImpossible, brokerFrozen, brokerHung, brokerStopped,
 		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung, directoryOffline,
 	}
 
