@@ -161,7 +161,6 @@ func (c *collector) findClusters(ctx context.Context, lint *validate.Report) []*
 func (c *collector) finish(ctx context.Context, disks []*ondisk.Disks) *Result {
 	c.CompareAddresses(ctx, c.clusters)
 	c.addPods(disks)
-	c.addNodePods()
 
 	result := &Result{LeaderLogs: surveyLeaderLogs(&c.needs, c.set.ConfigOfClusterLogs), collector: c}
 	for _, cluster := range c.clusters {

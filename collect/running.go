@@ -64,7 +64,6 @@ func (r *Result) LookAgain(ctx context.Context) {
 	online.ForEachQuery(c.clusters, func(cluster *online.Cluster) {
 		c.TakeSecondLook(cluster, func(look *facts.SecondLook) { c.readReadyBrokers(cluster, look) })
 	})
-	c.addNodePods()
 }
 
 // readReadyBrokers adds the log directories of the ready brokers to look, and searches their server logs.

@@ -3,12 +3,10 @@ package source
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/kube"
-	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // Kubernetes holds the settings for k8s:// arguments, and the workloads and port-forwards
@@ -26,7 +24,6 @@ type Kubernetes struct {
 	confirmed      []string // the helpers that have been announced and allowed
 
 	workloads map[kube.Address]*kube.Workload // the last state that was read from each address
-	reported  []kube.Address                  // the workloads for which NodePods has been called
 
 	// identities return the client properties of Strimzi clusters, which contain a private key.
 	identities map[kube.Address]func() (map[string]string, error)
@@ -86,30 +83,8 @@ func (o *Opener) RefreshWorkload(address kube.Address) (*kube.Workload, error) {
 	if err != nil {
 		return nil, err
 	}
-	workload.ReadRestarts(ctx, o.env.Now())
 	state.workloads[address] = workload
 	return workload, nil
-}
-
-// NodePods returns [kube.Workload.NodePods] for a k8s:// address to which a connection is open. It
-// reads the workload again, unless the cached state is unused and no update is in progress.
-func (o *Opener) NodePods(argument string, servers map[int32][]string) []podstatus.NodePod {
-	workload, err := o.FindWorkload(argument)
-	if err != nil {
-		return nil // not expected, because the connection has cached the workload
-	}
-
-	state := o.Kubernetes
-	isUsed := slices.Contains(state.reported, workload.Address)
-	if !isUsed {
-		state.reported = append(state.reported, workload.Address)
-	}
-	if isUsed || workload.IsUpdating(o.env.Now()) {
-		if current, err := o.RefreshWorkload(workload.Address); err == nil { // otherwise, the last state applies
-			workload = current
-		}
-	}
-	return workload.NodePods(servers, o.env.Now())
 }
 
 // findMember returns the Kafka node in the pod at podAddress. It first searches the cached

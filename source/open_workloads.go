@@ -52,11 +52,6 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 	ctx, stop := env.Interruptible(ctx)
 	defer stop()
 
-	if err := workload.ReadStrimziObjects(ctx); err != nil {
-		subject := "the load balancers, pod sets and unassigned pools of " + workload.Address.String()
-		b.addUnusable(subject, Unavailable, err)
-	}
-
 	// The pods, the operator's log and the manifests are fetched concurrently.
 	pods := make([]*kube.Description, len(workload.Members))
 	slots := make(chan struct{}, maxConcurrentLogs)

@@ -24,7 +24,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
-	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -382,21 +381,6 @@ func examineNodes(p *check.Pass) {
 	table := nodeStates(p)
 	c := verdict.Condition{Type: verdict.NodesUp, IsProved: hasMetadata}
 	c.Problems = nodeProblems(table.Nodes)
-
-	// Kafka can look healthy without a pod, for example if its node has never registered. Clients
-	// may also reach only the pods that are ready.
-	var unready []string
-	for _, pod := range table.Pods {
-		if pod.State != podstatus.Ready && pod.Intent != podstatus.Removed {
-			unready = append(unready, pod.Name)
-		}
-	}
-	switch {
-	case len(unready) == 1:
-		c.Problems = append(c.Problems, "pod "+unready[0]+" is not ready")
-	case len(unready) > 1:
-		c.Problems = append(c.Problems, "pods "+text.JoinFirstTen(unready)+" are not ready")
-	}
 	p.Conclude(c)
 }
 

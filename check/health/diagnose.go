@@ -69,7 +69,6 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
 	diagnosis.Checked = []finding.Area{}
-	var replacedPods []string
 	var guards []startGuard
 	var toStop []*check.Node
 	var conditions []verdict.Condition
@@ -82,12 +81,6 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 			removeStoredSymptoms(report)
 		}
 		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
-		table := nodestate.Of(cluster)
-		if len(table.Pods) > 0 {
-			var replaced []string
-			report.Findings, replaced = applyPodIntents(report.Findings, table)
-			replacedPods = append(replacedPods, replaced...)
-		}
 		warnAboutEphemeralData(report.Findings, cluster.Lint.Value, pods)
 		if len(nodes)+len(pods) == 0 {
 			referToHosts(report.Findings, cluster)
@@ -102,10 +95,6 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	}
 
 	diagnosis.assess(clusters, conditions, len(pods) > 0)
-
-	if update, isUpdating := rollingUpdateFinding(replacedPods, pods); isUpdating {
-		diagnosis.Findings = append(diagnosis.Findings, update)
-	}
 
 	adviseForPods(diagnosis.Findings, pods)
 	adviseForStrimzi(diagnosis.Findings, pods)

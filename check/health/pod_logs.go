@@ -49,9 +49,7 @@ func checkRunningPodLog(p *check.Pass, pod *facts.Pod) {
 	log.Recurring.Value = sliceutil.Reject(log.Recurring.Value, func(logged facts.LogError) bool {
 		return isPeerDown && logged.IsAboutPeer
 	})
-	if pod.Intent != podstatus.Replacing || pod.State == podstatus.Ready {
-		reportRecurringMessages(p, &log, owner, reported)
-	}
+	reportRecurringMessages(p, &log, owner, reported)
 
 	if stray := pod.StrayReplica; stray != nil {
 		p.Report(strayReplicaFinding(pod, *stray))
@@ -151,7 +149,7 @@ func checkOperatorLog(p *check.Pass, operator *facts.ContainerLog, pods []*facts
 	messages := operator.Log.Recurring.Value
 	for _, logged := range operator.Log.Errors.Value {
 		isNew := !slices.ContainsFunc(messages, logged.IsSameMessage)
-		if isNew && slices.ContainsFunc(pods[0].Strimzi.Conditions, isUnexplainedFailure) {
+		if isNew && slices.ContainsFunc(pods[0].Strimzi.Conditions, isCurrentFailure) {
 			messages = append(slices.Clip(messages), logged)
 		}
 	}
@@ -162,20 +160,18 @@ func checkOperatorLog(p *check.Pass, operator *facts.ContainerLog, pods []*facts
 	}
 }
 
-// isUnexplainedFailure reports whether a condition shows a failed reconciliation, but not its cause.
-func isUnexplainedFailure(condition podstatus.Condition) bool {
-	f, isReported := conditionFinding(&podstatus.Strimzi{}, condition, finding.Place{})
-	return isReported && check.HasRule(f, strimziCondition) && f.Severity > finding.Info
+// isCurrentFailure reports whether a condition shows that the latest reconciliation has failed.
+func isCurrentFailure(condition podstatus.Condition) bool {
+	return condition.Type == "NotReady" && condition.Status == "True" && !condition.IsStale
 }
 
-// withOperatorLines quotes the end of the operator's log in a finding that does not name a cause.
+// withOperatorLines quotes the end of the operator's log in a finding.
 func withOperatorLines(f finding.Finding, operator *facts.ContainerLog) finding.Finding {
 	const (
 		quotedLines   = 3
 		maxLineLength = 300
 	)
-	needsCause := check.HasRule(f, strimziCondition, strimziNotApplied) && f.Severity > finding.Info
-	if !needsCause || len(operator.LastOutput) == 0 {
+	if len(operator.LastOutput) == 0 {
 		return f
 	}
 

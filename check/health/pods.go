@@ -41,9 +41,8 @@ var podNotReady = finding.Register(finding.Rule{
 	Severity:  finding.Warning,
 	IsSymptom: true,
 	Causes:    finding.Causes{InCluster: []*finding.Rule{start.MetadataLost, strimziClusterID}},
-	What: "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes. " +
-		"The severity is info while a rolling update replaces the pod, for up to 5 minutes.",
-	Why: "The pod's Kafka node is not serving clients. This is normal during a restart.",
+	What:      "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes.",
+	Why:       "The pod's Kafka node is not serving clients. This is normal during a restart.",
 	Fix: "Fix any other reported problems first.\n" +
 		"If the pod still does not become ready, run 'kubectl describe pod'.",
 })
@@ -121,19 +120,16 @@ func checkPods(pods []*facts.Pod) []finding.Finding {
 			})
 		}
 		f = f.WithEvidence(group.evidence...)
-		if group.first.HoldsUpUpdate {
-			f = f.WithEvidence("a rolling update is waiting for pod " + group.first.Name)
-		}
 		findings = append(findings, f)
 	}
 	return findings
 }
 
-// groupUnreadyPods groups the wanted pods that are not ready by their problem.
+// groupUnreadyPods groups the pods that are not ready by their problem.
 func groupUnreadyPods(pods []*facts.Pod) []*podGroup {
 	var groups []*podGroup
 	for _, pod := range pods {
-		if pod.State == podstatus.Ready || pod.Intent == podstatus.Replacing || pod.Intent == podstatus.Removed {
+		if pod.State == podstatus.Ready {
 			continue
 		}
 

@@ -5,7 +5,6 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
@@ -16,24 +15,15 @@ import (
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
-var strimziRejected = finding.Register(finding.Rule{
-	Slug:     "strimzi-resource-rejected",
-	Severity: finding.Error,
-	What:     "The Strimzi operator has rejected a Kafka or KafkaNodePool resource. The finding quotes its reason.",
-	Why: "The running pods keep their old settings. The operator applies no further changes until the resource is " +
-		"valid.",
-	Fix: "Correct the resource that the finding names.",
-})
-
 var strimziCondition = finding.Register(finding.Rule{
-	Slug:      "strimzi-resource-not-ready",
+	Slug:      "strimzi-condition",
 	Severity:  finding.Warning,
 	IsSymptom: true,
 	Causes:    finding.Causes{InCluster: []*finding.Rule{strimziClusterID}},
-	What: "The status of a Strimzi resource has the condition NotReady. The operator's own warnings, a paused " +
-		"reconciliation and a condition about an earlier generation are reported with the severity info.",
-	Why: "The operator could not bring the cluster into the state that the resource describes.",
-	Fix: "Fix any other reported problems first.\nRead the log of the Strimzi operator.",
+	What: "The status of a Strimzi Kafka resource has a condition other than Ready=True, such as NotReady, " +
+		"Warning or ReconciliationPaused. The finding quotes the condition.",
+	Why: "The cluster may differ from what the Kafka resource and its pools specify.",
+	Fix: "Fix any other reported problems first.\nIf the condition remains, read the log of the Strimzi operator.",
 })
 
 // clusterIDKey is the key of a finding about a pod that has exited because of its cluster ID.
@@ -53,10 +43,8 @@ var strimziClusterID = finding.Register(finding.Rule{
 
 var strimziCheck = &check.Check{
 	Subject: "the Strimzi resources",
-	Rules: []*finding.Rule{
-		strimziRejected, strimziCondition, strimziClusterID, strimziNotApplied, strimziWaiting,
-	},
-	Needs: facts.KindPods,
+	Rules:   []*finding.Rule{strimziCondition, strimziClusterID},
+	Needs:   facts.KindPods,
 	Optional: facts.KindConfig | facts.KindMetadataLog | facts.KindLeaderComparison |
 		facts.KindLiveMetadata,
 	Cluster: checkStrimzi,
@@ -81,12 +69,12 @@ func checkStrimzi(p *check.Pass) {
 		operator := cmp.Or(pods[0].Operator, &facts.ContainerLog{})
 		checkOperatorLog(p, operator, pods)
 		for _, condition := range cluster.Conditions {
-			if f, isReported := conditionFinding(cluster, condition, place); isReported {
-				p.Report(withOperatorLines(f, operator))
+			switch {
+			case isCurrentFailure(condition):
+				p.Report(withOperatorLines(conditionFinding(condition, place), operator))
+			case condition.Type != "Ready" || condition.Status != "True":
+				p.Report(conditionFinding(condition, place))
 			}
-		}
-		for _, f := range progressFindings(cluster, pods, place) {
-			p.Report(withOperatorLines(f, operator))
 		}
 		if f, isReported := clusterIDFinding(cluster, pods, place); isReported {
 			p.Report(f)
@@ -95,68 +83,24 @@ func checkStrimzi(p *check.Pass) {
 	}
 }
 
-// conditionFinding returns the finding for a condition, or false if the condition is normal.
-func conditionFinding(
-	cluster *podstatus.Strimzi, condition podstatus.Condition, place finding.Place,
-) (finding.Finding, bool) {
-	resource := condition.Kind + " " + condition.Name
-	object := strings.ToLower(condition.Kind) + "s.kafka.strimzi.io/" + condition.Name
-	isNotReady := condition.Type == "NotReady"
-	awaited := awaitedObject().FindStringSubmatch(condition.Message)
-	refused, isRefusal := refusalOf(condition)
-
-	var f finding.Finding
-	switch {
-	case isNotReady && condition.Reason == "Creating":
-		return finding.Finding{}, false
-	case isNotReady && condition.IsStale:
-		f = strimziCondition.At(place, "the Strimzi resource %s was not ready before the latest change (%s)",
-			resource, condition.Reason)
-		f.Severity = finding.Info
-		f.Why = "The condition is about an earlier specification, and may no longer apply."
-	case isNotReady && awaited != nil && !strings.Contains(awaited[1], "Pod"): // pods have their own findings
-		f = waitingFinding(cluster, awaited[1], awaited[2], awaited[3], place)
-	case isFailedRequest(condition):
-		f = failedRequestFinding(cluster, condition, place)
-	case isRefusal:
-		f = strimziNotApplied.At(place, "Strimzi did not apply the change of %s (%s)", refused.field, condition.Reason)
-		f.Fix = finding.Advice(refused.fix)
-		f = f.WithEvidence(describeDifferences(sliceutil.Filter(cluster.Progress.Differences, refused.covers))...)
-	case isNotReady && rejectionReason().MatchString(condition.Reason):
-		f = strimziRejected.At(place, "Strimzi rejected the resource %s (%s)", resource, condition.Reason)
-		f.Fix = finding.Advice("Correct the resource in your manifests, or edit it.").
-			Run(cluster.Kubectl.With("edit", object))
-	case isNotReady:
-		f = strimziCondition.At(place, "the Strimzi resource %s is not ready (%s)", resource, condition.Reason)
-	case condition.Type == "ReconciliationPaused":
-		f = strimziCondition.At(place, "the reconciliation of the Strimzi resource %s is paused", resource)
-		f.Severity = finding.Info
-		f.Why = "The operator does not apply changes or renew certificates while the resource is paused."
-		f.Fix = resumeFix()
-	case condition.Type == "Warning":
-		f = strimziCondition.At(place, "Strimzi has a warning about the resource %s (%s)", resource, condition.Reason)
-		f.Severity = finding.Info
-		f.Why = "The warning does not stop the reconciliation."
-		f.Fix = finding.Advice("Change the resource if the warning applies to your use of the cluster.")
-	default:
-		return finding.Finding{}, false
+// conditionFinding quotes a condition of a Kafka resource.
+func conditionFinding(condition podstatus.Condition, place finding.Place) finding.Finding {
+	f := strimziCondition.At(place, "the Kafka resource %s has the condition %s=%s",
+		condition.Name, condition.Type, condition.Status)
+	if condition.Reason != "" {
+		f.Message += " (" + condition.Reason + ")"
 	}
-
 	if condition.Message != "" {
 		f = f.WithEvidence(condition.Message)
 	}
-	return f, true
+	if condition.IsStale {
+		f = f.WithEvidence("the resource has changed since the operator wrote this condition")
+	}
+	return f
 }
 
-var (
-	// rejectionReason matches the exceptions with which the operator rejects a resource, such as
-	// InvalidResourceException and UnsupportedKafkaVersionException.
-	rejectionReason = text.LazyRegexp(`^(Invalid|Unsupported|KafkaUpgrade)\w*Exception$`)
-
-	// clusterIDMismatch matches the error of kafka-storage, and captures the expected ID and the
-	// ID on the volume.
-	clusterIDMismatch = text.LazyRegexp(`Invalid cluster\.id in: .* Expected ([\w-]{22}), but read ([\w-]{22})`)
-)
+// clusterIDMismatch matches the error of kafka-storage, and captures the expected ID and the ID on the volume.
+var clusterIDMismatch = text.LazyRegexp(`Invalid cluster\.id in: .* Expected ([\w-]{22}), but read ([\w-]{22})`)
 
 // loggedClusterIDs returns the match of [clusterIDMismatch] if a pod exited with that error, or nil.
 func loggedClusterIDs(pod *facts.Pod) []string {

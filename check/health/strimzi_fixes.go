@@ -27,7 +27,7 @@ var strimziPhrases = strings.NewReplacer(
 
 // strimziRules are the rules whose fixes already refer to the resources of Strimzi.
 var strimziRules = []string{
-	strimziRejected.Slug, strimziCondition.Slug, strimziClusterID.Slug, strimziNotApplied.Slug, strimziWaiting.Slug,
+	strimziCondition.Slug, strimziClusterID.Slug,
 	manifest.StrimziNoController, manifest.StrimziNoBroker, manifest.StrimziMetadataVersion,
 	manifest.StrimziKafkaVersion, manifest.StrimziAPIVersion, manifest.StrimziIgnoredKey, manifest.StrimziReference,
 }

@@ -9,12 +9,11 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // Kinds are the facts that [Of] reads. Any of them may be unknown.
 const Kinds = facts.KindLeader | facts.KindLiveMetadata | facts.KindStoredMetadata | facts.KindContacts |
-	facts.KindAdvertisedHosts | facts.KindSecondLook | facts.KindReadiness | facts.KindPods
+	facts.KindAdvertisedHosts | facts.KindSecondLook | facts.KindReadiness
 
 // inputs are the facts from which a table is derived.
 type inputs struct {
@@ -57,7 +56,7 @@ func (f inputs) table() Table {
 	ids := slices.Concat(voters, slices.Collect(maps.Keys(replicas)), slices.Collect(maps.Keys(f.metadata.Brokers)))
 	slices.Sort(ids)
 
-	table := Table{Nodes: []Node{}, Pods: f.NodePods}
+	table := Table{Nodes: []Node{}}
 	for _, id := range slices.Compact(ids) {
 		table.Nodes = append(table.Nodes, f.node(id, slices.Contains(voters, id), replicas[id]))
 	}
@@ -116,10 +115,6 @@ func (f inputs) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	}
 	if replica != nil && replica.LogEndOffset >= 0 {
 		node.Lag = &replica.Lag
-	}
-
-	if i := slices.IndexFunc(f.NodePods, func(pod podstatus.NodePod) bool { return pod.NodeID == id }); i >= 0 {
-		node.Pod = &f.NodePods[i]
 	}
 
 	contact := f.Contact(id)

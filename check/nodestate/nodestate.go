@@ -17,7 +17,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // State is the condition of a node.
@@ -77,9 +76,6 @@ type Node struct {
 	// It is nil if the active controller does not know, or was not queried.
 	Lag *int64 `json:"lag,omitempty"`
 
-	// Pod is the node's Kubernetes pod, if the cluster was reached at a k8s:// address.
-	Pod *podstatus.NodePod `json:"pod,omitempty"`
-
 	// Address is the advertised HOST:PORT that has failed, in the state [Unreachable].
 	Address string `json:"address,omitempty"`
 	// Evidence has lowercase clauses about what kraftctl saw when it contacted the node.
@@ -108,18 +104,12 @@ type Node struct {
 // IsBroker reports whether the node is a registered broker.
 func (n Node) IsBroker() bool { return slices.Contains(n.Roles, BrokerRole) }
 
-// Has reports whether the node has a pod with an intended state.
-func (n Node) Has(intent podstatus.Intent) bool { return n.Pod != nil && n.Pod.Intent == intent }
-
 // HasProblem reports whether the node keeps the cluster from being healthy.
 func (n Node) HasProblem() bool { return n.IsNeeded && slices.Contains(Faults, n.State) }
 
 // Table has the state of each node.
 type Table struct {
 	Nodes []Node // sorted by ID
-
-	// Pods are the pods of the nodes, and those whose nodes have not joined the cluster.
-	Pods []podstatus.NodePod
 
 	// NoContact is nil unless no broker has answered at its advertised address. The states then rest
 	// on the metadata alone.

@@ -9,9 +9,6 @@ import (
 func (s *Summary) addNodes(table nodestate.Table) {
 	s.Nodes = table.Nodes
 	s.NeedsSecondLook = table.IsInTransition && s.Directory == ""
-	for _, pod := range table.Pods {
-		s.addIntent(pod.Name, pod.State, pod.Intent)
-	}
 	if noContact := table.NoContact; noContact != nil && noContact.IsExpected {
 		s.Notes = append(s.Notes, "the verdict rests on the metadata, because no broker could be queried at its "+
 			"advertised address ("+noContact.Error+")")

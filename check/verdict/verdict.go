@@ -60,7 +60,7 @@ const (
 
 // The conditions without which clients still work.
 const (
-	// NodesUp means that every voter, every broker that is in use and every pod is up. That
+	// NodesUp means that every voter and every broker that is in use is up. That
 	// includes applying the metadata.
 	NodesUp Type = "NodesUp"
 	// ReplicasInSync means that no partition is under-replicated.

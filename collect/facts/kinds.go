@@ -79,7 +79,7 @@ const (
 	KindStoredMetadata
 	// KindDiskOwners is the list [ClusterSurvey.DiskOwners].
 	KindDiskOwners
-	// KindPods is the lists [ClusterSurvey.Pods] and [ClusterSurvey.NodePods].
+	// KindPods is the list [ClusterSurvey.Pods].
 	KindPods
 
 	// AllKinds is the set of all kinds.

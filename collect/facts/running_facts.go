@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
-	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // DiskOwner is the node that a disk is formatted for.
@@ -82,9 +81,6 @@ type ClusterSurvey struct {
 
 	// BrokerView is set if [Cluster.LiveMetadata] comes from a broker. The cluster then has no Nodes.
 	BrokerView *BrokerView `json:"brokerView,omitempty"`
-
-	// NodePods are the pods of a cluster that was queried at a k8s:// address, as of the last query.
-	NodePods []podstatus.NodePod `json:"nodePods,omitempty"`
 
 	// SplitBrain is collected only if two leaders have answered.
 	SplitBrain Fact[SplitBrain] `json:"splitBrain,omitzero"`

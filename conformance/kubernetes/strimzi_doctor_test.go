@@ -86,7 +86,7 @@ func (c *strimziCluster) testRejectedResource(t *testing.T) {
 	}
 	setCompression(`"zip"`)
 	c.awaitCondition(t, "NotReady")
-	c.checkFirstFinding(t, `(?s)\[strimzi-resource-rejected\].*compression\.type`, allowIdentity)
+	c.checkFirstFinding(t, `(?s)\[strimzi-condition\].*compression\.type`, allowIdentity)
 
 	setCompression("null")
 	c.awaitCondition(t, "Ready")

@@ -119,7 +119,7 @@ func (w *Workload) ReadOperatorLog(ctx context.Context, now time.Time) (*Log, er
 
 // findOperators returns the running operators in the workload's namespace, or else in all namespaces.
 func (w *Workload) findOperators(ctx context.Context) ([]*Member, error) {
-	args := []string{"pods", podstatus.OperatorSelector}
+	args := []string{"pods", "--selector=strimzi.io/kind=cluster-operator"}
 	pods, err := getAll[pod](ctx, w.client, w.Address.Namespace, args...)
 	if err == nil && len(pods) == 0 {
 		pods, err = getAll[pod](ctx, w.client, w.Address.Namespace, append(args, "--all-namespaces")...)

@@ -152,8 +152,6 @@ type podCondition struct {
 	Status  string `json:"status"` // "True", "False" or "Unknown"
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
-
-	LastTransitionTime time.Time `json:"lastTransitionTime"`
 }
 
 type containerStatus struct {
@@ -278,16 +276,7 @@ type statefulSet struct {
 		ClaimRetention struct {
 			WhenScaled string `json:"whenScaled"`
 		} `json:"persistentVolumeClaimRetentionPolicy"`
-		UpdateStrategy struct {
-			RollingUpdate struct {
-				Partition int `json:"partition"` // the number of pods that keep the old revision
-			} `json:"rollingUpdate"`
-		} `json:"updateStrategy"`
 	} `json:"spec"`
-	Status struct {
-		CurrentRevision string `json:"currentRevision"`
-		UpdateRevision  string `json:"updateRevision"`
-	} `json:"status"`
 
 	// raw is the complete object.
 	raw json.RawMessage
@@ -309,18 +298,10 @@ type claim struct {
 		DataSourceRef *reference `json:"dataSourceRef"`
 
 		StorageClassName string `json:"storageClassName"`
-		Resources        struct {
-			Requests claimSize `json:"requests"`
-		} `json:"resources"`
 	} `json:"spec"`
 	Status struct {
-		Phase    string    `json:"phase"` // "Pending", "Bound" or "Lost"
-		Capacity claimSize `json:"capacity"`
+		Phase string `json:"phase"` // "Pending", "Bound" or "Lost"
 	} `json:"status"`
-}
-
-type claimSize struct {
-	Storage string `json:"storage"`
 }
 
 // claimsByName indexes claims. The result is never nil.
@@ -355,18 +336,10 @@ type configMap struct {
 type service struct {
 	Metadata objectMeta     `json:"metadata"`
 	Spec     map[string]any `json:"spec"`
-	Status   struct {
-		LoadBalancer struct {
-			Ingress []json.RawMessage `json:"ingress"`
-		} `json:"loadBalancer"`
-	} `json:"status"`
 }
 
 type event struct {
 	Reason        string    `json:"reason"`
 	Message       string    `json:"message"`
 	LastTimestamp time.Time `json:"lastTimestamp"`
-
-	InvolvedObject reference `json:"involvedObject"`
-	EventTime      time.Time `json:"eventTime"` // replaces LastTimestamp in the operator's events
 }

@@ -244,3 +244,23 @@ func (w *Workload) ExpectationFor(server string) PodExpectation {
 		return PodUnknown
 	}
 }
+
+// isScaledAway reports whether a pod has the name of a member, but is no longer meant to exist. A
+// StatefulSet without replicas is stopped rather than scaled down.
+func (w *Workload) isScaledAway(podName string) bool {
+	if set := w.set; set != nil {
+		ordinal, belongsToSet := ordinalOf(podName, set.Metadata.Name+"-")
+		return belongsToSet && set.Spec.Replicas > 0 && ordinal >= set.Spec.Ordinals.Start+set.Spec.Replicas
+	}
+	if w.Kind != Strimzi || len(w.Strimzi.Pools) == 0 {
+		return false
+	}
+
+	_, id, hasID := splitPodName(podName)
+	mayHaveNode := func(pool *StrimziResource) bool {
+		awaitsNodeIDs := pool.NodeIDs == nil && pool.replicas > 0
+		return awaitsNodeIDs || slices.ContainsFunc(pool.NodeIDs, func(other int32) bool { return int(other) == id })
+	}
+	belongsToCluster := hasID && strings.HasPrefix(podName, w.Strimzi.Name+"-")
+	return belongsToCluster && !slices.ContainsFunc(w.Strimzi.Pools, mayHaveNode)
+}

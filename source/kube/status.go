@@ -1,7 +1,9 @@
 package kube
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +50,7 @@ type Description struct {
 func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) *Description {
 	summary := member.summarizeStatus(now)
 	summary.Workload = w.Address.String()
-	summary.Strimzi = w.describeStrimzi(now)
+	summary.Strimzi = w.describeStrimzi()
 	summary.StatefulSet = w.describeStatefulSet()
 	summary.Settings = member.Config
 	namespace := member.Address.Namespace
@@ -70,20 +72,13 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 		w.addBlockingEvent(ctx, member, summary, now)
 	}
 
-	// Only the events show whether the replacement of a pod has failed.
-	summary.Intent = w.intentOf(member, now)
-	if summary.Intent == podstatus.Replacing && (summary.State == podstatus.Blocked || summary.Err != nil) {
-		summary.Intent = podstatus.Wanted
-	}
-	summary.HoldsUpUpdate = summary.Intent == podstatus.Wanted && w.isUpdated(member, now)
-
 	w.addLog(ctx, member, summary, now)
 	return summary
 }
 
 // PodStates returns the states of all pods, as far as they are known without a further request.
 func (w *Workload) PodStates(now time.Time) []podstatus.Status {
-	strimzi := w.describeStrimzi(now)
+	strimzi := w.describeStrimzi()
 	states := make([]podstatus.Status, len(w.Members))
 	for i, member := range w.Members {
 		states[i] = member.summarizeStatus(now).Status
@@ -91,7 +86,6 @@ func (w *Workload) PodStates(now time.Time) []podstatus.Status {
 		states[i].Kubectl = w.kubectl()
 		states[i].StatefulSet = w.describeStatefulSet()
 		states[i].Strimzi = strimzi
-		states[i].Intent = w.intentOf(member, now)
 		states[i].Message = "" // may be the end of a log, with secrets
 	}
 	return states
@@ -263,4 +257,16 @@ func classifyContainer(status containerStatus, now time.Time) (podstatus.State, 
 	default:
 		return podstatus.Starting, stateDetails{}
 	}
+}
+
+// describePendingClaims names the claims that the scheduler's message refers to only in general.
+func (m *Member) describePendingClaims() string {
+	var description strings.Builder
+	for _, name := range m.claimNames() {
+		if c := m.claims[name]; c != nil && c.Status.Phase == "Pending" {
+			class := cmp.Or(c.Spec.StorageClassName, "none")
+			fmt.Fprintf(&description, " Claim %s has no volume (storage class: %s).", name, class)
+		}
+	}
+	return description.String()
 }

@@ -6,11 +6,8 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
 	"sync"
-	"time"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
@@ -47,16 +44,9 @@ type StrimziCluster struct {
 	// Pools are the cluster's KafkaNodePools. They are unknown if PoolsErr is set.
 	Pools    []*StrimziResource
 	PoolsErr error
-
-	// These are set by [Workload.ReadStrimziObjects].
-	services    []*service
-	podSets     []*StrimziResource // only if a pod is missing
-	orphanPools []*StrimziResource
-
-	hasPlannedRestart bool // set by [Workload.ReadRestarts]
 }
 
-// StrimziResource is a Kafka, a KafkaNodePool or a StrimziPodSet.
+// StrimziResource is a Kafka or a KafkaNodePool.
 type StrimziResource struct {
 	Name        string
 	Annotations map[string]string
@@ -81,23 +71,6 @@ type StrimziResource struct {
 	storage  strimziStorage  // only for a pool
 	template strimziTemplate // the user's additions to the pods
 
-	kafka           strimziKafkaSpec // only for a Kafka
-	metadataVersion string           // status.kafkaMetadataVersion of a Kafka
-	appliedRoles    []string         // status.roles of a pool
-	clusterLabel    string           // only for a pool
-
-	// changed is the last write by a manager of the spec, or else the time of the creation.
-	changed time.Time
-}
-
-// strimziKafkaSpec is spec.kafka of a Kafka resource.
-type strimziKafkaSpec struct {
-	Version   string          `json:"version"`
-	Template  strimziTemplate `json:"template"`
-	Listeners []struct {
-		Name string `json:"name"`
-		Type string `json:"type"`
-	} `json:"listeners"`
 }
 
 // StrimziCondition is an entry of status.conditions. Secrets in its message are hidden.
@@ -106,34 +79,6 @@ type StrimziCondition struct {
 	Status  string `json:"status"` // "True", "False" or "Unknown"
 	Reason  string `json:"reason"` // such as InvalidResourceException
 	Message string `json:"message"`
-
-	LastTransitionTime string `json:"lastTransitionTime"`
-}
-
-// wrappedException matches the class name with which the message of a wrapping exception starts.
-var wrappedException = text.LazyRegexp(`^(?:\w+\.)+(?:\w+\$)*(\w+): `)
-
-// normalize gives a condition the same form, whichever step of the operator wrote it.
-func (c *StrimziCondition) normalize() {
-	if c.Status == "true" { // in a StrimziPodSet
-		c.Status = "True"
-	}
-	for c.Reason == "CompletionException" {
-		match := wrappedException().FindStringSubmatch(c.Message)
-		if match == nil {
-			break
-		}
-		c.Reason = match[1]
-		c.Message = strings.TrimPrefix(c.Message, match[0])
-	}
-
-	// The Kubernetes client appends a dump of the response, which repeats the message.
-	if summary, _, _ := strings.Cut(c.Message, " Received status: Status("); strings.Contains(summary, "Message: ") {
-		c.Message = summary
-	}
-
-	// The message about a rejected setting quotes its value.
-	c.Message = release.HideSecrets(c.Message)
 }
 
 // strimziStorage is the storage of a pool, or one of its JBOD volumes.
@@ -157,26 +102,22 @@ func (r *StrimziResource) UnmarshalJSON(data []byte) error {
 	var object struct {
 		Metadata struct {
 			objectMeta
-			Generation    int64 `json:"generation"`
-			ManagedFields []struct {
-				Time   time.Time                  `json:"time"`
-				Fields map[string]json.RawMessage `json:"fieldsV1"`
-			} `json:"managedFields"`
+			Generation int64 `json:"generation"`
 		} `json:"metadata"`
 		Spec struct {
-			Replicas int               `json:"replicas"`
-			Roles    []string          `json:"roles"`
-			Storage  strimziStorage    `json:"storage"`
-			Template strimziTemplate   `json:"template"`
-			Kafka    *strimziKafkaSpec `json:"kafka"`
+			Replicas int             `json:"replicas"`
+			Roles    []string        `json:"roles"`
+			Storage  strimziStorage  `json:"storage"`
+			Template strimziTemplate `json:"template"`
+			Kafka    *struct {
+				Template strimziTemplate `json:"template"`
+			} `json:"kafka"`
 		} `json:"spec"`
 		Status struct {
 			Conditions         []StrimziCondition `json:"conditions"`
 			ClusterID          string             `json:"clusterId"`
 			ObservedGeneration int64              `json:"observedGeneration"`
 			NodeIDs            []int32            `json:"nodeIds"`
-			Roles              []string           `json:"roles"`
-			MetadataVersion    string             `json:"kafkaMetadataVersion"`
 		} `json:"status"`
 	}
 	if err := json.Unmarshal(data, &object); err != nil {
@@ -196,23 +137,14 @@ func (r *StrimziResource) UnmarshalJSON(data []byte) error {
 		replicas:           object.Spec.Replicas,
 		storage:            object.Spec.Storage,
 		template:           object.Spec.Template,
-		metadataVersion:    object.Status.MetadataVersion,
-		appliedRoles:       object.Status.Roles,
-		clusterLabel:       object.Metadata.Labels[strimziClusterLabel],
-		changed:            object.Metadata.CreationTimestamp,
 	}
 	if kafka := object.Spec.Kafka; kafka != nil {
 		r.template = kafka.Template
-		r.kafka = *kafka
-	}
-	for _, write := range object.Metadata.ManagedFields {
-		if write.Fields["f:spec"] != nil && write.Time.After(r.changed) {
-			r.changed = write.Time
-		}
 	}
 
+	// The message about a rejected setting quotes its value.
 	for i := range r.Conditions {
-		r.Conditions[i].normalize()
+		r.Conditions[i].Message = release.HideSecrets(r.Conditions[i].Message)
 	}
 	return nil
 }
@@ -231,13 +163,12 @@ func (r *StrimziResource) Condition(conditionType string) (StrimziCondition, boo
 func (c *Client) readStrimziCluster(ctx context.Context, namespace, name string) *StrimziCluster {
 	cluster := &StrimziCluster{Name: name}
 	selector := "--selector=" + strimziClusterLabel + "=" + name
-	const withTimes = "--show-managed-fields=true"
 
 	var group sync.WaitGroup
 	group.Go(func() {
-		cluster.Kafka, cluster.KafkaErr = getOne[StrimziResource](ctx, c, namespace, kafkaResources, name, withTimes)
+		cluster.Kafka, cluster.KafkaErr = getOne[StrimziResource](ctx, c, namespace, kafkaResources, name)
 	})
-	cluster.Pools, cluster.PoolsErr = getAll[StrimziResource](ctx, c, namespace, poolResources, selector, withTimes)
+	cluster.Pools, cluster.PoolsErr = getAll[StrimziResource](ctx, c, namespace, poolResources, selector)
 	group.Wait()
 	return cluster
 }

@@ -5,7 +5,6 @@ package kube
 import (
 	"cmp"
 	"errors"
-	"time"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/podstatus"
@@ -17,7 +16,7 @@ const maxConditionLength = 600
 
 // describeStrimzi returns the state of the Strimzi cluster to which the workload belongs, or nil if
 // Strimzi does not manage the workload.
-func (w *Workload) describeStrimzi(now time.Time) *podstatus.Strimzi {
+func (w *Workload) describeStrimzi() *podstatus.Strimzi {
 	name := w.strimziName()
 	if !objectName().MatchString(name) {
 		return nil
@@ -41,16 +40,7 @@ func (w *Workload) describeStrimzi(now time.Time) *podstatus.Strimzi {
 		status.Unknown = err.Error()
 	}
 	if cluster.Kafka != nil {
-		status.Conditions = cluster.describeConditions("Kafka", cluster.Kafka, now)
-		if !status.IsPartial {
-			status.Progress = w.describeProgress(now)
-		}
-	}
-	for _, pool := range cluster.Pools {
-		status.Conditions = append(status.Conditions, cluster.describeConditions("KafkaNodePool", pool, now)...)
-	}
-	for _, podSet := range cluster.podSets {
-		status.Conditions = append(status.Conditions, cluster.describeConditions("StrimziPodSet", podSet, now)...)
+		status.Conditions = describeConditions(cluster.Kafka)
 	}
 	return status
 }
@@ -87,21 +77,18 @@ func (m *Member) describeVoterClaim() *podstatus.Claim {
 	}
 }
 
-// describeConditions returns the conditions of a resource whose status is "True".
-func (s *StrimziCluster) describeConditions(kind string, r *StrimziResource, now time.Time) []podstatus.Condition {
+// describeConditions returns the conditions of a Kafka resource.
+func describeConditions(kafka *StrimziResource) []podstatus.Condition {
 	var conditions []podstatus.Condition
-	for _, condition := range r.Conditions {
-		if condition.Status != "True" {
-			continue
-		}
-		isSuperseded := condition.Type == "NotReady" && s.hasJustAcceptedPool(condition, now)
+	for _, condition := range kafka.Conditions {
 		conditions = append(conditions, podstatus.Condition{
-			Kind:    kind,
-			Name:    r.Name,
+			Kind:    "Kafka",
+			Name:    kafka.Name,
 			Type:    condition.Type,
+			Status:  condition.Status,
 			Reason:  condition.Reason,
 			Message: text.Truncate(condition.Message, maxConditionLength),
-			IsStale: r.ObservedGeneration < r.Generation || isSuperseded,
+			IsStale: kafka.ObservedGeneration < kafka.Generation,
 		})
 	}
 	return conditions

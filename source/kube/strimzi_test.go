@@ -202,14 +202,14 @@ func TestUnusedControllerClaims(t *testing.T) {
 	w := objects.workload(t)
 	w.client = &Client{}
 
-	got := w.describeStrimzi(time.Time{})
+	got := w.describeStrimzi()
 	want := []string{"data-7-shop-controller-1", "data-shop-controller-3", "data-shop-gone-4"}
 	if got.AreClaimsUnknown || !slices.Equal(got.UnusedControllerClaims, want) {
 		t.Errorf("describeStrimzi() = %+v, want the unused claims %q", got, want)
 	}
 
 	w.ClaimsErr = errors.New("denied")
-	if got := w.describeStrimzi(time.Time{}); !got.AreClaimsUnknown {
+	if got := w.describeStrimzi(); !got.AreClaimsUnknown {
 		t.Errorf("describeStrimzi() = %+v, want unknown claims if they cannot be listed", got)
 	}
 }

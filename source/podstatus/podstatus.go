@@ -15,11 +15,6 @@ type Status struct {
 	State   State  `json:"state"`
 	NodeID  *int32 `json:"nodeId,omitempty"` // nil if the configuration is unknown
 
-	// Intent is the intended state of the pod. HoldsUpUpdate is true if an update is waiting for a
-	// pod that does not count as being replaced.
-	Intent        Intent `json:"intent,omitempty"`
-	HoldsUpUpdate bool   `json:"holdsUpUpdate,omitempty"`
-
 	// Workload is the address that the user passed, and ClusterFlags are the flags that reach
 	// its pods and volumes. A command that kraftctl suggests needs both.
 	Workload     string   `json:"workload"`
@@ -73,9 +68,6 @@ type ClaimMount struct {
 	Path  string `json:"path"`
 }
 
-// OperatorSelector is the option that selects the pods of the Strimzi operator.
-const OperatorSelector = "--selector=strimzi.io/kind=cluster-operator"
-
 // PauseAnnotation keeps the Strimzi operator from reconciling a resource.
 const PauseAnnotation = "strimzi.io/pause-reconciliation"
 
@@ -105,20 +97,19 @@ type Strimzi struct {
 	UnusedControllerClaims []string `json:"unusedControllerClaims,omitempty"`
 	AreClaimsUnknown       bool     `json:"areClaimsUnknown,omitempty"`
 
-	// Conditions are those of the Kafka resource and its pools that currently hold. Unknown is
-	// why some of those resources could not be read, or "".
+	// Conditions are those of the Kafka resource. Unknown is why that resource or its pools could
+	// not be read, or "".
 	Conditions []Condition `json:"conditions,omitempty"`
 	Unknown    string      `json:"unknown,omitempty"`
-
-	Progress Progress `json:"progress,omitzero"`
 }
 
 // Condition is an entry of status.conditions of a Strimzi resource.
 type Condition struct {
-	Kind string `json:"kind"` // "Kafka" or "KafkaNodePool"
+	Kind string `json:"kind"` // of the resource
 	Name string `json:"name"` // of the resource
 
-	Type    string `json:"type"` // such as Ready, NotReady, Warning or ReconciliationPaused
+	Type    string `json:"type"`   // such as Ready, NotReady, Warning or ReconciliationPaused
+	Status  string `json:"status"` // "True", "False" or "Unknown"
 	Reason  string `json:"reason,omitempty"`
 	Message string `json:"message,omitempty"`
 

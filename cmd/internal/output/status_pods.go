@@ -19,7 +19,8 @@ func formatPods(s *status.Summary) string {
 
 	conditions := table.Table{Title: "\n", Columns: table.Columns("RESOURCE", "CONDITION")}
 	for _, condition := range s.ResourceConditions {
-		description := strings.TrimSuffix(withReason(condition.Type, condition.Reason)+": "+condition.Message, ": ")
+		state := condition.Type + "=" + condition.Status
+		description := strings.TrimSuffix(withReason(state, condition.Reason)+": "+condition.Message, ": ")
 		if condition.IsStale {
 			description += " (before the last change to the resource)"
 		}

@@ -87,7 +87,6 @@ func forgetSurvey(o omission, s *facts.ClusterSurvey) {
 	remove(o, facts.KindSecondLook, &s.SecondLook)
 	remove(o, facts.KindDiskOwners, &s.DiskOwners)
 	remove(o, facts.KindPods, &s.Pods)
-	remove(o, facts.KindPods, &s.NodePods)
 	forget(o, facts.KindStoredMetadata, &s.StoredMetadata)
 }
 
