@@ -141,7 +141,8 @@ func TestStartWithoutLeaderNeedsAllNodes(t *testing.T) {
 	}{
 		{"intact", func(*facts.Node) {}, "a recovery has replaced a node, first pass all nodes"},
 		{"empty", loseDisk, "node 1 may have lost a disk"},
-		{"empty and waiting", func(n *facts.Node) { loseDisk(n); makeWaiting(n) }, "fuser -k"},
+		{"empty and waiting", func(n *facts.Node) { loseDisk(n); makeWaiting(n) }, "Kafka is not running on node 1"},
+		{"crashed", func(n *facts.Node) { n.Directories[0].CleanShutdown = false; makeWaiting(n) }, "fuser -k"},
 	}
 	for _, test := range tests {
 		cluster := doctorFacts(t, "crash-peers-unseen")

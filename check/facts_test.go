@@ -10,7 +10,9 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/migration"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -54,13 +56,17 @@ var kindNames = map[facts.Kinds]string{
 	facts.KindPods:               "KindPods",
 }
 
+func isGuard(c *check.Check) bool {
+	return slices.Contains(health.Checks().Guards, c) || slices.Contains(start.ClusterChecks().Guards, c)
+}
+
 func TestEveryCheckDeclaresFacts(t *testing.T) {
 	checks := allChecks()
 	for _, stage := range zkmigration.Stages {
 		checks = append(checks, migration.Checks(stage).All()...)
 	}
 	for _, c := range checks {
-		if c.Needs == 0 && c.Metadata == check.NoMetadata {
+		if c.Needs == 0 && c.Metadata == check.NoMetadata && !isGuard(c) {
 			t.Errorf("%s sets neither Needs nor Metadata", functionName(c))
 		}
 		if c.Needs&c.Wants != 0 || (c.Needs|c.Wants)&c.Optional != 0 {
@@ -128,6 +134,7 @@ func TestUnknownFacts(t *testing.T) {
 	reason := facts.Reason{Cause: facts.NotAvailable, Message: "the test has hidden a fact"}
 
 	forEachRun(t, func(t *testing.T, cluster *facts.Cluster, checks check.Suite) {
+		checks.Guards = nil // they follow from the other checks, and can withdraw what those have listed
 		forgetter := scenario.NewForgetter(cluster)
 		want := observe(cluster, checks, nil)
 
@@ -212,7 +219,7 @@ type observation struct {
 
 	findings  map[*check.Check][]finding.Finding
 	skipCount map[*check.Check]int
-	doubts    map[*check.Check]bool // the check has kept a condition from being true
+	doubts    map[*check.Check]bool // the check has kept a condition from being true, or a guard has acted
 	stopsNode map[*check.Check]bool
 	effects   map[*check.Check]string // the state of the simulation after the check
 }
@@ -244,6 +251,7 @@ func observe(
 		}
 		o.doubts[c] = o.doubts[c] || p.DoubtCount() > doubtsBefore
 		o.skipCount[c] += p.SkipCount() - skipsBefore
+		o.doubts[c] = o.doubts[c] || isGuard(c) && p.SkipCount() != skipsBefore
 		if len(sliceutil.Filter(p.AllNodes, (*check.Node).Exits)) > len(exitingBefore) {
 			o.stopsNode[c] = true
 		}
@@ -260,7 +268,7 @@ func observe(
 		}
 		return &c
 	}
-	watched := check.Suite{Health: sliceutil.Map(checks.Health, watch)}
+	watched := check.Suite{Health: sliceutil.Map(checks.Health, watch), Guards: sliceutil.Map(checks.Guards, watch)}
 	for _, phase := range checks.Start {
 		phase.Checks = sliceutil.Map(phase.Checks, watch)
 		if step := phase.Step; step != nil {

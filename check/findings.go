@@ -1,7 +1,7 @@
 package check
 
 // This file combines the findings of the checks. The simulated start is a conclusion that later
-// checks can read. The findings of a health check are visible to no other check.
+// checks can read. The findings of a health check are visible only to the guards.
 
 import (
 	"cmp"
@@ -22,6 +22,30 @@ func (p *Pass) Predictions() []finding.Finding {
 // Predicts reports whether one of the [Pass.Predictions] has the given rule.
 func (p *Pass) Predicts(rule *finding.Rule) bool {
 	return slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool { return HasRule(f, rule) })
+}
+
+// Findings returns the findings of all earlier checks. Only [Suite.Guards] may call it, because the
+// health checks are independent of each other.
+func (p *Pass) Findings() []finding.Finding { return p.allFindings() }
+
+// Withdraw removes the matching findings of earlier checks. Only [Suite.Guards] may call it.
+func (p *Pass) Withdraw(matches func(finding.Finding) bool) {
+	p.predictions = sliceutil.Reject(p.predictions, matches)
+	for i, observed := range p.observations {
+		p.observations[i] = sliceutil.Reject(observed, matches)
+	}
+}
+
+// WithdrawSkips removes the items that earlier checks have skipped. Only [Suite.Guards] may call it.
+func (p *Pass) WithdrawSkips() {
+	p.notChecked = nil
+	p.simulatedSkips = 0
+	clear(p.skippedScopes)
+}
+
+// Require records what the operator must do before following the fixes of other checks.
+func (p *Pass) Require(precondition finding.Precondition) {
+	p.preconditions = append(p.preconditions, precondition)
 }
 
 // keepReported files the findings of the check that has just ended.

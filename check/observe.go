@@ -41,9 +41,9 @@ func (p *Pass) Reported() []finding.Finding {
 	return p.reported
 }
 
-// DoubtCount returns how many problems and gaps the conditions have so far.
+// DoubtCount returns how many problems and gaps the conditions have so far, plus the number of preconditions.
 func (p *Pass) DoubtCount() int {
-	count := 0
+	count := len(p.preconditions)
 	for _, condition := range p.conditions {
 		count += len(condition.Problems) + len(condition.Gaps)
 	}

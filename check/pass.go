@@ -41,6 +41,10 @@ type Pass struct {
 	// is not empty, errors become warnings and do not change the outcome of a node.
 	Assumption string
 
+	// UncomparedBrokers were shut down uncleanly, and have replicas that could not be compared with
+	// those of the other brokers. Starting them first can make the other brokers delete records.
+	UncomparedBrokers []int32
+
 	// phase is the current part of the simulated start. It is nil during the health checks.
 	phase *Phase
 
@@ -69,16 +73,16 @@ type Pass struct {
 	superseding []finding.Finding
 
 	// The other results so far. [Report] documents them.
-	Hazards           []Hazard
-	UncomparedBrokers []int32
-	notChecked        []finding.Skipped
-	skippedScopes     map[int]scope // the entries of notChecked that stand for a whole call, by index
-	simulatedSkips    int           // how many entries of notChecked belong to the simulated start
-	failedGuards      []FailedGuard
-	needsControllers  bool
-	needsSecondLook   bool
-	checked           []finding.Area
-	conditions        []verdict.Condition
+	Hazards          []Hazard
+	preconditions    []finding.Precondition
+	notChecked       []finding.Skipped
+	skippedScopes    map[int]scope // the entries of notChecked that stand for a whole call, by index
+	simulatedSkips   int           // how many entries of notChecked belong to the simulated start
+	failedGuards     []FailedGuard
+	needsControllers bool
+	needsSecondLook  bool
+	checked          []finding.Area
+	conditions       []verdict.Condition
 }
 
 // MetadataSource identifies where Pass.Metadata comes from.

@@ -11,7 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Run simulates the start of the nodes, and then runs the health checks. It does not modify cluster.
+// Run simulates the start of the nodes, and then runs the health checks and the guards. It does not
+// modify cluster.
 //
 // The fixes may still contradict each other. Each policy ends with [finding.ApplyProhibitions],
 // because a policy can rewrite a fix or lift a prohibition.
@@ -23,7 +24,7 @@ func Run(cluster *facts.Cluster, suite Suite) *Report {
 
 	p.phase = nil
 	p.simulatedSkips = len(p.notChecked)
-	for _, c := range suite.Health {
+	for _, c := range slices.Concat(suite.Health, suite.Guards) {
 		p.runCheck(c)
 	}
 	return p.buildReport()
@@ -293,16 +294,16 @@ func (n *Node) willLoadReplicas() bool {
 // that they are encoded as JSON arrays.
 func (p *Pass) buildReport() *Report {
 	report := &Report{
-		Version:           1,
-		KafkaVersion:      p.Version,
-		Nodes:             []NodeOutcome{},
-		Report:            finding.NewReport(p.allFindings(), p.listNotChecked()),
-		Conditions:        p.conditions,
-		Hazards:           p.Hazards,
-		UncomparedBrokers: p.UncomparedBrokers,
-		FailedGuards:      p.failedGuards,
-		NeedsControllers:  p.needsControllers,
-		NeedsSecondLook:   p.needsSecondLook,
+		Version:          1,
+		KafkaVersion:     p.Version,
+		Nodes:            []NodeOutcome{},
+		Report:           finding.NewReport(p.allFindings(), p.listNotChecked()),
+		Conditions:       p.conditions,
+		Hazards:          p.Hazards,
+		Preconditions:    p.preconditions,
+		FailedGuards:     p.failedGuards,
+		NeedsControllers: p.needsControllers,
+		NeedsSecondLook:  p.needsSecondLook,
 	}
 	report.Checked = slices.Compact(slices.Sorted(slices.Values(p.checked)))
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {

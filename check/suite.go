@@ -18,6 +18,10 @@ type Suite struct {
 
 	// Health examines the present state of all nodes, after the simulation.
 	Health List
+
+	// Guards keep the advice of the other checks from causing a loss of data. They run last and in order,
+	// and can read all earlier findings. They have no [Check.Needs], so that they are never skipped.
+	Guards List
 }
 
 // Phase is a part of the simulated start.
@@ -41,13 +45,13 @@ type Step struct {
 	Run     func(*Pass)
 }
 
-// All returns the checks of the simulated start in their order, followed by the health checks.
+// All returns the checks of the simulated start in their order, followed by the health checks and the guards.
 func (s Suite) All() List {
 	var all List
 	for _, phase := range s.Start {
 		all = append(all, phase.Checks...)
 	}
-	return append(all, s.Health...)
+	return slices.Concat(all, s.Health, s.Guards)
 }
 
 // Needs returns the kinds of facts that the steps and the checks read.
@@ -66,7 +70,11 @@ func (s Suite) Needs() facts.Kinds {
 
 // Filter returns a suite with all steps, and the checks for which keep is true.
 func (s Suite) Filter(keep func(*Check) bool) Suite {
-	filtered := Suite{Start: slices.Clone(s.Start), Health: sliceutil.Filter(s.Health, keep)}
+	filtered := Suite{
+		Start:  slices.Clone(s.Start),
+		Health: sliceutil.Filter(s.Health, keep),
+		Guards: sliceutil.Filter(s.Guards, keep),
+	}
 	for i, phase := range s.Start {
 		filtered.Start[i].Checks = sliceutil.Filter(phase.Checks, keep)
 	}

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -64,6 +66,18 @@ func TestWaitingNodeIsStoppedFirst(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// TestWaitingPodIsHeldBack checks preflight, which knows a pod only by the address of its node.
+func TestWaitingPodIsHeldBack(t *testing.T) {
+	cluster := doctorFacts(t, "crash-leader-behind")
+	makeWaiting(cluster.Nodes[0])
+	cluster.Nodes[0].Settings().File = "k8s://prod/pod/kafka-1"
+
+	fix := check.Merge([]*check.Report{check.Run(cluster, start.ClusterChecks())}).Findings[0].Fix
+	if fix.Steps()[0].Command.String() != "kraftctl help cluster-crash" || strings.Contains(fix.Text, "fuser") {
+		t.Errorf("the fix is %q, want it to begin with the runbook", fix)
 	}
 }
 

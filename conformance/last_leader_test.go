@@ -273,9 +273,18 @@ func TestEmptyLastLeaderIsWaiting(t *testing.T) {
 		return err
 	})
 
+	// The broker alone looks like that of a new cluster.
+	eventually(t, "doctor asks for the other nodes", func() error {
+		report := runDoctor(t, []*node{c.lastLeader})
+		if !strings.Contains(fmt.Sprint(report.Findings[0].FixOptions), "may have lost a disk") {
+			return fmt.Errorf("the findings are %+v", report.Findings)
+		}
+		return nil
+	})
+
 	var options []finding.Option
 	eventually(t, "doctor advises killing the waiting broker", func() error {
-		report := runDoctor(t, []*node{c.lastLeader})
+		report := runDoctor(t, append([]*node{c.controller, c.lastLeader}, c.peers...))
 		options = report.Findings[0].FixOptions
 		if !strings.Contains(fmt.Sprint(options), "fuser -k") {
 			return fmt.Errorf("the findings are %+v", report.Findings)

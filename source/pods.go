@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/source/kube"
-	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/source/transport"
 )
 
@@ -57,20 +56,6 @@ func (o *Opener) RunOnVolumes(ctx context.Context, tasks []*kube.Task) error {
 			"interrupted while accessing the volumes of the pods")
 	}
 	return nil
-}
-
-// PodStates returns the pods of the workloads that have been found so far, sorted by the workload's
-// address. It sends no request.
-func (o *Opener) PodStates() []podstatus.Status {
-	var states []podstatus.Status
-	for _, workload := range o.Kubernetes.workloads {
-		for _, state := range workload.PodStates(o.env.Now()) {
-			state.ClusterFlags = o.Kubernetes.VolumeFlags()
-			states = append(states, state)
-		}
-	}
-	slices.SortStableFunc(states, func(a, b podstatus.Status) int { return cmp.Compare(a.Workload, b.Workload) })
-	return states
 }
 
 // confirmHelpers reports whether the user allows the changes. A command can visit a volume several

@@ -9,8 +9,6 @@ import (
 	"sync"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -336,35 +334,4 @@ func (a causeAnalysis) nodeOf(f finding.Finding) *facts.Node {
 func (a causeAnalysis) areOnSameNode(x, y finding.Finding) bool {
 	node := a.nodeOf(x)
 	return node != nil && node == a.nodeOf(y)
-}
-
-// postponeRepairs makes the other errors of a node wait if the node has lost the last in-sync replica
-// of a partition. Repairing them first could let the node start and erase records.
-func (a causeAnalysis) postponeRepairs(findings []finding.Finding, inPods bool) {
-	isLoss := func(f finding.Finding) bool {
-		return f.Severity == finding.Error && check.HasRule(f, disks.LastReplica, start.TieredReplicaLost)
-	}
-	losses := sliceutil.Filter(findings, isLoss)
-
-	for i, f := range findings {
-		loss, isAffected := sliceutil.Find(losses, func(loss finding.Finding) bool { return a.areOnSameNode(loss, f) })
-		// The loss may only be resolvable once the quorum is back.
-		if !isAffected || f.Severity < finding.Error || isLoss(f) || isAboutQuorum(f) {
-			continue
-		}
-
-		startNode := finding.Start(a.ownerOf(f).Settings().NodeID)
-		switch {
-		case !loss.Prohibits(startNode):
-			findings[i].Fix = finding.Fixf("Resolve the node's %s finding first.", loss.Rule).Then(f.Fix)
-		case inPods && !f.Prohibits(startNode):
-			// A repaired pod starts by itself, so every step toward the repair counts as a start.
-			findings[i].Fix = f.Fix.MapSteps(func(step finding.Step) finding.Step {
-				if step.Action.Verb == "" {
-					step.Action = startNode
-				}
-				return step
-			})
-		}
-	}
 }

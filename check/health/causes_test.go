@@ -373,8 +373,8 @@ func TestRepairWaitsForLastReplica(t *testing.T) {
 		findings[0].Fix = test.lossFix
 		findings[1].Fix = finding.Advice("Renew.")
 
-		analysis.postponeRepairs(findings, test.inPods)
-		if got := finding.ApplyProhibitions(findings)[1].Fix.Text; got != test.want {
+		precondition := analysis.resolveLossFirst(findings[0], test.inPods)
+		if got := finding.ApplyProhibitions(findings, precondition)[1].Fix.Text; got != test.want {
 			t.Errorf("%s: fix = %q, want %q", test.name, got, test.want)
 		}
 	}

@@ -16,70 +16,99 @@ import (
 
 const passAllNodes = "all nodes to 'kraftctl doctor' (as ssh://HOST/PATH/server.properties)"
 
-// startGuard has the steps that must precede the steps that it guards.
-type startGuard struct {
-	fix    finding.Fix
-	guards func(finding.Action) bool
+var unseenNodesGuard = &check.Check{
+	Subject: "the order of the starts",
+	Optional: check.DiskFacts | facts.KindConfig | facts.KindVoters | facts.KindReadiness | facts.KindQuorum |
+		facts.KindLeader | facts.KindLiveMetadata,
+	Cluster: checkUnseenNodes,
 }
 
-// guardStarts returns the guard for a cluster whose nodes were not all passed. crashed is
-// [check.Report.UncomparedBrokers]. found is false if no start depends on an unseen node.
-func guardStarts(cluster *facts.Cluster, crashed []int32) (guard startGuard, found bool) {
-	p := check.NewPass(cluster)
-	isLeaderless := len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !cluster.LiveMetadata.Known()
-	isUncertain := isLeaderless && start.HasUnseenNodes(p)
-	anyStart := func(finding.Action) bool { return true }
-
-	suspects := sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
-		return slices.Contains(crashed, n.NodeID) || isUncertain && start.MayLackDisk(n)
-	})
-	if len(suspects) == 0 {
-		fix := finding.Fixf("If any broker has lost power or a disk, or a recovery has replaced a node, first pass " +
-			passAllNodes + ", and follow that advice instead.")
-		return startGuard{fix: fix, guards: anyStart}, isUncertain
+// checkUnseenNodes asks for the nodes that were not passed, if a start depends on them.
+func checkUnseenNodes(p *check.Pass) {
+	if runsInPods(p) {
+		return // Kubernetes chooses the order in which pods start
 	}
 
+	cluster := p.Cluster
+	isLeaderless := len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !cluster.LiveMetadata.Known()
+	isUncertain := isLeaderless && start.HasUnseenNodes(p)
+	suspects := sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
+		return slices.Contains(p.UncomparedBrokers, n.NodeID) || isUncertain && start.MayLackDisk(n)
+	})
+	hasHistory := func(n *check.Node) bool { return n.HasMetadataRecords() || n.ReplicaCount() > 0 }
+
+	switch {
+	case len(suspects) > 0 && slices.ContainsFunc(p.AllNodes, hasHistory):
+		p.Require(compareReplicasFirst(suspects))
+	case len(suspects) > 0:
+		p.Require(beforeStarts(emptyNodesFix(suspects), anyStart))
+	case isUncertain:
+		p.Require(beforeStarts(finding.Advice("If any broker has lost power or a disk, or a recovery has replaced "+
+			"a node, first pass "+passAllNodes+", and follow that advice instead."), anyStart))
+	}
+}
+
+// runsInPods reports whether any of the arguments refers to pods.
+func runsInPods(p *check.Pass) bool {
+	hasPods := func(cluster *facts.Cluster) bool { return len(cluster.Pods) > 0 }
+	return hasPods(p.Cluster) || slices.ContainsFunc(p.Cluster.Premises.OtherClusters, hasPods)
+}
+
+func anyStart(finding.Action) bool { return true }
+
+// beforeStarts returns the precondition that inserts fix before the matching starts. Later fixes get only
+// its first step, which asks for the comparison.
+func beforeStarts(fix finding.Fix, matches func(finding.Action) bool) finding.Precondition {
+	return finding.Precondition{
+		// A fix that prohibits a start has its own order of starts.
+		Concerns: func(f finding.Finding) bool { return !f.Prohibits(finding.Start()) },
+		Guards:   func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart && matches(step.Action) },
+		Fix:      fix,
+		Reminder: finding.Advice(fix.Steps()[0].Text),
+	}
+}
+
+// emptyNodesFix is the advice if no node has a metadata record or a replica. That is normal at the first
+// boot, when Kafka creates its checkpoint files but no clean shutdown marker. Only the operator or the
+// other nodes can tell that from a lost disk.
+func emptyNodesFix(nodes []*check.Node) finding.Fix {
+	names := nameNodes("node", sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID }))
+	return finding.Fixf("Unless the cluster is new, %s may have lost a disk. In that case, first pass %s, and "+
+		"follow that advice instead.", names, passAllNodes).
+		Thenf("If a disk was lost and you cannot pass all nodes, make sure that Kafka is not running on %s during "+
+			"the next steps, and then run this check again.", names)
+}
+
+// compareReplicasFirst returns the precondition for brokers that may have lost records.
+func compareReplicasFirst(suspects []*check.Node) finding.Precondition {
 	ids := sliceutil.Map(suspects, func(n *check.Node) int32 { return n.NodeID })
 	names := nameNodes("node", ids)
-	guard.fix = finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
+	fix := finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
 		"shutdown. Pass %s, and follow that advice instead.", names, passAllNodes)
 	unlessSafe := "unless you have compared the replicas"
 	if !slices.ContainsFunc(suspects, (*check.Node).WasShutDownUncleanly) {
 		unlessSafe += " or the cluster is new"
-		guard.fix = finding.Fixf("Unless the cluster is new, compare the replicas first, because %s may have lost "+
+		fix = finding.Fixf("Unless the cluster is new, compare the replicas first, because %s may have lost "+
 			"a disk. Pass %s, and follow that advice instead.", names, passAllNodes)
 	}
-	guard.guards = func(action finding.Action) bool {
+	matches := func(action finding.Action) bool {
 		return slices.ContainsFunc(action.NodeIDs, func(id int32) bool { return slices.Contains(ids, id) })
 	}
 
 	// The start of any other node can complete the start of a broker that is waiting for a quorum.
 	for _, n := range suspects {
 		if start.HasProcess(n.Facts) {
-			guard.guards = anyStart
+			matches = anyStart
 		}
 		if start.IsWaiting(n.Facts) {
-			guard.fix = guard.fix.Then(start.KillFix(n.NodeID, n.MetadataLogDir, unlessSafe)).
+			fix = fix.Then(start.KillFix(n.NodeID, n.MetadataLogDir, unlessSafe)).
 				Thenf("Keep the service of %s from restarting it.", n.Title())
 		}
 	}
-	guard.fix = guard.fix.
+	fix = fix.
 		Thenf("If you cannot compare the replicas, start the other nodes before %s, and run this check again.", names).
+		Does(finding.StartOthers(ids...)).
 		Thenf("Follow the remaining steps only if this advice remains. First back up the log directories of the " +
 			"other nodes.")
-	return guard, true
-}
-
-// apply inserts the guard's steps before the first guarded start in a fix. Later fixes get only the
-// first step, which asks for the comparison.
-func (g startGuard) apply(findings []finding.Finding) {
-	isGuarded := func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart && g.guards(step.Action) }
-	steps := g.fix.Steps()
-	for i, f := range findings {
-		// A fix that prohibits a start has its own order of starts.
-		if !f.Prohibits(finding.Start()) && slices.ContainsFunc(f.Steps(), isGuarded) {
-			findings[i].Fix = f.InsertBefore(isGuarded, steps...)
-			steps = steps[:1]
-		}
-	}
+	return beforeStarts(fix, matches)
 }

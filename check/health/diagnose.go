@@ -7,12 +7,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
-	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // areas is the order in which areas are listed.
@@ -69,12 +67,11 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
 	diagnosis.Checked = []finding.Area{}
-	var guards []startGuard
-	var toStop []*check.Node
+	var preconditions []finding.Precondition
 	var conditions []verdict.Condition
 	for _, cluster := range clusters {
-		report := runChecks(cluster, clusters)
-		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
+		report := check.Run(amongOthers(cluster, clusters), Checks())
+		preconditions = append(preconditions, report.Preconditions...)
 
 		// The metadata on a pod's volume may be outdated.
 		if len(pods) > 0 && cluster.StoredMetadata.Known() {
@@ -87,11 +84,6 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 		}
 		diagnosis.add(cluster, report)
 		conditions = append(conditions, report.Conditions...)
-
-		// Kubernetes chooses the order in which pods start.
-		if guard, found := guardStarts(cluster, report.UncomparedBrokers); found && len(pods) == 0 {
-			guards = append(guards, guard)
-		}
 	}
 
 	diagnosis.assess(clusters, conditions, len(pods) > 0)
@@ -102,12 +94,7 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	diagnosis.Findings = mergeSharedSymptoms(analysis.group(mergeLoggedWarnings(diagnosis.Findings)))
 
 	// From here on, only the fixes change, and a finding moves only if it prohibits an earlier fix.
-	analysis.postponeRepairs(diagnosis.Findings, len(pods) > 0)
-	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings)
-	for _, guard := range guards {
-		guard.apply(diagnosis.Findings)
-	}
-	start.StopFirst(diagnosis.Findings, toStop, pods)
+	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings, preconditions...)
 	quoteNodeActivity(diagnosis.Findings, clusters)
 
 	diagnosis.sortAndDeduplicate()
@@ -165,15 +152,6 @@ func (d *Diagnosis) listGaps() {
 }
 
 func oneLine(message string) string { return strings.ReplaceAll(message, "\n", "; ") }
-
-// runChecks returns the report for cluster, which is one of clusters.
-func runChecks(cluster *facts.Cluster, clusters []*facts.Cluster) *check.Report {
-	diagnosed := amongOthers(cluster, clusters)
-	report := check.Run(diagnosed, Checks())
-	start.CompareLockedReplicas(diagnosed, Checks(), report)
-	start.OmitAdviceForReplaced(report, NodeRunsTwice, quorum.TwoLeaders)
-	return report
-}
 
 // amongOthers returns a copy of cluster whose premises name the rest of clusters.
 func amongOthers(cluster *facts.Cluster, clusters []*facts.Cluster) *facts.Cluster {

@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // checks lists the checks of this package. They are independent, so their order has no effect.
@@ -56,10 +57,19 @@ var checks = check.List{
 	LintCheck,
 }
 
+// guards protect the operator who follows the findings. A later precondition is printed before an earlier one.
+var guards = check.List{
+	start.LockedReplicasGuard,
+	start.ReplacedDisksGuard(NodeRunsTwice, quorum.TwoLeaders),
+	repairsGuard,
+	unseenNodesGuard,
+	start.WaitingBrokersGuard,
+}
+
 // Checks returns the checks of what is wrong now. They follow the simulated start of the
 // nodes that are not ready, which often shows why.
 func Checks() check.Suite {
-	return check.Suite{Start: simulatedStart().Start, Health: slices.Concat(checks, conditionChecks)}
+	return check.Suite{Start: simulatedStart().Start, Health: slices.Concat(checks, conditionChecks), Guards: guards}
 }
 
 // simulatedStart returns the part of [Checks] that predicts what the nodes do when they start.

@@ -103,6 +103,13 @@ var replicaChecks = check.List{
 	unlistedReplicasCheck,
 }
 
+// clusterGuards protect the operator who follows the findings of [ClusterChecks].
+var clusterGuards = check.List{
+	LockedReplicasGuard,
+	ReplacedDisksGuard(),
+	WaitingBrokersGuard,
+}
+
 // simulation returns all checks of a start.
 func simulation() check.Suite {
 	return check.Suite{Start: []check.Phase{
@@ -123,12 +130,14 @@ func NodeChecks() check.Suite {
 // ClusterChecks returns the checks for nodes that will start together, with the disks as
 // they are.
 func ClusterChecks() check.Suite {
-	return simulation().Without(facts.KindIntent)
+	checks := simulation().Without(facts.KindIntent)
+	checks.Guards = clusterGuards
+	return checks
 }
 
 // ChecksAfterLint is like [ClusterChecks], for a caller that also runs the linter, and that
-// may not run in the nodes' own environment.
+// may not run in the nodes' own environment. The caller adds the guards.
 func ChecksAfterLint() check.Suite {
-	elsewhere := ClusterChecks().Without(facts.KindNetwork | facts.KindPlugins)
+	elsewhere := simulation().Without(facts.KindIntent | facts.KindNetwork | facts.KindPlugins)
 	return elsewhere.Filter(func(c *check.Check) bool { return !c.Linted })
 }

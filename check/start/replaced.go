@@ -104,20 +104,28 @@ func isRetired(h check.Hazard) bool {
 	return check.HasRule(h.Finding, NodeReplaced) && h.Remedy != check.WaitOrOverride
 }
 
-// OmitAdviceForReplaced reduces a report that includes the disks of a replaced node to the findings about
-// that fault. The other checks have counted those disks as a member, so their fixes would bring them back.
-func OmitAdviceForReplaced(report *check.Report, keep ...*finding.Rule) {
-	if !slices.ContainsFunc(report.Hazards, isRetired) {
+// ReplacedDisksGuard returns the guard that reduces a report that includes the disks of a replaced node to
+// the findings about that fault, and those of the rules in keep. The other checks have counted those
+// disks as a member, so their fixes would bring them back.
+func ReplacedDisksGuard(keep ...*finding.Rule) *check.Check {
+	return &check.Check{
+		Subject: "the disks of replaced nodes",
+		Cluster: func(p *check.Pass) { checkReplacedDisks(p, keep) },
+	}
+}
+
+func checkReplacedDisks(p *check.Pass, keep []*finding.Rule) {
+	if !slices.ContainsFunc(p.Hazards, isRetired) {
 		return
 	}
-	report.Findings = sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
-		return check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f) || check.HasRule(f, keep...)
+
+	p.Withdraw(func(f finding.Finding) bool {
+		isAboutReplacement := check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f)
+		return !isAboutReplacement && !check.HasRule(f, keep...)
 	})
-	report.NotChecked = []finding.Skipped{{
-		What:    "the rest of the cluster",
-		Because: "the arguments include the old disks of a replaced node",
-		Fix:     finding.Fixf("Run this command again with the replacement, and without the old disks."),
-	}}
+	p.WithdrawSkips()
+	p.SkipWithFix("the rest of the cluster", "the arguments include the old disks of a replaced node",
+		finding.Fixf("Run this command again with the replacement, and without the old disks."))
 }
 
 // newestState returns the live metadata, or else that in the newest known log of the node's cluster. The

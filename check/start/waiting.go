@@ -6,6 +6,7 @@ package start
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
@@ -72,39 +73,79 @@ func isAboutLostRecords(f finding.Finding) bool {
 	return check.HasRule(f, disks.LastReplica, unflushedRecords)
 }
 
-// CompareLockedReplicas adds the losses of records that only the replicas in locked directories show.
-// The checks ignore such replicas, but without a quorum, their broker may not have loaded them yet.
-func CompareLockedReplicas(cluster *facts.Cluster, checks check.Suite, report *check.Report) {
-	isLockedBroker := func(n *facts.Node) bool { return n.RunningDirectories != nil && n.Settings().IsBroker() }
-	if !slices.ContainsFunc(cluster.Nodes, isLockedBroker) || !isQuorumStopped(check.NewPass(cluster)) {
+// WaitingBrokersGuard must be the last guard, because its steps must precede all others.
+var WaitingBrokersGuard = &check.Check{
+	Subject:  "the brokers that are waiting for a quorum",
+	Optional: check.DiskFacts | returnFacts | facts.KindVoters | facts.KindPods,
+	Cluster:  checkWaitingBrokers,
+}
+
+// LockedReplicasGuard must be the first guard, because the others depend on its findings.
+var LockedReplicasGuard = &check.Check{
+	Subject:  "the replicas in locked directories",
+	Optional: ChecksAfterLint().Needs(),
+	Cluster:  checkLockedReplicas,
+}
+
+// checkLockedReplicas reports the losses of records that only the replicas in locked directories show.
+// The other checks ignore such replicas, but without a quorum, their broker may not have loaded them yet.
+func checkLockedReplicas(p *check.Pass) {
+	isLockedBroker := func(n *check.Node) bool { return n.Facts.RunningDirectories != nil && n.IsBroker() }
+	if !slices.ContainsFunc(p.AllNodes, isLockedBroker) || !isQuorumStopped(p) {
 		return
 	}
 
-	stopped := *cluster
-	stopped.Nodes = sliceutil.Map(cluster.Nodes, func(n *facts.Node) *facts.Node {
-		if n.RunningDirectories == nil {
-			return n
+	stopped := *p.Cluster
+	stopped.Nodes = sliceutil.Map(p.AllNodes, func(n *check.Node) *facts.Node {
+		if n.Facts.RunningDirectories == nil {
+			return n.Facts
 		}
-		unlocked := *n
+		unlocked := *n.Facts
 		unlocked.Running = false
-		unlocked.Directories = n.RunningDirectories
+		unlocked.Directories = n.Facts.RunningDirectories
 		return &unlocked
 	})
 	stopped.Partial = !stopped.HasAllControllers()
-	simulated := check.Run(&stopped, check.Suite{Start: checks.Start})
-	losses := sliceutil.Filter(simulated.Findings, isAboutLostRecords)
-	if slices.ContainsFunc(losses, func(f finding.Finding) bool { return f.Prohibits(finding.Start()) }) {
-		report.Findings = slices.Concat(losses, sliceutil.Reject(report.Findings, isAboutLostRecords))
+	losses := sliceutil.Filter(check.Run(&stopped, ChecksAfterLint()).Findings, isAboutLostRecords)
+	if !slices.ContainsFunc(losses, func(f finding.Finding) bool { return f.Prohibits(finding.Start()) }) {
+		return
+	}
+
+	p.Withdraw(isAboutLostRecords)
+	for _, loss := range losses {
+		p.Report(loss)
 	}
 }
 
-// NodesToStop returns the brokers that have a process, although one of the findings prohibits their start.
+// checkWaitingBrokers makes the stop of the brokers that must not start precede every fix that starts
+// any node, or that needs one of those brokers to be stopped.
+func checkWaitingBrokers(p *check.Pass) {
+	nodes := nodesToStop(p)
+	if len(nodes) == 0 {
+		return
+	}
+
+	ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
+	startsNode := func(step finding.Step) bool {
+		return step.Action.Verb == finding.VerbStart || step.Action.Verb == finding.VerbRestart
+	}
+	p.Require(finding.Precondition{
+		Concerns: func(f finding.Finding) bool {
+			return f.Prohibits(finding.Start(ids...)) || slices.ContainsFunc(f.Steps(), startsNode)
+		},
+		Fix: stopWaitingFix(nodes, p.Cluster.Pods),
+		Reminder: finding.Fixf("First stop %s, as described above.", text.Nodes("node", ids)).
+			Does(finding.Stop(ids...)),
+	})
+}
+
+// nodesToStop returns the brokers that have a process, although a finding prohibits their start.
 // It omits a node that serves clients, or whose process may hold the last copy of the metadata.
-func NodesToStop(cluster *facts.Cluster, findings []finding.Finding) []*check.Node {
-	if !slices.ContainsFunc(cluster.Nodes, HasProcess) {
+func nodesToStop(p *check.Pass) []*check.Node {
+	if !slices.ContainsFunc(p.Cluster.Nodes, HasProcess) {
 		return nil
 	}
-	p := check.NewPass(cluster)
+	findings := p.Findings()
 	return sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
 		reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n.NodeID) })
 		mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
@@ -119,7 +160,7 @@ func NodesToStop(cluster *facts.Cluster, findings []finding.Finding) []*check.No
 			// With a quorum, any other harm has already been done.
 			isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0
 			hasNothingToLose := (n.HasMetadataRecords() || isNewDisk) && !n.Log.Survey.FailsToLoad()
-			return IsWaiting(n.Facts) && cluster.LeaderQuery() == nil && hasNothingToLose
+			return IsWaiting(n.Facts) && p.Cluster.LeaderQuery() == nil && hasNothingToLose
 		}
 	})
 }
@@ -131,36 +172,6 @@ func prohibitsStartOf(f finding.Finding, nodeID int32) bool {
 	})
 }
 
-// StopFirst makes the stop of nodes precede every fix that starts any node, or that needs one of them
-// to be stopped. The first such fix has the commands. Call it after [finding.ApplyProhibitions].
-func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*facts.Pod) {
-	if len(nodes) == 0 {
-		return
-	}
-	ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
-	names := text.Nodes("node", ids)
-	startsNode := func(step finding.Step) bool {
-		return step.Action.Verb == finding.VerbStart || step.Action.Verb == finding.VerbRestart
-	}
-
-	isFirst := true
-	for i, f := range findings {
-		if !f.Prohibits(finding.Start(ids...)) && !slices.ContainsFunc(f.Steps(), startsNode) {
-			continue
-		}
-		switch {
-		case !isFirst:
-			stop := finding.Fixf("First stop %s, as described above.", names).Does(finding.Stop(ids...))
-			findings[i].Fix = stop.Then(f.Fix)
-		case len(pods) > 0 && pods[0].Strimzi == nil:
-			findings[i].Fix = stopPodsFirst(f.Fix, findings, nodes, pods)
-		default:
-			findings[i].Fix = killFix(nodes, pods).Then(f.Fix)
-		}
-		isFirst = false
-	}
-}
-
 // KillFix returns the steps that kill a node, and no other node on its host. reason is a clause that
 // follows "Kill node 1 on its host". A node takes its lock only some seconds after the JVM has started.
 func KillFix(nodeID int32, metadataLogDir, reason string) finding.Fix {
@@ -169,10 +180,19 @@ func KillFix(nodeID int32, metadataLogDir, reason string) finding.Fix {
 		"process, repeat the command.", nodeID, reason).Run(kill).Does(finding.Stop(nodeID))
 }
 
-// killFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
-func killFix(nodes []*check.Node, pods []*facts.Pod) finding.Fix {
+// stopWaitingFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
+func stopWaitingFix(nodes []*check.Node, pods []*facts.Pod) finding.Fix {
 	if len(pods) > 0 && pods[0].Strimzi != nil {
 		return pods[0].Strimzi.StopAdvice()
+	}
+
+	// preflight reads the volumes of pods, but does not collect the pods.
+	isInPod := func(n *check.Node) bool { return strings.HasPrefix(n.File, "k8s://") }
+	if len(pods) > 0 || slices.ContainsFunc(nodes, isInPod) {
+		ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
+		return finding.Fixf("Stop %s now, because Kafka is already running and will rejoin as soon as it can. "+
+			"A deleted pod returns at once, so follow \"Hold back one pod\" in the runbook.", text.Nodes("node", ids)).
+			Run(finding.NewCommand("kraftctl", "help", "cluster-crash")).Does(finding.Stop(ids...))
 	}
 
 	var fix finding.Fix

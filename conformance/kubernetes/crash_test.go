@@ -58,62 +58,43 @@ func (ns *namespace) crashAndLoseTail(t *testing.T, victim string) {
 // TestCrashWithWaitingPod follows the advice for a pod that has lost records and is already running.
 func TestCrashWithWaitingPod(t *testing.T) {
 	skipIfShort(t)
-	t.Run("first pod", func(t *testing.T) {
-		ns, commands := stopWaitingPod(t, "kafka-0")
-		if len(commands) != 3 {
-			t.Fatalf("the commands are %v, want a stop, a check and a restore", commands)
-		}
-		ns.powerOn(t, "kafka-1", "kafka-2")
-		ns.electUntilSafe(t, commands[1].String(), 0, "kafka-1")
-		ns.paste(t, commands[2].String()).mustSucceed(t)
-		ns.awaitReady(t, exampleReplicas)
-		ns.checkRecords(t)
-	})
-
-	t.Run("middle pod", func(t *testing.T) {
-		ns, _ := stopWaitingPod(t, "kafka-1")
-		runBlock := func(number int) {
-			block := guideBlock{page: "docs/runbooks/lost-disk.md", heading: "Hold back one pod", number: number}
-			eventually(t, "the runbook's command succeeds", func() error {
-				return ns.shell(ns.runbookCommand(t, block)).err()
-			})
-		}
-		runBlock(1)
-		runBlock(2)
-
-		// Permission to start means nothing unless doctor can read the claim of a pod that has a gate.
-		eventually(t, "doctor reads the claim of kafka-1", func() error {
-			if doctor := ns.doctor(); !strings.Contains(doctor.stdout, "Do not start node 1 yet") {
-				return doctor.unexpected()
-			}
-			return nil
-		})
-		ns.powerOn(t, "kafka-0", "kafka-2")
-		ns.electUntilSafe(t, "kraftctl doctor "+ns.address()+" "+allowHelpers, 1, "kafka-0")
-		runBlock(3)
-		ns.awaitReady(t, exampleReplicas)
-		ns.checkRecords(t)
-		ns.awaitReplicated(t)
-		runBlock(4)
-		ns.awaitReady(t, exampleReplicas)
-		ns.checkRecords(t)
-	})
-}
-
-// stopWaitingPod crashes a new cluster, and runs the first command of doctor's fix. It returns all commands.
-func stopWaitingPod(t *testing.T, victim string) (*namespace, []finding.Command) {
-	t.Helper()
 	ns := startExample(t, powerSwitch, edit{from: "--wait=2m", to: "--wait=5s"})
-	ns.crashAndLoseTail(t, victim)
+	ns.crashAndLoseTail(t, "kafka-1")
 
-	fix := ns.fixes(t)[0]
-	t.Log(fix)
-	stop := fix.Commands()[0].String()
-	if preflight := kraftctl("preflight", ns.address(), allowHelpers); !strings.Contains(preflight.stdout, stop) {
-		t.Errorf("%s\nwant the command %s", preflight, stop)
+	const runbook = "kraftctl help cluster-crash"
+	if fix := ns.fixes(t)[0]; fix.Steps()[0].Command.String() != runbook {
+		t.Fatalf("the fix is %q, want it to begin with %s", fix, runbook)
 	}
-	ns.paste(t, stop).mustSucceed(t)
-	return ns, fix.Commands()
+	if preflight := kraftctl("preflight", ns.address(), allowHelpers); !strings.Contains(preflight.stdout, runbook) {
+		t.Errorf("%s\nwant the command %s", preflight, runbook)
+	}
+
+	runBlock := func(number int) {
+		block := guideBlock{page: "docs/runbooks/lost-disk.md", heading: "Hold back one pod", number: number}
+		eventually(t, "the runbook's command succeeds", func() error {
+			return ns.shell(ns.runbookCommand(t, block)).err()
+		})
+	}
+	runBlock(1)
+	runBlock(2)
+	runBlock(3)
+
+	// Permission to start means nothing unless doctor can read the claim of a pod that has a gate.
+	eventually(t, "doctor reads the claim of kafka-1", func() error {
+		if doctor := ns.doctor(); !strings.Contains(doctor.stdout, "Do not start node 1 yet") {
+			return doctor.unexpected()
+		}
+		return nil
+	})
+	ns.powerOn(t, "kafka-0", "kafka-2")
+	ns.electUntilSafe(t, "kraftctl doctor "+ns.address()+" "+allowHelpers, 1, "kafka-0")
+	runBlock(4)
+	ns.awaitReady(t, exampleReplicas)
+	ns.checkRecords(t)
+	ns.awaitReplicated(t)
+	runBlock(5)
+	ns.awaitReady(t, exampleReplicas)
+	ns.checkRecords(t)
 }
 
 // powerOn lets pods start, and waits until they are ready.

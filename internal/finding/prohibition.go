@@ -89,8 +89,14 @@ func (f Finding) Overrules(other Finding, action Action) bool {
 //
 // A step that another finding prohibits ends its option, because the later steps depend on it, and
 // is replaced with a reference to that finding. The prohibiting finding moves before the findings
-// that refer to it. The order is otherwise unchanged.
-func ApplyProhibitions(findings []Finding) []Finding {
+// that refer to it. The order is otherwise unchanged. The steps of the preconditions are then inserted
+// before the remaining steps that they guard.
+func ApplyProhibitions(findings []Finding, preconditions ...Precondition) []Finding {
+	findings = slices.Clone(findings)
+	for i, f := range findings {
+		findings[i] = withImpliedActions(f, preconditions)
+	}
+
 	cuts := make([]cutFix, len(findings))
 	for i, f := range findings {
 		cuts[i] = cutProhibitedSteps(f, findings)
@@ -121,6 +127,10 @@ func ApplyProhibitions(findings []Finding) []Finding {
 	}
 	for i := range findings {
 		place(i)
+	}
+
+	for _, precondition := range preconditions {
+		precondition.insertInto(ordered)
 	}
 	return ordered
 }

@@ -23,9 +23,11 @@ var recoveredConditions = []verdict.Type{
 }
 
 // healthChecks returns the checks of doctor, except the linter's. A recovery does not change the
-// configuration files.
+// configuration files. The guards are omitted too, because they can withdraw a finding that shows a problem.
 func healthChecks() check.Suite {
-	return health.Checks().Filter(func(c *check.Check) bool { return c != health.LintCheck })
+	checks := health.Checks().Filter(func(c *check.Check) bool { return c != health.LintCheck })
+	checks.Guards = nil
+	return checks
 }
 
 // diagnose runs [healthChecks] on the recovered cluster. It does not group the findings by cause as

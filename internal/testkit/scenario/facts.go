@@ -89,6 +89,11 @@ func (files Files) Cluster(t testing.TB) *facts.Cluster {
 	cluster["nodes"] = list
 
 	facts := decodeCluster(t, cluster)
+	for _, node := range facts.Nodes {
+		if node.Running {
+			node.RunningDirectories = node.Directories // this field has no JSON form
+		}
+	}
 	for _, query := range facts.Quorums {
 		if query.Status.Known() && query.Progress.State == "" {
 			query.Progress.State = quorum.Advancing

@@ -137,7 +137,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		return err
 	}
 
-	report := &preflightReport{Report: checkStarts(facts, checks, passedPods(app))}
+	report := &preflightReport{Report: checkStarts(facts, checks)}
 	for _, cluster := range facts.Clusters {
 		check.NameVariables(report.Findings, cluster.Nodes)
 	}
@@ -281,26 +281,12 @@ func preflightNeeds(
 	return needs
 }
 
-// passedPods returns the pods that the arguments refer to. The clusters do not have them, because
-// preflight collects only nodes.
-func passedPods(app *cli.App) []*facts.Pod {
-	var pods []*facts.Pod
-	for _, status := range app.Opener.PodStates() {
-		pods = append(pods, &facts.Pod{Status: status})
-	}
-	return pods
-}
-
 // checkStarts runs the checks on each cluster, and returns the combined report.
-func checkStarts(collected *collect.Result, checks check.Suite, pods []*facts.Pod) *check.Report {
+func checkStarts(collected *collect.Result, checks check.Suite) *check.Report {
 	var reports []*check.Report
-	var toStop []*check.Node
 	for _, cluster := range collected.Clusters {
 		cluster.Premises.VersionMayChange = true
 		report := check.Run(cluster, checks)
-		start.CompareLockedReplicas(cluster, checks, report)
-		start.OmitAdviceForReplaced(report)
-		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
 		reports = append(reports, report)
 
 		if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != facts.NotCollected {
@@ -316,9 +302,7 @@ func checkStarts(collected *collect.Result, checks check.Suite, pods []*facts.Po
 		reports = append(reports, reportOnLeaderLog(log.Value))
 	}
 
-	merged := check.Merge(reports)
-	start.StopFirst(merged.Findings, toStop, pods)
-	return merged
+	return check.Merge(reports)
 }
 
 // attributeToCopies sets the node ID of the findings in the configurations of copied disks.
