@@ -70,16 +70,6 @@ func (c *changedCluster) write(t *testing.T) error {
 	return client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("value")}).FirstErr()
 }
 
-func (c *changedCluster) waitUntilWritesFail(t *testing.T) {
-	t.Helper()
-	eventually(t, "writes fail", func() error {
-		if c.write(t) == nil {
-			return errors.New("a write succeeded")
-		}
-		return nil
-	})
-}
-
 // repair follows a fix, and waits until the cluster works again.
 func (c *changedCluster) repair(t *testing.T, f doctorFinding) {
 	t.Helper()
@@ -145,21 +135,10 @@ func TestDoctorNamesChanges(t *testing.T) {
 	c.waitUntilHealthy(t)
 
 	// The subtests share the cluster. Each one waits until it is healthy again.
-	t.Run("message.max.bytes=10", c.testMessageSizeLimit)
 	t.Run("a DENY rule for the brokers", c.testDenyRule)
 	t.Run("the first ACL on the cluster, with an old throttle", c.testFirstClusterACL)
-	t.Run("a tiny quota", c.testTinyQuota)
 	t.Run("an unregistered running broker", c.testUnregisteredBroker)
-	t.Run("max.connections.per.ip=1", c.testConnectionLimit)
 	t.Run("a lost broker with the only replicas", c.testLostOnlyReplicas)
-}
-
-func (c *changedCluster) testMessageSizeLimit(t *testing.T) {
-	c.setBrokerConfig(t, "message.max.bytes", "10")
-	c.waitUntilWritesFail(t)
-	const want = "value-blocks-clients: message.max.bytes is 10 for all brokers"
-	c.diagnoseByAddress(t, want)
-	c.repair(t, c.diagnose(t, want))
 }
 
 func (c *changedCluster) testDenyRule(t *testing.T) {
@@ -191,18 +170,6 @@ func (c *changedCluster) testFirstClusterACL(t *testing.T) {
 	c.repair(t, lockout)
 }
 
-func (c *changedCluster) testTinyQuota(t *testing.T) {
-	requireFullSuite(t)
-	_, err := c.admin.AlterClientQuotas(requestContext(t), []kadm.AlterClientQuotaEntry{{
-		Entity: kadm.ClientQuotaEntity{{Type: "user"}, {Type: "client-id", Name: new("billing app")}},
-		Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 10}},
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.repair(t, c.diagnoseByAddress(t, "value-blocks-clients: producer_byte_rate is 10"))
-}
-
 func (c *changedCluster) testUnregisteredBroker(t *testing.T) {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = 12
@@ -214,13 +181,6 @@ func (c *changedCluster) testUnregisteredBroker(t *testing.T) {
 	c.diagnose(t, want)
 	c.restartBroker(t, 12)
 	c.waitUntilHealthy(t)
-}
-
-func (c *changedCluster) testConnectionLimit(t *testing.T) {
-	requireFullSuite(t)
-	c.setBrokerConfig(t, "max.connections.per.ip", "1", 11)
-	c.waitUntilWritesFail(t)
-	c.repair(t, c.diagnoseByAddress(t, "value-blocks-clients: max.connections.per.ip is 1"))
 }
 
 // testLostOnlyReplicas loses the broker with the only replica of two topics, one of which the

@@ -279,16 +279,8 @@ func checkLostQuorum(t *testing.T, nodes []*node, h *jvmHost) {
 }
 
 // checkConfigurationDrift verifies that doctor notices when the running broker differs from
-// its configuration file, because of an edit or a dynamic config. It undoes both changes.
+// its configuration file, because of a dynamic config. It undoes the change.
 func checkConfigurationDrift(t *testing.T, nodes []*node, broker *node) {
-	broker.replaceInFile(t, "server.properties", "num.io.threads=2", "num.io.threads=3")
-	const wantEdited = "edited-configuration: the configuration file of node 12 was changed after the node started: " +
-		"num.io.threads (running with 2, file has 3)"
-	if got := runDoctor(t, nodes).firstFinding(); got != wantEdited {
-		t.Errorf("first finding is %q, want %q", got, wantEdited)
-	}
-	broker.writeConf(t)
-
 	client := connect(t, broker.address())
 	alterThreads := func(op kadm.IncrementalOp) {
 		change := []kadm.AlterConfig{{Op: op, Name: "num.io.threads", Value: kadm.StringPtr("4")}}

@@ -71,7 +71,7 @@ func TestDoctorProbes(t *testing.T) {
 	})
 
 	t.Run("a hanging transaction", func(t *testing.T) { testHangingTransaction(t, first, nodes) })
-	t.Run("a throttled reassignment", func(t *testing.T) { testThrottledReassignment(t, first, nodes) })
+	t.Run("a throttled reassignment", func(t *testing.T) { testThrottledReassignment(t, first) })
 	t.Run("a restart that affects availability", func(t *testing.T) { testRestartWithImpact(t, first, second) })
 	t.Run("a transaction that outlives its timeout", func(t *testing.T) { testOldTransaction(t, first, nodes) })
 }
@@ -162,7 +162,7 @@ func commitValues(t *testing.T, n *node, topic string, values ...string) {
 }
 
 // testThrottledReassignment moves 20 MiB from broker 1 to broker 2 at 1 KiB/s.
-func testThrottledReassignment(t *testing.T, first *node, nodes []*node) {
+func testThrottledReassignment(t *testing.T, first *node) {
 	requireFullSuite(t)
 	createTopicOn(t, first, "moving", map[string]string{"follower.replication.throttled.replicas": "0:2"})
 	produceRandom(t, first, "moving", 20*mebibyte)
@@ -181,8 +181,19 @@ func testThrottledReassignment(t *testing.T, first *node, nodes []*node) {
 	if want := "a reassignment is still copying 1 partition (moving-0)"; !strings.Contains(restart.stderr, want) {
 		t.Errorf("restart-order --next printed %q, want %q", restart.stderr, want)
 	}
-	diagnoseAndFix(t, nodes,
-		"stalled-reassignment: the reassignment to broker 2 is held back by a replication throttle of 1.0 KiB/s")
+
+	// The following tests need a cluster without a reassignment.
+	rate[0].Op = kadm.DeleteConfig
+	if _, err := admin.AlterBrokerConfigs(requestContext(t), rate, 2); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the reassignment completes", func() error {
+		moving, err := admin.ListPartitionReassignments(requestContext(t), kadm.TopicsSet{"moving": {0: {}}})
+		if len(moving) > 0 {
+			return errors.New("moving-0 is still being reassigned")
+		}
+		return err
+	})
 }
 
 // testRestartWithImpact checks that a rolling restart stops at a broker that has the only

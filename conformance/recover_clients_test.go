@@ -77,9 +77,7 @@ func TestClientsAfterRecovery(t *testing.T) {
 		t.Errorf("cannot commit the transaction that was open during the recovery: %v", err)
 	}
 
-	mustReportNegativeLag(t, broker, true)
 	operator{kafka: k, cases: []string{}}.follow(t, report.NextSteps.Options)
-	mustReportNegativeLag(t, broker, false)
 
 	writeLossyTopics(t, connect(t, broker.address()), "new", 30)
 	mustReadInBothGroups(t, broker, "new", 60)
@@ -186,14 +184,4 @@ func mustReadInBothGroups(t *testing.T, broker *node, value string, count int) {
 	eventually(t, "the offsets are committed", func() error {
 		return admin.CommitAllOffsets(requestContext(t), "billing", offsets)
 	})
-}
-
-func mustReportNegativeLag(t *testing.T, broker *node, want bool) {
-	t.Helper()
-	got := runCommand(t, "", kraftctl(t), "doctor", "kafka://"+broker.address(), "--timeout", "1m")
-	t.Log(got.stdout)
-	isReported := strings.Contains(got.stdout, "[negative-lag]")
-	if isReported != want || strings.Contains(got.stdout, "internal-topic-changed") {
-		t.Errorf("want negative-lag=%t and no change to internal topics, but doctor ended with %v", want, got)
-	}
 }

@@ -7,13 +7,10 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/validate"
@@ -29,16 +26,6 @@ var brokersLockedOut = finding.Register(finding.Rule{
 	Fix:      validate.AddSuperUsersFix + "\nRestart the nodes, unless you revert the ACL change instead.",
 })
 
-var everyoneDenied = finding.Register(finding.Rule{
-	Slug:     "acl-denies-everyone",
-	Severity: finding.Warning,
-	Impact:   finding.Outage,
-	What: "A DENY ACL for all principals (User:*) on all hosts blocks an operation that clients need, such as " +
-		"reading or writing a topic.",
-	Why: "A DENY rule overrides every ALLOW rule, so only super users can perform the operation.",
-	Fix: "Remove the ACL with kafka-acls.sh.",
-})
-
 var brokerPermissionsCheck = &check.Check{
 	Subject:  "the permissions of the brokers",
 	Rules:    []*finding.Rule{brokersLockedOut},
@@ -46,13 +33,6 @@ var brokerPermissionsCheck = &check.Check{
 	Wants:    facts.KindReadiness | facts.KindLiveMetadata | facts.KindLeader,
 	Optional: facts.KindStores | facts.KindStoredMetadata | facts.KindMetadataLog,
 	Cluster:  checkBrokerPermissions,
-}
-
-var denyAllACLsCheck = &check.Check{
-	Subject:  "the ACLs",
-	Rules:    []*finding.Rule{everyoneDenied},
-	Metadata: check.ObservedMetadata,
-	Cluster:  checkDenyAllACLs,
 }
 
 // checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. The
@@ -187,62 +167,4 @@ func denyRules(metadata *image.Image) []*image.ACL {
 	acls = slices.DeleteFunc(acls, func(acl *image.ACL) bool { return acl.Permission != "DENY" })
 	slices.SortFunc(acls, func(a, b *image.ACL) int { return slices.Compare(a.ID[:], b.ID[:]) })
 	return acls
-}
-
-// essentialOperations lists, by resource type, the operations that clients cannot do without.
-var essentialOperations = map[string][]string{
-	"TOPIC":            {"ALL", "READ", "WRITE", "DESCRIBE"},
-	"GROUP":            {"ALL", "READ", "DESCRIBE"},
-	"TRANSACTIONAL_ID": {"ALL", "WRITE", "DESCRIBE"},
-}
-
-// checkDenyAllACLs reports the ACLs that deny an essential operation to every principal.
-func checkDenyAllACLs(p *check.Pass) {
-	metadata, place := p.ObservedMetadata()
-	if metadata == nil {
-		return
-	}
-
-	blocking := sliceutil.Filter(denyRules(metadata), blocksEveryone)
-	for _, acl := range blocking[:min(len(blocking), maxValueFindings)] {
-		p.Report(denyAllFinding(acl, place, metadata))
-	}
-}
-
-// blocksEveryone reports whether a DENY rule covers an essential operation for all
-// principals on all hosts.
-func blocksEveryone(acl *image.ACL) bool {
-	isEssential := slices.Contains(essentialOperations[acl.ResourceType], acl.Operation)
-	return isEssential && acl.Principal == "User:*" && acl.Host == "*"
-}
-
-// denyAllFinding describes an ACL that blocks everyone, and how to remove it.
-func denyAllFinding(acl *image.ACL, place finding.Place, metadata *image.Image) finding.Finding {
-	const maxNameLength = 40
-	f := everyoneDenied.At(place, "an ACL denies %s to all principals on %s %q (%s pattern)",
-		acl.Operation, acl.ResourceType, text.Truncate(acl.ResourceName, maxNameLength), acl.PatternType)
-	if command := disks.BrokerConnection(metadata).RemoveACL(toolACL(acl)); !command.IsZero() {
-		f.Fix = finding.Advice("Remove the ACL.").Run(command)
-	}
-	return f
-}
-
-// describeImplicitDenials returns a clause for the topics and for the groups if an ACL covers all of them, but
-// none lets a client use any. Such an ACL, even one that only allows, overrides allow.everyone.if.no.acl.found.
-func describeImplicitDenials(metadata *image.Image) []string {
-	var clauses []string
-	for _, resourceType := range []string{"TOPIC", "GROUP"} {
-		var coversAll, allowsUse bool
-		for _, acl := range metadata.ACLs {
-			if acl.ResourceType == resourceType {
-				isUse := slices.Contains([]string{"ALL", "READ", "WRITE"}, acl.Operation)
-				coversAll = coversAll || acl.ResourceName == "*" && acl.PatternType == "LITERAL"
-				allowsUse = allowsUse || isUse && acl.Permission == "ALLOW"
-			}
-		}
-		if coversAll && !allowsUse {
-			clauses = append(clauses, "the ACLs allow only super users to use a "+strings.ToLower(resourceType))
-		}
-	}
-	return clauses
 }

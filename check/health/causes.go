@@ -58,7 +58,6 @@ func (a causeAnalysis) compare(x, y finding.Finding) int {
 	return cmp.Or(
 		cmp.Compare(urgency(y), urgency(x)),
 		sliceutil.CompareTrueFirst(x.IsFault(), y.IsFault()),
-		sliceutil.CompareTrueFirst(!onlyDelaysWork(x), !onlyDelaysWork(y)),
 		sliceutil.CompareTrueFirst(x.IsCause(), y.IsCause()),
 		cmp.Compare(impactRank(x), impactRank(y)),
 		cmp.Compare(dependence(x), dependence(y)),
@@ -72,10 +71,6 @@ func (a causeAnalysis) compare(x, y finding.Finding) int {
 		sliceutil.CompareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
 	)
 }
-
-// onlyDelaysWork reports whether f is a fault that takes no node or replica out of service. It cannot
-// be the cause of any other fault.
-func onlyDelaysWork(f finding.Finding) bool { return check.HasRule(f, stalledReassignment) }
 
 // dependence grows with the number of faults that could explain f, although the report has none of them.
 func dependence(f finding.Finding) int {

@@ -237,17 +237,17 @@ func TestConclusion(t *testing.T) {
 		findings []finding.Finding
 		want     []string
 	}{
-		{findings: []finding.Finding{at(clockSkew)}},
+		{findings: []finding.Finding{at(start.OverriddenConfiguration)}},
 		{
-			findings: []finding.Finding{at(clockSkew), at(ReplicasNotInSync)},
+			findings: []finding.Finding{at(start.OverriddenConfiguration), at(ReplicasNotInSync)},
 			want:     []string{"The cause was not found. Main symptom: replicas-not-in-sync"},
 		},
 		{
-			findings: []finding.Finding{at(repeatedISRChanges), at(everyoneDenied)},
-			want:     []string{"Most likely cause: acl-denies-everyone"},
+			findings: []finding.Finding{at(repeatedISRChanges), at(uncleanElection)},
+			want:     []string{"Most likely cause: out-of-sync-replica-elected"},
 		},
 		{
-			findings: []finding.Finding{at(controllersUnavailable), at(everyoneDenied)},
+			findings: []finding.Finding{at(controllersUnavailable), at(uncleanElection)},
 			want:     []string{"The cause was not found. Main symptom: quorum-unavailable"},
 		},
 		{

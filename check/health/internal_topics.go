@@ -33,7 +33,6 @@ type internalTopic struct {
 	name      string
 	factorKey string // the broker setting for the topic's replication factor
 	feature   string // what fails without the topic
-	content   string // what the topic stores
 	rule      *validate.Rule
 
 	// isOptional is true if many clusters never use the feature, and keep a default that is too high.
@@ -44,7 +43,6 @@ var offsetsTopic = internalTopic{
 	name:      "__consumer_offsets",
 	factorKey: "offsets.topic.replication.factor",
 	feature:   "Consumer groups",
-	content:   "committed offsets",
 	rule:      validate.ConsumerGroupsCannotWork,
 }
 
@@ -52,7 +50,6 @@ var transactionsTopic = internalTopic{
 	name:      "__transaction_state",
 	factorKey: "transaction.state.log.replication.factor",
 	feature:   "Transactions",
-	content:   "transaction states",
 	rule:      validate.ReplicationFactorExceedsBrokers,
 
 	isOptional: true,

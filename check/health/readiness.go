@@ -20,7 +20,7 @@ var notReady = finding.Register(finding.Rule{
 			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
 			quorum.TwoLeaders, brokersLockedOut, controllerAddressUnusable,
 		},
-		OnNode:   []*finding.Rule{nodeStopped, nodeLog, blockingValue},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog},
 		AnyError: finding.OfSameNode,
 	},
 	Effects: finding.Effects{OnNode: quorum.VoterRules},

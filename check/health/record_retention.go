@@ -10,15 +10,11 @@ import (
 
 // decidesRetention reports whether a change of a topic or broker config can make Kafka delete records.
 func decidesRetention(key string) bool {
-	return isRetentionLimit(key) ||
+	return strings.HasSuffix(key, "retention.ms") ||
+		strings.HasSuffix(key, "retention.bytes") ||
 		strings.HasSuffix(key, "cleanup.policy") ||
 		strings.HasSuffix(key, "compaction.lag.ms") ||
 		key == "remote.storage.enable" ||
 		key == "remote.log.delete.on.disable" ||
 		key == impact.Unclean
-}
-
-// isRetentionLimit reports whether a key is a time or size beyond which Kafka deletes records.
-func isRetentionLimit(key string) bool {
-	return strings.HasSuffix(key, "retention.ms") || strings.HasSuffix(key, "retention.bytes")
 }

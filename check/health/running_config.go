@@ -14,14 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-var editedConfiguration = finding.Register(finding.Rule{
-	Slug:     "edited-configuration",
-	Severity: finding.Warning,
-	What:     "A broker's configuration file was changed after the broker started.",
-	Why:      "Kafka reads the file only at startup, so the change will not take effect until the next restart.",
-	Fix:      "Revert the file, or check it with 'kraftctl preflight' and restart the broker.",
-})
-
 var runningConfigCheck = &check.Check{
 	Subject:     "the running configuration",
 	Needs:       facts.KindRunningConfig | facts.KindConfig,
@@ -30,25 +22,17 @@ var runningConfigCheck = &check.Check{
 	EachNode:    checkRunningConfig,
 }
 
-// checkRunningConfig compares a running broker's settings with its configuration file.
+// checkRunningConfig reports the keys in a running broker's file that dynamic configs override.
 func checkRunningConfig(p *check.Pass, n *check.Node) {
-	edited, overridden := remote.CompareConfigs(n.Node, n.Facts.RunningConfig.Value)
-
-	if len(edited) > 0 {
-		f := editedConfiguration.At(n.Place(edited[0].Key),
-			"the configuration file of %s was changed after the node started", n.Title())
-		f.Fix = finding.Fixf("Revert the file, or check that %s can start with the change.", n.Title()).
-			Run(finding.NewCommand("kraftctl", "preflight", n.ConfigArgument())).
-			Casef("If preflight finds no error").Thenf("Restart %s.", n.Title()).Does(finding.Restart(n.NodeID))
-		p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(edited))))
+	overridden := remote.OverriddenConfigs(n.Node, n.Facts.RunningConfig.Value)
+	if len(overridden) == 0 {
+		return
 	}
 
-	if len(overridden) > 0 {
-		f := start.OverriddenConfiguration.At(n.Place(overridden[0].Key),
-			"dynamic broker configs override the configuration file of %s", n.Title())
-		f.Fix = overriddenConfigFix(p, n, overridden)
-		p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(overridden))))
-	}
+	f := start.OverriddenConfiguration.At(n.Place(overridden[0].Key),
+		"dynamic broker configs override the configuration file of %s", n.Title())
+	f.Fix = overriddenConfigFix(p, n, overridden)
+	p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(overridden))))
 }
 
 // overriddenConfigFix returns the advice for dynamic configs that override a broker's file.

@@ -72,23 +72,6 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 	return f
 }
 
-// ignoredFinding reports that the broker does not use dynamic configs that are in the
-// metadata.
-func (b runningBroker) ignoredFinding(ignored []mismatch) finding.Finding {
-	first := ignored[0]
-	f := dynamicConfigIgnored.At(b.place, "broker %d does not use the dynamic config %s",
-		b.id, text.Truncate(first.Key, start.MaxShownValue))
-	f.NodeID = &b.id
-	f = f.WithEvidence(describeMismatches(ignored)...)
-	if reason := config.WhyIgnored(b.version, first.Setting); reason != "" {
-		const maxReasonLength = 2 * start.MaxShownValue
-		f = f.WithEvidence(text.Truncate(reason, maxReasonLength))
-		f.Fix = finding.Advice("Set a valid value, or delete the dynamic config.").
-			Run(start.AlterThroughBroker(b.metadata, b.id, first.Source).With(kafkatool.DeleteConfig(first.Key)...))
-	}
-	return f
-}
-
 // harmlessSetting returns HarmlessKey with the value that the broker has without dynamic configs.
 func (b runningBroker) harmlessSetting() string {
 	if file := b.configs[start.HarmlessKey].File; file != nil {

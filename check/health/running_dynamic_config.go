@@ -23,18 +23,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-var dynamicConfigIgnored = finding.Register(finding.Rule{
-	Slug:     "dynamic-config-ignored",
-	Severity: finding.Warning,
-	What: "A running broker does not use a dynamic config that is in the cluster metadata. The value may be " +
-		"invalid for the broker's Kafka version, or the broker may have stopped following the metadata log.",
-	Why: "The broker runs with a different value from the one that you set.",
-	Fix: "Correct or delete the dynamic config. If the value is valid, look for errors in the broker's server log.",
-})
-
 var runningDynamicConfigsCheck = &check.Check{
 	Subject: "the dynamic configs of the running brokers",
-	Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns, dynamicConfigIgnored},
+	Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns},
 	Optional: facts.KindRunningConfig | facts.KindQuorum | facts.KindStoredMetadata |
 		facts.KindSecondLook | facts.KindVersion,
 	Needs:   facts.KindRemoteConfigs,
@@ -132,16 +123,9 @@ func reportMismatches(p *check.Pass, broker runningBroker, mismatches []mismatch
 		byKind[m.kind] = append(byKind[m.kind], m)
 	}
 
-	// A rejected key with a listener prefix has no synonym, so it looks like an ignored one.
-	// If the broker has rejected any value, the ignored ones therefore count as rejected too.
-	rejected := byKind[differsFromSynonym]
-	ignored := byKind[differsFromMetadata]
-	if len(rejected) > 0 {
-		p.Report(broker.rejectionFinding(slices.Concat(rejected, ignored)))
-	} else if len(ignored) > 0 {
-		p.Report(broker.ignoredFinding(ignored))
+	if rejected := byKind[differsFromSynonym]; len(rejected) > 0 {
+		p.Report(broker.rejectionFinding(slices.Concat(rejected, byKind[differsFromMetadata])))
 	}
-
 	if deleted := byKind[absentFromMetadata]; len(deleted) > 0 {
 		p.Report(broker.deletedConfigFinding(deleted))
 	}
@@ -197,6 +181,12 @@ func (b runningBroker) mismatches() []mismatch {
 		if m, isMismatch := b.compareKey(key, dynamic); isMismatch {
 			found = append(found, m)
 		}
+	}
+
+	// A rejected key with a listener prefix has no synonym, so it only differs from the metadata.
+	// Such a difference counts only if the broker has certainly rejected another value.
+	if !slices.ContainsFunc(found, func(m mismatch) bool { return m.kind == differsFromSynonym }) {
+		found = slices.DeleteFunc(found, func(m mismatch) bool { return m.kind == differsFromMetadata })
 	}
 	slices.SortFunc(found, func(x, y mismatch) int { return start.TopicDefaultsFirst(b.version, x.Key, y.Key) })
 	return found

@@ -37,7 +37,7 @@ var nodeLog = finding.Register(finding.Rule{
 			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
 			quorum.TwoLeaders, brokersLockedOut,
 		},
-		OnNode:   []*finding.Rule{nodeStopped, blockingValue},
+		OnNode:   []*finding.Rule{nodeStopped},
 		AnyError: finding.OfSameNode,
 	},
 	What: "A server log contains an error. 'kraftctl doctor' reads the logs that you pass to it, and the " +
@@ -88,7 +88,7 @@ var writesNotReplicated = finding.Register(finding.Rule{
 	IsSymptom: true,
 	Causes: finding.Causes{
 		InCluster: []*finding.Rule{
-			nodeDown, brokerDown, notReady, ReplicasNotInSync, partitionUnavailable, stalledReassignment,
+			nodeDown, brokerDown, notReady, ReplicasNotInSync, partitionUnavailable,
 			repeatedFencing, repeatedISRChanges,
 		},
 		AnyError: finding.OfSameNode,

@@ -15,53 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// configEntityTypes maps the resource types in the metadata log to values of --entity-type.
-var configEntityTypes = map[int8]string{
-	image.TopicConfig:         "topics",
-	image.BrokerConfig:        "brokers",
-	image.ClientMetricsConfig: "client-metrics",
-	image.GroupConfig:         "groups",
-}
-
-// connectionFor returns how a Kafka tool connects in order to change a key.
-// For a connection limit, the tool uses a controller, because the brokers might reject it.
-func connectionFor(key string, metadata *image.Image) kafkatool.Connection {
-	if strings.Contains(key, "connection") {
-		return controllerConnection(metadata)
-	}
-	return disks.BrokerConnection(metadata)
-}
-
-// configEntity returns the arguments of kafka-configs.sh for a resource, or nil.
-func configEntity(resource image.Resource) kafkatool.Entity {
-	entityType := configEntityTypes[resource.Type]
-	switch {
-	case entityType == "":
-		return nil
-	case resource.Name == "":
-		return kafkatool.DefaultEntity(entityType)
-	default:
-		return kafkatool.NamedEntity(entityType, resource.Name)
-	}
-}
-
-// quotaEntity returns the arguments of kafka-configs.sh for the entity of a quota, or nil.
-func quotaEntity(parts []image.QuotaEntity) kafkatool.Entity {
-	var args []string
-	for _, part := range parts {
-		entityType := kafkatool.QuotaEntityTypes[part.Type]
-		if entityType == "" {
-			return nil
-		}
-		if part.Name == nil {
-			args = append(args, kafkatool.DefaultEntity(entityType)...)
-		} else {
-			args = append(args, kafkatool.NamedEntity(entityType, *part.Name)...)
-		}
-	}
-	return args
-}
-
 // toolACL returns acl as the input of kafka-acls.sh.
 func toolACL(acl *image.ACL) kafkatool.ACL {
 	return kafkatool.ACL{
@@ -110,8 +63,10 @@ func controllerConnection(metadata *image.Image) kafkatool.Connection {
 // alterBrokerConfigs returns the start of a command that changes the dynamic configs of an
 // entity, which is a broker ID, or "" for the cluster-wide default.
 func alterBrokerConfigs(metadata *image.Image, entity string) finding.Command {
-	resource := image.Resource{Type: image.BrokerConfig, Name: entity}
-	return disks.BrokerConnection(metadata).AlterConfigs(configEntity(resource))
+	if entity == "" {
+		return disks.BrokerConnection(metadata).AlterConfigs(kafkatool.DefaultEntity("brokers"))
+	}
+	return disks.BrokerConnection(metadata).AlterConfigs(kafkatool.NamedEntity("brokers", entity))
 }
 
 // sortedSequence returns a command line that runs the commands in a reproducible order.

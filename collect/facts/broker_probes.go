@@ -16,8 +16,7 @@ type BrokerProbe struct {
 	// Failure is the reason why the broker was not queried. The other facts are then not collected.
 	Failure *Reason `json:"failure,omitempty"`
 
-	// LogDirs has the sizes of the replicas that are being reassigned. If a directory is
-	// nearly full, it has those of the other replicas too.
+	// LogDirs has the sizes of the replicas only if a directory is nearly full.
 	LogDirs Fact[[]remote.LogDir] `json:"logDirs,omitzero"`
 	// OnlineReplicas are the partitions in the working log directories. They are collected only if
 	// another directory is offline.
@@ -35,11 +34,6 @@ type BrokerProbe struct {
 	// the permission to describe some transactions.
 	HidesTransactions bool `json:"hidesTransactions,omitempty"`
 
-	// GroupsAhead are the committed offsets beyond the end of a partition that the broker leads.
-	// GroupsFailure is set if the list may be incomplete.
-	GroupsAhead   []remote.GroupOffset `json:"groupsAhead,omitempty"`
-	GroupsFailure *Reason              `json:"groupsFailure,omitempty"`
-
 	// ReplicaEndsFailure is set if the broker's part of [Cluster.ReplicaEnds] may be incomplete.
 	ReplicaEndsFailure *Reason `json:"replicaEndsFailure,omitempty"`
 
@@ -49,13 +43,6 @@ type BrokerProbe struct {
 
 	// ReplicaEnds is the broker's part of [Cluster.ReplicaEnds].
 	ReplicaEnds map[metadata.TopicPartition]metalog.OffsetAndEpoch `json:"-"`
-}
-
-// HasWorkInProgress reports whether the broker has an open transaction, or has reported
-// replica sizes, which it does for a reassignment or a nearly full disk.
-func (p *BrokerProbe) HasWorkInProgress() bool {
-	hasReplicas := func(dir remote.LogDir) bool { return len(dir.Replicas) > 0 }
-	return len(p.OpenTransactions) > 0 || slices.ContainsFunc(p.LogDirs.Value, hasReplicas)
 }
 
 // HasOfflineLogDir reports whether the broker has reported a failed log directory.

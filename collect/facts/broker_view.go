@@ -11,9 +11,6 @@ type BrokerView struct {
 	Server    string `json:"server"` // the broker that answered, as HOST:PORT
 	ClusterID string `json:"clusterId,omitempty"`
 
-	// NewestMetadataVersion is the highest level of metadata.version that the broker supports, or 0.
-	NewestMetadataVersion int16 `json:"newestMetadataVersion,omitempty"`
-
 	// Stale and Filtered are nil only if the metadata was proved to be current, and to have all topics.
 	Stale    *Reason `json:"stale,omitempty"`
 	Filtered *Reason `json:"filtered,omitempty"`

@@ -19,8 +19,6 @@ type Contact struct {
 	WasFenced bool `json:"wasFenced,omitempty"`
 
 	Failure *Reason `json:"failure,omitempty"` // nil if the node has answered
-	// WasClosed is true if a broker accepted the connection, and closed it without an answer.
-	WasClosed bool `json:"wasClosed,omitempty"`
 
 	// Entry is set only if no broker has answered.
 	Entry Entry `json:"entry,omitzero"`

@@ -158,7 +158,7 @@ type SecondLook struct {
 	// BrokerConfigs covers both local and remote brokers.
 	BrokerConfigs BrokerConfigs `json:"brokerConfigs,omitempty"`
 
-	// Brokers repeats [ClusterSurvey.BrokerProbes] if a transaction or a reassignment was in progress.
+	// Brokers repeats [ClusterSurvey.BrokerProbes] if a transaction was open.
 	Brokers []*BrokerProbe `json:"brokers,omitempty"`
 
 	// Directories are the log directories of the ready brokers.

@@ -5,7 +5,6 @@ package online
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,14 +13,10 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
-
-// maxProbedGroups limits the groups of one coordinator in a [facts.BrokerProbe].
-const maxProbedGroups = 1000
 
 // Brokers holds connections to the unfenced brokers of a running cluster. Its queries return
 // partial results together with a failure.
@@ -120,9 +115,9 @@ func (b *Brokers) queryLeaders(
 	return offsets, failure
 }
 
-// GroupOffsets returns the sorted offsets of up to limit consumer groups on each broker, with the end
-// offsets of their partitions. It does not cover share groups.
-func (b *Brokers) GroupOffsets(limit int) ([]remote.GroupOffset, *facts.Reason) {
+// GroupOffsets returns the sorted offsets of the consumer groups, with the end offsets of their
+// partitions. It does not cover share groups.
+func (b *Brokers) GroupOffsets() ([]remote.GroupOffset, *facts.Reason) {
 	coordinators := sliceutil.Filter(b.targets, func(t *brokerTarget) bool { return t.coordinatesGroups })
 	topicName := func(id [16]byte) string {
 		if topic := b.state.Topics.ByID(id); topic != nil {
@@ -134,11 +129,7 @@ func (b *Brokers) GroupOffsets(limit int) ([]remote.GroupOffset, *facts.Reason) 
 	var mutex sync.Mutex
 	var committed []remote.GroupOffset
 	groupsFailure := queryEach(coordinators, func(t *brokerTarget) error {
-		all, listErr := t.conn.ConsumerGroups(context.Background(), t.Address)
-		groups, skipped := splitAtLimit(all, limit)
-		if len(skipped) > 0 {
-			listErr = fmt.Errorf("broker %d coordinates more than %d groups", t.NodeID, limit)
-		}
+		groups, listErr := t.conn.ConsumerGroups(context.Background(), t.Address)
 		offsets, err := t.conn.CommittedOffsets(context.Background(), t.Address, groups, topicName)
 		mutex.Lock()
 		defer mutex.Unlock()
@@ -182,24 +173,4 @@ func worstReason(reasons ...*facts.Reason) *facts.Reason {
 		return r != nil && (r.Cause == facts.NoAnswer || r.Cause == facts.TimedOut)
 	})
 	return cmp.Or(unanswered, cmp.Or(reasons...))
-}
-
-// queryGroupsAhead sets [facts.BrokerProbe.GroupsAhead] and [facts.BrokerProbe.GroupsFailure].
-func queryGroupsAhead(targets []*brokerTarget, state *image.Image) {
-	if state.Topics.ByName(coordinator.OffsetsTopic) == nil {
-		return
-	}
-
-	// A broker that has not answered is already listed as not checked.
-	connected := sliceutil.Filter(targets, func(t *brokerTarget) bool { return t.conn != nil })
-	offsets, failure := (&Brokers{state: state, targets: connected}).GroupOffsets(maxProbedGroups)
-	ahead := sliceutil.Filter(offsets, func(g remote.GroupOffset) bool { return g.Offset > g.EndOffset })
-
-	for _, target := range connected {
-		target.GroupsFailure = failure
-		target.GroupsAhead = sliceutil.Filter(ahead, func(g remote.GroupOffset) bool {
-			partition, _ := state.Topics.ByName(g.Topic).Partition(g.Partition) // its leader has answered
-			return partition.Leader == target.NodeID
-		})
-	}
 }

@@ -27,8 +27,7 @@ type brokerTarget struct {
 	broker *image.Broker
 	conn   *remote.Cluster // nil if the broker has not answered
 
-	led    []metadata.TopicPartition // the partitions that the broker leads
-	moving []metadata.TopicPartition // the broker's partitions that are being reassigned
+	led []metadata.TopicPartition // the partitions that the broker leads
 
 	coordinatesGroups bool // the broker leads a partition of __consumer_offsets
 }
@@ -72,12 +71,11 @@ func (q *Querier) probeBrokers(cluster *Cluster, connector Connector, isSelected
 		)
 	})
 
-	// Any broker can coordinate a transaction or a group, so this round needs all brokers.
+	// Any broker can coordinate a transaction, so this round needs all brokers.
 	state := cluster.Metadata.Value.Image
 	queryTogether(
 		func() { queryReplicaEnds(targets, replicatedPartitionsByBroker(state, (*image.Partition).Offline)) },
 		func() { queryCoordinators(targets) },
-		func() { queryGroupsAhead(targets, state) },
 	)
 
 	for _, target := range targets {
@@ -141,8 +139,7 @@ func (c *Cluster) brokerTargets(isSelected brokerFilter) []*brokerTarget {
 	return targets
 }
 
-// assignPartitions sets the led and moving partitions of the targets, which are keyed by
-// broker ID.
+// assignPartitions sets the partitions that the targets lead. byID has the targets by broker ID.
 func assignPartitions(byID map[int32]*brokerTarget, state *image.Image) {
 	for topic, partition := range state.Topics.All() {
 		name := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
@@ -150,21 +147,14 @@ func assignPartitions(byID map[int32]*brokerTarget, state *image.Image) {
 			leader.led = append(leader.led, name)
 			leader.coordinatesGroups = leader.coordinatesGroups || topic.Name == coordinator.OffsetsTopic
 		}
-		if len(partition.Adding) == 0 {
-			continue
-		}
-		for _, id := range partition.Replicas {
-			if target := byID[id]; target != nil {
-				target.moving = append(target.moving, name)
-			}
-		}
 	}
 }
 
 // probeBrokersAgain repeats the queries to the brokers that answered the first time. It
-// returns nil if no broker reported anything that may have changed since.
+// returns nil if no broker reported an open transaction.
 func (q *Querier) probeBrokersAgain(cluster *Cluster) []*facts.BrokerProbe {
-	if !slices.ContainsFunc(cluster.Facts.BrokerProbes, (*facts.BrokerProbe).HasWorkInProgress) {
+	hasOpenTransaction := func(probe *facts.BrokerProbe) bool { return len(probe.OpenTransactions) > 0 }
+	if !slices.ContainsFunc(cluster.Facts.BrokerProbes, hasOpenTransaction) {
 		return nil
 	}
 

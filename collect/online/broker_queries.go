@@ -15,9 +15,8 @@ import (
 
 // These limits bound the queries to one broker. What exceeds them is not checked.
 const (
-	maxSizedReplicas         = 2500 // reassigned replicas whose sizes are requested
-	maxSizedReplicasWhenFull = 5000 // all replicas whose sizes are requested if a disk is nearly full
-	maxUnstablePartitions    = 50   // partitions whose open transactions are requested
+	maxSizedReplicas      = 5000 // replicas whose sizes are requested if a disk is nearly full
+	maxUnstablePartitions = 50   // partitions whose open transactions are requested
 )
 
 // recentWrite is how recently a producer must have written for its open transaction to count
@@ -26,30 +25,29 @@ const recentWrite = 5 * time.Second
 
 // queryLogDirs is [brokerTarget.queryDisks] with the sizes that the checks of doctor need.
 func (t *brokerTarget) queryLogDirs(state *image.Image) {
-	slices.SortFunc(t.moving, metadata.TopicPartition.Compare)
-	partitions := t.moving[:min(maxSizedReplicas, len(t.moving))]
-	t.queryDisks(partitions)
+	t.queryDisks()
 	if !slices.ContainsFunc(t.LogDirs.Value, facts.IsNearlyFull) {
 		return
 	}
 
-	// For a nearly full disk, the sizes of the other replicas are requested too. They only
+	// For a nearly full disk, the sizes of the replicas are requested too. They only
 	// improve the advice, so a failure does not matter.
+	var partitions []metadata.TopicPartition
 	for topic, partition := range state.Topics.All() {
-		if len(partition.Adding) == 0 && slices.Contains(partition.Replicas, t.NodeID) {
+		if slices.Contains(partition.Replicas, t.NodeID) {
 			partitions = append(partitions, metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID})
 		}
 	}
-	partitions = partitions[:min(maxSizedReplicasWhenFull, len(partitions))]
+	partitions = partitions[:min(maxSizedReplicas, len(partitions))]
 	if detailed := t.describeLogDirs(partitions); detailed.Known() {
 		t.LogDirs = detailed
 	}
 }
 
-// queryDisks sets [facts.BrokerProbe.LogDirs], with the sizes of the given replicas, and
+// queryDisks sets [facts.BrokerProbe.LogDirs], without the sizes of replicas, and
 // [facts.BrokerProbe.OnlineReplicas].
-func (t *brokerTarget) queryDisks(partitions []metadata.TopicPartition) {
-	t.LogDirs = t.describeLogDirs(partitions)
+func (t *brokerTarget) queryDisks() {
+	t.LogDirs = t.describeLogDirs(nil)
 	if !t.HasOfflineLogDir() {
 		return
 	}

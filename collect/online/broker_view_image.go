@@ -39,11 +39,6 @@ func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detai
 	for _, feature := range versions.FinalizedFeatures {
 		s.Image.Features[feature.Name] = feature.MaxVersionLevel
 	}
-	for _, feature := range versions.SupportedFeatures {
-		if feature.Name == image.MetadataVersionFeature {
-			s.NewestMetadataVersion = feature.MaxVersion
-		}
-	}
 
 	registered, hasFenced, err := conn.RegisteredBrokers(ctx, s.Server)
 	if err != nil {

@@ -96,12 +96,11 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 		if keys := q.BrokerKeys; err == nil && len(keys) > 0 {
 			queryTogether(
 				func() { contact.Config = queryBrokerConfig(target.conn, target.Address, target.NodeID, keys...) },
-				func() { target.queryDisks(nil) },
+				func() { target.queryDisks() },
 			)
 			contact.Disks = *target.BrokerProbe
 		}
 		if err != nil {
-			contact.WasClosed = remote.IsClosedByServer(err)
 			contact.Failure = new(facts.ReasonOf(classifyConnectionError(err), err))
 		}
 	})

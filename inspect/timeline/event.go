@@ -47,8 +47,6 @@ type Event struct {
 
 	// changes is the content of Changes. Secrets are masked unless [Options.ShowSecrets] is set.
 	changes []changeGroup
-	// edit is set for events that replace a value, if [Options.recordsEdits]. It never contains a secret.
-	edit *Edit
 	// endsReassignment is true if brokers left an ISR because they are no longer replicas.
 	endsReassignment bool
 	// electsLastKnownLeader is true for the unclean election of the broker that led a partition last.
@@ -74,14 +72,6 @@ type Event struct {
 	line       []byte // the description, in place of Text; valid until the next event
 
 	foldWindow int64 // how long after LastTime a record can join, in milliseconds
-}
-
-// editOrZero returns the edit of e, or the zero Edit if e has none.
-func (e *Event) editOrZero() Edit {
-	if e.edit == nil {
-		return Edit{}
-	}
-	return *e.edit
 }
 
 // accepts reports whether a record with the given timestamp and epoch can still join e.

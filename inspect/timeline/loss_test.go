@@ -152,34 +152,3 @@ func TestSnapshotThatDoesNotReachTheLogIsNoState(t *testing.T) {
 		}
 	}
 }
-
-// The missing record has replaced the value that the last change seems to replace.
-func TestRecentHasNoPreviousValueAcrossAGap(t *testing.T) {
-	node := lab.NewNode(1)
-	setLimit := func(value string) (byteRange [2]int) {
-		start := node.Size()
-		node.Append(epoch1, &metadata.ConfigRecord{
-			ResourceType: image.BrokerConfig,
-			Name:         "log.retention.ms",
-			Value:        metadata.NullString{String: value, Valid: true},
-		})
-		return [2]int{start, node.Size()}
-	}
-	setLimit("3600000")
-	missing := setLimit("-1")
-	setLimit("10")
-
-	readChanges := func(log *metalog.Log) []timeline.Change {
-		recent, err := timeline.ReadRecent(log, image.Provenance{Offset: 2})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return recent.Changes
-	}
-	if got := readChanges(logWithout(t, node)); len(got) != 3 || *got[2].Edit.Before != "-1" {
-		t.Errorf("changes in the complete log = %+v, want 3, of which the last replaces -1", got)
-	}
-	if got := readChanges(logWithout(t, node, missing)); len(got) > 0 {
-		t.Errorf("changes in the log with a gap = %+v, want none", got)
-	}
-}

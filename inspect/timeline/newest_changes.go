@@ -23,7 +23,6 @@ func (n *newestChanges) add(event *Event) *Change {
 		Kind:   event.Kind,
 		Nodes:  append(entry.Nodes[:0], event.Nodes...),
 		Topics: append(entry.Topics[:0], event.Topics[:min(len(event.Topics), maxRecentTopics)]...),
-		Edit:   event.editOrZero(),
 	}
 	return entry
 }

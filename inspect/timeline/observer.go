@@ -105,18 +105,6 @@ func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 	e.Text = fmt.Sprintf(format, args...)
 }
 
-// attachEdit sets the edit of the last event, if the current record has produced that event.
-// edit is called only then, because most records produce no event, and only if edits are needed.
-// An event has no edit if the previous value is unknown.
-func (o *observer) attachEdit(edit func() Edit) {
-	if !o.isSelected || len(o.waiting) == 0 || !o.opts.recordsEdits || o.older.IsPreviousUnknown {
-		return
-	}
-	if last := o.waiting[len(o.waiting)-1]; last.Offset == o.step.Offset {
-		last.edit = new(edit())
-	}
-}
-
 // advance makes step the current record, and releases the events that it can no longer join.
 func (o *observer) advance(step *metalog.Step, isSelected bool) {
 	o.releaseComplete(step.Timestamp, step.Epoch)
@@ -199,7 +187,6 @@ func (o *observer) observeRecord() {
 	default:
 		// The events of all other records need the value that the record will replace.
 		o.reportBeforeApply(r)
-		o.attachEdit(func() Edit { return editOf(r, o.state()) })
 		o.apply()
 	}
 }
@@ -208,7 +195,6 @@ func (o *observer) observeRecord() {
 func (o *observer) observeACL(r *metadata.AccessControlEntryRecord) {
 	o.apply()
 	o.emit(ACLAdded, nil, "ACL added: %s", o.describeACL(r.Id))
-	o.attachEdit(func() Edit { return aclEdit(o.state().ACLs[r.Id]) })
 }
 
 // reportBeforeApply queues the events that depend only on a record and the state before it.

@@ -40,11 +40,6 @@ func (c Connection) ResetGroup(reset GroupReset) finding.Command {
 		With(target...).With("--execute")
 }
 
-// DescribeGroups returns the command that lists the offsets and the lag of all consumer groups.
-func (c Connection) DescribeGroups() finding.Command {
-	return c.command("kafka-consumer-groups.sh", "--describe", "--all-groups")
-}
-
 // Consume returns the command that prints the records of a partition from offset on.
 func (c Connection) Consume(partition Partition, offset int64) finding.Command {
 	return finding.NewCommand("kafka-console-consumer.sh", c.flags("--consumer.config")...).

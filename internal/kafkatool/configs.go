@@ -73,28 +73,6 @@ func (c Connection) EnableConfig(entity Entity, key string) finding.Command {
 	return c.AlterConfigs(nil).With(AddConfig(Setting(key, "true"))...).With(entity...)
 }
 
-// SetConfig returns a command that sets a config or a quota, or deletes it if value is nil. It accepts
-// any key and value from the metadata log, and returns no command if the tool cannot express them.
-func (c Connection) SetConfig(entity Entity, key string, value *string) finding.Command {
-	// The tool splits its argument at these characters, so such a key would name other keys.
-	if entity == nil || strings.ContainsAny(key, ",=[]") {
-		return finding.Command{}
-	}
-
-	var change []string
-	switch {
-	case value == nil:
-		change = DeleteConfig(key)
-	case strings.ContainsAny(*value, "[]"):
-		return finding.Command{}
-	case *value == "":
-		change = AddConfig(key + "=[]")
-	default:
-		change = AddConfig(Setting(key, *value))
-	}
-	return ifPrintable(c.AlterConfigs(entity).With(change...))
-}
-
 // ForEachTopic returns the command that build returns for the only topic, or a shell loop that runs
 // it for each of several topics. build must use the topic as an entire argument.
 func ForEachTopic(topics []string, build func(topic string) finding.Command) finding.Command {

@@ -17,12 +17,11 @@ func TestCommands(t *testing.T) {
 		got  finding.Command
 		want string
 	}{
-		{"list", plain.SetConfig(Topic("t"), "k", new("a,b")), alter + "--topic t --add-config 'k=[a,b]'"},
-		{"empty value", plain.SetConfig(Topic("t"), "k", new("")), alter + "--topic t --add-config 'k=[]'"},
-		{"deletion", plain.SetConfig(Topic("t"), "k", nil), alter + "--topic t --delete-config k"},
-		{"brackets", plain.SetConfig(Topic("t"), "k", new("[a]")), ""},
-		{"two keys in one", plain.SetConfig(Topic("t"), "k,l", nil), ""},
-		{"control character", plain.SetConfig(Topic("t\n"), "k", nil), ""},
+		{
+			"list", plain.AlterConfigs(Topic("t")).With(AddConfig(Setting("k", "a,b"))...),
+			alter + "--topic t --add-config 'k=[a,b]'",
+		},
+		{"control character", plain.AddACL(ACL{ResourceType: "TOPIC", ResourceName: "t\n"}), ""},
 		{"unknown resource type", plain.AddACL(ACL{ResourceType: "FUTURE"}), ""},
 		{"one topic", ForEachTopic([]string{"a"}, enable), alter + "--add-config k=true --topic a"},
 		{

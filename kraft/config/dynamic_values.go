@@ -41,35 +41,28 @@ func Definition(version release.Release, key string) *release.ConfigKey {
 // clusterWideListenerKeys are the only keys with a listener prefix that can be set for all brokers.
 var clusterWideListenerKeys = []string{"max.connections", "max.connection.creation.rate", "num.network.threads"}
 
-// WhyIgnored returns why a broker drops one dynamic value while it applies the others. It
-// returns "" if the broker does not drop the value.
+// isIgnored reports whether a broker drops one dynamic value while it applies the others.
 //
 // Source: DynamicBrokerConfig.fromPersistentProps.
-func WhyIgnored(version release.Release, setting Setting) string {
-	const perBrokerOnly = "the key can only be set per broker, not as a cluster-wide default"
+func isIgnored(version release.Release, setting Setting) bool {
 	isClusterWide := setting.Source.IsClusterWide()
 
 	// For a key with a listener prefix, only the scope is checked.
 	listener, baseKey := splitListenerKey(setting.Key)
 	if listener != "" {
-		if isClusterWide && !slices.Contains(clusterWideListenerKeys, baseKey) {
-			return perBrokerOnly
-		}
-		return ""
+		return isClusterWide && !slices.Contains(clusterWideListenerKeys, baseKey)
 	}
 
 	definition := Definition(version, setting.Key)
 	switch {
 	case definition == nil:
-		return "" // the key may belong to a plugin
-	case definition.Mode == release.ReadOnly:
-		return "the key can only be set in the configuration file"
-	case definition.Mode == release.PerBroker && isClusterWide:
-		return perBrokerOnly
+		return false // the key may belong to a plugin
+	case definition.Mode == release.ReadOnly, definition.Mode == release.PerBroker && isClusterWide:
+		return true
 	case isStoreKey(baseKey):
-		return "the key must be set for a specific listener, as in listener.name.LISTENER." + baseKey
+		return true // it must be set for a specific listener
 	default:
-		return whyInvalid(version, setting.Key, setting.Value)
+		return isInvalidValue(version, setting.Key, setting.Value)
 	}
 }
 
@@ -80,12 +73,12 @@ func isStoreKey(key string) bool {
 		strings.HasPrefix(key, "ssl.truststore.")
 }
 
-// whyInvalid returns Kafka's message if the value of a broker key has the wrong type or is
-// out of range, and otherwise "". Secrets and references are not checked.
-func whyInvalid(version release.Release, key, value string) string {
+// isInvalidValue reports whether the value of a broker key has the wrong type or is out of range.
+// Secrets and references are not checked.
+func isInvalidValue(version release.Release, key, value string) bool {
 	definition, isDefined := release.LookupConfigKey(version, key)
 	if !isDefined || isOpaque(value) || release.Sensitive(key) {
-		return ""
+		return false
 	}
 
 	// Check the value as if it were the only entry of a file.
@@ -93,10 +86,7 @@ func whyInvalid(version release.Release, key, value string) string {
 	props.Add(java.Entry{Key: key, Value: value})
 	c := newChecker(props, Options{Release: version})
 	isValid := c.parseKey(definition)
-	if isValid || len(c.problems) == 0 {
-		return ""
-	}
-	return release.HideSecrets(c.problems[0].Message)
+	return !isValid && len(c.problems) > 0
 }
 
 // SameValue reports whether Kafka parses a and b to the same value of key. A provider

@@ -29,7 +29,7 @@ func currentSettings(version release.Release, values map[string]string, source S
 	var ignored []Setting
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		setting := Setting{Key: key, Value: values[key], Source: source}
-		if WhyIgnored(version, setting) == "" {
+		if !isIgnored(version, setting) {
 			set.settings[key] = setting
 		} else {
 			ignored = append(ignored, setting)

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -167,82 +166,26 @@ func displayValue(value string) string {
 	return value
 }
 
-// CompareConfigs compares a node's configuration file with the result of [Cluster.BrokerConfigs].
-// It returns the keys that were edited after the node started, sorted by key, and those that
-// a dynamic value overrides. For a secret, only its presence can be compared.
-func CompareConfigs(node *config.Node, running map[string]BrokerConfig) (edited, overridden []Difference) {
+// OverriddenConfigs returns the keys in a node's configuration file that have a different dynamic
+// value in running, which is the result of [Cluster.BrokerConfigs]. Secrets cannot be compared.
+func OverriddenConfigs(node *config.Node, running map[string]BrokerConfig) []Difference {
+	var overridden []Difference
 	for _, entry := range node.Props.EffectiveEntries() {
-		live, isReported := running[entry.Key]
+		live := running[entry.Key]
 		fileValue, isComparable := node.Text(entry.Key)
-		if !isReported || !isComparable {
+		if !isComparable || !live.Dynamic || live.Value == nil || *live.Value == fileValue {
 			continue
 		}
 
-		// A value that the node has loaded from a config provider is not shown either.
-		diff := Difference{Key: entry.Key, File: release.HideSecrets(fileValue)}
-		written, isResolved := node.AsWritten(entry.Key)
-		if isResolved {
+		// A value that the node has loaded from a config provider is not shown.
+		diff := Difference{Key: entry.Key, Runs: release.HideSecrets(*live.Value), File: release.HideSecrets(fileValue)}
+		if written, isResolved := node.AsWritten(entry.Key); isResolved {
 			diff.File = release.HideSecrets(written)
 		}
 		if release.Sensitive(entry.Key) {
 			diff.File = release.Redacted
 		}
-
-		isOverridden := live.Dynamic && live.Value != nil && *live.Value != fileValue
-		switch {
-		case !live.InFile:
-			// The key was added to the file after the node started.
-			edited = append(edited, diff)
-		case live.File == nil:
-			// The value is a secret, so it cannot be compared.
-		case java.Trim(*live.File) != fileValue:
-			// The value in the file was changed after the node started.
-			diff.Runs = release.HideSecrets(*live.File)
-			if isResolved {
-				diff.Runs = release.Redacted
-			}
-			edited = append(edited, diff)
-		case isOverridden:
-			diff.Runs = release.HideSecrets(*live.Value)
-			overridden = append(overridden, diff)
-		}
+		overridden = append(overridden, diff)
 	}
-
-	edited = append(edited, removedKeys(node, running)...)
-	slices.SortFunc(edited, func(a, b Difference) int { return cmp.Compare(a.Key, b.Key) })
-	return edited, overridden
-}
-
-// removedKeys returns the keys that were in the file when the node started, but no longer are.
-func removedKeys(node *config.Node, running map[string]BrokerConfig) []Difference {
-	inFileNow := map[string]bool{}
-	for _, entry := range node.Props.EffectiveEntries() {
-		inFileNow[entry.Key] = true
-	}
-
-	var removed []Difference
-	for key, live := range running {
-		wasRemoved := live.InFile && !inFileNow[key]
-		if !wasRemoved {
-			continue
-		}
-		// Kafka derives these keys from each other, so it reports both even if only one is set.
-		if key == "broker.id" || key == "node.id" {
-			continue
-		}
-
-		// An image also writes variables to the file that only its scripts use, such as
-		// KAFKA_SSL_KEYSTORE_FILENAME. They are not among the settings that kraftctl derives.
-		_, isKafkaKey := release.ConfigKeyReleases(key)
-		if node.FromVariables && !isKafkaKey && !strings.HasPrefix(key, "listener.name.") {
-			continue
-		}
-
-		diff := Difference{Key: key, Runs: release.Redacted}
-		if live.File != nil {
-			diff.Runs = release.HideSecrets(*live.File)
-		}
-		removed = append(removed, diff)
-	}
-	return removed
+	return overridden
 }

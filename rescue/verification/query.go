@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -321,7 +320,7 @@ func (o *Observer) queryBrokers(connector online.Connector, route online.BrokerQ
 	}
 
 	if needsGroups {
-		groups, failure := brokers.GroupOffsets(math.MaxInt)
+		groups, failure := brokers.GroupOffsets()
 		seen.Groups = groups
 		if failure != nil {
 			seen.GroupsFailure = failure.String()

@@ -32,8 +32,6 @@ type metadataJSON struct {
 	TopicConfigs  map[string]map[string]string `json:"topicConfigs"`
 	BrokerConfigs map[string]map[string]string `json:"brokerConfigs"`
 
-	Quotas map[string]image.Quota `json:"quotas"`
-
 	ACLs map[clusterid.ID]image.ACL `json:"acls"`
 	// Users is keyed by name, and then by the number of the SCRAM mechanism.
 	Users map[string]map[int8]credentialJSON `json:"users"`
@@ -75,7 +73,6 @@ type brokerJSON struct {
 	MigratingZK          bool                   `json:"migratingZk"`
 	IsNew                bool                   `json:"new"`
 	Directories          []clusterid.ID         `json:"directories"`
-	Cordoned             []clusterid.ID         `json:"cordoned"`
 }
 
 type controllerJSON struct {
@@ -127,10 +124,6 @@ func decodeMetadata(t testing.TB, value any) *facts.Metadata {
 	state.KRaftVersion = encoded.KRaftVersion
 	state.Migration = encoded.Migration
 	maps.Copy(state.Features, encoded.Features)
-
-	for name, quota := range encoded.Quotas {
-		state.Quotas[name] = &quota
-	}
 
 	state.Voters = convertValues(encoded.Voters, decodeVoter)
 	state.Brokers = convertValues(encoded.Brokers, decodeBroker)
@@ -194,7 +187,6 @@ func decodeBroker(id int32, b brokerJSON) *image.Broker {
 		MigratingZK:          b.MigratingZK,
 		IsNew:                b.IsNew,
 		Directories:          b.Directories,
-		Cordoned:             b.Cordoned,
 	}
 	if b.Rack != nil {
 		broker.Rack.String = *b.Rack

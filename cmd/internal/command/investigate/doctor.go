@@ -61,19 +61,18 @@ doctor cannot see the --override options of a stopped node. If you start Kafka w
 pass the same settings with --set.
 
 doctor checks for:
-  - configuration errors, and configuration files that were edited after the broker started
+  - configuration errors
   - dynamic configs that a broker has rejected
   - deleted dynamic configs that a broker still uses
   - problems that would prevent a node from starting
   - replicas on disk that do not match the cluster metadata
   - nodes that are not ready, and problems with the controller quorum or partition availability
   - broker disks that are nearly full or offline
-  - hanging or old transactions, and reassignments that make no progress
-  - expired certificates that a listener still serves, and clock skew on the active controller
-  - dynamic configurations, quotas and ACLs that prevent clients or brokers from working
-  - cordoned log directories that leave too few brokers for new topics
-  - elections, fencing, ISR changes and topic deletions that keep recurring
-  - unclean elections, and changes to internal topics
+  - hanging or old transactions
+  - expired certificates that a listener still serves
+  - ACLs that lock out the brokers
+  - elections, fencing and ISR changes that keep recurring
+  - unclean elections
   - errors in server logs, and warnings, rebalances or denied requests that keep recurring
 
 doctor does not guess which change caused a fault. If it has read a metadata log, it prints a

@@ -67,7 +67,7 @@ var reporters = []struct {
 	{
 		commands: "`kraftctl doctor`, when it diagnoses a node or a cluster",
 		rules: []string{
-			"advertised-address-unreachable", "broker-down", "controller-address-is-broker", "edited-configuration",
+			"advertised-address-unreachable", "broker-down", "controller-address-is-broker",
 			"leader-metadata-corrupt", "node-not-ready", "node-stopped", "overridden-configuration",
 			"quorum-unavailable", "reassignment-cannot-complete", "replica-assignment-mismatch",
 			"replicas-not-in-sync", "server-log-error",

@@ -1,4 +1,4 @@
-// This file reports the changes to topics that lose data although every node stays healthy.
+// This file reports the unclean elections, which lose records although every node is healthy afterward.
 
 package health
 
@@ -17,28 +17,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-var internalTopicChanged = finding.Register(finding.Rule{
-	Slug:     "internal-topic-changed",
-	Severity: finding.Warning,
-	Impact:   finding.Degraded,
-	What: "The topic __consumer_offsets or __transaction_state was deleted or given more partitions in the last " +
-		"hour, or its cleanup.policy includes delete.",
-	Why: "The coordinators lose committed offsets or the state of transactions.",
-	Fix: "Find the tool that changes the topic, and exclude Kafka's internal topics from it.",
-})
-
-var repeatedDeletion = finding.Register(finding.Rule{
-	Slug:     "repeated-topic-deletion",
-	Severity: finding.Warning,
-	Impact:   finding.Degraded,
-	What: "A topic was deleted at least 3 times in the last hour, most recently in the last 15 minutes. For files, " +
-		"the times are measured from the end of the metadata log.",
-	Why: "Each deletion discards the topic's records and committed offsets. Usually one tool deletes the topic, " +
-		"and a client or another tool creates it again.",
-	Fix: "Find the tool that deletes the topic, such as a topic operator or a cleanup job.\nIf clients create the " +
-		"topic by accident, set auto.create.topics.enable=false.",
-})
-
 var uncleanElection = finding.Register(finding.Rule{
 	Slug:     "out-of-sync-replica-elected",
 	Severity: finding.Warning,
@@ -51,21 +29,18 @@ var uncleanElection = finding.Register(finding.Rule{
 		"'kraftctl inspect timeline' to see why the in-sync replicas were unavailable.",
 })
 
-var topicChangesCheck = &check.Check{
-	Subject: "the changes to topics",
-	Rules:   []*finding.Rule{internalTopicChanged, repeatedDeletion, uncleanElection},
+var uncleanElectionsCheck = &check.Check{
+	Subject: "the unclean elections",
+	Rules:   []*finding.Rule{uncleanElection},
 	Needs:   facts.KindRecentChanges,
 	Wants:   facts.KindLiveMetadata | facts.KindLeader,
 	Optional: facts.KindStoredMetadata | facts.KindMetadataLog | facts.KindRemoteConfigs |
 		facts.KindRunningConfig,
-	Cluster: checkTopicChanges,
+	Cluster: checkUncleanElections,
 }
 
-// minDeletions is the number of deletions of one topic that is reported.
-const minDeletions = 3
-
-// checkTopicChanges reports the harmful changes to topics in the last hour.
-func checkTopicChanges(p *check.Pass) {
+// checkUncleanElections reports the unclean elections of the last hour that no operator has requested.
+func checkUncleanElections(p *check.Pass) {
 	metadata, source := lastKnownMetadata(p)
 	if !p.Cluster.Recent.Known() || metadata == nil {
 		if reason := p.Cluster.Recent.Reason; !p.Cluster.Recent.Known() && reason.Cause != facts.NotCollected {
@@ -75,52 +50,10 @@ func checkTopicChanges(p *check.Pass) {
 	}
 	now := presentTime(p)
 	changes := withoutDeletedTopics(recentChanges(p), metadata)
-	deletions := changeTimes(changes, timeline.TopicDeleted, now)
-	extensions := changeTimes(changes, timeline.PartitionsAdded, now)
-
-	for _, topic := range internalTopics {
-		policy := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.name}]["cleanup.policy"]
-		var f finding.Finding
-		switch {
-		case len(deletions[topic.name]) > 0:
-			f = internalTopicChanged.At(source, "topic %s was deleted", topic.name)
-			f = withRepetition(f, deletions[topic.name])
-			f.Why = fmt.Sprintf("Each deletion discards all %s.", topic.content)
-		case len(extensions[topic.name]) > 0:
-			f = internalTopicChanged.At(source, "partitions were added to topic %s", topic.name)
-			f = withRepetition(f, extensions[topic.name])
-			f.Why = fmt.Sprintf("Brokers that restart will look for the %s in the wrong partitions.", topic.content)
-		case strings.Contains(policy, "delete"):
-			f = internalTopicChanged.At(source, "cleanup.policy is %s for topic %s", policy, topic.name)
-			f.Key = "cleanup.policy"
-			f.Why = fmt.Sprintf("Retention deletes %s that are still in use.", topic.content)
-			f.Fix = finding.Fixf("Set cleanup.policy=compact on topic %s.", topic.name)
-		default:
-			continue
-		}
-		f.AddTopics(topic.name)
-		p.Report(f)
-		delete(deletions, topic.name)
-	}
-
-	recurring := sliceutil.Filter(sliceutil.SortedKeys(deletions), func(topic string) bool {
-		return deletions[topic].isRecurring(minDeletions, now)
-	})
-	if len(recurring) > 0 {
-		f := repeatedDeletion.At(source, "topic %s was deleted", recurring[0])
-		p.Report(withOtherTopics(withRepetition(f, deletions[recurring[0]]), recurring))
-	}
-
-	reportUncleanElections(p, changes, now)
-}
-
-// reportUncleanElections reports the unclean elections that no operator has requested.
-func reportUncleanElections(p *check.Pass, changes []timeline.Change, now image.Timestamp) {
-	metadata, source := lastKnownMetadata(p)
 	electsLastKnownLeader := func(change timeline.Change) bool { return change.ElectsLastKnownLeader }
 
 	// The only replica of a partition is elected in this way after every crash, and truncates no other log.
-	elections := changeTimes(sliceutil.Filter(changes, electsLastKnownLeader), timeline.LeaderUnclean, now)
+	elections := electionTimes(sliceutil.Filter(changes, electsLastKnownLeader), now)
 	replicated := sliceutil.Filter(sliceutil.SortedKeys(elections), func(topic string) bool {
 		return hasReplicatedPartition(metadata.Topics.ByName(topic))
 	})
@@ -135,7 +68,7 @@ func reportUncleanElections(p *check.Pass, changes []timeline.Change, now image.
 	}
 
 	// Without the setting, an operator has requested any other election and knows about the loss.
-	elections = changeTimes(sliceutil.Reject(changes, electsLastKnownLeader), timeline.LeaderUnclean, now)
+	elections = electionTimes(sliceutil.Reject(changes, electsLastKnownLeader), now)
 	automatic := sliceutil.Filter(sliceutil.SortedKeys(elections), func(topic string) bool {
 		return allowsUncleanElection(p, metadata, topic)
 	})
@@ -159,15 +92,15 @@ func hasReplicatedPartition(topic *image.Topic) bool {
 	return false
 }
 
-// changeTimes returns, by topic, the changes of one kind within repetitionPeriod before now.
-func changeTimes(changes []timeline.Change, kind timeline.Kind, now image.Timestamp) map[string]series {
+// electionTimes returns, by topic, the unclean elections within repetitionPeriod before now.
+func electionTimes(changes []timeline.Change, now image.Timestamp) map[string]series {
 	byTopic := map[string]series{}
 	for _, change := range changes {
-		if change.Kind != kind || timeBetween(change.Time, now) > repetitionPeriod {
+		if change.Kind != timeline.LeaderUnclean || timeBetween(change.Time, now) > repetitionPeriod {
 			continue
 		}
 		for _, topic := range change.Topics {
-			byTopic[topic] = append(byTopic[topic], timeline.Interruption{Time: change.Time, Kind: kind})
+			byTopic[topic] = append(byTopic[topic], timeline.Interruption{Time: change.Time, Kind: change.Kind})
 		}
 	}
 	return byTopic
@@ -207,7 +140,7 @@ func allowsUncleanElection(p *check.Pass, metadata *image.Image, topic string) b
 
 // withoutDeletedTopics returns a copy of changes, which must be in log order, in which only a deletion
 // lists a topic that has since been deleted. A change names a topic, but applies to the topic that had
-// the name at that time. Deleting a topic also deletes its configurations, without a record for each.
+// the name at that time.
 func withoutDeletedTopics(changes []timeline.Change, metadata *image.Image) []timeline.Change {
 	deletedLater := map[string]bool{}
 	isDeleted := func(topic string) bool { return deletedLater[topic] || metadata.Topics.ByName(topic) == nil }
