@@ -24,7 +24,7 @@ func TestDiagnosisOfEveryScenario(t *testing.T) {
 		t.Run(s.path, func(t *testing.T) {
 			cluster := s.facts(t, "doctor")
 			diagnosis := health.Diagnose([]*facts.Cluster{cluster})
-			checkConclusion(t, diagnosis, check.Run(cluster, health.Checks()).Hazards)
+			checkLastLine(t, diagnosis, check.Run(cluster, health.Checks()).Hazards)
 
 			allowed := finding.ApplyProhibitions(diagnosis.Findings)
 			for i, f := range diagnosis.Findings {
@@ -77,32 +77,25 @@ func isSameReport(t *testing.T, a, b *check.Report) bool {
 		a.NeedsSecondLook == b.NeedsSecondLook && describeReport(t, a) == describeReport(t, b)
 }
 
-// checkConclusion checks that the conclusion begins with the first finding, and that it does not
-// end with a finding that is less dangerous than a hazard.
-func checkConclusion(t *testing.T, diagnosis *health.Diagnosis, hazards []check.Hazard) {
+// checkLastLine checks that the last line repeats the first finding, and that no fault is listed before a
+// certain hazard.
+func checkLastLine(t *testing.T, diagnosis *health.Diagnosis, hazards []check.Hazard) {
 	t.Helper()
-	lines := diagnosis.Conclusion()
-	if len(lines) == 0 {
-		if diagnosis.Reaches(finding.Error) {
-			t.Errorf("there is no conclusion for %v", diagnosis.Findings)
-		}
+	if diagnosis.Problems() == 0 {
 		return
 	}
 
-	first := diagnosis.Findings[0].Message
-	if !strings.HasPrefix(lines[0], "Greatest danger: ") && !strings.Contains(lines[0], ": "+first) {
-		t.Errorf("the conclusion is %q, want it to begin with the first finding, %q", lines, first)
+	first := diagnosis.Findings[0]
+	if got := diagnosis.LastLine(); got != "Start with: "+first.Message || first.Severity == finding.Info {
+		t.Errorf("the last line is %q, want the first problem of %v", got, diagnosis.Findings)
 	}
 
-	last := lines[len(lines)-1]
 	isHazard := func(f finding.Finding) bool {
-		return slices.ContainsFunc(hazards, func(hazard check.Hazard) bool { return hazard.Rule == f.Rule })
+		hasRule := func(hazard check.Hazard) bool { return hazard.Rule == f.Rule }
+		return f.Severity == finding.Error && slices.ContainsFunc(hazards, hasRule)
 	}
-	isNamedDanger := func(f finding.Finding) bool {
-		return strings.HasSuffix(last, f.Message) && (isHazard(f) || len(f.Forbids) > 0)
-	}
-	if slices.ContainsFunc(diagnosis.Findings, isHazard) && !slices.ContainsFunc(diagnosis.Findings, isNamedDanger) {
-		t.Errorf("the last line is %q, want a hazard among %v", last, diagnosis.Findings)
+	if slices.ContainsFunc(diagnosis.Findings, isHazard) && !diagnosis.ProtectsData(first) {
+		t.Errorf("the first finding is %s, want one that protects data among %v", first.Rule, diagnosis.Findings)
 	}
 }
 

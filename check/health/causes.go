@@ -1,5 +1,4 @@
-// This file groups findings by their causes, and sorts them. Each rule
-// declares its [finding.Impact] and its [finding.Causes].
+// This file groups findings by their causes. Each rule declares its [finding.Causes].
 
 package health
 
@@ -11,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -36,69 +34,6 @@ func ruleOf(f finding.Finding) *finding.Rule {
 		return rule
 	}
 	return &finding.Rule{Slug: f.Rule}
-}
-
-// impactRank orders findings that are equally urgent. An error in a node's files precedes an outage,
-// which it usually causes.
-func impactRank(f finding.Finding) int {
-	switch {
-	case f.Impact == finding.MetadataLoss:
-		return 0
-	case f.Impact == finding.Danger || f.Impact == finding.Latent:
-		return 1
-	case isOutage(f), f.Severity == finding.Error && needsStart(f):
-		return 2
-	default:
-		return 3
-	}
-}
-
-// compare is the order of a report. The first finding is the most likely cause.
-func (a causeAnalysis) compare(x, y finding.Finding) int {
-	return cmp.Or(
-		cmp.Compare(urgency(y), urgency(x)),
-		sliceutil.CompareTrueFirst(x.IsFault(), y.IsFault()),
-		sliceutil.CompareTrueFirst(x.IsCause(), y.IsCause()),
-		cmp.Compare(impactRank(x), impactRank(y)),
-		cmp.Compare(dependence(x), dependence(y)),
-		sliceutil.CompareTrueFirst(x.Impact == finding.Danger, y.Impact == finding.Danger),
-		sliceutil.CompareTrueFirst(a.isRejectedConfig(x), a.isRejectedConfig(y)),
-		cmp.Compare(x.File, y.File),
-		cmp.Compare(x.Rule, y.Rule),
-
-		// Of two copies of a finding, the more precise one comes first.
-		sliceutil.CompareTrueFirst(x.Line > 0, y.Line > 0),
-		sliceutil.CompareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
-	)
-}
-
-// dependence grows with the number of faults that could explain f, although the report has none of them.
-func dependence(f finding.Finding) int {
-	switch causes := ruleOf(f).Causes; {
-	case causes.AnyError != finding.OfNoNode:
-		return 2
-	case len(causes.InCluster)+len(causes.OnNode) > 0:
-		return 1
-	default:
-		return 0
-	}
-}
-
-// urgency returns the severity by which f is sorted. A repaired pod or service starts by itself, so
-// a suspected loss of the metadata must be read before the fix of any error.
-func urgency(f finding.Finding) finding.Severity {
-	if f.Severity == finding.Warning && f.Impact == finding.MetadataLoss {
-		return finding.Error
-	}
-	return f.Severity
-}
-
-// isRejectedConfig reports whether f is about a configuration file that Kafka rejects. Kafka
-// does not touch a disk until it has accepted the file.
-func (a causeAnalysis) isRejectedConfig(f finding.Finding) bool {
-	owner := a.ownerOf(f)
-	isRejected := owner != nil && owner.Config.Known() && owner.Config.Value.Refusal != nil
-	return isRejected && f.File == owner.Settings().File
 }
 
 // group sorts findings, and moves each finding that another one explains into that finding's Related
@@ -205,6 +140,11 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	// A log that belongs to no known node has no cluster.
 	isOtherCluster := cause.Cluster != f.Cluster && f.Cluster != ""
 	if cause.Rule == f.Rule || cause.Severity < f.Severity || !cause.IsFault() || f.IsIndependent || isOtherCluster {
+		return false
+	}
+
+	// A missing leader can follow from a logged error as well as cause it, and only the error has a fix.
+	if cause.IsSymptom && isRecognizedError(f) {
 		return false
 	}
 

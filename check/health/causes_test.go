@@ -36,7 +36,7 @@ func TestGroupByCause(t *testing.T) {
 		want     []string // the messages; effects are indented
 	}{
 		{
-			name: "severity comes first, then the order of causes, then the file",
+			name: "the rank comes first, then the file",
 			findings: []finding.Finding{
 				newFinding(disks.LastReplica, finding.Warning, "a"),
 				newFinding(notReady, finding.Error, "b"),
@@ -120,7 +120,7 @@ func TestGroupByCause(t *testing.T) {
 				with(newFinding(brokerDown, finding.Error, "a"), onNode(1)),
 				with(newFinding(advertisedAddress, finding.Error, "b"), onNode(3)),
 			},
-			want: []string{"broker-down in a", "advertised-address-unreachable in b"},
+			want: []string{"advertised-address-unreachable in b", "broker-down in a"},
 		},
 		{
 			name: "an error in a server log precedes a broker that is down",
@@ -143,6 +143,14 @@ func TestGroupByCause(t *testing.T) {
 			want: []string{"broker-down in a", "partition-unavailable in b"},
 		},
 		{
+			name: "a missing leader does not hide a recognized error",
+			findings: []finding.Finding{
+				newFinding(controllersUnavailable, finding.Error, "a"),
+				newFinding(nodeLog, finding.Error, "b"),
+			},
+			want: []string{"server-log-error in b", "quorum-unavailable in a"},
+		},
+		{
 			name: "a warning explains no error",
 			findings: []finding.Finding{
 				newFinding(notReady, finding.Error, "a"),
@@ -161,8 +169,8 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(strimziClusterID, finding.Error, "f"),
 			},
 			want: []string{
-				"strimzi-cluster-id-differs in f", "  quorum-unavailable in e",
 				"advertised-address-unreachable in c", "  broker-down in b", "  partition-unavailable in a",
+				"strimzi-cluster-id-differs in f", "  quorum-unavailable in e",
 				"server-log-lasting-fault in d",
 			},
 		},
@@ -216,7 +224,7 @@ func TestLossHidesHarmfulFixes(t *testing.T) {
 	}
 }
 
-// A warning about data loss keeps its fix in a short report, and is named as the greatest danger.
+// A warning about data loss keeps its fix in a short report, and is never left out.
 func TestWarningsAboutLossProtectData(t *testing.T) {
 	for _, rule := range []*finding.Rule{
 		quorum.TwoLeaders, start.MetadataLost, start.StaleLeader, start.NodeReplaced, start.SnapshotDiverged,
@@ -231,36 +239,32 @@ func TestWarningsAboutLossProtectData(t *testing.T) {
 	}
 }
 
-func TestConclusion(t *testing.T) {
-	at := func(rule *finding.Rule) finding.Finding { return rule.At(finding.Place{}, "%s", rule.Slug) }
-	tests := []struct {
-		findings []finding.Finding
-		want     []string
-	}{
-		{findings: []finding.Finding{at(start.OverriddenConfiguration)}},
-		{
-			findings: []finding.Finding{at(start.OverriddenConfiguration), at(ReplicasNotInSync)},
-			want:     []string{"The cause was not found. Main symptom: replicas-not-in-sync"},
-		},
-		{
-			findings: []finding.Finding{at(repeatedISRChanges), at(uncleanElection)},
-			want:     []string{"Most likely cause: out-of-sync-replica-elected"},
-		},
-		{
-			findings: []finding.Finding{at(controllersUnavailable), at(uncleanElection)},
-			want:     []string{"The cause was not found. Main symptom: quorum-unavailable"},
-		},
-		{
-			findings: []finding.Finding{at(serviceMissing), at(controllersUnavailable), at(start.StrayReplica)},
-			want:     []string{"Most likely cause: service-missing", "Greatest danger: stray-replica"},
-		},
+func TestOrder(t *testing.T) {
+	at := func(rule *finding.Rule, severity finding.Severity) finding.Finding {
+		f := rule.At(finding.Place{}, "%s", rule.Slug)
+		f.Severity = severity
+		return f
 	}
-	for _, test := range tests {
-		slices.SortStableFunc(test.findings, causeAnalysis{}.compare)
-		diagnosis := Diagnosis{Report: finding.Report{Findings: test.findings}}
-		if got := diagnosis.Conclusion(); !slices.Equal(got, test.want) {
-			t.Errorf("Conclusion() of %v = %q, want %q", test.findings, got, test.want)
-		}
+	want := []finding.Finding{
+		at(start.MetadataLost, finding.Warning),
+		at(start.StrayReplica, finding.Error),
+		at(serviceMissing, finding.Error),
+		at(nodeLog, finding.Error),
+		at(controllersUnavailable, finding.Error),
+		at(brokerDown, finding.Error),
+		at(quorum.VoterBehind, finding.Warning),
+		at(quorum.OtherDisk, finding.Warning),
+		at(partitionUnavailable, finding.Error),
+		at(ReplicasNotInSync, finding.Warning),
+		at(repeatedISRChanges, finding.Warning),
+		at(start.Certificate, finding.Warning),
+	}
+
+	got := slices.Clone(want)
+	slices.Reverse(got)
+	slices.SortStableFunc(got, causeAnalysis{}.compare)
+	if !slices.EqualFunc(got, want, finding.Finding.Duplicates) {
+		t.Errorf("the order is %v, want %v", got, want)
 	}
 }
 

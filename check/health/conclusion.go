@@ -1,4 +1,4 @@
-// This file decides what a report emphasizes: the cause, and the greatest danger.
+// This file decides what a report emphasizes.
 
 package health
 
@@ -10,45 +10,24 @@ import (
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // HasFault reports whether a finding can explain why clients fail.
 func (d *Diagnosis) HasFault() bool { return slices.ContainsFunc(d.Findings, finding.Finding.IsFault) }
 
-// Conclusion returns the last lines of the report. They name the first finding as the cause or as
-// a symptom, and then the greatest danger if that is another finding.
-func (d *Diagnosis) Conclusion() []string {
-	if len(d.Findings) == 0 {
-		return nil
+// LastLine returns the line with which the report ends. It repeats the first finding, which has usually
+// left the screen. It is empty if there is no problem.
+func (d *Diagnosis) LastLine() string {
+	if d.Problems() == 0 {
+		return ""
 	}
-
-	var lines []string
-	switch first := d.Findings[0]; {
-	case first.IsCause() && check.HasRule(first, logRules...) && len(first.Evidence) > 0:
-		const maxQuoteLength = 160
-		quote := text.Truncate(first.Evidence[0], maxQuoteLength)
-		lines = append(lines, "Most likely cause: "+first.Message+" ("+quote+")")
-	case first.IsSymptom && first.Severity > finding.Info:
-		lines = append(lines, "The cause was not found. Main symptom: "+first.Message)
-	case d.HasFault(): // the first finding is the cause, or prohibits its repair
-		lines = append(lines, "Most likely cause: "+first.Message)
-	}
-
-	danger := slices.IndexFunc(d.Findings, d.threatensData)
-	if danger < 0 {
-		danger = slices.IndexFunc(d.Findings, isOutage)
-	}
-	if danger > 0 || danger == 0 && len(lines) == 0 {
-		lines = append(lines, "Greatest danger: "+d.Findings[danger].Message)
-	}
-	return lines
+	return "Start with: " + d.Findings[0].Message
 }
 
 // threatensData reports whether f warns that records or metadata are about to be lost.
 func (d *Diagnosis) threatensData(f finding.Finding) bool {
-	isLoss := f.Impact == finding.Danger || f.Impact == finding.MetadataLoss || slices.Contains(d.hazardRules, f.Rule)
-	return (isLoss || f.Prohibits(finding.Start())) && f.Severity > finding.Info
+	isLoss := warnsOfLoss(f) || f.Impact == finding.MetadataLoss || slices.Contains(d.hazardRules, f.Rule)
+	return isLoss && f.Severity > finding.Info
 }
 
 // isOutage reports whether f shows that the quorum or some partitions are unavailable.

@@ -23,8 +23,7 @@ var areas = []finding.Area{
 type Diagnosis struct {
 	Version int `json:"version"`
 
-	// The findings are sorted by severity, and then with causes before symptoms and advice. A
-	// suspected loss of the metadata is sorted like an error.
+	// The findings are sorted by [rank], except that a prohibition precedes the fixes that wait for it.
 	finding.Report
 
 	// Timeline lists the latest events of a cluster that has a fault, or that is running and looks
@@ -95,7 +94,6 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 
 	// From here on, only the fixes change, and a finding moves only if it prohibits an earlier fix.
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings, preconditions...)
-	quoteNodeActivity(diagnosis.Findings, clusters)
 
 	diagnosis.sortAndDeduplicate()
 	diagnosis.Timeline = diagnosis.suggestTimeline(clusters)

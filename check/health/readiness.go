@@ -80,6 +80,9 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 	for _, role := range readiness.UnreadyRoles {
 		f = f.WithEvidence(role.Role + " role: " + role.Reason)
 	}
+	if f.IsSymptom && !n.Exits() {
+		f = f.WithEvidence(describeActivity(n.Facts.ServerLog)...)
+	}
 	p.Report(f)
 }
 

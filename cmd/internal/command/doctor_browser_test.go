@@ -14,7 +14,7 @@ func TestIncidentPageInBrowser(t *testing.T) {
 	html := doctorPage(t, exampleArchive("controller2"), exampleArchive("controller1"), exampleArchive("broker12"))
 	page := browser.Open(t, html, "#rows .picked")
 
-	checkPageText(t, page.Text("#title"), "Most likely cause: broker 12 has replicas but is not registered")
+	checkPageText(t, page.Text("#title"), "Start with: broker 12 has replicas but is not registered")
 	checkPageText(t, page.Text("#findings .bad"), "[broker-unregistered]")
 	checkPageText(t, page.Text("#findings .fix li"), "Start or restart broker 12")
 	checkPageText(t, page.Text("#sources"), "Read from nodes 1, 2, 12")

@@ -78,8 +78,9 @@ doctor checks for:
 doctor does not guess which change caused a fault. If it has read a metadata log, it prints a
 'kraftctl inspect timeline' command that lists the changes and other events of the last day.
 
-The report ends with the most likely cause and the greatest danger. Use --verbose to see every fix,
-and the reason for each check that could not run.
+The findings have a fixed order: recognized errors in files and logs, nodes that are down, the quorum,
+partitions, and history. The last line repeats the first finding. Use --verbose to see every fix, and
+the reason for each check that could not run.
 
 With --html FILE, doctor also writes a self-contained web page for a ticket. The page has the verdict,
 the findings, the nodes, a comparison of their metadata logs, and the timeline around the incident.

@@ -119,9 +119,9 @@ func newIncident(diagnosis *health.Diagnosis, summary *status.Summary, now time.
 // verdictBlock returns the lines with which the text output ends.
 func verdictBlock(diagnosis *health.Diagnosis) timeline.Block {
 	block := timeline.Block{Level: timeline.Good, Heading: formatSummary(diagnosis) + formatChecked(diagnosis)}
-	if conclusion := diagnosis.Conclusion(); len(conclusion) > 0 {
-		block.Lines = append([]string{block.Heading}, conclusion[1:]...)
-		block.Heading = conclusion[0]
+	if last := diagnosis.LastLine(); last != "" {
+		block.Lines = []string{block.Heading}
+		block.Heading = last
 	}
 
 	switch {

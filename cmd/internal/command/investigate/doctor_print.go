@@ -56,14 +56,17 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 
 	// The checked areas qualify a clean report. After a problem, they only take up space.
 	summary := formatSummary(diagnosis)
-	lines := diagnosis.Conclusion()
+	var lines []string
 	switch {
 	case renderer.Verbose || diagnosis.Problems() == 0:
-		lines = slices.Insert(lines, 0, summary+formatChecked(diagnosis))
+		lines = append(lines, summary+formatChecked(diagnosis))
 	case len(renderer.Detailed(diagnosis.Findings)) < len(diagnosis.Findings):
-		lines = slices.Insert(lines, 0, summary+" (--verbose shows every fix)")
-	case len(lines) == 0 || diagnosis.Scope == health.OfRunningCluster:
-		lines = slices.Insert(lines, 0, summary)
+		lines = append(lines, summary+" (--verbose shows every fix)")
+	case diagnosis.Scope == health.OfRunningCluster:
+		lines = append(lines, summary)
+	}
+	if last := diagnosis.LastLine(); last != "" {
+		lines = append(lines, last)
 	}
 	for _, line := range lines {
 		b.WriteString(output.Paragraph(text.Escape(line), width))
