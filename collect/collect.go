@@ -117,8 +117,8 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 // State is like [Collect], but gathers only the state of the quorum, the metadata, and the answer of each
 // node. needs.Kinds must be empty. The clusters have no nodes, and at most one metadata log of each is replayed.
 //
-// brokerKeys adds these settings of each broker, and the topic configs, certificates and log directories
-// that decide the verdict. All settings would take about 30 kB for each broker.
+// brokerKeys adds these settings of each broker, and min.insync.replicas of the under-replicated
+// topics. All settings would take about 30 kB for each broker.
 func State(ctx context.Context, set *source.Set, needs Needs, brokerKeys ...string) *Result {
 	c := newCollector(set, needs)
 	c.IsStateOnly = true

@@ -29,6 +29,7 @@ func TestBrokerView(t *testing.T) {
 			c := startHiddenCluster(t, fetchKafka(t, version))
 			c.verifyHealthy(t)
 			c.verifyHiddenTopics(t)
+			c.verifyOnlyDescribe(t)
 			if sampling.IsFullSuite() { // each of these commands waits for a timeout
 				c.verifyCutOffBroker(t)
 				c.verifyMissingLeader(t)
@@ -73,7 +74,7 @@ func startHiddenCluster(t *testing.T, k *kafkaRelease) *hiddenCluster {
 	staticQuorum(t, nodes...)
 
 	var users []string
-	for _, user := range []string{"oncall", "team", "denied", "app"} {
+	for _, user := range []string{"oncall", "monitor", "team", "denied", "app"} {
 		users = append(users, "--add-scram", "SCRAM-SHA-256=[name="+user+",password=secret]")
 		mustWriteFile(t, filepath.Join(c.dir, user), "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"+
 			"sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "+
@@ -111,6 +112,7 @@ func (c *hiddenCluster) createTopicsAndACLs(t *testing.T) {
 		kadm.NewACLs().Clusters().Allow("User:oncall", "User:team", "User:denied").Operations(kadm.OpDescribe),
 		kadm.NewACLs().Topics("*").Allow("User:oncall", "User:denied").Operations(kadm.OpDescribe),
 		kadm.NewACLs().Clusters().Topics("*").Allow("User:oncall").Operations(kadm.OpDescribeConfigs),
+		kadm.NewACLs().Clusters().Topics("*").Allow("User:monitor").Operations(kadm.OpDescribe),
 		kadm.NewACLs().Topics("orders").Allow("User:team", "User:app").Operations(kadm.OpDescribe),
 		kadm.NewACLs().Topics("audit").Deny("User:denied").Operations(kadm.OpDescribe),
 	} {
@@ -152,8 +154,8 @@ func (c *hiddenCluster) mustNeverPass(t *testing.T, user string, broker int, com
 }
 
 func (c *hiddenCluster) verifyHealthy(t *testing.T) {
-	c.expect(t, "oncall", 4, "status", 0, "Reported by the broker", "3 in 3 topics", "is healthy")
-	c.expect(t, "oncall", 4, "doctor", 0, "No problems found, but the ACLs", "controllers,\\s+partitions")
+	c.expect(t, "oncall", 4, "status", 0, "Reported by the broker", "3 in 3 topics", `The cluster is healthy\.$`)
+	c.expect(t, "oncall", 4, "doctor", 0, `No problems found \(checked`, "controllers,\\s+partitions")
 	c.expect(t, "oncall", 4, "quorum status", 0, "fault tolerance: 1")
 	c.expect(t, "oncall", 4, "ready", 0, "broker ready")
 	c.expect(t, "oncall", 4, "inspect topics", 0, "audit .* ledger .* orders")
@@ -172,6 +174,15 @@ func (c *hiddenCluster) verifyHiddenTopics(t *testing.T) {
 		c.mustNeverPass(t, "app", 4, command, 2, "1 topic is visible, and ACLs may hide others")
 		c.mustNeverPass(t, "denied", 4, command, 2, `ACLs hide 1 other topic \(audit\)`)
 	}
+}
+
+// verifyOnlyDescribe uses the smallest permissions that the connection guide documents.
+func (c *hiddenCluster) verifyOnlyDescribe(t *testing.T) {
+	c.expect(t, "monitor", 4, "status", 0, `is healthy, but the offsets topic could not be checked\.$`)
+
+	createAssignedTopic(t, connect(t, c.brokers[4].address()), "__consumer_offsets", nil, []int32{4, 5, 6})
+	c.expect(t, "monitor", 4, "status", 0, `The cluster is healthy\.$`)
+	c.expect(t, "monitor", 4, "doctor", 0, `No problems found \(checked`)
 }
 
 func (c *hiddenCluster) verifyCutOffBroker(t *testing.T) {

@@ -28,8 +28,20 @@ type clusterMoment struct {
 // explains why the evidence allows another.
 func expectedVerdicts(p *faultPlan, moment clusterMoment) []string {
 	verdicts := verdictsFromAllAnswers(p, moment)
-	if p.withholdsAnswers() && !slices.Contains(verdicts, verdictUnknown) {
-		return append(verdicts, verdictUnknown)
+	if p.withholdsAnswers() {
+		return withLessEvidence(p, verdicts...)
+	}
+	return verdicts
+}
+
+// withLessEvidence adds the verdicts that are correct if some answers are missing. A faulty node may
+// then be seen without the outage that it causes.
+func withLessEvidence(p *faultPlan, verdicts ...string) []string {
+	if p.degradesCluster() && !slices.Contains(verdicts, verdictDegraded) {
+		verdicts = append(verdicts, verdictDegraded)
+	}
+	if !slices.Contains(verdicts, verdictUnknown) {
+		verdicts = append(verdicts, verdictUnknown)
 	}
 	return verdicts
 }
@@ -59,7 +71,7 @@ func verdictsFromAllAnswers(p *faultPlan, moment clusterMoment) []string {
 
 	case !moment.isSettled && p.losesQuorum():
 		// The leader may still be in office, but cannot show progress.
-		return []string{verdictUnhealthy, verdictUnknown}
+		return withLessEvidence(p, verdictUnhealthy)
 
 	case !moment.isSettled:
 		// The election may end while the command runs.
@@ -73,7 +85,7 @@ func verdictsFromAllAnswers(p *faultPlan, moment clusterMoment) []string {
 	switch {
 	case p.isTarget(p.passedID) && (effect == isolatesNode || effect == stallsBroker):
 		// The node that was passed has stale metadata.
-		return []string{verdict, verdictUnknown}
+		return withLessEvidence(p, verdict)
 
 	case effect == blocksVoterPort && verdict == verdictHealthy && p.access == controllersAccept:
 		// The voter could not take part in an election, but a firewall in front of kraftctl looks the same.
@@ -82,19 +94,32 @@ func verdictsFromAllAnswers(p *faultPlan, moment clusterMoment) []string {
 	return []string{verdict}
 }
 
-// trueVerdict returns the verdict of an observer who sees everything in a settled cluster.
+// trueVerdict returns the verdict of an observer who sees everything in a settled cluster. A fault that
+// refutes none of the four conditions leaves the cluster healthy.
 func trueVerdict(p *faultPlan, clientsFail bool) string {
-	// An isolated broker keeps acting as the leader of its former partitions. That affects only the clients
-	// that get their metadata from it, which those of the test may not do.
-	misleadsClients := p.event.effect == isolatesNode && p.isBroker(p.targetIDs[0])
+	// Failing clients usually show that a partition is offline or below min.insync.replicas. A broker with
+	// stale metadata can fail its clients without that, or keep serving a partition that is offline.
+	losesPartition := clientsFail
+	switch p.event.effect {
+	case stallsBroker:
+		losesPartition = false
+	case isolatesNode:
+		needsEveryBroker := p.replicas == 1 || p.setting == soleReplica || p.setting == everyReplicaISR
+		losesPartition = needsEveryBroker && p.isBroker(p.targetIDs[0])
+	}
 
 	switch {
-	case clientsFail || misleadsClients || p.losesQuorum():
+	case p.losesQuorum() || losesPartition || p.setting == tooManyOffsetReplicas:
 		return verdictUnhealthy
-	case slices.Contains([]eventEffect{silencesNode, isolatesNode, stallsBroker, failsDisk}, p.event.effect):
+	case p.degradesCluster():
 		return verdictDegraded
 	}
 	return verdictHealthy
+}
+
+// degradesCluster reports whether the fault leaves a node that is not current, or a replica that is not in sync.
+func (p *faultPlan) degradesCluster() bool {
+	return slices.Contains([]eventEffect{silencesNode, isolatesNode, stallsBroker, failsDisk}, p.event.effect)
 }
 
 // expectedBehindBlockedPorts returns the correct verdicts if the clients and kraftctl cannot reach
@@ -203,10 +228,11 @@ func TestExpectedVerdicts(t *testing.T) {
 		{"minority", silencesNode, []int{2}, nil, working, []string{degraded}},
 		{"during an election", silencesNode, []int{2}, nil, early, []string{degraded, unhealthy, unknown}},
 		{"majority", silencesNode, []int{1, 2}, nil, working, []string{unhealthy}},
-		{"majority, early", silencesNode, []int{1, 2}, nil, early, []string{unhealthy, unknown}},
+		{"majority, early", silencesNode, []int{1, 2}, nil, early, []string{unhealthy, degraded, unknown}},
 		{"stalled quorum", stallsQuorum, []int{1}, nil, working, []string{unhealthy}},
 		{"stalled broker", stallsBroker, []int{5}, nil, working, []string{degraded}},
 		{"stalled broker is passed", stallsBroker, []int{4}, nil, working, []string{degraded, unknown}},
+		{"isolated broker misleads clients", isolatesNode, []int{5}, nil, failing, []string{degraded}},
 		{"isolated sole replica", isolatesNode, []int{5}, useSoleReplica, working, []string{unhealthy}},
 		{"blocked voter", blocksVoterPort, []int{2}, nil, working, []string{healthy, degraded}},
 		{"blocked voter is passed", blocksVoterPort, []int{1}, useController, working, []string{unknown}},

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -100,27 +99,13 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	return diagnosis
 }
 
-// assess sets the scope and the verdict. The findings must not be grouped yet, because a cause in a
-// configuration file would hide its effects on the cluster.
+// assess sets the scope and the verdict. A check that has failed may hide a finding, so it rules out
+// a good verdict even if it examines no condition.
 func (d *Diagnosis) assess(clusters []*facts.Cluster, conditions []verdict.Condition, hasPods bool) {
-	// A broker that was drained and stopped is reported if its file was passed, but the cluster does not need it.
-	relevant := d.Report
-	for _, cluster := range clusters {
-		table := nodestate.Of(cluster)
-		relevant.Findings = sliceutil.Reject(relevant.Findings, func(f finding.Finding) bool {
-			if f.NodeID == nil || f.Cluster != cluster.Name || !check.HasRule(f, notReady) {
-				return false
-			}
-			node := table.Node(*f.NodeID)
-			return node.IsBroker() && !node.IsNeeded
-		})
-	}
-
-	otherFaults := OtherFaults(relevant)
+	failed := verdict.FailedChecks(d.NotChecked)
 	if slices.ContainsFunc(clusters, needsQuery) {
 		d.Scope = OfRunningCluster
-		required := append(slices.Clone(RunningConditions), verdict.NoHangingTransaction, verdict.NoOtherFault)
-		d.Assessment = verdict.Decide(required, append(conditions, hangingTransactions(d.Report), otherFaults))
+		d.Assessment = verdict.Decide(RunningConditions, conditions, failed...)
 		d.listGaps()
 		return
 	}
@@ -128,15 +113,15 @@ func (d *Diagnosis) assess(clusters []*facts.Cluster, conditions []verdict.Condi
 	if hasPods {
 		d.Scope = OfPods
 	}
-	if otherFaults.Status() == verdict.Undecided {
-		d.Assessment = verdict.Decide([]verdict.Type{verdict.NoOtherFault}, []verdict.Condition{otherFaults})
+	if len(failed) > 0 && !d.Reaches(finding.Error) {
+		d.Assessment = verdict.Decide(nil, nil, failed...)
 	}
 }
 
-// listGaps adds the causes of an unknown verdict to NotChecked, unless an error or another check
-// has already explained them.
+// listGaps adds the evidence that the verdict lacks to NotChecked, unless an error or another check
+// has already explained it.
 func (d *Diagnosis) listGaps() {
-	if d.Verdict != verdict.Unknown || d.HasFault() && d.Reaches(finding.Error) {
+	if d.HasFault() && d.Reaches(finding.Error) {
 		return
 	}
 	for _, gap := range d.Reasons.Gaps {

@@ -80,7 +80,7 @@ type Partitions struct {
 func Summarize(clusters []*facts.Cluster) *Summary {
 	s := &Summary{Version: 1, LeaderID: NoLeader, LeaderEpoch: -1, Nodes: []nodestate.Node{}}
 	if ids := clusterIDs(clusters); len(ids) > 1 && !slices.ContainsFunc(clusters, hasConflicts) {
-		s.decide(health.RunningConditions, doubt("the state of the cluster", facts.Reason{
+		s.decide(health.RunningConditions, nil, verdict.GapFor("the state of the cluster", facts.Reason{
 			Cause:   facts.ClientSettings,
 			Message: "the arguments belong to different clusters (" + text.And(ids) + ")",
 			Hint:    "pass the address or the files of only one cluster",
@@ -105,25 +105,25 @@ func Summarize(clusters []*facts.Cluster) *Summary {
 	unusable := unusableInputs(clusters, hasLeader || hasStored)
 	switch {
 	case slices.ContainsFunc(clusters, func(c *facts.Cluster) bool { return len(c.Quorums) > 0 }):
-		s.decide(health.RunningConditions, append(unusable, health.Conditions(clusters)...)...)
+		s.decide(health.RunningConditions, health.Conditions(clusters), unusable...)
 	case hasStored:
-		s.decide(health.StoredConditions, append(unusable, health.Conditions([]*facts.Cluster{stored})...)...)
+		s.decide(health.StoredConditions, health.Conditions([]*facts.Cluster{stored}), unusable...)
 		if s.Verdict == verdict.Healthy {
 			s.Verdict = verdict.NoStoredProblems
 		}
 	case len(unusable) > 0:
-		s.decide(health.RunningConditions, unusable...)
+		s.decide(health.RunningConditions, nil, unusable...)
 	default:
-		s.decide(health.RunningConditions, doubt("the state of the cluster",
+		s.decide(health.RunningConditions, nil, verdict.GapFor("the state of the cluster",
 			facts.Reason{Message: "the arguments have neither a running cluster nor a metadata log"}))
 	}
 	return s
 }
 
 // decide sets the verdict and its reasons.
-func (s *Summary) decide(required []verdict.Type, observed ...verdict.Condition) {
-	s.Assessment = verdict.Decide(required, observed)
-	s.Problems = append([]string{}, s.Reasons.Problems...)
+func (s *Summary) decide(required []verdict.Type, observed []verdict.Condition, otherGaps ...verdict.Gap) {
+	s.Assessment = verdict.Decide(required, observed, otherGaps...)
+	s.Problems = append([]string{}, s.Reasons.Clauses()...)
 	s.Evidence = s.Reasons.Evidence
 	s.NotChecked = []finding.Skipped{}
 	for _, gap := range s.Reasons.Gaps {
@@ -132,28 +132,23 @@ func (s *Summary) decide(required []verdict.Type, observed ...verdict.Condition)
 	}
 }
 
-// doubt returns the evidence that an argument may have newer or other metadata than was assessed.
-func doubt(what string, reason facts.Reason) verdict.Condition {
-	return verdict.Condition{Type: verdict.MetadataCurrent, Gaps: []verdict.Gap{verdict.GapFor(what, reason)}}
-}
-
-// unusableInputs returns a doubt for each argument that could not be read. hasState is true if some
-// argument has provided the state of the cluster.
-func unusableInputs(clusters []*facts.Cluster, hasState bool) []verdict.Condition {
-	var doubts []verdict.Condition
+// unusableInputs returns a gap for each argument that could not be read, and so may have newer or other
+// metadata than was assessed. hasState is true if some argument has provided the state of the cluster.
+func unusableInputs(clusters []*facts.Cluster, hasState bool) []verdict.Gap {
+	var gaps []verdict.Gap
 	for _, cluster := range clusters {
 		for _, input := range cluster.UnusableInputs {
-			doubts = append(doubts, doubt(input.Name, input.Reason))
+			gaps = append(gaps, verdict.GapFor(input.Name, input.Reason))
 		}
 
 		// A disk without records takes nothing away from the state that another input has provided.
 		fact := cluster.StoredMetadata
 		isIrrelevant := fact.Reason.Cause == facts.NotAvailable && hasState
 		if !fact.Known() && fact.Reason.Cause != facts.NotCollected && !isIrrelevant {
-			doubts = append(doubts, doubt("the stored metadata", fact.Reason))
+			gaps = append(gaps, verdict.GapFor("the stored metadata", fact.Reason))
 		}
 	}
-	return doubts
+	return gaps
 }
 
 // hasConflicts reports whether the addresses of a cluster lead to different quorums. The overview then

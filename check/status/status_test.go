@@ -1,11 +1,9 @@
 package status_test
 
 import (
-	"crypto/x509"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/status"
@@ -43,9 +41,8 @@ func summarize(change func(fixture)) *status.Summary {
 	cluster.Quorums = []*facts.QuorumQuery{{Address: "kafka://a:9093", Status: facts.Observe(leader)}}
 	cluster.Quorums[0].Progress.State = quorum.Advancing
 	cluster.Contacts = []*facts.Contact{{NodeID: 3, Address: "c:9092"}, {NodeID: 4, Address: "d:9092"}}
-	cluster.RemoteConfigs = facts.BrokerConfigs{3: fileSettings(), 4: fileSettings()}
-	usable := facts.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 50}})
-	cluster.BrokerProbes = []*facts.BrokerProbe{{NodeID: 3, LogDirs: usable}, {NodeID: 4, LogDirs: usable}}
+	usable := fileSettings("offsets.topic.replication.factor", "2")
+	cluster.RemoteConfigs = facts.BrokerConfigs{3: usable, 4: usable}
 
 	change(fixture{Cluster: cluster, leader: leader, state: state})
 	return status.Summarize([]*facts.Cluster{cluster})
@@ -81,25 +78,6 @@ func denyTopicSettings(f fixture) {
 func stopBroker(f fixture) {
 	f.leader.Observers[0].FetchedAgo = longAgo
 	f.Contacts[1].Failure = &facts.Reason{Cause: facts.NoAnswer}
-}
-
-func expireCertificate(f fixture) {
-	expiry := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
-	f.Time = expiry.Add(time.Hour)
-	f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT"}}
-	f.TLSListeners = []*facts.TLSListener{
-		{NodeID: 4, Name: "CLIENT", Certificate: facts.Observe(facts.ServedCertificate{NotAfter: expiry})},
-	}
-}
-
-func withDisk(dirs facts.Fact[[]remote.LogDir]) func(fixture) {
-	return func(f fixture) { f.BrokerProbes[1].LogDirs = dirs }
-}
-
-func mixProtocols(f fixture) {
-	const plaintext, ssl = 0, 1
-	f.state.Brokers[3].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: plaintext}}
-	f.state.Brokers[4].Endpoints = []image.Endpoint{{Name: "CLIENT", Protocol: ssl}}
 }
 
 func all(changes ...func(fixture)) func(fixture) {
@@ -230,8 +208,7 @@ func TestSummarize(t *testing.T) {
 				f.leader.Observers[0].FetchedAgo = longAgo
 				f.state.Brokers[4].Fenced = true
 			}),
-			verdict.Unhealthy, "broker 4 serves stale metadata to its clients; node 4 is cut off from the quorum " +
-				"leader; 1 partition is under-replicated",
+			verdict.Degraded, "node 4 is cut off from the quorum leader; 1 partition is under-replicated",
 		},
 		{
 			"broker that stopped after its answer",
@@ -242,41 +219,16 @@ func TestSummarize(t *testing.T) {
 			verdict.Degraded, "node 4 is down",
 		},
 		{
-			"broker without the listener that was passed",
-			all(withPartition(image.Partition{Leader: 4, Replicas: []int32{4}, ISR: []int32{4}}), func(f fixture) {
-				f.state.Brokers[3].Endpoints = []image.Endpoint{{Name: "CLIENT", Host: "c", Port: 9092}}
-				f.Contacts[0].IsForClients = true
-			}),
-			verdict.Unhealthy, "the clients of listener CLIENT cannot reach broker 4, which lacks it",
-		},
-		{
 			"no offsets topic", withSetting("offsets.topic.replication.factor", "3"), verdict.Unhealthy,
 			"consumer groups cannot work, because offsets.topic.replication.factor is 3, but the cluster has only " +
 				"2 brokers",
-		},
-		{
-			"expired certificate", expireCertificate,
-			verdict.Unhealthy, "listener CLIENT of node 4 serves a certificate that expired on 2026-01-01",
-		},
-		{
-			"full disk", withDisk(facts.Observe([]remote.LogDir{{TotalBytes: 100, FreeBytes: 1}})),
-			verdict.Degraded, "a disk is at least 97% full on broker 4",
-		},
-		{
-			"offline disk with unknown replicas", withDisk(facts.Observe([]remote.LogDir{{IsOffline: true}})),
-			verdict.Unknown, "a log directory is offline on broker 4",
-		},
-		{"different protocols on a listener", mixProtocols, verdict.Unknown, ""},
-		{
-			"late disks", withDisk(facts.NotKnown[[]remote.LogDir](facts.Reason{Cause: facts.TimedOut})),
-			verdict.Unknown, "",
 		},
 		{"denied settings", failSettings(facts.ClientSettings), verdict.Healthy, ""},
 
 		{
 			"last replica with a denied minimum",
 			all(denyTopicSettings, withPartition(image.Partition{Leader: 3, Replicas: []int32{3, 4}, ISR: []int32{3}})),
-			verdict.Unknown, "1 partition is under-replicated",
+			verdict.Degraded, "1 partition is under-replicated",
 		},
 		{
 			"two replicas with a denied minimum",
@@ -284,7 +236,7 @@ func TestSummarize(t *testing.T) {
 				withPartition(image.Partition{Leader: 3, Replicas: []int32{3, 4, 5}, ISR: []int32{3, 4}})),
 			verdict.Degraded, "1 partition is under-replicated",
 		},
-		{"degraded requires proof", all(stopVoter, forgetMetadata), verdict.Unknown, "node 2 is down"},
+		{"problem without metadata", all(stopVoter, forgetMetadata), verdict.Degraded, "node 2 is down"},
 		{"late settings", failSettings(facts.TimedOut), verdict.Unknown, ""},
 		{"settings that were not requested", func(f fixture) { f.RemoteConfigs = nil }, verdict.Unknown, ""},
 		{"unwatched quorum", withProgress(""), verdict.Unknown, ""},
@@ -361,33 +313,28 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-func TestConclusionStatesItsLimits(t *testing.T) {
-	for limit, change := range map[string]func(fixture){
-		"only doctor checks for hanging transactions": func(f fixture) {
-			f.state.Topics.Put(metadata.UUID{2}, "__transaction_state", nil)
-		},
-		"the disks were not checked":        func(f fixture) { f.BrokerProbes = f.BrokerProbes[:1] },
-		"kraftctl did not contact 1 broker": func(f fixture) { f.Contacts = f.Contacts[:1] },
-		"no broker is reachable from here on listener PUBLIC": func(f fixture) {
-			f.AdvertisedHosts = []*facts.AdvertisedHost{{NodeID: 3, Listener: "PUBLIC", Unreachable: "refused"}}
-		},
-		"clients that verify host names will reject a certificate of listener CLIENT": func(f fixture) {
-			expireCertificate(f)
-			f.Time = f.Time.AddDate(-1, 0, 0)
-			f.state.Brokers[4].Endpoints[0].Host = "kafka4"
-			f.TLSListeners[0].Certificate.Value.Parsed = &x509.Certificate{DNSNames: []string{"kafka3"}}
-		},
-		"the brokers use different security protocols on listener CLIENT (PLAINTEXT, SSL)": all(
-			mixProtocols, func(f fixture) { f.Contacts[0].IsForClients = true },
-		),
+func TestCaveats(t *testing.T) {
+	skipBroker := func(f fixture) { f.Contacts = f.Contacts[:1] }
+	denySettings := func(f fixture) {
+		denied := facts.NotKnown[map[string]remote.BrokerConfig](facts.Reason{Cause: facts.ClientSettings})
+		f.RemoteConfigs = facts.BrokerConfigs{3: denied, 4: denied}
+		denyTopicSettings(f)
+	}
+	addOffsetsTopic := func(f fixture) { f.state.Topics.Put(metadata.UUID{2}, "__consumer_offsets", nil) }
+
+	for want, change := range map[string]func(fixture){
+		"the cluster is healthy": all(denySettings, addOffsetsTopic),
+		"the cluster is healthy, but the offsets topic could not be checked":         denySettings,
+		"the cluster is healthy, but kraftctl did not contact 1 broker":              skipBroker,
+		"the cluster is degraded: node 2 is down; kraftctl did not contact 1 broker": all(skipBroker, stopVoter),
 	} {
-		if got, want := summarize(change).Conclusion(), "the cluster is healthy, but "+limit; got != want {
+		if got := summarize(change).Conclusion(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
 
-func TestSilentBrokerProvesNoCondition(t *testing.T) {
+func TestSilentBrokerLeavesTheNodesUnknown(t *testing.T) {
 	summary := summarize(func(f fixture) { f.Contacts[1].Failure = &facts.Reason{Cause: facts.TimedOut} })
 
 	var got []verdict.Type
@@ -396,7 +343,7 @@ func TestSilentBrokerProvesNoCondition(t *testing.T) {
 			got = append(got, condition.Type)
 		}
 	}
-	want := []verdict.Type{verdict.BrokersServe, verdict.SettingsAllowClients, verdict.DisksUsable}
+	want := []verdict.Type{verdict.Nodes}
 	if !slices.Equal(got, want) {
 		t.Errorf("got the unknown conditions %v, want %v", got, want)
 	}

@@ -1,9 +1,8 @@
 // Package verdict decides whether a cluster is healthy.
 //
-// It is the only answer to that question. The commands status, doctor and recover verify each name
-// the conditions that their claim requires, the checks of package health examine the conditions, and
-// [Decide] combines the results. A condition is unknown until a check proves it, so a check that
-// never ran cannot pass.
+// It is the only answer to that question, for the commands status, doctor and recover verify. The
+// checks of package health examine four conditions, and [Decide] combines the results. A condition
+// is unknown until a check proves it, so a check that never ran cannot pass.
 package verdict
 
 import (
@@ -13,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -23,11 +23,12 @@ type Verdict string
 const (
 	// Healthy means that every required condition was proved.
 	Healthy Verdict = "healthy"
-	// Degraded means that clients were proved to work, but that redundancy is reduced.
+	// Degraded means that a condition was refuted, but that no outage was seen. It promises nothing
+	// about clients, because other conditions may be unknown.
 	Degraded Verdict = "degraded"
-	// Unhealthy means that some clients cannot work, even if other conditions are unknown.
+	// Unhealthy means that an outage was seen.
 	Unhealthy Verdict = "unhealthy"
-	// Unknown means that no outage was seen, but that it cannot be ruled out.
+	// Unknown means that no condition was refuted, but that evidence is missing.
 	Unknown Verdict = "unknown"
 
 	// NoStoredProblems replaces Healthy if only files were read. They do not show which
@@ -38,43 +39,33 @@ const (
 // Type names a condition.
 type Type string
 
-// The conditions without which some clients cannot work. Their values are part of the JSON output.
+// The conditions. This list is closed: any other fault is only a finding of doctor. The values are
+// part of the JSON output.
 const (
-	// QuorumAdvances means that there is one active controller, and that it commits records.
-	QuorumAdvances Type = "QuorumAdvances"
-	// MetadataCurrent means that the metadata on which the other conditions rest is current and complete.
-	MetadataCurrent Type = "MetadataCurrent"
-	// BrokersServe means that a broker is available, that every unfenced broker answers, and
-	// that none serves an expired certificate.
-	BrokersServe Type = "BrokersServe"
-	// PartitionsOnline means that every partition has a leader that is running.
-	PartitionsOnline Type = "PartitionsOnline"
-	// PartitionsWritable means that no partition has fewer in-sync replicas than min.insync.replicas,
-	// or an in-sync replica in a failed log directory.
-	PartitionsWritable Type = "PartitionsWritable"
-	// SettingsAllowClients means that no configuration or ACL provably stops clients.
-	SettingsAllowClients Type = "SettingsAllowClients"
-	// NoHangingTransaction means that doctor has found no transaction that blocks consumers forever.
-	NoHangingTransaction Type = "NoHangingTransaction"
+	// Quorum means that one controller leads, and that it commits records.
+	Quorum Type = "Quorum"
+	// Nodes means that every voter, and every broker with replicas, is current and answers.
+	Nodes Type = "Nodes"
+	// Partitions means that each partition has a live leader, and that all replicas are in sync.
+	Partitions Type = "Partitions"
+	// Groups means that the offsets topic exists, or that there are enough brokers to create it.
+	Groups Type = "Groups"
 )
 
-// The conditions without which clients still work.
+// Effect is how serious a [Problem] is.
+type Effect int8
+
+// The effects, with the most serious first. All but the last make a cluster [Unhealthy].
 const (
-	// NodesUp means that every voter and every broker that is in use is up. That
-	// includes applying the metadata.
-	NodesUp Type = "NodesUp"
-	// ReplicasInSync means that no partition is under-replicated.
-	ReplicasInSync Type = "ReplicasInSync"
-	// DisksUsable means that no running broker has a log directory that is offline or full.
-	DisksUsable Type = "DisksUsable"
-	// NoOtherFault means that the other checks of doctor have finished, and found no error in the
-	// running cluster.
-	NoOtherFault Type = "NoOtherFault"
+	Outage        Effect = iota
+	RejectsWrites        // only those with acks=all
+	Degradation
 )
 
-// affectsClients is true for a type that is not listed, so that a new condition errs on the safe side.
-func (t Type) affectsClients() bool {
-	return !slices.Contains([]Type{NodesUp, ReplicasInSync, DisksUsable, NoOtherFault}, t)
+// Problem is an observation that refutes a condition.
+type Problem struct {
+	Effect Effect
+	Clause string // in lowercase
 }
 
 // Condition is the evidence about one [Type]. It is unknown unless it is proved or has a problem.
@@ -84,23 +75,28 @@ type Condition struct {
 	// IsProved is true if there is evidence for the condition. A problem or a gap takes precedence.
 	IsProved bool
 
-	Problems []string // lowercase clauses that refute the condition
+	Problems []Problem
 	Evidence []string // the details of the first problem
 	Gaps     []Gap
 
 	// Caveats are lowercase clauses that limit the condition, although they do not affect its status.
+	// They name only brokers that were not contacted, and an offsets topic that could not be checked.
 	Caveats []string
-	// Unchecked are plural noun phrases, such as "the disks", for the supplementary requests that Kafka
-	// has denied. They do not affect the status either.
-	Unchecked []string
 }
 
-// Limits returns the caveats, followed by one clause for everything that was not checked.
-func (c Condition) Limits() []string {
-	if len(c.Unchecked) == 0 {
-		return c.Caveats
-	}
-	return append(slices.Clip(c.Caveats), text.And(c.Unchecked)+" were not checked")
+// Refute adds a problem to c.
+func (c *Condition) Refute(effect Effect, clause string) {
+	c.Problems = append(c.Problems, Problem{Effect: effect, Clause: clause})
+}
+
+// Doubt adds to c the gap that an unknown fact leaves.
+func (c *Condition) Doubt(what string, reason facts.Reason) {
+	c.Gaps = append(c.Gaps, GapFor(what, reason))
+}
+
+// Clauses returns the text of each problem.
+func (c Condition) Clauses() []string {
+	return sliceutil.Map(c.Problems, func(p Problem) string { return p.Clause })
 }
 
 // Gap is missing evidence that keeps a condition from being proved.
@@ -119,6 +115,12 @@ func GapFor(what string, reason facts.Reason) Gap {
 		skipped.Fix = finding.Advice(text.Sentence(reason.Hint))
 	}
 	return Gap{Skipped: skipped, Reason: reason}
+}
+
+// FailedChecks returns a gap for each check that was skipped because a request or a read has failed.
+func FailedChecks(notChecked []finding.Skipped) []Gap {
+	failed := sliceutil.Filter(notChecked, func(skipped finding.Skipped) bool { return skipped.IsFailure })
+	return sliceutil.Map(failed, func(skipped finding.Skipped) Gap { return Gap{Skipped: skipped} })
 }
 
 // Status is the result for one condition, in the terms that Kubernetes uses.
@@ -151,7 +153,6 @@ func (c *Condition) add(other Condition) {
 	}
 	c.Problems = appendNew(c.Problems, other.Problems)
 	c.Caveats = appendNew(c.Caveats, other.Caveats)
-	c.Unchecked = appendNew(c.Unchecked, other.Unchecked)
 	for _, gap := range other.Gaps {
 		if !slices.ContainsFunc(c.Gaps, func(listed Gap) bool { return listed.Duplicates(gap.Skipped) }) {
 			c.Gaps = append(c.Gaps, gap)
@@ -159,7 +160,7 @@ func (c *Condition) add(other Condition) {
 	}
 }
 
-func appendNew(list, items []string) []string {
+func appendNew[T comparable](list, items []T) []T {
 	for _, item := range items {
 		if !slices.Contains(list, item) {
 			list = append(list, item)
@@ -176,11 +177,11 @@ type Result struct {
 }
 
 func (c Condition) result() Result {
-	clauses := slices.Clone(c.Problems)
+	clauses := c.Clauses()
 	for _, gap := range c.Gaps {
 		clauses = append(clauses, gap.Because)
 	}
-	return Result{Type: c.Type, Status: c.Status(), Message: strings.Join(append(clauses, c.Limits()...), "; ")}
+	return Result{Type: c.Type, Status: c.Status(), Message: strings.Join(append(clauses, c.Caveats...), "; ")}
 }
 
 // Assessment is a verdict together with its reasons. The zero value has no verdict.
@@ -188,19 +189,18 @@ type Assessment struct {
 	Verdict    Verdict  `json:"verdict,omitempty"`
 	Conditions []Result `json:"conditions,omitempty"`
 
-	// Reasons combines the evidence about all required conditions, in their order. It has no type.
-	// If the verdict is [Unknown], it has at least one gap.
+	// Reasons combines the evidence about all required conditions, with the most serious problem first.
+	// It has no type. If the verdict is [Unknown], it has at least one gap.
 	Reasons Condition `json:"-"`
 }
 
-// Decide returns the verdict on the required conditions, which must be sorted with the most serious
-// first. observed can have any number of entries for a type, and those of other types are ignored.
+// Decide returns the verdict on the required conditions. observed can have any number of entries for
+// a type, and those of other types are ignored. otherGaps is missing evidence that belongs to no
+// particular condition, such as an argument that could not be read.
 //
-// [Degraded] claims that clients work, so an unknown condition that affects them takes precedence.
-// Otherwise, losing evidence could turn an outage into a milder verdict.
-func Decide(required []Type, observed []Condition) Assessment {
+// A problem that was seen outranks evidence that is missing, and any gap rules out [Healthy].
+func Decide(required []Type, observed []Condition, otherGaps ...Gap) Assessment {
 	var a Assessment
-	var hasOutage, mayHaveOutage, isReduced bool
 	var unproved Type
 	for _, t := range required {
 		condition := Condition{Type: t}
@@ -211,23 +211,20 @@ func Decide(required []Type, observed []Condition) Assessment {
 		}
 		a.Conditions = append(a.Conditions, condition.result())
 		a.Reasons.add(condition)
-
-		switch condition.Status() {
-		case False:
-			hasOutage = hasOutage || t.affectsClients()
-			isReduced = true
-		case Undecided:
-			mayHaveOutage = mayHaveOutage || t.affectsClients()
+		if condition.Status() == Undecided {
 			unproved = cmp.Or(unproved, t)
 		}
 	}
+	a.Reasons.add(Condition{Gaps: otherGaps})
 
+	problems := a.Reasons.Problems
+	slices.SortStableFunc(problems, func(x, y Problem) int { return cmp.Compare(x.Effect, y.Effect) })
 	switch {
-	case hasOutage:
+	case len(problems) > 0 && problems[0].Effect != Degradation:
 		a.Verdict = Unhealthy
-	case isReduced && !mayHaveOutage:
+	case len(problems) > 0:
 		a.Verdict = Degraded
-	case unproved == "" && len(required) > 0:
+	case unproved == "" && len(required) > 0 && len(otherGaps) == 0:
 		a.Verdict = Healthy
 	default:
 		a.Verdict = Unknown
@@ -245,23 +242,28 @@ func (a Assessment) Conclusion() string {
 	case Healthy:
 		return "the cluster is healthy" + a.Caveats()
 	case Degraded:
-		return "the cluster is degraded: " + strings.Join(a.Reasons.Problems, "; ") + a.Caveats()
+		return "the cluster is degraded: " + strings.Join(a.Reasons.Clauses(), "; ") + a.Caveats()
 	case NoStoredProblems:
 		return "the stored metadata shows no problems, but the present state is unknown"
 	case Unknown:
 		return "cannot tell whether the cluster is healthy: " + a.Reasons.Gaps[0].Because
 	default:
-		return "the cluster is unhealthy: " + strings.Join(a.Reasons.Problems, "; ")
+		return "the cluster is unhealthy: " + strings.Join(a.Reasons.Clauses(), "; ")
 	}
 }
 
 // Caveats continues a verdict with its limits, as in ", but no broker could be checked". It is
-// empty if there are none.
+// empty if there are none, or if they could not make the verdict any worse.
 func (a Assessment) Caveats() string {
-	if len(a.Reasons.Limits()) == 0 {
+	caveats := strings.Join(a.Reasons.Caveats, ", and ")
+	switch {
+	case caveats == "" || a.Verdict == Unhealthy:
 		return ""
+	case a.Verdict == Degraded:
+		return "; " + caveats
+	default:
+		return ", but " + caveats
 	}
-	return ", but " + strings.Join(a.Reasons.Limits(), ", and ")
 }
 
 // HasProblems reports whether the verdict is [Degraded] or [Unhealthy].

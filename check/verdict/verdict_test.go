@@ -8,12 +8,19 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 )
 
-var required = []verdict.Type{verdict.QuorumAdvances, verdict.PartitionsOnline, verdict.NodesUp}
+var required = []verdict.Type{verdict.Quorum, verdict.Nodes, verdict.Partitions}
 
 func proved(t verdict.Type) verdict.Condition { return verdict.Condition{Type: t, IsProved: true} }
 
+// refuted returns an outage for any condition but that of the nodes.
 func refuted(t verdict.Type) verdict.Condition {
-	return verdict.Condition{Type: t, IsProved: true, Problems: []string{"not " + string(t)}}
+	c := proved(t)
+	if t == verdict.Nodes {
+		c.Refute(verdict.Degradation, "not Nodes")
+	} else {
+		c.Refute(verdict.Outage, "not "+string(t))
+	}
+	return c
 }
 
 func doubted(t verdict.Type) verdict.Condition {
@@ -23,8 +30,8 @@ func doubted(t verdict.Type) verdict.Condition {
 
 func TestDecide(t *testing.T) {
 	const unknown = "cannot tell whether the cluster is healthy: "
-	quorum, online, up := proved(required[0]), proved(required[1]), proved(required[2])
-	limited := verdict.Condition{Type: verdict.NodesUp, Caveats: []string{"ACLs were hidden"}}
+	quorum, up, online := proved(required[0]), proved(required[1]), proved(required[2])
+	limited := verdict.Condition{Type: verdict.Nodes, Caveats: []string{"1 was skipped"}}
 
 	tests := []struct {
 		name     string
@@ -32,28 +39,33 @@ func TestDecide(t *testing.T) {
 		want     string
 	}{
 		{"all proved", []verdict.Condition{quorum, online, up}, "the cluster is healthy"},
-		{"caveat", []verdict.Condition{quorum, online, up, limited}, "the cluster is healthy, but ACLs were hidden"},
+		{"caveat", []verdict.Condition{quorum, online, up, limited}, "the cluster is healthy, but 1 was skipped"},
 		{"no evidence", nil, unknown + "no check could examine it"},
 		{"one check has not run", []verdict.Condition{quorum, online}, unknown + "no check could examine it"},
 		{"a gap outweighs a proof", []verdict.Condition{quorum, online, up, doubted(up.Type)}, unknown + "timed out"},
 		{
 			"reduced redundancy",
 			[]verdict.Condition{quorum, online, refuted(up.Type)},
-			"the cluster is degraded: not NodesUp",
+			"the cluster is degraded: not Nodes",
 		},
 		{
-			"clients may not work",
+			"a problem outweighs a gap",
 			[]verdict.Condition{quorum, doubted(online.Type), refuted(up.Type)},
-			unknown + "timed out",
+			"the cluster is degraded: not Nodes",
+		},
+		{
+			"the problem comes before a caveat",
+			[]verdict.Condition{quorum, online, limited, refuted(up.Type)},
+			"the cluster is degraded: not Nodes; 1 was skipped",
 		},
 		{
 			"an outage outweighs a gap",
 			[]verdict.Condition{refuted(up.Type), refuted(online.Type)},
-			"the cluster is unhealthy: not PartitionsOnline; not NodesUp",
+			"the cluster is unhealthy: not Partitions; not Nodes",
 		},
 		{
 			"a condition that is not required",
-			[]verdict.Condition{quorum, online, up, refuted(verdict.PartitionsWritable)},
+			[]verdict.Condition{quorum, online, up, refuted(verdict.Groups)},
 			"the cluster is healthy",
 		},
 	}
@@ -62,14 +74,17 @@ func TestDecide(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
 		}
 	}
+	gap := verdict.GapFor("an argument", facts.Reason{Message: "unreadable"})
+	if got := verdict.Decide(required, []verdict.Condition{quorum, up, online}, gap).Verdict; got != verdict.Unknown {
+		t.Errorf("with a gap outside the conditions, the verdict is %s, want unknown", got)
+	}
 	if got := verdict.Decide(nil, nil).Verdict; got != verdict.Unknown {
 		t.Errorf("without conditions, the verdict is %s, want unknown", got)
 	}
 }
 
-// TestLessEvidenceIsNeverBetter tries every combination of results, and loses each result in turn.
-func TestLessEvidenceIsNeverBetter(t *testing.T) {
-	bestFirst := []verdict.Verdict{verdict.Healthy, verdict.Degraded}
+// TestLessEvidenceIsNeverHealthy tries every combination of results, and loses each result in turn.
+func TestLessEvidenceIsNeverHealthy(t *testing.T) {
 	results := []func(verdict.Type) verdict.Condition{proved, refuted, doubted}
 
 	for combination := range 27 {
@@ -81,7 +96,7 @@ func TestLessEvidenceIsNeverBetter(t *testing.T) {
 		full := verdict.Decide(required, observed).Verdict
 		for lost := range observed {
 			got := verdict.Decide(required, slices.Delete(slices.Clone(observed), lost, lost+1)).Verdict
-			if slices.Contains(bestFirst, got) && got != full {
+			if got == verdict.Healthy {
 				t.Errorf("%+v is %s, but is %s without %s", observed, full, got, required[lost])
 			}
 		}

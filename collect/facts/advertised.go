@@ -45,8 +45,6 @@ type AdvertisedHost struct {
 	// network or the host rejected or ignored it. Neither is set if the attempt proves nothing.
 	AcceptsConnections bool   `json:"acceptsConnections,omitempty"`
 	Unreachable        string `json:"unreachable,omitempty"`
-
-	IsTLS bool `json:"-"`
 }
 
 // Address returns the advertised HOST:PORT.

@@ -18,9 +18,6 @@ type BrokerProbe struct {
 
 	// LogDirs has the sizes of the replicas only if a directory is nearly full.
 	LogDirs Fact[[]remote.LogDir] `json:"logDirs,omitzero"`
-	// OnlineReplicas are the partitions in the working log directories. They are collected only if
-	// another directory is offline.
-	OnlineReplicas Fact[map[metadata.TopicPartition]bool] `json:"-"`
 
 	// OpenTransactions are those without a recent write in the partitions that the broker
 	// leads. TransactionsFailure is set if the list may be incomplete.

@@ -30,9 +30,6 @@ type Contact struct {
 	// Config is what the broker reports. It is requested only with the broker keys of [collect.State], or if only
 	// the passed address leads to the broker.
 	Config Fact[map[string]remote.BrokerConfig] `json:"-"`
-	// Disks has only the log directories and the online replicas. They are requested only with the broker
-	// keys of [collect.State].
-	Disks BrokerProbe `json:"-"`
 }
 
 // Contact returns the result of contacting a node. It is the zero value if there was no attempt.

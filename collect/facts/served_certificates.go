@@ -28,9 +28,6 @@ type ServedCertificate struct {
 	NotBefore   time.Time `json:"notBefore"`
 	NotAfter    time.Time `json:"notAfter"`
 	Fingerprint string    `json:"fingerprint,omitempty"` // see [Fingerprint]
-
-	// Parsed is the certificate itself. It is nil in facts that were decoded from JSON.
-	Parsed *x509.Certificate `json:"-"`
 }
 
 // Fingerprint returns the SHA-256 hash of a certificate in hexadecimal.

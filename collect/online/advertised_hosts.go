@@ -32,7 +32,6 @@ func (c *Cluster) lookUpAdvertisedHosts(connector Connector) []*facts.Advertised
 		}
 		for _, endpoint := range brokers[id].Endpoints {
 			host := &facts.AdvertisedHost{NodeID: id, Listener: endpoint.Name, Host: endpoint.Host, Port: endpoint.Port}
-			host.IsTLS = remote.IsTLS(endpoint.Protocol)
 			host.IsLocalNode = c.localNode(id) != nil
 			hosts = append(hosts, host)
 		}

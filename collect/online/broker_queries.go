@@ -23,9 +23,9 @@ const (
 // as in progress. The coordinators are not queried about such a transaction.
 const recentWrite = 5 * time.Second
 
-// queryLogDirs is [brokerTarget.queryDisks] with the sizes that the checks of doctor need.
+// queryLogDirs sets [facts.BrokerProbe.LogDirs], with the sizes that the checks of doctor need.
 func (t *brokerTarget) queryLogDirs(state *image.Image) {
-	t.queryDisks()
+	t.LogDirs = t.describeLogDirs(nil)
 	if !slices.ContainsFunc(t.LogDirs.Value, facts.IsNearlyFull) {
 		return
 	}
@@ -42,22 +42,6 @@ func (t *brokerTarget) queryLogDirs(state *image.Image) {
 	if detailed := t.describeLogDirs(partitions); detailed.Known() {
 		t.LogDirs = detailed
 	}
-}
-
-// queryDisks sets [facts.BrokerProbe.LogDirs], without the sizes of replicas, and
-// [facts.BrokerProbe.OnlineReplicas].
-func (t *brokerTarget) queryDisks() {
-	t.LogDirs = t.describeLogDirs(nil)
-	if !t.HasOfflineLogDir() {
-		return
-	}
-
-	replicas, err := t.conn.OnlineReplicas(context.Background(), t.Address)
-	if err != nil {
-		t.OnlineReplicas = facts.NotKnown[map[metadata.TopicPartition]bool](QueryErrorReason(err))
-		return
-	}
-	t.OnlineReplicas = facts.Observe(replicas)
 }
 
 // describeLogDirs returns the broker's log directories, with the sizes of only the given replicas.

@@ -44,8 +44,8 @@ func QueryBroker(
 type viewDetail int
 
 const (
-	onlyPartitions   viewDetail = iota
-	withAvailability            // the topic configs in availabilityKeys
+	onlyPartitions viewDetail = iota
+	withMinISR                // min.insync.replicas of the under-replicated topics
 	withELR
 	withConfigs // the ELR and all topic configs
 )
@@ -122,7 +122,7 @@ func (q *Querier) AddBrokerViews(clusters []*Cluster) []*Cluster {
 	detail := withConfigs
 	switch {
 	case len(q.BrokerKeys) > 0:
-		detail = withAvailability
+		detail = withMinISR
 	case q.IsStateOnly:
 		detail = onlyPartitions
 	}

@@ -193,23 +193,23 @@ func (s *BrokerState) addTopics(
 
 // readTopicConfigs adds the configurations of the topics in s.Image.
 func (s *BrokerState) readTopicConfigs(ctx context.Context, conn *remote.Cluster, detail viewDetail) {
-	if detail != withAvailability && detail != withConfigs {
+	if detail != withMinISR && detail != withConfigs {
 		return
 	}
 
 	topics := s.Image.Topics.Names()
 	keys := availabilityKeys
-	limit := func(scope string) *facts.Reason {
-		message := fmt.Sprintf("with more than %d topics, kraftctl requests only %s", maxFullyDescribedTopics, scope)
-		return &facts.Reason{Cause: facts.NotAvailable, Message: message}
-	}
-	switch isLarge := len(topics) > maxFullyDescribedTopics; {
-	case isLarge && detail == withAvailability: // the answer could be larger than that for the partitions
+	switch {
+	case detail == withMinISR:
 		topics = s.shrunkTopics
-		s.TopicConfigsFailure = limit("those of under-replicated topics")
-	case isLarge:
-		s.TopicConfigsFailure = limit(text.And(keys))
-	case detail == withConfigs:
+		keys = []string{"min.insync.replicas"}
+	case len(topics) > maxFullyDescribedTopics:
+		s.TopicConfigsFailure = &facts.Reason{
+			Cause: facts.NotAvailable,
+			Message: fmt.Sprintf("with more than %d topics, kraftctl requests only %s",
+				maxFullyDescribedTopics, text.And(keys)),
+		}
+	default:
 		keys = nil
 	}
 

@@ -94,11 +94,7 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 			err = watchProgress(contact, target.conn, committed)
 		}
 		if keys := q.BrokerKeys; err == nil && len(keys) > 0 {
-			queryTogether(
-				func() { contact.Config = queryBrokerConfig(target.conn, target.Address, target.NodeID, keys...) },
-				func() { target.queryDisks() },
-			)
-			contact.Disks = *target.BrokerProbe
+			contact.Config = queryBrokerConfig(target.conn, target.Address, target.NodeID, keys...)
 		}
 		if err != nil {
 			contact.Failure = new(facts.ReasonOf(classifyConnectionError(err), err))

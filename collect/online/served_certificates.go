@@ -39,27 +39,6 @@ func (c *Cluster) probeCertificates(connector Connector) []*facts.TLSListener {
 	return append(listeners, c.probeFailedAddresses(connector)...)
 }
 
-// probeUnqueriedListeners fetches the certificates of the brokers' TLS listeners that accept connections,
-// but have not answered a request. For those that have, the handshake has verified the certificate.
-func probeUnqueriedListeners(c *facts.Cluster, connector Connector) []*facts.TLSListener {
-	var listeners []*facts.TLSListener
-	for _, host := range c.AdvertisedHosts {
-		contact := c.Contact(host.NodeID)
-		hasAnswered := contact.HasAnswered() && contact.Address == host.Address()
-
-		// On this machine, another machine's loopback address leads to a different server.
-		isForeignLoopback := host.IsLoopback() && !host.IsLocalNode && !facts.IsLoopback(contact.Address)
-		if host.IsTLS && host.AcceptsConnections && !hasAnswered && !isForeignLoopback {
-			listener := &facts.TLSListener{NodeID: host.NodeID, Name: host.Listener, Address: host.Address()}
-			listeners = append(listeners, listener)
-		}
-	}
-	forEachProbe(listeners, func(listener *facts.TLSListener) {
-		listener.Certificate = readCertificate(connector, listener.Address, nil)
-	})
-	return listeners
-}
-
 // probeFailedAddresses fetches the certificates at the TLS addresses that the user passed,
 // but that could not be queried with the client settings. An expired certificate may be
 // the reason.
@@ -173,6 +152,5 @@ func readCertificate(connector Connector, server string, dial remote.DialFunc) f
 		NotBefore:   certificate.NotBefore,
 		NotAfter:    certificate.NotAfter,
 		Fingerprint: facts.Fingerprint(certificate),
-		Parsed:      certificate,
 	})
 }

@@ -17,15 +17,6 @@ func (q *Querier) QueryState(cluster *Cluster) *facts.Cluster {
 		collected.Contacts, collected.AdvertisedHosts = q.contactNodes(cluster)
 		collected.RemoteConfigs = remoteConfigsOf(nil, collected.Contacts)
 	}
-	if len(q.BrokerKeys) > 0 {
-		collected.TLSListeners = probeUnqueriedListeners(collected, q.Connector)
-		for _, contact := range collected.Contacts {
-			probe := contact.Disks
-			probe.NodeID = contact.NodeID
-			probe.Failure = contact.Failure
-			collected.BrokerProbes = append(collected.BrokerProbes, &probe)
-		}
-	}
 	if cluster.View != nil {
 		addDynamicConfigs(cluster.Metadata.Value.Image, collected.RemoteConfigs)
 	}

@@ -15,13 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// recoveredConditions omits the conditions about redundancy and min.insync.replicas, because a lost
-// node may not have been replaced yet. For the other nodes, [verifier.findProblems] covers them.
-var recoveredConditions = []verdict.Type{
-	verdict.QuorumAdvances, verdict.MetadataCurrent, verdict.BrokersServe, verdict.PartitionsOnline,
-	verdict.SettingsAllowClients, verdict.NoOtherFault,
-}
-
 // healthChecks returns the checks of doctor, except the linter's. A recovery does not change the
 // configuration files. The guards are omitted too, because they can withdraw a finding that shows a problem.
 func healthChecks() check.Suite {
@@ -68,10 +61,17 @@ func (v *verifier) findProblems() []finding.Finding {
 		excused = v.absentNodes()
 	}
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
-		stopsGroups := f.Severity == finding.Error && check.HasRule(f, &validate.ConsumerGroupsCannotWork.Rule)
-		isProblem := health.IsOtherFault(f) || stopsGroups || check.HasRule(f, health.ReplicasNotInSync)
+		isProblem := isClusterError(f) || check.HasRule(f, health.ReplicasNotInSync)
 		return isProblem && !isAboutStrays(f) && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
 	})
+}
+
+// isClusterError reports whether f is an error that the recovered cluster must not have. A recovery does
+// not change the settings, so a wrong one counts only if no consumer group can work.
+func isClusterError(f finding.Finding) bool {
+	_, isAboutSetting := validate.Lookup(f.Rule)
+	stopsGroups := check.HasRule(f, &validate.ConsumerGroupsCannotWork.Rule)
+	return f.Severity == finding.Error && (!isAboutSetting || stopsGroups)
 }
 
 func (v *verifier) hasOfflinePartition() bool {
@@ -124,8 +124,8 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 	}
 
 	// The errors that remain are excused, or are listed as remaining work.
-	finished := health.OtherFaults(finding.Report{NotChecked: v.Health.NotChecked})
-	assessment := verdict.Decide(recoveredConditions, append(slices.Clone(v.Health.Conditions), finished))
+	conditions := sliceutil.Map(v.Health.Conditions, tolerateLostNodes)
+	assessment := verdict.Decide(health.RunningConditions, conditions, verdict.FailedChecks(v.Health.NotChecked)...)
 	if assessment.Verdict != verdict.Healthy {
 		return CheckPending.resultf("%s", assessment.Conclusion())
 	}
@@ -138,13 +138,24 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 		}
 	}
 	result := CheckPassed.resultf("every partition is online, and in sync on all running brokers")
-	result.caveats = assessment.Reasons.Limits()
+	result.caveats = assessment.Reasons.Caveats
 	if slices.ContainsFunc(problems, isHangingTransaction) {
 		result.caveats = append(result.caveats, "a hanging transaction blocks read_committed consumers")
 	}
-	writable := verdict.Decide([]verdict.Type{verdict.PartitionsWritable}, v.Health.Conditions)
-	for _, problem := range writable.Reasons.Problems {
-		result.caveats = append(result.caveats, problem+", so writes with acks=all fail there")
+	for _, problem := range verdict.Decide(health.RunningConditions, v.Health.Conditions).Reasons.Problems {
+		if problem.Effect == verdict.RejectsWrites {
+			result.caveats = append(result.caveats, problem.Clause+", so writes with acks=all fail there")
+		}
 	}
 	return result
+}
+
+// tolerateLostNodes returns c without the evidence about redundancy and min.insync.replicas, because a
+// lost node may not have been replaced yet. For the other nodes, [verifier.findProblems] covers that.
+func tolerateLostNodes(c verdict.Condition) verdict.Condition {
+	c.Problems = sliceutil.Filter(c.Problems, func(p verdict.Problem) bool { return p.Effect == verdict.Outage })
+	if c.Type == verdict.Partitions {
+		c.Gaps = nil // a doubt about the metadata itself is also a gap of the other conditions
+	}
+	return c
 }

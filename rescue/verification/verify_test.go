@@ -129,10 +129,12 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		stopped := nodestate.Node{ID: s.numbers(args[0])[0], State: nodestate.Down, IsNeeded: true}
 		s.seen.States.Nodes = []nodestate.Node{stopped}
 	case "caveat":
-		limited := verdict.Condition{Type: verdict.BrokersServe, Caveats: []string{strings.Join(args, " ")}}
+		limited := verdict.Condition{Type: verdict.Nodes, Caveats: []string{strings.Join(args, " ")}}
 		s.seen.Health.Conditions = append(s.seen.Health.Conditions, limited)
-	case "refuted":
-		refuted := verdict.Condition{Type: verdict.Type(args[0]), Problems: []string{strings.Join(args[1:], " ")}}
+	case "outage", "rejects-writes":
+		effects := map[string]verdict.Effect{"outage": verdict.Outage, "rejects-writes": verdict.RejectsWrites}
+		refuted := verdict.Condition{Type: verdict.Type(args[0])}
+		refuted.Refute(effects[keyword], strings.Join(args[1:], " "))
 		s.seen.Health.Conditions = append(s.seen.Health.Conditions, refuted)
 	case "no-doctor":
 		s.seen.Health = nil

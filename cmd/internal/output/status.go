@@ -156,20 +156,14 @@ func formatVerdict(s *status.Summary, doctor finding.Command) string {
 	nextStep := "To find the cause, run: " + text.Escape(doctor.String()) + "\n"
 	var heading string
 	switch {
-	case s.Verdict == verdict.Unknown && len(s.Problems) == 0:
-		return "Cannot tell whether the cluster is healthy.\n" + nextStep
 	case s.Verdict == verdict.Unknown:
-		heading = "Cannot tell whether clients can work. The cluster has these problems:"
+		return "Cannot tell whether the cluster is healthy.\n" + nextStep
 	case !s.HasProblems():
 		return text.Sentence(s.Conclusion()) + "\n"
 	case s.Directory != "" && len(s.Evidence) == 0:
 		heading = "The cluster was " + string(s.Verdict) + " when the last record was written:"
-	case s.Verdict == verdict.Degraded && s.Caveats() != "":
-		heading = "The cluster is degraded. No outage was seen" + s.Caveats() + ":"
-	case s.Verdict == verdict.Degraded:
-		heading = "The cluster is degraded. Clients can work, but redundancy is reduced:"
 	default:
-		heading = "The cluster is unhealthy:"
+		heading = "The cluster is " + string(s.Verdict) + ":"
 	}
 
 	var b strings.Builder
@@ -181,6 +175,9 @@ func formatVerdict(s *status.Summary, doctor finding.Command) string {
 				b.WriteString("    " + line + "\n")
 			}
 		}
+	}
+	if s.Caveats() != "" {
+		b.WriteString(text.Sentence(strings.Join(s.Reasons.Caveats, ", and ")) + "\n")
 	}
 	return b.String() + nextStep
 }

@@ -233,11 +233,11 @@ const otherID = "4L6g3nShT-eMCtK--X86sw"
 var (
 	clusterFaults = []fault{
 		offsetsTopicImpossible, brokerFrozen, brokerHung, brokerStopped,
-		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung, directoryOffline,
+		partitionOffline, replicaBehind, controllerStopped, quorumStalled, leaderHung,
 	}
 
-	// status does not query the transactions.
-	doctorFaults = append([]fault{transactionHangs}, clusterFaults...)
+	// status queries neither the transactions nor the disks.
+	doctorFaults = append([]fault{transactionHangs, directoryOffline}, clusterFaults...)
 
 	brokerDiskFaults = []fault{otherClusterID, lastReplicaLost, otherTopicID, checkpointCorrupt}
 	diskFaults       = append([]fault{metadataLost, segmentCorrupt, snapshotCorrupt}, brokerDiskFaults...)

@@ -135,12 +135,10 @@ func formatSummary(diagnosis *health.Diagnosis) string {
 	switch problems := diagnosis.Problems(); {
 	case problems > 0 && diagnosis.Verdict == verdict.Healthy:
 		return found + "; the cluster is otherwise healthy" + diagnosis.Caveats()
-	case problems > 0 && diagnosis.Verdict == verdict.Degraded && diagnosis.Caveats() != "":
-		return found + "; the cluster is degraded. No outage was seen" + diagnosis.Caveats()
 	case problems > 0 && isRunning && diagnosis.Verdict == verdict.Unknown:
-		return found + "; cannot tell whether clients can work"
+		return found + "; cannot tell whether the cluster is healthy"
 	case problems > 0 && isRunning:
-		return found + "; the cluster is " + string(diagnosis.Verdict)
+		return found + "; the cluster is " + string(diagnosis.Verdict) + diagnosis.Caveats()
 	case problems > 0:
 		return found
 	case diagnosis.HasProblems():

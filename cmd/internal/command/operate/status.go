@@ -46,17 +46,15 @@ func NewStatus(app *cli.App) *cobra.Command {
 each node, and the number of offline and under-replicated partitions. To find the cause of a problem,
 run 'kraftctl doctor'.
 
-The verdict is one of these:
-  healthy    the quorum commits records, every broker answers and applies metadata, every partition
-             is fully replicated, and no setting stops clients
-  degraded   clients work, but a voter, a broker with replicas or a pod is not up, a partition is
-             under-replicated, or a disk is offline or full. A routine restart looks like this.
-  unhealthy  some clients cannot work: the quorum has no leader or does not commit records, a
-             partition is offline or below min.insync.replicas, or a setting stops clients
-  unknown    no outage was seen, but a request failed or a broker is unreachable from here
+A cluster is healthy if these four conditions hold:
+  quorum      one controller leads, and it commits records
+  nodes       every voter, and every broker with replicas, is current and answers
+  partitions  each has a live leader, and all replicas are in sync
+  groups      the offsets topic exists, or there are enough brokers to create it
 
-The command connects to every broker, as a client does. If no advertised address works behind a
-port-forward, or if Kafka denies a supplementary request, the verdict lists the skipped checks.
+It is unhealthy without a quorum, with a partition that is offline or below min.insync.replicas, or if
+no consumer group can work. After any other failed condition, as in a routine restart, it is degraded.
+The verdict is "unknown" if no problem was seen, but a request failed or a broker is unreachable.
 
 If kraftctl cannot read the metadata log, it uses the metadata of the broker that you pass. That
 requires the Describe permission on the cluster and on all topics. The verdict is "unknown" if no
@@ -80,7 +78,7 @@ With both flags, the command prints the changes until the cluster is healthy.
 Exit codes:
   0  the cluster is healthy, or the stored metadata shows no problems
   1  the cluster is degraded or unhealthy, or was so according to the stored metadata
-  2  invalid arguments, or the state could not be determined completely`,
+  2  invalid arguments, or the verdict is "unknown"`,
 		Example: `  kraftctl status kafka://controller1:9093
   kraftctl status -c /etc/kafka/server.properties --wait 5m
   kraftctl status k8s://prod/kafka --watch

@@ -98,10 +98,8 @@ func (n node) onlineReplicas() []kmsg.DescribeLogDirsResponseDirTopic {
 		})
 	}
 
-	hasOfflineReplica := n.HasOfflineReplica && slices.Contains(n.HasOfflineDirectory, n.id)
 	for topic, partition := range n.state().Topics.All() {
-		isOffline := hasOfflineReplica && isFaulty(topic.Name, partition.ID)
-		if slices.Contains(partition.Replicas, n.id) && !isOffline {
+		if slices.Contains(partition.Replicas, n.id) {
 			add(topic.Name, partition.ID)
 		}
 	}

@@ -65,8 +65,6 @@ type Cluster struct {
 
 	// HasOfflineDirectory lists the brokers that report a second log directory, which has failed.
 	HasOfflineDirectory []int32
-	// HasOfflineReplica puts partition 1 of [Topic] into those directories. The ISR does not change.
-	HasOfflineReplica bool
 
 	// CreatesReplicas makes the brokers report another replica of a new topic in each second.
 	CreatesReplicas bool
