@@ -257,7 +257,7 @@ func TestLastLeaderLostItsDisk(t *testing.T) {
 	c.mustHaveRecords(t, recordCount)
 }
 
-// TestEmptyLastLeaderIsWaiting follows doctor on the host of a last leader that was restarted with an
+// TestEmptyLastLeaderIsWaiting follows doctor for a last leader that was restarted with an
 // empty disk, and is waiting for the controller.
 func TestEmptyLastLeaderIsWaiting(t *testing.T) {
 	requireFullSuite(t)

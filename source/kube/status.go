@@ -51,7 +51,6 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 	summary := member.summarizeStatus(now)
 	summary.Workload = w.Address.String()
 	summary.Strimzi = w.describeStrimzi()
-	summary.StatefulSet = w.describeStatefulSet()
 	summary.Settings = member.Config
 	namespace := member.Address.Namespace
 	summary.Kubectl = w.client.ShellCommand(namespace)
@@ -84,24 +83,10 @@ func (w *Workload) PodStates(now time.Time) []podstatus.Status {
 		states[i] = member.summarizeStatus(now).Status
 		states[i].Workload = w.Address.String()
 		states[i].Kubectl = w.kubectl()
-		states[i].StatefulSet = w.describeStatefulSet()
 		states[i].Strimzi = strimzi
 		states[i].Message = "" // may be the end of a log, with secrets
 	}
 	return states
-}
-
-// describeStatefulSet returns nil unless the workload is a StatefulSet.
-func (w *Workload) describeStatefulSet() *podstatus.StatefulSet {
-	if w.set == nil {
-		return nil
-	}
-	return &podstatus.StatefulSet{
-		Name:          w.set.Metadata.Name,
-		FirstOrdinal:  w.set.Spec.Ordinals.Start,
-		Replicas:      w.set.Spec.Replicas,
-		DeletesClaims: w.set.Spec.ClaimRetention.WhenScaled == "Delete",
-	}
 }
 
 // blockingReasons are the events that explain why a pod or its sandbox has not been created.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // Kind is the kind of object that manages the pods of a [Workload].
@@ -193,12 +193,19 @@ func (w *Workload) ReplicasToInclude(member *Member) int {
 
 // ScaleCommand returns the command that sets the replica count of a StatefulSet.
 func (w *Workload) ScaleCommand(replicas int) finding.Command {
-	return podstatus.StatefulSet{Name: w.Address.Name}.ScaleCommand(w.kubectl(), replicas)
+	return w.kubectl().With("scale", "statefulset", w.Address.Name, "--replicas="+strconv.Itoa(replicas))
 }
 
-// RetainClaimsFix returns the step that must precede a scale-down. The workload must be a StatefulSet.
+// RetainClaimsFix returns the step that must precede a scale-down, or nothing if the claims are kept
+// anyway. The workload must be a StatefulSet.
 func (w *Workload) RetainClaimsFix() finding.Fix {
-	return w.describeStatefulSet().RetainClaimsFix(w.kubectl())
+	if w.set.Spec.ClaimRetention.WhenScaled != "Delete" {
+		return finding.Fix{}
+	}
+	name := w.set.Metadata.Name
+	const retain = `{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}`
+	return finding.Fixf("Make StatefulSet %s keep its claims, which the next step would otherwise delete.", name).
+		Run(w.kubectl().With("patch", "statefulset", name, "--patch", retain))
 }
 
 // Stopping returns the pods that are terminating, or that a scale-down is about to delete.

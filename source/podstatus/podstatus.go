@@ -20,9 +20,6 @@ type Status struct {
 	Workload     string   `json:"workload"`
 	ClusterFlags []string `json:"clusterFlags,omitempty"`
 
-	// StatefulSet is nil unless the user passed the address of the pod's StatefulSet.
-	StatefulSet *StatefulSet `json:"statefulSet,omitempty"`
-
 	// Strimzi is the cluster to which the pod belongs. It is nil unless the operator manages the pod.
 	Strimzi *Strimzi `json:"strimzi,omitempty"`
 	// Pool is the KafkaNodePool of a pod that Strimzi manages.
