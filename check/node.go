@@ -25,6 +25,9 @@ type Node struct {
 	Version release.Release
 	Now     time.Time // when the facts were collected
 
+	// Pod is nil unless the node was read from a Kubernetes pod. File is then the address of the pod.
+	Pod *facts.Pod
+
 	// Log is the node's metadata log. It is empty, not nil, if the log is unknown.
 	Log *facts.MetadataLog
 
@@ -266,6 +269,27 @@ func (n *Node) ConfigArgument() string {
 		return ConfigPlaceholder
 	}
 	return n.File
+}
+
+// SettingsLocation names the place where the user edits the node's settings. kraftctl derives the
+// configuration of a pod, so that is not a file.
+func (n *Node) SettingsLocation() string {
+	switch {
+	case n.Pod == nil:
+		return n.File
+	case n.Pod.Strimzi != nil:
+		return "the resources of Strimzi cluster " + n.Pod.Strimzi.Name
+	default:
+		return "the manifests of " + n.Pod.Workload
+	}
+}
+
+// DoctorCommand returns the command that diagnoses the node together with its configuration.
+func (n *Node) DoctorCommand() finding.Command {
+	if n.Pod != nil {
+		return finding.NewCommand("kraftctl", "doctor", n.Pod.Workload).With(n.Pod.ClusterFlags...)
+	}
+	return finding.NewCommand("kraftctl", "doctor", n.ConfigArgument())
 }
 
 // DisklessTopics returns the sorted names of the topics in metadata for which the node needs no

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -106,8 +107,10 @@ func NewPass(cluster *facts.Cluster) *Pass {
 
 		skippedScopes: map[int]scope{},
 	}
+	pods := cluster.AllPods()
 	for _, collected := range cluster.Nodes {
 		n := newNode(collected, p.Version)
+		n.Pod, _ = sliceutil.Find(pods, func(pod *facts.Pod) bool { return pod.Address == n.File })
 		n.Now = cluster.Time
 		n.Effective = collected.ConfigInEffect(cluster.NewestMetadata())
 		n.ReplacedStores = replacedStores(cluster, collected)

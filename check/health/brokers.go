@@ -70,7 +70,7 @@ var brokersCheck = &check.Check{
 	Optional: nodestate.Kinds | facts.KindAdvertised | facts.KindBrokerProbes | facts.KindConfig |
 		facts.KindRecentChanges | facts.KindServerLogs | facts.KindDirectories | facts.KindReplicas |
 		facts.KindMetadataLog | facts.KindAdvertisedHosts | facts.KindStores |
-		facts.KindRemoteConfigs | facts.KindRunningConfig,
+		facts.KindRemoteConfigs | facts.KindRunningConfig | facts.KindPods,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkBrokers,
 }
@@ -214,6 +214,12 @@ func checkBrokers(p *check.Pass) {
 		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != facts.NotCollected {
 			p.SkipUnknown(string(check.AreaPartitions), reason)
 		}
+		return
+	}
+
+	// The metadata on a pod's volume is outdated if the quorum has failed. If it has not, the running
+	// cluster reports the same problems.
+	if p.Cluster.StoredMetadata.Known() && len(p.Cluster.AllPods()) > 0 {
 		return
 	}
 

@@ -25,7 +25,7 @@ var unseenNodesGuard = &check.Check{
 
 // checkUnseenNodes asks for the nodes that were not passed, if a start depends on them.
 func checkUnseenNodes(p *check.Pass) {
-	if runsInPods(p) {
+	if len(p.Cluster.AllPods()) > 0 {
 		return // Kubernetes chooses the order in which pods start
 	}
 
@@ -46,12 +46,6 @@ func checkUnseenNodes(p *check.Pass) {
 		p.Require(beforeStarts(finding.Advice("If any broker has lost power or a disk, or a recovery has replaced "+
 			"a node, first pass "+passAllNodes+", and follow that advice instead."), anyStart))
 	}
-}
-
-// runsInPods reports whether any of the arguments refers to pods.
-func runsInPods(p *check.Pass) bool {
-	hasPods := func(cluster *facts.Cluster) bool { return len(cluster.Pods) > 0 }
-	return hasPods(p.Cluster) || slices.ContainsFunc(p.Cluster.Premises.OtherClusters, hasPods)
 }
 
 func anyStart(finding.Action) bool { return true }

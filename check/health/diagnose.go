@@ -70,24 +70,13 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	for _, cluster := range clusters {
 		report := check.Run(amongOthers(cluster, clusters), Checks())
 		preconditions = append(preconditions, report.Preconditions...)
-
-		// The metadata on a pod's volume may be outdated.
-		if len(pods) > 0 && cluster.StoredMetadata.Known() {
-			removeStoredSymptoms(report)
-		}
 		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
-		warnAboutEphemeralData(report.Findings, cluster.Lint.Value, pods)
-		if len(nodes)+len(pods) == 0 {
-			referToHosts(report.Findings, cluster)
-		}
 		diagnosis.add(cluster, report)
 		conditions = append(conditions, report.Conditions...)
 	}
 
 	diagnosis.assess(clusters, conditions, len(pods) > 0)
 
-	adviseForPods(diagnosis.Findings, pods)
-	adviseForStrimzi(diagnosis.Findings, pods)
 	analysis := causeAnalysis{nodes: nodes}
 	diagnosis.Findings = mergeSharedSymptoms(analysis.group(mergeLoggedWarnings(diagnosis.Findings)))
 

@@ -51,12 +51,18 @@ func checkLastMetadataCopy(p *check.Pass, pods []*facts.Pod) {
 		if isRegistered {
 			continue
 		}
-		p.Report(lastCopyFinding(voter, replaced, isKnown))
+		recovery := start.NewQuorumRecovery(cluster, nodeIDsOfPods(voters), nodeIDsOfPods(replaced))
+		p.Report(lastCopyFinding(voter, replaced, recovery, isKnown))
 		if !isKnown {
 			p.Skip(fmt.Sprintf("whether the other controllers have the metadata of controller %d", *voter.NodeID),
 				"no metadata of those controllers could be read")
 		}
 	}
+}
+
+// nodeIDsOfPods returns the node IDs of pods, which must be known.
+func nodeIDsOfPods(pods []*facts.Pod) []int32 {
+	return sliceutil.Map(pods, func(pod *facts.Pod) int32 { return *pod.NodeID })
 }
 
 // awaitsStart reports whether a voter has a claim with data, on which Kafka has yet to start. A
@@ -103,9 +109,11 @@ func findRegistration(cluster *facts.Cluster, voters []*facts.Pod, id int32) (is
 
 // lastCopyFinding describes a voter that must not start. isConfirmed is true if the replaced voters
 // are known to have a metadata log that the voter has never followed.
-func lastCopyFinding(voter *facts.Pod, replaced []*facts.Pod, isConfirmed bool) finding.Finding {
+func lastCopyFinding(
+	voter *facts.Pod, replaced []*facts.Pod, recovery start.QuorumRecovery, isConfirmed bool,
+) finding.Finding {
 	id := *voter.NodeID
-	lost := sliceutil.Map(replaced, func(pod *facts.Pod) int32 { return *pod.NodeID })
+	lost := recovery.LostVoters
 	others := text.Nodes("controller", lost)
 
 	f := start.MetadataLost.At(finding.Place{File: voter.Address},
@@ -121,7 +129,6 @@ func lastCopyFinding(voter *facts.Pod, replaced []*facts.Pod, isConfirmed bool) 
 	f.Why = fmt.Sprintf("Strimzi formats empty volumes, so %s can form a new, empty cluster with the same ID. If "+
 		"controller %d joins that cluster, it truncates its metadata log, and all topics disappear.", others, id)
 
-	recovery := start.QuorumRecovery{Sources: []string{voter.Workload}, LostVoters: lost, HasSurvivingVoter: true}
 	f.Fix = finding.Forbidf(finding.Start(slices.Concat([]int32{id}, lost)...),
 		"Do not let pod %s start, and do not delete its claim. A repaired pod starts by itself.", voter.Name).
 		Casef("If %s lost their volumes at the same time, stop the cluster now and recover the quorum", others).

@@ -12,14 +12,16 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // LintCheck reports the results of the linter.
 var LintCheck = &check.Check{
 	Subject:  "configurations",
 	Needs:    facts.KindLint,
-	Optional: facts.KindConfig | facts.KindLiveMetadata | facts.KindMetadataLog,
+	Optional: facts.KindConfig | facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindPods,
 	Cluster:  checkLint,
 }
 
@@ -63,10 +65,41 @@ func checkLint(p *check.Pass) {
 		if f.Severity == finding.Error && check.HasRule(f, internalTopicRules...) {
 			f.Impact = finding.Degraded
 		}
+		if slices.Contains(lint.FromKubernetes, f.File) {
+			f.Fix = deployedFix(p.Cluster, f)
+		}
 		if f.Severity > finding.Info {
 			p.Report(attributeLintFinding(p, f))
 		}
 	}
+}
+
+// ephemeralDataRules report that Kafka's data is not on a volume.
+var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.Slug, validate.LogDirInTmp.Slug}
+
+// deployedFix returns the fix for a finding of the linter about an object that was read from Kubernetes.
+// The linter's own fix is meant for a manifest that has yet to be applied.
+func deployedFix(cluster *facts.Cluster, f finding.Finding) finding.Fix {
+	isReady := func(pod *facts.Pod) bool { return pod.State == podstatus.Ready }
+	strimzi := cluster.Strimzi()
+
+	var fix finding.Fix
+	if slices.Contains(ephemeralDataRules, f.Rule) && slices.ContainsFunc(cluster.AllPods(), isReady) {
+		fix = finding.Forbidf(finding.Action{},
+			"Do not change the pod template yet. Any change replaces the running pods and deletes their data.").
+			Thenf("Save the data first, for example by mirroring the topics to another cluster.")
+	}
+
+	switch {
+	case strimzi == nil || !strings.Contains(f.File, "/configmap/") || f.Fix.IsEmpty():
+	case manifest.StrimziDropsKey(f.Key, "", nil):
+		fix = fix.Thenf("Make the following change through the listeners, storage or other fields of the Kafka "+
+			"and KafkaNodePool resources, because Strimzi generates %s.", f.Key)
+	default:
+		fix = fix.Thenf("Make the following change in spec.kafka.config of the Kafka resource %s, because Strimzi "+
+			"can undo edits elsewhere.", strimzi.Name)
+	}
+	return fix.Then(f.Fix)
 }
 
 // knowsACLs reports whether other checks can read the ACLs of the node that a file configures.

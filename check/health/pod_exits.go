@@ -22,19 +22,26 @@ func explainExit(pod *facts.Pod) podProblem {
 	problem := problemFromLog(pod)
 	reported := strings.Join(problem.evidence, "\n")
 
+	heapSetting := "KAFKA_HEAP_OPTS"
+	groupSetting := "securityContext.fsGroup in the pod's spec"
+	if pod.Strimzi != nil {
+		heapSetting = "jvmOptions of the KafkaNodePool"
+		groupSetting = "template.pod.securityContext.fsGroup in the KafkaNodePool"
+	}
+
 	switch {
 	case pod.Reason == "OOMKilled":
 		problem = podProblem{rule: podFailed}
 		problem.summary = fmt.Sprintf("container %s was killed because it exceeded its memory limit", pod.Container)
 		problem.why = "The limit must cover the Java heap and the memory that the JVM uses outside of the heap."
-		problem.fix = finding.Advice("Increase resources.limits.memory, or decrease -Xmx in KAFKA_HEAP_OPTS.")
+		problem.fix = finding.Fixf("Increase resources.limits.memory, or decrease -Xmx in %s.", heapSetting)
 
 	case !pod.HasFSGroup && isDeniedOnClaim(reported, pod.ClaimMounts):
 		problem.rule = podFailed
 		problem.summary = "the volume is not writable, and securityContext.fsGroup is missing"
 		problem.why = "A new volume usually belongs to root. Without fsGroup, Kafka's user cannot write to it."
-		problem.fix = finding.Advice("Set securityContext.fsGroup in the pod's spec to the group ID of the user that "+
-			"runs Kafka, such as 1000.", "Delete the failing pods, so that Kubernetes recreates them.")
+		problem.fix = finding.Fixf("Set %s to the group ID of the user that runs Kafka, such as 1000.", groupSetting).
+			Thenf("Delete the failing pods, so that Kubernetes recreates them.")
 
 	case pod.PassedCheck && strings.Contains(reported, "No readable meta.properties"):
 		problem.rule = podFailed

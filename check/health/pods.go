@@ -246,12 +246,7 @@ func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
 	}
 
 	workload := cluster.Pods[0].Workload
-	recovery := start.QuorumRecovery{
-		Sources:           []string{workload},
-		LostVoters:        lost,
-		HasSurvivingVoter: len(lost) < len(voters),
-		Nodes:             cluster.Nodes,
-	}
+	recovery := start.NewQuorumRecovery(cluster, voters, lost)
 	f := start.NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
 		text.Nodes("controller", lost))
 	f.Impact = finding.MetadataLoss

@@ -25,7 +25,7 @@ func checkRepairs(p *check.Pass) {
 	for _, loss := range sliceutil.Filter(p.Findings(), isLostReplica) {
 		if node := analysis.nodeOf(loss); node != nil && !slices.Contains(guarded, node) {
 			guarded = append(guarded, node)
-			p.Require(analysis.resolveLossFirst(loss, runsInPods(p)))
+			p.Require(analysis.resolveLossFirst(loss, len(p.Cluster.AllPods()) > 0))
 		}
 	}
 }

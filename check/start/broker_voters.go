@@ -38,12 +38,12 @@ func checkBrokerKnowsVoters(p *check.Pass, n *check.Node) {
 	f.Key = key
 	f.Why = "The broker will replicate the metadata log but will never register with the controllers. " +
 		"controller.quorum.bootstrap.servers is sufficient only for a dynamic quorum."
-	f.Fix = finding.Fixf("Copy %s from a controller's configuration file to %s.", key, n.File)
+	f.Fix = finding.Fixf("Copy %s from a controller's configuration file to %s.", key, n.SettingsLocation())
 	if leader := p.Election.Leader; leader != nil {
 		entries := text.FormatEach(leader.Voters, func(voter config.Voter) string {
 			return fmt.Sprintf("%d@%s", voter.ID, voter.HostPort)
 		})
-		f.Fix = finding.Fixf("Set %s=%s in %s.", key, strings.Join(entries, ","), n.File)
+		f.Fix = finding.Fixf("Set %s=%s in %s.", key, strings.Join(entries, ","), n.SettingsLocation())
 	}
 	p.NeverReady(n, f)
 }

@@ -38,6 +38,9 @@ var settingsRejectedLaterCheck = &check.Check{
 
 // validateFix returns the advice to run the linter on the source of a node's configuration.
 func validateFix(n *check.Node) finding.Fix {
+	if n.Pod != nil {
+		return finding.Fixf("Fix the errors reported by:").Run(n.DoctorCommand())
+	}
 	if n.FromVariables {
 		return finding.Advice("Run 'kraftctl validate' on the Compose file or manifest that sets the variables, " +
 			"and fix the errors.")

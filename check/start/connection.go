@@ -49,7 +49,7 @@ func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *
 			Detail: fmt.Sprintf("none of the controller addresses in %s matches a listener of %s",
 				client.File, controller.Title()),
 			Fix: fmt.Sprintf("Correct the address of %s in controller.quorum.voters or "+
-				"controller.quorum.bootstrap.servers in %s.", controller.Title(), client.File),
+				"controller.quorum.bootstrap.servers in %s.", controller.Title(), client.SettingsLocation()),
 		}
 	}
 

@@ -131,7 +131,7 @@ func checkLoginIsAccepted(p *check.Pass, n *check.Node) {
 		f := neverJoins.At(n.QuorumPlace(), "%s will not join the cluster: it cannot authenticate to the controllers",
 			n.Title())
 		f.Fix = finding.Fixf("Compare the credentials and certificates for listener %s with those of a running node, "+
-			"and correct them in %s.", n.ControllerListenerName(), n.File)
+			"and correct them in %s.", n.ControllerListenerName(), n.SettingsLocation())
 		f.Why = "The node cannot fetch the metadata log or register."
 		p.NeverReady(n, f.WithEvidence(failure.Message))
 	default:

@@ -106,6 +106,11 @@ func withLeaderLogFix(p *check.Pass, n *check.Node, f finding.Finding) finding.F
 
 // askLeaderFix returns the step that has doctor compare the node's metadata log with the leader's.
 func askLeaderFix(p *check.Pass, n *check.Node) finding.Fix {
+	fix := finding.Fixf("When the quorum has a leader, get the next step for %s.", n.Title())
+	if n.Pod != nil {
+		return fix.Run(n.DoctorCommand())
+	}
+
 	arguments := n.Facts.PresentArguments()
 	command := finding.NewCommand("kraftctl", "doctor").With(arguments...)
 
@@ -114,8 +119,7 @@ func askLeaderFix(p *check.Pass, n *check.Node) finding.Fix {
 	if !findsControllers {
 		command = command.With("kafka://CONTROLLER:PORT")
 	}
-	return finding.Fixf("When the quorum has a leader, get the next step for %s.", n.Title()).
-		Run(command.With(p.Cluster.Access.Flags...))
+	return fix.Run(command.With(p.Cluster.Access.Flags...))
 }
 
 // recoverOnlyVoterFix returns the steps for the only voter if its own files cannot provide the metadata.

@@ -193,9 +193,9 @@ func threadCountFix(n *check.Node, effective *config.Effective) finding.Fix {
 	}
 
 	line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
-	if n.FromVariables {
+	if n.FromVariables || n.Pod != nil {
 		return finding.Fixf("Set %s in %s before you start broker %d, to match the dynamic config.",
-			line, n.File, n.NodeID)
+			line, n.SettingsLocation(), n.NodeID)
 	}
 	addLine := finding.NewCommand("printf", `\n`+line+`\n`).WriteTo(n.File)
 	addLine.AppendsOutput = true

@@ -45,7 +45,7 @@ var lostHistoryCheck = &check.Check{
 	Rules:        []*finding.Rule{MetadataLost, SnapshotDiverged, NodeReplaced},
 	Needs:        facts.KindMetadataLog,
 	Wants:        facts.KindDirectories,
-	Optional:     returnFacts&^facts.KindDirectories | facts.KindVoters | facts.KindReplicas,
+	Optional:     facts.KindPods | returnFacts&^facts.KindDirectories | facts.KindVoters | facts.KindReplicas,
 	FindsHazards: true,
 	Cluster:      checkLostHistory,
 }
@@ -153,9 +153,10 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
 		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
 
+	stop := finding.Fixf("Stop the controllers, so that you can recover the old metadata.").
+		Does(finding.Stop(comparison.Leader.VoterIDs()...))
 	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes).
-		Thenf("Stop the controllers, so that you can recover the old metadata.").
-		Does(finding.Stop(comparison.Leader.VoterIDs()...)).
+		Then(stopForRecovery(p.Cluster, stop)).
 		Then(restoreHistoryFix(p, holders))
 	return f
 }

@@ -165,10 +165,10 @@ func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 
 	fix = fix.Casef("If a broker or a backup has a copy of the metadata log").
 		Thenf("Replace SOURCES with the log directories of all other brokers and the newest backup, if any.").
-		Thenf(followPlan).Run(recovery.command().With("SOURCES")).
+		Then(recovery.planStep(followPlan, "SOURCES")).
 		Casef("If no copy survives")
 
-	rebuild := recovery.command().With("--without-metadata")
+	rebuild := []string{"--without-metadata"}
 
 	// Without a metadata log, only a controller's configuration has the addresses of the voters.
 	hasSettings := func(n *check.Node) bool { return n.Facts.HasStorageSettings() }
@@ -176,15 +176,16 @@ func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 	if !slices.ContainsFunc(controllersOf(p), hasSettings) && !asksForConfig {
 		fix = fix.Thenf("Replace %s with the controller's configuration file. Repeat -c for each controller.",
 			check.ConfigPlaceholder)
-		rebuild = rebuild.With("-c", check.ConfigPlaceholder)
+		rebuild = append(rebuild, "-c", check.ConfigPlaceholder)
 	}
 	if slices.ContainsFunc(p.AllNodes, (*check.Node).IsBroker) {
 		fix = fix.Thenf(addBrokers)
 	} else {
 		fix = fix.Thenf("Replace SOURCES with the log directories of all brokers.")
-		rebuild = rebuild.With("SOURCES")
+		rebuild = append(rebuild, "SOURCES")
 	}
-	return fix.Thenf("Rebuild the topics without their settings, users or ACLs. " + followPlan).Run(rebuild)
+	const instruction = "Rebuild the topics without their settings, users or ACLs. " + followPlan
+	return fix.Then(recovery.planStep(instruction, rebuild...))
 }
 
 const lostLogTopic = "lost-metadata-log"

@@ -40,7 +40,7 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 		f := metadataLogElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"),
 			"the metadata log of %s is in directory %s, but Kafka expects it in %s",
 			n.Title(), dir.Path, n.MetadataLogDir)
-		f.Fix = finding.Fixf("Set metadata.log.dir=%s in %s.", dir.Path, n.File)
+		f.Fix = finding.Fixf("Set metadata.log.dir=%s in %s.", dir.Path, n.SettingsLocation())
 		if n.MetadataDirectory().HasMetadataLog {
 			f = f.WithEvidence(n.MetadataLogDir + " also has a metadata log, and one of the two is outdated")
 			f.Fix = finding.Casef("If the node last ran with the log in %s", dir.Path).Then(f.Fix).

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -22,6 +23,9 @@ type QuorumRecovery struct {
 
 	// Nodes are the nodes among whose metadata logs the plan chooses, as far as they were read.
 	Nodes []*facts.Node
+
+	// needsImage is true if the plan cannot read the volumes without an image that the user must name.
+	needsImage bool
 }
 
 // NewQuorumRecovery returns the recovery of a quorum that has lost some of its voters. It passes the
@@ -50,39 +54,61 @@ func NewQuorumRecovery(cluster *facts.Cluster, voters, lost []int32) QuorumRecov
 		}
 	}
 	recovery.Sources = slices.Concat(recovery.Sources, cluster.Access.UnreadHosts, cluster.Access.Flags)
+
+	// On Kubernetes, the plan finds the nodes through their workloads.
+	if pods := cluster.AllPods(); len(pods) > 0 {
+		workloads := slices.Compact(sliceutil.Map(pods, func(pod *facts.Pod) string { return pod.Workload }))
+		recovery.Sources = slices.Concat(workloads, pods[0].ClusterFlags)
+
+		// Strimzi's pods have no kraftctl image with which a helper could read their volumes.
+		recovery.needsImage = cluster.Strimzi() != nil && !slices.Contains(pods[0].ClusterFlags, "--image")
+	}
 	return recovery
 }
 
-// command returns the command that plans the recovery.
-func (r QuorumRecovery) command() finding.Command {
-	command := recoverCommand.With(r.Sources...).With(deadFlag, strings.Join(text.Strings(r.LostVoters), ","))
+// stopForRecovery returns the steps that stop a cluster before its recovery is planned. onHosts is
+// the result for any other platform than Strimzi, whose operator would start the pods again.
+func stopForRecovery(cluster *facts.Cluster, onHosts finding.Fix) finding.Fix {
+	if strimzi := cluster.Strimzi(); strimzi != nil {
+		return strimzi.StopAdvice()
+	}
+	return onHosts
+}
+
+// planStep returns the step that runs 'recover plan' with further arguments. instruction introduces it.
+func (r QuorumRecovery) planStep(instruction string, arguments ...string) finding.Fix {
+	command := recoverCommand.With(r.Sources...).With("--dead", strings.Join(text.Strings(r.LostVoters), ","))
 	if !r.HasSurvivingVoter {
 		command = command.With("--as-node", fmt.Sprint(r.LostVoters[0]))
 	}
 	if r.Copy != nil {
 		command = command.With("--copy", fmt.Sprint(*r.Copy))
 	}
-	return command
+	command = command.With(arguments...)
+	if r.needsImage {
+		instruction = "Replace IMAGE with a kraftctl image that the cluster can pull. " + instruction
+		command = command.With("--image", "IMAGE")
+	}
+	return finding.Fixf("%s", instruction).Run(command)
 }
 
 const followPlan = "Follow the plan printed by:"
 
 // Advice returns the steps that plan the recovery.
 func (r QuorumRecovery) Advice() finding.Fix {
-	command := r.command()
 	inconsistent, firstOffset, hasOtherLog := r.findInconsistentLogs()
 	switch {
 	case len(inconsistent) == 0:
-		return finding.Fixf(followPlan).Run(command)
+		return r.planStep(followPlan)
 	case hasOtherLog:
-		return finding.Fixf("No controller can replay the metadata log of %s. If the plan selects that log, "+
-			"select another with --copy. Follow the plan printed by:", text.Nodes("node", inconsistent)).Run(command)
+		return r.planStep(fmt.Sprintf("No controller can replay the metadata log of %s. If the plan selects that "+
+			"log, select another with --copy. %s", text.Nodes("node", inconsistent), followPlan))
 	default:
 		return finding.Fixf("No controller can replay the metadata log of %s from offset %d on, so prefer an intact "+
 			"log or a recent backup.", text.Nodes("node", inconsistent), firstOffset).
 			Casef("To discard the metadata changes from that offset on instead").
 			Thenf("Stop all brokers.").Does(finding.Stop()).
-			Thenf(followPlan).Run(command.With("--end-offset", fmt.Sprint(firstOffset)))
+			Then(r.planStep(followPlan, "--end-offset", fmt.Sprint(firstOffset)))
 	}
 }
 
@@ -105,10 +131,7 @@ func (r QuorumRecovery) findInconsistentLogs() (ids []int32, firstOffset int64, 
 	return ids, firstOffset, hasOtherLog
 }
 
-// In the command of [QuorumRecovery.Advice], the sources are between recoverCommand and deadFlag.
 var recoverCommand = finding.NewCommand("kraftctl", "recover", "plan")
-
-const deadFlag = "--dead"
 
 // PlansRecovery reports whether the fix of f has the command of [QuorumRecovery.Advice].
 func PlansRecovery(f finding.Finding) bool {
@@ -118,28 +141,4 @@ func PlansRecovery(f finding.Finding) bool {
 func isRecoveryPlan(command finding.Command) bool {
 	return len(command.Args) >= len(recoverCommand.Args) &&
 		slices.Equal(command.Args[:len(recoverCommand.Args)], recoverCommand.Args)
-}
-
-// WithRecoveryImage returns fix with a placeholder for --image in the command of
-// [QuorumRecovery.Advice], unless that command already has the flag.
-func WithRecoveryImage(fix finding.Fix) finding.Fix {
-	return fix.MapSteps(func(step finding.Step) finding.Step {
-		if isRecoveryPlan(step.Command) && !slices.Contains(step.Command.Args, "--image") {
-			step.Text = "Replace IMAGE with a kraftctl image that the cluster can pull. " + step.Text
-			step.Command = step.Command.With("--image", "IMAGE")
-		}
-		return step
-	})
-}
-
-// WithRecoverySources returns fix with other sources in the command of [QuorumRecovery.Advice],
-// if fix has that command.
-func WithRecoverySources(fix finding.Fix, sources []string) finding.Fix {
-	return fix.MapCommands(func(command finding.Command) finding.Command {
-		firstFlag := slices.Index(command.Args, deadFlag)
-		if firstFlag <= len(recoverCommand.Args) || !isRecoveryPlan(command) {
-			return command
-		}
-		return recoverCommand.With(sources...).With(command.Args[firstFlag:]...)
-	})
 }

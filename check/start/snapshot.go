@@ -141,7 +141,7 @@ func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.Snaps
 	default:
 		f.Fix = stopIfRunning(n).
 			Thenf("The node needs the leader's log. When the other controllers have a leader, get the next step.").
-			Run(finding.NewCommand("kraftctl", "doctor", n.ConfigArgument()))
+			Run(n.DoctorCommand())
 	}
 	return f
 }
@@ -167,7 +167,7 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 	// Without the leader's log, it is unknown what the node would lose.
 	if comparison.Snapshot == nil {
 		f.Fix = finding.Fixf("The leader's log could not be read. To compare the logs again, run:").
-			Run(finding.NewCommand("kraftctl", "doctor", n.ConfigArgument()))
+			Run(n.DoctorCommand())
 		return f
 	}
 
@@ -179,7 +179,7 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 	f.Fix = finding.Casef("If the running quorum has the right history").
 		Then(adoptLeaderHistoryFix(p, n)).
 		Casef("If the controllers have lost their logs by accident").
-		Thenf("Stop all nodes.").Does(finding.Stop()).
+		Then(stopForRecovery(p.Cluster, finding.Fixf("Stop all nodes.").Does(finding.Stop()))).
 		Then(restoreHistoryFix(p, []*check.Node{n}))
 	return f
 }

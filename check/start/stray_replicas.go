@@ -214,9 +214,12 @@ func recoverableStraysFinding(p *check.Pass, n *check.Node, strays []strayCandid
 	f := describeStrays(p, n, strays, verb)
 	f.Severity = finding.Warning
 	f.Why = why
-	f.Fix = finding.Advice("After the broker has started, list any stray replicas.").
-		Run(finding.NewCommand("kraftctl", "doctor").With(n.Facts.PresentArguments()...).
-			With(p.Cluster.Access.Flags...))
+	doctor := n.DoctorCommand()
+	if n.Pod == nil {
+		doctor = finding.NewCommand("kraftctl", "doctor").With(n.Facts.PresentArguments()...).
+			With(p.Cluster.Access.Flags...)
+	}
+	f.Fix = finding.Advice("After the broker has started, list any stray replicas.").Run(doctor)
 	return f
 }
 

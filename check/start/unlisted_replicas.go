@@ -195,7 +195,7 @@ func describeUnlisted(n *check.Node, unlisted []facts.Replica) finding.Finding {
 	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Keep %s stopped until %s have elected a leader.",
 		n.Title(), controllers).
 		Thenf("When there is a leader, get the next step.").
-		Run(finding.NewCommand("kraftctl", "doctor", n.ConfigArgument()))
+		Run(n.DoctorCommand())
 	return f
 }
 

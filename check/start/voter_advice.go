@@ -330,7 +330,7 @@ func metadataVersion(p *check.Pass) int16 {
 
 // doctorCommand returns the command that diagnoses n.
 func doctorCommand(p *check.Pass, n *check.Node) finding.Command {
-	return finding.NewCommand("kraftctl", "doctor", n.File).With(p.VersionFlag()...)
+	return n.DoctorCommand().With(p.VersionFlag()...)
 }
 
 // WithSplitBrainAdvice returns f, a finding about two leaders, with the result of comparing

@@ -95,7 +95,7 @@ func replaceVoterFix(n *check.Node) finding.Fix {
 		Thenf("Start the voters that still have their original disks.").Does(finding.StartOthers(n.NodeID)).
 		Thenf("Once they have a leader, make sure that %s is running.", n.Title()).Does(finding.Start(n.NodeID)).
 		Thenf("Get the command that updates the voter set.").
-		Run(finding.NewCommand("kraftctl", "doctor", n.ConfigArgument())).
+		Run(n.DoctorCommand()).
 		Casef("If a majority of the original disks is lost").Thenf("Recover the quorum.").See("lost-quorum")
 }
 

@@ -13,10 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// IsClusterAddress reports whether name, such as the file of a finding, refers to a running cluster
-// or to one of its pods rather than to a file.
-func IsClusterAddress(name string) bool { return source.IsCluster(name) || source.IsKubernetes(name) }
-
 // Access holds what a printed command needs in addition to [Node.Arguments].
 type Access struct {
 	// UnreadHosts are the ssh:// arguments that could not be read, whichever cluster they belong to.
