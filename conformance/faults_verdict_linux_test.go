@@ -108,8 +108,9 @@ func trueVerdict(p *faultPlan, clientsFail bool) string {
 		losesPartition = needsEveryBroker && p.isBroker(p.targetIDs[0])
 	}
 
+	stopsGroups := clientsFail && p.setting == tooManyOffsetReplicas
 	switch {
-	case p.losesQuorum() || losesPartition || p.setting == tooManyOffsetReplicas:
+	case p.losesQuorum() || losesPartition || stopsGroups:
 		return verdictUnhealthy
 	case p.degradesCluster():
 		return verdictDegraded
