@@ -36,10 +36,15 @@ func ruleOf(f finding.Finding) *finding.Rule {
 	return &finding.Rule{Slug: f.Rule}
 }
 
-// group sorts findings, and moves each finding that another one explains into that finding's Related
-// list. It drops a finding that is a less precise copy of another. A cause takes over the prohibitions
-// of the errors among its effects.
+// group returns one finding for each fault, in the order of the report.
 func (a causeAnalysis) group(findings []finding.Finding) []finding.Finding {
+	return mergeSharedSymptoms(a.groupByCause(mergeLoggedWarnings(findings)))
+}
+
+// groupByCause sorts findings, and moves each finding that another one explains into that finding's
+// Related list. It drops a finding that is a less precise copy of another. A cause takes over the
+// prohibitions of the errors among its effects.
+func (a causeAnalysis) groupByCause(findings []finding.Finding) []finding.Finding {
 	var sorted []finding.Finding
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), a.compare) {
 		if !slices.ContainsFunc(sorted, func(other finding.Finding) bool { return isLessPreciseCopy(f, other) }) {

@@ -179,7 +179,7 @@ func TestGroupByCause(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var got []string
-			for _, cause := range (causeAnalysis{}).group(test.findings) {
+			for _, cause := range (causeAnalysis{}).groupByCause(test.findings) {
 				got = append(got, cause.Message)
 				for _, effect := range cause.Related {
 					got = append(got, "  "+effect.Message)
@@ -346,7 +346,7 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 	}
 	for _, test := range tests {
 		var got []string
-		for _, f := range (causeAnalysis{}).group(mergeLoggedWarnings(test.findings)) {
+		for _, f := range (causeAnalysis{}).group(test.findings) {
 			got = append(got, f.Rule)
 		}
 		if !slices.Equal(got, test.want) {

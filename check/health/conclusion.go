@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -35,8 +36,12 @@ func isOutage(f finding.Finding) bool {
 	return f.Impact == finding.Outage && f.Severity == finding.Error
 }
 
-// ProtectsData reports whether f has a prohibition or warns about data loss.
+// ProtectsData reports whether f has a prohibition, warns about data loss, or repairs a corrupt
+// metadata log, for which 'inspect verify' refers to doctor.
 func (d *Diagnosis) ProtectsData(f finding.Finding) bool {
+	if check.HasRule(f, loading.Damage) {
+		return true
+	}
 	return d.threatensData(f) || len(f.Forbids) > 0 || slices.Contains(ephemeralDataRules, f.Rule)
 }
 

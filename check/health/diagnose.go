@@ -54,13 +54,14 @@ const (
 	OfRunningCluster
 )
 
-// Diagnose runs the checks of doctor on each cluster, and combines the results.
+// Diagnose runs the checks of doctor on each cluster, groups and sorts their findings, and applies
+// the prohibitions. Apart from that, a finding is printed as its check has built it.
 func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	var nodes []*facts.Node
-	var pods []*facts.Pod
+	hasPods := false
 	for _, cluster := range clusters {
 		nodes = append(nodes, cluster.Nodes...)
-		pods = append(pods, cluster.Pods...)
+		hasPods = hasPods || len(cluster.Pods) > 0
 	}
 
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
@@ -75,12 +76,11 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 		conditions = append(conditions, report.Conditions...)
 	}
 
-	diagnosis.assess(clusters, conditions, len(pods) > 0)
+	diagnosis.assess(clusters, conditions, hasPods)
 
-	analysis := causeAnalysis{nodes: nodes}
-	diagnosis.Findings = mergeSharedSymptoms(analysis.group(mergeLoggedWarnings(diagnosis.Findings)))
+	diagnosis.Findings = causeAnalysis{nodes: nodes}.group(diagnosis.Findings)
 
-	// From here on, only the fixes change, and a finding moves only if it prohibits an earlier fix.
+	// This step comes last, because it moves a prohibition before the fixes that refer to it.
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings, preconditions...)
 
 	diagnosis.sortAndDeduplicate()
