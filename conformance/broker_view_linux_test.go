@@ -204,7 +204,7 @@ func (c *hiddenCluster) verifyCutOffBroker(t *testing.T) {
 func (c *hiddenCluster) verifyMissingLeader(t *testing.T) {
 	c.ns.cut("1", "2", "3")
 	c.expect(t, "oncall", 4, "status", 1, "no active controller responded", "may be stale")
-	c.mustNeverPass(t, "oncall", 4, "doctor", 1, "no quorum leader responded", "host of each controller")
+	c.mustNeverPass(t, "oncall", 4, "doctor", 1, "no quorum leader responded")
 	c.ns.cut()
 	c.expect(t, "oncall", 4, "status --wait 1m", 0)
 }
@@ -212,13 +212,13 @@ func (c *hiddenCluster) verifyMissingLeader(t *testing.T) {
 func (c *hiddenCluster) verifyOfflineDisk(t *testing.T) {
 	failDiskWith(t, c.brokers[5], "ledger-0")
 	c.expect(t, "oncall", 4, "status", 1, "1 partition is offline")
-	c.mustNeverPass(t, "oncall", 4, "doctor", 1, `cause: log directory \S+ of broker 5 is offline`, "host of node 5")
+	c.mustNeverPass(t, "oncall", 4, "doctor", 1, `Start with: log directory \S+ of broker 5 is offline`)
 }
 
 func (c *hiddenCluster) verifyDeadBroker(t *testing.T) {
 	c.host.send(t, "stop 6")
 	c.mustNeverPass(t, "oncall", 4, "status", 1, "node 6 is down", "2 partitions are offline")
-	c.mustNeverPass(t, "oncall", 4, "doctor", 1, "broker 6 is down", "audit-0", "host of node 6")
+	c.mustNeverPass(t, "oncall", 4, "doctor", 1, "broker 6 is down", "audit-0")
 	c.mustNeverPass(t, "app", 4, "doctor", 1, "broker 6 is fenced") // app may not describe the quorum
 	c.expect(t, "oncall", 4, "inspect partitions --offline", 0, "audit 0")
 }

@@ -276,13 +276,6 @@ func (c *Cluster) SetISR(isr ...int32) {
 	c.changePartition(topic, partition, isr)
 }
 
-// SetDynamicConfig sets a key of a topic or a broker. The broker with the empty name is the default.
-func (c *Cluster) SetDynamicConfig(resource image.Resource, key, value string) {
-	c.append(0, &metadata.ConfigRecord{
-		ResourceType: resource.Type, ResourceName: resource.Name, Name: key, Value: metadata.Str(value),
-	})
-}
-
 // Stop stops a node. A broker is fenced and leaves the ISRs. The quorum leader gets no successor.
 func (c *Cluster) Stop(id int32) {
 	c.stopped[id] = c.log.Next
