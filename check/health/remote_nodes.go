@@ -16,7 +16,7 @@ func listViewGaps(p *check.Pass, view *facts.BrokerView) {
 	}
 
 	skipped := finding.Skipped{
-		What:    "the recent changes, ACLs, quotas, cordons and other listeners",
+		What:    "the recent changes, ACLs and other listeners",
 		Because: "kraftctl used the metadata of the broker at " + view.Server + "; " + remote.LogRequirement,
 	}
 	for _, query := range p.Cluster.Quorums {

@@ -25,9 +25,7 @@ const (
 )
 
 // availabilityKeys are the topic configs that decide whether clients can write.
-var availabilityKeys = []string{
-	"min.insync.replicas", "unclean.leader.election.enable", "max.message.bytes", "message.timestamp.before.max.ms",
-}
+var availabilityKeys = []string{"min.insync.replicas", "unclean.leader.election.enable"}
 
 // readImage fills s.Image with the answers of s.Server, except for the topic configs. It records the
 // requests that have failed.
