@@ -27,7 +27,6 @@ var searchFunctions = []string{
 var maySearchMessages = map[string]string{
 	// These files search the text of other programs.
 	"check/health/strimzi.go":           "the conditions of Strimzi",
-	"check/health/strimzi_progress.go":  "the conditions of Strimzi",
 	"explain/explain.go":                "the catalogue of Kafka's messages",
 	"kraft/config/listener_mistakes.go": "a listener's name in Kafka's message",
 	"kraft/remote/kerberos/errors.go":   "the errors of gokrb5",
@@ -35,7 +34,6 @@ var maySearchMessages = map[string]string{
 	"kraft/remote/token_endpoint.go":    "the errors of net/http",
 	"source/kube/logs.go":               "the logs of containers",
 	"source/kube/status.go":             "the events of Kubernetes",
-	"source/kube/strimzi.go":            "the conditions of Strimzi",
 
 	// These files search for a value that they would print, so any wording works.
 	"cmd/internal/command/cli/usage_errors.go": "the errors of cobra, and a flag's value in an error",
