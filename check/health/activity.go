@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -13,9 +14,11 @@ const maxActivityLength = 240
 
 // describeActivity returns lines of evidence that show what a node is doing: the end of its log, and the
 // last errors in the logs next to it. They often show a cause that no rule knows. The result is empty if
-// log is nil, or has errors that another finding reports.
-func describeActivity(log *facts.ServerLog) []string {
-	if log == nil || slices.ContainsFunc(log.Errors.Value, func(e facts.LogError) bool { return !e.IsSymptom }) {
+// there is no log, or if another finding reports why the node does not work.
+func describeActivity(n *check.Node) []string {
+	log := n.Facts.ServerLog
+	isReported := func(e facts.LogError) bool { return !e.IsSymptom }
+	if log == nil || n.Exits() || slices.ContainsFunc(log.Errors.Value, isReported) {
 		return nil
 	}
 

@@ -56,7 +56,7 @@ var controllersRespondCheck = &check.Check{
 	Subject: "the controllers",
 	Needs:   facts.KindQuorum,
 	Optional: facts.KindConfig | facts.KindVoters | facts.KindStores | facts.KindDirectories |
-		facts.KindMetadataLog | nodestate.Kinds,
+		facts.KindMetadataLog | facts.KindServerLogs | nodestate.Kinds,
 	Cluster: checkControllersRespond,
 }
 
@@ -212,6 +212,10 @@ func reportMissingLeader(p *check.Pass, query *facts.QuorumQuery) {
 	f.IsSymptom = f.Key == ""
 	if f.IsSymptom {
 		f = withSuspectedLoss(p, withStoppedMajority(p.Census, f))
+	}
+	isWaiting := func(n *check.Node) bool { return !n.Facts.Ready && start.HasProcess(n.Facts) }
+	if n, found := sliceutil.Find(p.GivenNodes, isWaiting); found && f.IsSymptom {
+		f = f.WithEvidence(describeActivity(n)...)
 	}
 
 	// With the disks of a node, withSuspectedLoss has added the whole command.

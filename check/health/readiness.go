@@ -80,8 +80,8 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 	for _, role := range readiness.UnreadyRoles {
 		f = f.WithEvidence(role.Role + " role: " + role.Reason)
 	}
-	if f.IsSymptom && !n.Exits() {
-		f = f.WithEvidence(describeActivity(n.Facts.ServerLog)...)
+	if f.IsSymptom && !p.Census.LacksLeader { // otherwise, reportMissingLeader quotes the log
+		f = f.WithEvidence(describeActivity(n)...)
 	}
 	p.Report(f)
 }

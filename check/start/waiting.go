@@ -6,7 +6,6 @@ package start
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
@@ -187,7 +186,7 @@ func stopWaitingFix(nodes []*check.Node, pods []*facts.Pod) finding.Fix {
 	}
 
 	// preflight reads the volumes of pods, but does not collect the pods.
-	isInPod := func(n *check.Node) bool { return strings.HasPrefix(n.File, "k8s://") }
+	isInPod := func(n *check.Node) bool { return facts.IsPodAddress(n.File) }
 	if len(pods) > 0 || slices.ContainsFunc(nodes, isInPod) {
 		ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
 		return finding.Fixf("Stop %s now, because Kafka is already running and will rejoin as soon as it can. "+

@@ -13,6 +13,9 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
+// IsPodAddress reports whether name, such as the configuration file of a node, refers to a pod.
+func IsPodAddress(name string) bool { return source.IsKubernetes(name) }
+
 // Access holds what a printed command needs in addition to [Node.Arguments].
 type Access struct {
 	// UnreadHosts are the ssh:// arguments that could not be read, whichever cluster they belong to.
