@@ -102,12 +102,16 @@ func TestDumpSelectsTheRecordsOfTheTimeline(t *testing.T) {
 				within := metalog.Whole()
 				within.From = from
 				for id := range brokers {
-					opts := timeline.Options{Range: within, Selection: selector.Selection{Broker: selector.NewBroker(id)}}
-					checked += checkAgreement(t, log, opts, Filter{Selection: selector.Selection{Broker: selector.NewBroker(id)}})
+					opts := timeline.Options{Range: within}
+					opts.Broker = selector.NewBroker(id)
+					selection := selector.Selection{Broker: selector.NewBroker(id)}
+					checked += checkAgreement(t, log, opts, Filter{Selection: selection})
 				}
 				for name := range topics {
-					opts := timeline.Options{Range: within, Selection: selector.Selection{Topic: selector.NewTopic(name)}}
-					checked += checkAgreement(t, log, opts, Filter{Selection: selector.Selection{Topic: selector.NewTopic(name)}})
+					opts := timeline.Options{Range: within}
+					opts.Topic = selector.NewTopic(name)
+					selection := selector.Selection{Topic: selector.NewTopic(name)}
+					checked += checkAgreement(t, log, opts, Filter{Selection: selection})
 				}
 			}
 			if checked == 0 {
@@ -174,7 +178,8 @@ func TestBrokerSelectsThePartitionsThatItHosts(t *testing.T) {
 	}
 	for _, test := range tests {
 		log := test.node.Log(t)
-		got := dumpedOffsets(t, log, Filter{Selection: selector.Selection{Broker: selector.NewBroker(broker)}}, metalog.Whole())
+		selection := selector.Selection{Broker: selector.NewBroker(broker)}
+		got := dumpedOffsets(t, log, Filter{Selection: selection}, metalog.Whole())
 		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: got offsets %v, want %v", test.name, got, test.want)
 		}
@@ -184,7 +189,8 @@ func TestBrokerSelectsThePartitionsThatItHosts(t *testing.T) {
 			single := metalog.Whole()
 			single.From = offset
 			single.To = offset
-			got := dumpedOffsets(t, log, Filter{Selection: selector.Selection{Broker: selector.NewBroker(broker)}}, single)
+			selection := selector.Selection{Broker: selector.NewBroker(broker)}
+			got := dumpedOffsets(t, log, Filter{Selection: selection}, single)
 			if want := slices.Contains(test.want, offset); (len(got) > 0) != want {
 				t.Errorf("%s: offset %d alone is selected = %t, want %t", test.name, offset, !want, want)
 			}

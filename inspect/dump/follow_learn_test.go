@@ -28,7 +28,8 @@ func TestFollowLearnsNewTopicsAndACLs(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	var out strings.Builder
-	opts := dump.Options{JSON: true, Limit: 4, Filter: dump.Filter{Selection: selector.Selection{Topic: selector.NewTopic("orders")}}}
+	opts := dump.Options{JSON: true, Limit: 4}
+	opts.Filter.Topic = selector.NewTopic("orders")
 	sink := dump.Sink{Out: &out, Flush: func() error { return nil }}
 	if err := dump.Follow(ctx, node.Log(t), opts, time.Millisecond, sink); err != nil {
 		t.Fatal(err)

@@ -91,7 +91,7 @@ func TestInitialRecords(t *testing.T) {
 			var hasVoters bool
 			for step, err := range openLog(t, files, ".").Replay(span) {
 				if err != nil {
-					asDamage(t, err)
+					_ = asDamage(t, err) // fails the test for any other error
 					continue
 				}
 				if r, ok := step.Record.Record.(*metadata.TopicRecord); ok {

@@ -70,7 +70,6 @@ type StrimziResource struct {
 	replicas int             // only for a pool
 	storage  strimziStorage  // only for a pool
 	template strimziTemplate // the user's additions to the pods
-
 }
 
 // StrimziCondition is an entry of status.conditions. Secrets in its message are hidden.

@@ -78,7 +78,8 @@ func learnTopicNames(targets *source.Targets, paths []string, opts *dump.Options
 // as each coordinator partition, because some coordinator records have only the topic ID.
 func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options) error {
 	// The other filters refer to the partition, not to the metadata log.
-	topicOnly := dump.Options{Filter: dump.Filter{Selection: selector.Selection{Topic: opts.Filter.Topic}}, Workers: opts.Workers}
+	topicOnly := dump.Options{Workers: opts.Workers}
+	topicOnly.Filter.Topic = opts.Filter.Topic
 
 	seen := map[string]bool{}
 	for _, name := range paths {
