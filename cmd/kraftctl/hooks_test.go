@@ -152,7 +152,9 @@ func TestHooksWithPreCommit(t *testing.T) {
 		}
 	})
 
-	clientFiles := map[string]string{"kafka.properties": "bootstrap.servers=kafka1:9092\n"}
+	// The hook for the whole repository fails unless it finds a node.
+	clientFiles := maps.Clone(validFiles)
+	clientFiles["kafka.properties"] = "bootstrap.servers=kafka1:9092\n"
 	tests := []struct {
 		name     string
 		files    map[string]string
