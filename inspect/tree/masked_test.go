@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // TestMaskedEncodesNonFiniteQuotas checks that quota values for which JSON has no number
@@ -24,5 +25,16 @@ func TestMaskedEncodesNonFiniteQuotas(t *testing.T) {
 	const want = `"before":"NaN","after":"+Inf"`
 	if !strings.Contains(string(got), want) {
 		t.Errorf("Marshal() = %s, want it to contain %s", got, want)
+	}
+}
+
+func TestValueThatBecomesSecretIsMasked(t *testing.T) {
+	value := func(text string, isSecret bool) *tree.Node {
+		return tree.Leaf(func() []tree.Field { return []tree.Field{{Value: text, Secret: isSecret}} })
+	}
+
+	changes := tree.Masked(tree.DiffNodes("/key", value("plain", false), value("password=hunter2", true)), false)
+	if got := changes[0].Fields[0].New; got != release.Redacted {
+		t.Errorf("the new value is %q, want %q", got, release.Redacted)
 	}
 }
