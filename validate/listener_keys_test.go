@@ -58,7 +58,7 @@ func TestSeparatorsInListenerVariables(t *testing.T) {
 	}
 }
 
-// Kafka 3.9.2 exits with "Could not find a 'KafkaServer' ... entry" on the properties of the faulty rows.
+// Kafka 3.9.2 exits with "Could not find a 'KafkaServer' ... entry" on properties files like the faulty rows.
 func TestContainerWithoutJAASConfiguration(t *testing.T) {
 	const compose = `services:
   kafka:
@@ -86,6 +86,7 @@ func TestContainerWithoutJAASConfiguration(t *testing.T) {
 		{variables: []string{plain, jaas}},
 		{variables: []string{plain, "KAFKA_OPTS: -Djava.security.auth.login.config=/etc/kafka/jaas.conf"}},
 		{variables: []string{plain, "KAFKA_OPTS: ${OPTIONS}"}},
+		{variables: []string{plain, "JAVA_TOOL_OPTIONS: ${OPTIONS}"}},
 		{variables: []string{plain}, wantRule: "security-setting-missing", wantFix: "MY__APP_PLAIN_SASL_JAAS_CONFIG"},
 		{variables: []string{jaas}, wantRule: "security-setting-missing", wantFix: "KAFKA_SASL_ENABLED_MECHANISMS"},
 		{variables: []string{plain, misspelled}, wantRule: "unknown-key", wantFix: "MY__APP_PLAIN_SASL_JAAS_CONFIG"},

@@ -107,9 +107,10 @@ func (c *container) hasNoJAASFile() bool {
 		return false
 	}
 
-	// The JVM reads further variables, such as JAVA_TOOL_OPTIONS.
+	// Further variables have JVM options, such as JAVA_TOOL_OPTIONS and JDK_JAVA_OPTIONS.
 	return !slices.ContainsFunc(c.env, func(variable setting) bool {
-		return strings.Contains(variable.value, "java.security.")
+		hasUnknownOptions := variable.whyUnknown != "" && strings.HasSuffix(variable.name, "_OPTIONS")
+		return hasUnknownOptions || strings.Contains(variable.value, "java.security.")
 	})
 }
 
