@@ -79,7 +79,7 @@ type InactiveReplica struct {
 	Partition string `json:"topicPartition"` // TOPIC-PARTITION
 	Suffix    string `json:"suffix"`         // "delete", "stray" or "future"
 
-	// Bytes is the total size of the files in the directory, as far as they can be listed.
+	// Bytes is the total size of the segments in the directory, as far as they can be listed.
 	Bytes int64 `json:"size,omitempty"`
 
 	// TopicID is read only for a stray replica. It is zero if partition.metadata is unusable.

@@ -144,20 +144,16 @@ func (r *contentsReader) addPartitions(partitions []facts.PartitionDirectory) er
 	return nil
 }
 
-// readInactiveReplica adds up the file sizes of a deleted, stray or future replica, and
-// passes its files to the ownership scan.
+// readInactiveReplica measures a deleted, stray or future replica, and passes its files to the
+// ownership scan.
 func (r *contentsReader) readInactiveReplica(parsed facts.PartitionDirectory) facts.InactiveReplica {
 	replica := facts.InactiveReplica{Directory: parsed.Name, Partition: parsed.Partition, Suffix: parsed.Suffix}
 
-	// Errors are ignored, because the size is only displayed, and a running broker may be
-	// deleting the directory.
+	// Errors are ignored, because a running broker may be deleting the directory.
 	entries, _ := fs.ReadDir(r.files, parsed.Name)
 	r.owners.examine(parsed.Name, entries)
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil {
-			replica.Bytes += info.Size()
-		}
-	}
+	replica.Bytes = sizeOfSegments(entries)
+
 	if parsed.Suffix == "stray" {
 		data, _ := fs.ReadFile(r.files, filepath.ToSlash(filepath.Join(parsed.Name, facts.TopicIDFile)))
 		if id, err := metalog.ParsePartitionMetadata(data); err == nil {

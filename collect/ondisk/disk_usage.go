@@ -14,7 +14,8 @@ func measureTopics(files fs.FS, entries []fs.DirEntry) map[string]int64 {
 	forEachRead(len(entries), func(i int) {
 		if parsed, ok := facts.ParsePartitionDirectory(entries[i].Name()); ok && isDirectory(files, entries[i]) {
 			topics[i] = parsed.Topic
-			sizes[i] = measureSegments(files, parsed.Name)
+			segments, _ := fs.ReadDir(files, parsed.Name) // a running broker may be deleting it
+			sizes[i] = sizeOfSegments(segments)
 		}
 	})
 
@@ -27,11 +28,10 @@ func measureTopics(files fs.FS, entries []fs.DirEntry) map[string]int64 {
 	return topicBytes
 }
 
-// measureSegments adds up the segments and metadata snapshots in a partition's directory. Indexes
-// are omitted, because Kafka creates them as sparse files of 10 MiB. Errors are ignored, because
-// the size is only displayed, and a running broker may be deleting files.
-func measureSegments(files fs.FS, directory string) (size int64) {
-	entries, _ := fs.ReadDir(files, directory)
+// sizeOfSegments adds up the segments and metadata snapshots among the entries of a partition's
+// directory. Indexes are omitted, because Kafka creates them as sparse files of 10 MiB. Errors are
+// ignored, because the size is only displayed, and a running broker may be deleting files.
+func sizeOfSegments(entries []fs.DirEntry) (size int64) {
 	for _, entry := range entries {
 		name := entry.Name()
 		if !strings.HasSuffix(name, facts.SegmentExtension) && !strings.HasSuffix(name, ".checkpoint") {
