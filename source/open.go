@@ -91,6 +91,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	if err := b.addLintSources(); err != nil {
 		return nil, err
 	}
+	b.configs = append(b.configs, b.findConfigsOfLocalDisks(args.Overrides)...)
 	shouldDiscover := len(args.Names) == 0 && len(args.Configs) == 0
 	if err := b.addConfiguredNodes(shouldDiscover); err != nil {
 		return nil, err

@@ -198,6 +198,38 @@ func namesOfCopies(nodes []*Node) []string {
 	return names
 }
 
+// findConfigsOfLocalDisks returns the configurations inside directory arguments whose log directories
+// are inside the arguments too, as in the output of 'kraftctl init --local'. Those disks are not copies,
+// so their nodes may be running.
+func (b *setBuilder) findConfigsOfLocalDisks(overrides []config.Property) []string {
+	var dirs []Dir
+	for _, node := range b.set.Nodes {
+		dirs = append(dirs, node.Dirs...)
+	}
+	if len(dirs) == 0 {
+		return nil
+	}
+
+	files, _ := b.readFoundConfigs(b.set.Lint.Sources) // matchFoundConfigs lists the unreadable files
+	namesByNode := map[int32][]string{}
+	for _, file := range files {
+		settings := file.Check(release.Newest(), overrides...).Node
+		if slices.ContainsFunc(dirs, func(dir Dir) bool { return dir.IsOneOf(settings) }) {
+			namesByNode[settings.NodeID] = append(namesByNode[settings.NodeID], file.Name)
+		}
+	}
+
+	// If a node has several files, nothing shows which one is in use.
+	var names []string
+	for _, candidates := range namesByNode {
+		if len(candidates) == 1 {
+			names = append(names, candidates[0])
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // matchFoundConfigs is like matchCopies for the configurations inside directory arguments. The user
 // has not chosen these files, so a file applies only if no other file or disk has its node ID.
 func (b *setBuilder) matchFoundConfigs(args Args) error {
@@ -241,7 +273,7 @@ func (b *setBuilder) matchFoundConfigs(args Args) error {
 		b.opener.env.Console.Note("matched " + text.JoinFirstTen(used) + " with the copied disks by node ID")
 	}
 	if len(unused) > 0 && !b.quiet {
-		b.opener.env.Console.Note("no disk was matched with " + text.JoinFirstTen(unused) +
+		b.opener.env.Console.Note("did not use " + text.JoinFirstTen(unused) +
 			"; to use a configuration file, pass it as an argument")
 	}
 	return nil
