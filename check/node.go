@@ -107,6 +107,11 @@ func (n *Node) MarkFaulty(kinds facts.Kinds) {
 	n.faulty |= kinds
 }
 
+// HasRejectedConfig reports whether Kafka is certain to reject the node's configuration.
+func (n *Node) HasRejectedConfig() bool {
+	return n.Facts.Config.Certainty == facts.Observed && n.Facts.Config.Value.Refusal != nil
+}
+
 // IsFaulty reports whether [Node.MarkFaulty] was called with any of the given kinds.
 func (n *Node) IsFaulty(kinds facts.Kinds) bool {
 	return n.faulty&kinds != 0

@@ -162,12 +162,10 @@ func repeatsOtherQuery(p *check.Pass, query *facts.QuorumQuery) bool {
 // reportMissingLeader reports that a query found no leader, with the likely cause if the
 // nodes' files show one.
 func reportMissingLeader(p *check.Pass, query *facts.QuorumQuery) {
-	var down, others, rejectingVotes []int32
+	var down, rejectingVotes []int32
 	for _, n := range check.Configured(p.AllNodes) {
 		if n.IsController() && n.Facts.IsDown() {
 			down = append(down, n.NodeID)
-		} else {
-			others = append(others, n.NodeID)
 		}
 		if start.RejectsVotesAtStart(n) {
 			rejectingVotes = append(rejectingVotes, n.NodeID)
@@ -184,7 +182,7 @@ func reportMissingLeader(p *check.Pass, query *facts.QuorumQuery) {
 		f.Message += fmt.Sprintf(", and controller %d responds locally but not at %s", voter.ID, voter.HostPort)
 		f.Key = start.VotersKey
 		f.Fix = finding.Advice("Check the DNS name, firewall and port forwarding of each voter's address.").
-			Then(startControllersFix(down, others, ""))
+			Then(startControllersFix(p, down, ""))
 	case p.Cluster.BrokerView != nil:
 		f = f.WithEvidence("the broker answers other requests, so either the quorum has no leader or the broker " +
 			"cannot reach the leader")
@@ -203,9 +201,9 @@ func reportMissingLeader(p *check.Pass, query *facts.QuorumQuery) {
 	case reason.IsSilent:
 		f.Fix = finding.Advice("If a controller accepts connections but does not respond, check whether its " +
 			"process is suspended, or is stalled by garbage collection or a disk.").
-			Then(startControllersFix(down, others, ""))
+			Then(startControllersFix(p, down, ""))
 	default:
-		f.Fix = startControllersFix(down, others, reason.Hint)
+		f.Fix = startControllersFix(p, down, reason.Hint)
 	}
 
 	// A setting that is known to be wrong is a more likely cause than lost disks.
@@ -288,20 +286,36 @@ func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding
 		"the controllers' principals on " + text.Nodes("node", controllers))
 }
 
-// startControllersFix returns the advice for a quorum without a leader. down lists the
-// controllers that are known to be stopped, and others the remaining given nodes.
-// hint is a clause with the next step.
-func startControllersFix(down, others []int32, hint string) finding.Fix {
+// startControllersFix returns the advice for a quorum without a leader. down lists the controllers that
+// are known to be stopped, and hint is a clause with the next step if all controllers are running.
+func startControllersFix(p *check.Pass, down []int32, hint string) finding.Fix {
+	var given, voters []int32
+	for _, n := range check.Configured(p.AllNodes) {
+		given = append(given, n.NodeID)
+		voters = append(voters, n.EffectiveVoterIDs()...)
+	}
+	slices.Sort(voters)
+	unseen := sliceutil.Reject(slices.Compact(voters), func(id int32) bool { return slices.Contains(given, id) })
+	notDown := sliceutil.Reject(given, func(id int32) bool { return slices.Contains(down, id) })
+
+	var fix finding.Fix
 	if len(down) > 0 {
-		return startFix("node", down...).Thenf("Start any other controller that is down.").
-			Does(finding.StartOthers(others...)).See(lostQuorumTopic)
+		fix = startFix("node", down...)
+	}
+	switch {
+	case len(unseen) > 0:
+		fix = fix.Thenf("Start Kafka on %s, unless it is running.", text.Nodes("controller", unseen)).
+			Does(finding.StartOthers(notDown...))
+	case len(down) == 0:
+		fix = fix.Thenf("Start the controllers that are down.").Does(finding.StartOthers(notDown...))
+	case len(voters) == 0:
+		fix = fix.Thenf("Start any other controller that is down.").Does(finding.StartOthers(notDown...))
 	}
 
-	advice := "Start the controllers that are down."
-	if hint != "" {
-		advice += " Otherwise, " + hint + "."
+	if len(down) == 0 && hint != "" {
+		fix = fix.Thenf("If the controllers are running, %s.", hint)
 	}
-	return finding.Advice(advice).Does(finding.StartOthers(others...)).See(lostQuorumTopic)
+	return fix.See(lostQuorumTopic)
 }
 
 // reportBrokerListeners reports configured controller addresses that lead to a broker.

@@ -30,8 +30,7 @@ var joinCheck = &check.Check{
 // checkJoin predicts whether a node can connect and authenticate to the leader and, for a
 // broker, to the voters that may become leader later.
 func checkJoin(p *check.Pass, n *check.Node) {
-	// The fixes would connect the cluster to a machine that must stay stopped.
-	if isReplaced(p, n) {
+	if !takesPart(p, n) {
 		return
 	}
 	leader := p.Election.Leader
@@ -62,7 +61,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	if leader != nil && !isReplaced(p, leader) {
+	if leader != nil && takesPart(p, leader) {
 		if failure := controllerFailure(p, n, leader, p.Metadata); failure != nil {
 			reportJoinFailure(p, n, leader, failure)
 			return
@@ -74,7 +73,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 
 	// Every voter can become leader later, even one whose log is behind now.
 	for _, voter := range p.Nodes {
-		if voter == leader || !voter.IsVoter() || isReplaced(p, voter) {
+		if voter == leader || !voter.IsVoter() || !takesPart(p, voter) {
 			continue
 		}
 		if failure := controllerFailure(p, n, voter, voter.Log.State.Image); failure != nil {
@@ -82,6 +81,12 @@ func checkJoin(p *check.Pass, n *check.Node) {
 			p.Report(failure.Finding(neverJoins, n.QuorumPlace(), headline))
 		}
 	}
+}
+
+// takesPart reports whether the connections from and to a node matter. The fixes must not connect the
+// cluster to a machine that has to stay stopped, and a rejected configuration has no valid listeners.
+func takesPart(p *check.Pass, n *check.Node) bool {
+	return !isReplaced(p, n) && (n.Facts.Ready || !n.HasRejectedConfig())
 }
 
 // reportJoinFailure reports that a node cannot connect to the leader.
