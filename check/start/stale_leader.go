@@ -49,7 +49,16 @@ func checkElectedLog(p *check.Pass) {
 		return // checkOnlyCopy has reported the cause
 	}
 
+	gaps := findTopicGaps(p)
 	if f := unsafeElection(p.Cluster); f != nil && !onlyLacksVotes(p) {
+		// The order of the starts protects the topics of the voters that start first. Separate findings
+		// would prohibit that order.
+		isUnprotected := func(gap topicGap) bool { return !slices.Contains(comparison.SafeVoters, gap.holder.NodeID) }
+		if len(gaps) > 0 && !slices.ContainsFunc(gaps, isUnprotected) {
+			f.Severity = finding.Error
+			*f = f.WithEvidence(sliceutil.Map(gaps, topicGap.String)...)
+		}
+
 		switch cause, isReported := findSameRecovery(p, *f); {
 		case hasDiverged || !isReported:
 			p.Report(withDivergenceFix(p, *f))
@@ -64,26 +73,52 @@ func checkElectedLog(p *check.Pass) {
 		}
 	}
 
+	for _, gap := range gaps {
+		p.Report(topicGapFinding(p, gap))
+	}
+}
+
+// A topicGap is a set of topics that a candidate for the leadership has never seen.
+type topicGap struct {
+	candidate *check.Node
+	holder    *check.Node // the first node whose metadata log has such topics
+	topics    []string
+}
+
+func (g topicGap) String() string {
+	return fmt.Sprintf("%s lacks topics that %s has: %s", g.candidate.Title(), g.holder.Title(),
+		text.JoinFirstTen(g.topics))
+}
+
+// findTopicGaps returns at most one gap for each controller that can be elected.
+func findTopicGaps(p *check.Pass) []topicGap {
+	var gaps []topicGap
 	for _, c := range p.Election.Candidates {
 		for _, other := range p.Nodes {
-			topics := topicsNeverSeen(c.Node, other)
-			if len(topics) == 0 {
-				continue
+			if topics := topicsNeverSeen(c.Node, other); len(topics) > 0 {
+				gaps = append(gaps, topicGap{candidate: c.Node, holder: other, topics: topics})
+				break
 			}
-			f := StaleLeader.At(finding.Place{File: c.MetadataLogDir},
-				"%s could be elected leader with a metadata log that is missing %s",
-				c.Title(), text.Count(len(topics), "topic"))
-			f.Fix = c.ForbidStart().Then(finding.Lines(findCompleteVoters))
-			isAddedVoter := other.Facts.HasChangedVoters() && !slices.Contains(other.Facts.RecordedVoters(), c.NodeID)
-			if isAddedVoter && other.IsController() {
-				f.Fix = c.ForbidStart().Then(changedVotersFinding(p, other).Fix)
-			}
-			p.Report(withDivergenceFix(p, f).WithEvidence(
-				fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.Log.EndOffset),
-				fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.JoinFirstTen(topics))))
-			break // one finding for each candidate is enough
 		}
 	}
+	return gaps
+}
+
+func topicGapFinding(p *check.Pass, gap topicGap) finding.Finding {
+	c := gap.candidate
+	holder := gap.holder
+	f := StaleLeader.At(finding.Place{File: c.MetadataLogDir},
+		"%s could be elected leader with a metadata log that is missing %s",
+		c.Title(), text.Count(len(gap.topics), "topic"))
+
+	f.Fix = c.ForbidStart().Then(finding.Lines(findCompleteVoters))
+	isAddedVoter := holder.Facts.HasChangedVoters() && !slices.Contains(holder.Facts.RecordedVoters(), c.NodeID)
+	if isAddedVoter && holder.IsController() {
+		f.Fix = c.ForbidStart().Then(changedVotersFinding(p, holder).Fix)
+	}
+	return withDivergenceFix(p, f).WithEvidence(
+		fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.Log.EndOffset),
+		fmt.Sprintf("missing topics that %s has: %s", holder.Title(), text.JoinFirstTen(gap.topics)))
 }
 
 // findSameRecovery returns an earlier error that names the cause, already keeps the unsafe
