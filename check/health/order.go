@@ -37,7 +37,8 @@ func rankOf(f finding.Finding) rank {
 		return rankAdvice
 
 	case isAboutMissingLeader(f), quorum.IsAboutLaggingVoter(f),
-		check.HasRule(f, nodeDown, brokerDown, brokerUnregistered, brokerBehind, notReady, podNotReady):
+		check.HasRule(f, nodeDown, brokerDown, brokerUnregistered, brokerBehind, notReady, podNotReady),
+		check.HasRule(f, advertisedHostUnknown): // only a possible cause
 		return rankNodes
 	case check.HasRule(f, quorum.VoterRules...):
 		return rankQuorum

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -222,8 +223,8 @@ func logErrorFindings(p *check.Pass, rule *finding.Rule, log *facts.ServerLog, o
 }
 
 // isEffect reports whether a logged message merely follows from a fault that has its own finding:
-// a known node has lost its quorum leader, or the message is about a node that is down. If that
-// node could not be queried, it is listed as not checked.
+// a known node has lost its quorum leader, or the message is about a node that is down or that
+// kraftctl cannot reach either. If that node could not be queried, it is listed as not checked.
 func isEffect(p *check.Pass, logged facts.LogError, owner string) bool {
 	if logged.IsSymptom && owner != "" {
 		return true
@@ -236,10 +237,27 @@ func isEffect(p *check.Pass, logged facts.LogError, owner string) bool {
 	if peer != nil && isStopped(peer) || nodeStates(p).Node(*logged.PeerID).State == nodestate.Down {
 		return true
 	}
+	if isSilentVoter(p, *logged.PeerID) {
+		return true
+	}
 	if peer != nil && !peer.Facts.Readiness.Known() && peer.Facts.Readiness.Reason.Cause != facts.NotCollected {
 		p.SkipUnknown("whether "+peer.Title()+" is running", peer.Facts.Readiness.Reason)
 	}
 	return false
+}
+
+// isSilentVoter reports whether a query has found no leader, and has had no answer from the static
+// voter with the given ID. The finding about the missing leader then has the same failure.
+func isSilentVoter(p *check.Pass, id int32) bool {
+	return slices.ContainsFunc(p.Cluster.Quorums, func(query *facts.QuorumQuery) bool {
+		n := nodeOfQuery(p, query)
+		if n == nil || query.Status.Reason.Cause != facts.NoLeader {
+			return false
+		}
+		return slices.ContainsFunc(n.Voters, func(voter config.Voter) bool {
+			return voter.ID == id && slices.Contains(query.SilentServers, voter.HostPort.String())
+		})
+	})
 }
 
 // reportRecurringMessages reports the messages that recur in a log, except those among the
