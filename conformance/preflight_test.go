@@ -282,7 +282,7 @@ func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
 		}
 	}
 
-	predicted := runPreflight(t, n)
+	predicted := runPreflight(t, n, "--output", "json")
 	if got := preflightVerdict(predicted); got != p.verdict {
 		t.Errorf("preflight predicts %s, want %s: %v", got, p.verdict, predicted)
 	}
@@ -307,14 +307,14 @@ func runPreflight(t *testing.T, n *node, args ...string) commandResult {
 	return runCommand(t, n.dir, kraftctl(t), args...)
 }
 
-// preflightVerdict classifies preflight's report on one node. It returns "" if the command failed.
+// preflightVerdict classifies preflight's JSON report on one node. It returns "" if the command failed.
 func preflightVerdict(r commandResult) survey.Verdict {
 	switch {
 	case r.code == exitOK:
 		return verdictLoads
 	case r.code != exitProblem:
 		return ""
-	case strings.Contains(r.stdout, "has errors (see above)"):
+	case strings.Contains(r.stdout, `"has-errors"`):
 		return verdictIgnores
 	default:
 		return verdictDoesNotLoad

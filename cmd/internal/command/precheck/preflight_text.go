@@ -27,6 +27,14 @@ var outcomeLabels = map[check.Outcome]string{
 	check.OutcomeUnknown: "unknown (see below)",
 }
 
+// outcomeLabel returns the entry of a node in the table of outcomes.
+func outcomeLabel(n check.NodeOutcome) string {
+	if n.IsStartProhibited {
+		return "do not start"
+	}
+	return outcomeLabels[n.Outcome]
+}
+
 // preflightText formats the findings and the outcome for each node. It ends with the greatest danger.
 func preflightText(app *cli.App, report *check.Report) string {
 	// An unknown outcome needs its reason.
@@ -98,7 +106,7 @@ func outcomesText(report *check.Report, width int) string {
 		if n.NodeID >= 0 {
 			id = fmt.Sprint(n.NodeID)
 		}
-		nodes.Add(id, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
+		nodes.Add(id, strings.Join(n.Roles, ","), outcomeLabel(n), n.File)
 	}
 
 	var b strings.Builder
