@@ -27,7 +27,7 @@ type configuredDirs map[string]*facts.Directory
 
 // collectConfigured lists the replicas of the brokers with the given configuration files. It does not
 // collect their metadata logs, because a plan replays only the log that it chooses.
-func collectConfigured(env *Env, files []string) (configuredDirs, error) {
+func (r *Request) collectConfigured(env *Env, files []string) (configuredDirs, error) {
 	dirs := configuredDirs{}
 	if len(files) == 0 {
 		return dirs, nil // source.Open would search this machine for nodes
@@ -44,6 +44,7 @@ func collectConfigured(env *Env, files []string) (configuredDirs, error) {
 	}
 	for _, cluster := range collect.Collect(ctx, set, needs).Clusters {
 		for _, node := range cluster.Nodes {
+			r.assumeNodeID(node)
 			for _, dir := range node.BrokerDirectories() {
 				dirs[dir.Path] = dir
 			}

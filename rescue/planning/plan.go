@@ -23,6 +23,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/planfile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // Request describes the plan to create.
@@ -33,6 +34,9 @@ type Request struct {
 	WithoutMetadata bool   // rebuild the metadata from the brokers' topic data
 	ReleaseVersion  string // sets the feature levels of a rebuild; empty to read bootstrap.checkpoint
 	Digest          string // the digest that one of the backups must have; optional
+
+	// Kafka sets the feature levels of a rebuild that has neither ReleaseVersion nor a bootstrap.checkpoint.
+	Kafka kafkaversion.Result
 
 	// KeepLocks keeps the directories of the logs locked, so that no node starts while the seed is written.
 	KeepLocks bool
@@ -118,7 +122,7 @@ func (r *Request) createPlan(env *Env, args []string, locks *nodeLocks) (*recove
 	}
 	sources.markBackupsOfDeadNodes(copies, r.presumedDead(copies))
 
-	configured, err := collectConfigured(env, sources.brokerConfigs)
+	configured, err := r.collectConfigured(env, sources.brokerConfigs)
 	if err != nil {
 		return nil, err
 	}

@@ -39,8 +39,15 @@ func (r *Request) openTargets(env *Env, paths []string) (*source.Targets, []*met
 
 // newPlan creates the plan from the logs that openTargets returned.
 func (r *Request) newPlan(logs []*copies.Copy) (*recovery.Plan, error) {
-	if r.WithoutMetadata {
-		return recovery.NewPlanWithoutMetadata(logs, r.Options, r.ReleaseVersion)
+	if !r.WithoutMetadata {
+		return recovery.NewPlan(logs, r.Options)
 	}
-	return recovery.NewPlan(logs, r.Options)
+
+	isDetected := r.Kafka.From != "" && r.Kafka.Guess == ""
+	if r.ReleaseVersion == "" && isDetected && !recovery.HasBootstrapFeatures(logs) {
+		// The printed commands name the version, because they may run in another environment, as with sudo.
+		r.ReleaseVersion = r.Kafka.Release.Known().String()
+		r.Arguments = append(r.Arguments, "--release-version", r.ReleaseVersion)
+	}
+	return recovery.NewPlanWithoutMetadata(logs, r.Options, r.ReleaseVersion)
 }

@@ -50,7 +50,8 @@ func (r *Request) SelectSources(args, configFiles []string) []string {
 			return storedID != nil && *storedID == id
 		}
 		isDeadController := slices.Contains(r.Dead, id) && !node.IsBroker()
-		hasDisks[node.File] = !isDeadController && slices.ContainsFunc(node.Directories(), isOwnDisk)
+		hasDisks[node.File] = !isDeadController && slices.ContainsFunc(node.Directories(), isOwnDisk) ||
+			r.rebuildsOnlyVoter(&node) && hasUnidentifiedReplicas(&node)
 	}
 
 	sources := sliceutil.Filter(args, func(arg string) bool {
@@ -94,6 +95,9 @@ func (r *Request) openSources(env *Env, args []string) (*recoverySources, error)
 		opened, err := env.Collections.Open(path)
 		if err != nil {
 			return nil, err
+		}
+		if opened != nil {
+			r.assumeNodeID(opened.Node)
 		}
 		if opened != nil && source.IsSSH(path) {
 			id := opened.Node.StoredNodeID()
@@ -193,7 +197,14 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 	}
 
 	isLogPassed := containsDir(args, node.MetadataLogDir)
-	if !isLogPassed && (!node.IsBroker() || r.usesBrokerLog(env, file, node.MetadataLogDir)) {
+	switch {
+	case isLogPassed:
+	case r.rebuildsOnlyVoter(node) && hasUnidentifiedReplicas(node):
+		// Without meta.properties, there may be nothing to open, and nothing names the node.
+		if target, err := env.Opener.OpenTarget(file, ""); err != nil || len(target.Logs) > 0 {
+			sources.logs = append(sources.logs, fmt.Sprintf("%d=%s", node.NodeID, file))
+		}
+	case !node.IsBroker() || r.usesBrokerLog(env, file, node.MetadataLogDir):
 		sources.logs = append(sources.logs, file)
 	}
 	if !node.IsBroker() {

@@ -30,5 +30,5 @@ func describeSource(p *recovery.Plan) string {
 	}
 	return fmt.Sprintf("topic data on %s; no metadata log survived\nFeatures %s (from %s)",
 		text.Nodes("broker", p.TopicData.StoppedBrokers), strings.Join(levels, ", "),
-		cmp.Or(p.Rebuild.FeatureSource, "--release-version"))
+		cmp.Or(p.Rebuild.FeatureSource, "the defaults of that Kafka version"))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -149,11 +150,19 @@ func (p Rollout) checkIdentified(machine *Machine) error {
 	}
 	for _, dir := range machine.LogDirs {
 		getsPlannedID := dir.Path == machine.Node.MetadataLogDir && p.needsPlannedID(machine.Node.NodeID)
-		if dir.NeedsFormatting() && dir.UsedByBroker && !getsPlannedID {
+		if dir.NeedsFormatting() && dir.UsedByBroker && !getsPlannedID && !p.wasExaminedWithoutID(machine, dir) {
 			return conflictError(hint, "log directory %s has replicas but no meta.properties", dir.Path)
 		}
 	}
 	return nil
+}
+
+// wasExaminedWithoutID reports whether the plan has rebuilt the metadata from a directory that has no ID.
+// That metadata cannot refer to the lost ID.
+func (p Rollout) wasExaminedWithoutID(machine *Machine, dir *facts.Directory) bool {
+	return p.Rebuild != nil && slices.ContainsFunc(p.Brokers, func(examined disks.Comparison) bool {
+		return examined.NodeID == machine.Node.NodeID && examined.Directory == dir.Path && examined.DirectoryID == ""
+	})
 }
 
 // checkMounted returns an error unless every unformatted directory replaces a disk that the plan

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -21,7 +22,7 @@ import (
 // means that they are added to the metadata.
 type Rebuild struct {
 	// FeatureSource is the path of the bootstrap.checkpoint file that FeatureLevels were read
-	// from. It is empty if they are the defaults of --release-version.
+	// from. It is empty if they are the defaults of a Kafka version.
 	FeatureSource string           `json:"featureSource,omitempty"`
 	FeatureLevels map[string]int16 `json:"featureLevels"`
 
@@ -52,7 +53,7 @@ func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion st
 	}
 
 	// Without a metadata log, the disks and the configurations must describe the cluster.
-	clusterID, err := clusterOfInventories(opts.Inventories)
+	clusterID, err := clusterOfInventories(opts.Inventories, opts.ClusterID)
 	if err != nil {
 		return nil, err
 	}
@@ -241,16 +242,38 @@ func checkNoMetadataSurvives(logs []*copies.Copy, inventories []reconcile.Invent
 	return nil
 }
 
-// clusterOfInventories returns the cluster ID that all directories have in meta.properties.
-func clusterOfInventories(inventories []reconcile.Inventory) (string, error) {
+// clusterOfInventories returns the cluster ID that all directories have in meta.properties, and gives it
+// to the directories that have lost that file. requested is the value of --cluster-id, or empty.
+func clusterOfInventories(inventories []reconcile.Inventory, requested string) (string, error) {
 	dirs := directoriesOf(inventories)
 	if len(dirs) == 0 {
 		return "", usageError(howToPassDisks,
 			"--without-metadata requires the log directories of the surviving brokers")
 	}
 
-	clusterID := dirs[0].Meta.Value.ClusterID
-	if err := checkInventories(inventories, &clusterID, fmt.Sprintf("%q belongs", dirs[0].Path)); err != nil {
+	clusterID := requested
+	first, isFound := sliceutil.Find(dirs, func(dir *facts.Directory) bool { return !dir.WillBeFormatted })
+	switch {
+	case !isFound && requested == "":
+		return "", usageError("pass the original ID with --cluster-id; to find it, search an old server.log for "+
+			"\"clusterId\", or look up CLUSTER_ID in the node's environment. If the cluster has no other node, you "+
+			"can also pass a new ID from 'kraftctl random-uuid'",
+			"missing --cluster-id, which is required because no log directory has a meta.properties file")
+	case !isFound:
+		first = dirs[0]
+	case requested != "" && requested != first.Meta.Value.ClusterID:
+		return "", usageError("correct or remove --cluster-id", "log directory %q belongs to cluster %s, but "+
+			"--cluster-id is %s", first.Path, first.Meta.Value.ClusterID, requested)
+	default:
+		clusterID = first.Meta.Value.ClusterID
+	}
+
+	for _, dir := range dirs {
+		if dir.WillBeFormatted {
+			dir.Meta.Value.ClusterID = clusterID
+		}
+	}
+	if err := checkInventories(inventories, &clusterID, fmt.Sprintf("%q belongs", first.Path)); err != nil {
 		return "", err
 	}
 	return clusterID, nil

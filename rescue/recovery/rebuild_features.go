@@ -18,7 +18,7 @@ import (
 const (
 	elrFeature = "eligible.leader.replicas.version"
 
-	// passReleaseVersion is the hint for a missing or unsuitable metadata.version.
+	// passReleaseVersion is the hint for an unsuitable metadata.version.
 	passReleaseVersion = "pass the Kafka version that the cluster was running, for example --release-version 3.9"
 )
 
@@ -86,8 +86,9 @@ func bootstrapFeatures(logs []*copies.Copy) (*Rebuild, error) {
 		}
 	}
 	if newest.FeatureSource == "" {
-		return nil, usageError(passReleaseVersion,
-			"cannot determine metadata.version because no given directory has a valid %s file", metalog.BootstrapName)
+		return nil, usageError("set KAFKA_HOME, or pass the version that the nodes run (see kafka-topics.sh "+
+			"--version) with --kafka-version",
+			"cannot detect the Kafka version, and no given directory has a valid %s file", metalog.BootstrapName)
 	}
 
 	newest.warnings = []string{
@@ -97,6 +98,12 @@ func bootstrapFeatures(logs []*copies.Copy) (*Rebuild, error) {
 			"will fail.",
 	}
 	return newest, nil
+}
+
+// HasBootstrapFeatures reports whether the directory of any of logs has a valid bootstrap.checkpoint.
+func HasBootstrapFeatures(logs []*copies.Copy) bool {
+	_, err := bootstrapFeatures(logs)
+	return err == nil
 }
 
 // readBootstrapLevels returns the feature levels in a log's bootstrap.checkpoint. The result is

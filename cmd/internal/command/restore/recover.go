@@ -75,6 +75,8 @@ type recoverOptions struct {
 	endpoints []string
 	configs   []string
 
+	kafkaVersion string // the value of --kafka-version
+
 	endOffset int64 // the target of Options.EndOffset, if the flag is set
 
 	hash string // the hash of the plan to apply; empty to only print the plan
@@ -124,7 +126,8 @@ broker's disk supplies it.
 
 If all metadata logs and backups are lost, pass --without-metadata. Also pass the log directories of
 all surviving brokers, and the controllers' configuration files. All topics on those disks are
-recovered, but users, ACLs, quotas and topic settings are lost.
+recovered, but users, ACLs, quotas and topic settings are lost. If the only voter has also lost
+meta.properties, pass its configuration file as a source, and the cluster ID with --cluster-id.
 
 To change the controller addresses of a dynamic quorum, stop all controllers, and pass --set-endpoint
 instead of --dead.
@@ -174,7 +177,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringSliceVar(&o.dead, "dead", nil,
 		"`IDs` of permanently lost controllers and brokers, such as 2,3; if a broker lost only one data disk, "+
 			"pass that disk's directory ID")
-	cli.RegisterClusterID(cmd, &o.ClusterID, "cluster-id", "cluster `ID` of the nodes; required if a backup lacks it")
+	cli.RegisterClusterID(cmd, &o.ClusterID, "cluster-id", "cluster `ID` of the nodes; required if no disk or backup has it")
 	cli.RegisterDigest(cmd, &o.Digest)
 	f.Lookup("digest").Usage = "fail unless a backup among the sources has this `digest` (see 'kraftctl backup ls')"
 	f.StringArrayVar(&o.endpoints, "set-endpoint", nil,
@@ -200,10 +203,10 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.BoolVar(&o.WithoutMetadata, "without-metadata", false,
 		"rebuild the metadata from the brokers' topic data; use only if no metadata log or backup survives")
 	f.StringVar(&o.ReleaseVersion, "release-version", "",
-		"Kafka `version` that sets the feature levels for --without-metadata (default: from bootstrap.checkpoint)")
-	for _, other := range []string{"cluster-id", "copy"} {
-		cmd.MarkFlagsMutuallyExclusive("without-metadata", other)
-	}
+		"Kafka `version` that sets the feature levels for --without-metadata (default: from bootstrap.checkpoint, "+
+			"or else --kafka-version)")
+	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
+	cmd.MarkFlagsMutuallyExclusive("without-metadata", "copy")
 	cmd.MarkFlagsMutuallyExclusive("end-offset", "without-metadata")
 	app.RegisterRemote(f)
 	app.RegisterHosts(f)

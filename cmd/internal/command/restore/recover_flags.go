@@ -38,9 +38,15 @@ func (o *recoverOptions) prepare(app *cli.App) error {
 	if err != nil {
 		return err
 	}
-	o.Configs, err = readConfigsByNode(app, o.configs)
+	o.Configs, err = readConfigsByNode(app, o.configs, o.kafkaVersion)
 	if err != nil {
 		return err
+	}
+	if o.WithoutMetadata {
+		o.Kafka, err = app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: o.configs})
+		if err != nil {
+			return err
+		}
 	}
 	o.Out = o.paths.Out
 	o.Now = app.Now()
@@ -81,10 +87,10 @@ func parseEndpoints(values []string) ([]recovery.Endpoint, error) {
 
 // readConfigsByNode reads the named configuration files, and returns them by node ID. A file
 // that Kafka would reject is accepted, as long as it has the node's ID and roles.
-func readConfigsByNode(app *cli.App, names []string) (map[int32]config.Node, error) {
+func readConfigsByNode(app *cli.App, names []string, kafkaVersion string) (map[int32]config.Node, error) {
 	configs := map[int32]config.Node{}
 	for _, name := range names {
-		verdict, err := readNodeConfig(app, name)
+		verdict, err := readNodeConfig(app, name, kafkaVersion)
 		if err != nil {
 			return nil, cli.UsageError(err, "")
 		}
@@ -101,13 +107,13 @@ func readConfigsByNode(app *cli.App, names []string) (map[int32]config.Node, err
 
 // readNodeConfig reads a node's configuration file, or standard input for "-", and checks
 // it against the detected Kafka version, or else against the newest version that accepts it.
-func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
+func readNodeConfig(app *cli.App, name, kafkaVersion string) (*config.Verdict, error) {
 	file, err := app.Opener.ReadConfig(name)
 	if err != nil {
 		return nil, fmt.Errorf("--config: %w", err)
 	}
 
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Paths: []string{name}})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: kafkaVersion, Paths: []string{name}})
 	if err != nil {
 		return nil, err
 	}
