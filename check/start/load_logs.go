@@ -12,7 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -80,8 +81,8 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 		for _, name := range contents.ForeignDirectories {
 			exitOnForeignDirectory(p, n, dir, name)
 		}
-		for _, file := range contents.BadFiles {
-			reportBadFile(p, n, dir, file)
+		for _, files := range sliceutil.GroupBy(contents.BadFiles, repairGroupOf) {
+			reportBadFiles(p, n, dir, files)
 		}
 
 		if !mayHaveDuplicates && !contents.Summary().HasNoSegment {
@@ -138,11 +139,27 @@ func isMistakenForPartition(p *check.Pass, r *facts.Replica) bool {
 	return !hasKafkaFiles && p.Metadata != nil && p.Metadata.Topics.ByName(r.Topic) == nil
 }
 
-// reportBadFile records how Kafka reacts to a file that it cannot load. An IOException takes
-// the log directory offline, which checkOfflineDirectories reports later. Any other
-// exception makes the broker exit.
-func reportBadFile(p *check.Pass, n *check.Node, dir *facts.Directory, file facts.BadFile) {
+// repairGroupOf returns a key that is equal for the files that one fix repairs.
+func repairGroupOf(file facts.BadFile) string {
+	if file.Fault == facts.EmptyTopicIDFile || file.Fault == facts.CorruptTopicIDFile {
+		return string(file.Fault)
+	}
+	return file.Path
+}
+
+// reportBadFiles records how Kafka reacts to files that it cannot load, which all have the same fault.
+// An IOException takes the log directory offline, which checkOfflineDirectories reports later. Any
+// other exception makes the broker exit.
+func reportBadFiles(p *check.Pass, n *check.Node, dir *facts.Directory, files []facts.BadFile) {
+	file := files[0]
 	place := finding.Place{File: file.Path}
+	var others []string
+	if len(files) > 1 {
+		paths := sliceutil.Map(files[1:], func(other facts.BadFile) string {
+			return strings.TrimPrefix(other.Path, filepath.Clean(dir.Path)+"/")
+		})
+		others = []string{"also affected: " + text.JoinFirstTen(paths)}
+	}
 
 	switch file.Fault {
 	case facts.ReadFailed:
@@ -153,11 +170,11 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *facts.Directory, file fact
 			corruptCheckpointFix(p, n, dir, file.Path)).WithEvidence(file.Error)
 	case facts.CorruptTopicIDFile:
 		n.Offline[dir.Path] = offlineFinding(file.Path, describeFile(file)+" is corrupt",
-			writeTopicIDFix(p, n, dir, file.Path, file.Topic)).WithEvidence(file.Error)
+			writeTopicIDsFix(p, n, replicasOf(dir, files))).WithEvidence(file.Error).WithEvidence(others...)
 
 	case facts.EmptyTopicIDFile:
-		f := partitionFileDamaged.At(place, "partition.metadata is empty")
-		f.Fix = writeTopicIDFix(p, n, dir, file.Path, file.Topic)
+		f := partitionFileDamaged.At(place, "partition.metadata is empty").WithEvidence(others...)
+		f.Fix = writeTopicIDsFix(p, n, replicasOf(dir, files))
 		p.Exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
 	case facts.NonNumericLeaderEpoch:
 		f := partitionFileDamaged.At(place, "%s is corrupt", describeFile(file)).WithEvidence(file.Error)
@@ -178,6 +195,14 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *facts.Directory, file fact
 			Risky(risky.RenameForeignFile, risky.Observed{risky.FileNameIsForeign: true})
 		p.Report(f)
 	}
+}
+
+// replicasOf returns the names and topics of the replicas that contain files.
+func replicasOf(dir *facts.Directory, files []facts.BadFile) []check.StoredReplica {
+	return sliceutil.Map(files, func(file facts.BadFile) check.StoredReplica {
+		replica := facts.Replica{Name: filepath.Base(filepath.Dir(file.Path)), Topic: file.Topic}
+		return check.StoredReplica{Replica: replica, Dir: dir}
+	})
 }
 
 // describeFile returns a phrase such as "the leader-epoch-checkpoint of orders-1". A file that
@@ -203,33 +228,6 @@ func offlineFinding(path, message string, fix finding.Fix) finding.Finding {
 	return f
 }
 
-// writeTopicIDFix returns advice to recreate a partition.metadata file in one of n's directories.
-func writeTopicIDFix(p *check.Pass, n *check.Node, dir *facts.Directory, file, topicName string) finding.Fix {
-	// A topic that is deleted and created again gets a new ID. The old ID would make Kafka mark
-	// a replica of the new topic as stray, and the new ID would revive the deleted records.
-	id := topicIDIn(p.BestMetadata(), topicName)
-	ownID := clusterid.Zero
-	if n.HasMetadataRecords() {
-		ownID = topicIDIn(n.Log.State.Image, topicName)
-	}
-
-	isCurrent := p.Metadata != nil && p.MetadataSource != check.FromOwnCopy
-	isKnown := id != clusterid.Zero && (isCurrent || (isOwnLogFlushed(n, dir) && ownID != clusterid.Zero))
-
-	return finding.Fixf("Write the topic ID to partition.metadata.").
-		Run(finding.NewCommand("printf", `version: 0\ntopic_id: `+id.String()+`\n`).WriteTo(file)).
-		Risky(risky.WriteTopicID, risky.Observed{
-			risky.TopicIDIsKnown:       isKnown,
-			risky.TopicWasNotRecreated: ownID == clusterid.Zero || ownID == id,
-		})
-}
-
-// isOwnLogFlushed reports whether a node's metadata log is at least as new as the replicas in dir.
-// A broker does not flush that log, but a voter flushes each record before the broker applies it.
-func isOwnLogFlushed(n *check.Node, dir *facts.Directory) bool {
-	return dir.CleanShutdown || (n.IsController() && slices.Contains(n.EffectiveVoterIDs(), n.NodeID))
-}
-
 // hasFileToRepairFromMetadata reports whether the repair of a corrupt file depends on the current
 // metadata: on a topic ID that the node's own log does not prove, or on the ISR of a tiered partition.
 func hasFileToRepairFromMetadata(p *check.Pass, n *check.Node) bool {
@@ -246,17 +244,6 @@ func hasFileToRepairFromMetadata(p *check.Pass, n *check.Node) bool {
 		}
 	}
 	return false
-}
-
-// topicIDIn returns the ID of a topic, or the zero ID if metadata is nil or lacks the topic.
-func topicIDIn(metadata *image.Image, name string) clusterid.ID {
-	if metadata == nil {
-		return clusterid.Zero
-	}
-	if topic := metadata.Topics.ByName(name); topic != nil {
-		return topic.ID
-	}
-	return clusterid.Zero
 }
 
 // checkOfflineDirectories predicts whether a broker survives the log directories that

@@ -86,9 +86,16 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 
 	held := replicasHeldByEmptyLog(p, n)
 	var lastCopies, others []strayCandidate
+	var mislabeled []check.StoredReplica
 	for _, dir := range n.LoadedDirectories() {
 		for r := range dir.Contents.Value.Replicas.All() {
 			stray := strayCandidate{StoredReplica: check.StoredReplica{Replica: r, Dir: dir}}
+			if isMislabeled(p, &r) {
+				n.MarkReplicasReported(r.Name)
+				mislabeled = append(mislabeled, stray.StoredReplica)
+				continue
+			}
+
 			stray.cause = strayCauseOf(p, n, stray.StoredReplica)
 			if stray.cause == notStray {
 				continue
@@ -106,6 +113,10 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				others = append(others, stray)
 			}
 		}
+	}
+
+	if len(mislabeled) > 0 {
+		p.Hazard(check.Hazard{Finding: mislabeledFinding(p, n, mislabeled), Affected: replicaNames(mislabeled)})
 	}
 
 	if len(lastCopies) > 0 {
@@ -339,13 +350,11 @@ func describeStrays(p *check.Pass, n *check.Node, strays []strayCandidate, verb 
 		f = f.WithEvidence(fmt.Sprintf("%s: %s", strayEvidence[cause], text.JoinFirstTen(names[cause])))
 	}
 
-	first := strays[0]
-	allLackTopicID := len(names[missingTopicID]) == len(strays)
-	if allLackTopicID && p.Metadata.Topics.ByName(first.Topic) != nil {
-		f.Fix = writeTopicIDFix(p, n, first.Dir, filepath.Join(first.Dir.Path, first.Name, "partition.metadata"),
-			first.Topic)
-		if len(strays) > 1 {
-			f.Fix = f.Fix.Thenf("Repeat this for each partition.")
+	if len(names[missingTopicID]) == len(strays) {
+		replicas := sliceutil.Map(strays, func(s strayCandidate) check.StoredReplica { return s.StoredReplica })
+		hasTopic := func(r check.StoredReplica) bool { return p.Metadata.Topics.ByName(r.Topic) != nil }
+		if slices.ContainsFunc(replicas, hasTopic) {
+			f.Fix = writeTopicIDsFix(p, n, replicas)
 		}
 	}
 	return f

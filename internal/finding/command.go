@@ -3,6 +3,7 @@ package finding
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -88,6 +89,16 @@ func MoveAsideAs(path, suffix string) Command {
 	command := NewCommand("mv", "-n", path, path+".")
 	command.Substitution = &Substitution{Command: NewCommand("date", "-u", "+%Y%m%dT%H%M%SZ"), Suffix: suffix}
 	return command
+}
+
+// ForEach returns the command that runs a shell script once for each row, whose values the script
+// reads as "$1", "$2" and so on. There must be a row, and all rows must have the same length. The
+// command processes every row, and fails if the script fails for any of them.
+//
+// Shells implement printf themselves, so the system's limits on arguments do not apply to the rows.
+func ForEach(rows [][]string, script string) Command {
+	xargs := NewCommand("xargs", "-0", "-n", strconv.Itoa(len(rows[0])), "sh", "-c", script, "sh")
+	return NewCommand("printf", `%s\0`).With(slices.Concat(rows...)...).PipeTo(xargs)
 }
 
 // Sequence returns a command line that runs the commands in order, and stops at the first
