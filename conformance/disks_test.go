@@ -10,11 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // TestDisks verifies that a starting broker treats its replicas as preflight predicted.
@@ -83,9 +79,8 @@ func assignUnknownTopicID(t *testing.T, replicaDir string) {
 	mustWriteFile(t, file, header+"topic_id: 4L6g3nShT-eMCtK--X86sw", 0o644)
 }
 
-// TestStrayPutBack restores stray replicas as docs/runbooks/stray-replicas.md describes,
-// but keeps their indexes. preflight must name the index files, and retention deletes the
-// records of a replica whose files are not removed.
+// TestStrayPutBack renames stray replicas back by hand, and keeps their indexes. preflight must name
+// the index files, and retention deletes the records of a replica whose files are not removed.
 func TestStrayPutBack(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
@@ -119,43 +114,6 @@ func TestStrayPutBack(t *testing.T) {
 	if got := consume(t, n.address(), "kept"); got != "old" {
 		t.Errorf("consumed %q from topic kept, want old", got)
 	}
-	mustHaveVoters(t, n.address(), 1)
-
-	if sampling.IsFullSuite() {
-		followStrayRunbook(t, n)
-	}
-}
-
-// followStrayRunbook restores the topic "orders" on a running node, with the commands of the runbook.
-func followStrayRunbook(t *testing.T, n *node) {
-	t.Helper()
-
-	// Kafka creates the partition on the emptier disk, which does not have the stray directory.
-	n.stop(t)
-	n.setLogDirs(t, n.logDir, secondDisk(n))
-	n.format(t, "--ignore-formatted")
-	startAll(t, n)
-
-	follows(t, procedures.RestoreStrayReplica)
-	scripts := runbookScripts(t, "stray-replicas.md", "## Restore the records")
-	runScript(t, n.kafka, strings.ReplaceAll(scripts[0], "BROKER:9092", n.address()), "")
-	n.stop(t)
-	runInLogDir(t, n, documentedScript(t, "../docs/runbooks/stray-replicas.md", procedures.RestoreStrayReplica,
-		map[string]string{
-			"stray": globFiles(t, n.logDir, "orders-0.*-stray")[0],
-			"new":   filepath.Join(secondDisk(n), "orders-0"),
-			"aside": filepath.Join(t.TempDir(), "aside"),
-		}))
-	runCommand(t, n.dir, kraftctl(t), "preflight", "--kafka-version", "4.3", "-c", n.conf).mustSucceed(t, "preflight")
-
-	startAll(t, n)
-	n.stop(t)
-	runInLogDir(t, n, scripts[2])
-	startAll(t, n)
-
-	// This producer gets the same ID as the one that wrote the old record.
-	produce(t, connect(t, n.address()), "orders", "new")
-	mustRead(t, connect(t, n.address(), kgo.ConsumeTopics("orders")), "orders", map[int32][]string{0: {"old", "new"}})
 	mustHaveVoters(t, n.address(), 1)
 }
 

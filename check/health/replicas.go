@@ -213,6 +213,8 @@ func describeMissing(inventory disks.Inventory) finding.Finding {
 	return f.WithEvidence("partitions: " + text.JoinFirstTen(inventory.Missing))
 }
 
+const strayTopic = "stray-replicas"
+
 // reportStrayDirectories reports the replicas that the broker has already marked as stray.
 func reportStrayDirectories(p *check.Pass, n *check.Node, inventory disks.Inventory) {
 	strays := describeOrphans(inventory, "stray")
@@ -223,8 +225,8 @@ func reportStrayDirectories(p *check.Pass, n *check.Node, inventory disks.Invent
 	f := replicasDiffer.At(finding.Place{File: inventory.Directory},
 		"%s marked as stray", text.CountWithVerb("replica", len(strays)))
 	f.Why = "The broker does not serve a stray replica, which may be the only copy of its records."
-	f.Fix = finding.Forbidf(finding.Action{}, "Do not delete a *-stray directory or rename it back yet.").
-		Thenf("Read the runbook first.").See("stray-replicas")
+	keepStrays := finding.Forbidf(finding.Action{}, "Do not delete a *-stray directory or rename it back yet.")
+	f.Fix = keepStrays.Thenf("Read the runbook first.").See(strayTopic)
 	f = f.WithEvidence(text.JoinFirstTen(strays))
 
 	var withoutID []string
@@ -252,9 +254,16 @@ func reportStrayDirectories(p *check.Pass, n *check.Node, inventory disks.Invent
 		}
 	}
 
+	isUnrecorded := func(orphan disks.Orphan) bool { return slices.Contains(n.Facts.UnrecordedTopics, orphan.TopicID) }
+	restore := finding.Fixf("Follow the runbook.")
+	if isOnlyNode(p, n) && slices.ContainsFunc(inventory.Orphans, isUnrecorded) {
+		restore = start.RestoreStraysFix(p, n)
+		f.Fix = keepStrays.Then(restore).See(strayTopic)
+	}
+
 	switch {
 	case len(unrecorded) > 0:
-		p.Report(resetFinding(n, f.Place, unrecorded))
+		p.Report(resetFinding(n, f.Place, unrecorded, restore))
 	case len(missing) > 0:
 		f = f.WithEvidence("the cluster metadata lacks " + copies.FormatTopics(missing) + "; unless you deleted " +
 			"topics while the broker was down, the controllers have lost metadata")
@@ -262,9 +271,18 @@ func reportStrayDirectories(p *check.Pass, n *check.Node, inventory disks.Invent
 	p.Report(f)
 }
 
+// isOnlyNode reports whether n is the whole cluster, and 'recover plan' can read its stray replicas. That
+// requires the node's configuration file and its disks on this machine.
+func isOnlyNode(p *check.Pass, n *check.Node) bool {
+	isOther := func(id int32) bool { return id != n.NodeID }
+	hasOthers := len(p.Cluster.Nodes) > 1 || slices.ContainsFunc(sliceutil.SortedKeys(p.Metadata.Brokers), isOther)
+	return n.IsOnlyVoter() && !hasOthers && n.Facts.HasConfigFile()
+}
+
 // resetFinding describes a broker whose stray replicas belong to topics that its metadata log has
-// never had. The broker has therefore replaced its log with that of another history.
-func resetFinding(n *check.Node, place finding.Place, topics []string) finding.Finding {
+// never had. The broker has therefore replaced its log with that of another history. restore is the
+// fix if the old metadata is lost.
+func resetFinding(n *check.Node, place finding.Place, topics []string, restore finding.Fix) finding.Finding {
 	f := start.MetadataLost.At(place, "the cluster metadata was reset, and %s has marked its replicas as stray",
 		n.Title())
 	f.Why = "This happens if controllers with empty disks elect a leader. The stray directories still have the " +
@@ -272,7 +290,7 @@ func resetFinding(n *check.Node, place finding.Place, topics []string) finding.F
 	f.Fix = finding.Forbidf(finding.Start(),
 		"Do not delete the *-stray directories, recreate the topics or start a stopped node.").
 		Casef("If a stopped node or a backup still has the old metadata").Thenf("Pass it to 'kraftctl recover plan'.").
-		Casef("Otherwise").Thenf("Follow the runbook.").See("stray-replicas")
+		Casef("Otherwise").Then(restore).See(strayTopic)
 	return f.WithEvidence("the metadata log is complete from offset 0, and has never had " +
 		copies.FormatTopics(topics))
 }

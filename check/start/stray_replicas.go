@@ -359,3 +359,10 @@ func describeStrays(p *check.Pass, n *check.Node, strays []strayCandidate, verb 
 	}
 	return f
 }
+
+// RestoreStraysFix returns the recovery of a cluster's only node that has started without its metadata log.
+func RestoreStraysFix(p *check.Pass, n *check.Node) finding.Fix {
+	self := []int32{n.NodeID}
+	recovery := NewQuorumRecovery(p.Cluster, self, self)
+	return stopIfRunning(n).Then(recovery.planStep("Restore the stray replicas. "+followPlan, "--without-metadata"))
+}

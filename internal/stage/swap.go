@@ -31,6 +31,9 @@ type Swap struct {
 	Next   string // the name of the new directory until it is complete; Kafka must ignore it
 	Before string // the name of the old directory after the swap; Kafka must ignore it
 	Files  []File // the content of the new directory, without subdirectories
+
+	// WhileHeld, if not nil, runs between steps 4 and 5. It runs again after a crash.
+	WhileHeld func() error
 }
 
 // Prepare performs step 1, unless the new directory is already in place. It returns a
@@ -130,6 +133,11 @@ func (s *Swap) finishRenames(fsys fsx.FS, state swapState) error {
 	}
 	if !state.isInstalled {
 		if err := s.move(fsys, s.Next, s.Name); err != nil {
+			return err
+		}
+	}
+	if s.WhileHeld != nil {
+		if err := s.WhileHeld(); err != nil {
 			return err
 		}
 	}

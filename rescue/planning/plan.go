@@ -90,6 +90,7 @@ func (r *Request) createPlan(env *Env, args []string, locks *nodeLocks) (*recove
 		return nil, r.hintAtExistingSeed(err)
 	}
 	r.FoundAt = sources.foundAt
+	r.HasOnlyLocalDisks = len(sources.collections) == 0
 	r.MetadataDisks = sources.readMetadataDisks(r.Configs)
 	r.PartialConfigs = sources.addConfigs(r.Configs)
 

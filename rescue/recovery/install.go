@@ -100,11 +100,14 @@ func (p Rollout) needsPlannedID(nodeID int32) bool {
 }
 
 // Commit atomically replaces a node's metadata log with the files that [Rollout.Stage] has written.
+// The same step restores [Plan.Strays].
 func (p Rollout) Commit(ctx context.Context, machine *Machine) error {
 	if !machine.needsSwap() {
 		return nil
 	}
-	return p.swapToSeed(machine, nil).Commit(ctx, machine.FS)
+	swap := p.swapToSeed(machine, nil)
+	swap.WhileHeld = func() error { return p.restoreStrays(machine) }
+	return swap.Commit(ctx, machine.FS)
 }
 
 // FormatDataDirectory formats the replacement of a lost log directory.

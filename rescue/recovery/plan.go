@@ -84,6 +84,9 @@ type Plan struct {
 	// Resets are the nodes that ran in a cluster which was bootstrapped after the disaster.
 	Resets []Reset `json:"resetNodes,omitzero"`
 
+	// Strays are the names of the only node's stray directories that the recovery renames back.
+	Strays []string `json:"restoredStrays,omitzero"`
+
 	// DroppedFields describes the unknown tagged fields that the seed's snapshot will lack.
 	DroppedFields []string `json:"droppedFields,omitzero"`
 
@@ -225,6 +228,10 @@ type Options struct {
 	// The file can survive without the metadata log.
 	MetadataDisks []facts.Meta
 
+	// HasOnlyLocalDisks is true if no source is an archive, a host or a pod. Those do not supply the
+	// contents of stray replicas.
+	HasOnlyLocalDisks bool
+
 	// FoundAt has the ssh:// arguments at which each node was found, by node ID.
 	FoundAt map[int32][]string
 
@@ -250,6 +257,7 @@ type Options struct {
 	IsOutTaken func(out, hash string) bool // reports whether out belongs to a plan with another hash
 
 	rebuild *Rebuild // set by NewPlanWithoutMetadata
+	strays  []string // set by NewPlanWithoutMetadata, for Plan.Strays
 }
 
 // LosesData reports whether committed metadata or topic records may be missing

@@ -247,6 +247,7 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 
 		AbandonedEpochs: opts.AbandonedEpochs,
 		Resets:          e.resets,
+		Strays:          opts.strays,
 		DroppedFields:   describeDroppedFields(e.state),
 	}
 	plan.Replicas.Unclean = d.recovered.uncleanDisabled

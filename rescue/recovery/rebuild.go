@@ -34,13 +34,29 @@ type Rebuild struct {
 }
 
 // NewPlanWithoutMetadata plans a recovery from opts.Inventories alone. logs are the remains
-// of the metadata logs in the given directories, and none of them may be usable.
+// of the metadata logs in the given directories, and none of them may be usable, except for
+// the log of a single node that has marked its older replicas as stray.
 // releaseVersion is the value of --release-version, or empty.
 func NewPlanWithoutMetadata(logs []*copies.Copy, opts Options, releaseVersion string) (*Plan, error) {
 	remains, err := markEmptyLogsUnusable(logs, &opts)
 	if err != nil {
 		return nil, err
 	}
+	usable := sliceutil.Filter(remains, isUsableLog)
+	opts, err = includeStrays(usable, opts)
+	if err != nil {
+		return nil, err
+	}
+	if len(opts.strays) > 0 && len(usable) > 0 {
+		if _, err := clusterOfInventories(opts.Inventories, opts.ClusterID); err != nil {
+			return nil, err
+		}
+		if opts.Node < 0 {
+			opts.Node = opts.Inventories[0].BrokerID
+		}
+		return NewPlan(usable, opts)
+	}
+
 	if err := checkNoMetadataSurvives(remains, opts.Inventories); err != nil {
 		return nil, err
 	}

@@ -28,6 +28,7 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 
 	warnings = append(warnings, slices.Concat(
 		resetWarnings(plan),
+		strayWarnings(plan),
 		splitBrainWarnings(plan),
 		seedNodeWarnings(e, &plan.Seed),
 		restoreWarnings(e),

@@ -411,6 +411,7 @@ var Table = []Key{
 	{"resource", Text, "the name of the resource that a configuration or ACL applies to"},
 	{"resourceConditions", Objects, "the conditions that hold for the resources of a Strimzi cluster"},
 	{"restored", Bool, "whether a recovery restores a feature level"},
+	{"restoredStrays", Texts, "the stray directories that a recovery renames back"},
 	{"retention", Object, "how a recovery protects topic records from outdated retention settings"},
 	{"retentionBytes", Text, "the value of a topic's retention.bytes before a recovery"},
 	{"retentionMs", Text, "the value of a topic's retention.ms before a recovery"},

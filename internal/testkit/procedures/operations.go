@@ -15,12 +15,6 @@ var (
 			"unavailable.",
 	}
 
-	// strayTopicIsGone distinguishes a lost topic from a replica that was reassigned.
-	strayTopicIsGone = &risky.Fact{
-		Statement:    "The topic of the stray replica no longer exists in the cluster metadata.",
-		HowToFindOut: "Run 'kraftctl inspect topics' to see whether the topic exists.",
-	}
-
 	// segmentCatalogIsComplete is needed to list the leader epochs of the remote segments.
 	segmentCatalogIsComplete = &risky.Fact{
 		Statement:    "An up-to-date replica of each partition of __remote_log_metadata is available.",
@@ -84,13 +78,6 @@ var (
 		Name:     "replace-broker-disk",
 		Action:   "If a broker's disk is permanently lost, format the new disk with 'kraftctl ensure'.",
 		ReliesOn: []*risky.Fact{risky.AssignmentsAreCurrent, risky.OtherReplicaCanLead},
-	}
-
-	// RestoreStrayReplica is described in 'kraftctl help stray-replicas'.
-	RestoreStrayReplica = &risky.Procedure{
-		Name:     "restore-stray-replica",
-		Action:   "Recreate a lost topic, and replace its empty partition directories with the stray directories.",
-		ReliesOn: []*risky.Fact{strayTopicIsGone, risky.PartitionHasNoRemoteData},
 	}
 
 	// RebuildLeaderEpochs replaces leader-epoch-checkpoint with a file that a script computes.

@@ -89,7 +89,6 @@ func All() []*risky.Procedure {
 		ReplaceRecoveryPlan,
 		RestartNode,
 		RestoreBackup,
-		RestoreStrayReplica,
 		RollBackRecovery,
 	}
 	slices.SortFunc(all, func(a, b *risky.Procedure) int { return cmp.Compare(a.Name, b.Name) })

@@ -129,6 +129,9 @@ all surviving brokers, and the controllers' configuration files. All topics on t
 recovered, but users, ACLs, quotas and topic settings are lost. If the only voter has also lost
 meta.properties, pass its configuration file as a source, and the cluster ID with --cluster-id.
 
+If a cluster's only node has already started without its metadata log, run --without-metadata on its
+machine. The plan then restores the stray replicas, and keeps the topics that were created since.
+
 To change the controller addresses of a dynamic quorum, stop all controllers, and pass --set-endpoint
 instead of --dead.
 
@@ -177,7 +180,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringSliceVar(&o.dead, "dead", nil,
 		"`IDs` of permanently lost controllers and brokers, such as 2,3; if a broker lost only one data disk, "+
 			"pass that disk's directory ID")
-	cli.RegisterClusterID(cmd, &o.ClusterID, "cluster-id", "cluster `ID` of the nodes; required if no disk or backup has it")
+	cli.RegisterClusterID(cmd, &o.ClusterID, "cluster-id",
+		"cluster `ID` of the nodes; required if no disk or backup has it")
 	cli.RegisterDigest(cmd, &o.Digest)
 	f.Lookup("digest").Usage = "fail unless a backup among the sources has this `digest` (see 'kraftctl backup ls')"
 	f.StringArrayVar(&o.endpoints, "set-endpoint", nil,
