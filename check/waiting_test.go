@@ -148,7 +148,7 @@ func TestReplicaIsSetAsideUnderUnusedName(t *testing.T) {
 		{Directory: "orders-0.shorter-stray", Partition: "orders-0", Suffix: "stray"},
 	}
 	fix := health.Diagnose([]*facts.Cluster{cluster}).Findings[0].Fix
-	if !fix.HasCommand("mv -T /data/1/orders-0 /data/1/orders-0.shorter2-stray") {
+	if !strings.Contains(fix.Text, "sh -s /data/1 /data/1/ .shorter2-stray") {
 		t.Errorf("the fix is %q, want a new name", fix)
 	}
 }

@@ -34,6 +34,7 @@ type crashedCluster struct {
 	controller *node // nil if the nodes are combined
 	lastLeader *node
 	peers      []*node
+	otherTopic string // if set, a second topic with the same assignments and records
 }
 
 func newCrashedCluster(t *testing.T, version string) *crashedCluster {
@@ -89,6 +90,9 @@ func (c *crashedCluster) fillOrders(t *testing.T, nodes []*node) {
 	client := connect(t, brokers[0].address(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	forceSnapshot(t, client, nodes...)
 	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"}, crashAssignments...)
+	if c.otherTopic != "" {
+		createAssignedTopic(t, client, c.otherTopic, map[string]string{"min.insync.replicas": "2"}, crashAssignments...)
+	}
 	mustBeNewerThanSnapshots(t, client, "orders", nodes...)
 	waitForReplicas(t, client)
 	for i := range recordCount {
@@ -98,21 +102,36 @@ func (c *crashedCluster) fillOrders(t *testing.T, nodes []*node) {
 			c.start(t, brokers[2])
 			waitForReplicas(t, client)
 		}
-		for partition := range crashAssignments {
-			record := &kgo.Record{Topic: "orders", Partition: int32(partition), Value: fmt.Append(nil, i)}
-			if err := client.ProduceSync(requestContext(t), record).FirstErr(); err != nil {
-				t.Fatal(err)
-			}
+		for _, topic := range c.topics() {
+			produceIndex(t, client, topic, len(crashAssignments), i)
 		}
 	}
 	for _, n := range brokers {
 		eventually(t, "the broker saves its high watermarks", func() error {
 			saved := mustReadFile(t, filepath.Join(n.logDir, "replication-offset-checkpoint"))
-			if strings.Count(saved, fmt.Sprintf(" %d\n", recordCount)) < len(crashAssignments) {
+			if strings.Count(saved, fmt.Sprintf(" %d\n", recordCount)) < len(c.topics())*len(crashAssignments) {
 				return fmt.Errorf("broker %d has saved %q", n.id, saved)
 			}
 			return nil
 		})
+	}
+}
+
+func (c *crashedCluster) topics() []string {
+	if c.otherTopic == "" {
+		return []string{"orders"}
+	}
+	return []string{"orders", c.otherTopic}
+}
+
+// produceIndex writes a record with the value index to each partition of a topic.
+func produceIndex(t *testing.T, client *kgo.Client, topic string, partitions, index int) {
+	t.Helper()
+	for partition := range partitions {
+		record := &kgo.Record{Topic: topic, Partition: int32(partition), Value: fmt.Append(nil, index)}
+		if err := client.ProduceSync(requestContext(t), record).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
@@ -146,8 +165,7 @@ func (c *crashedCluster) ensureAndStart(t *testing.T, brokers ...*node) {
 func loseTail(t *testing.T, n *node, kept int) {
 	t.Helper()
 	const lengthAt, lengthEnd = 8, 12 // the position of a batch's length, which covers the bytes after it
-	for partition := range crashAssignments {
-		file := filepath.Join(n.logDir, fmt.Sprintf("orders-%d", partition), "00000000000000000000.log")
+	for _, file := range globFiles(t, n.logDir, "*orders-[0-9]/00000000000000000000.log") {
 		data := []byte(mustReadFile(t, file))
 		var size int64
 		for range kept {
@@ -176,8 +194,7 @@ func (c *crashedCluster) followElection(t *testing.T, args ...string) {
 // mustHaveRecords verifies that each partition has its original replicas in sync, and its first records.
 func (c *crashedCluster) mustHaveRecords(t *testing.T, want int) {
 	t.Helper()
-	client := connect(t, c.lastLeader.address(), kgo.ConsumeTopics("orders"))
-	admin := kadm.NewClient(client)
+	admin := kadm.NewClient(connect(t, c.lastLeader.address()))
 	eventually(t, "all replicas are in sync", func() error {
 		topics, err := admin.ListTopics(requestContext(t), "orders")
 		if err != nil {
@@ -192,21 +209,32 @@ func (c *crashedCluster) mustHaveRecords(t *testing.T, want int) {
 		return nil
 	})
 
+	for _, topic := range c.topics() {
+		mustReadIndexes(t, c.lastLeader.address(), topic, len(crashAssignments), want)
+	}
+}
+
+// mustReadIndexes reads the first want records that produceIndex has written to each partition.
+func mustReadIndexes(t *testing.T, address, topic string, partitions, want int) {
+	t.Helper()
+	client := connect(t, address, kgo.ConsumeTopics(topic))
+	defer client.Close()
+
 	ctx := requestContext(t)
-	counts := make([]int, len(crashAssignments))
+	counts := make([]int, partitions)
 	for slices.Min(counts) < want {
 		fetches := client.PollFetches(ctx)
 		if err := fetches.Err0(); err != nil {
-			t.Fatalf("LOST: the partitions have %v records, want %d each: %v", counts, want, err)
+			t.Fatalf("LOST: the partitions of %s have %v records, want %d each: %v", topic, counts, want, err)
 		}
 		for _, r := range fetches.Records() {
 			if string(r.Value) != fmt.Sprint(counts[r.Partition]) {
-				t.Errorf("record %d of orders-%d is %q, want its index", counts[r.Partition], r.Partition, r.Value)
+				t.Errorf("record %d of %s-%d is %q, want its index", counts[r.Partition], topic, r.Partition, r.Value)
 			}
 			counts[r.Partition]++
 		}
 	}
-	t.Logf("the partitions have %v records", counts)
+	t.Logf("the partitions of %s have %v records", topic, counts)
 }
 
 // TestLastLeaderLostItsTail follows doctor when only one broker has kept all records. In one
@@ -368,6 +396,7 @@ func crashMajority(t *testing.T) (*crashedCluster, []*node) {
 	}
 	c := &crashedCluster{kafka: k, host: newHost(t, k), clusterID: nodes[0].metaProperty(t, "cluster.id")}
 	c.lastLeader = nodes[0]
+	c.otherTopic = "-orders" // a valid name that looks like an option
 	c.start(t, nodes...)
 	c.fillOrders(t, nodes)
 	c.host.proc.kill()
@@ -404,22 +433,23 @@ func TestMajorityLostItsTail(t *testing.T) {
 	c.restartMajority(t, nodes)
 }
 
-// TestMajorityLostItsTailOverSSH is like TestMajorityLostItsTail for nodes on separate hosts, where the
-// operator copies the replicas by hand.
+// TestMajorityLostItsTailOverSSH is like TestMajorityLostItsTail for nodes on separate hosts.
 func TestMajorityLostItsTailOverSSH(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
 	c, nodes := crashMajority(t)
 
-	// The stand-in for ssh runs the remote command, which is its last argument, on this machine.
+	// The stand-in for ssh runs the remote command on this machine, unless it has another host's paths.
 	bin := t.TempDir()
-	mustWriteFile(t, filepath.Join(bin, "ssh"), "#!/bin/sh\nfor last; do :; done\nexec sh -c \"$last\"\n", 0o755)
+	ssh := "#!/bin/sh\nuntil case $1 in kafka*) ;; *) false;; esac; do shift; done\nhost=$1; shift\n"
+	for _, n := range nodes {
+		ssh += fmt.Sprintf("case $* in *%s*) test $host = kafka%d || exit 255;; esac\n", n.logDir, n.id)
+	}
+	mustWriteFile(t, filepath.Join(bin, "ssh"), ssh+"exec sh -c \"$*\"\n", 0o755)
 	path := fmt.Sprintf("PATH=%s:%s:%s", bin, filepath.Dir(kraftctl(t)), os.Getenv("PATH"))
 	doctor := []string{path, "kraftctl", "doctor", "--kafka-version", c.kafka.version}
-	logDirs := map[string]string{}
 	for _, n := range nodes {
 		doctor = append(doctor, fmt.Sprintf("ssh://kafka%d%s", n.id, n.conf))
-		logDirs[fmt.Sprint(n.id)] = n.logDir
 	}
 	fixes := func() (options []finding.Option) {
 		t.Log(runCommand(t, bin, "env", doctor...).stdout)
@@ -435,36 +465,14 @@ func TestMajorityLostItsTailOverSSH(t *testing.T) {
 		}
 		return options
 	}
-	mustBeOnHost := func(id, path string) {
-		if filepath.Dir(path) != logDirs[id] {
-			t.Fatalf("the step names %s on node %q, whose log directory is %q", path, id, logDirs[id])
-		}
-	}
 
 	follows(t, risky.CopyReplica)
-	onHost := regexp.MustCompile(`^On the host of node (\d+)`)
-	copyStep := regexp.MustCompile(`^Copy the directory (\S+) of node (\d+) to (\S+) on node (\d+)`)
-	copies := 0
-	for _, step := range (finding.Fix{Options: fixes()}).Steps() {
-		if match := copyStep.FindStringSubmatch(step.Text); match != nil {
-			source, target := match[1], match[3]
-			mustBeOnHost(match[2], source)
-			mustBeOnHost(match[4], target)
-			runCommand(t, "", "cp", "-a", source, target).mustSucceed(t, step.Text)
-			copies++
-		} else if !step.Command.IsZero() {
-			host := onHost.FindStringSubmatch(step.Text)
-			if host == nil {
-				t.Fatalf("the step %q does not name the host for %s", step.Text, step.Command)
-			}
-			for _, path := range sliceutil.Filter(strings.Fields(step.Command.String()), filepath.IsAbs) {
-				mustBeOnHost(host[1], path)
-			}
-			operator{kafka: c.kafka}.run(t, step.Command)
-		}
+	commands := commandsOf(fixes()...)
+	if len(commands) != 2 {
+		t.Fatalf("the fixes have the commands %q, want one for each of two pairs of nodes", commands)
 	}
-	if want := 2 * len(crashAssignments); copies != want {
-		t.Fatalf("the fixes copy %d replicas, want %d", copies, want)
+	for _, command := range commands {
+		runCommand(t, bin, "env", path, "sh", "-c", command.String()).mustSucceed(t, command.String())
 	}
 	if left := fixes(); len(left) > 0 {
 		t.Fatalf("after the copies, doctor still advises %+v", left)

@@ -131,12 +131,17 @@ func (c *tieredCluster) repairFiles(t *testing.T) {
 	logDir := c.nodes[11].logDir
 
 	follows(t, risky.WriteTopicID)
-	for topic, content := range map[string]string{singleTopic: "", ordinaryTopic: "garbage"} {
-		mustWriteFile(t, filepath.Join(c.partitionDir(11, topic), "partition.metadata"), content, 0o644)
+	damages := []func(file string){
+		func(file string) { mustWriteFile(t, file, "", 0o644) },
+		func(file string) { mustWriteFile(t, file, "garbage", 0o644) },
+		func(file string) { mustRemoveAll(t, file) },
+	}
+	for _, damage := range damages {
+		for _, topic := range []string{singleTopic, ordinaryTopic, unreplicatedTiered} {
+			damage(filepath.Join(c.partitionDir(11, topic), "partition.metadata"))
+		}
 		c.followOnBroker11(t, risky.WriteTopicID)
 	}
-	mustRemoveAll(t, filepath.Join(c.partitionDir(11, unreplicatedTiered), "partition.metadata"))
-	c.followOnBroker11(t, risky.WriteTopicID)
 
 	follows(t, risky.RenameForeignFile, risky.MoveForeignDirectory)
 	mustWriteFile(t, filepath.Join(c.partitionDir(11, singleTopic), "5.log"), "notes", 0o644)
@@ -156,8 +161,8 @@ func (c *tieredCluster) repairFiles(t *testing.T) {
 		"replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint",
 	} {
 		mustWriteFile(t, filepath.Join(logDir, file), "\x00\x00\x00\x00", 0o644)
-		c.followOnBroker11(t, risky.RenameCorruptCheckpoint)
 	}
+	c.followOnBroker11(t, risky.RenameCorruptCheckpoint)
 
 	c.ensureAndStart(t, 11, 12)
 	c.produce(t, lostTopic, 10)
@@ -203,9 +208,7 @@ func (c *tieredCluster) setDuplicatesAside(t *testing.T) {
 	mustCopyDir(t, saved, secondDisk(broker))
 
 	follows(t, risky.SetDuplicateReplicaAside)
-	for range topics {
-		c.followOnBroker11(t, risky.SetDuplicateReplicaAside)
-	}
+	c.followOnBroker11(t, risky.SetDuplicateReplicaAside)
 	c.ensureAndStart(t, 11, 12)
 }
 
@@ -247,6 +250,45 @@ func (c *tieredCluster) ignoreLeftovers(t *testing.T) {
 	c.ensureAndStart(t, 11)
 	setConfigs(t, c.client(t), kmsg.ConfigResourceTypeBroker, "11", map[string]string{throttle: "100000000"})
 	waitForLeftovers(0)
+}
+
+// TestTopicIDsOfTwoTopics repairs all partitions of two topics with one command: first after their
+// partition.metadata files were deleted, and then after they were all given the ID of one topic.
+func TestTopicIDsOfTwoTopics(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
+	staticQuorum(t, n)
+	n.format(t)
+	startAll(t, n)
+
+	topics := []string{"orders", "young"}
+	client := connect(t, n.address(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	assignments := [][]int32{{1}, {1}, {1}}
+	for _, topic := range topics {
+		createAssignedTopic(t, client, topic, nil, assignments...)
+		for i := range recordCount {
+			produceIndex(t, client, topic, len(assignments), i)
+		}
+	}
+
+	ordersID := mustReadFile(t, filepath.Join(n.logDir, "orders-0", "partition.metadata"))
+	damages := []func(file string){
+		func(file string) { mustRemoveAll(t, file) },
+		func(file string) { mustWriteFile(t, file, ordersID, 0o644) },
+	}
+	follows(t, risky.WriteTopicID)
+	for _, damage := range damages {
+		n.stop(t)
+		for _, file := range globFiles(t, n.logDir, "[oy]*/partition.metadata") {
+			damage(file)
+		}
+		followProcedure(t, n.kafka, risky.WriteTopicID, "preflight", n.conf)
+		startAll(t, n)
+		for _, topic := range topics {
+			mustReadIndexes(t, n.address(), topic, len(assignments), recordCount)
+		}
+	}
 }
 
 // TestDuplicateReplicaOnOldKafka sets a replica aside on the last version that fails to start if a

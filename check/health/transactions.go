@@ -77,6 +77,7 @@ type transactionVerdict struct {
 func checkTransactions(p *check.Pass) {
 	incomplete := brokerSkips{}
 	reported := map[int64]bool{} // by producer ID; one transaction can span several partitions
+	var hanging []hangingPartition
 	for _, probe := range p.Cluster.BrokerProbes {
 		if probe.TransactionsFailure != nil {
 			incomplete[probe.NodeID] = probe.TransactionsFailure
@@ -89,14 +90,25 @@ func checkTransactions(p *check.Pass) {
 				subject := fmt.Sprintf("whether %s on broker %d are hanging", openTransactions, probe.NodeID)
 				p.SkipUnknown(subject, *verdict.doubt)
 			case verdict.isHanging:
-				p.Report(hangingTransactionFinding(p, probe, open, verdict.state))
+				hanging = append(hanging, hangingPartition{OpenTransaction: open, probe: probe, state: verdict.state})
 			case verdict.isOld && !reported[open.ProducerID]:
 				reported[open.ProducerID] = true
 				p.Report(oldTransactionFinding(p, probe, open, verdict.state))
 			}
 		}
 	}
+
+	for _, partitions := range sliceutil.GroupBy(hanging, func(h hangingPartition) int64 { return h.ProducerID }) {
+		p.Report(hangingTransactionFinding(p, partitions))
+	}
 	incomplete.record(p, openTransactions)
+}
+
+// hangingPartition is one of the partitions in which a producer's transaction hangs.
+type hangingPartition struct {
+	remote.OpenTransaction
+	probe *facts.BrokerProbe  // the partition's leader
+	state *remote.Transaction // nil if no coordinator lists the producer
 }
 
 // confirmTransaction judges an open transaction, and confirms a hanging one with a second
@@ -223,11 +235,11 @@ func doubtAboutCoordinators(probes []*facts.BrokerProbe, metadata *image.Image) 
 	return nil
 }
 
-// hangingTransactionFinding describes a transaction that no coordinator will end. state is
-// nil if no coordinator lists the producer.
-func hangingTransactionFinding(
-	p *check.Pass, probe *facts.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
-) finding.Finding {
+// hangingTransactionFinding describes a producer's transaction that no coordinator will end.
+func hangingTransactionFinding(p *check.Pass, partitions []hangingPartition) finding.Finding {
+	probe := partitions[0].probe
+	open := partitions[0].OpenTransaction
+	state := partitions[0].state
 	coordinator := fmt.Sprintf("no transaction coordinator lists producer %d, so no coordinator will end the "+
 		"transaction", open.ProducerID)
 	if state != nil {
@@ -238,36 +250,47 @@ func hangingTransactionFinding(
 
 	f := HangingTransaction.At(placeOfProbe(p, probe), "partition %s has a hanging transaction", open.TopicPartition())
 	f = f.WithEvidence(describeOpenTransaction(open), coordinator)
+	if others := partitions[1:]; len(others) > 0 {
+		names := text.FormatEach(others, func(h hangingPartition) string { return h.TopicPartition().String() })
+		f = f.WithEvidence("the producer's transaction also hangs in " + text.JoinFirstTen(names))
+	}
 	f.Why = fmt.Sprintf("Consumers of %s with isolation.level=read_committed are blocked at offset %d, and the "+
 		"transaction will never time out.", open.TopicPartition(), open.StartOffset)
-	f.Fix = hangingTransactionFix(p, open, state)
+	f.Fix = hangingTransactionFix(p, partitions)
 	return f
 }
 
-// hangingTransactionFix explains how to end a hanging transaction. state may be nil.
+// hangingTransactionFix explains how to end a hanging transaction in all of its partitions.
 //
 // A transaction hangs if a record arrives after the abort marker, or if the partition loses the
 // marker, which may be a commit marker. The coordinator keeps only the latest outcome.
-func hangingTransactionFix(p *check.Pass, open remote.OpenTransaction, state *remote.Transaction) finding.Fix {
-	partition := kafkatool.Partition{Topic: open.Topic, Partition: open.Partition}
+func hangingTransactionFix(p *check.Pass, partitions []hangingPartition) finding.Fix {
 	connection := disks.BrokerConnection(p.Cluster.LiveMetadata.Value.Image)
+	var aborts, reads []finding.Command
+	var names []string
+	for _, h := range partitions {
+		partition := kafkatool.Partition{Topic: h.Topic, Partition: h.Partition}
+		aborts = append(aborts, connection.AbortTransaction(partition, h.StartOffset))
+		reads = append(reads, connection.Consume(partition, h.StartOffset))
+		names = append(names, h.TopicPartition().String())
+	}
 
+	state := partitions[0].state
 	hasCommitted := state != nil && strings.HasSuffix(state.State, "Commit")
 	if !hasCommitted {
 		return finding.Advice("Aborting the transaction permanently hides its records from read_committed consumers, "+
 			"even if the producer committed them. If you accept that, run:").
-			Run(connection.AbortTransaction(partition, open.StartOffset)).
+			Run(finding.Sequence(aborts...)).
 			Risky(risky.AbortTransaction, risky.Observed{risky.CoordinatorReportsNoCommit: true})
 	}
 
 	// Kafka has no tool that commits, but the producer's next marker ends all of its open records.
-	read := connection.Consume(partition, open.StartOffset)
 	return finding.Forbidf(finding.Action{}, "Do not abort the transaction: the producer's last transaction was "+
 		"committed, so an abort can hide committed records.").
-		Thenf("Read the records.").Run(read).
+		Thenf("Read the records.").Run(finding.Sequence(reads...)).
 		Casef("If the application committed these records").
 		Thenf("Have it commit another transaction in %s with transactional ID %q, which makes them visible.",
-			open.TopicPartition(), state.ID).
+			text.JoinFirstTen(names), state.ID).
 		Casef("Otherwise").Thenf("See 'kraftctl explain hanging-transaction'.").
 		Risky(risky.CommitHangingTransaction, risky.Observed{risky.CoordinatorReportsCommit: true})
 }

@@ -146,14 +146,11 @@ func DescribeInvalidTopics(
 	return f.WithEvidence(text.JoinFirstTen(values))
 }
 
-// maxTopicsInFix limits the length of the command that corrects the topics.
-const maxTopicsInFix = 50
-
 // setSegmentBytesCommand returns a shell command that sets segment.bytes to value for the
-// first maxTopicsInFix topics. There must be at least one topic.
+// topics. There must be at least one topic.
 func setSegmentBytesCommand(connection kafkatool.Connection, topics []string, value int64) finding.Command {
 	change := kafkatool.AddConfig(kafkatool.Setting(survey.SegmentBytesKey, fmt.Sprint(value)))
-	return kafkatool.ForEachTopic(topics[:min(len(topics), maxTopicsInFix)], func(topic string) finding.Command {
+	return kafkatool.ForEachTopic(topics, func(topic string) finding.Command {
 		return connection.AlterConfigs(kafkatool.NamedEntity("topics", topic)).With(change...)
 	})
 }

@@ -81,20 +81,22 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 		for _, name := range contents.ForeignDirectories {
 			exitOnForeignDirectory(p, n, dir, name)
 		}
-		for _, files := range sliceutil.GroupBy(contents.BadFiles, repairGroupOf) {
+		faultOf := func(file facts.BadFile) facts.FileFault { return file.Fault }
+		for _, files := range sliceutil.GroupBy(contents.BadFiles, faultOf) {
 			reportBadFiles(p, n, dir, files)
 		}
 
 		if !mayHaveDuplicates && !contents.Summary().HasNoSegment {
 			continue // nothing below applies to any replica
 		}
+		var duplicates []duplicate
 		for r := range contents.Replicas.All() {
 			stored := check.StoredReplica{Replica: r, Dir: dir}
 			if mayHaveDuplicates {
 				// Kafka parses the number, so t-00 is the same partition as t-0.
 				partition := metadata.PartitionName(r.Topic, r.Partition)
 				if other, isDuplicate := byPartition[partition]; isDuplicate {
-					exitOnDuplicatePartition(p, n, partition, other, stored)
+					duplicates = append(duplicates, duplicate{partition: partition, first: other, second: stored})
 				}
 				byPartition[partition] = stored
 			}
@@ -102,6 +104,11 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 			if isMistakenForPartition(p, &r) {
 				p.Report(mistakenPartitionFinding(n, dir, r.Name))
 			}
+		}
+
+		// Kafka exits at the first fault, so these precede the faults of the next directory.
+		for _, similar := range sliceutil.GroupBy(duplicates, duplicate.kind) {
+			exitOnDuplicatePartitions(p, n, similar)
 		}
 	}
 }
@@ -139,35 +146,29 @@ func isMistakenForPartition(p *check.Pass, r *facts.Replica) bool {
 	return !hasKafkaFiles && p.Metadata != nil && p.Metadata.Topics.ByName(r.Topic) == nil
 }
 
-// repairGroupOf returns a key that is equal for the files that one fix repairs.
-func repairGroupOf(file facts.BadFile) string {
-	if file.Fault == facts.EmptyTopicIDFile || file.Fault == facts.CorruptTopicIDFile {
-		return string(file.Fault)
-	}
-	return file.Path
-}
-
 // reportBadFiles records how Kafka reacts to files that it cannot load, which all have the same fault.
 // An IOException takes the log directory offline, which checkOfflineDirectories reports later. Any
 // other exception makes the broker exit.
 func reportBadFiles(p *check.Pass, n *check.Node, dir *facts.Directory, files []facts.BadFile) {
 	file := files[0]
 	place := finding.Place{File: file.Path}
+	paths := sliceutil.Map(files, func(other facts.BadFile) string { return other.Path })
 	var others []string
 	if len(files) > 1 {
-		paths := sliceutil.Map(files[1:], func(other facts.BadFile) string {
-			return strings.TrimPrefix(other.Path, filepath.Clean(dir.Path)+"/")
+		names := sliceutil.Map(paths[1:], func(path string) string {
+			return strings.TrimPrefix(path, filepath.Clean(dir.Path)+"/")
 		})
-		others = []string{"also affected: " + text.JoinFirstTen(paths)}
+		others = []string{"also affected: " + text.JoinFirstTen(names)}
 	}
 
 	switch file.Fault {
 	case facts.ReadFailed:
 		n.Offline[dir.Path] = offlineFinding(file.Path, "cannot read "+describeFile(file),
-			finding.Advice("Check dmesg for disk errors, and repair or replace the disk.")).WithEvidence(file.Error)
+			finding.Advice("Check dmesg for disk errors, and repair or replace the disk.")).
+			WithEvidence(file.Error).WithEvidence(others...)
 	case facts.CorruptCheckpoint:
 		n.Offline[dir.Path] = offlineFinding(file.Path, describeFile(file)+" is corrupt",
-			corruptCheckpointFix(p, n, dir, file.Path)).WithEvidence(file.Error)
+			corruptCheckpointsFix(p, n, dir, paths)).WithEvidence(file.Error).WithEvidence(others...)
 	case facts.CorruptTopicIDFile:
 		n.Offline[dir.Path] = offlineFinding(file.Path, describeFile(file)+" is corrupt",
 			writeTopicIDsFix(p, n, replicasOf(dir, files))).WithEvidence(file.Error).WithEvidence(others...)
@@ -178,11 +179,16 @@ func reportBadFiles(p *check.Pass, n *check.Node, dir *facts.Directory, files []
 		p.Exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
 	case facts.NonNumericLeaderEpoch:
 		f := partitionFileDamaged.At(place, "%s is corrupt", describeFile(file)).WithEvidence(file.Error)
-		f.Fix = corruptCheckpointFix(p, n, dir, file.Path)
+		f = f.WithEvidence(others...)
+		f.Fix = corruptCheckpointsFix(p, n, dir, paths)
 		p.Exit(n, f, "NumberFormatException")
 		n.MarkFaulty(facts.KindReplicas)
 	case facts.InvalidSegmentName:
-		exitOnForeignFile(p, n, file.Path)
+		f, kafkaMessage := loading.DescribeForeignFile(file.Path)
+		if len(files) > 1 {
+			f.Fix = renameForeignFilesFix(paths)
+		}
+		p.Exit(n, f.WithEvidence(others...), kafkaMessage)
 		n.MarkFaulty(facts.KindReplicas)
 	case facts.MisnamedSegment:
 		f := loading.ForeignSegment.At(place,
@@ -190,11 +196,18 @@ func reportBadFiles(p *check.Pass, n *check.Node, dir *facts.Directory, files []
 		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
 		f.Why = "The broker will create an empty segment at the offset in the file name. Existing records from that " +
 			"offset on can become unreadable."
-		f.Fix = finding.Fixf("Before you start the broker, rename the file so that Kafka ignores it.").
-			Run(finding.MoveAside(file.Path)).
-			Risky(risky.RenameForeignFile, risky.Observed{risky.FileNameIsForeign: true})
-		p.Report(f)
+		f.Fix = renameForeignFilesFix(paths)
+		p.Report(f.WithEvidence(others...))
 	}
+}
+
+func renameForeignFilesFix(paths []string) finding.Fix {
+	instruction := "Before you start the broker, rename the file so that Kafka ignores it."
+	if len(paths) > 1 {
+		instruction = "Before you start the broker, rename the files so that Kafka ignores them."
+	}
+	return finding.Advice(instruction).Run(finding.MoveAllAside(paths)).
+		Risky(risky.RenameForeignFile, risky.Observed{risky.FileNameIsForeign: true})
 }
 
 // replicasOf returns the names and topics of the replicas that contain files.
@@ -215,7 +228,7 @@ func describeFile(file facts.BadFile) string {
 	return "the " + name + " of " + filepath.Base(filepath.Dir(file.Path))
 }
 
-// exitOnForeignFile reports a file in a partition's directory whose name Kafka cannot parse.
+// exitOnForeignFile reports a file in the metadata log's directory whose name Kafka cannot parse.
 func exitOnForeignFile(p *check.Pass, n *check.Node, path string) {
 	f, kafkaMessage := loading.DescribeForeignFile(path)
 	p.Exit(n, f, kafkaMessage)

@@ -3,16 +3,13 @@
 package start
 
 import (
-	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
-	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -74,65 +71,4 @@ func stoppedClusterFix(p *check.Pass, n *check.Node, names []string) finding.Fix
 		}
 	}
 	return keepRecordsFix(n, predictErasure(p, n, names, erasesOthers))
-}
-
-// copyReplicasFix returns the steps that replace replicas of n with the most up-to-date ones. It is
-// empty if no other node is ahead.
-func copyReplicasFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
-	var copies finding.Fix
-	sources := map[int32]bool{}
-	for _, name := range names {
-		topic, partition := lookUpPartition(p, name)
-		if peer := longerPeer(p, n, topic, partition); peer != nil {
-			sources[peer.NodeID] = true
-			copies = copies.Then(copyReplicaFix(p, n, peer, name))
-		}
-	}
-	if copies.IsEmpty() {
-		return copies
-	}
-
-	ids := sliceutil.SortedKeys(sources)
-	return finding.Forbidf(finding.Start(ids...), "Do not start %s during the copy.", text.Nodes("node", ids)).
-		Thenf("Make sure that %s and %s are stopped. The replicas must be copied, because the quorum needs "+
-			"the vote of a node that has lost records.", n.Title(), text.Nodes("node", ids)).
-		Then(copies).
-		Thenf("Run this command again. Keep any renamed directories until you have verified the records.").
-		See("cluster-crash").
-		Risky(risky.CopyReplica, risky.Observed{
-			risky.AssignmentsAreCurrent:    p.MetadataSource != check.FromOwnCopy,
-			risky.PartitionHasNoRemoteData: len(p.WithRemoteData(names)) == 0,
-		})
-}
-
-func copyReplicaFix(p *check.Pass, n, peer *check.Node, name string) finding.Fix {
-	source, isReadable := peer.FindReplica(name)
-	if !isReadable {
-		return finding.Fix{}
-	}
-
-	var prepare finding.Command
-	dir := n.DataDirectories()[0]
-	if own, isPresent := n.FindReplica(name); isPresent {
-		dir = own.Dir
-		prepare = setReplicaAside(p, own, "shorter")
-	}
-	if dir.CleanShutdown {
-		// Otherwise, Kafka would trust the indexes and the last batch of the copy.
-		marker := filepath.Join(dir.Path, ".kafka_cleanshutdown")
-		prepare = finding.Sequence(finding.NewCommand("rm", "-f", marker), prepare)
-	}
-
-	target := filepath.Join(dir.Path, name)
-	if !n.Facts.IsRemote && !peer.Facts.IsRemote {
-		return finding.Fixf("Copy %s from %s.", name, peer.Title()).
-			Run(finding.Sequence(prepare, finding.NewCommand("cp", "-a", "-T", replicaPath(source), target)))
-	}
-
-	var fix finding.Fix
-	if !prepare.IsZero() {
-		fix = fix.Thenf("On the host of %s, prepare for the copy of %s.", n.Title(), name).Run(prepare)
-	}
-	return fix.Thenf("Copy the directory %s of %s to %s on %s, and preserve its owner.",
-		replicaPath(source), peer.Title(), target, n.Title())
 }

@@ -29,7 +29,8 @@ var StrayReplica = finding.Register(finding.Rule{
 		OnNode:    []*finding.Rule{StaleLeader},
 	},
 	What: "A broker's log directory contains a replica that does not match the cluster metadata, and the metadata " +
-		"does not show that the topic was deleted or that the replica was reassigned.",
+		"does not show that the topic was deleted or that the replica was reassigned. The rule also covers a " +
+		"replica whose partition.metadata has the ID of another topic.",
 	Why: "At startup, the broker renames the replica's directory to *-stray (Kafka 3.6 and earlier deletes it). " +
 		"If no other replica has the records, the partition starts empty.",
 	Fix: "Before you start the broker, check that the disk belongs to this broker, and that no metadata was lost.\n" +

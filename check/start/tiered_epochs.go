@@ -127,17 +127,14 @@ func replicaNames(replicas []check.StoredReplica) []string {
 	return sliceutil.Map(replicas, func(r check.StoredReplica) string { return r.Name })
 }
 
-// describeEpochLoss returns a finding with the repair of the first of some replicas.
+// describeEpochLoss returns a finding with the repair of some replicas.
 func describeEpochLoss(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Finding {
 	f := tieredEpochsMissing.At(finding.Place{File: n.File},
 		"%s is missing the leader epochs of %s", n.Title(), text.Count(len(replicas), "tiered partition"))
 
 	const isCorrupt = false
-	f.Fix = restoreEpochsFix(p, n, replicas[0], isCorrupt)
-	if len(replicas) > 1 {
-		f.Fix = f.Fix.Finally().Thenf("Run kraftctl again for the next partition.")
-	}
-	return f.WithEvidence("partitions: " + text.JoinFirstTen(replicaNames(replicas)))
+	f.Fix = restoreEpochsFix(p, n, replicas, isCorrupt)
+	return f.WithEvidence("partitions: " + listReplicaNames(replicas))
 }
 
 // tieredReplicaOfEpochFile returns the replica to which a file in dir belongs, and whether the file
@@ -147,59 +144,120 @@ func tieredReplicaOfEpochFile(p *check.Pass, dir *facts.Directory, file string) 
 	return found, isOfReplica && filepath.Base(file) == facts.LeaderEpochFile && p.DependsOnRemoteData(&found)
 }
 
-// corruptCheckpointFix returns the repair of a checkpoint file that Kafka cannot parse.
-func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *facts.Directory, file string) finding.Fix {
-	found, isTiered := tieredReplicaOfEpochFile(p, dir, file)
-	if isDispensable := !isTiered; isDispensable {
-		return finding.Fixf("Rename the corrupt file so that Kafka recreates it.").Run(finding.MoveAside(file)).
-			Risky(risky.RenameCorruptCheckpoint, risky.Observed{risky.CheckpointIsDispensable: isDispensable})
+// corruptCheckpointsFix returns the repair of the checkpoint files in dir that Kafka cannot parse.
+func corruptCheckpointsFix(p *check.Pass, n *check.Node, dir *facts.Directory, files []string) finding.Fix {
+	var dispensable []string
+	var tiered []check.StoredReplica
+	for _, file := range files {
+		if found, isTiered := tieredReplicaOfEpochFile(p, dir, file); isTiered {
+			tiered = append(tiered, check.StoredReplica{Replica: found, Dir: dir})
+		} else {
+			dispensable = append(dispensable, file)
+		}
+	}
+
+	var fix finding.Fix
+	if len(dispensable) > 0 {
+		instruction := "Rename the corrupt file so that Kafka recreates it."
+		if len(dispensable) > 1 {
+			instruction = "Rename the corrupt files so that Kafka recreates them."
+		}
+		fix = finding.Advice(instruction).Run(finding.MoveAllAside(dispensable)).
+			Risky(risky.RenameCorruptCheckpoint, risky.Observed{risky.CheckpointIsDispensable: true})
+	}
+	if len(tiered) == 0 {
+		return fix
 	}
 
 	const isCorrupt = true
 	return finding.Forbidf(finding.Start(n.NodeID),
 		"Do not start the broker without this file, or Kafka will delete the partition's records in remote storage.").
-		Then(restoreEpochsFix(p, n, check.StoredReplica{Replica: found, Dir: dir}, isCorrupt))
+		Then(fix).Then(restoreEpochsFix(p, n, tiered, isCorrupt))
 }
 
-// restoreEpochsFix returns the best way to give a tiered replica its leader epochs again.
-// isCorrupt is true if Kafka cannot parse the existing file.
-func restoreEpochsFix(p *check.Pass, n *check.Node, r check.StoredReplica, isCorrupt bool) finding.Fix {
-	file := filepath.Join(replicaPath(r), facts.LeaderEpochFile)
-	var moveAside finding.Command
-	if isCorrupt {
-		moveAside = finding.MoveAside(file)
-	}
-
+// restoreEpochsFix returns the best ways to give tiered replicas their leader epochs again.
+// isCorrupt is true if Kafka cannot parse the existing files.
+func restoreEpochsFix(p *check.Pass, n *check.Node, replicas []check.StoredReplica, isCorrupt bool) finding.Fix {
 	// The command contains the entries, because the other replica can be on another machine.
 	const maxEpochsInCommand = 200
-	if peer, epochs := findEqualReplica(p, n, r); peer != nil && len(epochs) <= maxEpochsInCommand {
-		content := strings.ReplaceAll(string(metalog.MarshalEpochs(epochs)), "\n", `\n`)
-		return finding.Fixf("Copy the leader epochs of %s from %s, whose replica has the same end offset.",
-			r.Name, peer.Title()).
-			Run(finding.Sequence(moveAside, finding.NewCommand("printf", content).WriteTo(file))).
-			Risky(risky.CopyLeaderEpochs, risky.Observed{risky.PeerHasSameLog: true})
+
+	var copied, refetched, unreplicated, undecided []check.StoredReplica
+	var contents []string
+	peers := map[int32]bool{}
+	for _, r := range replicas {
+		peer, epochs := findEqualReplica(p, n, r)
+		partition, isPlaced := placementOf(p, r)
+		switch {
+		case peer != nil && len(epochs) <= maxEpochsInCommand:
+			copied = append(copied, r)
+			contents = append(contents, strings.ReplaceAll(string(metalog.MarshalEpochs(epochs)), "\n", `\n`))
+			peers[peer.NodeID] = true
+		case isPlaced && hasRunningCandidate(p, n, &partition) && !partition.IsCandidate(n.NodeID):
+			// A follower that starts empty rebuilds its epochs from remote storage (seen on 4.3.1). The
+			// leader's file is no substitute, because it would hide a divergence of the two logs.
+			refetched = append(refetched, r)
+		case isPlaced && len(partition.Replicas) == 1:
+			unreplicated = append(unreplicated, r)
+		default:
+			undecided = append(undecided, r)
+		}
 	}
 
-	// A follower that starts empty rebuilds its epochs from remote storage (seen on 4.3.1). The
-	// leader's file is no substitute, because it would hide a divergence of the two logs.
-	partition, isPlaced := placementOf(p, r)
-	if isPlaced && hasRunningCandidate(p, n, &partition) && !partition.IsCandidate(n.NodeID) {
-		return finding.Fixf("Set the replica of %s aside, so that %s copies it from the partition's leader.",
-			r.Name, n.Title()).
-			Run(finding.Sequence(moveAside, setReplicaAside(p, r, "epochs"))).
+	moveAside := func(replicas []check.StoredReplica) finding.Command {
+		if !isCorrupt {
+			return finding.Command{}
+		}
+		return finding.MoveAllAside(sliceutil.Map(replicas, epochFileOf))
+	}
+
+	var fix finding.Fix
+	if len(copied) > 0 {
+		fix = fix.Thenf("Copy the leader epochs of %s from %s, where the end offset is the same.",
+			listReplicaNames(copied), text.Nodes("node", sliceutil.SortedKeys(peers))).
+			Run(finding.Sequence(moveAside(copied), writeEpochsCommand(copied, contents))).
+			Risky(risky.CopyLeaderEpochs, risky.Observed{risky.PeerHasSameLog: true})
+	}
+	if len(refetched) > 0 {
+		fix = fix.Thenf("Set %s aside, so that %s copies the records from the leader.",
+			listReplicaNames(refetched), n.Title()).
+			Run(finding.Sequence(moveAside(refetched), setReplicasAside(p, refetched, "epochs"))).
 			Risky(risky.RefetchReplica,
 				risky.Observed{risky.OtherReplicaCanLead: true, risky.BrokerCannotBeElected: true})
 	}
-
-	if isPlaced && len(partition.Replicas) == 1 {
-		return finding.Fixf("No other broker has a replica of %s. To repair %s, follow the runbook.",
-			r.Name, file).See(tieredRunbook)
+	if len(unreplicated) > 0 {
+		fix = fix.Thenf("No other broker has a replica of %s. To repair %s, follow the runbook.",
+			listReplicaNames(unreplicated), facts.LeaderEpochFile).See(tieredRunbook)
 	}
-	return finding.Casef("If another stopped broker's replica of %s ends at offset %d", r.Name, r.EndOffset).
-		Thenf("Pass both brokers to 'kraftctl preflight' to get a command that repairs %s.", file).
-		Casef("Otherwise").
-		Thenf("Start the other brokers and run kraftctl again.").Does(finding.StartOthers(n.NodeID)).
-		See(tieredRunbook)
+	if len(undecided) > 0 {
+		fix = fix.Casef("If another stopped broker has a replica of %s with the same end offset",
+			listReplicaNames(undecided)).
+			Thenf("Pass both brokers to 'kraftctl preflight' to get a command that repairs %s.",
+				facts.LeaderEpochFile).
+			Casef("Otherwise").
+			Thenf("Start the other brokers and run kraftctl again.").Does(finding.StartOthers(n.NodeID)).
+			See(tieredRunbook)
+	}
+	return fix
+}
+
+// writeEpochsCommand writes contents[i], a format for printf, to the leader-epoch-checkpoint of replicas[i].
+func writeEpochsCommand(replicas []check.StoredReplica, contents []string) finding.Command {
+	if len(replicas) == 1 {
+		return finding.NewCommand("printf", contents[0]).WriteTo(epochFileOf(replicas[0]))
+	}
+	var rows [][]string
+	for i, r := range replicas {
+		rows = append(rows, []string{contents[i], epochFileOf(r)})
+	}
+	return finding.ForEach(rows, `printf "$1" > "$2"`)
+}
+
+func epochFileOf(r check.StoredReplica) string {
+	return filepath.Join(replicaPath(r), facts.LeaderEpochFile)
+}
+
+func listReplicaNames(replicas []check.StoredReplica) string {
+	return text.JoinFirstTen(replicaNames(replicas))
 }
 
 // findEqualReplica returns another stopped broker that has the same log as r and intact leader

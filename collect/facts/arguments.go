@@ -9,8 +9,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 // IsPodAddress reports whether name, such as the configuration file of a node, refers to a pod.
@@ -84,4 +86,42 @@ func (c *Config) locatesDirectories() bool {
 	file := c.Node.File
 	isStream := file == inputfs.Stdin || file == "/dev/stdin" || strings.HasPrefix(file, "/dev/fd/")
 	return !overridesDirectories && !isStream
+}
+
+// Host is the machine that has a node's disks. The zero Host is this machine.
+type Host struct {
+	login []string // the words that precede a remote command
+}
+
+// HostOf returns the host of a node, and whether a command on this machine can reach it.
+func (c *Cluster) HostOf(n *Node) (Host, bool) {
+	if !n.IsRemote {
+		return Host{}, true
+	}
+	address, _ := sliceutil.Find(n.CollectedFrom, source.IsSSH)
+	endpoint, err := transport.Parse(address)
+	if err != nil {
+		return Host{}, false
+	}
+
+	// If kraftctl needs a wrapper such as "sudo -u kafka" to read the disks, so do other programs.
+	login := endpoint.Login()
+	if i := slices.Index(c.Access.Flags, "--remote-command"); i >= 0 {
+		if words := strings.Fields(c.Access.Flags[i+1]); len(words) > 1 {
+			login = append(login, words[:len(words)-1]...)
+		}
+	}
+	return Host{login: login}, true
+}
+
+// IsLocal reports whether h is this machine.
+func (h Host) IsLocal() bool { return h.login == nil }
+
+// CommandLine returns the arguments with which this machine runs a program on h.
+func (h Host) CommandLine(args []string) []string {
+	if h.IsLocal() {
+		return args
+	}
+	// ssh joins its arguments, and the remote shell splits them again.
+	return slices.Concat(h.login, text.FormatEach(args, text.ShellQuote))
 }

@@ -80,6 +80,15 @@ func PrintLine(line string) Command {
 // MoveAside returns the command that renames a damaged file to FILE.TIME.damaged.
 func MoveAside(file string) Command { return MoveAsideAs(file, ".damaged") }
 
+// MoveAllAside is like [MoveAside] for one or more files.
+func MoveAllAside(files []string) Command {
+	if len(files) == 1 {
+		return MoveAside(files[0])
+	}
+	rows := slices.Collect(slices.Chunk(files, 1))
+	return ForEach(rows, `mv -n "$1" "$1.$(date -u +%Y%m%dT%H%M%SZ).damaged"`)
+}
+
 // MoveAsideAs returns the command that renames a file or directory by appending a dot, the time
 // at which the command runs, and suffix.
 //

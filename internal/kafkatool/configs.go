@@ -67,8 +67,7 @@ func ConfigureFromProperties(entity Entity, properties string) Call {
 	return Call{tool: configsTool, input: properties, Args: entity.alterArgs("--add-config-file", "/dev/stdin")}
 }
 
-// EnableConfig returns the command that sets key to true. The entity comes last, where it is easy
-// to replace when the command is repeated.
+// EnableConfig returns the command that sets key to true.
 func (c Connection) EnableConfig(entity Entity, key string) finding.Command {
 	return c.AlterConfigs(nil).With(AddConfig(Setting(key, "true"))...).With(entity...)
 }

@@ -65,18 +65,24 @@ func isReplacedTopic(resource image.Resource, adoptions []reconcile.Adoption) bo
 	})
 }
 
-// EnableUncleanCommand returns the command that enables unclean leader election again. entity is a
-// result of [EntityFlag].
-func EnableUncleanCommand(connection kafkatool.Connection, entity string) finding.Command {
-	return connection.EnableConfig(strings.SplitN(entity, " ", 2), impact.Unclean)
-}
-
-// howToEnableUnclean returns the command for the first entity, followed by the other entities.
-// entities are flags of kafka-configs.sh, such as "--topic orders", and must not be empty.
-func howToEnableUnclean(entities []string) string {
-	command := EnableUncleanCommand(kafkatool.AnyBroker, entities[0]).String()
-	if len(entities) > 1 {
-		command += "; repeat the command with " + text.JoinFirstTen(entities[1:])
+// EnableUncleanCommand returns one command line that enables unclean leader election again. entities
+// are results of [EntityFlag].
+func EnableUncleanCommand(connection kafkatool.Connection, entities []string) finding.Command {
+	var commands []finding.Command
+	var topics []string
+	for _, entity := range entities {
+		if topic, isTopic := strings.CutPrefix(entity, "--topic "); isTopic {
+			topics = append(topics, topic)
+		} else {
+			commands = append(commands, connection.EnableConfig(strings.SplitN(entity, " ", 2), impact.Unclean))
+		}
 	}
-	return command
+
+	// The loop comes last, because it would repeat any command that followed it.
+	if len(topics) > 0 {
+		commands = append(commands, kafkatool.ForEachTopic(topics, func(topic string) finding.Command {
+			return connection.EnableConfig(kafkatool.Topic(topic), impact.Unclean)
+		}))
+	}
+	return finding.Sequence(commands...)
 }

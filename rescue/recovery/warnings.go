@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -128,7 +129,8 @@ func replicaWarnings(plan *Plan, isRebuild bool) Sentences {
 	var warnings Sentences
 	if entities := plan.Replicas.Unclean; len(entities) > 0 {
 		warnings.Addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
-			"elected leader. After all nodes have rejoined, enable it again with: %s", howToEnableUnclean(entities))
+			"elected leader. After all nodes have rejoined, enable it again with: %s",
+			EnableUncleanCommand(kafkatool.AnyBroker, entities))
 	}
 
 	for _, node := range plan.Nodes {

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -221,15 +222,13 @@ func (v *verifier) uncleanElectionWork() finding.Fix {
 		}
 	}
 
-	var work finding.Fix
-	for _, entity := range v.plan.Replicas.Unclean {
-		if isDisabled[entity] {
-			command := recovery.EnableUncleanCommand(v.connection(), entity)
-			work = work.Thenf("Enable unclean leader election again, which the recovery has disabled.").Run(command).
-				Risky(risky.ResumeUncleanElections, risky.Observed{risky.RecoveryIsComplete: true})
-		}
+	entities := sliceutil.Filter(v.plan.Replicas.Unclean, func(entity string) bool { return isDisabled[entity] })
+	if len(entities) == 0 {
+		return finding.Fix{}
 	}
-	return work
+	return finding.Fixf("Enable unclean leader election again, which the recovery has disabled.").
+		Run(recovery.EnableUncleanCommand(v.connection(), entities)).
+		Risky(risky.ResumeUncleanElections, risky.Observed{risky.RecoveryIsComplete: true})
 }
 
 // retentionWork deliberately omits the values in the source log, which could delete the records.

@@ -157,6 +157,11 @@ func (e *sshEndpoint) CommandLine(options Options) []string {
 	return append(words, "--", e.host, options.Command+" "+subcommand)
 }
 
+// Login implements [Endpoint].
+func (e *sshEndpoint) Login() []string {
+	return slices.Concat([]string{"ssh", "-T"}, e.loginOptions(), []string{e.host})
+}
+
 // loginOptions returns the options of ssh that select the user and the port.
 func (e *sshEndpoint) loginOptions() []string {
 	var words []string

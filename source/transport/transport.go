@@ -68,6 +68,9 @@ type Endpoint interface {
 	// of the endpoint to standard output.
 	CommandLine(Options) []string
 
+	// Login returns the start of a command line with which the user runs a program on that machine.
+	Login() []string
+
 	// ExplainClientError returns the error if the client program itself has failed, and nil
 	// if the exit code is that of the remote command.
 	ExplainClientError(exitCode int, stderr string) *Error

@@ -68,6 +68,18 @@ var diskTemplates = map[string]string{
 // Cluster returns the facts that the files describe.
 func (files Files) Cluster(t testing.TB) *facts.Cluster {
 	t.Helper()
+	return buildCluster(t, files.expand(t))
+}
+
+// ScaledCluster is like [Files.Cluster], but replaces each topic with factor copies; see [CopyPrefix].
+func (files Files) ScaledCluster(t testing.TB, factor int) *facts.Cluster {
+	t.Helper()
+	return buildCluster(t, multiplyTopics(files.expand(t), factor))
+}
+
+// expand returns facts.yaml with the defaults filled in, and without shorthands.
+func (files Files) expand(t testing.TB) object {
+	t.Helper()
 	cluster := merge(parseYAML(t, defaultCluster), parseYAML(t, files["facts.yaml"])).(object)
 
 	// "nodes", "voters" and "metadata" are shorthands that collect.Cluster does not have.
@@ -87,7 +99,12 @@ func (files Files) Cluster(t testing.TB) *facts.Cluster {
 		list = append(list, files.expandNode(t, id, given, defaults))
 	}
 	cluster["nodes"] = list
+	return cluster
+}
 
+// buildCluster converts expanded facts, and derives those that facts.yaml cannot express.
+func buildCluster(t testing.TB, cluster object) *facts.Cluster {
+	t.Helper()
 	facts := decodeCluster(t, cluster)
 	for _, node := range facts.Nodes {
 		if node.Running {
