@@ -41,8 +41,11 @@ var scenarioCommands = map[string]func() check.Suite{
 // facts returns the cluster that a command sees in the scenario.
 func (s *scenarioFile) facts(t testing.TB, command string) *facts.Cluster {
 	t.Helper()
+	return asSeenBy(command, s.files.Cluster(t))
+}
 
-	cluster := s.files.Cluster(t)
+// asSeenBy changes cluster to what a command collects and assumes, and returns it.
+func asSeenBy(command string, cluster *facts.Cluster) *facts.Cluster {
 	switch command {
 	case "ensure":
 		scenario.LimitToEnsure(cluster)
