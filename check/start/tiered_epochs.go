@@ -169,9 +169,13 @@ func corruptCheckpointsFix(p *check.Pass, n *check.Node, dir *facts.Directory, f
 		return fix
 	}
 
+	needed := "this file"
+	if len(files) > 1 {
+		needed = "the leader epochs of a tiered partition"
+	}
 	const isCorrupt = true
 	return finding.Forbidf(finding.Start(n.NodeID),
-		"Do not start the broker without this file, or Kafka will delete the partition's records in remote storage.").
+		"Do not start the broker without %s, or Kafka will delete the partition's records in remote storage.", needed).
 		Then(fix).Then(restoreEpochsFix(p, n, tiered, isCorrupt))
 }
 

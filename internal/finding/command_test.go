@@ -130,6 +130,24 @@ func TestTopicsSurviveLoop(t *testing.T) {
 	})
 }
 
+func TestRowsSurviveForEach(t *testing.T) {
+	var rows [][]string
+	var want strings.Builder
+	for _, name := range hostileNames {
+		rows = append(rows, []string{"-first", name})
+		want.WriteString(name + " -first\n")
+	}
+
+	shells.Each(t, func(t *testing.T, shell string) {
+		command := finding.ForEach(rows, `printf "%s %s\n" "$2" "$1"`).WriteTo("out")
+		dir := t.TempDir()
+		runInShell(t, shell, dir, command)
+		if got, err := os.ReadFile(filepath.Join(dir, "out")); err != nil || string(got) != want.String() {
+			t.Errorf("%s wrote %q (error: %v), want %q", command, got, err, want.String())
+		}
+	})
+}
+
 func TestMaskHidesSecretsInQuotedArguments(t *testing.T) {
 	const secret = "it's"
 	command := finding.NewCommand("echo", secret).PipeTo(finding.NewCommand("grep", secret).WriteTo(secret))
