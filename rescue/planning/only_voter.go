@@ -12,9 +12,10 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// rebuildsOnlyVoter reports whether the request rebuilds the metadata of a broker that is also the only voter.
+// rebuildsOnlyVoter reports whether the request replaces the metadata of a broker that is also the only voter.
 func (r *Request) rebuildsOnlyVoter(node *config.Node) bool {
-	return r.WithoutMetadata && node.IsBroker() && recovery.IsOnlyVoter(node)
+	isReplaced := r.WithoutMetadata || slices.Contains(r.Dead, node.NodeID)
+	return isReplaced && node.IsBroker() && recovery.IsOnlyVoter(node)
 }
 
 // hasLostIdentity reports whether dir has replicas but no meta.properties.

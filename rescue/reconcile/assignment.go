@@ -25,9 +25,14 @@ func (ev *partitionEvidence) assignFoundReplicas(next *image.Partition) {
 	mayAddBrokers := assignmentLacksBest || ev.isMetadataOutdated
 
 	for _, replica := range ev.replicas {
-		if index := slices.Index(next.Replicas, replica.brokerID); index >= 0 {
+		switch index := slices.Index(next.Replicas, replica.brokerID); {
+		case index >= 0 && replica.WillBeFormatted:
+			// The directory has lost its ID, and the broker will report the new one.
+			next.Directories = slices.Clone(next.Directories)
+			clearDirectory(next, index)
+		case index >= 0:
 			correctDirectory(next, index, replica.directoryID)
-		} else if mayAddBrokers && ev.isBest(replica.brokerID) {
+		case mayAddBrokers && ev.isBest(replica.brokerID):
 			ev.assignBroker(next, replica.brokerID)
 		}
 	}

@@ -157,10 +157,10 @@ func (p Rollout) checkIdentified(machine *Machine) error {
 	return nil
 }
 
-// wasExaminedWithoutID reports whether the plan has rebuilt the metadata from a directory that has no ID.
-// That metadata cannot refer to the lost ID.
+// wasExaminedWithoutID reports whether the plan has taken replicas from a directory that has no ID.
+// The recovered metadata does not assign them to the lost ID.
 func (p Rollout) wasExaminedWithoutID(machine *Machine, dir *facts.Directory) bool {
-	return p.Rebuild != nil && slices.ContainsFunc(p.Brokers, func(examined disks.Comparison) bool {
+	return slices.ContainsFunc(p.Brokers, func(examined disks.Comparison) bool {
 		return examined.NodeID == machine.Node.NodeID && examined.Directory == dir.Path && examined.DirectoryID == ""
 	})
 }

@@ -211,6 +211,7 @@ func decideRecovery(e *evidence) (*decisions, error) {
 // reconcilePartitions decides the new state of the partitions from the source log and the
 // replicas on the brokers' disks.
 func reconcilePartitions(e *evidence, seedNode int32, loss Loss) (*reconcile.Result, error) {
+	assumeClusterID(e.opts.Inventories, e.logs.ClusterID)
 	expected := identity.Cluster(e.logs.ClusterID)
 	if err := checkInventories(e.opts.Inventories, expected.ClusterID, "the metadata logs belong"); err != nil {
 		return nil, err

@@ -284,15 +284,20 @@ func clusterOfInventories(inventories []reconcile.Inventory, requested string) (
 		clusterID = first.Meta.Value.ClusterID
 	}
 
-	for _, dir := range dirs {
-		if dir.WillBeFormatted {
-			dir.Meta.Value.ClusterID = clusterID
-		}
-	}
+	assumeClusterID(inventories, clusterID)
 	if err := checkInventories(inventories, &clusterID, fmt.Sprintf("%q belongs", first.Path)); err != nil {
 		return "", err
 	}
 	return clusterID, nil
+}
+
+// assumeClusterID gives clusterID to the only voter's directories that have lost meta.properties.
+func assumeClusterID(inventories []reconcile.Inventory, clusterID string) {
+	for _, dir := range directoriesOf(inventories) {
+		if dir.WillBeFormatted {
+			dir.Meta.Value.ClusterID = clusterID
+		}
+	}
 }
 
 // findMetadataDirectory returns the entry of logs that is a node's metadata.log.dir, or nil. The
