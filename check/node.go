@@ -45,6 +45,10 @@ type Node struct {
 	// IsUnformatted is true if the node exits because a directory is not formatted.
 	IsUnformatted bool
 
+	// LostLog is the finding for the only voter if it has replicas but no usable metadata log. That
+	// finding stands for all faults of meta.properties, the metadata log and the election.
+	LostLog *finding.Finding
+
 	// Offline maps the log directories that Kafka will treat as failed to the cause.
 	Offline map[string]finding.Finding
 

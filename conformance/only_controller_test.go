@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -18,9 +19,10 @@ import (
 func TestOnlyControllerLosesItsLog(t *testing.T) {
 	t.Parallel()
 	const (
-		hasCopy = "has a copy"
-		noCopy  = "no copy survives"
-		isLost  = "permanently lost"
+		hasCopy   = "has a copy"
+		hasBackup = "you have a backup"
+		noCopy    = "no copy survives"
+		isLost    = "permanently lost"
 	)
 	tests := []struct {
 		name      string
@@ -31,7 +33,7 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 		restarts  bool   // Kafka is running without its log when the command runs
 		isSaved   bool   // the command gets a backup from after the loss, instead of the configuration
 	}{
-		{"dynamic combined from a backup", dynamicQuorum, combinedRoles, "doctor", hasCopy, false, false},
+		{"dynamic combined from a backup", dynamicQuorum, combinedRoles, "doctor", hasBackup, false, false},
 		{"dynamic combined after a restart", dynamicQuorum, combinedRoles, "doctor", noCopy, true, false},
 		{"dynamic combined from an archive", dynamicQuorum, combinedRoles, "preflight", noCopy, false, true},
 		{"dynamic dedicated from the broker", dynamicQuorum, "controller", "preflight", isLost, false, false},
@@ -101,7 +103,13 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 			}
 
 			steps := operator{cases: []string{test.condition}}.selectSteps(t, fixes[0].Options)
-			command := steps[len(steps)-1].Command.MapArguments(strings.NewReplacer("SOURCES", sources).Replace)
+			command := steps[len(steps)-1].Command
+			if test.condition == hasBackup {
+				// The fix refers to this command in 'kraftctl help lost-metadata-log'.
+				command = finding.NewCommand("kraftctl", "recover", "plan", controller.conf).
+					With("--dead", "1", "--as-node", "1", "SOURCES")
+			}
+			command = command.MapArguments(strings.NewReplacer("SOURCES", sources).Replace)
 			requestPlanIn(t, controller.dir, command.Args[3:]).apply(t, nodes...)
 
 			controller.ensure(t).mustSucceed(t, "ensure")
@@ -109,6 +117,81 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 			waitForBroker(t, broker)
 			checkOrders(t, broker)
 			mustHaveRecentRecords(t, broker)
+		})
+	}
+}
+
+// TestSingleNodeLosesSmallFiles deletes files of a cluster's only node, follows the fix that preflight
+// prints, and counts the topic records. TestSingleNodeHasAWayOut covers all subsets without Kafka.
+func TestSingleNodeLosesSmallFiles(t *testing.T) {
+	t.Parallel()
+	const (
+		identity = "meta.properties"
+		segments = metalog.PartitionDir + "/*.log"
+		topicIDs = "[a-z]*/partition.metadata"
+	)
+	noCopy := []string{"no copy survives"}
+	tests := []struct {
+		name    string
+		version string
+		quorum  func(*testing.T, ...*node)
+		deleted []string // patterns in the log directory
+		cases   []string // selects the option of the fix
+	}{
+		{"identity and log", "4.4.0", dynamicQuorum, []string{identity, metalog.PartitionDir}, noCopy},
+		{"identity and log", "3.9.2", staticQuorum, []string{identity, metalog.PartitionDir}, noCopy},
+		{"identity and segments", "4.4.0", staticQuorum, []string{identity, segments}, nil},
+		{"identity and segments", "3.9.2", dynamicQuorum, []string{identity, segments}, nil},
+		{"topic IDs and log", "4.4.0", staticQuorum, []string{topicIDs, metalog.PartitionDir}, noCopy},
+		{"topic IDs and log", "3.9.2", dynamicQuorum, []string{topicIDs, metalog.PartitionDir}, noCopy},
+	}
+	for i, test := range tests {
+		t.Run(test.name+" on "+test.version, func(t *testing.T) {
+			if i > 0 {
+				requireFullSuite(t)
+			}
+			beginParallel(t)
+			k := fetchKafka(t, test.version)
+			n := newNode(t, k, 1, combinedRoles)
+			test.quorum(t, n)
+			allowAging(n)
+			n.writeConf(t)
+			formatAsPrinted(t, n, "cluster is new")
+
+			h := newHost(t, k)
+			h.start(t, n)
+			waitForBroker(t, n)
+			writeOrders(t, n, 1)
+			ageCluster(t, n)
+			h.send(t, "stop 1")
+
+			for _, pattern := range test.deleted {
+				paths, err := filepath.Glob(filepath.Join(n.logDir, pattern))
+				if err != nil || len(paths) == 0 {
+					t.Fatalf("no file matches %s (%v)", pattern, err)
+				}
+				for _, path := range paths {
+					mustRemoveAll(t, path)
+				}
+			}
+
+			fixes := printedFixes(t, k, "preflight", n.conf)
+			if len(fixes) != 1 {
+				t.Fatalf("preflight prints %d findings, want 1: %q", len(fixes), fixes)
+			}
+			admin := operator{kafka: k, cases: test.cases}
+			commands := commandsOf(finding.Option{Steps: admin.selectSteps(t, fixes[0].Options)})
+			for _, command := range commands[:len(commands)-1] {
+				admin.run(t, command)
+			}
+			plan := commands[len(commands)-1].MapArguments(strings.NewReplacer("CLUSTER_ID", clusterID).Replace)
+			requestPlanIn(t, n.dir, plan.Args[3:]).apply(t, n)
+
+			n.ensure(t).mustSucceed(t, "ensure")
+			h.start(t, n)
+			waitForBroker(t, n)
+			checkOrders(t, n)
+			mustHaveRecentRecords(t, n)
 		})
 	}
 }

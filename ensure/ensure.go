@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -82,10 +83,7 @@ func Run(ctx context.Context, request Request) (result Result, err error) {
 
 	for range lockAttempts {
 		result, err = request.attempt(ctx)
-
-		// Another process may be formatting the same node, or may just have done so.
-		_, isLocked := errors.AsType[*fsx.LockedError](err)
-		if !isLocked && !errors.Is(err, stage.ErrExists) {
+		if !isConcurrentRun(err) {
 			break
 		}
 		if err := request.Env.Sleep(ctx, lockPause); err != nil {
@@ -111,6 +109,11 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 	r.askForClusterID(cluster)
 
 	formatting, err := r.planIfNeeded(ctx, cluster)
+	if formatting.hasConflicts() || isRefusal(err) {
+		if decision, isLost := start.RefuseLostLog(cluster); isLost {
+			return r.applyDecision(ctx, cluster, plannedFormatting{}, decision, nil)
+		}
+	}
 	if waiting, mustWait := errors.AsType[*waitError](err); mustWait {
 		return r.applyDecision(ctx, cluster, formatting, waiting.decision, nil)
 	}
@@ -123,6 +126,19 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 
 	report, decision := r.awaitDecision(ctx, cluster)
 	return r.applyDecision(ctx, cluster, formatting, decision, report.NotChecked)
+}
+
+// isRefusal reports whether an error from planning means that the node cannot be formatted in its present
+// state. Another process that works on the same directories is no reason to refuse.
+func isRefusal(err error) bool {
+	_, mustWait := errors.AsType[*waitError](err)
+	return mustWait || fault.KindOf(err) == fault.Conflict && !isConcurrentRun(err)
+}
+
+// isConcurrentRun reports whether another process is formatting the same node, or has just done so.
+func isConcurrentRun(err error) bool {
+	_, isLocked := errors.AsType[*fsx.LockedError](err)
+	return isLocked || errors.Is(err, stage.ErrExists)
 }
 
 // applyDecision reports the decision, and formats the node if the decision requires that.

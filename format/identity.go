@@ -66,6 +66,16 @@ func (r *Request) recoverIdentity(dir string, usedIDs map[clusterid.ID]bool) (di
 		// This is the metadata log directory, but the voter set does not provide its ID.
 		return directoryIdentity{hasData: local.hasRecords}, nil
 	}
+
+	// A single node cannot fetch the metadata again, and would mark the partitions as stray.
+	mayBeOnlyVoter := r.Node.IsController() && len(r.Node.ControllerAddresses()) <= 1
+	if mayBeOnlyVoter && !local.hasRecords {
+		return directoryIdentity{}, conflictErrorf(
+			"run 'kraftctl preflight' with the node's configuration file to get the recovery command, or see "+
+				"'kraftctl help lost-metadata-log'",
+			"node %d has lost its metadata log, but log directory %s still contains partitions (such as %s)",
+			r.Node.NodeID, dir, partitions[0].Name)
+	}
 	identity, err := local.identifyByPartitions(dir, r.Node.NodeID, partitions, usedIDs)
 	identity.hasData = identity.hasData || holdsMetadataLog
 	return identity, err

@@ -3,14 +3,17 @@
 package start
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // withLogRepair returns f with the least invasive repair of the node's metadata log. f must describe
@@ -30,6 +33,8 @@ func withLogRepair(p *check.Pass, n *check.Node, f finding.Finding) finding.Find
 		f.Fix = f.Fix.Thenf("Repair the corrupt snapshot first, and run this command again.")
 	case !n.Log.NeedsOtherCopy():
 		f.Fix = f.Fix.Thenf("No repair is needed, because Kafka truncates an unfinished write at startup.")
+	case n.IsOnlyVoter() && n.Log.Survey.FailsToLoad() && mayNeverHaveRun(p, n):
+		f.Fix = formatAgainFix(p, n, f.File)
 	case isOnlyVoter && n.Log.Survey.FailsToLoad():
 		f.Fix = recoverOnlyVoterFix(p, n)
 	case isOnlyVoter:
@@ -128,4 +133,32 @@ func recoverOnlyVoterFix(p *check.Pass, n *check.Node) finding.Fix {
 	return stopIfRunning(n).
 		Thenf("Recover the quorum, and add the log directories of every broker to the next command.").
 		Then(recovery.Advice())
+}
+
+// mayNeverHaveRun reports whether the node's metadata log has only what formatting writes, and no node
+// shows an earlier run. A recovery would then have nothing to recover from.
+func mayNeverHaveRun(p *check.Pass, n *check.Node) bool {
+	return !n.Facts.MayHaveOtherDirectories && n.Log.Loss == nil && evidenceOfExistingCluster(p) == ""
+}
+
+// formatAgainFix returns the steps that replace the corrupt snapshot with which the only voter was formatted.
+func formatAgainFix(p *check.Pass, n *check.Node, snapshot string) finding.Fix {
+	// ensure bootstraps a quorum only if none of the directories is formatted.
+	renames := []finding.Command{finding.MoveAside(snapshot)}
+	for _, dir := range n.Facts.Directories {
+		if dir.Meta.Value.State == facts.Formatted {
+			renames = append(renames, finding.MoveAside(metaprops.FileIn(dir.Path)))
+		}
+	}
+	var flags []string
+	if isDynamicController(n) {
+		flags = []string{"--standalone"}
+	}
+
+	// Without the snapshot, the directory has no data.
+	emptied := &facts.Directory{Path: n.MetadataLogDir}
+	return OnlyIfClusterIsNew(finding.Fixf("Rename the files that formatting has written.").
+		Run(finding.Sequence(renames...)).
+		Thenf("If the node was formatted with --add-scram or --feature, add those flags to the next command.").
+		Then(formatSteps(p, n, emptied, cmp.Or(n.Facts.ClusterID(), clusterIDPlaceholder), flags...)))
 }

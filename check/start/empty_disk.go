@@ -117,7 +117,7 @@ func noClusterToJoinHazard(p *check.Pass, n *check.Node) check.Hazard {
 	if n.HasMetadataRecords() {
 		f.Why = "kraftctl needs the cluster ID to recreate meta.properties."
 		f.Fix = n.ForbidStart().
-			Then(recreateMetaFix(n, n.MetadataDirectory(), "Recreate meta.properties", finding.Command{}))
+			Then(recreateMetaFix(p, n, n.MetadataDirectory(), "Recreate meta.properties", finding.Command{}))
 		return check.Hazard{Finding: f, Remedy: check.FixOnly}
 	}
 

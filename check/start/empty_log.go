@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -22,9 +21,10 @@ var emptyLogElectionCheck = &check.Check{
 
 // checkEmptyLogElection finds the only voter of an existing cluster whose metadata log is
 // empty. It elects itself at once, and the cluster continues without any of its metadata.
+// checkOnlyVoterLog covers a voter that has replicas.
 func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 	intent := p.Cluster.Intent
-	if !n.IsController() || n.HasMetadataRecords() || losesOnlyCopy(n) {
+	if !n.IsController() || n.HasMetadataRecords() || losesOnlyCopy(n) || n.LostLog != nil {
 		return
 	}
 
@@ -42,15 +42,10 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 	// A formatted node with both roles may be a whole new cluster that starts late.
 	mayBeLateFirstStart := n.IsBroker() && !n.MetadataDirectory().WillBeFormatted
 
-	atRisk := replicasLostWithLog(n)
-
 	// The empty log is a hazard only if there is evidence that the cluster already exists.
 	switch earlierLeader := evidenceOfEarlierLeader(n); {
 	case earlierLeader != "":
 		f = f.WithEvidence(earlierLeader)
-
-	case len(atRisk) > 0:
-		f = f.WithEvidence(evidenceOfEarlierRun(n))
 
 	case p.Cluster.IsDeployed() && !mayBeLateFirstStart:
 		f = f.WithEvidence("the cluster should already exist, because " + describeDeadline(intent.FirstDeploymentUntil))
@@ -66,46 +61,12 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	if len(atRisk) > 0 {
-		f = f.WithEvidence("would become stray: " + text.JoinFirstTen(atRisk))
-	}
-	p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Affected: atRisk})
+	p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f)})
 }
 
 // electsItself reports whether a node is the only voter, and Kafka will find that voter at startup.
 func electsItself(n *check.Node) bool {
 	return n.IsOnlyVoter() && len(n.EffectiveVoterIDs()) > 0
-}
-
-// replicasLostWithLog returns the sorted names of the replicas with records on a broker that has
-// lost its metadata log.
-func replicasLostWithLog(n *check.Node) []string {
-	if !n.IsBroker() || !HasEmptyLog(n) || hasZooKeeperDisk(n) {
-		return nil
-	}
-
-	var names []string
-	for _, dir := range n.LoadedDirectories() {
-		for r := range dir.Contents.Value.Replicas.All() {
-			if r.HasRecords {
-				names = append(names, r.Name)
-			}
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-// replicasHeldByEmptyLog returns the sorted names of the replicas for which checkEmptyLogElection
-// already blocks the start of a node.
-func replicasHeldByEmptyLog(p *check.Pass, n *check.Node) []string {
-	for _, hazard := range p.Hazards {
-		isOwn := hazard.NodeID != nil && *hazard.NodeID == n.NodeID
-		if isOwn && check.HasRule(hazard.Finding, StaleLeader) && HasEmptyLog(n) {
-			return hazard.Affected
-		}
-	}
-	return nil
 }
 
 // describeDeadline returns a clause about a value of --first-deployment-until that has passed.

@@ -42,9 +42,10 @@ func checkRecoveryIsFinished(p *check.Pass, n *check.Node) {
 }
 
 var formattingCheck = &check.Check{
-	Subject:      "the log directories",
-	Needs:        facts.KindDirectories,
-	Optional:     facts.KindVoters | facts.KindVersion | facts.KindMetadataLog | facts.KindLiveMetadata,
+	Subject: "the log directories",
+	Needs:   facts.KindDirectories,
+	Optional: facts.KindConfig | facts.KindVoters | facts.KindVersion | facts.KindMetadataLog | facts.KindReplicas |
+		facts.KindLiveMetadata,
 	FindsHazards: true,
 	EachNode:     checkFormatting,
 }
@@ -81,7 +82,7 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *facts.Directory) {
 		// checkRecoveryIsFinished has reported the directory.
 
 	case meta.State == facts.Unreadable:
-		f := damagedMetaFinding(n, dir, "cannot read meta.properties").WithEvidence(meta.Error)
+		f := damagedMetaFinding(p, n, dir, "cannot read meta.properties").WithEvidence(meta.Error)
 		if dir.Path == n.MetadataLogDir {
 			exitOnMetaProperties(p, n, f, "Error while reading meta.properties file "+file)
 			return
@@ -92,15 +93,15 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *facts.Directory) {
 		p.Report(f)
 
 	case meta.NodeID == nil:
-		f := damagedMetaFinding(n, dir, "meta.properties has no node ID")
+		f := damagedMetaFinding(p, n, dir, "meta.properties has no node ID")
 		exitOnMetaProperties(p, n, f, "Error: node ID not found in "+dir.Path)
 
 	case !meta.HasClusterID():
-		f := damagedMetaFinding(n, dir, "meta.properties has no cluster ID")
+		f := damagedMetaFinding(p, n, dir, "meta.properties has no cluster ID")
 		exitOnMetaProperties(p, n, f, "Error: cluster ID not found in "+dir.Path)
 
 	case hasReservedID && release.DirectoryIDs.Contains(n.Version):
-		f := damagedMetaFinding(n, dir, "meta.properties has a directory.id that Kafka reserves for internal use")
+		f := damagedMetaFinding(p, n, dir, "meta.properties has a directory.id that Kafka reserves for internal use")
 		exitOnMetaProperties(p, n, f,
 			fmt.Sprintf("Invalid reserved directory ID %s found in %s", meta.DirectoryID, dir.Path))
 	}
@@ -109,21 +110,23 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *facts.Directory) {
 // exitOnMetaProperties records an exit because of a missing or unusable meta.properties. The
 // directory then has no ID that could be compared with the metadata.
 func exitOnMetaProperties(p *check.Pass, n *check.Node, f finding.Finding, kafkaMessage string) {
-	p.Exit(n, f, kafkaMessage)
+	p.Exit(n, unlessLogIsLost(n, f), kafkaMessage)
 	n.MarkFaulty(facts.KindDirectories)
 }
 
 // damagedMetaFinding describes an unusable meta.properties file, and how to recreate it.
-func damagedMetaFinding(n *check.Node, dir *facts.Directory, message string) finding.Finding {
+func damagedMetaFinding(p *check.Pass, n *check.Node, dir *facts.Directory, message string) finding.Finding {
 	file := metaprops.FileIn(dir.Path)
 	f := loading.MetaProperties.At(finding.Place{File: file}, "%s", message)
-	f.Fix = recreateMetaFix(n, dir, "Rename meta.properties and recreate it", finding.MoveAside(file))
+	f.Fix = recreateMetaFix(p, n, dir, "Rename meta.properties and recreate it", finding.MoveAside(file))
 	return f
 }
 
 // recreateMetaFix returns the fix that gives dir a new meta.properties. action starts the
 // sentence, and rename is the command that moves the old file aside, if there is one.
-func recreateMetaFix(n *check.Node, dir *facts.Directory, action string, rename finding.Command) finding.Fix {
+func recreateMetaFix(
+	p *check.Pass, n *check.Node, dir *facts.Directory, action string, rename finding.Command,
+) finding.Fix {
 	// "auto" takes the cluster ID from another log directory or from a running controller. The
 	// only controller cannot ask itself, and the metadata log does not record the ID.
 	hasIDElsewhere := slices.ContainsFunc(n.Facts.Directories, func(other *facts.Directory) bool {
@@ -131,11 +134,16 @@ func recreateMetaFix(n *check.Node, dir *facts.Directory, action string, rename 
 	})
 	hasNoPeerToQuery := n.IsOnlyVoter() || quorum.IsOnlyController(n.Node)
 
+	// ensure identifies the directory by the topic IDs of its replicas.
 	var fix finding.Fix
+	if replicas := replicasWithoutTopicID(n); n.IsOnlyVoter() && len(replicas) > 0 {
+		fix = writeTopicIDsFix(p, n, replicas)
+	}
+
 	clusterID := autoClusterID
 	if hasNoPeerToQuery && !hasIDElsewhere {
 		clusterID = clusterIDPlaceholder
-		fix = finding.Advice("Replace CLUSTER_ID with the cluster's ID, which is in the meta.properties of " +
+		fix = fix.Thenf("Replace CLUSTER_ID with the cluster's ID, which is in the meta.properties of " +
 			"any broker and in old server logs.")
 	}
 	recreate := ensureCommand(n, clusterID, n.Version.String(), joinFlags(n)...)
@@ -176,7 +184,7 @@ func unformattedFinding(p *check.Pass, n *check.Node, dir *facts.Directory) find
 		f.Fix = finding.Fixf("Mount the disk, or correct the path in the configuration file.").Then(formatDisk)
 	case dir.HasData:
 		f = loading.NotFormatted.At(place, "the log directory contains data but no meta.properties")
-		f.Fix = recreateMetaFix(n, dir, "Recreate meta.properties", finding.Command{})
+		f.Fix = recreateMetaFix(p, n, dir, "Recreate meta.properties", finding.Command{})
 	default:
 		f = loading.NotFormatted.At(place, "the log directory is empty; the disk is not mounted or not formatted yet")
 		f.Fix = finding.Fixf("Mount the disk.").Then(formatDisk)

@@ -20,6 +20,7 @@ var ownFileChecks = check.List{
 	disksShareNodeIDCheck,
 	metadataLocationCheck,
 	recoveryIsFinishedCheck,
+	onlyVoterLogCheck,
 	formattingCheck,
 
 	// The metadata log.

@@ -19,6 +19,10 @@ import (
 // metadata logs, and with them the voter set. That is not a hazard: such a controller cannot elect
 // itself, and a leader that its configuration does not list may still contact it.
 func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
+	if len(p.AllNodes) == 1 && p.AllNodes[0].LostLog != nil {
+		return *p.AllNodes[0].LostLog, true
+	}
+
 	observers := observersOf(p)
 	controllers := sliceutil.Reject(controllersOf(p), func(n *check.Node) bool { return slices.Contains(observers, n) })
 	mayKnowVoters := func(n *check.Node) bool {
@@ -144,7 +148,7 @@ func evidenceOfEarlierRun(n *check.Node) string {
 // hasZooKeeperDisk reports whether the node's files may come from a run without any metadata log.
 func hasZooKeeperDisk(n *check.Node) bool {
 	return slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
-		return dir.Meta.Value.IsFromZooKeeper
+		return dir.Meta.Value.IsFromZooKeeper && !dir.NeedsFormatting() // a blank file counts as version 0
 	})
 }
 

@@ -103,7 +103,7 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 	isFatal := false
 	for obstacle, f := range loading.Findings(&n.Log.Survey) {
 		if obstacle.DamagesRecords() {
-			f = withLogRepair(p, n, f)
+			f = unlessLogIsLost(n, withLogRepair(p, n, f))
 		}
 		switch {
 		case !obstacle.IsCorruption():
@@ -118,7 +118,7 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 			isFatal = true
 		}
 	}
-	if isFatal || n.Log.NeedsOtherCopy() {
+	if isFatal || n.Log.NeedsOtherCopy() || n.LostLog != nil {
 		return // the damage explains a log that ends early, and its finding has the repair
 	}
 

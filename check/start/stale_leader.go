@@ -22,7 +22,8 @@ var StaleLeader = finding.Register(finding.Rule{
 	Impact:   finding.Danger,
 	Causes:   finding.Causes{InCluster: []*finding.Rule{loading.VotersChanged}},
 	What: "A controller with an empty, corrupt or stale metadata log could be elected leader. This can happen " +
-		"after you restore a VM snapshot.",
+		"after you restore a VM snapshot. The rule also reports a single node that has replicas but has lost its " +
+		"metadata log; see 'kraftctl help lost-metadata-log'.",
 	Why: "The cluster would lose the missing metadata records, and brokers would mark the replicas of the " +
 		"missing topics as stray.",
 	Fix: "Do not start the controller.\n" + findCompleteVoters,

@@ -78,6 +78,10 @@ var strayEvidence = map[strayCause]string{
 // checkStrayReplicas predicts which replicas a broker will rename to *-stray at startup.
 // Those that may be the last copy of their records are a hazard.
 func checkStrayReplicas(p *check.Pass, n *check.Node) {
+	if n.LostLog != nil {
+		return
+	}
+
 	// The empty leader wins only because this voter exits, and restoring the voters corrects both.
 	leader := p.Election.Leader
 	if leader != nil && !leader.HasMetadataRecords() && n.ExitsBecauseOf(loading.VotersChanged) {
@@ -85,7 +89,6 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	held := replicasHeldByEmptyLog(p, n)
 	var lastCopies, others []strayCandidate
 	var mislabeled []check.StoredReplica
 	for _, dir := range n.LoadedDirectories() {
@@ -102,9 +105,6 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				continue
 			}
 			n.MarkReplicasReported(r.Name)
-			if _, isHeld := slices.BinarySearch(held, r.Name); isHeld {
-				continue
-			}
 			if n.Exits() && hasEmptyTopicIDFile(stray.StoredReplica) {
 				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
 			}

@@ -58,16 +58,8 @@ func writeTopicIDsFix(p *check.Pass, n *check.Node, replicas []check.StoredRepli
 	}
 
 	var fix finding.Fix
-	switch {
-	case len(rows) == 1:
-		id, file := rows[0][0], rows[0][1]
-		fix = finding.Fixf("Write the topic ID to partition.metadata.").
-			Run(finding.NewCommand("printf", `version: 0\ntopic_id: `+id+`\n`).WriteTo(file)).
-			Risky(risky.WriteTopicID, proof)
-	case len(rows) > 1:
-		fix = finding.Fixf("Write each replica's own topic ID to its partition.metadata.").
-			Run(finding.ForEach(rows, `printf "version: 0\ntopic_id: %s\n" "$1" > "$2"`)).
-			Risky(risky.WriteTopicID, proof)
+	if len(rows) > 0 {
+		fix = writeTopicIDsStep(rows).Risky(risky.WriteTopicID, proof)
 	}
 
 	if len(omitted) == 0 {
@@ -77,6 +69,34 @@ func writeTopicIDsFix(p *check.Pass, n *check.Node, replicas []check.StoredRepli
 		fix = fix.Thenf("That command does not repair %s.", text.JoinFirstTen(omitted))
 	}
 	return fix.Then(finding.Fix{}.Risky(risky.WriteTopicID, doubt))
+}
+
+// writeTopicIDsStep returns the step that writes partition.metadata files. Each row has a topic ID and
+// the path of a file.
+func writeTopicIDsStep(rows [][]string) finding.Fix {
+	if len(rows) == 1 {
+		id, file := rows[0][0], rows[0][1]
+		return finding.Fixf("Write the topic ID to partition.metadata.").
+			Run(finding.NewCommand("printf", `version: 0\ntopic_id: `+id+`\n`).WriteTo(file))
+	}
+	return finding.Fixf("Write each replica's own topic ID to its partition.metadata.").
+		Run(finding.ForEach(rows, `printf "version: 0\ntopic_id: %s\n" "$1" > "$2"`))
+}
+
+// replicasWithoutTopicID returns the node's replicas that lack a topic ID, if any of them has records.
+func replicasWithoutTopicID(n *check.Node) []check.StoredReplica {
+	var replicas []check.StoredReplica
+	for _, dir := range n.LoadedDirectories() {
+		for r := range dir.Contents.Value.Replicas.All() {
+			if r.TopicID == clusterid.Zero {
+				replicas = append(replicas, check.StoredReplica{Replica: r, Dir: dir})
+			}
+		}
+	}
+	if !slices.ContainsFunc(replicas, func(r check.StoredReplica) bool { return r.HasRecords }) {
+		return nil
+	}
+	return replicas
 }
 
 // topicIDFor returns the ID of the topic after which a replica is named, and what is known about that ID.

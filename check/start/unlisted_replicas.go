@@ -46,8 +46,8 @@ func checkUnlistedReplicas(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	// There is no leader to wait for, and the finding about the election has the fix.
-	if _, isLost := FindLostVoters(p); isLost && p.Predicts(NoLeader) {
+	// There is no leader to wait for, and the finding about the lost log has the fix.
+	if _, isLost := FindLostVoters(p); n.LostLog != nil || isLost && p.Predicts(NoLeader) {
 		return
 	}
 

@@ -27,6 +27,9 @@ type Directory struct {
 	HasData bool `json:"hasData,omitempty"`
 	// HasMetadataLog is true if the directory contains __cluster_metadata-0.
 	HasMetadataLog bool `json:"hasMetadataLog,omitempty"`
+	// HasBootstrapFile is true if the directory contains bootstrap.checkpoint, which has the feature
+	// levels that it was formatted with.
+	HasBootstrapFile bool `json:"hasBootstrapFile,omitempty"`
 	// NestedLogDirs has the meta.properties of each subdirectory that is formatted itself, by name.
 	NestedLogDirs map[string]Meta `json:"nestedLogDirs,omitempty"`
 	// UsedByBroker is true if the directory contains partitions, or has meta.properties and the

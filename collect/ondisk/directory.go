@@ -128,6 +128,8 @@ func summarize(d *facts.Directory, files fs.FS, entries []fs.DirEntry) {
 		case fsx.NodeLockName:
 			// An older lock file is left over from "rm -r DIR/*", which skips hidden files.
 			d.LockedSinceFormatting = isNewer(files, name, metaprops.Name)
+		case metalog.BootstrapName:
+			d.HasBootstrapFile = true
 		case lostAndFound:
 			// A new file system has this directory, so it does not count as data.
 		default:
