@@ -19,7 +19,7 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 	const (
 		meta       = "version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n"
 		logBytes   = 100
-		indexBytes = 8
+		indexBytes = 8 // not counted
 	)
 	root := t.TempDir()
 	err := os.CopyFS(root, fstest.MapFS{
@@ -36,7 +36,7 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 	dir := ondisk.ReadDirectory(fsx.OS{}, root, withReplicas)
 	inventory := disks.TakeInventories([]*facts.Directory{dir}, image.New())[0]
 	want := []disks.Orphan{
-		{Name: "orders-0.b60ebbf9-stray", Partition: "orders-0", Kind: "stray", Bytes: logBytes + indexBytes},
+		{Name: "orders-0.b60ebbf9-stray", Partition: "orders-0", Kind: "stray", Bytes: logBytes},
 	}
 	if !slices.Equal(inventory.Orphans, want) {
 		t.Errorf("Orphans = %+v, want %+v", inventory.Orphans, want)
