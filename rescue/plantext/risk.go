@@ -57,6 +57,8 @@ func summarizeMetadataRisk(p *recovery.Plan) string {
 	switch {
 	case p.Rebuild != nil:
 		return "ALL METADATA IS LOST."
+	case len(p.Strays) > 0:
+		return "ALL METADATA FROM BEFORE THE NEW METADATA LOG IS LOST."
 	case p.TopicData.MetadataLoss == reconcile.Certain:
 		return "RECENT METADATA CHANGES ARE LOST."
 	case len(p.DroppedFields) > 0 && p.TopicData.MetadataLoss == reconcile.Possible:

@@ -21,6 +21,8 @@ func listMetadataLosses(p *recovery.Plan) recovery.Sentences {
 
 	var losses recovery.Sentences
 	switch {
+	case len(p.Strays) > 0:
+		losses.Addf("The users, ACLs, quotas and configurations from before the loss of the metadata log are lost.")
 	case data.OutdatedCount > 0:
 		losses.Addf("The brokers' disks are newer than the source log: %s had a leader election that the log does "+
 			"not contain. Any later %s are lost.", text.Count(data.OutdatedCount, "partition"), changes)

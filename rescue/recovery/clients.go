@@ -139,7 +139,8 @@ func (p *Plan) RequiresClientRestart() bool {
 
 // MayRestoreCredentials reports whether the recovered metadata may predate a revocation.
 func (p *Plan) MayRestoreCredentials() bool {
-	return p.Rebuild == nil && (!p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain)
+	hasOldMetadata := p.Rebuild == nil && len(p.Strays) == 0
+	return hasOldMetadata && (!p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain)
 }
 
 const WhyRestartClients = "Some clients fail permanently or stop reading after a partition has lost records."

@@ -237,8 +237,7 @@ func (d restoredDisk) checkLogStartOffsets() error {
 func strayWarnings(plan *Plan) Sentences {
 	var warnings Sentences
 	if len(plan.Strays) > 0 {
-		warnings.Addf("The recovery renames %s back. The users, ACLs, quotas and settings from before the loss of "+
-			"the metadata are not recovered.", text.Count(len(plan.Strays), "stray replica"))
+		warnings.Addf("The recovery renames %s back.", text.Count(len(plan.Strays), "stray replica"))
 	}
 	return warnings
 }

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -86,9 +85,12 @@ func seedNodeWarnings(e *evidence, seed *Seed) Sentences {
 
 	switch {
 	case seed.NewDirectoryID:
+		file := "a new file"
+		if seed.DirectoryID != "" {
+			file += " with directory ID " + seed.DirectoryID
+		}
 		warnings.Addf("None of the given paths contains the meta.properties file of node %d, so the recovery "+
-			"generates a new file with directory ID %s. Never start node %d with its old metadata log again.",
-			id, cmp.Or(seed.DirectoryID, "none"), id)
+			"generates %s. Never start node %d with its old metadata log again.", id, file, id)
 	case isDiskReplaced:
 		warnings.Addf("The disk of node %d was replaced: the voter set lists directory ID %s, but meta.properties "+
 			"contains %s. The recovery uses the ID from meta.properties.", id, oldVoter.Directory, seed.DirectoryID)

@@ -165,7 +165,7 @@ func (v *verifier) voterWork(problems []finding.Finding) finding.Fix {
 
 func (v *verifier) metadataWork() finding.Fix {
 	switch {
-	case v.plan.Rebuild != nil:
+	case v.plan.Rebuild != nil || len(v.plan.Strays) > 0:
 		return finding.Fixf("Create the users, ACLs, quotas and dynamic broker settings again.")
 	case v.plan.MayRestoreCredentials():
 		return finding.Fixf("Repeat any lost changes to topics, users, ACLs, quotas, configurations and feature " +
