@@ -1,12 +1,12 @@
 package disks
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -24,6 +24,9 @@ type Erasure struct {
 	// partition that it could lead, and Fix does not suggest an election. After an outage,
 	// a broker that registers before it is fenced stays in the ISR (seen on 3.9.2).
 	Unsettled bool
+
+	// Peers are the other brokers that have a replica of one of the partitions.
+	Peers []int32
 
 	// Fix has the steps to take before the broker starts.
 	Fix finding.Fix
@@ -64,9 +67,9 @@ func (c Cluster) PredictErasure(
 		return nil
 	}
 
-	erasure := &Erasure{Broker: broker, Partitions: erased, Unsettled: isUnsettled}
+	erasure := &Erasure{Broker: broker, Partitions: erased, Peers: sliceutil.SortedKeys(peers), Unsettled: isUnsettled}
 	if isUnsettled {
-		erasure.Fix = startPeersFix(slices.Sorted(maps.Keys(peers)))
+		erasure.Fix = startPeersFix(erasure.Peers)
 	} else {
 		erasure.Fix = c.ElectPeerFix(broker, ids)
 	}

@@ -52,7 +52,7 @@ func copyReplicasFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
 		Thenf("Make sure that %s and %s are stopped. The replicas must be copied, because the quorum needs "+
 			"the vote of a node that has lost records.", n.Title(), text.Nodes("node", ids)).
 		Then(steps).
-		Thenf("Run this command again. Keep any renamed directories until you have verified the records.").
+		Thenf("Run this check again. Keep any renamed directories until you have verified the records.").
 		See("cluster-crash").
 		Risky(risky.CopyReplica, risky.Observed{
 			risky.AssignmentsAreCurrent:    p.MetadataSource != check.FromOwnCopy,

@@ -23,8 +23,9 @@ var unflushedRecords = finding.Register(finding.Rule{
 		"power failure.",
 	Why: "If the broker was a partition's last leader, Kafka can elect it even when the other brokers start first. " +
 		"The other replicas then delete the records that the broker lacks.",
-	Fix: "To find out whether another replica has the records, run 'kraftctl doctor' on this broker while it is " +
-		"stopped and the other nodes are running.",
+	Fix: "If other nodes have crashed too, keep them all stopped until you have passed all nodes to " +
+		"'kraftctl preflight'.\nIf the other nodes are running, run 'kraftctl doctor' on this broker while it " +
+		"is stopped.",
 
 	HelpTopic: "cluster-crash",
 })

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -70,5 +71,12 @@ func stoppedClusterFix(p *check.Pass, n *check.Node, names []string) finding.Fix
 			return keepRecordsFix(n, &disks.Erasure{Fix: fix})
 		}
 	}
-	return keepRecordsFix(n, predictErasure(p, n, names, erasesOthers))
+
+	// preflight does not query the nodes whose disks it reads, so it would repeat this advice forever.
+	erasure := predictErasure(p, n, names, erasesOthers)
+	if erasure != nil && len(p.Cluster.Nodes) > 1 && len(p.Cluster.Quorums) == 0 && n.Facts.HasConfigFile() {
+		erasure.Fix = finding.Fixf("Start %s.", text.Nodes("broker", erasure.Peers)).
+			Does(finding.Start(erasure.Peers...)).Then(askLeaderFix(p, n))
+	}
+	return keepRecordsFix(n, erasure)
 }
