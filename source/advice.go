@@ -33,7 +33,7 @@ func (o *Opener) argumentList(argument string) []string {
 			{flag: controllerConfigFlag, name: o.Connection.ControllerClientFile},
 		} {
 			if file.name != "" {
-				words = append(words, file.flag, file.name)
+				words = append(words, file.flag, PrintableFlagValue(file.flag, file.name))
 			}
 		}
 		for _, mapping := range o.Connection.Resolve {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -18,6 +19,13 @@ const (
 	controllerConfigFlag = "--controller-command-config"
 )
 
+// clientFilePlaceholders has a separate placeholder for each flag, because the files differ.
+var clientFilePlaceholders = map[string]string{
+	commonConfigFlag:     "CLIENT_FILE",
+	brokerConfigFlag:     "BROKER_CLIENT_FILE",
+	controllerConfigFlag: "CONTROLLER_CLIENT_FILE",
+}
+
 // HasRoleConfig reports whether brokers and controllers have separate client settings.
 func (o *Opener) HasRoleConfig() bool {
 	return o.Connection.BrokerClientFile != "" || o.Connection.ControllerClientFile != ""
@@ -27,6 +35,17 @@ func (o *Opener) HasRoleConfig() bool {
 type clientFile struct {
 	flag string
 	name string // empty if the flag was not passed
+}
+
+// PrintableFlagValue returns the value with which a suggested command repeats a flag, such as
+// "--command-config". If the flag names a client file that the current command has used up, such as
+// /dev/fd/63, the result is a placeholder. Any other value is returned unchanged.
+func PrintableFlagValue(flag, value string) string {
+	placeholder, namesClientFile := clientFilePlaceholders[flag]
+	if namesClientFile && (value == inputfs.Stdin || fsx.IsSingleUse(value)) {
+		return placeholder
+	}
+	return value
 }
 
 // clientFileFor returns the file for a kind of listener, or the zero value if there is none.
@@ -101,7 +120,10 @@ func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
 		o.env.Console.WarnAbout(utf16Error(file.name), "The settings in the file have no effect.")
 	}
 
+	// Only a client's settings may name pipes. What is written to a pipe in a node's configuration
+	// is meant for Kafka.
 	options := content.Options(release.Newest())
+	options.ReadFile = o.streams.ReferenceReader(content.authority)
 	properties, resolved, err := config.ParseClientProperties(content.Text, options)
 	if err != nil {
 		return remote.Settings{}, explainClientFile(err, options)
@@ -110,6 +132,7 @@ func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
 	// A JAAS error does not fail the read. It is passed on as the reason why the settings
 	// cannot be used.
 	jvm := o.jvmFromEnvironment(content.authority)
+	jvm.ReadFile = options.ReadFile
 	loginErr := remote.AddClientLogin(jvm, properties)
 	return remote.Settings{
 		Properties: properties,

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -107,8 +106,7 @@ func (r *Resolver) findInProcesses() (string, error) {
 // addressInClientFile returns the address in bootstrap.servers or bootstrap.controllers of a client
 // properties file. It returns "" if there is none, or if file is "".
 func (o *Opener) addressInClientFile(file string) (string, error) {
-	// A pipe can be read only once, and the connection needs its settings.
-	if file == "" || file == inputfs.Stdin || ClassifyPath(file) == Stream {
+	if file == "" {
 		return "", nil
 	}
 	settings, err := o.ClientSettings(file)

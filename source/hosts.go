@@ -40,7 +40,7 @@ func (o *Opener) AccessFlags() []string {
 		flags = append(flags, "--remote-command", o.Hosts.Command)
 	}
 	if file := o.Connection.ClientFile; file != "" {
-		flags = append(flags, "--command-config", file)
+		flags = append(flags, commonConfigFlag, PrintableFlagValue(commonConfigFlag, file))
 	}
 	for _, mapping := range o.Connection.Resolve {
 		flags = append(flags, "--resolve", mapping)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -106,6 +107,8 @@ type Opener struct {
 	downloads        *remote.Downloads        // nil until KeepDownloads is called
 	missingSnapshots *remote.MissingSnapshots // shared by all scopes
 
+	streams *fsx.StreamCache // shared by all scopes
+
 	localNode *ConfigFile // the file that findLocalNode has found, or nil
 
 	hasReadEnvironment bool // a configuration was read from an env:// address
@@ -124,6 +127,7 @@ func NewOpener(env Env) (opener *Opener, end func()) {
 	outer := &Opener{
 		Kubernetes:       &Kubernetes{},
 		missingSnapshots: &remote.MissingSnapshots{},
+		streams:          &fsx.StreamCache{},
 		filesWithBOM:     &sync.Map{},
 	}
 	opener, endScope := outer.Scope(env)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -84,7 +85,7 @@ func (c *Cluster) ControllerArguments() []string {
 func (c *Config) locatesDirectories() bool {
 	overridesDirectories := len(WithoutDirectories(c.Overrides)) < len(c.Overrides)
 	file := c.Node.File
-	isStream := file == inputfs.Stdin || file == "/dev/stdin" || strings.HasPrefix(file, "/dev/fd/")
+	isStream := file == inputfs.Stdin || fsx.IsDescriptor(file)
 	return !overridesDirectories && !isStream
 }
 

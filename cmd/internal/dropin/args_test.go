@@ -46,7 +46,10 @@ func formatParsedFlags(cmd *cobra.Command) string {
 
 // parseStorageArgs parses a kafka-storage command line and returns the selected command.
 func parseStorageArgs(version release.Release, args []string) (*cobra.Command, error) {
-	inv := &invocation{App: &cli.App{}, name: "kafka-storage", release: version, args: args}
+	app, end := new(cli.App).Scope()
+	defer end()
+
+	inv := &invocation{App: app, name: "kafka-storage", release: version, args: args}
 	cmd, _, err := inv.parseArgs(inv.storageCommand())
 	return cmd, err
 }

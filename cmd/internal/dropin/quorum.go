@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // quorumTool holds the flags that all subcommands of kafka-metadata-quorum share.
@@ -288,7 +289,7 @@ func (q *quorumTool) unregisterCommandLine(id int32) string {
 	connection := kafkatool.Connection{
 		Address:      strings.Join(servers, ","),
 		IsController: q.brokers == nil,
-		ConfigFile:   q.configPath,
+		ConfigFile:   source.PrintableFlagValue(remote.ClientFileFlag, q.configPath),
 	}
 	return connection.UnregisterController(id).String()
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // addressFlags lists the flags whose value a command receives as an address among its arguments.
@@ -79,6 +80,6 @@ func flagWords(f *pflag.Flag) []string {
 		}
 		return words
 	default:
-		return []string{name, strings.Join(values, ",")}
+		return []string{name, source.PrintableFlagValue(name, strings.Join(values, ","))}
 	}
 }
