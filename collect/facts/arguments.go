@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
-	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 // IsPodAddress reports whether name, such as the configuration file of a node, refers to a pod.
@@ -100,13 +99,12 @@ func (c *Cluster) HostOf(n *Node) (Host, bool) {
 		return Host{}, true
 	}
 	address, _ := sliceutil.Find(n.CollectedFrom, source.IsSSH)
-	endpoint, err := transport.Parse(address)
-	if err != nil {
+	login := source.SSHLogin(address)
+	if login == nil {
 		return Host{}, false
 	}
 
 	// If kraftctl needs a wrapper such as "sudo -u kafka" to read the disks, so do other programs.
-	login := endpoint.Login()
 	if i := slices.Index(c.Access.Flags, "--remote-command"); i >= 0 {
 		if words := strings.Fields(c.Access.Flags[i+1]); len(words) > 1 {
 			login = append(login, words[:len(words)-1]...)

@@ -165,7 +165,8 @@ func (n singleNode) paste(printed finding.Command) {
 			n.t.Fatalf("%s exits with code %d:\n%s", printed, code, output)
 		}
 	default:
-		if output, err := exec.CommandContext(n.t.Context(), "sh", "-c", printed.String()).CombinedOutput(); err != nil {
+		shell := exec.CommandContext(n.t.Context(), "sh", "-c", printed.String())
+		if output, err := shell.CombinedOutput(); err != nil {
 			n.t.Fatalf("%s: %v\n%s", printed, err, output)
 		}
 	}
