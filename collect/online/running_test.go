@@ -48,7 +48,7 @@ func answerAsBroker(listener net.Listener) {
 		Version: 3,
 		ApiKeys: []kmsg.ApiVersionsResponseApiKey{{ApiKey: int16(kmsg.Metadata)}},
 	}
-	const firstCorrelationID = 1
+	const firstCorrelationID = 0
 	body := versions.AppendTo(binary.BigEndian.AppendUint32(nil, firstCorrelationID))
 	response := append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
 

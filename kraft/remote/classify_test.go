@@ -37,7 +37,8 @@ func TestClassifyErrors(t *testing.T) {
 		client       = classes{client: true}
 		unclassified = classes{}
 	)
-	unauthenticated := &conn{versions: kmsg.NewPtrApiVersionsResponse()}
+	unauthenticated := &link{}
+	unauthenticated.handshake.Store(&handshake{versions: kmsg.NewPtrApiVersionsResponse()})
 
 	tests := []struct {
 		name string

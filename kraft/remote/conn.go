@@ -1,20 +1,21 @@
+// This file adds what kgo has no options for: a size limit that depends on the request, a timeout that
+// allows for a large response on a slow network, and access to the responses of the handshake.
+
 package remote
 
 import (
+	"bufio"
 	"encoding/binary"
-	"io"
+	"errors"
 	"net"
+	"os"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// ClientID is the client ID in all requests, and therefore in the servers' logs.
-const ClientID = "kraftctl"
-
+// The limits on the size of a response. Its decoded form can be many times as large, and a server can
+// name thousands of others, so a single limit that fits the largest response would not bound the memory.
 const (
 	// maxLogResponseBytes limits responses that contain metadata records. A leader sends up to
 	// 8 MiB of the log, or a single batch, which is no larger.
@@ -28,83 +29,13 @@ const (
 
 	// maxResponseBytes limits all other responses.
 	maxResponseBytes = 1 << 20
-
-	// progressBytes is how much of a response must arrive within each Options.Timeout.
-	progressBytes = 64 << 10
 )
 
-// conn is a connection to one server. Its messages have these formats:
-//
-//	request:  size int32, key int16, version int16, correlation int32, client ID, [tags], body
-//	response: size int32, correlation int32, [tags], body
-type conn struct {
-	net.Conn
-	server        string                    // the advertised HOST:PORT, which may differ from the dialed address
-	versions      *kmsg.ApiVersionsResponse // set by the handshake
-	correlationID int32                     // of the last request
-	format        *kmsg.RequestFormatter
-	onStep        func() // called after each step of the handshake
-}
-
-// negotiateVersion sets req to the newest version that both sides support, and fails if
-// there is none.
-func (c *conn) negotiateVersion(req kmsg.Request) error {
-	for _, key := range c.versions.ApiKeys {
-		if key.ApiKey != req.Key() {
-			continue
-		}
-		if req.MaxVersion() < key.MinVersion {
-			break
-		}
-		req.SetVersion(min(req.MaxVersion(), key.MaxVersion))
-		return nil
-	}
-	if err := c.requireKRaft(); err != nil {
-		return err // the kind of server explains the missing request
-	}
-	return fault.New(fault.Usage,
-		"if this address is a broker, specify a controller; if it is a controller, specify a broker",
-		"%s does not support %s requests", c.server, kmsg.NameForKey(req.Key()))
-}
-
-// roundTrip sends a request of the handshake and reads its response.
-func (c *conn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
-	encoded, correlationID := c.encode(req)
-	if _, err := c.Write(encoded); err != nil {
-		return nil, err
-	}
-	defer c.onStep()
-	return c.receive(req, correlationID, func() {})
-}
-
-// encode returns the bytes of the next request.
-func (c *conn) encode(req kmsg.Request) (encoded []byte, correlationID int32) {
-	c.correlationID++
-	return c.format.AppendRequest(nil, req, c.correlationID), c.correlationID
-}
-
-// receive reads the response to req. It calls onProgress after each progressBytes of a large response.
-func (c *conn) receive(req kmsg.Request, correlationID int32, onProgress func()) (kmsg.Response, error) {
-	data, err := c.readResponse(responseLimit(req), correlationID, onProgress)
-	if err != nil {
-		return nil, err
-	}
-
-	// The header of an ApiVersions response never has tags, so that every client can read it.
-	body := kbin.Reader{Src: data}
-	if req.IsFlexible() && req.Key() != int16(kmsg.ApiVersions) {
-		kmsg.SkipTags(&body)
-	}
-	resp := req.ResponseKind()
-	if err := resp.ReadFrom(body.Src); err != nil {
-		return nil, fault.New(fault.Failure, "", "%s sent a malformed %s response: %w",
-			c.server, kmsg.NameForKey(req.Key()), err)
-	}
-	return resp, nil
-}
+// progressBytes is how much of a response must arrive within each Options.Timeout.
+const progressBytes = 64 << 10
 
 // responseLimit returns the maximum size of the response to req, in bytes.
-func responseLimit(req kmsg.Request) uint32 {
+func responseLimit(req kmsg.Request) int64 {
 	// This package fetches the records of only one partition per request. A fetch at offsetPastEnd
 	// asks only for the state of the log.
 	fetch, isFetch := req.(*kmsg.FetchRequest)
@@ -128,56 +59,95 @@ func responseLimit(req kmsg.Request) uint32 {
 	return maxResponseBytes
 }
 
-// readHeader reads the size and the correlation ID of a response, and returns the number of
-// bytes that follow them. If the size exceeds limit or the ID is not wantID,
-// the server is assumed to speak another protocol.
-func (c *conn) readHeader(limit uint32, wantID int32) (bodySize uint32, err error) {
-	const (
-		sizeBytes          = 4
-		correlationIDBytes = 4
-	)
-	var head [sizeBytes + correlationIDBytes]byte
-	if n, err := io.ReadFull(c, head[:]); err != nil {
-		if n > 0 {
-			return 0, &notKafkaError{head: head} // a TLS alert, for example, is this short
-		}
-		return 0, err
-	}
+// Every response begins with its size, which does not count itself, and a correlation ID.
+const (
+	sizeBytes   = 4
+	headerBytes = 8
+)
 
-	size := binary.BigEndian.Uint32(head[:sizeBytes]) // includes the correlation ID
-	correlationID := binary.BigEndian.Uint32(head[sizeBytes:])
-	hasValidSize := correlationIDBytes <= size && size <= limit
-	if !hasValidSize || correlationID != uint32(wantID) {
-		return 0, &notKafkaError{head: head}
-	}
-	return size - correlationIDBytes, nil
+// limitedConn is the connection that kgo uses. It passes the bytes on unchanged, and only keeps track
+// of where each response ends.
+type limitedConn struct {
+	net.Conn
+	link *link
+	in   *bufio.Reader
+
+	count          int    // the number of complete responses
+	size, received int    // of the current response, in bytes and including its header
+	kept           []byte // the current response, if it belongs in a [handshake]
 }
 
-// readResponse reads a response of at most limit bytes, and returns what follows the
-// correlation ID. It reads in chunks, so that it can report progress.
-func (c *conn) readResponse(limit uint32, correlationID int32, onProgress func()) ([]byte, error) {
-	bodySize, err := c.readHeader(limit, correlationID)
-	if err != nil {
-		return nil, err
-	}
-
-	data := make([]byte, bodySize)
-	for received := 0; received < len(data); {
-		chunkEnd := min(received+progressBytes, len(data))
-		n, err := io.ReadFull(c, data[received:chunkEnd])
-		received += n
-		if err != nil {
-			return nil, &partialResponseError{have: received, want: len(data), error: err}
-		}
-		if received < len(data) {
-			onProgress()
-		}
-	}
-	return data, nil
+func newLimitedConn(conn net.Conn, l *link) *limitedConn {
+	return &limitedConn{Conn: conn, link: l, in: bufio.NewReader(conn)}
 }
 
-// interrupt makes pending and future I/O fail, by setting a deadline in the past.
-func (c *conn) interrupt() {
-	longAgo := time.Unix(1, 0)
-	_ = c.SetDeadline(longAgo) // fails only if the connection is already closed
+// Write ignores a broken connection. The next read then fails too, and can report a TLS alert.
+func (c *limitedConn) Write(p []byte) (int, error) {
+	if n, err := c.Conn.Write(p); errors.Is(err, os.ErrDeadlineExceeded) {
+		return n, err
+	}
+	return len(p), nil
+}
+
+// Read never returns parts of two responses.
+func (c *limitedConn) Read(p []byte) (int, error) {
+	if c.received == c.size {
+		if err := c.beginResponse(); err != nil {
+			return 0, err
+		}
+	}
+
+	n, err := c.in.Read(p[:min(len(p), c.size-c.received)])
+	hasProgressed := (c.received+n)/progressBytes > c.received/progressBytes
+	c.received += n
+	if c.count < c.link.handshakeResponses() {
+		c.kept = append(c.kept, p[:n]...)
+	}
+
+	switch {
+	case c.received == c.size:
+		if err := c.endResponse(); err != nil {
+			return 0, err
+		}
+		return n, nil
+	case err != nil:
+		return n, &partialResponseError{have: c.received - headerBytes, want: c.size - headerBytes, error: err}
+	case hasProgressed:
+		//nolint:forbidigo // a deadline refers to the real clock
+		return n, c.SetReadDeadline(time.Now().Add(c.link.cluster.options.Timeout))
+	default:
+		return n, nil
+	}
+}
+
+// beginResponse checks the size of the next response before kgo allocates a buffer for it. If the size
+// exceeds the limit, the server is assumed to speak another protocol.
+func (c *limitedConn) beginResponse() error {
+	header, err := c.in.Peek(headerBytes)
+	if len(header) == 0 {
+		return err
+	}
+
+	var head [headerBytes]byte
+	copy(head[:], header)
+	size := sizeBytes + int64(binary.BigEndian.Uint32(head[:]))
+	isTruncated := err != nil // a TLS alert, for example, is this short
+	if isTruncated || size < headerBytes || size > c.link.responseLimit.Load() {
+		return &notKafkaError{head: head}
+	}
+
+	c.size = int(size)
+	c.received = 0
+	return nil
+}
+
+func (c *limitedConn) endResponse() error {
+	index := c.count
+	response := c.kept
+	c.count++
+	c.kept = nil
+	if response == nil {
+		return nil
+	}
+	return c.link.noteHandshakeResponse(index, response[headerBytes:])
 }

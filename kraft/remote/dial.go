@@ -2,18 +2,11 @@ package remote
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"os"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// apiVersionsVersion is the first version of ApiVersions that reports features. The version
-// of this request cannot be negotiated, because it is the first request on a connection.
-const apiVersionsVersion = 3
 
 // dial opens a TCP connection to a server. It gives up as soon as any attempt of the session has
 // waited for the same address for the whole timeout.
@@ -49,6 +42,7 @@ func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
 	awaitPassedDeadline(ctx)
 	if errors.Is(context.Cause(ctx), os.ErrDeadlineExceeded) {
 		known.markIgnored()
+		err = cancellationCause(ctx, err)
 	}
 	return nil, &stageError{stage: stageDial, error: cancellationCause(attempt, err)}
 }
@@ -73,10 +67,16 @@ func hasPassed(deadline time.Time) bool {
 	return ctx.Err() != nil
 }
 
-// cancellationCause returns why ctx was canceled if that caused err, and otherwise err.
-// The timeout of a request cancels its context, and must not look like an interrupt.
+// withTimeout returns a context for one step of opening a connection.
+func (c *Cluster) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, c.options.Timeout, os.ErrDeadlineExceeded)
+}
+
+// cancellationCause returns why ctx has ended if that caused err, and otherwise err. A timeout
+// must not look like an interrupt.
 func cancellationCause(ctx context.Context, err error) error {
-	if cause := context.Cause(ctx); cause != nil && errors.Is(err, context.Canceled) {
+	isFromContext := errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+	if cause := context.Cause(ctx); cause != nil && isFromContext {
 		return cause
 	}
 	return err
@@ -99,7 +99,7 @@ func (c *Cluster) withBareConnection(
 	endQuery := c.beginQuery(server)
 	defer endQuery()
 
-	ctx, cancel := context.WithTimeoutCause(ctx, c.options.Timeout, os.ErrDeadlineExceeded)
+	ctx, cancel := c.withTimeout(ctx)
 	defer cancel()
 	stop := context.AfterFunc(c.session.ctx, cancel)
 	defer stop()
@@ -131,84 +131,4 @@ func (c *Cluster) IgnoresConnections(servers []string) bool {
 		return struct{}{}, c.serverConn(server).awaitDial(ctx)
 	})
 	return answers[0].Err != nil && ctx.Err() != nil
-}
-
-// open connects to a server and authenticates. It retries once if a tunnel has gone stale. It calls
-// onStep whenever the server has completed a step.
-func (c *Cluster) open(ctx context.Context, server string, onStep func()) (*conn, error) {
-	opened, err := c.openOnce(ctx, server, onStep)
-	if isStaleTunnel(err) {
-		return c.openOnce(ctx, server, onStep)
-	}
-	return opened, err
-}
-
-// openOnce makes one attempt to connect and authenticate. It dials even if the security
-// settings are unusable, so that a server that is down is reported as such.
-func (c *Cluster) openOnce(ctx context.Context, server string, onStep func()) (*conn, error) {
-	raw, err := c.dial(ctx, server)
-	if err != nil {
-		return nil, err
-	}
-	onStep()
-
-	sec := c.securityFor(server)
-	if sec.unusable != nil {
-		_ = raw.Close() // nothing was sent
-		return nil, sec.unusable
-	}
-
-	opened := &conn{
-		Conn:   raw,
-		server: server,
-		format: kmsg.NewRequestFormatter(kmsg.FormatterClientID(ClientID)),
-		onStep: onStep,
-	}
-	stop := context.AfterFunc(ctx, opened.interrupt)
-	defer stop()
-	if err := opened.handshake(ctx, sec); err != nil {
-		_ = raw.Close() // the handshake error is more useful
-		return nil, err
-	}
-	return opened, nil
-}
-
-// handshake sets up TLS, requests the supported API versions, and authenticates with SASL.
-func (c *conn) handshake(ctx context.Context, s *security) error {
-	if s.tls != nil {
-		host, _, _ := net.SplitHostPort(c.server) // validated by Connect
-		secure := tls.Client(c.Conn, s.tlsConfigFor(host))
-		if err := secure.HandshakeContext(ctx); err != nil {
-			return &stageError{stage: stageTLS, error: cancellationCause(ctx, err)}
-		}
-		c.Conn = secure
-		c.onStep()
-	}
-
-	if err := c.requestVersions(); err != nil {
-		return &stageError{stage: stageVersions, error: err}
-	}
-
-	if s.login == nil {
-		return nil
-	}
-	return c.login(ctx, s)
-}
-
-func newVersionsRequest() *kmsg.ApiVersionsRequest {
-	req := kmsg.NewPtrApiVersionsRequest()
-	req.Version = apiVersionsVersion
-	req.ClientSoftwareName = ClientID
-	req.ClientSoftwareVersion = "1"
-	return req
-}
-
-// requestVersions sets c.versions.
-func (c *conn) requestVersions() error {
-	resp, err := c.roundTrip(newVersionsRequest())
-	if err != nil {
-		return err
-	}
-	c.versions = resp.(*kmsg.ApiVersionsResponse)
-	return nil
 }

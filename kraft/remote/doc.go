@@ -4,11 +4,14 @@
 // name their flags.
 //
 // [Connect] creates a [Cluster] from addresses and the settings of a Java client.properties
-// file. A Cluster connects to a server on first use, and pipelines concurrent requests. It opens a
-// second connection only if a request that depends on the active controller could block others.
-// Unlike a general-purpose client, it sends each request to the server that the caller names, and
-// does not retry a request that fails, so an error is evidence about that server. [IsUnreachable],
-// [IsClientError] and related functions classify the errors.
+// file. A Cluster connects to a server on first use, with a franz-go client for that server alone.
+// It adds a second client only if a request that depends on the active controller could block others.
+// It sends each request to the server that the caller names, and does not retry a request that
+// fails, so an error is evidence about that server. [IsUnreachable], [IsClientError] and related
+// functions classify the errors.
+//
+// The administrative requests are built with kmsg. Package kadm cannot replace them, because it
+// chooses among the brokers at their advertised addresses, and hides which of them has answered.
 //
 // The clients of a [Session] share their connections, and never wait twice for a silent server.
 //

@@ -3,10 +3,6 @@ package remote
 import (
 	"errors"
 	"fmt"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
 // This file defines the errors of a connection. Cluster.explain turns them into messages for
@@ -72,12 +68,3 @@ type refusedLoginError struct {
 }
 
 func (e *refusedLoginError) Error() string { return e.message }
-
-// loginError returns a usage error that satisfies [IsAuthenticationFailure].
-func (c *conn) loginError(hint, format string, args ...any) error {
-	return fault.New(fault.Usage, hint, "%w", &refusedLoginError{
-		message:  fmt.Sprintf(format, args...),
-		server:   c.server,
-		isBroker: listsRequest(c.versions, kmsg.Metadata),
-	})
-}

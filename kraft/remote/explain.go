@@ -45,11 +45,11 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 	return explained
 }
 
-// explainOpen is like explain, for an error of [Cluster.open]. In addition, it attributes
+// explainOpen is like explain, for an error of a handshake. In addition, it attributes
 // a TLS or SASL failure to a Java plugin if the settings name one, because kraftctl has
 // connected without that plugin.
-func (c *Cluster) explainOpen(ctx context.Context, server string, err error) error {
-	explained := c.explain(ctx, server, err)
+func (c *Cluster) explainOpen(server string, err error) error {
+	explained := c.explain(context.Background(), server, err)
 
 	// Network failures have the kind fault.Failure. Opening a connection yields a usage error
 	// in two cases: the handshake (TLS, API versions, SASL) shows that the settings do not

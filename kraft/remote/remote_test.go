@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -107,7 +108,7 @@ func TestConnectionErrors(t *testing.T) {
 		},
 		{
 			name:     "unsupported request",
-			server:   serve(t, simulate.Server{}.Serve),
+			server:   serve(t, simulate.Server{int16(kmsg.Fetch): kmsg.Request.ResponseKind}.Serve),
 			wantErr:  "does not support DescribeQuorum requests",
 			wantHint: "specify a controller",
 		},

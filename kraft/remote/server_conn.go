@@ -27,12 +27,7 @@ func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 	key := kmsg.Key(req.Key())
 	return s.await(ctx, key, func() *call {
 		send := func(ctx context.Context) (kmsg.Response, error) {
-			return s.use(ctx, key, func(l *link) (kmsg.Response, error) {
-				if err := l.conn.negotiateVersion(req); err != nil {
-					return nil, err
-				}
-				return l.roundTrip(ctx, s.cluster, req)
-			})
+			return s.use(ctx, key, func(l *link) (kmsg.Response, error) { return l.send(req) })
 		}
 		if !s.cluster.session.isShared || !isRepeatable(req) {
 			return startCall(func() (kmsg.Response, error) { return send(ctx) })
@@ -59,7 +54,7 @@ func (s *serverConn) versions(ctx context.Context, isFresh bool) (*kmsg.ApiVersi
 				if latest, isCurrent := s.state.lastVersions(); isCurrent && (!isFresh || latest != earlier) {
 					return latest, nil
 				}
-				return l.roundTrip(ctx, s.cluster, newVersionsRequest())
+				return l.send(newVersionsRequest())
 			})
 		})
 	})
@@ -106,15 +101,16 @@ func (s *serverConn) await(ctx context.Context, key kmsg.Key, start func() *call
 		return nil, pending.err
 	}
 
-	err := &stageError{stage: s.state.pendingStage(key), error: context.Cause(ctx)}
+	err := &stageError{stage: s.state.pendingStage(), error: context.Cause(ctx)}
 	return nil, c.explain(ctx, s.server, err)
 }
 
-// use calls do with an open connection for a type of request, unless ctx has ended by then. It starts
-// over if another request makes the connection fail.
+// use calls do with an open link for a type of request, unless ctx has ended by then. It starts over
+// once if a tunnel has gone stale, or if another request has broken the link.
 func (s *serverConn) use(
 	ctx context.Context, key kmsg.Key, do func(*link) (kmsg.Response, error),
 ) (kmsg.Response, error) {
+	mayRepeat := true
 	attempt := func() (kmsg.Response, error) {
 		l, err := s.acquire(key)
 		if err != nil {
@@ -122,24 +118,21 @@ func (s *serverConn) use(
 		}
 		defer s.state.release(l)
 
-		<-l.opened
-		if err := cmp.Or(l.openErr, ctx.Err()); err != nil {
+		if err := cmp.Or(l.awaitOpen(), ctx.Err()); err != nil {
 			return nil, err
 		}
+		mayRepeat = s.cluster.session.isShared // any other request can change the cluster
 		return do(l)
 	}
 
-	for {
-		if err := cmp.Or(ctx.Err(), s.cluster.session.ctx.Err()); err != nil {
-			return nil, err
-		}
-		if resp, err := attempt(); !errors.Is(err, errDisconnected) {
-			return resp, err
-		}
+	resp, err := attempt()
+	if mayRepeat && ctx.Err() == nil && (isStaleTunnel(err) || errors.Is(err, errDisconnected)) {
+		return attempt()
 	}
+	return resp, err
 }
 
-// awaitDial waits until the server has accepted a connection, which later requests can use.
+// awaitDial waits until the server has accepted or refused a connection, which later requests can use.
 func (s *serverConn) awaitDial(ctx context.Context) error {
 	l, err := s.acquire(kmsg.ApiVersions)
 	if err != nil {
@@ -148,17 +141,18 @@ func (s *serverConn) awaitDial(ctx context.Context) error {
 	defer s.state.release(l)
 
 	select {
-	case <-l.dialed:
+	case <-l.dialed.Done():
+		if l.closed.Err() != nil {
+			return l.awaitOpen()
+		}
 		return nil
-	case <-l.opened:
-		return l.openErr
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
 func (s *serverConn) acquire(key kmsg.Key) (*link, error) {
-	return s.state.acquire(key, func() *link { return s.cluster.openLink(s.state, s.server) })
+	return s.state.acquire(key, func() (*link, error) { return s.cluster.openLink(s.state, s.server) })
 }
 
 // sessionEndedError returns the error for a request that the time limit of the session has ended.

@@ -70,9 +70,26 @@ func IsNotKRaft(err error) bool {
 	return ok
 }
 
+// requireSupport returns a usage error unless a server has a version of req that we support too.
+func requireSupport(server string, versions *kmsg.ApiVersionsResponse, req kmsg.Request) error {
+	isSupported := slices.ContainsFunc(versions.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool {
+		return api.ApiKey == req.Key() && api.MinVersion <= req.MaxVersion()
+	})
+	if isSupported || req.Key() == int16(kmsg.ApiVersions) {
+		return nil
+	}
+
+	if err := requireKRaft(server, versions); err != nil {
+		return err // the kind of server explains the missing request
+	}
+	return fault.New(fault.Usage,
+		"if this address is a broker, specify a controller; if it is a controller, specify a broker",
+		"%s does not support %s requests", server, kmsg.NameForKey(req.Key()))
+}
+
 // requireKRaft returns a usage error that wraps a [NotKRaftError], unless the server is a KRaft node.
-func (c *conn) requireKRaft() error {
-	kind := KindOf(c.versions)
+func requireKRaft(server string, versions *kmsg.ApiVersionsResponse) error {
+	kind := KindOf(versions)
 	if kind == KRaftNode {
 		return nil
 	}
@@ -81,7 +98,7 @@ func (c *conn) requireKRaft() error {
 	if kind == ZooKeeperBroker {
 		hint = "to check what blocks a migration to KRaft, run 'kraftctl migration' with this address"
 	}
-	return fault.New(fault.Usage, hint, "%w", &NotKRaftError{Server: c.server, Kind: kind})
+	return fault.New(fault.Usage, hint, "%w", &NotKRaftError{Server: server, Kind: kind})
 }
 
 // ListBrokers returns the cluster ID and the running brokers, but no topics. Unlike

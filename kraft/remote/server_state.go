@@ -3,6 +3,7 @@
 package remote
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // lane is a class of requests that may queue up on one connection. Kafka handles the requests of a
@@ -20,7 +22,6 @@ type lane int
 const (
 	localLane  lane = iota // the server answers from its own state
 	quorumLane             // the answer depends on the active controller, to which a broker forwards it
-	laneCount
 )
 
 func laneOf(key kmsg.Key) lane {
@@ -49,8 +50,8 @@ func isRepeatable(req kmsg.Request) bool {
 type serverState struct {
 	session *Session
 
-	mu    sync.Mutex       // guards the following fields, and those of the links that say so
-	links [laneCount]*link // nil if a lane has no connection
+	mu    sync.Mutex // guards the following fields, and those of the links that say so
+	links []*link    // at most one for each lane
 
 	versions         *kmsg.ApiVersionsResponse // the latest response, or nil
 	versionsAreStale bool                      // versions predates [Session.Refresh]
@@ -88,38 +89,36 @@ func (t timeouts) errorFor(key kmsg.Key) error {
 	return nil
 }
 
-// acquire returns the connection for a type of request, which may still be opening. It calls open
-// if there is none. The caller must release the result.
-func (s *serverState) acquire(key kmsg.Key, open func() *link) (*link, error) {
+// acquire returns the link for a type of request, which may still be opening. It calls open if there
+// is none. The caller must release the result.
+func (s *serverState) acquire(key kmsg.Key, open func() (*link, error)) (*link, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	if err := s.timeouts.errorFor(key); err != nil {
 		return nil, err
 	}
-	for i, l := range s.links {
-		if l != nil && l.isRetired.Load() {
-			s.links[i] = nil
-		}
-	}
+	s.links = slices.DeleteFunc(s.links, func(l *link) bool { return l.closed.Err() != nil })
 
-	// A second connection is needed only while both lanes are in use.
-	own := &s.links[laneOf(key)]
-	other := &s.links[laneCount-1-laneOf(key)]
-	isUseless := *own == nil || (*own).users == 0 && !(*own).isOpen()
-	isSpare := *other != nil && (*other).users == 0 && (*own == nil || (*other).isOpen())
-	if isUseless && isSpare {
-		*own, *other = *other, *own
+	// A second link is needed only while both lanes are in use.
+	l, found := sliceutil.Find(s.links, func(l *link) bool { return l.users > 0 && l.lane == laneOf(key) })
+	if !found {
+		l, found = sliceutil.Find(s.links, func(l *link) bool { return l.users == 0 })
 	}
-
-	if *own == nil {
+	if !found {
 		if s.openErr != nil {
 			return nil, s.openErr
 		}
-		*own = open()
+		var err error
+		if l, err = open(); err != nil {
+			return nil, err
+		}
+		s.links = append(s.links, l)
 	}
-	(*own).users++
-	return *own, nil
+
+	l.lane = laneOf(key)
+	l.users++
+	return l, nil
 }
 
 // release undoes acquire.
@@ -133,7 +132,7 @@ func (s *serverState) release(l *link) {
 func (s *serverState) isConnected() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.links[:], func(l *link) bool { return l != nil && l.isOpen() })
+	return slices.ContainsFunc(s.links, (*link).isOpen)
 }
 
 // disconnect closes the connections. A later request opens a new connection.
@@ -142,24 +141,23 @@ func (s *serverState) disconnect() {
 	defer s.mu.Unlock()
 
 	for _, l := range s.links {
-		if l != nil {
-			l.close()
-		}
+		l.close()
 	}
 }
 
-// pendingStage returns the step at which a type of request is waiting.
-func (s *serverState) pendingStage(key kmsg.Key) stage {
+// pendingStage returns the step at which the requests are waiting.
+func (s *serverState) pendingStage() stage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	switch l := s.links[laneOf(key)]; {
-	case l == nil || !hasHappened(l.dialed):
-		return stageDial
-	case !hasHappened(l.opened):
+	isDialed := func(l *link) bool { return l.dialed.Err() != nil && l.closed.Err() == nil }
+	switch {
+	case slices.ContainsFunc(s.links, (*link).isOpen):
+		return stageOpen
+	case slices.ContainsFunc(s.links, isDialed):
 		return stageVersions
 	default:
-		return stageOpen
+		return stageDial
 	}
 }
 
@@ -173,11 +171,6 @@ func (s *serverState) refresh() {
 	clear(s.answers)
 	s.openErr = nil
 	s.versionsAreStale = true
-	for _, l := range s.links {
-		if l != nil {
-			l.mayBeDead.Store(true)
-		}
-	}
 }
 
 // earlierTimeout returns the error of a type of request before [Session.Refresh], or nil if the
@@ -224,14 +217,11 @@ func (s *serverState) noteTimeout(key kmsg.Key, err error) {
 	}
 }
 
-// noteResponse records a response. roundTrip is 0 if it could not be measured.
-func (s *serverState) noteResponse(resp kmsg.Response, roundTrip time.Duration) {
+// noteResponse records that the server has answered.
+func (s *serverState) noteResponse(resp kmsg.Response) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if roundTrip > 0 && (s.roundTrip == 0 || roundTrip < s.roundTrip) {
-		s.roundTrip = roundTrip
-	}
 	if versions, ok := resp.(*kmsg.ApiVersionsResponse); ok {
 		s.versions = versions
 		s.versionsAreStale = false
@@ -240,6 +230,12 @@ func (s *serverState) noteResponse(resp kmsg.Response, roundTrip time.Duration) 
 	delete(s.earlierTimeouts, kmsg.Key(resp.Key()))
 	delete(s.earlierTimeouts, anyRequest)
 	delete(s.earlierTimeouts, anyHandshake)
+}
+
+func (s *serverState) noteRoundTrip(took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.roundTrip = min(cmp.Or(s.roundTrip, took), took)
 }
 
 func (s *serverState) noteDial(took time.Duration) {

@@ -82,7 +82,7 @@ func (s *Session) disconnect() {
 	defer s.opening.Unlock()
 }
 
-// Refresh prepares a second look. It keeps the connections, but forgets the answers. A server that
+// Refresh prepares a second look. It closes the connections, and forgets the answers. A server that
 // was silent is queried again, but gets only a moment to show that it has recovered.
 func (s *Session) Refresh() {
 	s.mu.Lock()
@@ -90,6 +90,7 @@ func (s *Session) Refresh() {
 
 	clear(s.addresses)
 	for _, server := range s.servers {
+		server.disconnect()
 		server.refresh()
 	}
 }

@@ -29,6 +29,7 @@ const (
 type network struct {
 	roundTrip time.Duration
 	ignored   map[kmsg.Key]bool        // a request of these types blocks its connection
+	closing   map[kmsg.Key]bool        // a request of these types makes the broker close its connection
 	dialTime  map[string]time.Duration // replaces roundTrip for a connection to a server
 
 	session *remote.Session
@@ -107,7 +108,10 @@ func (n *network) carryRequests(near, far net.Conn) {
 		n.requests[key]++
 		n.mu.Unlock()
 
-		isBlocked = isBlocked || n.ignored[key]
+		if n.closing[key] {
+			time.AfterFunc(n.roundTrip, func() { _ = near.Close() })
+		}
+		isBlocked = isBlocked || n.ignored[key] || n.closing[key]
 		if !isBlocked {
 			inFlight <- packet{due: time.Now().Add(n.roundTrip), data: data[:size]}
 		}
@@ -218,11 +222,11 @@ func TestSessionEndsAlthoughResponseTrickles(t *testing.T) {
 			defer server.Close()
 			versions := kmsg.ApiVersionsResponse{Version: 3}
 			versions.ApiKeys = []kmsg.ApiVersionsResponseApiKey{{ApiKey: int16(kmsg.Metadata), MaxVersion: 12}}
-			body := versions.AppendTo([]byte{0, 0, 0, 1})
+			body := versions.AppendTo([]byte{0, 0, 0, 0})
 
 			go func() { _, _ = io.Copy(io.Discard, server) }()
 			_, _ = server.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...))
-			_, err := server.Write([]byte{3, 0, 0, 0, 0, 0, 0, 2}) // announces 48 MiB
+			_, err := server.Write([]byte{3, 0, 0, 0, 0, 0, 0, 1}) // announces 48 MiB
 			for err == nil {
 				time.Sleep(timeout - time.Millisecond)
 				_, err = server.Write(make([]byte, 64<<10))
@@ -365,9 +369,13 @@ func TestRequestIsNotResentWithoutSession(t *testing.T) {
 		go func() { _, _ = cluster.DescribeCluster(t.Context(), distantBroker) }()
 		time.Sleep(time.Second)
 		_, err = cluster.ListBrokers(t.Context(), distantBroker)
-		if sent := n.requests[kmsg.Metadata]; err != nil || sent != 1 {
-			t.Errorf("sent %d requests and got error %v, want 1 and none", sent, err)
+		if sent := n.requests[kmsg.Metadata]; !remote.IsUnanswered(err) || sent != 1 {
+			t.Errorf("sent %d requests and got error %v, want 1 that is unanswered", sent, err)
 		}
+
+		// The client remembers nothing, so that it can poll.
+		_, err = cluster.ListBrokers(t.Context(), distantBroker)
+		must(t, err)
 	})
 }
 
