@@ -48,9 +48,17 @@ type link struct {
 	report  func() error // explains and records the failure once, and closes the link
 
 	// These fields are guarded by state.mu.
-	users int  // the number of unreleased results of serverState.acquire
-	lane  lane // the lane of those users
+	users     int  // the number of unreleased results of serverState.acquire
+	lane      lane // the lane of those users
+	isExpired bool // the link has reached linkLifetime
 }
+
+// Even an idle kgo client requests the metadata at regular intervals, and then connects to the brokers in
+// the response (franz-go 1.22). That cannot be disabled, so a link ends before the first interval does.
+const (
+	metadataMaxAge = time.Hour // the maximum
+	linkLifetime   = metadataMaxAge / 2
+)
 
 // failure is the first error of a link.
 type failure struct {
@@ -73,7 +81,11 @@ func (c *Cluster) openLink(state *serverState, server string) (*link, error) {
 		l.close()
 		return nil, err
 	}
-	context.AfterFunc(l.closed, client.Close)
+	expiry := time.AfterFunc(linkLifetime, func() { state.expire(l) })
+	context.AfterFunc(l.closed, func() {
+		expiry.Stop()
+		client.Close()
+	})
 	l.broker = client.SeedBrokers()[0]
 
 	// kgo connects only for a request. This one is canceled by the end of the handshake, and is never sent.
@@ -98,6 +110,7 @@ func (l *link) clientOptions() []kgo.Opt {
 		kgo.SoftwareNameAndVersion(ClientID, softwareVersion),
 		kgo.MaxVersions(maxVersions()),
 		kgo.RequestTimeoutOverhead(min(max(l.cluster.options.Timeout, minTimeout), maxTimeout)),
+		kgo.MetadataMaxAge(metadataMaxAge),
 		kgo.DisableClientMetrics(),
 	}
 	if mechanism := l.cluster.securityFor(l.server).login; mechanism != nil {
@@ -204,6 +217,13 @@ func (l *link) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, e2e kgo.BrokerE2E) {
 
 // isOpen reports whether the link can carry a request now.
 func (l *link) isOpen() bool { return l.hasConnected.Load() && l.closed.Err() == nil }
+
+// closeIfExpired requires state.mu.
+func (l *link) closeIfExpired() {
+	if l.isExpired && l.users == 0 {
+		l.close()
+	}
+}
 
 // awaitOpen waits for the end of the handshake.
 func (l *link) awaitOpen() error {

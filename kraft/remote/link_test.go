@@ -73,7 +73,7 @@ func TestListedBrokersAreNotContacted(t *testing.T) {
 		_, err := c.Metadata(t.Context(), distantBroker)
 		must(t, err)
 
-		time.Sleep(time.Hour) // a client that knew of brokers would refresh its metadata
+		time.Sleep(24 * time.Hour) // kgo would refresh its metadata
 		server.checkDials(t, 1)
 	})
 }

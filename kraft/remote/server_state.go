@@ -34,7 +34,8 @@ func laneOf(key kmsg.Key) lane {
 }
 
 // isRepeatable reports whether a shared session answers a repetition of req with the first response.
-// Many queries need these responses, and none of them watches for a change.
+// Many queries need these responses, and none of them watches for a change. On a slow network, the
+// repetitions would make status take half as long again.
 func isRepeatable(req kmsg.Request) bool {
 	switch req := req.(type) {
 	case *kmsg.DescribeClusterRequest:
@@ -126,6 +127,15 @@ func (s *serverState) release(l *link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l.users--
+	l.closeIfExpired()
+}
+
+// expire closes a link as soon as no request uses it.
+func (s *serverState) expire(l *link) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l.isExpired = true
+	l.closeIfExpired()
 }
 
 // isConnected reports whether there is an open connection.
