@@ -146,7 +146,7 @@ func (c *Cluster) tryRegisteredListeners(
 		}
 	}
 	return fmt.Errorf("broker %d has no listener with the security protocol that kraftctl is using; "+
-		"pass --bootstrap-server with a broker's address and --command-config with its client settings", target.NodeID)
+		"pass the client settings for the brokers with --broker-command-config", target.NodeID)
 }
 
 // tryServers sets the connection and the address of a target to the first of servers that

@@ -3,6 +3,7 @@ package remote
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -45,6 +46,9 @@ func (l *leader) discover(ctx context.Context) (retriable bool, err error) {
 
 	// If there was a leader a moment ago, an election is probably in progress.
 	hadLeader := l.epoch > initialEpoch
+	if _, isViaBroker := errors.AsType[*BrokerOnlyError](best.Err); hadLeader && isViaBroker {
+		return true, lostLeaderError(best.Err)
+	}
 	if hadLeader {
 		return bestOutcome != clientError, best.Err
 	}
@@ -54,6 +58,17 @@ func (l *leader) discover(ctx context.Context) (retriable bool, err error) {
 		err = markLeaderless(err, answers)
 	}
 	return mayGetLeaderSoon(best), err
+}
+
+// lostLeaderError replaces a [BrokerOnlyError] about a broker that has led to the log before, so that
+// the address is not the problem.
+func lostLeaderError(err error) error {
+	lost := fault.New(fault.Failure, "check that a majority of the controllers is running",
+		"lost contact with the quorum leader")
+	if explained, ok := errors.AsType[*fault.Error](err); ok {
+		lost.Details = explained.Details
+	}
+	return lost
 }
 
 // mayGetLeaderSoon reports whether it is worth waiting for a leader in a cluster that has not
@@ -202,9 +217,22 @@ func (c *Cluster) findLeaderViaBroker(ctx context.Context, server string) (leade
 			}
 			detail := fmt.Sprintf("listener %s: %v", truncate(listener.Name), err)
 			notFound.Details = append(notFound.Details, detail)
+			if rejectsSettings(err) {
+				notFound.Hint = LogRequirement + "; pass the client settings for that listener with " +
+					"--controller-command-config"
+			}
 		}
 	}
 	return leaderInfo{}, notFound
+}
+
+// rejectsSettings reports whether an error of confirmLeader suggests that the listener needs other
+// security settings.
+func rejectsSettings(err error) bool {
+	staged, hasStage := errors.AsType[*stageError](err)
+	notKafka, isNotKafka := errors.AsType[*notKafkaError](err)
+	failsTLS := hasStage && staged.stage == stageTLS || isNotKafka && notKafka.isTLSAlert()
+	return failsTLS || IsAuthenticationFailure(err) || IsClosedByServer(err)
 }
 
 // confirmLeader checks that candidate.server serves the metadata log in candidate.epoch.

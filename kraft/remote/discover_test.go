@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"net"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -58,14 +60,17 @@ func TestLeaderByBroker(t *testing.T) {
 		},
 	}
 	server := serve(t, broker.Serve)
-	if _, err := openView(t, remote.DefaultTimeout, server); err != nil {
-		t.Errorf("OpenView through a broker: %v", err)
-	}
+	log, err := openView(t, time.Second, server)
+	must(t, err)
 
 	// After an election, the node that the broker reports no longer confirms.
 	simulate.Do(func() { q.Leader = 3 })
 	_, err = openView(t, remote.DefaultTimeout, server)
 	checkError(t, err, "is a broker")
+
+	// A view that has had a leader waits for the next one, and does not blame the address.
+	_, err = fs.ReadFile(log.FS(), path.Join(metalog.PartitionDir, log.Segments[0].Base))
+	checkError(t, err, "lost contact with the quorum leader")
 }
 
 func TestNoLeader(t *testing.T) {
