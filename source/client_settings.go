@@ -3,6 +3,7 @@ package source
 import (
 	"errors"
 	"io/fs"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -39,13 +40,23 @@ type clientFile struct {
 
 // PrintableFlagValue returns the value with which a suggested command repeats a flag, such as
 // "--command-config". If the flag names a client file that the current command has used up, such as
-// /dev/fd/63, the result is a placeholder. Any other value is returned unchanged.
+// /dev/fd/63, or has the content of a file, the result is a placeholder. Any other value is returned unchanged.
 func PrintableFlagValue(flag, value string) string {
 	placeholder, namesClientFile := clientFilePlaceholders[flag]
-	if namesClientFile && (value == inputfs.Stdin || fsx.IsSingleUse(value)) {
+	if namesClientFile && (value == inputfs.Stdin || fsx.IsSingleUse(value) || isFileContent(value)) {
 		return placeholder
 	}
 	return value
+}
+
+// isFileContent reports whether the value of a flag consists of settings rather than a path, as after
+// $(command) instead of <(command). It can then have passwords, and must not be printed.
+func isFileContent(value string) bool {
+	if !strings.ContainsAny(value, "=\n") {
+		return false
+	}
+	_, err := fsx.OS{}.Lstat(value)
+	return err != nil && !errors.Is(err, fs.ErrPermission)
 }
 
 // clientFileFor returns the file for a kind of listener, or the zero value if there is none.
@@ -106,6 +117,11 @@ func (o *Opener) ClientSettings(file string) (remote.Settings, error) {
 // readClientFile reads the settings of a Kafka client. The files that they name, including
 // the JAAS file, are read with the permissions of the user who owns the settings.
 func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
+	if isFileContent(file.name) {
+		return remote.Settings{}, fault.New(fault.Usage, "to pass the output of a command, use <(COMMAND)",
+			"invalid value for %s: must be the path of an existing file, not its content", file.flag)
+	}
+
 	content, err := o.readProperties(file.name)
 	if err != nil {
 		hint := "pass the path of a client properties file to " + file.flag

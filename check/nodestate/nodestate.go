@@ -17,6 +17,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // State is the condition of a node.
@@ -131,6 +132,9 @@ type NoContact struct {
 	Address string
 	Error   string
 
+	// SettingsHint says how to correct the client settings. It is empty unless they are the cause.
+	SettingsHint string
+
 	// IsExpected is true if kraftctl has not reached the cluster in the way that clients do. The
 	// cluster can then be healthy, and the verdict must say so.
 	IsExpected bool
@@ -142,6 +146,10 @@ func (n *NoContact) PreventsVerdict() bool { return n != nil && !n.IsExpected }
 // Skipped returns the entry for the list of what was not checked.
 func (n *NoContact) Skipped() finding.Skipped {
 	skipped := finding.Skipped{What: "the brokers at their advertised addresses", Because: n.Error}
+	if n.SettingsHint != "" {
+		skipped.Fix = finding.Advice(text.Sentence(n.SettingsHint))
+		return skipped
+	}
 	if n.IsExpected {
 		skipped.Fix = finding.Advice(
 			"This is expected behind Docker or a port-forward. Otherwise, check advertised.listeners.")

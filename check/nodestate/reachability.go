@@ -141,14 +141,23 @@ func (f inputs) noContact(nodes []Node) *NoContact {
 		shouldAnswer := node.IsBroker() && !contact.WasFenced && (node.State == Up || node.State == Unknown)
 		if shouldAnswer && contact.Failure != nil {
 			return &NoContact{
-				NodeID:     node.ID,
-				Address:    contact.Address,
-				Error:      contact.Failure.Message,
-				IsExpected: f.bypassesClientPath(contact),
+				NodeID:       node.ID,
+				Address:      contact.Address,
+				Error:        contact.Failure.Message,
+				IsExpected:   f.bypassesClientPath(contact),
+				SettingsHint: settingsHint(*contact.Failure),
 			}
 		}
 	}
 	return nil
+}
+
+// settingsHint returns the hint of a failure that the client's settings have caused, or "".
+func settingsHint(failure facts.Reason) string {
+	if failure.Cause == facts.LoginRefused || failure.Cause == facts.ClientSettings {
+		return failure.Hint
+	}
+	return ""
 }
 
 // bypassesClientPath reports whether kraftctl has reached the cluster in a way that clients do not
