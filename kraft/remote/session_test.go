@@ -369,6 +369,7 @@ func TestRequestIsNotResentWithoutSession(t *testing.T) {
 		go func() { _, _ = cluster.DescribeCluster(t.Context(), distantBroker) }()
 		time.Sleep(time.Second)
 		_, err = cluster.ListBrokers(t.Context(), distantBroker)
+		synctest.Wait()
 		if sent := n.requests[kmsg.Metadata]; !remote.IsUnanswered(err) || sent != 1 {
 			t.Errorf("sent %d requests and got error %v, want 1 that is unanswered", sent, err)
 		}
