@@ -12,23 +12,28 @@ import (
 
 // Root returns the image as a tree. The package documentation lists the paths.
 func Root(img *image.Image) *Node {
-	return Nodes{
-		"provenance":  leafOf(provenanceFields)(img),
-		"quorum":      leafOf(quorumFields)(img),
-		"voters":      DirOf(img.Voters, ByNumber, leafOf(voterFields)),
-		"features":    DirOf(img.Features, ByName, func(level int16) *Node { return Scalar(int64(level)) }),
-		"migration":   leafOf(migrationFields)(img),
-		"brokers":     DirOf(img.Brokers, ByNumber, leafOf(BrokerFields)),
-		"controllers": DirOf(img.Controllers, ByNumber, leafOf(controllerFields)),
-		"topics":      Topics(&img.Topics, PartitionFields),
-		"configs":     configsNode(img),
-		"quotas":      DirOf(img.Quotas, ByName, quotaNode),
-		"producerIds": leafOf(producerFields)(img),
-		"acls":        DirOf(img.ACLs, clusterid.Parse, leafOf(aclFields)),
-		"users":       usersNode(img),
-		"tokens":      DirOf(img.Tokens, ByName, leafOf(tokenFields)),
-	}.Dir()
+	// The timeline looks up one path for each record, so only the requested child is built.
+	return DirOf(rootChildren, ByName, func(child func(*image.Image) *Node) *Node { return child(img) })
 }
+
+var rootChildren = map[string]func(*image.Image) *Node{
+	"provenance":  leafOf(provenanceFields),
+	"quorum":      leafOf(quorumFields),
+	"voters":      func(img *image.Image) *Node { return DirOf(img.Voters, ByNumber, leafOf(voterFields)) },
+	"features":    func(img *image.Image) *Node { return DirOf(img.Features, ByName, levelNode) },
+	"migration":   leafOf(migrationFields),
+	"brokers":     func(img *image.Image) *Node { return DirOf(img.Brokers, ByNumber, leafOf(BrokerFields)) },
+	"controllers": func(img *image.Image) *Node { return DirOf(img.Controllers, ByNumber, leafOf(controllerFields)) },
+	"topics":      func(img *image.Image) *Node { return Topics(&img.Topics, PartitionFields) },
+	"configs":     configsNode,
+	"quotas":      func(img *image.Image) *Node { return DirOf(img.Quotas, ByName, quotaNode) },
+	"producerIds": leafOf(producerFields),
+	"acls":        func(img *image.Image) *Node { return DirOf(img.ACLs, clusterid.Parse, leafOf(aclFields)) },
+	"users":       usersNode,
+	"tokens":      func(img *image.Image) *Node { return DirOf(img.Tokens, ByName, leafOf(tokenFields)) },
+}
+
+func levelNode(level int16) *Node { return Scalar(int64(level)) }
 
 // leafOf turns a function that lists the fields of a value into a node function for [DirOf].
 func leafOf[V any](fields func(V) []Field) func(V) *Node {
