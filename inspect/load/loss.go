@@ -64,12 +64,12 @@ func findLoss(log *metalog.Log, s *startup) (*Loss, error) {
 // such batch reaches beyond that offset.
 func endOfValidBatches(log *metalog.Log, from int64) (int64, error) {
 	end := from
-	for batch, err := range log.Batches(0) {
+	for item, err := range log.Items(0) {
 		damage, isDamaged := errors.AsType[*metalog.Damage](err)
 		if err != nil && !isDamaged {
 			return 0, err
 		}
-		if batch.Data != nil && (!isDamaged || !damage.Truncates()) {
+		if batch := item.Last(); batch.Data != nil && (!isDamaged || !damage.Truncates()) {
 			end = max(end, batch.NextOffset())
 		}
 	}

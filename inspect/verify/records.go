@@ -27,7 +27,7 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 	summary, err := listing.Summarize(f, listing.Options{
 		Workers:  runtime.GOMAXPROCS(0),
 		Decode:   !v.isTopicLog,
-		NewCheck: indexes.newBatchCheck,
+		NewCheck: indexes.newCheck,
 	})
 	if err != nil {
 		return nil, err

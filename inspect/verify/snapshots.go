@@ -25,8 +25,11 @@ type CheckedSnapshot struct {
 // nil. The error is a [*metalog.NoBaseError] or an I/O error.
 func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []CheckedSnapshot, error) {
 	checked := make([]CheckedSnapshot, len(log.Snapshots))
+	covered := make([]metalog.Range, len(log.Snapshots))
 	for i, snapshot := range log.Snapshots {
 		checked[i].Name = snapshot.Base
+		covered[i] = metalog.Whole()
+		covered[i].To = snapshot.Offset - 1
 	}
 
 	b := image.NewBuilder(opts)
@@ -34,7 +37,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	sawLogRecord := false
 	span := metalog.Since(0)
 	span.NeedsBase = true
-	for r, readErr := range log.Records(span) {
+	for r, readErr := range log.WithBounds(covered...).Records(span) {
 		if readErr != nil {
 			damage, isDamage := errors.AsType[*metalog.Damage](readErr)
 			if !isDamage {

@@ -115,7 +115,7 @@ func (f *File) startOffset() (int64, error) {
 	}
 
 	var readErr error
-	f.newScanner(0, seekReadSize).batches(func(b Batch, err error) bool {
+	f.newScanner(0, seekReadSize).items(func(item *Item, err error) bool {
 		damage, isDamaged := errors.AsType[*Damage](err)
 		switch {
 		case err != nil && !isDamaged:
@@ -123,7 +123,7 @@ func (f *File) startOffset() (int64, error) {
 		case isDamaged && damage.Kind == Gap:
 			start = damage.LastOffset + 1
 		case err == nil:
-			start = b.BaseOffset
+			start = item.First().BaseOffset
 		}
 		return false
 	})

@@ -41,14 +41,14 @@ func FindEpochStart(log *metalog.Log, epoch int32) (offset int64, found bool, er
 	}
 
 	// If no readable batch has reached the epoch, offset remains 0.
-	for batch, err := range log.Batches(0) {
+	for item, err := range log.Items(0) {
 		if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
 			continue // reported when the logs are compared
 		}
 		if err != nil {
 			return 0, false, err
 		}
-		if batch.LeaderEpoch >= epoch {
+		if batch := item.First(); batch.LeaderEpoch >= epoch { // A run has one epoch.
 			offset = batch.BaseOffset
 			break
 		}

@@ -118,7 +118,7 @@ func (s *scanner) Record(r *metalog.Record) {
 		return // r is a control record, or was skipped
 	}
 
-	s.records++
+	s.records += 1 + r.SkippedNoOps
 	if isDecodable := s.checkDecodable(r); !isDecodable {
 		return
 	}
@@ -158,7 +158,7 @@ func (s *scanner) addObstacle(r *metalog.Record, typeName string, o Obstacle) {
 	}
 
 	merged := &s.obstacles[i]
-	merged.Count++
+	merged.Count += 1 + r.SkippedNoOps
 	if merged.Offset != nil {
 		merged.LastOffset = new(r.Offset)
 	}
