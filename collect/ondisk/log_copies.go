@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -23,10 +22,7 @@ const InUseByNode = "by a running node"
 func (c *Collections) ReadCopies(
 	targets *source.Targets, logs []*metalog.Log, nodeIDs []int32, now time.Time,
 ) ([]*copies.Copy, error) {
-	if err := distribution.CheckLogs(logs...); err != nil {
-		return nil, err
-	}
-	logCopies, err := copies.Read(logs)
+	logCopies, err := copies.ReadIfSupported(logs)
 	if err != nil {
 		return nil, err
 	}

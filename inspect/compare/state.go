@@ -143,7 +143,7 @@ func copiesWithSuspectSnapshot(all []*copies.Copy, ref *copies.Copy, commonEnd i
 // haveSameState reports whether c and ref certainly have the same state before offset.
 // refState must load the state of ref before offset.
 func haveSameState(c, ref *copies.Copy, refState stateLoader, offset int64) (bool, error) {
-	if haveSameSnapshot(c.Log, ref.Log, offset) {
+	if haveSameSnapshot(c, ref, offset) {
 		return true, nil
 	}
 

@@ -74,6 +74,10 @@ type Copy struct {
 	// corruptSnapshots lists the snapshots after the newest valid one, in ascending order. They are
 	// corrupt, or belong to another history.
 	corruptSnapshots []metalog.Name
+	// snapshotHashes holds the results of [Copy.SnapshotHash].
+	snapshotHashes map[metalog.Name]uint64
+	// hasDistributionFeature is true if a record mentions the feature of another distribution.
+	hasDistributionFeature bool
 	// missingSegments is evidence that the newest segments were deleted, or nil.
 	missingSegments *metalog.Damage
 	// latestEnd is the log end offset after all copies were read. It can exceed End, because

@@ -3,6 +3,7 @@
 package copies
 
 import (
+	"hash/maphash"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -58,6 +59,10 @@ var progressRecordTypes = []byte{
 type batchDecoder struct {
 	records record.Iterator
 	decoder metadata.Decoder
+
+	// These fields cover all batches so far. They tell whether the log is worth a second read.
+	sawVoters              bool
+	sawDistributionFeature bool
 }
 
 // decodeControl returns the elections and voter sets in b.
@@ -84,6 +89,7 @@ func (d *batchDecoder) decodeControl(b *metalog.Batch) (elections []election, se
 				granted: voterIDs(body.GrantingVoters),
 			})
 		case *metadata.VotersRecord:
+			d.sawVoters = true
 			sets = append(sets, newVoterSet(b.Offset(rec), b.Voters()))
 		}
 	}
@@ -99,6 +105,9 @@ func (d *batchDecoder) appendProgress(proofs []progressProof, b *metalog.Batch) 
 	d.records.Start(&b.Batch, b.Data)
 	for d.records.Next() {
 		rec := d.records.Record()
+		if hasType(rec.Value, featureLevelType) {
+			d.noteFeature(rec.Value)
+		}
 		if !hasProgressType(rec.Value) {
 			continue
 		}
@@ -114,10 +123,48 @@ func (d *batchDecoder) appendProgress(proofs []progressProof, b *metalog.Batch) 
 	return proofs
 }
 
+// hashSeed is shared by all decoders, so that their hashes are comparable.
+var hashSeed = maphash.MakeSeed()
+
+// hashRecords returns the sum of the hashes of the records in b, and reports whether it could read all.
+func (d *batchDecoder) hashRecords(b *metalog.Batch) (sum uint64, isComplete bool) {
+	d.records.Start(&b.Batch, b.Data)
+	for d.records.Next() {
+		value := d.records.Record().Value
+		sum += maphash.Bytes(hashSeed, value)
+		if !b.Control() && hasType(value, featureLevelType) {
+			d.noteFeature(value)
+		}
+	}
+	return sum, d.records.Err() == nil
+}
+
+// noteFeature sets d.sawDistributionFeature if an encoded record enables another distribution's feature.
+func (d *batchDecoder) noteFeature(value []byte) {
+	body, _, err := d.decoder.Decode(value)
+	feature, isFeature := body.(*metadata.FeatureLevelRecord)
+	if err != nil || !isFeature {
+		return
+	}
+	if _, found := metalog.DistributionOf(map[string]int16{feature.Name: feature.FeatureLevel}); found {
+		d.sawDistributionFeature = true
+	}
+}
+
+// typeIndex is the position of the type in an encoded record. The type follows the frame version.
+const typeIndex = 1
+
+// featureLevelType is the type of a FeatureLevelRecord.
+var featureLevelType = byte((&metadata.FeatureLevelRecord{}).APIKey())
+
+// hasType reports whether an encoded record has the given type.
+func hasType(value []byte, recordType byte) bool {
+	return len(value) > typeIndex && value[typeIndex] == recordType
+}
+
 // hasProgressType reports whether an encoded record has one of the progressRecordTypes.
 // This check avoids decoding most records.
 func hasProgressType(value []byte) bool {
-	const typeIndex = 1 // the type follows the frame version
 	return len(value) > typeIndex && slices.Contains(progressRecordTypes, value[typeIndex])
 }
 

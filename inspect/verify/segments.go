@@ -10,6 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// votersRecord is the name of the control record that sets the voters of a dynamic quorum.
+const votersRecord = "KRAFT_VOTERS"
+
 // checkSegments verifies the segments in log order.
 func (v *verifier) checkSegments() {
 	for i, name := range v.log.Segments {
@@ -44,6 +47,9 @@ func (v *verifier) checkSegment(name metalog.Name, isFirst bool) {
 	v.checkBaseOffset(segment, name.Offset, isFirst)
 	if !v.isTopicLog {
 		v.addEpochs(segment, isFirst)
+	}
+	if summary.Types[votersRecord] > 0 {
+		v.hasVotersRecord = true
 	}
 
 	hasRecords := summary.NextOffset >= 0

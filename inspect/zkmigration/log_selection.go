@@ -8,7 +8,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -22,10 +21,7 @@ type CopyRead struct {
 
 // selectLatestLog compares logs, and returns the most recent one and the comparison.
 func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
-	if err := distribution.CheckLogs(logs...); err != nil {
-		return nil, nil, err
-	}
-	logCopies, err := copies.Read(logs)
+	logCopies, err := copies.ReadIfSupported(logs)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"crypto/rand"
 	"io"
+	"io/fs"
 	"os"
 	"time"
 
@@ -25,6 +26,9 @@ type App struct {
 	Rand      io.Reader
 	Network   remote.DialFunc     // connects to Kafka; nil for TCP
 	Hosts     remote.HostResolver // looks up host names; nil for the machine's resolver
+
+	// WrapFiles, if not nil, wraps the file system of each argument, so that a test can observe the reads.
+	WrapFiles func(fs.FS) fs.FS
 
 	// Executable is the path with which the process was started. For a drop-in, it is the
 	// path of the replaced script, and locates the jars of that Kafka installation.

@@ -67,9 +67,6 @@ func printLogDirs(app *cli.App, logs []*metalog.Log) error {
 func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
 	r.addIdentity(dir) // sets r.NodeID, which addRolesAndFeatures needs
-	if unsupported := distribution.CheckLogs(dir.Log); unsupported != nil {
-		r.Notes = append(r.Notes, unsupported.Error())
-	}
 
 	switch {
 	case !dir.HasMetadata():
@@ -146,10 +143,24 @@ var skipAllButNodes = metadata.SkipAllExcept(
 )
 
 // addRolesAndFeatures sets the feature levels and the node's roles from the state at the end
-// of log. The roles stay empty unless r.NodeID is set.
+// of log. The roles stay empty unless r.NodeID is set. It adds a note if another distribution has
+// written the log.
 func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
+	isDamaged := false
 	states := image.States{Log: log, Skip: skipAllButNodes}
+	states.Damaged = func(*metalog.Damage) { isDamaged = true }
 	img, err := states.Before(image.End)
+
+	// Damage can hide the features from the replay. Only then are all files searched.
+	var unsupported error
+	if err != nil || isDamaged {
+		unsupported = distribution.CheckLogs(log)
+	} else {
+		unsupported = distribution.CheckFeatures(r.Directory, img.Features)
+	}
+	if unsupported != nil {
+		r.Notes = append(r.Notes, unsupported.Error())
+	}
 	if err != nil {
 		return err
 	}
