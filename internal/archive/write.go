@@ -67,8 +67,10 @@ func Write(w io.Writer, kind Kind, tool string, created time.Time, files Files, 
 
 	// Compressing without concurrency keeps the output deterministic.
 	// Every reader allocates the window. The default of 8 MiB would hardly compress better.
+	// The default level takes almost twice as long, and a metadata log ends up about the same size.
 	const windowSize = 512 << 10
-	compressor, err := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowSize))
+	compressor, err := zstd.NewWriter(w,
+		zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowSize), zstd.WithEncoderLevel(zstd.SpeedFastest))
 	if err != nil {
 		return manifest, err
 	}
