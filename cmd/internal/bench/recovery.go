@@ -55,11 +55,7 @@ func saveHash(build, dir string) error {
 
 // removeSeed deletes what applyArgs creates.
 func removeSeed(dir string) error {
-	files, err := filepath.Glob(filepath.Join(dir, "seed*"))
-	for _, file := range files {
-		err = errors.Join(err, os.RemoveAll(file))
-	}
-	return err
+	return removeMatches(filepath.Join(dir, "seed*"))
 }
 
 // writeSeed applies the plan, and writes the configuration of the controller that gets the seed.

@@ -4,8 +4,11 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
@@ -56,6 +59,9 @@ const (
 	segment     = "DIR/" + segmentName
 	decodeArgs  = dumpTool + "--cluster-metadata-decoder --files " + segment
 
+	// agedCopies are the log directories of the three controllers that writeAgedLog creates.
+	agedCopies = "DIR/log100 DIR/log DIR/log102"
+
 	oneTopic = "*-000012" // the generated topics are numbered
 
 	shortJobRepeat = 25 // job.repeat of commands that take only milliseconds
@@ -83,10 +89,18 @@ var shapes = []shape{
 			{args: "inspect timeline DIR/log --broker 1 --verbose", repeat: 5},
 			{args: "inspect dump DIR/log -o compact"},
 			{args: "inspect dump DIR/log -o text --topic " + oneTopic},
+			{args: "inspect dump DIR/log -o jsonl --jq select(.data.leader==1).offset"},
+			{args: "inspect dump DIR/log --grep leader=1"},
+			{args: "inspect ls DIR/log"},
 			{args: "inspect verify DIR/log"},
+			{label: "`inspect compare` of 3 copies", args: "inspect compare " + agedCopies, mayHaveFindings: true},
+			{args: "info DIR/log"},
+			{args: "migration DIR/log"},
 			{args: "doctor DIR/log", mayHaveFindings: true, repeat: 5},
+			{label: "`doctor` of 3 copies", args: "doctor " + agedCopies, mayHaveFindings: true},
 			{label: "`ensure --dry-run`", args: "ensure -c DIR/server.properties -t auto --dry-run", repeat: 5},
 			{args: "preflight DIR/log --kafka-version 4.4"},
+			{label: "`backup`", args: "backup DIR/log --out DIR/backup.tar.zst", prepare: removeBackup},
 		},
 	},
 	{
@@ -333,9 +347,13 @@ func writeLog(dir string, mebibytes int) error {
 }
 
 // writeAgedLog writes the log directory and the configuration of a controller that has run for the
-// given number of hours.
+// given number of hours, and the log directories of the other two controllers.
 func writeAgedLog(dir string, hours int) error {
 	logDir := filepath.Join(dir, "log")
+	if err := simulate.WriteAged(logDir, simulate.AgedOptions{Partitions: 1000, Hours: hours, Seed: 1}); err != nil {
+		return err
+	}
+
 	config := `process.roles=controller
 node.id=101
 controller.quorum.voters=100@127.0.0.1:19791,101@127.0.0.1:19792,102@127.0.0.1:19793
@@ -343,9 +361,43 @@ listeners=CONTROLLER://127.0.0.1:19792
 controller.listener.names=CONTROLLER
 log.dirs=` + logDir + "\n"
 	return errors.Join(
-		simulate.WriteAged(logDir, simulate.AgedOptions{Partitions: 1000, Hours: hours, Seed: 1}),
 		os.WriteFile(filepath.Join(dir, "server.properties"), []byte(config), 0o600),
+		copyLogDir(logDir, 100),
+		copyLogDir(logDir, 102),
 	)
+}
+
+// copyLogDir copies logDir for another node of the same cluster. The path of the copy is logDir
+// followed by nodeID.
+func copyLogDir(logDir string, nodeID int) error {
+	copyDir := logDir + strconv.Itoa(nodeID)
+	if err := os.CopyFS(copyDir, os.DirFS(logDir)); err != nil {
+		return err
+	}
+
+	file := filepath.Join(copyDir, "meta.properties")
+	properties, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	// Two nodes must not share a directory ID, and the ID is optional.
+	properties = regexp.MustCompile(`directory\.id=.*`).ReplaceAll(properties, nil)
+	properties = regexp.MustCompile(`node\.id=.*`).ReplaceAll(properties, fmt.Appendf(nil, "node.id=%d", nodeID))
+	return os.WriteFile(file, properties, 0o600)
+}
+
+// removeBackup deletes the archive and the reports of the previous backup.
+func removeBackup(dir string) error {
+	return removeMatches(filepath.Join(dir, "backup.*"))
+}
+
+// removeMatches deletes the files and directories that match a glob pattern.
+func removeMatches(pattern string) error {
+	files, err := filepath.Glob(pattern)
+	for _, file := range files {
+		err = errors.Join(err, os.RemoveAll(file))
+	}
+	return err
 }
 
 // writeTopics writes a snapshot with many small topics and ACLs, followed by a 16 MiB log.
@@ -375,14 +427,7 @@ func writeBroker(dir string, replicas int) error {
 
 // removeCleanShutdownFiles makes the broker look as if it had crashed.
 func removeCleanShutdownFiles(dir string) error {
-	files, err := filepath.Glob(filepath.Join(dir, "*", ".kafka_cleanshutdown"))
-	if err != nil {
-		return err
-	}
-	for _, file := range files {
-		err = errors.Join(err, os.Remove(file))
-	}
-	return err
+	return removeMatches(filepath.Join(dir, "*", ".kafka_cleanshutdown"))
 }
 
 // writeWideCluster writes a snapshot with 300 brokers and small topics, followed by a log that
