@@ -288,7 +288,7 @@ func TestLiveUncommitted(t *testing.T) {
 	lastRecords := func(flags ...string) string {
 		args := []string{
 			"inspect", "dump", controllersURL(leader),
-			"--reverse", "--limit", "3", "--output", "jsonl", "--jq", ".uncommitted",
+			"--type", "no-op", "--reverse", "--limit", "3", "--output", "jsonl", "--jq", ".uncommitted",
 		}
 		return runCommand(t, nodes[0].dir, kraftctl(t), append(args, flags...)...).mustSucceed(t, "dump").stdout
 	}

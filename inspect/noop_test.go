@@ -204,9 +204,15 @@ func readReports(t *testing.T, log *metalog.Log) map[string]string {
 	middle := metalog.Whole()
 	middle.From = runLength / 3
 	middle.ToTime = startTime + 500*(runLength-20)
-	reports["dump"] = dumpLog(t, log, dump.Options{})
-	reports["reverse dump"] = dumpLog(t, log, dump.Options{Reverse: true})
-	reports["dump of a range"] = dumpLog(t, log, dump.Options{Filter: dump.Filter{Range: &middle}})
+	types, err := dump.ParseTypes([]string{"no-op", "feature-level"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := dump.Filter{Types: types}
+	reports["dump"] = dumpLog(t, log, dump.Options{Filter: all})
+	reports["reverse dump"] = dumpLog(t, log, dump.Options{Filter: all, Reverse: true})
+	reports["dump of a range"] = dumpLog(t, log, dump.Options{Filter: dump.Filter{Types: types, Range: &middle}})
+	reports["dump without no-ops"] = dumpLog(t, log, dump.Options{})
 
 	for name, report := range reports {
 		reports[name] = corpus.MaskCRCs(report)

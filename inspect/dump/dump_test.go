@@ -88,7 +88,7 @@ func isReferenceDump(path string) bool {
 
 func TestJSONDescribesEveryRecord(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
-	records := dumpObjects(t, files, dump.Options{Workers: 3}, logFile)
+	records := dumpObjects(t, files, dump.Options{Workers: 3, Filter: dump.Filter{Types: allTypes(t)}}, logFile)
 	if len(records) != logFileRecords {
 		t.Fatalf("got %d records, want %d", len(records), logFileRecords)
 	}
@@ -146,20 +146,22 @@ func TestReverseListsNewestRecordFirst(t *testing.T) {
 			startOffset = 1295
 			endOffset   = 2114
 		)
-		records := dumpObjects(t, files, dump.Options{}, paths...)
+		all := dump.Filter{Types: allTypes(t)}
+		records := dumpObjects(t, files, dump.Options{Filter: all}, paths...)
 		if want := endOffset - startOffset; len(records) != want {
 			t.Errorf("got %d records, want %d", len(records), want)
 		}
 
 		slices.Reverse(records)
-		got := joinOffsets(dumpObjects(t, files, dump.Options{Reverse: true, Workers: 3}, paths...))
+		got := joinOffsets(dumpObjects(t, files, dump.Options{Filter: all, Reverse: true, Workers: 3}, paths...))
 		if want := joinOffsets(records); got != want {
 			t.Errorf("got offsets %s, want %s", got, want)
 		}
 	})
 
 	t.Run("limit spans two segments", func(t *testing.T) {
-		opts := dump.Options{Reverse: true, Limit: 4, Filter: dump.Filter{Range: offsetRange(0, 1553)}}
+		filter := dump.Filter{Range: offsetRange(0, 1553), Types: allTypes(t)}
+		opts := dump.Options{Reverse: true, Limit: 4, Filter: filter}
 		got := joinOffsets(dumpObjects(t, files, opts, paths...))
 		if want := "1553 1552 1551 1550"; got != want {
 			t.Errorf("got offsets %s, want %s", got, want)
@@ -216,8 +218,8 @@ func TestNoDataKeepsTypeInJSON(t *testing.T) {
 // TestDamage verifies that a dump reports damage, continues after it, and marks the
 // records of damaged batches.
 func TestDamage(t *testing.T) {
-	// Each segment is a damaged version of one with 186 records, of which 4 are in the
-	// affected batch.
+	// Each segment is a damaged version of one with 178 records and 8 no-op records. The
+	// affected batch has 3 records and a no-op record, which is printed only if the CRC is wrong.
 	type result struct {
 		records int
 		damaged int // the number of records that are marked
@@ -227,11 +229,11 @@ func TestDamage(t *testing.T) {
 		dir  string
 		want result
 	}{
-		{dir: "23-bitflip-crc", want: result{records: 186, damaged: 4, kind: "bad-crc"}},
-		{dir: "10-length-negative", want: result{records: 182, kind: "bad-length"}},
-		{dir: "32-bad-frame-version-recrc", want: result{records: 186, kind: "undecodable"}},
-		{dir: "33-record-length-garbage-recrc", want: result{records: 182, kind: "undecodable"}},
-		{dir: "13-zero-tail-4096", want: result{records: 186, kind: "zero-tail"}},
+		{dir: "23-bitflip-crc", want: result{records: 179, damaged: 4, kind: "bad-crc"}},
+		{dir: "10-length-negative", want: result{records: 175, kind: "bad-length"}},
+		{dir: "32-bad-frame-version-recrc", want: result{records: 178, kind: "undecodable"}},
+		{dir: "33-record-length-garbage-recrc", want: result{records: 175, kind: "undecodable"}},
+		{dir: "13-zero-tail-4096", want: result{records: 178, kind: "zero-tail"}},
 	}
 
 	files := corpus.Load(t, corpusDir, "damage")

@@ -92,7 +92,12 @@ func (f *Filter) topicIDsFor(r *recordView) *metadata.TopicFilter {
 
 // selectsRecords reports whether f can select some records of a batch and reject others.
 func (f *Filter) selectsRecords() bool {
-	return f.Range != nil || f.needsContent() || f.Types != nil
+	return f.Range != nil || f.SelectsByContent()
+}
+
+// SelectsByContent reports whether f depends on a record's type, fields or printed form.
+func (f *Filter) SelectsByContent() bool {
+	return f.Types != nil || f.needsContent()
 }
 
 // needsContent reports whether f depends on a record's fields or printed form.
@@ -175,7 +180,7 @@ func (f *Filter) matchesFields(r *recordView) bool {
 // matchesCoordinatorRecord checks a record of a coordinator's topic, such as
 // __consumer_offsets. rec is nil for a control record.
 func (f *Filter) matchesCoordinatorRecord(rec *coordinator.Record) bool {
-	hasAllTypes := f.Types == nil || f.Types.isAllButNoOps
+	hasAllTypes := f.Types == nil
 	if rec == nil {
 		return hasAllTypes && !f.needsFields()
 	}

@@ -24,6 +24,12 @@ func mustParseTypes(t *testing.T, names ...string) *dump.TypeSet {
 	return set
 }
 
+// allTypes returns the set of all record types, which makes every format print no-op records.
+func allTypes(t *testing.T) *dump.TypeSet {
+	t.Helper()
+	return mustParseTypes(t, dump.TypeNames()...)
+}
+
 func mustCompileQuery(t *testing.T, expression string) *dump.Query {
 	t.Helper()
 	query, err := dump.NewQuery(expression)
@@ -58,17 +64,17 @@ func TestFiltersSelectRecords(t *testing.T) {
 	}{
 		{
 			name:        "offsets",
-			filter:      dump.Filter{Range: offsetRange(20, 23)},
+			filter:      dump.Filter{Range: offsetRange(20, 23), Types: allTypes(t)},
 			wantOffsets: "20 21 22 23",
 		},
 		{
 			name:        "offsets beyond the end",
-			filter:      dump.Filter{Range: offsetRange(1142, 9999)},
+			filter:      dump.Filter{Range: offsetRange(1142, 9999), Types: allTypes(t)},
 			wantOffsets: "1142 1143",
 		},
 		{
 			name:        "times",
-			filter:      dump.Filter{Range: timeRange(1795241915573, 1795241916519)},
+			filter:      dump.Filter{Range: timeRange(1795241915573, 1795241916519), Types: allTypes(t)},
 			wantOffsets: "14 15 16 17",
 		},
 		{

@@ -267,7 +267,8 @@ func TestTimeRangeSelectsRecordsAfterAClockCorrection(t *testing.T) {
 	})
 
 	for _, reverse := range []bool{false, true} {
-		opts := dump.Options{Filter: dump.Filter{Range: timeRange(selected, selected)}, Reverse: reverse}
+		filter := dump.Filter{Range: timeRange(selected, selected), Types: allTypes(t)}
+		opts := dump.Options{Filter: filter, Reverse: reverse}
 		objects := dumpObjects(t, fstest.MapFS{name: {Data: data}}, opts, name)
 		if reverse {
 			slices.Reverse(objects)

@@ -14,16 +14,10 @@ import (
 type TypeSet struct {
 	records []metalog.RecordType // metadata and control records
 	states  []*coordinator.Type  // records of coordinator topics
-
-	// isAllButNoOps replaces the lists. The set then also has the types that are unknown.
-	isAllButNoOps bool
 }
 
 // hasRecord reports whether s has a type of metadata or control record.
 func (s *TypeSet) hasRecord(typ metalog.RecordType) bool {
-	if s.isAllButNoOps {
-		return typ != noOpType
-	}
 	return slices.Contains(s.records, typ)
 }
 

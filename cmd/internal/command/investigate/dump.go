@@ -36,7 +36,7 @@ For a directory, the command prints the oldest snapshot and then the segments. T
 snapshot, pass its file.
 
 Choose the format with --output:
-  compact  one short line per record, with consecutive no-op records collapsed (default)
+  compact  one short line per record (default)
   text     the format of kafka-dump-log.sh (default with --headers-only)
   json     one JSON object, with the "records" and the period that was "searched"
   jsonl    JSON Lines, with one object per line
@@ -45,8 +45,9 @@ If you pass several filters, such as --topic and --type, a record must match all
 --topic and --broker include the cluster-wide default configurations, and --user includes the quotas
 of the default user.
 
---tail does not count no-op records, and only the compact format shows them. To include no-op records,
-select them with --type, --grep or --jq.
+An idle controller writes two no-op records every second. The command omits them unless you pass
+--type no-op, or --output text without a filter. --from, --to, --only-at and --limit do not count as
+filters, but --tail does.
 
 The command can also decode the internal topics __consumer_offsets, __transaction_state,
 __share_group_state and __remote_log_metadata. Pass the partition's directory as PATH. To see the
@@ -114,13 +115,9 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		defer stop()
 	}
 
-	if flags.tail > 0 {
+	if opts.Tail > 0 {
 		if err := narrowToTail(targets, opts, flags); err != nil {
 			return err
-		}
-		// The compact format shows an idle period in one line. The others would print thousands.
-		if !opts.Compact {
-			opts.Filter = opts.Filter.WithoutNoOps()
 		}
 	}
 
@@ -152,7 +149,7 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 	noteSkipped(app, *opts.Omitted)
 	switch {
 	case out.Empty():
-		err = noteNoRecords(app, scope, paths, &opts.Filter)
+		err = noteNoRecords(app, scope, paths, &opts)
 	case isTopicUnknown: // the output has only defaults and wildcard ACLs
 		err = noteEmpty(app, "topics", scope)
 	default:
@@ -177,7 +174,7 @@ func narrowToTail(targets *source.Targets, opts dump.Options, flags *dumpFlags) 
 
 	selectFiles := func(log *metalog.Log) []metalog.Name { return dump.Files(log, &opts.Filter) }
 	part := &remote.Part{Range: flags.within, Backward: true, Uncommitted: flags.uncommitted}
-	start, err := dump.FindTail(targets.Files(selectFiles, part), opts, flags.tail)
+	start, err := dump.FindTail(targets.Files(selectFiles, part), opts)
 	flags.within.From = max(flags.within.From, start)
 	return err
 }

@@ -32,7 +32,6 @@ type dumpFlags struct {
 	partition   string        // --partition: a number or TOPIC-PARTITION
 	grep        string        // --grep: a regular expression
 	jq          string        // --jq: a jq expression
-	tail        int64         // --tail
 	follow      bool          // --watch
 	uncommitted bool          // --uncommitted
 }
@@ -62,7 +61,7 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 		"apply this jq `expression` to each record; with text output, the expression acts only as a filter")
 
 	flags.Int64Var(&f.Limit, "limit", 0, "maximum `number` of records to print")
-	flags.Int64Var(&f.tail, "tail", 0, "print only this `number` of records from the end of the log")
+	flags.Int64Var(&f.Tail, "tail", 0, "print only this `number` of records from the end of the log")
 	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")
 	flags.BoolVarP(&f.follow, "watch", "w", false, "keep printing new records as they are appended")
 	flags.BoolVar(&f.uncommitted, "uncommitted", false,
@@ -79,10 +78,10 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 		return err
 	}
 
-	if flags.Changed("tail") && f.tail < 1 {
-		return cli.UsageError(fmt.Errorf("invalid value %d for --tail: must be at least 1", f.tail), "")
+	if flags.Changed("tail") && f.Tail < 1 {
+		return cli.UsageError(fmt.Errorf("invalid value %d for --tail: must be at least 1", f.Tail), "")
 	}
-	if !f.period.IsWhole() || f.tail > 0 {
+	if !f.period.IsWhole() || f.Tail > 0 {
 		f.Filter.Range = &f.within
 	}
 	f.Filter.Epoch = optionalInt32(flags, "epoch")

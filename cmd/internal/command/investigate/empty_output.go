@@ -91,7 +91,8 @@ func noteUnknownTopic(app *cli.App, pattern string) {
 }
 
 // noteNoRecords reports that no record matched, and suggests where else to look.
-func noteNoRecords(app *cli.App, scope searchScope, paths []string, filter *dump.Filter) error {
+func noteNoRecords(app *cli.App, scope searchScope, paths []string, opts *dump.Options) error {
+	filter := &opts.Filter
 	switch {
 	case filter.Group == "":
 		if err := noteEmpty(app, "records", scope); err != nil {
@@ -104,6 +105,12 @@ func noteNoRecords(app *cli.App, scope searchScope, paths []string, filter *dump
 		app.Logf("kraftctl: note: no matching records in %s; the group may be in another "+
 			"__consumer_offsets partition, so pass the broker's log directory to search them all\n",
 			paths[0])
+	}
+
+	// Without this note, a range that has only no-op records would look like a hole in the log.
+	selectsOnlyRange := filter.Range != nil && !filter.SelectsByContent()
+	if selectsOnlyRange && !opts.PrintsNoOps() {
+		app.Logf("kraftctl: note: no-op records are omitted; to see them, pass --type no-op\n")
 	}
 
 	isTopicIDUnknown := filter.Topic != nil && !filter.Topic.HasID()
