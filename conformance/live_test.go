@@ -288,7 +288,8 @@ func TestLiveUncommitted(t *testing.T) {
 	lastRecords := func(flags ...string) string {
 		args := []string{
 			"inspect", "dump", controllersURL(leader),
-			"--type", "no-op", "--reverse", "--limit", "3", "--output", "jsonl", "--jq", ".uncommitted",
+			"--type", "no-op,feature-level,leader-change", // a new quorum may not have committed three no-ops
+			"--reverse", "--limit", "3", "--output", "jsonl", "--jq", ".uncommitted",
 		}
 		return runCommand(t, nodes[0].dir, kraftctl(t), append(args, flags...)...).mustSucceed(t, "dump").stdout
 	}
