@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -159,6 +160,7 @@ func formatAgainFix(p *check.Pass, n *check.Node, snapshot string) finding.Fix {
 	emptied := &facts.Directory{Path: n.MetadataLogDir}
 	return OnlyIfClusterIsNew(finding.Fixf("Rename the files that formatting has written.").
 		Run(finding.Sequence(renames...)).
+		Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: mayNeverHaveRun(p, n)}).
 		Thenf("If the node was formatted with --add-scram or --feature, add those flags to the next command.").
 		Then(formatSteps(p, n, emptied, cmp.Or(n.Facts.ClusterID(), clusterIDPlaceholder), flags...)))
 }

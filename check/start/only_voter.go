@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -203,7 +204,10 @@ func recoverOwnDisksFix(p *check.Pass, n *check.Node, recovery QuorumRecovery, p
 				Run(finding.NewCommand("mkdir", "-p", dir.Path))
 		case dir.WillBeFormatted || meta.State == facts.Unformatted || !dir.Meta.Known():
 		case meta.NodeID == nil || !meta.HasClusterID():
-			fix = fix.Thenf("Rename the corrupt meta.properties.").Run(finding.MoveAside(metaprops.FileIn(dir.Path)))
+			rename := finding.Fixf("Rename the corrupt meta.properties.").
+				Run(finding.MoveAside(metaprops.FileIn(dir.Path))).
+				Risky(risky.RecreateMetaProperties, risky.Observed{risky.MetaPropertiesIsLost: !meta.ReadFailed})
+			fix = fix.Then(rename)
 		default:
 			hasClusterID = true
 		}

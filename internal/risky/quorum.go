@@ -122,8 +122,9 @@ var RemoveVoter = &Procedure{
 
 // RecreateMetaProperties restores the identity of a log directory that has data.
 var RecreateMetaProperties = &Procedure{
-	Name:     "recreate-meta-properties",
-	Action:   "Rename a corrupt meta.properties, if there is one, and recreate the file with 'kraftctl ensure'.",
+	Name: "recreate-meta-properties",
+	Action: "Rename a corrupt meta.properties, if there is one, and recreate the file with 'kraftctl ensure' " +
+		"or a recovery.",
 	ReliesOn: []*Fact{MetaPropertiesIsLost},
 }
 
