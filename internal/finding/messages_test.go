@@ -30,6 +30,7 @@ var maySearchMessages = map[string]string{
 	"explain/explain.go":                "the catalogue of Kafka's messages",
 	"kraft/config/listener_mistakes.go": "a listener's name in Kafka's message",
 	"kraft/remote/kerberos/errors.go":   "the errors of gokrb5",
+	"kraft/remote/login.go":             "the server's reason in an error of kgo",
 	"kraft/remote/rejection.go":         "the alerts of crypto/tls",
 	"kraft/remote/token_endpoint.go":    "the errors of net/http",
 	"source/kube/logs.go":               "the logs of containers",

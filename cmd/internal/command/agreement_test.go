@@ -187,7 +187,7 @@ func (s *diskScenario) ask(t *testing.T, name string, args ...string) answer {
 	result := answer{commandLine: strings.Join(words, " "), exitCode: command.Main(words, app)}
 
 	var report struct {
-		Findings   []struct{ Rule, Severity, Message string }
+		Findings   []struct{ Rule, Severity, Message, Fix string }
 		NotChecked []finding.Skipped
 	}
 	if err := json.Unmarshal(stdout.Bytes(), &report); err != nil {
@@ -197,7 +197,8 @@ func (s *diskScenario) ask(t *testing.T, name string, args ...string) answer {
 		if f.Severity != "info" {
 			result.rules = append(result.rules, f.Rule)
 		}
-		if strings.HasSuffix(f.Message, "is the only controller and has lost its metadata log") {
+		hasLostVoters := strings.Contains(f.Fix, "not set controller.quorum.voters")
+		if hasLostVoters && strings.Contains(f.Message, "is the only") {
 			result.hasLostOnlyLog = true
 		}
 	}
