@@ -123,8 +123,8 @@ func explainTimeout(server string, failedStage stage, err error, timeout time.Du
 	}
 	if failedStage != stageOpen {
 		return serverFailure(server,
-			"check whether the process is suspended or overloaded, whether this is the port of a Kafka listener, "+
-				"and whether the listener requires TLS",
+			"check that this is the port of a Kafka listener, whether the listener requires TLS, and whether the "+
+				"process is suspended or overloaded",
 			"%w within %s", errSilent, timeout)
 	}
 	if partial, ok := errors.AsType[*partialResponseError](err); ok {
