@@ -132,7 +132,7 @@ type NoContact struct {
 	Address string
 	Error   string
 
-	// SettingsHint says how to correct the client settings. It is empty unless they are the cause.
+	// SettingsHint describes how to correct the client settings. It is empty unless they are the cause.
 	SettingsHint string
 
 	// IsExpected is true if kraftctl has not reached the cluster in the way that clients do. The

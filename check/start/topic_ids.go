@@ -41,7 +41,7 @@ func mislabeledFinding(p *check.Pass, n *check.Node, replicas []check.StoredRepl
 }
 
 // writeTopicIDsFix returns one step that gives each of n's replicas the ID of its own topic. If some
-// of the IDs are in doubt, the step omits those replicas, and the fix says how to find out their IDs.
+// of the IDs are in doubt, the step omits those replicas, and the fix explains how to find their IDs.
 func writeTopicIDsFix(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Fix {
 	var rows [][]string
 	var omitted []string

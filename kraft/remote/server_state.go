@@ -35,7 +35,7 @@ func laneOf(key kmsg.Key) lane {
 
 // isRepeatable reports whether a shared session answers a repetition of req with the first response.
 // Many queries need these responses, and none of them watches for a change. On a slow network, the
-// repetitions would make status take half as long again.
+// repetitions would make status about 1.5 times as slow.
 func isRepeatable(req kmsg.Request) bool {
 	switch req := req.(type) {
 	case *kmsg.DescribeClusterRequest:
