@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -234,7 +235,7 @@ func defaultDirectory(t testing.TB, id int, settings *config.Node, path, disk st
 	}
 
 	// The ID of /data/1 is $data-1.
-	directoryID := "$" + strings.ReplaceAll(strings.Trim(path, "/"), "/", "-")
+	directoryID := "$" + notAlphanumeric.ReplaceAllString(strings.Trim(path, "/"), "-")
 	dir := parseYAML(t, strings.NewReplacer("NODE_ID", strconv.Itoa(id), "DIR_ID", directoryID).Replace(template))
 	dir["path"] = path
 	if disk != "used" {
@@ -409,6 +410,9 @@ func expandNames(t testing.TB, value any) any {
 	}
 	return value
 }
+
+// notAlphanumeric matches the characters of a path that are replaced in its directory's ID.
+var notAlphanumeric = regexp.MustCompile(`[^A-Za-z0-9_]`)
 
 // NamedID returns a UUID whose text starts with name.
 func NamedID(name string) string {
