@@ -115,7 +115,7 @@ func discardFatalRecord(t *testing.T, c *disasterCluster) {
 	var offset int64
 	eventually(t, "the metadata log ends with a NoOpRecord", func() error {
 		isNoOp := false
-		for record, err := range openNodeLog(t, c.nodes[4]).Records(metalog.Since(0)) {
+		for record, err := range openNodeLog(t, c.nodes[4]).Records(metalog.Since(0), metalog.AllNoOps()) {
 			if err != nil {
 				return err
 			}

@@ -27,7 +27,7 @@ func addSuccession(l *facts.MetadataLog, log *metalog.Log, node *facts.Node) err
 	nodeID := node.Settings().NodeID
 	var succession facts.Succession
 	isBroker := false
-	for record, err := range log.Records(span) {
+	for record, err := range log.Records(span, metalog.SkipNoOps()) {
 		if _, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
 			continue
 		}

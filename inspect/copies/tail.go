@@ -89,7 +89,7 @@ func (c *Copy) readTopicNames() (map[metadata.UUID]string, error) {
 	}
 
 	names := map[metadata.UUID]string{}
-	for r, err := range c.Log.Records(selection) {
+	for r, err := range c.Log.Records(selection, metalog.SkipNoOps()) {
 		if isDamageOrUnknown(err) {
 			continue
 		}

@@ -150,7 +150,7 @@ func (l *reader) read(log *metalog.Log, span metalog.Span) error {
 		return isIrrelevant(value)
 	}
 
-	for step, err := range log.Replay(span) {
+	for step, err := range log.Replay(span, metalog.SkipNoOps()) {
 		if damage, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
 			l.addDamage(damage)
 			continue

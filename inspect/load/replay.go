@@ -100,7 +100,7 @@ func (r *replay) runOptimistically(observer Observer) error {
 		return true
 	}
 
-	for record, err := range r.log.Records(span) {
+	for record, err := range r.log.Records(span, metalog.SkipNoOps()) {
 		if _, isDamaged := errors.AsType[*metalog.Damage](err); isDamaged {
 			r.sawDamage = true
 			continue
@@ -157,7 +157,7 @@ func (r *replay) runAfter(recovered *recovery) error {
 	// Kafka loads a snapshot of an earlier epoch even if the log ends before it.
 	span := r.span()
 	span.To = max(recovered.end, r.snapshot.Offset)
-	for record, err := range r.log.Records(span) {
+	for record, err := range r.log.Records(span, metalog.SkipNoOps()) {
 		damage, isDamaged := errors.AsType[*metalog.Damage](err)
 		if err != nil && !isDamaged {
 			return err

@@ -121,7 +121,7 @@ func forEachTransition(t *testing.T, log *metalog.Log, visit func(offset int64, 
 	t.Helper()
 	before := image.NewBuilder(image.Options{})
 	after := image.NewBuilder(image.Options{})
-	for step, err := range log.Replay(metalog.Since(0)) {
+	for step, err := range log.Replay(metalog.Since(0), metalog.AllNoOps()) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -105,7 +105,8 @@ func TestEarlyEventsFollowFromTheCompleteLog(t *testing.T) {
 func checkReassignmentOutcomes(t *testing.T, log *metalog.Log, statements map[int64][]string) {
 	t.Helper()
 	hasStart := map[int32]bool{}
-	for record, err := range log.Records(metalog.Span{From: log.FirstOffset(), To: metalog.End, Known: true}) {
+	segments := metalog.Span{From: log.FirstOffset(), To: metalog.End, Known: true}
+	for record, err := range log.Records(segments, metalog.AllNoOps()) {
 		if err != nil {
 			t.Fatal(err)
 		}

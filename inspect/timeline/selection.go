@@ -107,7 +107,7 @@ func learnReplicas(log *metalog.Log, records *metalog.EarlyRecords, id int32) (*
 	broker := selector.NewBroker(id)
 	for _, span := range spans {
 		span.Skip = metadata.SkipAllExcept((*metadata.PartitionRecord)(nil), (*metadata.PartitionChangeRecord)(nil))
-		for r, err := range log.Records(span) {
+		for r, err := range log.Records(span, metalog.SkipNoOps()) {
 			if _, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
 				continue
 			}

@@ -58,15 +58,15 @@ func (p *part) skipTo(offset int64) {
 }
 
 // records yields the records of span, which is p.span with filters, and then those of the sequels.
-func (p *part) records(span metalog.Span) iter.Seq2[*metalog.Record, error] {
+func (p *part) records(span metalog.Span, noOps metalog.NoOps) iter.Seq2[*metalog.Record, error] {
 	if len(p.sequels) == 0 {
-		return p.log.Records(span)
+		return p.log.Records(span, noOps)
 	}
 
-	readers := []iter.Seq2[*metalog.Record, error]{p.log.Records(span)}
+	readers := []iter.Seq2[*metalog.Record, error]{p.log.Records(span, noOps)}
 	for _, s := range p.sequels {
 		rest := metalog.Span{From: s.from, To: s.to, Known: true, Skip: span.Skip, Consume: span.Consume}
-		readers = append(readers, s.log.Records(rest))
+		readers = append(readers, s.log.Records(rest, noOps))
 	}
 	return func(yield func(*metalog.Record, error) bool) {
 		for _, records := range readers {

@@ -209,7 +209,7 @@ func (o *observer) continuesCreation(topic *image.Topic, partitionID int32) bool
 // findCreationEnd returns the first offset from end on whose record cannot continue the creation of a
 // topic. A range selects a creation by its TopicRecord, but the event needs the later records too.
 func findCreationEnd(log *metalog.Log, end, limit int64) (int64, error) {
-	for r, err := range log.Records(metalog.Span{From: end, To: limit, Known: true}) {
+	for r, err := range log.Records(metalog.Span{From: end, To: limit, Known: true}, metalog.SkipNoOps()) {
 		if _, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
 			break // it is outside the range
 		}

@@ -24,7 +24,7 @@ func TestAffectedPaths(t *testing.T) {
 			log := openLog(t, files, node)
 			builder := image.NewBuilder(image.Options{})
 			checked := 0
-			for step, err := range log.Replay(metalog.Since(0)) {
+			for step, err := range log.Replay(metalog.Since(0), metalog.AllNoOps()) {
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -37,7 +37,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	sawLogRecord := false
 	span := metalog.Since(0)
 	span.NeedsBase = true
-	for r, readErr := range log.WithBounds(covered...).Records(span) {
+	for r, readErr := range log.Records(span, metalog.SkipNoOps(covered...)) {
 		if readErr != nil {
 			damage, isDamage := errors.AsType[*metalog.Damage](readErr)
 			if !isDamage {

@@ -129,7 +129,7 @@ func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 	var transfers transferTracker
 	span := metalog.Since(0)
 	span.NeedsBase = true
-	for r, err := range log.Records(span) {
+	for r, err := range log.Records(span, metalog.SkipNoOps()) {
 		var damage *metalog.Damage
 		if errors.As(err, &damage) {
 			h.recordDamage(damage)

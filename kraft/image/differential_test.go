@@ -163,7 +163,7 @@ func randomLog(r *rand.Rand) (*lab.Node, int64) {
 // plainReplay decodes and applies every record before an offset, and skips damage.
 func plainReplay(log *metalog.Log, end int64) *image.Image {
 	b := image.NewBuilder(image.Options{})
-	for r, err := range log.Records(metalog.Until(end)) {
+	for r, err := range log.Records(metalog.Until(end), metalog.AllNoOps()) {
 		if err == nil {
 			b.Apply(r)
 		}

@@ -90,7 +90,7 @@ func seedsFromRealLog(f *testing.F) [][]byte {
 	var seeds [][]byte
 	var seed []byte
 	count := 0
-	for r, err := range log.Records(metalog.Until(metalog.End)) {
+	for r, err := range log.Records(metalog.Until(metalog.End), metalog.AllNoOps()) {
 		if err != nil {
 			f.Fatal(err)
 		}

@@ -97,7 +97,7 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 		trial.failed = trial.failed || !d.Tail
 	}
 
-	_, err = trial.load(r.Records(s.Skip, trial.Consume), End)
+	_, err = trial.load(r.Records(metalog.SkipNoOps(), s.Skip, trial.Consume), End)
 	isComplete := err == nil && !trial.failed && !trial.inTransaction
 	if !isComplete {
 		return false, nil
@@ -122,7 +122,7 @@ func (s *States) loadSequentially(b *Builder, span metalog.Span) (*Image, error)
 
 	// The caller of Before may still hold the previous image, so replay into a copy.
 	b.img = b.img.clone()
-	return b.load(r.Records(s.Skip, nil), span.To)
+	return b.load(r.Records(metalog.SkipNoOps(), s.Skip, nil), span.To)
 }
 
 // Load returns the state of a log before the offset end, which is exclusive; see [States.Before].

@@ -17,7 +17,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	for r, err := range metadataLog.Records(metalog.Since(0)) {
+	for r, err := range metadataLog.Records(metalog.Since(0), metalog.AllNoOps()) {
 		if err != nil {
 			log.Fatal(err) // After a *metalog.Damage, the loop could also continue.
 		}
@@ -49,7 +49,7 @@ func ExampleBatchBuilder() {
 		return
 	}
 
-	for r, err := range built.Records(metalog.Since(0)) {
+	for r, err := range built.Records(metalog.Since(0), metalog.AllNoOps()) {
 		if err != nil {
 			fmt.Println(err) // Iteration continues after damage.
 			continue

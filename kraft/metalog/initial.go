@@ -36,7 +36,7 @@ func (l *Log) withInitialRecords(base Base, span Span) (Base, error) {
 		return base, nil
 	}
 
-	inLog, err := classifyBeginning(l.Records(Span{To: End, Known: true}))
+	inLog, err := classifyBeginning(l.Records(Span{To: End, Known: true}, SkipNoOps()))
 	if err != nil {
 		return Base{}, err
 	}

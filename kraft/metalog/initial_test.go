@@ -89,7 +89,7 @@ func TestInitialRecords(t *testing.T) {
 			span.KeepsInitialRecords = test.keeps
 			var topics []string
 			var hasVoters bool
-			for step, err := range openLog(t, files, ".").Replay(span) {
+			for step, err := range openLog(t, files, ".").Replay(span, metalog.AllNoOps()) {
 				if err != nil {
 					_ = asDamage(t, err) // fails the test for any other error
 					continue

@@ -25,7 +25,7 @@ import (
 func describeReplay(t *testing.T, log *metalog.Log, span metalog.Span) []string {
 	t.Helper()
 	var lines []string
-	for step, err := range log.Replay(span) {
+	for step, err := range log.Replay(span, metalog.AllNoOps()) {
 		if err != nil {
 			damage := asDamage(t, err)
 			lines = append(lines, fmt.Sprintf("%s %d-%d", damage.Kind, damage.FirstOffset, damage.LastOffset))
@@ -240,7 +240,7 @@ func TestStateBeforeOldestSnapshotIsUnknown(t *testing.T) {
 
 	for _, test := range tests {
 		var before int64
-		for _, err := range log.Records(metalog.Until(test.until)) {
+		for _, err := range log.Records(metalog.Until(test.until), metalog.AllNoOps()) {
 			if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 				before = unknown.Before
 			} else if err != nil {
@@ -293,7 +293,7 @@ func TestFileDeletedAfterListing(t *testing.T) {
 			}
 
 			var end int64
-			for r, err := range log.Records(metalog.Since(0)) {
+			for r, err := range log.Records(metalog.Since(0), metalog.AllNoOps()) {
 				if err != nil {
 					t.Fatalf("Records: %v", err)
 				}

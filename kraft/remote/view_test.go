@@ -156,7 +156,7 @@ func TestViewOfRestartedLeader(t *testing.T) {
 	if !strings.HasSuffix(readAllBatches(t, onDisk), readAllBatches(t, log)) {
 		t.Error("the log in the view differs from the end of the log on disk")
 	}
-	for _, err := range log.Records(metalog.Since(0)) {
+	for _, err := range log.Records(metalog.Since(0), metalog.AllNoOps()) {
 		must(t, err)
 	}
 }

@@ -57,7 +57,7 @@ func replaySpan(log *metalog.Log, span metalog.Span, opts replayOptions) (*repla
 		return !opts.isExact && !needsInspection && builder.Consume(r, value)
 	}
 
-	for step, err := range log.Replay(span) {
+	for step, err := range log.Replay(span, metalog.SkipNoOps()) {
 		if err != nil {
 			damage, ok := errors.AsType[*metalog.Damage](err)
 			if !ok {

@@ -98,7 +98,7 @@ func (c *surveyor) checkUnreplicatedRecords() error {
 	segmentsOnly := *c.log
 	segmentsOnly.Snapshots = nil
 	inSegments := newScanner(c.rel, c.node)
-	if err := visitRecords(segmentsOnly.Records(load.WholeLog), inSegments.Record); err != nil {
+	if err := visitRecords(segmentsOnly.Records(load.WholeLog, metalog.SkipNoOps()), inSegments.Record); err != nil {
 		return err
 	}
 	if !inSegments.hasMetadataVersion() {
@@ -129,7 +129,7 @@ func (c *surveyor) ignoredMetadata() ([]tree.Change, error) {
 	complete := image.NewBuilder(image.Options{})
 	loaded := image.NewBuilder(image.Options{})
 
-	err := visitRecords(c.log.Records(load.WholeLog), func(record *metalog.Record) {
+	err := visitRecords(c.log.Records(load.WholeLog, metalog.SkipNoOps()), func(record *metalog.Record) {
 		complete.Apply(record)
 		if load.IsReadWithoutSnapshot(record) {
 			loaded.Apply(record)

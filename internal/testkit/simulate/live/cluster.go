@@ -108,7 +108,7 @@ func Restart(dir fs.FS, now time.Time) *Cluster {
 	c := newCluster(dir, now.Add(-10*time.Minute))
 	log, err := metalog.OpenLog(dir, ".", ".")
 	check(err)
-	for record, err := range log.Records(metalog.Span{To: image.End}) {
+	for record, err := range log.Records(metalog.Span{To: image.End}, metalog.SkipNoOps()) {
 		check(err)
 		c.builder.Apply(record)
 	}
