@@ -46,6 +46,13 @@ func (a *Assessment) ExplainStart() []string {
 		paragraphs = append(paragraphs, fmt.Sprintf("The metadata log of %s is damaged, but Kafka will keep every "+
 			"valid record, and no other given log has more records.", nodes))
 	}
+	for _, id := range a.Hold {
+		// The records after the damage are readable, so the other paragraphs call this log complete.
+		if c := byVoter[id]; c != nil && c.IsComplete() && c.Damage != nil {
+			paragraphs = append(paragraphs, fmt.Sprintf("The metadata log of %s is damaged. "+
+				"Kafka will delete some of its valid records at startup.", c.Title()))
+		}
+	}
 	if len(a.Hold) > 0 {
 		paragraphs = append(paragraphs, fmt.Sprintf("Do not start %s before a leader is elected, because a vote "+
 			"with an incomplete log can elect a leader that lacks committed records.", text.Nodes("node", a.Hold)))

@@ -92,12 +92,7 @@ func (f *Filter) topicIDsFor(r *recordView) *metadata.TopicFilter {
 
 // selectsRecords reports whether f can select some records of a batch and reject others.
 func (f *Filter) selectsRecords() bool {
-	return f.Range != nil || f.SelectsByContent()
-}
-
-// SelectsByContent reports whether f depends on a record's type, fields or printed form.
-func (f *Filter) SelectsByContent() bool {
-	return f.Types != nil || f.needsContent()
+	return f.Range != nil || f.Types != nil || f.needsContent()
 }
 
 // needsContent reports whether f depends on a record's fields or printed form.

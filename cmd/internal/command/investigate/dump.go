@@ -36,7 +36,7 @@ For a directory, the command prints the oldest snapshot and then the segments. T
 snapshot, pass its file.
 
 Choose the format with --output:
-  compact  one short line per record (default)
+  compact  one short line per record; adjacent no-op records share a line (default)
   text     the format of kafka-dump-log.sh (default with --headers-only)
   json     one JSON object, with the "records" and the period that was "searched"
   jsonl    JSON Lines, with one object per line
@@ -55,8 +55,8 @@ records of one group, pass a broker's log directory and --group.
 
 Secrets are masked unless you pass --show-secrets.
 
-If the command finds corrupt data, it skips that data, reports it on standard error, and exits with
-code 1.`,
+If the command finds corrupt data, it reports that on standard error, continues with the readable
+records, and exits with code 1.`,
 		Example: `  kraftctl inspect dump /var/lib/kafka
   kraftctl inspect dump /var/lib/kafka --from 15m --type partition-change --output jsonl
   kraftctl inspect dump backup.tar.gz --topic orders --tail 20

@@ -108,8 +108,8 @@ func noteNoRecords(app *cli.App, scope searchScope, paths []string, opts *dump.O
 	}
 
 	// Without this note, a range that has only no-op records would look like a hole in the log.
-	selectsOnlyRange := filter.Range != nil && !filter.SelectsByContent()
-	if selectsOnlyRange && !opts.PrintsNoOps() {
+	mayMatchNoOps := filter.Range != nil && filter.Types == nil && filter.IsAll() && filter.Group == ""
+	if mayMatchNoOps && !opts.PrintsNoOps() {
 		app.Logf("kraftctl: note: no-op records are omitted; to see them, pass --type no-op\n")
 	}
 

@@ -69,7 +69,8 @@ If you omit --kafka-version and no Kafka installation is detected, the command a
 version that accepts the files.
 
 Exit codes:
-  0  no error was found; corruption that Kafka recovers from at startup is a warning
+  0  no error was found; corruption that Kafka recovers from at startup is a warning, even if the
+     node must then fetch metadata records again
   1  a node will not start, or would lose or ignore data; or a request or a read failed
   2  invalid arguments or input`,
 		Example: `  kraftctl preflight -c server.properties
