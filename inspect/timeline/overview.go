@@ -270,6 +270,7 @@ func (l *latestEvents) add(e *Event) {
 	entry.Topics = append(entry.Topics, e.Topics...)
 	entry.Nodes = nil
 	e.partitions = unusedPartitions
+	e.changes = nil // the entry keeps them
 }
 
 // all yields the stored events with their descriptions, oldest first. It never yields an error.

@@ -14,8 +14,8 @@ const (
 	// event are dropped.
 	maxSubjects = 2 * maxWaiting
 
-	// maxRecycledPartitions is the largest capacity for partitions or topics that a recycled event
-	// keeps. Most events affect few partitions, so keeping a larger one would waste memory.
+	// maxRecycledPartitions is the largest capacity for partitions, topics or changes that a recycled
+	// event keeps. Most events affect few partitions, so keeping a larger one would waste memory.
 	maxRecycledPartitions = 16
 
 	// maxSpareLists and maxSparePartitions limit the number and the capacity of the larger lists
@@ -160,12 +160,17 @@ func (q *queue) recycle(e *Event) {
 	nodes := e.Nodes[:0]
 	topics := e.Topics[:0]
 	partitions := e.partitions[:0]
+	changes := e.changes
 	*e = Event{}
 	q.recycled = append(q.recycled, e)
 
 	e.Nodes = nodes
 	if cap(topics) <= maxRecycledPartitions {
 		e.Topics = topics
+	}
+	if cap(changes) <= maxRecycledPartitions {
+		clear(changes) // let the garbage collector free their fields
+		e.changes = changes[:0]
 	}
 	switch {
 	case cap(partitions) <= maxRecycledPartitions:
