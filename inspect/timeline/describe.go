@@ -54,6 +54,11 @@ func (e *Event) describeCreatedTopics() string {
 // summarizePartitions sets Count and Topics from e.partitions, which must not be empty.
 func (e *Event) summarizePartitions() {
 	e.Count = moveRepeatsToEnd(e.partitions)
+	e.listTopics()
+}
+
+// listTopics sets Topics from e.partitions.
+func (e *Event) listTopics() {
 	e.Topics = e.Topics[:0]
 
 	// Most events have few partitions, for which a search is faster than a map.
@@ -79,6 +84,10 @@ func (e *Event) summarizePartitions() {
 // their original order. It returns the number of partitions. A partition that flaps makes the same
 // change several times within one event.
 func moveRepeatsToEnd(changes []partitionChange) (count int) {
+	if len(changes) == 1 {
+		return 1 // the most common case needs no set
+	}
+
 	// An event can have a million partitions, so the set needs only one bit for each.
 	const blockSize = 64
 	type block struct {
