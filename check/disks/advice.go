@@ -75,8 +75,8 @@ func hasOriginalReplicaInSync(partition *image.Partition) bool {
 // UncleanElectionFix advises an unclean election for the offline partitions
 // that have no replica that Kafka would elect. The fix is empty if there are none.
 func (c Cluster) UncleanElectionFix() finding.Fix {
-	needsUncleanElection := func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 }
-	partitions := selectPartitions(c.Metadata, needsUncleanElection)
+	needsUncleanElection := func(p *image.Partition) bool { return len(p.Candidates()) == 0 }
+	partitions := selectPartitions(c.Metadata.Topics.Offline(), needsUncleanElection)
 	if len(partitions) == 0 {
 		return finding.Fix{}
 	}
@@ -90,8 +90,8 @@ func (c Cluster) UncleanElectionFix() finding.Fix {
 //
 // It omits replicated and tiered partitions, whose other records the election of an empty replica would delete.
 func (c Cluster) AwaitingElection() []kafkatool.Partition {
-	partitions := selectPartitions(c.Metadata, func(p *image.Partition) bool {
-		return p.Offline() && len(p.Replicas) == 1 && p.IsCandidate(p.Replicas[0]) && c.IsServing(p.Replicas[0], p)
+	partitions := selectPartitions(c.Metadata.Topics.Offline(), func(p *image.Partition) bool {
+		return len(p.Replicas) == 1 && p.IsCandidate(p.Replicas[0]) && c.IsServing(p.Replicas[0], p)
 	})
 	return sliceutil.Reject(partitions, c.isTiered)
 }

@@ -4,6 +4,7 @@ package disks
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 
@@ -17,16 +18,17 @@ func partitionID(p kafkatool.Partition) metadata.TopicPartition {
 	return metadata.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 }
 
-// selectPartitions returns the partitions for which include is true. It considers only
-// partitions that are offline, under-replicated or being reassigned.
-func selectPartitions(metadata *image.Image, include func(*image.Partition) bool) []kafkatool.Partition {
+// selectPartitions returns the candidates for which include is true.
+func selectPartitions(
+	candidates iter.Seq2[*image.Topic, image.Partition], include func(*image.Partition) bool,
+) []kafkatool.Partition {
 	// The partition escapes to the heap through include. Declaring it outside the loop
 	// avoids an allocation per iteration.
 	var partition image.Partition
 	var topic *image.Topic
 
 	var selected []kafkatool.Partition
-	for topic, partition = range metadata.Topics.Unsettled() {
+	for topic, partition = range candidates {
 		if include(&partition) {
 			selected = append(selected, kafkatool.Partition{
 				Topic:     topic.Name,

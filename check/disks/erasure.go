@@ -117,7 +117,7 @@ func (c Cluster) replicatedAdvice(broker int32, excluded []kafkatool.Partition) 
 	movesToBroker := func(partition *image.Partition) bool {
 		return slices.Contains(partition.Adding, broker) && hasOriginalReplicaInSync(partition)
 	}
-	if moves := selectPartitions(c.Metadata, movesToBroker); len(moves) > 0 {
+	if moves := selectPartitions(c.Metadata.Topics.Reassigning(), movesToBroker); len(moves) > 0 {
 		cancel := finding.Fixf("First cancel the reassignment of %s to broker %d.",
 			text.Count(len(moves), "partition"), broker).Run(BrokerConnection(c.Metadata).CancelReassignment(moves))
 		return riskyOrExplained(cancel, risky.CancelReassignment, c.cancellationFacts(moves),

@@ -1,29 +1,22 @@
 package disks
 
 import (
-	"slices"
-
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// BrokersWithFailedDisk returns the set of brokers that have a replica in a log directory
-// that is no longer part of their registration.
+// BrokersWithFailedDisk returns the set of brokers for which [Cluster.FindLastReplicasOnFailedDisk]
+// may have a finding. They have a replica in a log directory that is no longer part of their
+// registration, and its partition has at most one in-sync replica.
 func BrokersWithFailedDisk(metadata *image.Image) map[int32]bool {
-	isOnFailedDisk := func(id int32, partition *image.Partition) bool {
-		broker := metadata.Brokers[id]
-		return broker != nil && !broker.HasOnlineReplica(partition)
-	}
-	hasReplicaOnFailedDisk := func(partition *image.Partition) bool {
-		return slices.ContainsFunc(partition.Replicas, func(id int32) bool { return isOnFailedDisk(id, partition) })
-	}
-
-	// WithPlacement skips the unaffected partitions, which are nearly all, at little cost.
 	brokers := map[int32]bool{}
-	for _, partition := range metadata.Topics.WithPlacement(hasReplicaOnFailedDisk) {
+	for _, partition := range metadata.Topics.Unsettled() {
+		if len(partition.ISR) > 1 {
+			continue
+		}
 		for _, id := range partition.Replicas {
-			if isOnFailedDisk(id, &partition) {
+			if broker := metadata.Brokers[id]; broker != nil && !broker.HasOnlineReplica(&partition) {
 				brokers[id] = true
 			}
 		}

@@ -123,10 +123,7 @@ type OfflinePartition struct {
 // FindOfflinePartitions returns the partitions without a leader that have a replica in dirs.
 func FindOfflinePartitions(dirs []*facts.Directory, state *image.Image) []OfflinePartition {
 	offline := []OfflinePartition{}
-	for topic, partition := range state.Topics.Unsettled() {
-		if !partition.Offline() {
-			continue
-		}
+	for topic, partition := range state.Topics.Offline() {
 		name := metadata.PartitionName(topic.Name, partition.ID)
 		if ends := RankReplicas(dirs, name, partition.Replicas); len(ends) > 0 {
 			offline = append(offline, OfflinePartition{Partition: name, InSync: partition.InSync(), Replicas: ends})

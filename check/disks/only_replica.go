@@ -24,10 +24,10 @@ func (c Cluster) onlyReplicaAdvice(broker int32) finding.Fix {
 		isBeingAdded := func(id int32) bool { return slices.Contains(partition.Adding, id) }
 		original := sliceutil.Reject(partition.Replicas, isBeingAdded)
 		hasOtherCandidate := slices.ContainsFunc(partition.Candidates(), isBeingAdded)
-		return partition.Offline() && slices.Equal(original, []int32{broker}) && !hasOtherCandidate
+		return slices.Equal(original, []int32{broker}) && !hasOtherCandidate
 	}
 	isDiskless := func(partition kafkatool.Partition) bool { return c.isDiskless(partition.Topic) }
-	partitions := sliceutil.Reject(selectPartitions(c.Metadata, hasOnlyReplica), isDiskless)
+	partitions := sliceutil.Reject(selectPartitions(c.Metadata.Topics.Offline(), hasOnlyReplica), isDiskless)
 	if len(partitions) == 0 {
 		return finding.Fix{}
 	}

@@ -19,7 +19,7 @@ func (c Cluster) FindEndlessReassignments() *finding.Finding {
 		isBeingRemoved := func(id int32) bool { return slices.Contains(partition.Removing, id) }
 		return slices.ContainsFunc(partition.Adding, isBeingRemoved)
 	}
-	moves := selectPartitions(c.Metadata, addsAndRemovesSameReplica)
+	moves := selectPartitions(c.Metadata.Topics.Reassigning(), addsAndRemovesSameReplica)
 	if len(moves) == 0 {
 		return nil
 	}

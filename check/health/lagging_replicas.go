@@ -93,7 +93,7 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 	lagging := map[int32]*brokerLag{}
 	for topic, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
-			if !isLagging(&partition, id) || isDown(id) {
+			if !isLagging(&partition, id) {
 				continue
 			}
 			// Without a leader, a replica has nothing to catch up with. With ELR, the only replica
@@ -102,10 +102,14 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 				continue
 			}
 
-			if lagging[id] == nil {
-				lagging[id] = &brokerLag{}
-			}
 			lag := lagging[id]
+			if lag == nil {
+				if isDown(id) {
+					continue
+				}
+				lag = &brokerLag{}
+				lagging[id] = lag
+			}
 			lag.partitions.Add(func() string { return check.PartitionName(topic, &partition) })
 			if len(lag.topics) == 0 || lag.topics[len(lag.topics)-1] != topic.Name {
 				lag.topics = append(lag.topics, topic.Name)
@@ -154,10 +158,8 @@ func leftoverThrottleCommand(metadata *image.Image) finding.Command {
 		return finding.Command{}
 	}
 
-	for _, partition := range metadata.Topics.Unsettled() {
-		if partition.Reassigning() {
-			return finding.Command{}
-		}
+	for range metadata.Topics.Reassigning() {
+		return finding.Command{}
 	}
 	return command
 }

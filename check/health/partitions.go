@@ -48,13 +48,13 @@ var partitionUnavailable = finding.Register(finding.Rule{
 // partitionsOnUnavailableBrokers returns, for each broker that is fenced or not registered,
 // the names of the partitions that have a replica on it.
 func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
-	isUnavailable := func(id int32) bool { return metadata.Brokers[id] == nil || metadata.Brokers[id].Fenced }
-	hasUnavailable := func(placement *image.Partition) bool {
-		return slices.ContainsFunc(placement.Replicas, isUnavailable)
+	isUnavailable := func(id int32) bool {
+		broker := metadata.Brokers[id]
+		return broker == nil || broker.Fenced
 	}
 
 	names := map[int32][]string{}
-	for topic, partition := range metadata.Topics.WithPlacement(hasUnavailable) {
+	for topic, partition := range metadata.Topics.WithReplicaOn(isUnavailable) {
 		for _, id := range partition.Replicas {
 			if isUnavailable(id) {
 				names[id] = append(names[id], check.PartitionName(topic, &partition))
@@ -250,9 +250,9 @@ func affectedPartitions(model impact.Cluster) []impact.Partition {
 	// Find the partitions without a leader for which the model predicts a milder effect.
 	var leaderless []impact.Partition
 	isLeaderless := map[metadata.TopicPartition]bool{}
-	for topic, partition := range model.State.Topics.Unsettled() {
+	for topic, partition := range model.State.Topics.Offline() {
 		id := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
-		if partition.Offline() && !isPredictedOffline[id] {
+		if !isPredictedOffline[id] {
 			isLeaderless[id] = true
 			offline := impact.Partition{Topic: id.Topic, Partition: id.Partition, Effect: impact.Offline}
 			leaderless = append(leaderless, offline)

@@ -117,17 +117,20 @@ func (l *listPool) directories(p *partition) []metadata.UUID {
 	return l.dirs.list(p.dirs)
 }
 
+// isReassigning reports whether a reassignment is adding or removing a replica of p.
+func (l *listPool) isReassigning(p *partition) bool {
+	if p.rare == emptyList {
+		return false
+	}
+	rare := l.rare.list(p.rare)
+	return rare[removing] != emptyList || rare[adding] != emptyList
+}
+
 // isUnsettled reports whether p has no leader, is being reassigned, or has a replica
 // outside the ISR.
 func (l *listPool) isUnsettled(p *partition) bool {
-	if p.leader < 0 {
+	if p.leader < 0 || l.isReassigning(p) {
 		return true
-	}
-	if p.rare != emptyList {
-		rare := l.rare.list(p.rare)
-		if rare[removing] != emptyList || rare[adding] != emptyList {
-			return true
-		}
 	}
 	if p.isr == p.replicas { // equal lists have the same number
 		return false

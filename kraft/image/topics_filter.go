@@ -11,10 +11,42 @@ import (
 // Unsettled is like [Topics.All], but yields only the partitions that have no leader,
 // have a replica outside the ISR, or are being reassigned.
 func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
+	return t.filter(func(p *partition) bool { return t.lists.isUnsettled(p) })
+}
+
+// Offline is like [Topics.All], but yields only the partitions that have no leader.
+func (t *Topics) Offline() iter.Seq2[*Topic, Partition] {
+	return t.filter(func(p *partition) bool { return p.leader < 0 })
+}
+
+// Reassigning is like [Topics.All], but yields only the partitions that are being reassigned.
+func (t *Topics) Reassigning() iter.Seq2[*Topic, Partition] {
+	return t.filter(func(p *partition) bool { return t.lists.isReassigning(p) })
+}
+
+// WithReplicaOn is like [Topics.All], but yields only the partitions that have a replica on a
+// broker that satisfies matches.
+func (t *Topics) WithReplicaOn(matches func(broker int32) bool) iter.Seq2[*Topic, Partition] {
+	return func(yield func(*Topic, Partition) bool) {
+		if t.Len() == 0 {
+			return // the zero value has no lists
+		}
+
+		// Many partitions share a list of replicas, so each list is examined only once.
+		hasMatch := make([]bool, len(t.lists.ids.lists)+1)
+		for number := range hasMatch {
+			hasMatch[number] = slices.ContainsFunc(t.lists.ids.list(uint32(number)), matches)
+		}
+		t.filter(func(p *partition) bool { return hasMatch[p.replicas] })(yield)
+	}
+}
+
+// filter is like [Topics.All], but yields only the partitions whose stored form satisfies matches.
+func (t *Topics) filter(matches func(*partition) bool) iter.Seq2[*Topic, Partition] {
 	return func(yield func(*Topic, Partition) bool) {
 		for _, topic := range t.inOrder() {
 			for id, p := range topic.stored {
-				if t.lists.isUnsettled(p) && !yield(topic, t.lists.view(id, p)) {
+				if matches(p) && !yield(topic, t.lists.view(id, p)) {
 					return
 				}
 			}

@@ -2,6 +2,7 @@ package image
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"testing"
 
@@ -59,15 +60,15 @@ func TestAllReusesTheOrder(t *testing.T) {
 	}
 }
 
-// TestUnsettled checks that a partition is unsettled if it has no leader, has a replica
-// outside the ISR, or is being reassigned.
-func TestUnsettled(t *testing.T) {
+// TestFilters checks which partitions each iterator selects. A partition is unsettled if it has no
+// leader, has a replica outside the ISR, or is being reassigned.
+func TestFilters(t *testing.T) {
 	both := []int32{1, 2}
 	state := New()
 	state.Topics.Put(metadata.UUID{15: 1}, "t", []Partition{
 		// Settled partitions.
 		{ID: 0, Leader: 1, Replicas: both, ISR: both},
-		{ID: 1, Leader: 1, Replicas: both, ISR: []int32{2, 1}},
+		{ID: 1, Leader: 1, Replicas: []int32{1, 3}, ISR: []int32{3, 1}},
 		{ID: 2, Leader: 1, Replicas: both, ISR: both, LastKnownELR: both},
 
 		// Unsettled partitions. The last one follows a gap in the numbers.
@@ -78,12 +79,24 @@ func TestUnsettled(t *testing.T) {
 		{ID: 9, Leader: 1, Replicas: both, ISR: both, Removing: []int32{2}},
 	})
 
-	var got []int32
-	for _, p := range state.Topics.Unsettled() {
-		got = append(got, p.ID)
+	tests := []struct {
+		name       string
+		partitions iter.Seq2[*Topic, Partition]
+		want       []int32
+	}{
+		{"Unsettled", state.Topics.Unsettled(), []int32{3, 4, 5, 6, 9}},
+		{"Offline", state.Topics.Offline(), []int32{3}},
+		{"Reassigning", state.Topics.Reassigning(), []int32{6, 9}},
+		{"WithReplicaOn(3)", state.Topics.WithReplicaOn(func(id int32) bool { return id == 3 }), []int32{1}},
 	}
-	if want := []int32{3, 4, 5, 6, 9}; !slices.Equal(got, want) {
-		t.Errorf("got partitions %v, want %v", got, want)
+	for _, test := range tests {
+		var got []int32
+		for _, p := range test.partitions {
+			got = append(got, p.ID)
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s yields partitions %v, want %v", test.name, got, test.want)
+		}
 	}
 }
 
