@@ -241,7 +241,7 @@ type latestEvents struct {
 }
 
 // add stores a copy of e, which may lack its description, in place of the oldest event. The copy
-// takes over e.partitions, and e gets an empty slice instead.
+// takes over e.partitions and e.changes, and e gets empty slices instead.
 func (l *latestEvents) add(e *Event) {
 	if len(l.ring) < l.limit {
 		l.ring = append(l.ring, Event{})
@@ -270,7 +270,7 @@ func (l *latestEvents) add(e *Event) {
 	entry.Topics = append(entry.Topics, e.Topics...)
 	entry.Nodes = nil
 	e.partitions = unusedPartitions
-	e.changes = nil // the entry keeps them
+	e.changes = nil
 }
 
 // all yields the stored events with their descriptions, oldest first. It never yields an error.

@@ -59,6 +59,19 @@ func TestLimitKeepsTheLatestLines(t *testing.T) {
 	}
 }
 
+// TestLimitKeepsTheChanges checks that a stored event does not share its changes with later events.
+func TestLimitKeepsTheChanges(t *testing.T) {
+	opts := timeline.DefaultOptions()
+	opts.ListsChanges = true
+	events := readEvents(t, opts, quorumLog(t))
+
+	all := strings.Join(eventLines(renderText(t, events, 0)), "\n")
+	latest := strings.Join(eventLines(renderText(t, events, 20)), "\n")
+	if !strings.Contains(latest, "\n    ") || !strings.HasSuffix(all, latest) {
+		t.Errorf("got\n%s\nwant the last events, with their changes, of\n%s", latest, all)
+	}
+}
+
 func TestOverviewListsLeaderGaps(t *testing.T) {
 	// The active controller of the recorded cluster was stopped three times.
 	text := renderText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1)
