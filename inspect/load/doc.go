@@ -11,6 +11,7 @@
 //     simulates Kafka's log recovery, replays what remains, and explains each problem.
 //
 // A healthy log is therefore decoded once, from the point at which Kafka starts to load it.
+// With [Options.AlwaysVerify], the first step takes its records from the verification.
 // [Verify] runs only the last step, and does not replay a log whose files are valid.
 //
 // Whether a release supports each record is a question for package survey, which follows

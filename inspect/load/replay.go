@@ -5,6 +5,7 @@ package load
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"path/filepath"
 	"slices"
 
@@ -31,6 +32,9 @@ type Observer interface {
 	IsPlainPartition(value []byte) bool
 	// Partition receives the location of such a record, if it is not passed to Record.
 	Partition(r *metalog.Record)
+
+	// Reset discards all records so far, because the log is about to be read again.
+	Reset()
 }
 
 // A replay loads the records of a log into a state, and finds the first record on which a
@@ -82,10 +86,18 @@ func (r *replay) span() metalog.Span {
 	return span
 }
 
+// A recordSource iterates over the records of a span, as [metalog.Log.Records] does.
+type recordSource func(metalog.Span) iter.Seq2[*metalog.Record, error]
+
+// readRecords is the [recordSource] that reads the files of r.log.
+func (r *replay) readRecords(span metalog.Span) iter.Seq2[*metalog.Record, error] {
+	return r.log.Records(span, metalog.SkipNoOps())
+}
+
 // runOptimistically replays the whole log as fast as possible, and passes the records to
 // observer, which may be nil. The state and the failure are exact only if
 // [replay.needsExplanation] is false.
-func (r *replay) runOptimistically(observer Observer) error {
+func (r *replay) runOptimistically(records recordSource, observer Observer) error {
 	span := r.span()
 	span.Consume = func(record *metalog.Record, value []byte) bool {
 		isObserved := observer != nil && r.isVisible(record)
@@ -100,7 +112,7 @@ func (r *replay) runOptimistically(observer Observer) error {
 		return true
 	}
 
-	for record, err := range r.log.Records(span, metalog.SkipNoOps()) {
+	for record, err := range records(span) {
 		if _, isDamaged := errors.AsType[*metalog.Damage](err); isDamaged {
 			r.sawDamage = true
 			continue

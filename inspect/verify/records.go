@@ -24,11 +24,18 @@ const (
 func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error) {
 	defer f.Close()
 
-	summary, err := listing.Summarize(f, listing.Options{
-		Workers:  runtime.GOMAXPROCS(0),
-		Decode:   !v.isTopicLog,
-		NewCheck: indexes.newCheck,
-	})
+	opts := listing.Options{Workers: runtime.GOMAXPROCS(0), Decode: !v.isTopicLog, NewCheck: indexes.newCheck}
+	if v.observer != nil && v.observer.NeedsFile(f.Name) {
+		opts.Observe = v.observer.Observe
+
+		// Only one worker at a time runs the observer, which is slower than the checks. Further workers
+		// would only add their batches to its memory, and a batch of a snapshot has up to 8 MiB.
+		opts.Workers = min(opts.Workers, 2)
+		if f.Name.Kind == metalog.Snapshot {
+			opts.Workers = 1
+		}
+	}
+	summary, err := listing.Summarize(f, opts)
 	if err != nil {
 		return nil, err
 	}

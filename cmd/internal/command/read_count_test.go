@@ -15,12 +15,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// readTolerance allows for the searches for an offset, a header or a footer, which read a small part
+// of a file again.
+const readTolerance = 0.35
+
 // TestReadsOfIntactLog counts the bytes that commands read from each segment and snapshot. On an old
 // log, every additional pass takes about as long as the whole command should.
 func TestReadsOfIntactLog(t *testing.T) {
-	// A search for an offset, a header or a footer reads a small part of a file again.
-	const tolerance = 0.35
-
 	nodes := writeAgedCopies(t, 3)
 	log, err := metalog.OpenLog(os.DirFS(nodes[0]), metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {
@@ -39,20 +40,11 @@ func TestReadsOfIntactLog(t *testing.T) {
 		{command: "inspect ls", copies: 1, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 		{command: "inspect compare", copies: 3, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 		{command: "info", copies: 1, newestSnapshot: 1},
-
-		// After verifying the files, preflight loads the state as Kafka does.
-		{command: "preflight", copies: 1, segments: 1, oldSnapshots: 1, newestSnapshot: 2},
+		{command: "preflight", copies: 1, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 	}
 	for _, test := range tests {
 		t.Run(test.command, func(t *testing.T) {
-			counts := &readCounts{bytes: map[string]int{}}
-			app, _, stderr := newCapturingApp()
-			app.WrapFiles = func(fsys fs.FS) fs.FS { return countingFS{FS: fsys, counts: counts} }
-			args := append(strings.Fields("kraftctl "+test.command), nodes[:test.copies]...)
-			if code := command.Main(args, app); code > 1 {
-				t.Fatalf("exit code %d: %s", code, stderr)
-			}
-
+			counts := countReads(t, test.command, nodes[:test.copies])
 			for _, name := range log.Files {
 				var want float64
 				switch {
@@ -65,17 +57,47 @@ func TestReadsOfIntactLog(t *testing.T) {
 				default:
 					continue
 				}
-
-				info, err := log.Stat(name.Base)
-				if err != nil {
-					t.Fatal(err)
-				}
-				got := float64(counts.bytes[name.Base]) / float64(info.Size()) / float64(test.copies)
-				if got < want || got > want+tolerance {
-					t.Errorf("%s was read %.2f times, want %v", name.Base, got, want)
-				}
+				assertReads(t, counts, log, name, want)
 			}
 		})
+	}
+
+	// The records after the newest snapshot are too few to show a second pass over them.
+	t.Run("preflight with only the oldest snapshot", func(t *testing.T) {
+		for _, name := range log.Snapshots[1:] {
+			if err := os.Remove(filepath.Join(nodes[0], metalog.PartitionDir, name.Base)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		counts := countReads(t, "preflight", nodes[:1])
+		for _, name := range log.Segments {
+			assertReads(t, counts, log, name, 1)
+		}
+	})
+}
+
+// countReads runs a command on the given copies of a log.
+func countReads(t *testing.T, commandLine string, dirs []string) *readCounts {
+	t.Helper()
+	counts := &readCounts{copies: len(dirs), bytes: map[string]int{}}
+	app, _, stderr := newCapturingApp()
+	app.WrapFiles = func(fsys fs.FS) fs.FS { return countingFS{FS: fsys, counts: counts} }
+	if code := command.Main(append(strings.Fields("kraftctl "+commandLine), dirs...), app); code > 1 {
+		t.Fatalf("exit code %d: %s", code, stderr)
+	}
+	return counts
+}
+
+// assertReads checks that each copy of a file of log was read want times.
+func assertReads(t *testing.T, counts *readCounts, log *metalog.Log, name metalog.Name, want float64) {
+	t.Helper()
+	info, err := log.Stat(name.Base)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := float64(counts.bytes[name.Base]) / float64(info.Size()) / float64(counts.copies)
+	if got < want || got > want+readTolerance {
+		t.Errorf("%s was read %.2f times, want %v", name.Base, got, want)
 	}
 }
 
@@ -97,6 +119,8 @@ func writeAgedCopies(t *testing.T, count int) []string {
 
 // readCounts holds the number of bytes read, by the base name of the file.
 type readCounts struct {
+	copies int // number of copies of each file
+
 	mu    sync.Mutex
 	bytes map[string]int
 }

@@ -18,7 +18,7 @@ import (
 func (s *scanner) checkFeatureLevel(r *metalog.Record, record *metadata.FeatureLevelRecord) {
 	name := strings.Clone(record.Name) // the reader reuses the record's buffer
 	level := record.FeatureLevel
-	supported := SupportedLevels(s.rel, name, s.allowsUnstable)
+	supported := SupportedLevels(s.rel, name, s.node.UnstableFeatureVersions)
 
 	// Kafka 3.9 and 4.0 write this record for an upgrade of kraft.version, but later releases
 	// still use level 0 (written by 3.9.2 and 4.0.2, then loaded by 4.1.2 and 4.4.0).

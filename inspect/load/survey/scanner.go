@@ -13,7 +13,7 @@ import (
 // later checks need. It implements [load.Observer].
 type scanner struct {
 	rel             release.Release
-	allowsUnstable  bool // value of unstable.feature.versions.enable
+	node            *config.Node
 	isBootstrapFile bool // whether the records come from the file with the initial records
 	initializesLog  bool // whether the node would write those records to its empty log
 
@@ -45,7 +45,7 @@ type scanner struct {
 func newScanner(rel release.Release, node *config.Node) *scanner {
 	return &scanner{
 		rel:                       rel,
-		allowsUnstable:            node.UnstableFeatureVersions,
+		node:                      node,
 		levels:                    map[string]int16{},
 		controllerMaxLevels:       map[int32]int16{},
 		snapshotConfigs:           map[string]map[string]string{},
@@ -53,6 +53,9 @@ func newScanner(rel release.Release, node *config.Node) *scanner {
 		maxPartitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, rel),
 	}
 }
+
+// Reset discards the results so far.
+func (s *scanner) Reset() { *s = *newScanner(s.rel, s.node) }
 
 // highestVersion returns the highest version of the record's type that rel reads, or -1 if
 // rel does not support the type.

@@ -40,24 +40,20 @@ type Options struct {
 // returns the prediction on which the result is based, and reads the log once for both. It
 // returns an error only if a file cannot be read; all other problems are obstacles.
 func Take(log *metalog.Log, opts Options) (*Result, *load.Prediction, error) {
-	verified := opts.Verified
-	if verified == nil && !opts.VerifyOnlyIfDamaged {
-		verified = verify.Log(log)
-	}
-
 	c := newSurveyor(log, opts)
 	prediction, err := load.Predict(log, load.Options{
-		Release:  opts.Release,
-		Verified: verified,
-		Observer: c.loaded,
+		Release:      opts.Release,
+		Verified:     opts.Verified,
+		AlwaysVerify: !opts.VerifyOnlyIfDamaged,
+		Observer:     c.loaded,
 	})
 	if err != nil {
 		return nil, nil, err
 	}
 	c.prediction = prediction
-	if opts.LogFilesOnly && verified != nil {
+	if opts.LogFilesOnly && prediction.Verified != nil {
 		// The prediction ends at this error, and the caller's own read of the file may succeed.
-		for _, file := range verified.Files {
+		for _, file := range prediction.Verified.Files {
 			if file.Kind == metalog.MetaProperties && fsx.IsIOError(file.ReadErr) {
 				return nil, nil, file.ReadErr
 			}
