@@ -6,9 +6,7 @@ import (
 	"iter"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // A verifyingSource verifies a log, and meanwhile yields the records that a replay needs. It handles
@@ -18,13 +16,7 @@ type verifyingSource struct {
 	replay *replay
 	end    int64 // the offset after the last record of log
 
-	consume metalog.Consumer
-	yield   func(*metalog.Record, error) bool
-
-	batchRecords record.Iterator
-	decoder      metadata.Decoder
-	current      metalog.Record // reused for every record
-
+	decoder    *metalog.ItemDecoder
 	report     *verify.Report
 	nextOffset int64 // the first offset that has not been yielded
 	isStopped  bool
@@ -33,8 +25,9 @@ type verifyingSource struct {
 // records is a [recordSource] for [replay.span]. It can be used once, and must be read to its end.
 func (s *verifyingSource) records(span metalog.Span) iter.Seq2[*metalog.Record, error] {
 	return func(yield func(*metalog.Record, error) bool) {
-		s.consume = span.Consume
-		s.yield = yield
+		s.decoder = metalog.NewItemDecoder(span.Consume, func(r *metalog.Record, err error) bool {
+			return err == nil && yield(r, nil)
+		})
 		s.nextOffset = s.replay.snapshot.Offset
 
 		// Which of the few records in the snapshot at offset 0 count depends on the segments; see
@@ -80,65 +73,21 @@ func (s *verifyingSource) Observe(chunk *metalog.Chunk) {
 	}
 }
 
-// yieldItem yields the records of a batch, or the first and the last record of a run of no-op batches.
-// It omits the records that the snapshot covers, and returns false if the source must stop.
+// yieldItem yields the records of item that the snapshot does not cover. It returns false if the
+// source must stop.
 func (s *verifyingSource) yieldItem(item *metalog.Item) bool {
 	first, last := item.First(), item.Last()
-	var covered int64 // number of offsets at the start of item that the snapshot covers
-	if first.File.Name.Kind == metalog.Segment {
-		if last.LastOffset() < s.nextOffset {
-			return true
-		}
-		if first.BaseOffset > s.nextOffset {
-			return false
-		}
-		covered = s.nextOffset - first.BaseOffset
-		s.nextOffset = last.NextOffset()
-	}
-	if !item.IsRun() {
-		return s.yieldBatch(first, first.BaseOffset+covered, 0)
+	if first.File.Name.Kind != metalog.Segment {
+		return s.decoder.Yield(item, 0)
 	}
 
-	beforeLast := item.Len() - covered - 1
-	if beforeLast == 0 {
-		return s.yieldBatch(last, last.BaseOffset, 0)
+	from := s.nextOffset
+	if last.LastOffset() < from {
+		return true
 	}
-	start := item.At(covered)
-	return s.yieldBatch(&start, start.BaseOffset, 0) && s.yieldBatch(last, last.BaseOffset, beforeLast-1)
-}
-
-// yieldBatch yields the records of b that have at least the offset from. It returns false if the
-// source must stop.
-func (s *verifyingSource) yieldBatch(b *metalog.Batch, from, skippedNoOps int64) bool {
-	r := &s.current
-	*r = metalog.Record{File: b.File, Position: b.Position, Epoch: b.LeaderEpoch, SkippedNoOps: skippedNoOps}
-
-	// A snapshot numbers its records independently of the log; see [metalog.Record].
-	inSnapshot := r.InSnapshot()
-	if inSnapshot {
-		r.Offset = b.File.Name.Offset - 1
-		r.Epoch = b.File.Name.Epoch
+	if first.BaseOffset > from {
+		return false
 	}
-
-	s.batchRecords.Start(&b.Batch, b.Data)
-	for s.batchRecords.Next() {
-		rec := s.batchRecords.Record()
-		if !inSnapshot {
-			r.Offset = b.Offset(rec)
-			if r.Offset < from {
-				continue
-			}
-		}
-
-		r.Timestamp = b.Timestamp(rec)
-		r.Record = nil
-		r.UnknownTags = nil
-		if !b.Control() && s.consume(r, rec.Value) {
-			continue
-		}
-		if r.Decode(&s.decoder, b, rec) != nil || !s.yield(r, nil) {
-			return false
-		}
-	}
-	return s.batchRecords.Err() == nil
+	s.nextOffset = last.NextOffset()
+	return s.decoder.Yield(item, from)
 }
