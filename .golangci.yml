@@ -30,93 +30,9 @@ linters:
     - wastedassign
 
   settings:
-    # These rules enforce the package diagram in docs/architecture.md. Tests are exempt, so that
-    # they can compare packages. In lax mode, the longest matching prefix selects allow or deny.
+    # TestLayers in cmd/kraftctl checks the order of the packages. These rules deny particular imports.
     depguard:
       rules:
-        ground:
-          list-mode: lax
-          files: ["${base-path}/internal/**", "!${base-path}/internal/testkit/**", "!${base-path}/cmd/**", "!$test"] # testkit builds on higher layers
-          allow:
-            - github.com/kraftctl/kraftctl/internal
-          deny: &ours
-            - { pkg: github.com/kraftctl/kraftctl, desc: "docs/architecture.md allows imports only from lower layers" }
-        clusterid:
-          list-mode: lax
-          files: ["${base-path}/clusterid/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        release:
-          list-mode: lax
-          files: ["${base-path}/kraft/release/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/kraft/release
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        codecs:
-          list-mode: lax
-          files: ["${base-path}/kraft/record/**", "${base-path}/kraft/metadata/**", "${base-path}/kraft/coordinator/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/kraft/record
-            - github.com/kraftctl/kraftctl/kraft/metadata
-            - github.com/kraftctl/kraftctl/kraft/release
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        metaprops:
-          list-mode: lax
-          files: ["${base-path}/metaprops/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/kraft/release
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        config:
-          list-mode: lax
-          files: ["${base-path}/kraft/config/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/kraft/config
-            - github.com/kraftctl/kraftctl/kraft/release
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        metalog:
-          list-mode: lax
-          files: ["${base-path}/kraft/metalog/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/kraft/metalog
-            - github.com/kraftctl/kraftctl/kraft/record
-            - github.com/kraftctl/kraftctl/kraft/metadata
-            - github.com/kraftctl/kraftctl/kraft/release
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        datadir:
-          list-mode: lax
-          files: ["${base-path}/kraft/datadir/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/kraft/metalog
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        image:
-          list-mode: lax
-          files: ["${base-path}/kraft/image/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/kraft/image
-            - github.com/kraftctl/kraftctl/kraft/metalog
-            - github.com/kraftctl/kraftctl/kraft/record
-            - github.com/kraftctl/kraftctl/kraft/metadata
-            - github.com/kraftctl/kraftctl/kraft/release
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
         # The library returns facts and typed errors. The layers above add hints and exit codes.
         library:
           list-mode: lax
@@ -124,138 +40,15 @@ linters:
             - "${base-path}/clusterid/**"
             - "${base-path}/metaprops/**"
             - "${base-path}/kraft/**"
-            - "!${base-path}/kraft/remote/**"
-            - "!${base-path}/kraft/quorum/**"
             - "!$test"
           deny:
             - { pkg: github.com/kraftctl/kraftctl/internal/fault, desc: &facts "the library returns facts; its callers add hints, fixes and exit codes" }
             - { pkg: github.com/kraftctl/kraftctl/internal/finding, desc: *facts }
             - { pkg: github.com/kraftctl/kraftctl/internal/risky, desc: *facts }
-        remote:
-          list-mode: lax
-          files: ["${base-path}/kraft/remote/**", "${base-path}/kraft/quorum/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/kraft/remote
-            - github.com/kraftctl/kraftctl/kraft/config
-            - github.com/kraftctl/kraftctl/kraft/metalog
-            - github.com/kraftctl/kraftctl/kraft/record
-            - github.com/kraftctl/kraftctl/kraft/metadata
-            - github.com/kraftctl/kraftctl/kraft/release
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        format:
-          list-mode: lax
-          files: ["${base-path}/format/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/format
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        validate:
-          list-mode: lax
-          files: ["${base-path}/validate/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/validate
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        explain:
-          list-mode: lax
-          files: ["${base-path}/explain/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/explain
-            - github.com/kraftctl/kraftctl/validate
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        scaffold:
-          list-mode: lax
-          files: ["${base-path}/scaffold/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/scaffold
-            - github.com/kraftctl/kraftctl/validate
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        inspect:
-          list-mode: lax
-          files: ["${base-path}/inspect/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/inspect
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        source:
-          list-mode: lax
-          files: ["${base-path}/source/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/source
-            - github.com/kraftctl/kraftctl/explain
-            - github.com/kraftctl/kraftctl/validate
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        # Within inspect, imports point from load/survey to load to verify.
-        verify:
-          list-mode: lax
-          files: ["${base-path}/inspect/verify/**", "!$test"]
-          deny:
-            - { pkg: github.com/kraftctl/kraftctl/inspect/load, desc: "verify finds problems; load predicts their consequences" }
-        load:
-          list-mode: lax
-          files: ["${base-path}/inspect/load/**", "!$test"]
-          deny:
-            - { pkg: github.com/kraftctl/kraftctl/inspect/load/survey, desc: "survey builds on load" }
-        survey:
-          list-mode: lax
-          files: ["${base-path}/inspect/load/survey/**", "!$test"]
-          deny:
-            - { pkg: github.com/kraftctl/kraftctl/internal/finding, desc: "survey reads facts; its rules are in check/loading" }
-        collect:
-          list-mode: lax
-          files: ["${base-path}/collect/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/collect
-            - github.com/kraftctl/kraftctl/source
-            - github.com/kraftctl/kraftctl/inspect
-            - github.com/kraftctl/kraftctl/explain
-            - github.com/kraftctl/kraftctl/validate
-            - github.com/kraftctl/kraftctl/format
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        check:
-          list-mode: lax
-          files: ["${base-path}/check/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/check
-            - github.com/kraftctl/kraftctl/collect/facts
-            - github.com/kraftctl/kraftctl/source/podstatus
-            - github.com/kraftctl/kraftctl/validate
-            - github.com/kraftctl/kraftctl/inspect
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
         # A check is a pure function of the facts that package collect has gathered.
         pure:
           list-mode: lax
-          files: ["${base-path}/check/**", "!$test"]
+          files: ["${base-path}/cluster/check/**", "!$test"]
           deny:
             - { pkg: os, desc: &noIO "checks perform no I/O; add a fact to package collect" }
             - { pkg: io, desc: *noIO }
@@ -266,63 +59,15 @@ linters:
             - { pkg: crypto/tls, desc: *noIO }
             - { pkg: context, desc: *noIO }
             - { pkg: github.com/twmb, desc: *noIO }
+            - { pkg: github.com/kraftctl/kraftctl/cluster/source$, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/archive, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/fsx, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/inputfs, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/stage, desc: *noIO }
-        ensure:
-          list-mode: lax
-          files: ["${base-path}/ensure/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/ensure
-            - github.com/kraftctl/kraftctl/check
-            - github.com/kraftctl/kraftctl/collect
-            - github.com/kraftctl/kraftctl/source
-            - github.com/kraftctl/kraftctl/format
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        # Only cmd imports rescue.
-        rescue:
-          list-mode: lax
-          files: ["${base-path}/rescue/**", "!${base-path}/cmd/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/rescue
-            - github.com/kraftctl/kraftctl/ensure
-            - github.com/kraftctl/kraftctl/check
-            - github.com/kraftctl/kraftctl/collect
-            - github.com/kraftctl/kraftctl/source
-            - github.com/kraftctl/kraftctl/format
-            - github.com/kraftctl/kraftctl/inspect
-            - github.com/kraftctl/kraftctl/validate
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        # Only cmd/internal/dropin imports compat, so the two can be removed together.
-        compat:
-          list-mode: lax
-          files: ["${base-path}/cmd/internal/dropin/compat/**", "!$test"]
-          allow:
-            - github.com/kraftctl/kraftctl/inspect
-            - github.com/kraftctl/kraftctl/format
-            - github.com/kraftctl/kraftctl/clusterid
-            - github.com/kraftctl/kraftctl/kraft
-            - github.com/kraftctl/kraftctl/metaprops
-            - github.com/kraftctl/kraftctl/internal
-          deny: *ours
-        dropin:
-          list-mode: lax
-          files: ["${base-path}/cmd/**", "!${base-path}/cmd/internal/dropin/**", "!$test"]
-          deny:
-            - { pkg: github.com/kraftctl/kraftctl/cmd/internal/dropin/compat, desc: "only cmd/internal/dropin may import compat" }
         # Outside cmd, only the packages below source use programs, such as the ssh and kubectl of the user.
         processes:
           list-mode: lax
-          files: ["!${base-path}/cmd/**", "!${base-path}/source/*/**", "!${base-path}/internal/testkit/browser/**", "!${base-path}/internal/testkit/kdc/**", "!${base-path}/internal/testkit/shells/**", "!${base-path}/conformance/**", "!$test"]
+          files: ["!${base-path}/cmd/**", "!${base-path}/cluster/source/*/**", "!${base-path}/internal/testkit/browser/**", "!${base-path}/internal/testkit/kdc/**", "!${base-path}/internal/testkit/shells/**", "!${base-path}/conformance/**", "!$test"]
           deny:
             - { pkg: os/exec, desc: "only cmd and the packages below source use other programs" }
         # Packages outside cmd do not parse flags or create their own randomness.
@@ -410,14 +155,14 @@ linters:
         linters: [forbidigo]
         text: never print|only main exits|passed in as
       # These packages implement the file access rules, or do not touch the user's files.
-      - path: ^(cmd/internal/(gen|bench)|conformance|internal/(corpus|fsx|golden|inputfs|simulate|testkit))/
+      - path: ^(cmd/internal/(gen|bench)|conformance|cluster/testkit|internal/(fsx|inputfs|testkit))/
         linters: [forbidigo]
         text: internal/stage writes files|internal/fsx opens files
-      - path: ^(source|conformance|internal|cmd/internal/(gen|bench))/
+      - path: ^(cluster/(source|testkit)|conformance|internal|cmd/internal/(gen|bench))/
         linters: [forbidigo]
         text: only source parses|only source recognizes
       # The linter searches directories for configurations, and a migration also accepts those of ZooKeeper mode.
-      - path: ^(validate/|collect/migration\.go$)
+      - path: ^(validate/|cluster/collect/migration\.go$)
         linters: [forbidigo]
         text: only source recognizes
       # Libraries examine files that are not arguments.
@@ -428,10 +173,10 @@ linters:
       - path: ^cmd/internal/command/cli/subcommands\.go$
         linters: [forbidigo]
         text: source\.(LooksLikePath|IsRecordFile)
-      - path: ^collect/
+      - path: ^cluster/collect/
         linters: [forbidigo]
         text: only collect reads
-      - path-except: ^check/
+      - path-except: ^cluster/check/
         linters: [forbidigo]
         text: checks perform no I/O
       - path: _test\.go$

@@ -15,7 +15,7 @@ import (
 const kerberosModule = "com.sun.security.auth.module.Krb5LoginModule required "
 
 // TestKerberos runs a node with GSSAPI on both listeners, and a real MIT KDC. The variants of
-// krb5.conf and of the credentials are tested in kraft/remote/kerberos.
+// krb5.conf and of the credentials are tested in cluster/remote/kerberos.
 func TestKerberos(t *testing.T) {
 	beginParallel(t)
 	realm := kdc.Start(t, "kafka/localhost", "alice", "bob", "other/localhost")

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // liveVersions are the Kafka versions whose metadata log is read over the network.

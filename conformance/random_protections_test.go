@@ -36,38 +36,38 @@ var removedProtections = []removedProtection{
 		name:  "producer IDs",
 		fault: "^REUSED: producer ID",
 		edits: []sourceEdit{
-			{"rescue/recovery/advance.go", "if a.NextProducerID > nextProducerID(state) {", "if false {"},
+			{"cluster/rescue/recovery/advance.go", "if a.NextProducerID > nextProducerID(state) {", "if false {"},
 		},
 	},
 	{
 		name:  "leader epochs",
 		fault: `^REUSED: leader epoch \d+ of ` + soleTopic,
 		edits: []sourceEdit{
-			{"rescue/recovery/advance.go", "advanceEpoch(part.LeaderEpoch, margin)", "part.LeaderEpoch"},
+			{"cluster/rescue/recovery/advance.go", "advanceEpoch(part.LeaderEpoch, margin)", "part.LeaderEpoch"},
 		},
 	},
 	{
 		name:  "suspended retention",
 		fault: `^LOST: \d+ records of ` + agedTopic,
 		edits: []sourceEdit{
-			{"rescue/recovery/tail.go", "t.retention.records(yield)", ""},
+			{"cluster/rescue/recovery/tail.go", "t.retention.records(yield)", ""},
 		},
 	},
 	{
 		name:  "snapshot",
 		fault: "marked as stray, which the plan did not predict",
 		edits: []sourceEdit{
-			{"rescue/recovery/snapshot.go", "return !isUninitialized(t.base.state)", "return false"},
+			{"cluster/rescue/recovery/snapshot.go", "return !isUninitialized(t.base.state)", "return false"},
 		},
 	},
 	{
 		name:  "corrected ISRs",
 		fault: `^LOST: \d+ records of ` + mainTopic,
 		edits: []sourceEdit{
-			{"rescue/reconcile/election.go", "ev.isBest(brokerID) && !ev.needsUnexaminedReplica()", "true"},
+			{"cluster/rescue/reconcile/election.go", "ev.isBest(brokerID) && !ev.needsUnexaminedReplica()", "true"},
 
 			// recover apply would notice that the planned leader lacks records.
-			{"rescue/recovery/decide.go", "case node.Problem != nil:", "case false:"},
+			{"cluster/rescue/recovery/decide.go", "case node.Problem != nil:", "case false:"},
 		},
 	},
 }

@@ -26,21 +26,21 @@ var searchFunctions = []string{
 // maySearchMessages has the files that may search such a field, with the reason.
 var maySearchMessages = map[string]string{
 	// These files search the text of other programs.
-	"check/health/strimzi.go":           "the conditions of Strimzi",
-	"explain/explain.go":                "the catalogue of Kafka's messages",
+	"cluster/check/health/strimzi.go":   "the conditions of Strimzi",
+	"cluster/explain/explain.go":        "the catalogue of Kafka's messages",
 	"kraft/config/listener_mistakes.go": "a listener's name in Kafka's message",
-	"kraft/remote/kerberos/errors.go":   "the errors of gokrb5",
-	"kraft/remote/login.go":             "the server's reason in an error of kgo",
-	"kraft/remote/rejection.go":         "the alerts of crypto/tls",
-	"kraft/remote/token_endpoint.go":    "the errors of net/http",
-	"source/kube/logs.go":               "the logs of containers",
-	"source/kube/status.go":             "the events of Kubernetes",
+	"cluster/remote/kerberos/errors.go": "the errors of gokrb5",
+	"cluster/remote/login.go":           "the server's reason in an error of kgo",
+	"cluster/remote/rejection.go":       "the alerts of crypto/tls",
+	"cluster/remote/token_endpoint.go":  "the errors of net/http",
+	"cluster/source/kube/logs.go":       "the logs of containers",
+	"cluster/source/kube/status.go":     "the events of Kubernetes",
 
 	// These files search for a value that they would print, so any wording works.
 	"cmd/internal/command/cli/usage_errors.go": "the errors of cobra, and a flag's value in an error",
-	"check/health/server_log.go":               "does not repeat the time in Kafka's message",
+	"cluster/check/health/server_log.go":       "does not repeat the time in Kafka's message",
 	"internal/finding/fix.go":                  "does not repeat a warning",
-	"source/pods.go":                           "does not repeat the name of a pod",
+	"cluster/source/pods.go":                   "does not repeat the name of a pod",
 	"validate/refusal.go":                      "does not repeat a key",
 	"validate/rule.go":                         "does not repeat a caution",
 

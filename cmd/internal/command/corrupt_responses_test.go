@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // TestCorruptResponses runs every command that can query a cluster against a controller

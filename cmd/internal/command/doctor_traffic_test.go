@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/cluster/remote"
 )
 
 // TestDoctorDownloadsLogOnce compares the traffic of doctor, which reads the leader's log several

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/cluster/explain"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/docs"
-	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check/nodestate"
-	"github.com/kraftctl/kraftctl/check/status"
-	"github.com/kraftctl/kraftctl/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/cluster/check/status"
+	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"

@@ -3,7 +3,7 @@ package output
 import (
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/cluster/check/status"
 	"github.com/kraftctl/kraftctl/internal/table"
 )
 

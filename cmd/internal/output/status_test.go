@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check/nodestate"
-	"github.com/kraftctl/kraftctl/check/status"
-	"github.com/kraftctl/kraftctl/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/cluster/check/status"
+	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 

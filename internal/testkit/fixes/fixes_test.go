@@ -54,7 +54,7 @@ func TestFindRiskyAdvice(t *testing.T) {
 
 // packagesWithFixes are the directories whose packages create findings.
 var packagesWithFixes = []string{
-	"check", "ensure", "inspect/copies", "kraft/quorum", "validate",
+	"cluster/check", "cluster/ensure", "cluster/quorum", "inspect/copies", "validate",
 }
 
 // TestFixesInSourceCode applies the rules of Check to the fixes that no scenario reaches.
@@ -62,9 +62,8 @@ func TestFixesInSourceCode(t *testing.T) {
 	for _, dir := range packagesWithFixes {
 		err := filepath.WalkDir(filepath.Join("..", "..", "..", dir),
 			func(path string, _ fs.DirEntry, err error) error {
-				// The scaffold writes scripts, not fixes.
 				isProductCode := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
-				if err == nil && isProductCode && filepath.Base(filepath.Dir(path)) != "scaffold" {
+				if err == nil && isProductCode {
 					checkSourceFile(t, path)
 				}
 				return err

@@ -7,7 +7,7 @@ import "github.com/kraftctl/kraftctl/internal/risky"
 
 // The facts on which these procedures rely.
 var (
-	// outageLeavesPartitionsWritable is the result of the prediction in check/impact.
+	// outageLeavesPartitionsWritable is the result of the prediction in cluster/check/impact.
 	outageLeavesPartitionsWritable = &risky.Fact{
 		Statement: "Without the node, the quorum keeps its majority, and every partition keeps a leader and " +
 			"min.insync.replicas in-sync replicas.",

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/cluster/remote"
 )
 
 // CompletePath is the shell completion for a path argument. It offers file names, or the

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/ensure"
+	"github.com/kraftctl/kraftctl/cluster/ensure"
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/source"
-	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // This file describes kraftctl's environment to the packages that prepare a node for a start.

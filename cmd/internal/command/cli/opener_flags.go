@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/kraft/remote"
-	"github.com/kraftctl/kraftctl/source/kube"
-	"github.com/kraftctl/kraftctl/source/transport"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/cluster/source/kube"
+	"github.com/kraftctl/kraftctl/cluster/source/transport"
 )
 
 // This file adds the flags that configure [App.Opener].

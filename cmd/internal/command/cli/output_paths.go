@@ -8,13 +8,13 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 // OutputPaths locates the file or directory that a command creates, and its reports.

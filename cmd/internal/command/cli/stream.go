@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/cluster/source"
 )
 
 // streamBufferSize is the size of the buffer of a [Stream], in bytes.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check/verdict"
-	"github.com/kraftctl/kraftctl/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
 )
 

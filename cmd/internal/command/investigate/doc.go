@@ -2,7 +2,7 @@
 // inspect and export. The subcommands of inspect are listed in inspect.go.
 //
 // The doctor command reads its arguments with package collect, and passes the facts to
-// check/health.
+// cluster/check/health.
 //
 // Commands that work on records or files (dump, ls, verify, compare, timeline) pass
 // the logs to a library package such as inspect/dump. Commands that work on the cluster state

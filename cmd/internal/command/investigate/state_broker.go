@@ -6,13 +6,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
+	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect/facts"
-	"github.com/kraftctl/kraftctl/collect/online"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // BrokerViewHelp is the paragraph in the help of the commands that accept a broker's view.

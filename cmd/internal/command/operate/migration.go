@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/check/migration/progress"
+	"github.com/kraftctl/kraftctl/cluster/check/migration/progress"
+	"github.com/kraftctl/kraftctl/cluster/collect"
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 // migrationOptions holds the flags of the migration command.

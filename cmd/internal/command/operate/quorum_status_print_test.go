@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 func TestStatusPrintsReportLikeOtherCommands(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
 	"github.com/kraftctl/kraftctl/internal/encode"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 // restartFlags holds the flags of the restart-order command.

@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/check/status"
-	"github.com/kraftctl/kraftctl/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/status"
+	"github.com/kraftctl/kraftctl/cluster/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/collect"
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 const (

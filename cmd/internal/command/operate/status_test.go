@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 )
 
 func TestNextPause(t *testing.T) {

@@ -2,5 +2,5 @@
 // and explain.
 //
 // The rules of validate are in the top-level package validate, and the checks of preflight
-// are in check/start.
+// are in cluster/check/start.
 package precheck

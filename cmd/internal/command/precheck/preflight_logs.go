@@ -5,17 +5,17 @@ package precheck
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/loading"
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/loading"
+	"github.com/kraftctl/kraftctl/cluster/collect"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 // fetchLeaderLogs returns the metadata logs of the running clusters in set.

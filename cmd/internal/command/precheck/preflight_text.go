@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/loading"
-	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/loading"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"

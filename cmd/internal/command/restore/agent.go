@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/rescue/backup"
+	"github.com/kraftctl/kraftctl/cluster/rescue/install"
+	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/rescue/backup"
-	"github.com/kraftctl/kraftctl/rescue/install"
-	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // NewAgent returns the hidden command that kraftctl runs in pods and over SSH.

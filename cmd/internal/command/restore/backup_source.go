@@ -8,18 +8,18 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
+	"github.com/kraftctl/kraftctl/cluster/rescue/backup"
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/collect/facts"
-	"github.com/kraftctl/kraftctl/collect/ondisk"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/rescue/backup"
-	"github.com/kraftctl/kraftctl/source"
-	"github.com/kraftctl/kraftctl/source/kafkaversion"
-	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // openSource opens the node or the metadata log that the arguments refer to. checkDirs is called

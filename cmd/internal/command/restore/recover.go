@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/rescue/planning"
+	"github.com/kraftctl/kraftctl/cluster/rescue/plantext"
+	"github.com/kraftctl/kraftctl/cluster/rescue/pods"
+	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/rescue/planning"
-	"github.com/kraftctl/kraftctl/rescue/plantext"
-	"github.com/kraftctl/kraftctl/rescue/pods"
-	"github.com/kraftctl/kraftctl/rescue/recovery"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 // NewRecover returns the recover command, which groups the three steps of a recovery.

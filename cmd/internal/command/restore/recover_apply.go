@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kraftctl/kraftctl/cluster/rescue/install"
+	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/rescue/install"
-	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 // planHash matches a valid value of --hash, which is a SHA-256 digest in hexadecimal.

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/recovery"
-	"github.com/kraftctl/kraftctl/source"
-	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // noNodeID stands for a node ID that was not passed or is not known.

@@ -9,16 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/rescue/planfile"
+	"github.com/kraftctl/kraftctl/cluster/rescue/verification"
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/planfile"
-	"github.com/kraftctl/kraftctl/rescue/verification"
-	"github.com/kraftctl/kraftctl/source"
-	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // recoverVerifyOptions holds the flags of the recover verify command.

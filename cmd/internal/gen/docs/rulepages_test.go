@@ -13,9 +13,9 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/internal/finding"

@@ -46,7 +46,7 @@ func TestNewestRelease(t *testing.T) {
 		{file: "README.md", want: "Kafka 3.3 to " + newest.String()},
 		{file: "kraft/metadata/schema/README.md", want: "Kafka 3.3 … " + newest.String()},
 		{file: "kraft/coordinator/schema/README.md", want: "Kafka 3.8 … " + newest.String()},
-		{file: "explain/doc.go", want: "Kafka 3.3 to " + newest.String()},
+		{file: "cluster/explain/doc.go", want: "Kafka 3.3 to " + newest.String()},
 		{file: "inspect/load/releases.go", want: newest.Observed()},
 		{file: "inspect/load/survey/releases.go", want: newest.Observed()},
 	}

@@ -1,0 +1,120 @@
+package check_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/testkit/scenario"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+)
+
+// TestRefusalsAreErrors runs ensure on every stopped node of every scenario. If it refuses,
+// preflight and doctor must report an error of the same rule, and must prohibit the start.
+func TestRefusalsAreErrors(t *testing.T) {
+	refusals := 0
+	for index, s := range loadScenarios(t) {
+		if !sampling.Includes(index, 3) {
+			continue
+		}
+		for i, n := range s.files.Cluster(t).Nodes {
+			if n.Ready || n.Running || !n.HasConfigFile() || !n.Config.Known() {
+				continue
+			}
+			for _, rule := range s.refusedRules(t, i) {
+				refusals++
+				t.Run(fmt.Sprintf("%s/%d", filepath.Base(s.path), n.Settings().NodeID), func(t *testing.T) {
+					cluster := s.withoutFlags(t)
+					undoPlannedFormatting(cluster.Nodes[i])
+					mustAgreeWithRefusal(t, cluster, n, rule)
+					cluster.Nodes = cluster.Nodes[i : i+1]
+					mustAgreeWithRefusal(t, cluster, n, rule)
+				})
+			}
+		}
+	}
+	if refusals == 0 {
+		t.Error("ensure refuses no node in any scenario")
+	}
+}
+
+// withoutFlags returns the facts of a scenario without what only the flags of ensure provide.
+func (s *scenarioFile) withoutFlags(t *testing.T) *facts.Cluster {
+	cluster := s.files.Cluster(t)
+	cluster.Intent = facts.Intent{}
+	cluster.ReportedClusterIDs = facts.Fact[[]facts.ReportedClusterID]{}
+	return cluster
+}
+
+// undoPlannedFormatting restores the state of the disks that a refusal leaves behind.
+func undoPlannedFormatting(n *facts.Node) {
+	for _, dir := range n.Directories {
+		if dir.WillBeFormatted {
+			dir.WillBeFormatted = false
+			dir.Meta = facts.Observe(facts.Meta{State: facts.Unformatted})
+		}
+	}
+}
+
+// refusedRules returns the rules for which ensure refuses the node with the given index.
+func (s *scenarioFile) refusedRules(t *testing.T, index int) []string {
+	cluster := s.withoutFlags(t)
+	cluster.Nodes = cluster.Nodes[index:]
+	scenario.LimitToEnsure(cluster)
+	cluster.Intent.ClusterID = cluster.Nodes[0].ClusterID()
+
+	live := cluster.LiveMetadata
+	cluster.LiveMetadata = facts.Fact[*facts.Metadata]{}
+	report := check.Run(cluster, start.NodeChecks())
+	if report.NeedsControllers {
+		cluster.LiveMetadata = live
+		report = check.Run(cluster, start.NodeChecks())
+	}
+
+	var rules []string
+	for _, blocker := range start.DecideStart(cluster, report, start.Policy{}).Blockers {
+		if blocker.Remedy != check.WaitOrOverride {
+			rules = append(rules, blocker.Rule)
+		}
+	}
+	return rules
+}
+
+// mustAgreeWithRefusal checks the reports of preflight and doctor about a refused node.
+func mustAgreeWithRefusal(t *testing.T, cluster *facts.Cluster, n *facts.Node, rule string) {
+	t.Helper()
+	refusedStart := finding.Start(n.Settings().NodeID)
+
+	// If ensure refuses only to format a disk, a start without that formatting merely fails.
+	refusesFormatting := rule != disks.LastReplica.Slug &&
+		slices.ContainsFunc(n.Directories, func(dir *facts.Directory) bool { return dir.WillBeFormatted })
+
+	for command, report := range map[string]finding.Report{
+		"preflight": check.Merge([]*check.Report{check.Run(cluster, start.ClusterChecks())}).Report,
+		"doctor":    health.Diagnose([]*facts.Cluster{cluster}).Report,
+	} {
+		// doctor also accepts copies without topic data. It cannot judge those, and refers to preflight.
+		defersToPreflight := slices.ContainsFunc(report.NotChecked, func(skipped finding.Skipped) bool {
+			return strings.Contains(skipped.Because, "real disks, run 'kraftctl preflight'")
+		})
+		isRefusal := func(f finding.Finding) bool {
+			// doctor lists stray replicas under the loss of metadata that causes them.
+			isCause := rule == start.StrayReplica.Slug && check.HasRule(f, start.MetadataLost)
+			forbidsStart := refusesFormatting || f.Prohibits(refusedStart)
+			return (f.Rule == rule || isCause) && f.Severity == finding.Error && forbidsStart
+		}
+		if !slices.ContainsFunc(report.Findings, isRefusal) && !defersToPreflight {
+			t.Errorf("%s on %d nodes reports no %s error that prohibits the start", command, len(cluster.Nodes), rule)
+		}
+		fixes.CheckReport(t, report.Findings)
+	}
+}

@@ -1,0 +1,170 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+var brokersLockedOut = finding.Register(finding.Rule{
+	Slug:     "acl-locks-out-brokers",
+	Severity: finding.Error,
+	Impact:   finding.Outage,
+	Effects:  finding.Effects{InCluster: []*finding.Rule{&validate.NotAuthorized.Rule}},
+	What:     "The ACLs of a running cluster deny ClusterAction to the principal that the brokers use.",
+	Why:      "Brokers without ClusterAction cannot replicate partitions or send heartbeats to the controllers.",
+	Fix:      validate.AddSuperUsersFix + "\nRestart the nodes, unless you revert the ACL change instead.",
+})
+
+var brokerPermissionsCheck = &check.Check{
+	Subject:  "the permissions of the brokers",
+	Rules:    []*finding.Rule{brokersLockedOut},
+	Needs:    facts.KindConfig,
+	Wants:    facts.KindReadiness | facts.KindLiveMetadata | facts.KindLeader,
+	Optional: facts.KindStores | facts.KindStoredMetadata | facts.KindMetadataLog,
+	Cluster:  checkBrokerPermissions,
+}
+
+// checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. The
+// finding describes the first denial, and its fix covers all of them.
+func checkBrokerPermissions(p *check.Pass) {
+	if denied, firstServer := findLockout(p); len(denied) > 0 {
+		metadata, place := lastKnownMetadata(p)
+		f := lockoutFinding(denied[0], firstServer, place)
+		f.Fix = lockoutFix(denied, metadata).Or(f.Fix)
+		p.Report(f)
+	}
+}
+
+// findLockout returns the principals of running brokers to which the ACLs deny ClusterAction, and
+// the first node that denies one of them.
+func findLockout(p *check.Pass) (denied []string, firstServer *check.Node) {
+	// Without any ACL, the fault is in the configuration, which the simulated start reports.
+	metadata, _ := lastKnownMetadata(p)
+	if metadata == nil || len(metadata.ACLs) == 0 && p.Predicts(&validate.NotAuthorized.Rule) {
+		return nil, nil
+	}
+
+	for _, client := range check.Configured(p.AllNodes) {
+		if !client.IsBroker() || !client.Facts.Readiness.Value.Listening {
+			continue
+		}
+		for _, server := range check.Configured(p.AllNodes) {
+			for _, principal := range deniedPrincipals(client, server, metadata) {
+				if firstServer == nil {
+					firstServer = server
+				}
+				if !slices.Contains(denied, principal) {
+					denied = append(denied, principal)
+				}
+			}
+		}
+	}
+	return denied, firstServer
+}
+
+// deniedPrincipals returns the principals with which the broker client connects to server,
+// and to which server certainly denies ClusterAction.
+func deniedPrincipals(client, server *check.Node, metadata *image.Image) []string {
+	hasUnknownPrincipals := server.IsSet("principal.builder.class") || server.Unresolved("super.users")
+	if !server.UsesStandardAuthorizer() || hasUnknownPrincipals {
+		return nil
+	}
+
+	var denied []string
+	if server.IsController() {
+		controllerPrincipal, isKnown := start.PrincipalOf(client, server)
+		if isKnown && !start.AllowsClusterAction(server, controllerPrincipal, metadata) {
+			denied = append(denied, controllerPrincipal)
+		}
+	}
+
+	// Brokers connect to each other only if there are several. client and server may be the
+	// same node, whose settings then represent those of the brokers that were not given.
+	if server.IsBroker() && len(metadata.Brokers) > 1 {
+		brokerPrincipal, isKnown := start.PrincipalOn(start.BrokerLink(client, server))
+		if isKnown && !start.AllowsClusterAction(server, brokerPrincipal, metadata) {
+			denied = append(denied, brokerPrincipal)
+		}
+	}
+	return denied
+}
+
+// lockoutFinding describes the denial of ClusterAction to principal on server.
+func lockoutFinding(principal string, server *check.Node, place finding.Place) finding.Finding {
+	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to the brokers' principal (%s)", principal)
+	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
+		principal, server.Title()))
+	if principal == config.Anonymous {
+		f = f.WithEvidence("every unauthenticated client is also " + config.Anonymous +
+			", and gets the same permissions as the brokers")
+	}
+	return f
+}
+
+// lockoutFix returns the advice that allows ClusterAction to the denied principals. It is empty
+// if a command cannot be printed safely.
+func lockoutFix(denied []string, metadata *image.Image) finding.Fix {
+	// An ACL for this principal would let every unauthenticated client act as a broker.
+	if slices.Contains(denied, config.Anonymous) {
+		return finding.Lines(validate.SuperUsersFix(denied)).
+			Thenf("Restart the nodes to apply the changes.").Does(finding.Restart())
+	}
+
+	advice, commands := restoreClusterActionCommands(denied, metadata)
+	if slices.ContainsFunc(commands, finding.Command.IsZero) {
+		return finding.Fix{}
+	}
+	return finding.Casef("Without a restart").Thenf("%s", advice).Run(finding.Sequence(commands...)).
+		Casef("Alternatively").
+		Thenf("Add %s to super.users and restart every node.", strings.Join(denied, ";")).Does(finding.Restart())
+}
+
+// restoreClusterActionCommands returns the commands that allow the principals ClusterAction,
+// and a sentence that describes them. A command is zero if it cannot be printed safely.
+func restoreClusterActionCommands(
+	principals []string, metadata *image.Image,
+) (advice string, commands []finding.Command) {
+	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
+	connection := controllerConnection(metadata)
+	for _, acl := range denyRules(metadata) {
+		isDenied := func(principal string) bool { return start.DeniesClusterAction(acl, principal) }
+		if slices.ContainsFunc(principals, isDenied) {
+			commands = append(commands, connection.RemoveACL(toolACL(acl)))
+		}
+	}
+	if len(commands) > 0 {
+		return "Remove the DENY rule.", commands
+	}
+
+	for _, principal := range principals {
+		grant := kafkatool.ACL{
+			ResourceType: "CLUSTER",
+			PatternType:  "LITERAL",
+			Principal:    principal,
+			Host:         "*",
+			Operation:    "CLUSTER_ACTION",
+			Permission:   "ALLOW",
+		}
+		commands = append(commands, connection.AddACL(grant))
+	}
+	return "Grant ClusterAction to the brokers.", commands
+}
+
+// denyRules returns the DENY rules in a stable order.
+func denyRules(metadata *image.Image) []*image.ACL {
+	acls := slices.Collect(maps.Values(metadata.ACLs))
+	acls = slices.DeleteFunc(acls, func(acl *image.ACL) bool { return acl.Permission != "DENY" })
+	slices.SortFunc(acls, func(a, b *image.ACL) int { return slices.Compare(a.ID[:], b.ID[:]) })
+	return acls
+}

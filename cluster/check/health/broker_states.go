@@ -1,0 +1,225 @@
+// This file is the part of checkBrokers that turns the table of node states into findings.
+
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var brokerBehind = finding.Register(finding.Rule{
+	Slug:     "broker-behind",
+	Severity: finding.Warning,
+	Impact:   finding.Degraded,
+	Causes:   finding.Causes{OnNode: []*finding.Rule{nodeLog}},
+	What: "An unfenced broker is behind in fetching the metadata log, or no longer applies the records that it " +
+		"fetches. The finding is an error in the second case.",
+	Why: "The broker does not learn about new topics and leaders, so it gives clients stale answers. The " +
+		"controlled shutdown of another broker waits until this broker has caught up.",
+	Fix: "Look for errors in the broker's server log.\nIf the broker does not catch up, restart it.",
+})
+
+// isSilent continues a headline such as "broker 1".
+const isSilent = "accepts connections but does not respond"
+
+// nodeStates returns the table of node states. The check must declare [nodestate.Kinds].
+func nodeStates(p *check.Pass) nodestate.Table {
+	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
+}
+
+// reportBrokerStates reports each broker that is not up.
+func reportBrokerStates(p *check.Pass, health *brokerHealth) {
+	if noContact := health.states.NoContact; noContact != nil {
+		skipped := noContact.Skipped()
+		p.SkipWithFix(skipped.What, skipped.Because, skipped.Fix)
+	}
+	for _, listener := range health.states.SilentListeners {
+		p.SkipWithFix("listener "+listener.Name+", on which no broker is reachable from here", listener.Error,
+			finding.Advice("If clients on this network use the listener, check advertised.listeners and any firewall."))
+	}
+
+	for _, node := range health.states.Nodes {
+		broker := health.metadata.Brokers[node.ID]
+		if broker == nil {
+			continue
+		}
+		place := p.PlaceOfNode(node.ID, health.source)
+
+		switch {
+		case node.IsLocallyDown && !node.RunsWithoutServing:
+			// checkReadiness has the details.
+		case !node.IsNeeded:
+			p.Report(withShutdownEvidence(p, unusedBrokerFinding(node.ID, place, health), broker))
+		case node.State == nodestate.Unreachable:
+			if !hasAddressFinding(p, node) {
+				p.Report(unreachableBrokerFinding(p, node))
+			}
+		case node.State == nodestate.Stalled, node.State == nodestate.Lagging && !node.IsVoter:
+			p.Report(brokerBehindFinding(node, place))
+		case node.State == nodestate.Lagging, node.State == nodestate.ReplacedDisk && !broker.Fenced:
+			// checkQuorumHealth reports the voter.
+		case node.HasProblem():
+			f := withShutdownEvidence(p, unavailableBrokerFinding(node, place, health), broker)
+			p.Report(warnOfUnseenDisk(p, f, health))
+		}
+	}
+}
+
+// hasAddressFinding reports whether another check names the reason why a broker is unreachable.
+func hasAddressFinding(p *check.Pass, node nodestate.Node) bool {
+	fault := addressFaults(p)[node.ID]
+	hasUnknownHost := slices.ContainsFunc(p.Cluster.AdvertisedHosts, func(host *facts.AdvertisedHost) bool {
+		return host.NodeID == node.ID && isUnknownHost(p, host)
+	})
+	return node.SharesAddress || hasUnknownHost || fault != noAddressFault && fault != unexplainedFailure
+}
+
+func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Finding {
+	place := advertisedPlace(p, &facts.AdvertisedBroker{NodeID: node.ID, Address: node.Address})
+	f := advertisedAddress.At(place, "broker %d is %s at its advertised address %s",
+		node.ID, node.State.Phrase(), node.Address)
+	f.NodeID = &node.ID
+	f = f.WithEvidence(node.Evidence...)
+
+	// The last fetch of a node that has just stopped is still recent. It counts only if the quorum works.
+	leader := p.Cluster.LeaderQuery()
+	isRunning := node.Fetches && leader != nil && leader.Progress.Works()
+	if node.IsSilent { // a broker whose request threads are blocked still fetches the metadata log
+		f.Fix = hungNodeFix(node.ID)
+		if isRunning {
+			f.Fix = f.Fix.Casef("If the broker is working").Thenf("Check advertised.listeners and any port mapping.")
+		}
+		return f
+	}
+	if !isRunning { // without a quorum leader, a stopped broker is never fenced
+		f.Fix = finding.Casef("If the broker is running").Thenf("Check its advertised.listeners and any firewall.").
+			Casef("Otherwise").Then(startFix("broker", node.ID))
+		return f
+	}
+
+	f = f.WithEvidence(fmt.Sprintf("broker %d is running, according to the quorum leader", node.ID))
+	f.Fix = finding.Casef("If the address is correct").Thenf("Check the firewall and any port mapping.").
+		Casef("Otherwise").Thenf("Correct advertised.listeners on broker %d.", node.ID).
+		Then(restartFix("broker", node.ID))
+	return f
+}
+
+func brokerBehindFinding(node nodestate.Node, place finding.Place) finding.Finding {
+	f := brokerBehind.At(place, "broker %d is %s", node.ID, node.State.Phrase()).WithEvidence(node.Evidence...)
+	f.NodeID = &node.ID
+	if node.State == nodestate.Stalled {
+		f.Severity = finding.Error
+	} else if node.Lag != nil && *node.Lag > 0 {
+		f = f.WithEvidence(fmt.Sprintf("broker %d is %d metadata records behind", node.ID, *node.Lag))
+	}
+	f.Fix = finding.Fixf("Look for errors in the server log of broker %d.", node.ID).
+		Casef("If the broker is not creating replicas, and does not catch up").Then(restartFix("broker", node.ID))
+	return f
+}
+
+// unavailableBrokerFinding describes a broker whose replicas are unavailable, and marks its affected
+// partitions as listed. The finding is an error if clients are affected.
+func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *brokerHealth) finding.Finding {
+	id := node.ID
+	metadata := health.metadata
+	f := brokerDown.At(place, "broker %d is %s", id, node.State.Phrase())
+	f.NodeID = &id
+	f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the metadata at offset %d (%s).",
+		metadata.Provenance.Offset, text.FormatTime(metadata.Provenance.Timestamp))
+	if health.view != nil {
+		f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the broker at %s.", health.view.Server)
+	}
+
+	switch {
+	case node.State == nodestate.CutOff:
+		f.Severity = finding.Error
+		f.Why = "The broker is running and answers clients, but its metadata is stale."
+		f.Fix = finding.Fixf("Restore the connection from broker %d to the controller listener.", id)
+	case node.State == nodestate.Starting:
+		f = f.WithEvidence("the broker has registered and fetches the metadata log, but has not been unfenced yet")
+		f.Fix = finding.Fixf("Wait for broker %d. After an unclean shutdown, it first recovers its logs, "+
+			"and a restart would delay that.", id).
+			Casef("If the broker stays fenced").Thenf("Look for progress or errors in its server log.")
+	case node.State == nodestate.ShuttingDown:
+		f.Why = "The broker has given up its partitions. A controlled shutdown ends only when all other " +
+			"unfenced brokers have fetched that change."
+		f.Fix = finding.Fixf("Wait for the process of broker %d to end.", id)
+	case node.RunsWithoutServing:
+		f.Message += describeSilence(node)
+		f = f.WithEvidence(fmt.Sprintf("a process with node ID %d is running and fetches the metadata log", id))
+		f.Fix = finding.Fixf("Read the end of the server log of broker %d. It shows whether the broker is "+
+			"recovering its logs, shutting down, or failing to register or to send heartbeats.", id).
+			Casef("If the broker is recovering its logs or shutting down").Thenf("Wait for it to finish.")
+	case node.Fetches || node.State == nodestate.ReplacedDisk:
+		f.Fix = finding.Fixf("Broker %d is running. Look for heartbeat errors in its server log.", id)
+	case node.IsSilent:
+		f.Message = fmt.Sprintf("broker %d %s", id, isSilent)
+		f.Fix = hungNodeFix(id)
+		if !metadata.Brokers[id].Fenced { // it still leads its partitions
+			f.Severity = finding.Error
+		}
+	case node.WasShutDown:
+		f.Message = fmt.Sprintf("broker %d is down%s", id, afterShutdown)
+		f.Fix = withShutdownAdvice(startFix("broker", id))
+		if metadata.Brokers[id].Fenced { // see the next case
+			f.Fix = f.Fix.Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+		}
+	case !metadata.Brokers[id].Fenced:
+		// The fencing will elect new leaders, so advice for a lost broker would be premature.
+		f.Severity = finding.Error
+		f.Why = "Clients cannot use the partitions that the broker leads until the controller fences it."
+		f.Fix = startFix("broker", id)
+	case node.State == nodestate.Fenced && health.view != nil: // the quorum could not be queried
+		f.Fix = finding.Casef("If the broker is not running").Then(startFix("broker", id)).
+			Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+	default:
+		if node.State == nodestate.Fenced { // a stored log does not show more
+			f.Message = fmt.Sprintf("broker %d is down (fenced)", id)
+		}
+		f.Fix = startFix("broker", id).Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+	}
+
+	// The first partition has the worst effect.
+	affected := health.affectedBy(id)
+	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
+		f.Severity = finding.Error
+	}
+	return health.withListedPartitions(f, affected).WithEvidence(node.Evidence...)
+}
+
+// describeSilence continues the headline "broker 1 is fenced" with the result of contacting the broker.
+func describeSilence(node nodestate.Node) string {
+	switch {
+	case node.IsLocallyDown:
+		return " and not listening"
+	case len(node.Evidence) > 0:
+		return " and does not answer"
+	default:
+		return "" // the broker was not contacted
+	}
+}
+
+// warnOfUnseenDisk qualifies the advice to start a broker for which a replicated partition is waiting. Kafka
+// will elect that broker whatever its disk contains, and only the disk shows whether it has lost records.
+func warnOfUnseenDisk(p *check.Pass, f finding.Finding, health *brokerHealth) finding.Finding {
+	id := *f.NodeID
+	isGiven := slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+	isAwaited := slices.ContainsFunc(health.affectedBy(id), func(affected impact.Partition) bool {
+		partition, _ := health.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+		return affected.Effect == impact.Offline && len(partition.Replicas) > 1 &&
+			partition.IsCandidate(id)
+	})
+	isStart := func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart }
+	if isAwaited && !isGiven && slices.ContainsFunc(f.Steps(), isStart) {
+		f.Fix = finding.Forbidf(finding.Action{}, "If broker %d lost power or a disk, run 'kraftctl doctor' on its "+
+			"host before you start it.", id).Then(f.Fix)
+	}
+	return f
+}

@@ -1,0 +1,335 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+var brokerDown = finding.Register(finding.Rule{
+	Slug:     "broker-down",
+	Severity: finding.Warning,
+	Impact:   finding.Outage,
+	// A broker that cannot reach the quorum leader is fenced, although it is running.
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			start.StaleLeader, start.MetadataLost, quorum.TwoLeaders, brokersLockedOut,
+			controllerAddressUnusable,
+		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, advertisedAddress},
+		AnyError: finding.OfSameNode,
+	},
+	What: "A broker is down, starting, shutting down or fenced, so its replicas are unavailable.",
+	Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
+		"with acks=all.",
+	Fix: "If the broker is down, start it.\n" + lostBrokerFix,
+})
+
+// lostBrokerFix is the general form of [adviceForLostBroker].
+const lostBrokerFix = "If the broker is permanently lost, run 'kraftctl doctor' on the running cluster, which " +
+	"prints the next step."
+
+// ReplicasNotInSync is the rule for a running broker that is missing from some ISRs.
+var ReplicasNotInSync = finding.Register(finding.Rule{
+	Slug:      "replicas-not-in-sync",
+	Severity:  finding.Warning,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			quorum.TwoLeaders, brokersLockedOut, start.BrokerLoginRefused, connectionRejected,
+			leaderUnreachable, &validate.AdvertisedCollision.Rule, &validate.SecurityProtocolDiffers.Rule,
+			&validate.InterBrokerListenerDiffers.Rule, &validate.AdvertisedLocalhost.Rule,
+		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, repeatedFencing, repeatedISRChanges},
+		AnyError: finding.OfSameNode,
+	},
+	What: "A broker is running, but some of its replicas are not catching up with their leaders.",
+	Why:  "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
+	Fix:  "Unless the broker has just started, check its server log for disk and authentication errors.",
+})
+
+var brokersCheck = &check.Check{
+	Subject: string(check.AreaPartitions),
+	Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
+	Optional: nodestate.Kinds | facts.KindAdvertised | facts.KindBrokerProbes | facts.KindConfig |
+		facts.KindRecentChanges | facts.KindServerLogs | facts.KindDirectories | facts.KindReplicas |
+		facts.KindMetadataLog | facts.KindAdvertisedHosts | facts.KindStores |
+		facts.KindRemoteConfigs | facts.KindRunningConfig | facts.KindPods,
+	Metadata: check.ObservedMetadata,
+	Cluster:  checkBrokers,
+}
+
+// brokerHealth is the state of the brokers and partitions that the report functions of
+// checkBrokers share.
+type brokerHealth struct {
+	metadata *image.Image
+	source   finding.Place // where the metadata comes from
+	advice   disks.Cluster // builds the fixes that change partitions
+
+	view *facts.BrokerView // nil unless metadata comes from a broker
+
+	states      nodestate.Table
+	lacksLeader bool // the quorum was queried, and no leader responded
+
+	// affected are the partitions that are offline or at risk, the worst first.
+	affected []impact.Partition
+	// affectedByBroker indexes affected by the brokers of the replicas. It is nil until it is needed.
+	affectedByBroker map[int32][]*impact.Partition
+	// listed records the affected partitions that a finding has named, so that
+	// reportUnavailablePartitions does not repeat them.
+	listed map[metadata.TopicPartition]bool
+
+	// unavailableReplicas are the partitions of each broker that is fenced or not registered.
+	unavailableReplicas map[int32][]string
+
+	// throttled caches [brokerHealth.hasThrottledReplica]. It is nil until it is needed.
+	throttled map[int32]bool
+}
+
+// latestMetadata returns [check.Pass.ObservedMetadata], or the metadata of the second look if there was one.
+func latestMetadata(p *check.Pass) *image.Image {
+	metadata, _ := p.ObservedMetadata()
+	if metadata == nil || p.Cluster.SecondLook == nil {
+		return metadata
+	}
+	return p.SettledMetadata(metadata)
+}
+
+// riskList is the type under which the result of partitionsAtRisk is cached.
+type riskList []impact.Partition
+
+// partitionsAtRisk returns the partitions in [latestMetadata] that are offline or at risk, the worst
+// first. That metadata must be known.
+func partitionsAtRisk(p *check.Pass) []impact.Partition {
+	return check.Cached(p, func() riskList {
+		model := impact.Cluster{State: latestMetadata(p), Defaults: map[string]string{}}
+
+		// The metadata log lacks the values in the brokers' files.
+		model.BrokerValues = map[int32]map[string]string{}
+		for id, running := range runningConfigs(p) {
+			if value := running.Value[impact.MinISR].File; value != nil {
+				model.BrokerValues[id] = map[string]string{impact.MinISR: *value}
+			}
+		}
+		if view := p.Cluster.BrokerView; view != nil {
+			maps.Copy(model.Defaults, view.TopicDefaults)
+		}
+		for _, n := range check.Configured(p.GivenNodes) {
+			model.Configure(n.Node)
+		}
+		return affectedPartitions(model)
+	})
+}
+
+// newBrokerHealth finds the affected partitions. state must be [latestMetadata].
+func newBrokerHealth(p *check.Pass, state *image.Image, source finding.Place) *brokerHealth {
+	return &brokerHealth{
+		metadata:            state,
+		source:              source,
+		advice:              p.AdviceBasis(state, !p.Cluster.StoredMetadata.Known()),
+		view:                p.Cluster.BrokerView,
+		states:              nodeStates(p),
+		lacksLeader:         p.Cluster.LeaderQuery() == nil && hasLeaderlessQuery(p.Cluster),
+		affected:            partitionsAtRisk(p),
+		listed:              map[metadata.TopicPartition]bool{},
+		unavailableReplicas: partitionsOnUnavailableBrokers(state),
+	}
+}
+
+// affectedBy returns the affected partitions that have a replica on a broker.
+func (h *brokerHealth) affectedBy(id int32) []impact.Partition {
+	if h.affectedByBroker == nil {
+		h.affectedByBroker = indexByBroker(h.affected, h.metadata)
+	}
+
+	var partitions []impact.Partition
+	for _, partition := range h.affectedByBroker[id] {
+		partitions = append(partitions, *partition)
+	}
+	return partitions
+}
+
+// indexByBroker lists each partition under the brokers that have one of its replicas.
+func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int32][]*impact.Partition {
+	index := map[int32][]*impact.Partition{}
+	for i := range partitions {
+		affected := &partitions[i]
+
+		// The partitions were derived from metadata, so the lookup succeeds.
+		partition, _ := metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+		for j, broker := range partition.Replicas {
+			isRepeated := slices.Contains(partition.Replicas[:j], broker)
+			if !isRepeated {
+				index[broker] = append(index[broker], affected)
+			}
+		}
+	}
+	return index
+}
+
+// withListedPartitions returns f with some affected partitions as its evidence and subject, and
+// adds them to h.listed.
+func (h *brokerHealth) withListedPartitions(f finding.Finding, partitions []impact.Partition) finding.Finding {
+	for _, partition := range partitions {
+		h.listed[partition.TopicPartition()] = true
+	}
+	f.AddTopics(topicsOf(partitions)...)
+	return f.WithEvidence(describeEffects(partitions)...)
+}
+
+// topicsOf returns the topic of each partition.
+func topicsOf(partitions []impact.Partition) []string {
+	return sliceutil.Map(partitions, func(partition impact.Partition) string { return partition.Topic })
+}
+
+// isDown reports whether a broker is unregistered or fenced, or is about to be fenced.
+func (h *brokerHealth) isDown(id int32) bool {
+	broker := h.metadata.Brokers[id]
+	node := h.states.Node(id)
+	hasLeft := node.State == nodestate.Down || node.State == nodestate.CutOff
+	return broker == nil || broker.Fenced || hasLeft || node.IsLocallyDown
+}
+
+// checkBrokers reports the brokers that are down or lagging, and the partitions that are
+// affected by them.
+func checkBrokers(p *check.Pass) {
+	metadata, source := p.ObservedMetadata()
+	if metadata == nil {
+		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != facts.NotCollected {
+			p.SkipUnknown(string(check.AreaPartitions), reason)
+		}
+		return
+	}
+
+	// The metadata on a pod's volume is outdated if the quorum has failed. If it has not, the running
+	// cluster reports the same problems.
+	if p.Cluster.StoredMetadata.Known() && len(p.Cluster.AllPods()) > 0 {
+		return
+	}
+
+	// A broker that has just started catches up within moments, and an election ends as
+	// quickly. Metadata that was read after a pause shows only the lasting problems.
+	if p.Cluster.SecondLook != nil || isUnsettled(metadata) || nodeStates(p).IsInTransition {
+		metadata = p.SettledMetadata(metadata)
+	}
+
+	// The order matters: reportUnavailablePartitions omits the partitions that the findings
+	// about brokers have already listed.
+	health := newBrokerHealth(p, metadata, source)
+	reportFailedDisks(p, health)
+	reportUnregisteredBrokers(p, health)
+	reportBrokerStates(p, health)
+	reportLaggingReplicas(p, health)
+	reportUnavailablePartitions(p, health)
+	if f := health.advice.FindEndlessReassignments(); f != nil {
+		f.Place = source
+		p.Report(*f)
+	}
+	p.MarkChecked(check.AreaPartitions)
+}
+
+// isUnsettled reports whether an unfenced broker has a replica that is out of sync or has no leader.
+func isUnsettled(metadata *image.Image) bool {
+	for _, partition := range metadata.Topics.Unsettled() {
+		for _, id := range partition.Replicas {
+			broker := metadata.Brokers[id]
+			if broker == nil || broker.Fenced {
+				continue
+			}
+			if isLagging(&partition, id) || partition.Offline() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// reportFailedDisks reports running brokers whose failed disk has the last replica of a
+// partition.
+func reportFailedDisks(p *check.Pass, health *brokerHealth) {
+	for _, id := range slices.Sorted(maps.Keys(disks.BrokersWithFailedDisk(health.metadata))) {
+		if health.isDown(id) {
+			continue
+		}
+		if f := health.advice.FindLastReplicasOnFailedDisk(health.metadata.Brokers[id]); f != nil {
+			f.Place = p.PlaceOfNode(id, health.source)
+			p.Report(*f)
+		}
+	}
+}
+
+// unusedBrokerFinding describes a fenced broker without replicas, which may have been removed.
+func unusedBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
+	f := brokerDown.At(place, "broker %d is %s and has no replicas", id, health.states.Node(id).State.Phrase())
+	f.NodeID = &id
+	f.Severity = finding.Info
+	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
+		"unregister it."
+
+	if health.view != nil {
+		f.Fix = finding.Casef("If broker %d was removed permanently", id).Then(adviceForLostBroker(id, health))
+		return f
+	}
+
+	unregister := disks.BrokerConnection(health.metadata).UnregisterBroker(id)
+	f.Fix = finding.Fixf("If broker %d was removed permanently, unregister it.", id).Run(unregister).
+		Risky(risky.UnregisterBroker, risky.Observed{
+			risky.AssignmentsAreCurrent: health.advice.IsLive,
+			risky.BrokerHasNoReplicas:   !health.metadata.Topics.HasReplicaOn(id),
+		})
+	return f
+}
+
+// adviceForLostBroker returns the steps that remove a broker that is permanently lost.
+func adviceForLostBroker(id int32, health *brokerHealth) finding.Fix {
+	if health.view != nil {
+		return askControllerFix(health)
+	}
+	return health.advice.LostBrokerAdvice(id).
+		Or(finding.Advice("Reassign its partitions, then run 'kraftctl doctor' again."))
+}
+
+// effectDescriptions are sorted with the worst effect first.
+var effectDescriptions = []struct {
+	effect      impact.Effect
+	description string
+}{
+	{effect: impact.Offline, description: "without a leader"},
+	{effect: impact.LosesRecords, description: "at risk of losing records"},
+	{effect: impact.RefusesWrites, description: "below min.insync.replicas"},
+	{effect: impact.LastCopy, description: "with only 1 in-sync replica"},
+}
+
+// describeEffects returns one line for each effect that some of the partitions have.
+func describeEffects(partitions []impact.Partition) []string {
+	var lines []string
+	for _, row := range effectDescriptions {
+		var names []string
+		for _, partition := range partitions {
+			if partition.Effect == row.effect {
+				names = append(names, partition.TopicPartition().String())
+			}
+		}
+		if len(names) > 0 {
+			count := text.Count(len(names), "partition")
+			lines = append(lines, fmt.Sprintf("%s %s (%s)", count, row.description, text.JoinFirstTen(names)))
+		}
+	}
+	return lines
+}

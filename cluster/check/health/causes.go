@@ -1,0 +1,277 @@
+// This file groups findings by their causes. Each rule declares its [finding.Causes].
+
+package health
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// causeAnalysis relates findings to each other through their rules and their nodes.
+type causeAnalysis struct {
+	nodes []*facts.Node
+}
+
+// rulesBySlug finds the declarations of a finding's rule.
+var rulesBySlug = sync.OnceValue(func() map[string]*finding.Rule {
+	rules := map[string]*finding.Rule{}
+	for _, rule := range finding.Rules() {
+		rules[rule.Slug] = rule
+	}
+	return rules
+})
+
+// ruleOf returns the rule of f. A rule that is not registered has no causes or effects.
+func ruleOf(f finding.Finding) *finding.Rule {
+	if rule := rulesBySlug()[f.Rule]; rule != nil {
+		return rule
+	}
+	return &finding.Rule{Slug: f.Rule}
+}
+
+// group returns one finding for each fault, in the order of the report.
+func (a causeAnalysis) group(findings []finding.Finding) []finding.Finding {
+	return mergeSharedSymptoms(a.groupByCause(mergeLoggedWarnings(findings)))
+}
+
+// groupByCause sorts findings, and moves each finding that another one explains into that finding's
+// Related list. It drops a finding that is a less precise copy of another. A cause takes over the
+// prohibitions of the errors among its effects.
+func (a causeAnalysis) groupByCause(findings []finding.Finding) []finding.Finding {
+	var sorted []finding.Finding
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), a.compare) {
+		if !slices.ContainsFunc(sorted, func(other finding.Finding) bool { return isLessPreciseCopy(f, other) }) {
+			sorted = append(sorted, f)
+		}
+	}
+
+	roots := a.findRoots(sorted)
+	grouped := slices.Clone(sorted)
+	for i, effect := range sorted {
+		if root := roots[i]; root != i {
+			grouped[root] = a.withEffect(grouped[root], effect)
+		}
+	}
+
+	causes := []finding.Finding{}
+	for i, f := range grouped {
+		if roots[i] == i {
+			causes = append(causes, f)
+		}
+	}
+	return causes
+}
+
+// findRoots returns for each of the sorted findings the index of the finding under which it is listed,
+// or else its own index.
+func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
+	const unvisited, visiting = -1, -2
+	roots := slices.Repeat([]int{unvisited}, len(findings))
+
+	var rootOf func(i int) int
+	rootOf = func(i int) int {
+		if roots[i] != unvisited {
+			return roots[i]
+		}
+		roots[i] = visiting
+
+		f := findings[i]
+		root := i
+		for j, cause := range findings {
+			isRepeated := j < i && a.repeats(cause, f)
+			if !isRepeated && !a.explains(cause, f) {
+				continue
+			}
+
+			// A finding with a fix of its own is hidden only by its direct cause. Two stopped
+			// controllers both need a start, although the missing leader explains each of them.
+			found := rootOf(j)
+			canHide := found == j || found != visiting && f.IsSymptom
+			if canHide && (isRepeated || !contradicts(f, findings[found])) {
+				root = found
+				break
+			}
+		}
+		roots[i] = root
+		return root
+	}
+
+	for i := range findings {
+		rootOf(i)
+	}
+	return roots
+}
+
+// contradicts reports whether effect is an error that prohibits a step of cause. Both must then be
+// printed, because no fix overrules itself. A cause that prohibits a start has its own order of starts.
+func contradicts(effect, cause finding.Finding) bool {
+	isProhibited := func(step finding.Step) bool { return effect.Overrules(cause, step.Action) }
+	return effect.Severity == finding.Error && !cause.Prohibits(finding.Start()) &&
+		slices.ContainsFunc(cause.Steps(), isProhibited)
+}
+
+// withEffect returns cause with effect in its Related list.
+func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding {
+	related := finding.Related{Place: effect.Place, Message: effect.MessageWithEvidence()}
+	if cause.Place == effect.Place {
+		related.Excerpt = "" // the cause already quotes this line
+	}
+
+	// The failed connections to a stopped node, and the quote of a failed write, add nothing to the cause.
+	owner := a.ownerOf(effect)
+	isObvious := owner != nil && owner.IsDown() && check.HasRule(effect, notReady, controllersUnavailable)
+	if isObvious || check.HasRule(effect, writesNotReplicated) {
+		related.Headline = effect.Message
+	}
+	cause.Related = slices.Concat(cause.Related, []finding.Related{related}, effect.Related)
+
+	// A mere precaution, such as keeping the remaining voters up, must yield to the cause's fix.
+	if effect.Severity == finding.Error {
+		cause.Fix = check.WithProhibitions(cause.Fix, effect.Forbids)
+	}
+	return cause
+}
+
+// explains reports whether f follows from cause, according to the declarations of their rules. A
+// cause is never less severe than its effect.
+func (a causeAnalysis) explains(cause, f finding.Finding) bool {
+	// A log that belongs to no known node has no cluster.
+	isOtherCluster := cause.Cluster != f.Cluster && f.Cluster != ""
+	if cause.Rule == f.Rule || cause.Severity < f.Severity || !cause.IsFault() || f.IsIndependent || isOtherCluster {
+		return false
+	}
+
+	// A missing leader can follow from a logged error as well as cause it, and only the error has a fix.
+	if cause.IsSymptom && isRecognizedError(f) {
+		return false
+	}
+
+	// A stopped broker needs a start of its own once an outage is over.
+	owner := a.nodeOf(f)
+	isStoppedBroker := owner != nil && !owner.Settings().IsController() && check.HasRule(f, notReady) && needsStart(f)
+	if isStoppedBroker && isAboutQuorum(cause) && cause.Impact == finding.Outage && !cause.Prohibits(finding.Start()) {
+		return false
+	}
+
+	causes := ruleOf(f).Causes
+	effects := ruleOf(cause).Effects
+	switch {
+	case check.HasRule(cause, causes.InCluster...) || check.HasRule(f, effects.InCluster...):
+		return true
+	case slices.Contains(effects.Keys, f.Key):
+		return true
+	case check.HasRule(cause, causes.OnNode...) || check.HasRule(f, effects.OnNode...):
+		hasSameID := cause.NodeID != nil && f.NodeID != nil && *cause.NodeID == *f.NodeID
+		return hasSameID || a.areOnSameNode(cause, f)
+	default:
+		return a.isErrorOf(causes.AnyError, cause, f)
+	}
+}
+
+// isErrorOf reports whether cause is an error in the files of a node that scope selects for f.
+func (a causeAnalysis) isErrorOf(scope finding.ErrorScope, cause, f finding.Finding) bool {
+	// A fault that only degrades the cluster does not stop a node, wherever it was found.
+	canStopNode := cause.Severity == finding.Error && !cause.IsSymptom && cause.Impact != finding.Degraded
+	if scope == finding.OfNoNode || !canStopNode {
+		return false
+	}
+	isReversed := f.Severity == finding.Error && canFollow(ruleOf(cause), ruleOf(f))
+	if isReversed || ruleOf(cause).Effects.NotOfItsNode {
+		return false
+	}
+
+	if scope == finding.OfSameNode {
+		return a.areOnSameNode(cause, f)
+	}
+	node := a.nodeOf(cause)
+	return node != nil && node.Settings().IsController() &&
+		f.MayBeSameNode(finding.Subject{NodeID: &node.Settings().NodeID})
+}
+
+// canFollow reports whether the declared causes of rule lead to cause. The declarations have no
+// cycles, because the compiler rejects variables that refer to each other.
+func canFollow(rule, cause *finding.Rule) bool {
+	return slices.ContainsFunc(slices.Concat(rule.Causes.InCluster, rule.Causes.OnNode), func(r *finding.Rule) bool {
+		return r == cause || canFollow(r, cause)
+	})
+}
+
+// repeats reports whether two findings describe one fault, and can be printed as one.
+func (a causeAnalysis) repeats(x, y finding.Finding) bool {
+	// The linter finds these faults in the files, and another check finds them in the cluster.
+	if check.HasRule(x, tooFewBrokersRules...) && check.HasRule(y, tooFewBrokersRules...) {
+		return x.Key == y.Key && x.Cluster == y.Cluster
+	}
+	if x.Rule != y.Rule {
+		return false
+	}
+	if check.HasRule(x, &validate.ClusterIDDiffers.Rule) && a.areOnSameNode(x, y) {
+		return true
+	}
+
+	if isNodeSymptom(x) && isNodeSymptom(y) && *x.NodeID != *y.NodeID {
+		return false // mergeSharedSymptoms also counts the nodes in the headline
+	}
+
+	// A group shows only the severity and the fix of its first finding.
+	if x.Severity != y.Severity || !x.Fix.Equal(y.Fix) || !slices.Equal(x.Topics, y.Topics) {
+		return false
+	}
+
+	// One mistake in a configuration is often copied to every node, and every node finds the
+	// same problems of the quorum.
+	isSameKey := x.Key != "" && x.Key == y.Key
+	isSameQuorum := isAboutQuorum(x) && x.Cluster == y.Cluster
+	return x.File == y.File || a.areOnSameNode(x, y) || isSameKey || isSameQuorum
+}
+
+func isAboutQuorum(f finding.Finding) bool {
+	return check.HasRule(f, controllersUnavailable) || check.HasRule(f, quorum.Rules...)
+}
+
+// isLessPreciseCopy reports whether a check has reported f, and the linter has reported the
+// same fault as other. Only the linter's findings have an excerpt.
+func isLessPreciseCopy(f, other finding.Finding) bool {
+	isLessPrecise := f.Excerpt == "" && other.Excerpt != "" && (f.Line == 0 || f.Line == other.Line)
+	mayBeSameKey := f.Key == "" || other.Key == "" || f.Key == other.Key
+	return f.Rule == other.Rule && f.File == other.File && isLessPrecise && mayBeSameKey
+}
+
+// ownerOf returns the node to which the file of a finding belongs, or nil. Nodes on different
+// machines can have the same paths, so the node in the finding's subject takes precedence.
+func (a causeAnalysis) ownerOf(f finding.Finding) *facts.Node {
+	var first *facts.Node
+	for _, n := range a.nodes {
+		if !n.Owns(f.File) {
+			continue
+		}
+		if f.NodeID == nil || *f.NodeID == n.Settings().NodeID {
+			return n
+		}
+		first = cmp.Or(first, n)
+	}
+	return first
+}
+
+// nodeOf returns the owner of the file of f, unless f is about another node. The metadata log of one
+// node shows the faults of all nodes.
+func (a causeAnalysis) nodeOf(f finding.Finding) *facts.Node {
+	owner := a.ownerOf(f)
+	if owner == nil || f.NodeID != nil && owner.Settings().NodeID >= 0 && *f.NodeID != owner.Settings().NodeID {
+		return nil
+	}
+	return owner
+}
+
+// areOnSameNode reports whether two findings are about the files of one node.
+func (a causeAnalysis) areOnSameNode(x, y finding.Finding) bool {
+	node := a.nodeOf(x)
+	return node != nil && node == a.nodeOf(y)
+}

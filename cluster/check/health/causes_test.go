@@ -1,0 +1,385 @@
+package health
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/check/loading"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+func TestGroupByCause(t *testing.T) {
+	newFinding := func(rule *finding.Rule, severity finding.Severity, file string) finding.Finding {
+		f := rule.At(finding.Place{File: file}, "%s in %s", rule.Slug, file)
+		f.Severity = severity
+		return f
+	}
+
+	with := func(f finding.Finding, change func(*finding.Finding)) finding.Finding {
+		change(&f)
+		return f
+	}
+	sameWhy := func(f *finding.Finding) { f.Why = "The node will fail to start." }
+	otherFix := func(f *finding.Finding) { f.Fix = finding.Advice("Do something else.") }
+	withKey := func(key string) func(*finding.Finding) { return func(f *finding.Finding) { f.Key = key } }
+	onNode := func(id int32) func(*finding.Finding) { return func(f *finding.Finding) { f.NodeID = &id } }
+
+	tests := []struct {
+		name     string
+		findings []finding.Finding
+		want     []string // the messages; effects are indented
+	}{
+		{
+			name: "the rank comes first, then the file",
+			findings: []finding.Finding{
+				newFinding(disks.LastReplica, finding.Warning, "a"),
+				newFinding(notReady, finding.Error, "b"),
+				newFinding(notReady, finding.Error, "a"),
+				newFinding(&validate.ClusterIDDiffers.Rule, finding.Error, "b"),
+			},
+			want: []string{
+				"cluster-id-differs in b", "node-not-ready in a", "node-not-ready in b", "last-replica-lost in a",
+			},
+		},
+		{
+			name: "a missing leader explains why a node is not ready",
+			findings: []finding.Finding{
+				newFinding(notReady, finding.Error, "a"),
+				newFinding(controllersUnavailable, finding.Error, "b"),
+			},
+			want: []string{"quorum-unavailable in b", "  node-not-ready in a"},
+		},
+		{
+			name: "an unreachable leader precedes log errors, and explains its followers",
+			findings: []finding.Finding{
+				newFinding(ReplicasNotInSync, finding.Error, "a"),
+				newFinding(nodeLog, finding.Error, "b"),
+				newFinding(leaderUnreachable, finding.Error, "c"),
+			},
+			want: []string{"partition-leader-unreachable in c", "  replicas-not-in-sync in a", "server-log-error in b"},
+		},
+		{
+			name: "independent faults with the same consequence",
+			findings: []finding.Finding{
+				with(newFinding(start.FileOwner, finding.Error, "a"), sameWhy),
+				with(newFinding(start.Certificate, finding.Error, "a"), sameWhy),
+			},
+			want: []string{start.Certificate.Slug + " in a", start.FileOwner.Slug + " in a"},
+		},
+		{
+			name: "a repetition is grouped only if it has the same fix",
+			findings: []finding.Finding{
+				newFinding(controllersUnavailable, finding.Error, "a"),
+				with(newFinding(controllersUnavailable, finding.Error, "a"), otherFix),
+				newFinding(controllersUnavailable, finding.Error, "b"),
+			},
+			want: []string{"quorum-unavailable in a", "  quorum-unavailable in b", "quorum-unavailable in a"},
+		},
+		{
+			name: "the problems of different controllers",
+			findings: []finding.Finding{
+				with(newFinding(quorum.VoterRules[1], finding.Warning, "a"), onNode(1)),
+				with(newFinding(quorum.VoterRules[2], finding.Warning, "a"), onNode(2)),
+			},
+			want: []string{quorum.VoterRules[2].Slug + " in a", quorum.VoterRules[1].Slug + " in a"},
+		},
+		{
+			name: "the linter's finding replaces only a finding about the same key",
+			findings: []finding.Finding{
+				with(newFinding(start.Certificate, finding.Error, "a"), func(f *finding.Finding) {
+					f.Place = finding.Place{File: "a", Line: 1, Excerpt: "x=1"}
+					f.Key = "x"
+				}),
+				with(newFinding(start.Certificate, finding.Error, "a"), func(f *finding.Finding) { f.Key = "x" }),
+				with(newFinding(start.Certificate, finding.Error, "a"), func(f *finding.Finding) { f.Key = "y" }),
+			},
+			want: []string{start.Certificate.Slug + " in a", "  " + start.Certificate.Slug + " in a"},
+		},
+		{
+			name: "too few brokers, found by a check and by the linter",
+			findings: []finding.Finding{
+				with(newFinding(tooFewBrokersRules[1], finding.Warning, "a"), withKey("x")),
+				with(newFinding(tooFewBrokersRules[1], finding.Warning, "b"), withKey("y")),
+				with(newFinding(tooFewBrokersRules[0], finding.Error, "a"), withKey("x")),
+			},
+			want: []string{
+				"consumer-groups-cannot-work in a",
+				"  replication-factor-exceeds-brokers in a",
+				"replication-factor-exceeds-brokers in b",
+			},
+		},
+		{
+			name: "the address of one broker does not explain why another is down",
+			findings: []finding.Finding{
+				with(newFinding(brokerDown, finding.Error, "a"), onNode(1)),
+				with(newFinding(advertisedAddress, finding.Error, "b"), onNode(3)),
+			},
+			want: []string{"advertised-address-unreachable in b", "broker-down in a"},
+		},
+		{
+			name: "an error in a server log precedes a broker that is down",
+			findings: []finding.Finding{
+				newFinding(brokerDown, finding.Error, "a"),
+				newFinding(nodeLog, finding.Error, "b"),
+			},
+			want: []string{"server-log-error in b", "broker-down in a"},
+		},
+		{
+			name: "an effect that prohibits a step of its cause is not hidden",
+			findings: []finding.Finding{
+				with(newFinding(brokerDown, finding.Error, "a"), func(f *finding.Finding) {
+					f.Fix = startFix("broker", 1)
+				}),
+				with(newFinding(partitionUnavailable, finding.Error, "b"), func(f *finding.Finding) {
+					f.Fix = finding.Forbidf(finding.Start(1), "Do not start broker 1.")
+				}),
+			},
+			want: []string{"broker-down in a", "partition-unavailable in b"},
+		},
+		{
+			name: "a missing leader does not hide a recognized error",
+			findings: []finding.Finding{
+				newFinding(controllersUnavailable, finding.Error, "a"),
+				newFinding(nodeLog, finding.Error, "b"),
+			},
+			want: []string{"server-log-error in b", "quorum-unavailable in a"},
+		},
+		{
+			name: "a warning explains no error",
+			findings: []finding.Finding{
+				newFinding(notReady, finding.Error, "a"),
+				newFinding(controllersUnavailable, finding.Warning, "b"),
+			},
+			want: []string{"node-not-ready in a", "quorum-unavailable in b"},
+		},
+		{
+			name: "a symptom follows its cause into a group, but a finding with its own fix does not",
+			findings: []finding.Finding{
+				newFinding(partitionUnavailable, finding.Error, "a"),
+				with(newFinding(brokerDown, finding.Error, "b"), onNode(1)),
+				with(newFinding(advertisedAddress, finding.Error, "c"), onNode(1)),
+				newFinding(loggedFault, finding.Error, "d"),
+				newFinding(controllersUnavailable, finding.Error, "e"),
+				newFinding(strimziClusterID, finding.Error, "f"),
+			},
+			want: []string{
+				"advertised-address-unreachable in c", "  broker-down in b", "  partition-unavailable in a",
+				"strimzi-cluster-id-differs in f", "  quorum-unavailable in e",
+				"server-log-lasting-fault in d",
+			},
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var got []string
+			for _, cause := range (causeAnalysis{}).groupByCause(test.findings) {
+				got = append(got, cause.Message)
+				for _, effect := range cause.Related {
+					got = append(got, "  "+effect.Message)
+				}
+			}
+
+			if !slices.Equal(got, test.want) {
+				t.Errorf("groupByCause() = %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+// The usual fixes of these effects start a node or change the voters, which would make the loss permanent.
+func TestLossHidesHarmfulFixes(t *testing.T) {
+	stoppedNodes := []*finding.Rule{nodeDown, brokerDown, notReady}
+	effectsByCause := map[*finding.Rule][]*finding.Rule{
+		start.MetadataLost: slices.Concat(stoppedNodes, quorum.VoterRules, tooFewBrokersRules, []*finding.Rule{
+			nodeStopped, controllersUnavailable, podNotReady, start.StrayReplica, start.QuorumStateContradicts,
+		}),
+		quorum.TwoLeaders:     append([]*finding.Rule{quorum.SecondCluster, loading.VotersChanged}, stoppedNodes...),
+		start.StaleLeader:     append([]*finding.Rule{start.StrayReplica}, stoppedNodes...),
+		loading.VotersChanged: {start.MetadataLost, start.StaleLeader},
+	}
+	errorOf := func(rule *finding.Rule) finding.Finding {
+		f := rule.At(finding.Place{File: rule.Slug}, "%s", rule.Slug)
+		f.Severity = finding.Error
+		f.NodeID = new(int32(1))
+		if rule == loading.VotersChanged {
+			f.Key = start.VotersKey
+		}
+		return f
+	}
+
+	for cause, effects := range effectsByCause {
+		for _, effect := range effects {
+			got := causeAnalysis{}.group([]finding.Finding{errorOf(effect), errorOf(cause)})
+			if len(got) != 1 || got[0].Rule != cause.Slug {
+				t.Errorf("%s and %s are grouped as %v, want only the first", cause.Slug, effect.Slug, got)
+			}
+		}
+	}
+}
+
+// A warning about data loss keeps its fix in a short report, and is never left out.
+func TestWarningsAboutLossProtectData(t *testing.T) {
+	for _, rule := range []*finding.Rule{
+		quorum.TwoLeaders, start.MetadataLost, start.StaleLeader, start.NodeReplaced, start.SnapshotDiverged,
+		start.StrayReplica, start.TieredReplicaLost, disks.LastReplica, disks.UntrimmedIndex, NodeRunsTwice,
+	} {
+		f := rule.At(finding.Place{}, "suspected")
+		f.Severity = finding.Warning
+		f.Fix = finding.Advice("Check.")
+		if !new(Diagnosis).threatensData(f) {
+			t.Errorf("a warning of %s does not count as a danger", rule.Slug)
+		}
+	}
+}
+
+func TestOrder(t *testing.T) {
+	at := func(rule *finding.Rule, severity finding.Severity) finding.Finding {
+		f := rule.At(finding.Place{}, "%s", rule.Slug)
+		f.Severity = severity
+		return f
+	}
+	want := []finding.Finding{
+		at(start.MetadataLost, finding.Warning),
+		at(start.StrayReplica, finding.Error),
+		at(serviceMissing, finding.Error),
+		at(nodeLog, finding.Error),
+		at(controllersUnavailable, finding.Error),
+		at(brokerDown, finding.Error),
+		at(quorum.VoterBehind, finding.Warning),
+		at(quorum.OtherDisk, finding.Warning),
+		at(partitionUnavailable, finding.Error),
+		at(ReplicasNotInSync, finding.Warning),
+		at(repeatedISRChanges, finding.Warning),
+		at(start.Certificate, finding.Warning),
+	}
+
+	got := slices.Clone(want)
+	slices.Reverse(got)
+	slices.SortStableFunc(got, causeAnalysis{}.compare)
+	if !slices.EqualFunc(got, want, finding.Finding.Duplicates) {
+		t.Errorf("the order is %v, want %v", got, want)
+	}
+}
+
+// The linter compares a node's cluster ID with the other disks, and a check compares it with the
+// controllers. Their fixes differ, but the fault is the same.
+func TestClusterIDOfNodeIsReportedOnce(t *testing.T) {
+	settings := facts.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
+	n := &facts.Node{Config: facts.Observe(settings), Directories: []*facts.Directory{{Path: "/data"}}}
+
+	observed := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data"}, "observed")
+	observed.Fix = finding.Advice("Mount the correct disk.")
+	linted := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data/meta.properties"}, "linted")
+
+	got := (causeAnalysis{nodes: []*facts.Node{n}}).group([]finding.Finding{linted, observed})
+	if len(got) != 1 || got[0].Message != "observed" {
+		t.Errorf("GroupByCause() = %v, want only the observed finding", got)
+	}
+}
+
+// Another fault of a node that has lost its last replica keeps its fix, which must come second.
+func TestFaultNextToLastReplicaKeepsItsFix(t *testing.T) {
+	settings := facts.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
+	n := &facts.Node{Config: facts.Observe(settings), Directories: []*facts.Directory{{Path: "/data"}}}
+	analysis := causeAnalysis{nodes: []*facts.Node{n}}
+
+	got := analysis.group([]finding.Finding{
+		start.Certificate.At(finding.Place{File: "a"}, "expired"),
+		loading.NotFormatted.At(finding.Place{File: "/data"}, "empty"),
+		disks.LastReplica.At(finding.Place{File: "a"}, "lost"),
+	})
+
+	if len(got) != 2 || got[0].Message != "lost" || len(got[0].Related) != 1 {
+		t.Fatalf("findings = %v, want the loss with the empty directory, and then the certificate", got)
+	}
+	want := start.Certificate.FixGiven(nil).Text
+	if got[1].Fix.Text != want {
+		t.Errorf("fix = %q, want %q", got[1].Fix, want)
+	}
+}
+
+func TestObservedFaultsAreGrouped(t *testing.T) {
+	broker := int32(3)
+	at := func(rule *finding.Rule, file string) finding.Finding {
+		f := rule.At(finding.Place{File: file}, "%s", rule.Slug)
+		f.NodeID = &broker
+		return f
+	}
+	unknown := at(repeatedLogMessage, "1.log")
+	unknown.IsSymptom = true
+	unknown.Impact = finding.Latent
+	collision := at(&validate.AdvertisedCollision.Rule, "node1")
+	collision.Severity = finding.Error
+
+	tests := []struct {
+		name     string
+		findings []finding.Finding
+		want     []string // the rules of the findings that remain
+	}{
+		{
+			name:     "failed writes follow from a broker that is down",
+			findings: []finding.Finding{at(writesNotReplicated, "1.log"), at(brokerDown, "kafka")},
+			want:     []string{"broker-down"},
+		},
+		{
+			name:     "followers reach the wrong broker",
+			findings: []finding.Finding{at(ReplicasNotInSync, "node3"), collision},
+			want:     []string{"advertised-collision"},
+		},
+		{
+			name:     "two nodes log the same fault",
+			findings: []finding.Finding{at(repeatedLogMessage, "1.log"), at(repeatedLogMessage, "2.log")},
+			want:     []string{"repeated-log-message"},
+		},
+		{
+			name:     "an unknown message comes last",
+			findings: []finding.Finding{unknown, at(ReplicasNotInSync, "node3"), at(repeatedISRChanges, "kafka")},
+			want:     []string{"repeated-isr-changes", "repeated-log-message"},
+		},
+	}
+	for _, test := range tests {
+		var got []string
+		for _, f := range (causeAnalysis{}).group(test.findings) {
+			got = append(got, f.Rule)
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: the findings are %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+func TestRepairWaitsForLastReplica(t *testing.T) {
+	settings := facts.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
+	analysis := causeAnalysis{nodes: []*facts.Node{{Config: facts.Observe(settings)}}}
+	hold := finding.Forbidf(finding.Start(1), "Do not start node 1.")
+	search := finding.Advice("Look for the records.")
+
+	tests := []struct {
+		name    string
+		lossFix finding.Fix
+		inPods  bool
+		want    string
+	}{
+		{"host", hold, false, "Renew."},
+		{"pod", hold, true, "Resolve the last-replica-lost finding, then run this check again."},
+		{"only replica", search, true, "Resolve the node's last-replica-lost finding first. Renew."},
+	}
+	for _, test := range tests {
+		place := finding.Place{File: "a"}
+		findings := []finding.Finding{disks.LastReplica.At(place, "lost"), start.Certificate.At(place, "expired")}
+		findings[0].Fix = test.lossFix
+		findings[1].Fix = finding.Advice("Renew.")
+
+		precondition := analysis.resolveLossFirst(findings[0], test.inPods)
+		if got := finding.ApplyProhibitions(findings, precondition)[1].Fix.Text; got != test.want {
+			t.Errorf("%s: fix = %q, want %q", test.name, got, test.want)
+		}
+	}
+}

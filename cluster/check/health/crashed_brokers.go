@@ -1,0 +1,108 @@
+// This file guards the advice to start nodes while the quorum has no leader. Each node may be unfit
+// to start in a way that only the disks of the other nodes show, and the first leader makes the harm
+// permanent: a waiting broker that has lost records is elected, or a replaced node rejoins.
+
+package health
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+const passAllNodes = "all nodes to 'kraftctl doctor' (as ssh://HOST/PATH/server.properties)"
+
+var unseenNodesGuard = &check.Check{
+	Subject: "the order of the starts",
+	Optional: check.DiskFacts | facts.KindConfig | facts.KindVoters | facts.KindReadiness | facts.KindQuorum |
+		facts.KindLeader | facts.KindLiveMetadata,
+	Cluster: checkUnseenNodes,
+}
+
+// checkUnseenNodes asks for the nodes that were not passed, if a start depends on them.
+func checkUnseenNodes(p *check.Pass) {
+	if len(p.Cluster.AllPods()) > 0 {
+		return // Kubernetes chooses the order in which pods start
+	}
+
+	cluster := p.Cluster
+	isLeaderless := len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !cluster.LiveMetadata.Known()
+	isUncertain := isLeaderless && start.HasUnseenNodes(p)
+	suspects := sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
+		return slices.Contains(p.UncomparedBrokers, n.NodeID) || isUncertain && start.MayLackDisk(n)
+	})
+	hasHistory := func(n *check.Node) bool { return n.HasMetadataRecords() || n.ReplicaCount() > 0 }
+
+	switch {
+	case len(suspects) > 0 && slices.ContainsFunc(p.AllNodes, hasHistory):
+		p.Require(compareReplicasFirst(suspects))
+	case len(suspects) > 0:
+		p.Require(beforeStarts(emptyNodesFix(suspects), anyStart))
+	case isUncertain:
+		p.Require(beforeStarts(finding.Advice("If any broker has lost power or a disk, or a recovery has replaced "+
+			"a node, first pass "+passAllNodes+", and follow that advice instead."), anyStart))
+	}
+}
+
+func anyStart(finding.Action) bool { return true }
+
+// beforeStarts returns the precondition that inserts fix before the matching starts. Later fixes get only
+// its first step, which asks for the comparison.
+func beforeStarts(fix finding.Fix, matches func(finding.Action) bool) finding.Precondition {
+	return finding.Precondition{
+		// A fix that prohibits a start has its own order of starts.
+		Concerns: func(f finding.Finding) bool { return !f.Prohibits(finding.Start()) },
+		Guards:   func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart && matches(step.Action) },
+		Fix:      fix,
+		Reminder: finding.Advice(fix.Steps()[0].Text),
+	}
+}
+
+// emptyNodesFix is the advice if no node has a metadata record or a replica. That is normal at the first
+// boot, when Kafka creates its checkpoint files but no clean shutdown marker. Only the operator or the
+// other nodes can tell that from a lost disk.
+func emptyNodesFix(nodes []*check.Node) finding.Fix {
+	names := nameNodes("node", sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID }))
+	return finding.Fixf("Unless the cluster is new, %s may have lost a disk. In that case, first pass %s, and "+
+		"follow that advice instead.", names, passAllNodes).
+		Thenf("If a disk was lost and you cannot pass all nodes, make sure that Kafka is not running on %s during "+
+			"the next steps, and then run this check again.", names)
+}
+
+// compareReplicasFirst returns the precondition for brokers that may have lost records.
+func compareReplicasFirst(suspects []*check.Node) finding.Precondition {
+	ids := sliceutil.Map(suspects, func(n *check.Node) int32 { return n.NodeID })
+	names := nameNodes("node", ids)
+	fix := finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
+		"shutdown. Pass %s, and follow that advice instead.", names, passAllNodes)
+	unlessSafe := "unless you have compared the replicas"
+	if !slices.ContainsFunc(suspects, (*check.Node).WasShutDownUncleanly) {
+		unlessSafe += " or the cluster is new"
+		fix = finding.Fixf("Unless the cluster is new, compare the replicas first, because %s may have lost "+
+			"a disk. Pass %s, and follow that advice instead.", names, passAllNodes)
+	}
+	matches := func(action finding.Action) bool {
+		return slices.ContainsFunc(action.NodeIDs, func(id int32) bool { return slices.Contains(ids, id) })
+	}
+
+	// The start of any other node can complete the start of a broker that is waiting for a quorum.
+	for _, n := range suspects {
+		if start.HasProcess(n.Facts) {
+			matches = anyStart
+		}
+		if start.IsWaiting(n.Facts) {
+			fix = fix.Then(start.KillFix(n.NodeID, n.MetadataLogDir, unlessSafe)).
+				Thenf("Keep the service of %s from restarting it.", n.Title())
+		}
+	}
+	fix = fix.
+		Thenf("If you cannot compare the replicas, start the other nodes before %s, and run this check again.", names).
+		Does(finding.StartOthers(ids...)).
+		Thenf("Follow the remaining steps only if this advice remains. First back up the log directories of the " +
+			"other nodes.")
+	return beforeStarts(fix, matches)
+}

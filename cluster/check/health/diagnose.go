@@ -1,0 +1,189 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// areas is the order in which areas are listed.
+var areas = []finding.Area{
+	check.AreaDirectories, check.AreaMetadataLogs, check.AreaConfigurations, check.AreaCertificates, check.AreaPods,
+	check.AreaNodes, check.AreaControllers, check.AreaPartitions, check.AreaLogs,
+}
+
+// Diagnosis is the report of doctor. Its JSON form is stable at Version 1.
+type Diagnosis struct {
+	Version int `json:"version"`
+
+	// The findings are sorted by [rank], except that a prohibition precedes the fixes that wait for it.
+	finding.Report
+
+	// Timeline lists the latest events of a cluster that has a fault, or that is running and looks
+	// healthy. It is zero if no metadata log was read. The caller adds the connection flags.
+	Timeline finding.Command `json:"timelineCommand,omitzero"`
+
+	// The verdict is about the running cluster. If only files or pods were examined, it is empty, or
+	// unknown after a failed read.
+	verdict.Assessment
+
+	// Scope is what the diagnosis is about.
+	Scope Scope `json:"-"`
+
+	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
+	// call [collect.Result.LookAgain], and then [Diagnose] again.
+	NeedsSecondLook bool `json:"-"`
+
+	hazardRules []string // the rules of the findings that predict irreversible harm
+	lacksAccess bool     // see isLimitedToPods
+}
+
+// Scope is the widest kind of subject that a [Diagnosis] has examined.
+type Scope int8
+
+// The scopes.
+const (
+	OfFiles Scope = iota
+	OfPods        // pods, their configurations and their logs, without a query of Kafka
+	OfRunningCluster
+)
+
+// Diagnose runs the checks of doctor on each cluster, groups and sorts their findings, and applies
+// the prohibitions. Apart from that, a finding is printed as its check has built it.
+func Diagnose(clusters []*facts.Cluster) *Diagnosis {
+	var nodes []*facts.Node
+	hasPods := false
+	for _, cluster := range clusters {
+		nodes = append(nodes, cluster.Nodes...)
+		hasPods = hasPods || len(cluster.Pods) > 0
+	}
+
+	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
+	diagnosis.Checked = []finding.Area{}
+	var preconditions []finding.Precondition
+	var conditions []verdict.Condition
+	for _, cluster := range clusters {
+		report := check.Run(amongOthers(cluster, clusters), Checks())
+		preconditions = append(preconditions, report.Preconditions...)
+		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
+		diagnosis.add(cluster, report)
+		conditions = append(conditions, report.Conditions...)
+	}
+
+	diagnosis.assess(clusters, conditions, hasPods)
+
+	diagnosis.Findings = causeAnalysis{nodes: nodes}.group(diagnosis.Findings)
+
+	// This step comes last, because it moves a prohibition before the fixes that refer to it.
+	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings, preconditions...)
+
+	diagnosis.sortAndDeduplicate()
+	diagnosis.Timeline = diagnosis.suggestTimeline(clusters)
+	return diagnosis
+}
+
+// assess sets the scope and the verdict. A check that has failed may hide a finding, so it rules out
+// a good verdict even if it examines no condition.
+func (d *Diagnosis) assess(clusters []*facts.Cluster, conditions []verdict.Condition, hasPods bool) {
+	failed := verdict.FailedChecks(d.NotChecked)
+	if slices.ContainsFunc(clusters, needsQuery) {
+		d.Scope = OfRunningCluster
+		d.Assessment = verdict.Decide(RunningConditions, conditions, failed...)
+		d.listGaps()
+		return
+	}
+
+	if hasPods {
+		d.Scope = OfPods
+	}
+	if len(failed) > 0 && !d.Reaches(finding.Error) {
+		d.Assessment = verdict.Decide(nil, nil, failed...)
+	}
+}
+
+// listGaps adds the evidence that the verdict lacks to NotChecked, unless an error or another check
+// has already explained it.
+func (d *Diagnosis) listGaps() {
+	if d.HasFault() && d.Reaches(finding.Error) {
+		return
+	}
+	for _, gap := range d.Reasons.Gaps {
+		hasSameReason := func(listed finding.Skipped) bool {
+			return listed.Because == gap.Because || listed.Because == oneLine(gap.Reason.String())
+		}
+		if !slices.ContainsFunc(d.NotChecked, hasSameReason) {
+			d.NotChecked = append(d.NotChecked, gap.Skipped)
+		}
+	}
+}
+
+func oneLine(message string) string { return strings.ReplaceAll(message, "\n", "; ") }
+
+// amongOthers returns a copy of cluster whose premises name the rest of clusters.
+func amongOthers(cluster *facts.Cluster, clusters []*facts.Cluster) *facts.Cluster {
+	diagnosed := *cluster
+	diagnosed.Premises.MayBeCopies = true
+	diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, func(c *facts.Cluster) bool { return c == cluster })
+	return &diagnosed
+}
+
+// sortAndDeduplicate orders Checked and NotChecked, and removes the areas that several
+// checks or clusters have in common.
+func (d *Diagnosis) sortAndDeduplicate() {
+	slices.SortFunc(d.Checked, func(a, b finding.Area) int {
+		return cmp.Compare(slices.Index(areas, a), slices.Index(areas, b))
+	})
+	d.Checked = slices.Compact(d.Checked)
+
+	slices.SortFunc(d.NotChecked, func(a, b finding.Skipped) int {
+		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
+	})
+}
+
+// add merges the report about one cluster into d.
+func (d *Diagnosis) add(cluster *facts.Cluster, report *check.Report) {
+	d.Checked = append(d.Checked, report.Checked...)
+	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, isLimitedToPods)
+	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
+	for _, hazard := range report.Hazards {
+		d.hazardRules = append(d.hazardRules, hazard.Rule)
+	}
+
+	for _, f := range report.Findings {
+		f.Cluster = cmp.Or(f.Cluster, cluster.Name)
+		if !slices.ContainsFunc(d.Findings, f.Duplicates) {
+			d.Findings = append(d.Findings, f)
+		}
+	}
+
+	notChecked := slices.Clone(report.NotChecked)
+	for _, input := range cluster.UnusableInputs {
+		skipped := input.Reason.Skipped(input.Name)
+		skipped.IsInput = true
+		notChecked = append(notChecked, skipped)
+	}
+	for _, skipped := range notChecked {
+		skipped.Because = oneLine(skipped.Because)
+		d.NotChecked = finding.AppendSkipped(d.NotChecked, skipped)
+	}
+}
+
+// needsQuery reports whether the user has asked about a running cluster, and not only about files
+// or pods.
+func needsQuery(cluster *facts.Cluster) bool {
+	return len(sliceutil.Reject(cluster.Quorums, isLimitedToPods)) > 0 ||
+		slices.ContainsFunc(cluster.Nodes, (*facts.Node).RunsOnHost)
+}
+
+// isLimitedToPods reports whether a query of a k8s:// address has failed because kraftctl lacks the
+// credentials or the permission for Kafka. Many users have access only to Kubernetes.
+func isLimitedToPods(query *facts.QuorumQuery) bool {
+	cause := query.Status.Reason.Cause
+	return query.IsForwarded && (cause == facts.ClientSettings || cause == facts.LoginRefused)
+}

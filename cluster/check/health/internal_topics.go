@@ -1,0 +1,138 @@
+package health
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// tooFewBrokersRules report a replication factor that exceeds the number of brokers. The linter
+// counts the brokers in the files, and checkInternalTopics counts the registered ones.
+var tooFewBrokersRules = []*finding.Rule{
+	&validate.ConsumerGroupsCannotWork.Rule,
+	&validate.ReplicationFactorExceedsBrokers.Rule,
+}
+
+var internalTopicsCheck = &check.Check{
+	Subject:  "the internal topics",
+	Needs:    facts.KindConfig,
+	Wants:    facts.KindRunningConfig,
+	Optional: facts.KindRemoteConfigs,
+	Metadata: check.ObservedMetadata,
+	Cluster:  checkInternalTopics,
+}
+
+// internalTopic is a topic that Kafka creates when a client first uses its feature.
+type internalTopic struct {
+	name      string
+	factorKey string // the broker setting for the topic's replication factor
+	feature   string // what fails without the topic
+	rule      *validate.Rule
+
+	// isOptional is true if many clusters never use the feature, and keep a default that is too high.
+	isOptional bool
+}
+
+var offsetsTopic = internalTopic{
+	name:      "__consumer_offsets",
+	factorKey: "offsets.topic.replication.factor",
+	feature:   "Consumer groups",
+	rule:      validate.ConsumerGroupsCannotWork,
+}
+
+var transactionsTopic = internalTopic{
+	name:      "__transaction_state",
+	factorKey: "transaction.state.log.replication.factor",
+	feature:   "Transactions",
+	rule:      validate.ReplicationFactorExceedsBrokers,
+
+	isOptional: true,
+}
+
+var internalTopics = []internalTopic{offsetsTopic, transactionsTopic}
+
+func checkInternalTopics(p *check.Pass) {
+	for _, topic := range internalTopics {
+		if f := findUncreatableTopic(p, topic); f != nil {
+			p.Report(*f)
+		}
+	}
+}
+
+// findUncreatableTopic returns a finding if an internal topic does not exist yet and cannot be
+// created, because its replication factor exceeds the number of brokers. Otherwise, it returns nil.
+func findUncreatableTopic(p *check.Pass, topic internalTopic) *finding.Finding {
+	factors := settingsInFiles(p, topic.factorKey)
+	if !topic.isOptional {
+		factors = append(factors, reportedSettings(p, topic.factorKey)...)
+	}
+	factor, isTooHigh := findExcessiveFactor(p, topic, factors)
+	if !isTooHigh {
+		return nil
+	}
+
+	metadata, _ := p.ObservedMetadata()
+	f := topic.rule.Finding(factor.place, "%s", topic.describeFactor(factor, metadata))
+	f.Severity = finding.Error // unlike the linter, this check knows all brokers
+	f.Impact = finding.Degraded
+	f.Key = topic.factorKey
+	f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
+	f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
+		topic.factorKey, len(metadata.Brokers)).Does(finding.Restart())
+	return &f
+}
+
+// findExcessiveFactor returns the first of the replication factors with which Kafka cannot create
+// topic. There is none if the topic may already exist.
+func findExcessiveFactor(p *check.Pass, topic internalTopic, factors []brokerSetting) (brokerSetting, bool) {
+	metadata, _ := p.ObservedMetadata()
+
+	// Of two leaders, each knows only some of the brokers.
+	if hasTwoLeaders(p) || !lacksTopic(p, topic.name) || len(metadata.Brokers) == 0 {
+		return brokerSetting{}, false
+	}
+	return sliceutil.Find(factors, func(s brokerSetting) bool { return s.value > int64(len(metadata.Brokers)) })
+}
+
+// describeFactor returns a clause about a result of [findExcessiveFactor].
+func (t internalTopic) describeFactor(factor brokerSetting, metadata *image.Image) string {
+	return fmt.Sprintf("%s is %d, but the cluster has only %s",
+		t.factorKey, factor.value, text.Count(len(metadata.Brokers), "broker"))
+}
+
+// brokerSetting is the value of a numeric key on one broker.
+type brokerSetting struct {
+	value int64
+	place finding.Place
+}
+
+// settingsInFiles returns the values of a key in the brokers' configuration files.
+func settingsInFiles(p *check.Pass, key string) []brokerSetting {
+	var settings []brokerSetting
+	for _, n := range check.Configured(p.GivenNodes) {
+		if value, ok := n.Int(key); ok && n.IsBroker() {
+			settings = append(settings, brokerSetting{value: value, place: n.Place(key)})
+		}
+	}
+	return settings
+}
+
+// reportedSettings returns the values of a key on the running brokers. A file may have been
+// corrected since its broker started.
+func reportedSettings(p *check.Pass, key string) []brokerSetting {
+	_, place := p.ObservedMetadata()
+	var settings []brokerSetting
+	running := runningConfigs(p)
+	for _, id := range sliceutil.SortedKeys(running) {
+		if value, ok := numberOf(running[id].Value[key].Value); ok {
+			settings = append(settings, brokerSetting{value: int64(value), place: place})
+		}
+	}
+	return settings
+}

@@ -1,0 +1,267 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+var brokerUnregistered = finding.Register(finding.Rule{
+	Slug:     "broker-unregistered",
+	Severity: finding.Error,
+	Impact:   finding.Outage,
+	Causes:   finding.Causes{InCluster: []*finding.Rule{start.StaleLeader}},
+	What: "A broker was unregistered from the cluster, but it is still running or still has replicas assigned to " +
+		"it.",
+	Why: "The replicas of an unregistered broker stay out of sync. " +
+		"The broker does not register again until it restarts.",
+	Fix: "Restart the broker.\n" + lostBrokerFix,
+})
+
+var partitionUnavailable = finding.Register(finding.Rule{
+	Slug:      "partition-unavailable",
+	Severity:  finding.Error,
+	Impact:    finding.Outage,
+	IsSymptom: true,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			nodeDown, brokerDown, notReady, start.StaleLeader, quorum.TwoLeaders, brokersLockedOut,
+			controllerAddressUnusable,
+		},
+	},
+	What: "A partition has no leader, or has fewer in-sync replicas than min.insync.replicas.",
+	Why:  brokerDown.Why,
+	Fix:  "Start or repair the brokers that have the partition's other replicas.",
+})
+
+// partitionsOnUnavailableBrokers returns, for each broker that is fenced or not registered,
+// the names of the partitions that have a replica on it.
+func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
+	isUnavailable := func(id int32) bool {
+		broker := metadata.Brokers[id]
+		return broker == nil || broker.Fenced
+	}
+
+	names := map[int32][]string{}
+	for topic, partition := range metadata.Topics.WithReplicaOn(isUnavailable) {
+		for _, id := range partition.Replicas {
+			if isUnavailable(id) {
+				names[id] = append(names[id], check.PartitionName(topic, &partition))
+			}
+		}
+	}
+	return names
+}
+
+// isRunning reports whether a node is running. It uses the result of querying the node on
+// this machine if there is one, and otherwise whether the quorum leader has heard from it.
+func isRunning(p *check.Pass, id int32) bool {
+	if n := p.LocalNode(id); n != nil && n.Facts.Readiness.Known() {
+		return !n.Facts.IsDown()
+	}
+	return nodeStates(p).Node(id).Fetches
+}
+
+// reportUnregisteredBrokers reports the brokers that have replicas or are running, but
+// have no registration.
+func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
+	candidates := slices.Collect(maps.Keys(health.unavailableReplicas))
+
+	// A running broker without replicas or a registration may simply be starting. Only a
+	// recent unregistration shows that it has lost its registration.
+	for _, change := range recentChanges(p) {
+		if change.Kind == timeline.BrokerUnregistered {
+			running := sliceutil.Filter(change.Nodes, func(id int32) bool { return isRunning(p, id) })
+			candidates = append(candidates, running...)
+		}
+	}
+	slices.Sort(candidates)
+
+	for _, id := range slices.Compact(candidates) {
+		if health.metadata.Brokers[id] != nil {
+			continue
+		}
+
+		f := unregisteredBrokerFinding(p, health, id)
+		f.NodeID = &id
+		if names := health.unavailableReplicas[id]; len(names) > 0 {
+			f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
+				id, text.Count(len(names), "partition"), text.JoinFirstTen(names)))
+		}
+		p.Report(health.withListedPartitions(f, health.affectedBy(id)))
+	}
+}
+
+// unregisteredBrokerFinding describes a running or stopped broker without a registration.
+func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) finding.Finding {
+	place := p.PlaceOfNode(id, health.source)
+	if isRunning(p, id) {
+		f := brokerUnregistered.At(place, "broker %d is running but is not registered", id)
+		f.Fix = finding.Fixf("Restart broker %d, so that it registers again. You may have to kill the process: the "+
+			"controlled shutdown will hang, because the controller rejects the broker's heartbeats.", id).
+			Does(finding.Restart(id))
+		return f
+	}
+
+	f := brokerUnregistered.At(place, "broker %d has replicas but is not registered", id)
+	f.Fix = finding.Fixf("Start or restart broker %d.", id).Does(finding.Restart(id)).
+		Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+	return f
+}
+
+// reportUnavailablePartitions reports the partitions that reject reads or writes, unless
+// the finding about a broker has already listed them.
+func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
+	reportPendingElections(p, health)
+
+	var offline, belowMinISR []impact.Partition
+	for _, partition := range health.affected {
+		if health.listed[partition.TopicPartition()] {
+			continue
+		}
+		switch partition.Effect {
+		case impact.Offline:
+			offline = append(offline, partition)
+		case impact.RefusesWrites:
+			belowMinISR = append(belowMinISR, partition)
+		}
+	}
+
+	if len(offline) > 0 {
+		p.Report(offlinePartitionsFinding(health, offline))
+	}
+	if len(belowMinISR) > 0 {
+		f := partitionUnavailable.At(health.source, "too few in-sync replicas for %s",
+			text.Count(len(belowMinISR), "partition"))
+		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
+		f.AddTopics(topicsOf(belowMinISR)...)
+		p.Report(f.WithEvidence(listPartitions(belowMinISR)))
+	}
+}
+
+// reportPendingElections reports the partitions that lack only an election, and marks them as listed.
+func reportPendingElections(p *check.Pass, health *brokerHealth) {
+	if health.view != nil {
+		return // a broker's view does not show whether the replica's log directory works
+	}
+	pending := health.advice.AwaitingElection()
+	if len(pending) == 0 {
+		return
+	}
+
+	f := partitionUnavailable.At(health.source, "a leader election is pending for %s whose broker is unfenced",
+		text.Count(len(pending), "partition"))
+	f.IsSymptom = false
+	f.Why = "If a disk was replaced, Kafka elects the new, empty replica only at the next preferred leader election."
+	f.Fix = health.advice.PreferredElectionFix(pending)
+	for _, partition := range pending {
+		f.AddTopics(partition.Topic)
+		health.listed[metadata.TopicPartition{Topic: partition.Topic, Partition: partition.Partition}] = true
+	}
+	p.Report(f.WithEvidence("affected: " + text.JoinFirstTen(text.Strings(pending))))
+}
+
+// offlinePartitionsFinding reports partitions without a leader. It recommends an unclean
+// election only for those that starting a broker cannot bring back.
+func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) finding.Finding {
+	election := health.advice.UncleanElectionFix()
+	withCandidates, withoutCandidates, candidates := splitByCandidates(health.metadata, offline)
+
+	f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
+	f.Why = "Clients cannot read from or write to a partition without a leader."
+	f.AddTopics(topicsOf(offline)...)
+	f = f.WithEvidence(listPartitions(offline))
+	if len(withCandidates) > 0 {
+		f = f.WithEvidence(fmt.Sprintf("the last in-sync replicas of %s were on %s",
+			text.JoinFirstTen(withCandidates), text.Nodes("broker", candidates)))
+	}
+
+	repair := finding.Advice("Start or repair the brokers that had the last in-sync replicas.").
+		Does(finding.Start(candidates...))
+	switch {
+	case health.view != nil:
+		f.Fix = repair.Casef("If that is not possible").Then(askControllerFix(health))
+	case election.IsEmpty():
+		f.Fix = repair
+	case len(withCandidates) > 0:
+		// The command also covers the partitions that other findings have listed.
+		others := "other partitions"
+		if len(withoutCandidates) > 0 {
+			others = text.JoinFirstTen(withoutCandidates)
+			f = f.WithEvidence("no replica of " + others + " is known to have all acknowledged records")
+		}
+		f.Fix = finding.Casef("For %s", text.JoinFirstTen(withCandidates)).
+			Thenf("Start or repair %s.", text.Nodes("broker", candidates)).Does(finding.Start(candidates...)).
+			Casef("For %s, only an unclean leader election can restore a leader", others).Then(election)
+	default:
+		f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
+		f.Fix = election
+		f.Why += " Only an unclean leader election can restore a leader."
+	}
+	return f
+}
+
+// splitByCandidates returns the names of the partitions with and without a replica that Kafka
+// can elect cleanly, and the sorted IDs of the brokers that have those replicas.
+func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with, without []string, candidates []int32) {
+	for _, listed := range offline {
+		name := listed.TopicPartition().String()
+		partition, _ := metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
+		if brokers := partition.Candidates(); len(brokers) > 0 {
+			with = append(with, name)
+			candidates = append(candidates, brokers...)
+		} else {
+			without = append(without, name)
+		}
+	}
+	slices.Sort(candidates)
+	return with, without, slices.Compact(candidates)
+}
+
+func listPartitions(partitions []impact.Partition) string {
+	names := text.FormatEach(partitions, func(partition impact.Partition) string {
+		return partition.TopicPartition().String()
+	})
+	return "affected: " + text.JoinFirstTen(names)
+}
+
+// affectedPartitions is like [impact.Cluster.AffectedPartitions], except that a partition
+// without a leader counts as offline even if the controller could elect one.
+func affectedPartitions(model impact.Cluster) []impact.Partition {
+	predicted := model.AffectedPartitions()
+	isPredictedOffline := map[metadata.TopicPartition]bool{}
+	for _, partition := range predicted {
+		if partition.Effect == impact.Offline {
+			isPredictedOffline[partition.TopicPartition()] = true
+		}
+	}
+
+	// Find the partitions without a leader for which the model predicts a milder effect.
+	var leaderless []impact.Partition
+	isLeaderless := map[metadata.TopicPartition]bool{}
+	for topic, partition := range model.State.Topics.Offline() {
+		id := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
+		if !isPredictedOffline[id] {
+			isLeaderless[id] = true
+			offline := impact.Partition{Topic: id.Topic, Partition: id.Partition, Effect: impact.Offline}
+			leaderless = append(leaderless, offline)
+		}
+	}
+
+	// Replace the milder entries. The result is sorted by effect, so offline partitions go first.
+	predicted = slices.DeleteFunc(predicted, func(partition impact.Partition) bool {
+		return isLeaderless[partition.TopicPartition()]
+	})
+	return append(leaderless, predicted...)
+}

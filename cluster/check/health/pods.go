@@ -1,0 +1,256 @@
+// This file diagnoses Kubernetes pods.
+
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/source/podstatus"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var podFailed = finding.Register(finding.Rule{
+	Slug:     "pod-failed",
+	Severity: finding.Error,
+	What: "A Kubernetes pod cannot be scheduled, or one of its containers cannot be created or has exited. " +
+		"The finding quotes the container's error.",
+	Why: "The pod's Kafka node will not run until the cause is fixed.",
+	Fix: "Fix the error that the finding quotes. For more details, run 'kubectl describe pod' and 'kubectl logs'.",
+})
+
+var serviceMissing = finding.Register(finding.Rule{
+	Slug:     "service-missing",
+	Severity: finding.Error,
+	What: "The headless Kubernetes Service of a Kafka StatefulSet does not exist. " +
+		"The Kafka nodes are configured with DNS names that this Service provides.",
+	Why: "Without the headless Service, the pods have no DNS names, so the nodes cannot connect to each other.",
+	Fix: "Create the Service with clusterIP: None and publishNotReadyAddresses: true.",
+})
+
+var podNotReady = finding.Register(finding.Rule{
+	Slug:      "pod-not-ready",
+	Severity:  finding.Warning,
+	IsSymptom: true,
+	Causes:    finding.Causes{InCluster: []*finding.Rule{start.MetadataLost, strimziClusterID}},
+	What:      "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes.",
+	Why:       "The pod's Kafka node is not serving clients. This is normal during a restart.",
+	Fix: "Fix any other reported problems first.\n" +
+		"If the pod still does not become ready, run 'kubectl describe pod'.",
+})
+
+var podsAndVolumesCheck = &check.Check{
+	Subject:  "the pods",
+	Needs:    facts.KindPods,
+	Optional: facts.KindDirectories | facts.KindLeader | facts.KindMetadataLog | facts.KindVoters,
+	Cluster:  checkPodsAndVolumes,
+}
+
+// checkPodsAndVolumes reports the pods that are not ready, the faults in their logs, and the loss of
+// their volumes.
+func checkPodsAndVolumes(p *check.Pass) {
+	if len(p.Cluster.Pods) == 0 {
+		return
+	}
+
+	for _, f := range slices.Concat(checkPods(p.Cluster.Pods), checkLostVolumes(p.Cluster)) {
+		p.Report(f)
+	}
+	for _, pod := range p.Cluster.Pods {
+		if pod.Failure != nil {
+			p.SkipUnknown("the log or the events of pod "+pod.Name, *pod.Failure)
+		}
+		checkRunningPodLog(p, pod)
+	}
+	p.MarkChecked(check.AreaPods)
+}
+
+// podProblem is a finding without the names of the pods that it applies to.
+type podProblem struct {
+	rule     *finding.Rule
+	summary  string // completes "pod kafka-0: "
+	evidence []string
+	why      string // empty if the rule's text applies
+	fix      finding.Fix
+}
+
+// podGroup is a set of pods that have the same problem.
+type podGroup struct {
+	// podProblem is that of the first pod. The evidence of the others differs only in node
+	// IDs and times.
+	podProblem
+	first   *facts.Pod
+	names   []string
+	nodeIDs []int32
+}
+
+// checkPods returns one finding for each group of pods that have the same problem.
+func checkPods(pods []*facts.Pod) []finding.Finding {
+	var findings []finding.Finding
+	lacksService := func(pod *facts.Pod) bool { return pod.MissingService != "" }
+	if pod, found := sliceutil.Find(pods, lacksService); found {
+		place := finding.Place{File: pod.Workload}
+		findings = append(findings, serviceMissing.At(place, "Service %s does not exist", pod.MissingService))
+	}
+
+	for _, group := range groupUnreadyPods(pods) {
+		subject := "pod " + group.first.Name
+		if len(group.names) > 1 {
+			subject = "pods " + text.JoinFirstTen(group.names)
+		}
+		f := group.rule.At(finding.Place{File: group.first.Address}, "%s: %s", subject, group.summary)
+		f.Why = cmp.Or(group.why, f.Why)
+		f.Fix = group.fix
+		if loggedClusterIDs(group.first) != nil {
+			f.Key = clusterIDKey
+		}
+		if group.rule != podNotReady {
+			// A repaired pod starts by itself, so every step toward the repair counts as a start.
+			f.Fix = f.Fix.MapSteps(func(step finding.Step) finding.Step {
+				step.Action = finding.Start(group.nodeIDs...)
+				return step
+			})
+		}
+		f = f.WithEvidence(group.evidence...)
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// groupUnreadyPods groups the pods that are not ready by their problem.
+func groupUnreadyPods(pods []*facts.Pod) []*podGroup {
+	var groups []*podGroup
+	for _, pod := range pods {
+		if pod.State == podstatus.Ready {
+			continue
+		}
+
+		problem := explainPod(pod)
+		group, found := sliceutil.Find(groups, func(g *podGroup) bool {
+			return g.summary == problem.summary && g.why == problem.why
+		})
+		if !found {
+			group = &podGroup{podProblem: problem, first: pod}
+			groups = append(groups, group)
+		}
+		group.names = append(group.names, pod.Name)
+		if pod.NodeID != nil {
+			group.nodeIDs = append(group.nodeIDs, *pod.NodeID)
+		}
+	}
+	return groups
+}
+
+// explainPod describes why a pod is not ready.
+func explainPod(pod *facts.Pod) podProblem {
+	describe := finding.Advice("See the events.").Run(pod.DescribeCommand)
+
+	switch pod.State {
+	case podstatus.Exited:
+		return explainExit(pod)
+	case podstatus.Unscheduled:
+		return podProblem{rule: podFailed, summary: "scheduling failed", evidence: []string{pod.Message}, fix: describe}
+	case podstatus.Blocked:
+		summary := fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason)
+		if pod.Container == "" {
+			summary = fmt.Sprintf("Kubernetes cannot create the containers (%s)", pod.Reason)
+		}
+		return podProblem{rule: podFailed, summary: summary, evidence: []string{pod.Message}, fix: describe}
+	case podstatus.Absent:
+		return explainAbsence(pod)
+	case podstatus.Terminating:
+		wait := finding.Advice("Wait until the pod has been replaced.")
+		return podProblem{rule: podNotReady, summary: "terminating", fix: wait}
+	default:
+		return explainSlowStart(pod)
+	}
+}
+
+// explainAbsence describes a pod that does not exist.
+func explainAbsence(pod *facts.Pod) podProblem {
+	problem := podProblem{
+		rule:    podNotReady,
+		summary: "not found",
+		why:     "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create pods.",
+		fix:     finding.Advice("See the StatefulSet's replica count and the events.").Run(pod.DescribeCommand),
+	}
+	if pod.Strimzi != nil {
+		problem.why = "The Strimzi operator may not be running or may be unable to create pods, " +
+			"or the cluster may have been stopped."
+		problem.fix = finding.Advice("See the conditions of the Kafka resource.").Run(pod.DescribeCommand)
+	}
+	return problem
+}
+
+// explainSlowStart describes a pod in which nothing has failed yet.
+func explainSlowStart(pod *facts.Pod) podProblem {
+	problem := podProblem{
+		rule:    podNotReady,
+		summary: fmt.Sprintf("container %s is not ready", pod.Container),
+		fix:     finding.Advice("See the events.").Run(pod.DescribeCommand),
+	}
+	if pod.IsInit {
+		problem.summary = fmt.Sprintf("init container %s has not finished", pod.Container)
+	}
+	if pod.HasEmptyVolume {
+		problem.summary += ", and the volume is empty"
+		problem.why = whyEmptyVolumeWaits
+	}
+
+	// The node has survived the errors in its log, so they may be unrelated.
+	logged := firstLogError(pod)
+	if logged != nil && logged.Cause != "" && !logged.Harmless {
+		problem.evidence = []string{logged.Message}
+		problem.why = "Possible cause: " + logged.Cause
+		problem.fix = logged.Fix
+	}
+	return problem
+}
+
+const whyEmptyVolumeWaits = "A node with an empty volume can start only while the controller quorum has a leader. " +
+	"If a majority of the controllers have lost their volumes, no leader can be elected. " +
+	"In that case, see 'kraftctl recover --help'."
+
+// checkLostVolumes reports a quorum in which too few voters still have a volume.
+func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
+	newest := cluster.NodeWithNewestLog()
+	if newest == nil {
+		return nil
+	}
+
+	voters := newest.Settings().VoterIDs()
+	if len(voters) == 0 {
+		// A dynamic quorum records its voters in the metadata log.
+		voters = slices.Sorted(maps.Keys(newest.MetadataLog.Value.State.Voters))
+	}
+
+	var lost []int32
+	var names []string
+	for _, pod := range cluster.Pods {
+		isVoter := pod.NodeID != nil && slices.Contains(voters, *pod.NodeID)
+		if pod.HasEmptyVolume && isVoter {
+			lost = append(lost, *pod.NodeID)
+			names = append(names, pod.Name)
+		}
+	}
+	if len(lost) == 0 || majority.Reached(len(voters)-len(lost), len(voters)) {
+		return nil
+	}
+
+	workload := cluster.Pods[0].Workload
+	recovery := start.NewQuorumRecovery(cluster, voters, lost)
+	f := start.NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
+		text.Nodes("controller", lost))
+	f.Impact = finding.MetadataLoss
+	f.Fix = finding.Casef("If the original volumes still exist").Thenf("Restore them.").
+		Casef("Otherwise, recover the quorum").Then(recovery.Advice())
+	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}
+}

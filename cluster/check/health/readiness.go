@@ -1,0 +1,93 @@
+package health
+
+import (
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+var notReady = finding.Register(finding.Rule{
+	Slug:      "node-not-ready",
+	Severity:  finding.Error,
+	Impact:    finding.Degraded,
+	IsSymptom: true,
+	// The usual fix for a node that is down is a start, which would destroy a last copy of the metadata.
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			controllersUnavailable, start.StaleLeader, start.NoVoters, start.NoLeader, start.MetadataLost,
+			quorum.TwoLeaders, brokersLockedOut, controllerAddressUnusable,
+		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog},
+		AnyError: finding.OfSameNode,
+	},
+	Effects: finding.Effects{OnNode: quorum.VoterRules},
+	What:    "A node is unreachable, or is running but not ready to serve requests.",
+	Why:     "The node cannot serve clients or other nodes until it is ready.",
+	Fix: "If the node is stopped, start it. Otherwise, look for errors in its server log.\nRun " +
+		"'kraftctl ready' to check again.",
+})
+
+var readinessCheck = &check.Check{
+	Subject: "the readiness",
+	Needs:   facts.KindReadiness,
+	Optional: nodestate.Kinds&^facts.KindReadiness | facts.KindRecentChanges | facts.KindMetadataLog |
+		facts.KindServerLogs,
+	EachNode: checkReadiness,
+}
+
+// checkReadiness reports a node that is stopped, is not ready, or rejects its own
+// credentials.
+func checkReadiness(p *check.Pass, n *check.Node) {
+	p.MarkChecked(check.AreaNodes)
+	if n.Facts.Ready || nodeStates(p).Node(n.NodeID).RunsWithoutServing {
+		return // reportBrokerStates describes a fenced broker that is running
+	}
+
+	readiness := n.Facts.Readiness.Value
+	var f finding.Finding
+	switch {
+	case readiness.LoginError != "":
+		f = notReady.At(n.Place("sasl.jaas.config", "listeners"),
+			"%s rejects the credentials in its own configuration", n.Title())
+		f = f.WithEvidence(readiness.LoginError)
+		f.Key = "sasl.jaas.config"
+		f.IsSymptom = false
+		f.Fix = finding.Fixf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
+			"They must belong to a user that the listener of %s accepts.", n.Title())
+	case isStopped(n):
+		f = notReady.At(n.Place(), "%s is not running", n.Title())
+		f.IsSymptom = false
+		f.Why = "A stopped node cannot serve clients or other nodes."
+		f.Fix = startFix("node", n.NodeID)
+		if shutdown := describeNodeShutdown(p, n); shutdown != "" {
+			f.Message += afterShutdown
+			f = f.WithEvidence(shutdown)
+			f.Fix = withShutdownAdvice(f.Fix)
+		}
+	default:
+		f = notReady.At(n.Place(), "%s is not ready", n.Title())
+		f.Fix = finding.Fixf("Unless %s has just started, check its server log for errors.", n.Title())
+		if !n.Facts.HasProcess {
+			f.Fix = f.Fix.Thenf("If the node is not running, use 'ss -ltnp' to find the process that holds its port.")
+		}
+		f.Fix = f.Fix.Thenf("If the node hangs, restart it.").Does(finding.Restart(n.NodeID)).
+			Thenf("Check again.").Run(finding.NewCommand("kraftctl", "ready", "-c", n.File))
+	}
+
+	for _, role := range readiness.UnreadyRoles {
+		f = f.WithEvidence(role.Role + " role: " + role.Reason)
+	}
+	if f.IsSymptom && !p.Census.LacksLeader { // otherwise, reportMissingLeader quotes the log
+		f = f.WithEvidence(describeActivity(n)...)
+	}
+	p.Report(f)
+}
+
+// isStopped reports whether a node was queried, and has neither a process nor an open port.
+func isStopped(n *check.Node) bool {
+	readiness := n.Facts.Readiness
+	return readiness.Known() && !n.Facts.Ready && !readiness.Value.Listening && !n.Facts.HasProcess
+}

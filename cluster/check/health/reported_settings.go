@@ -1,0 +1,145 @@
+// This file checks the settings that brokers report with DescribeConfigs, in place of their files.
+
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+const (
+	offsetsSegmentKey = "offsets.topic.segment.bytes"
+	authorizerKey     = "authorizer.class.name"
+)
+
+var reportedSettingsCheck = &check.Check{
+	Subject: "the settings of the running brokers",
+	Needs:   facts.KindRemoteConfigs,
+	Optional: facts.KindRunningConfig | facts.KindLiveMetadata | facts.KindStoredMetadata |
+		facts.KindLeader,
+	Cluster: checkReportedSettings,
+}
+
+// checkReportedSettings runs the linter on the settings of the brokers whose files were not passed.
+// Those brokers are running, so a finding counts only if the cluster shows its effect.
+func checkReportedSettings(p *check.Pass) {
+	listRequestPlugins(p)
+
+	metadata, place := p.ObservedMetadata()
+	if metadata == nil {
+		return
+	}
+
+	var sources []validate.Source
+	idByPath := map[string]int32{}
+	secretsByPath := map[string][]string{}
+	for _, id := range sliceutil.SortedKeys(p.Cluster.RemoteConfigs) {
+		if running := p.Cluster.RemoteConfigs[id]; running.Known() {
+			source := validate.Source{Path: fmt.Sprintf("broker %d", id)}
+			source.Text, secretsByPath[source.Path] = remote.AsProperties(running.Value)
+			idByPath[source.Path] = id
+			sources = append(sources, source)
+		}
+	}
+	if len(sources) == 0 {
+		return
+	}
+
+	report := validate.Check(sources, validate.Options{
+		Release:    oldestReleaseFor(metadata),
+		Reading:    func(path string) config.Options { return config.Options{Unknown: secretsByPath[path]} },
+		OneCluster: true,
+		Partial:    true,
+	})
+
+	// The files and the registrations of the brokers give more precise findings.
+	registered := endpointFaults(p)
+	confirmed := sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
+		rule, _ := validate.Lookup(f.Rule)
+		isRegistered := slices.ContainsFunc(registered, func(fault validate.EndpointFault) bool {
+			return !fault.IsController && fault.Finding.Rule == f.Rule
+		})
+		return showsEffect(p, f, idByPath[f.File]) && !p.Predicts(&rule.Rule) && !isRegistered
+	})
+	for _, linted := range confirmed {
+		id := idByPath[linted.File]
+		rule, _ := validate.Lookup(linted.Rule)
+		f := rule.Finding(place, "broker %d: %s", id, linted.Message) // without the lines of the generated file
+		f.Severity = linted.Severity
+		f.NodeID = &id
+		f.Key = linted.Key
+		f.Why = linted.Why
+		f.Fix = linted.Fix.Then(restartFix("broker", id))
+		p.Report(f)
+	}
+}
+
+// showsEffect reports whether the cluster has the symptom that a finding of the linter about a broker predicts.
+func showsEffect(p *check.Pass, f finding.Finding, broker int32) bool {
+	switch {
+	case check.HasRule(f, &validate.SecurityProtocolDiffers.Rule, &validate.InterBrokerListenerDiffers.Rule,
+		&validate.SASLMechanismDiffers.Rule):
+		return f.Severity == finding.Error && hasLaggingReplica(p, broker)
+	case check.HasRule(f, &validate.InternalTopicSegmentTooSmall.Rule):
+		return f.Key == offsetsSegmentKey && lacksTopic(p, coordinator.OffsetsTopic)
+	default:
+		return false
+	}
+}
+
+// lacksTopic reports whether a topic is known not to exist. ACLs can hide a topic from a broker's view.
+func lacksTopic(p *check.Pass, name string) bool {
+	metadata, _ := p.ObservedMetadata()
+	view := p.Cluster.BrokerView
+	mayBeHidden := view != nil && view.Filtered != nil
+	return metadata != nil && metadata.Topics.ByName(name) == nil && !mayBeHidden
+}
+
+// oldestReleaseFor returns the oldest Kafka version that supports a cluster's metadata.version.
+// The version on this machine does not show which version the brokers run.
+func oldestReleaseFor(metadata *image.Image) release.Release {
+	level := metadata.Features[release.MetadataVersionFeature]
+	version := release.Oldest()
+	for version < release.Newest() && version.LatestStableMetadataVersion().Level < level {
+		version++
+	}
+	return version
+}
+
+// requestPlugins are the settings that name a class which can deny or delay any request.
+var requestPlugins = []struct {
+	key, noun, effect string
+	builtIn           []string
+}{
+	{
+		key: authorizerKey, noun: "authorizer", effect: "denies",
+		builtIn: []string{zkmigration.KRaftAuthorizer, zkmigration.ZooKeeperAuthorizer},
+	},
+	{key: "client.quota.callback.class", noun: "quota callback", effect: "throttles"},
+}
+
+// listRequestPlugins lists the custom classes of the running brokers as not checked.
+func listRequestPlugins(p *check.Pass) {
+	for _, plugin := range requestPlugins {
+		classes := runningValues(p, plugin.key)
+		slices.Sort(classes)
+		for _, class := range slices.Compact(classes) {
+			if class != "" && !slices.Contains(plugin.builtIn, class) {
+				p.Skip("the custom "+plugin.noun+" "+class,
+					"kraftctl cannot determine which clients the class in "+plugin.key+" "+plugin.effect)
+			}
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package health
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var runningConfigCheck = &check.Check{
+	Subject:     "the running configuration",
+	Needs:       facts.KindRunningConfig | facts.KindConfig,
+	Optional:    facts.KindLiveMetadata,
+	BrokersOnly: true,
+	EachNode:    checkRunningConfig,
+}
+
+// checkRunningConfig reports the keys in a running broker's file that dynamic configs override.
+func checkRunningConfig(p *check.Pass, n *check.Node) {
+	overridden := remote.OverriddenConfigs(n.Node, n.Facts.RunningConfig.Value)
+	if len(overridden) == 0 {
+		return
+	}
+
+	f := start.OverriddenConfiguration.At(n.Place(overridden[0].Key),
+		"dynamic broker configs override the configuration file of %s", n.Title())
+	f.Fix = overriddenConfigFix(p, n, overridden)
+	p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(overridden))))
+}
+
+// overriddenConfigFix returns the advice for dynamic configs that override a broker's file.
+// It includes a command if the metadata shows where those configs are set.
+func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Difference) finding.Fix {
+	const advice = "Copy the dynamic values into the configuration file, or delete the dynamic configs."
+
+	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
+	if i := slices.IndexFunc(keys, decidesRetention); i >= 0 {
+		return finding.Fixf("Copy the dynamic values into the configuration file. The file's value of %s could make "+
+			"the broker delete records that it keeps now.", keys[i])
+	}
+
+	live := p.Cluster.LiveMetadata
+	if !live.Known() {
+		return finding.Advice(advice)
+	}
+
+	appliesToNode := func(entity string) bool { return entity == "" || entity == strconv.Itoa(int(n.NodeID)) }
+	return finding.Advice(advice).Run(deleteBrokerConfigsCommand(live.Value.Image, appliesToNode, keys...))
+}
+
+// deleteBrokerConfigsCommand returns a command that deletes dynamic broker configs, unless
+// none of the keys is set. include selects the entities to delete them from. An entity is a
+// broker ID, or "" for the cluster-wide default.
+func deleteBrokerConfigsCommand(
+	metadata *image.Image, include func(entity string) bool, keys ...string,
+) finding.Command {
+	var commands []finding.Command
+	for resource, values := range metadata.Configs {
+		if resource.Type != image.BrokerConfig || !include(resource.Name) {
+			continue
+		}
+		setKeys := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+			_, isSet := values[key]
+			return !isSet
+		})
+		if len(setKeys) == 0 {
+			continue
+		}
+
+		alter := alterBrokerConfigs(metadata, resource.Name)
+		commands = append(commands, alter.With(kafkatool.DeleteConfig(setKeys...)...))
+	}
+	return sortedSequence(commands)
+}

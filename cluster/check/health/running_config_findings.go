@@ -1,0 +1,106 @@
+// This file words the findings of checkRunningDynamicConfigs.
+
+package health
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// rejectionFinding reports that the broker has discarded the values in rejected.
+func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
+	f := start.DynamicConfigRejected.At(b.place, "broker %d has discarded its dynamic configs", b.id)
+	f.NodeID = &b.id
+	f.Severity = start.SeverityOfSettings(b.version, settingsOf(rejected))
+	f.Why = "The broker is running without the values listed above. " +
+		"It also ignores further changes to its dynamic configs."
+	if f.Severity == finding.Error {
+		f.Why = "The broker's topics are not using the intended settings. " +
+			"The broker may delete records that it should keep, or accept writes with too few replicas."
+	}
+
+	rejection := config.RejectedChange(b.value, b.received)
+	if rejection == nil {
+		f.Fix = finding.Fixf(`Search the server log of broker %d for "could not be applied", and correct the value `+
+			"that the exception names.", b.id)
+		return f.WithEvidence(describeMismatches(rejected)...)
+	}
+
+	f.Message += " because of " + rejection.Key
+	alter := start.AlterThroughBroker(b.metadata, b.id, config.FromBroker)
+	if rejection.Kind == config.ThreadCountJump {
+		// A per-broker value hides the rejected one, so the broker applies the rest at once.
+		f.Fix = finding.Fixf("Change the dynamic config %s in steps, starting with %d. "+
+			"Broker %d will then apply its other dynamic configs again, without a restart.",
+			rejection.Key, rejection.Nearest, b.id).
+			Run(alter.With(kafkatool.AddConfig(fmt.Sprintf("%s=%d", rejection.Key, rejection.Nearest))...)).
+			Thenf("When you reach %d, put that value in the configuration file too.", rejection.Wanted)
+	} else {
+		f.Fix = finding.Fixf("Remove the cordon of broker %d. %s.", b.id, start.CordonKeyNote).
+			Run(alter.With(kafkatool.DeleteConfig(rejection.Key)...).
+				With(kafkatool.AddConfig(b.harmlessSetting())...))
+	}
+	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
+}
+
+// deletedConfigFinding reports that the broker is using dynamic configs that were deleted.
+func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding {
+	settings := settingsOf(deleted)
+	f := start.DeletedConfigReturns.At(b.place, "broker %d is running with the deleted dynamic config %s",
+		b.id, deleted[0].Key)
+	f = f.WithEvidence("deleted from the cluster metadata, but in effect on the broker: " +
+		start.DescribeSettings(b.version, settings))
+	f.NodeID = &b.id
+	f.Severity = start.SeverityOfSettings(b.version, settings)
+	f.Why = "Since Kafka 4.1, a broker that restarts can reload deleted dynamic configs from its metadata snapshot."
+	if f.Severity == finding.Error {
+		f.Why = "The deleted values apply to the broker's topics. " +
+			"If one of the values is a short retention limit, the broker deletes records."
+	}
+	f.Fix = finding.Fixf("Set a harmless config and leave it set. Any %s dynamic config makes broker %d drop the "+
+		"deleted values.", start.ScopeOf(deleted[0].Source), b.id).
+		Run(start.AlterThroughBroker(b.metadata, b.id, deleted[0].Source).
+			With(kafkatool.AddConfig(b.harmlessSetting())...))
+	return f
+}
+
+// harmlessSetting returns HarmlessKey with the value that the broker has without dynamic configs.
+func (b runningBroker) harmlessSetting() string {
+	if file := b.configs[start.HarmlessKey].File; file != nil {
+		if value, err := strconv.ParseInt(strings.TrimSpace(*file), 10, 64); err == nil {
+			return fmt.Sprintf("%s=%d", start.HarmlessKey, value)
+		}
+	}
+	return start.HarmlessKey + "=" + start.HarmlessDefault
+}
+
+func settingsOf(mismatches []mismatch) []config.Setting {
+	return sliceutil.Map(mismatches, func(m mismatch) config.Setting { return m.Setting })
+}
+
+// describeMismatches returns one line for each value.
+func describeMismatches(mismatches []mismatch) []string {
+	const maxLines = 20
+
+	var lines []string
+	for _, m := range mismatches[:min(len(mismatches), maxLines)] {
+		running := "no value"
+		if m.running != "" {
+			running = start.ShownValue(m.Key, m.running)
+		}
+		lines = append(lines, fmt.Sprintf("not applied: %s=%s (the running broker has %s)",
+			text.Truncate(m.Key, start.MaxShownValue), start.ShownValue(m.Key, m.Value), running))
+	}
+	if len(mismatches) > maxLines {
+		lines = append(lines, "and "+text.Count(len(mismatches)-maxLines, "more value"))
+	}
+	return lines
+}

@@ -1,0 +1,217 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var reportedLogDirsCheck = &check.Check{
+	Subject:  "the disks of the brokers",
+	Needs:    facts.KindBrokerProbes | facts.KindLiveMetadata,
+	Optional: nodestate.Kinds &^ facts.KindLiveMetadata,
+	Cluster:  checkReportedLogDirs,
+}
+
+// brokerSkips maps the ID of a broker to the reason why a check could not run for it.
+type brokerSkips map[int32]*facts.Reason
+
+// record lists the brokers as a single skipped check with the reason of the first broker,
+// because a large cluster often has the same problem on every broker.
+func (s brokerSkips) record(p *check.Pass, subject string) {
+	ids := slices.Sorted(maps.Keys(s))
+	if len(ids) == 0 {
+		return
+	}
+
+	// The messages cannot be compared, because each has the address of its broker.
+	first := s[ids[0]]
+	reason := *first
+	switch {
+	case slices.ContainsFunc(ids, func(id int32) bool { return s[id].Cause != first.Cause }):
+		reason.Message = fmt.Sprintf("the reasons differ between the brokers; for broker %d, %s", ids[0], first.Message)
+	case slices.ContainsFunc(ids, func(id int32) bool { return s[id].Message != first.Message }):
+		reason.Message = "for example, " + first.Message
+	}
+	skipped := reason.Skipped(subject + " of " + text.Nodes("broker", ids))
+	skipped.IsFailure = slices.ContainsFunc(ids, func(id int32) bool { return s[id].IsFailure() })
+	p.SkipItem(skipped)
+}
+
+// placeOfProbe returns where a finding about a queried broker belongs: the broker's
+// configuration file if it is known, and otherwise an address.
+func placeOfProbe(p *check.Pass, probe *facts.BrokerProbe) finding.Place {
+	_, source := p.ObservedMetadata()
+	if leader := p.Cluster.LeaderQuery(); leader == nil || !leader.IsForwarded {
+		source = finding.Place{File: remote.Scheme + probe.Address}
+	}
+	return p.PlaceOfNode(probe.NodeID, source)
+}
+
+// checkReportedLogDirs reports the log directories that running brokers describe as
+// offline or nearly full.
+func checkReportedLogDirs(p *check.Pass) {
+	unreached := brokerSkips{}
+	withoutSize := brokerSkips{}
+	for _, probe := range p.Cluster.BrokerProbes {
+		if probe.Failure != nil {
+			unreached[probe.NodeID] = probe.Failure
+			continue
+		}
+		if !probe.LogDirs.Known() {
+			withoutSize[probe.NodeID] = &probe.LogDirs.Reason
+			continue
+		}
+
+		// In a report about pods, this area would imply that their volumes were read.
+		if leader := p.Cluster.LeaderQuery(); leader == nil || !leader.IsForwarded {
+			p.MarkChecked(check.AreaDirectories)
+		}
+		for _, dir := range probe.LogDirs.Value {
+			switch {
+			case dir.IsOffline:
+				reportOfflineLogDir(p, probe, dir)
+			case dir.TotalBytes == 0:
+				message := "the broker did not report the size of " + dir.Path
+				withoutSize[probe.NodeID] = &facts.Reason{Message: message}
+			case facts.IsNearlyFull(dir):
+				reportFullLogDir(p, probe, dir)
+			}
+		}
+	}
+	if noContact := nodeStates(p).NoContact; noContact != nil && noContact.IsExpected {
+		for id, failure := range unreached {
+			unreached[id] = &facts.Reason{Cause: facts.Unreachable, Message: failure.Message, Hint: failure.Hint}
+		}
+	}
+	unreached.record(p, "the disks, transactions and reassignments")
+	withoutSize.record(p, "the free disk space")
+}
+
+// reportOfflineLogDir reports a log directory that a running broker has taken offline.
+func reportOfflineLogDir(p *check.Pass, probe *facts.BrokerProbe, dir remote.LogDir) {
+	// With the broker's files, checkDroppedDirectories can find the cause.
+	broker := p.Cluster.LiveMetadata.Value.Brokers[probe.NodeID]
+	local := p.LocalNode(probe.NodeID)
+	if local != nil && local.Facts.Ready && hasDroppedDirectories(broker, local) {
+		return
+	}
+
+	p.Report(offlineLogDirFinding(placeOfProbe(p, probe), probe.NodeID, dir))
+}
+
+func offlineLogDirFinding(place finding.Place, broker int32, dir remote.LogDir) finding.Finding {
+	f := start.LogDirectoryOffline.At(place, "log directory %s of broker %d is offline", dir.Path, broker)
+	f.NodeID = &broker
+	f.Severity = finding.Error
+	f.Why = "Replicas in a failed log directory are offline."
+	f.Fix = failedDiskFix(broker)
+	return f
+}
+
+// fullDiskErrorPercent is the usage from which a nearly full disk is an error, not a warning.
+const fullDiskErrorPercent = 97
+
+// reportFullLogDir reports a nearly full disk together with its largest topics.
+func reportFullLogDir(p *check.Pass, probe *facts.BrokerProbe, dir remote.LogDir) {
+	place := placeOfProbe(p, probe)
+	if p.LocalNode(probe.NodeID) != nil {
+		place = finding.Place{File: dir.Path}
+	}
+
+	f := start.DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent(dir))
+	f.NodeID = &probe.NodeID
+	f = f.WithEvidence(fmt.Sprintf("%s has %s free of %s",
+		dir.Path, text.ByteSize(dir.FreeBytes), text.ByteSize(dir.TotalBytes)))
+	if usedPercent(dir) < fullDiskErrorPercent {
+		f.Severity = finding.Warning
+	}
+
+	f = start.WithLargestTopics(f, bytesByTopic(dir), dir.TotalBytes)
+	if p.Cluster.BrokerView != nil {
+		dir.Replicas = nil // only the metadata log can justify the advice to delete a topic's records
+	}
+	f.Fix = freeSpaceAdvice(p.Cluster.LiveMetadata.Value.Image, probe.NodeID, dir).See("full-disk")
+
+	// The broker's report replaces what the file system has shown about the same disk.
+	p.Supersede(f)
+}
+
+// bytesByTopic adds up the sizes of each topic's replicas in a log directory.
+func bytesByTopic(dir remote.LogDir) map[string]int64 {
+	topicBytes := map[string]int64{}
+	for _, replica := range dir.Replicas {
+		topicBytes[replica.Topic] += replica.Bytes
+	}
+	return topicBytes
+}
+
+// largestFirst orders replicas by descending size, and then by name.
+func largestFirst(a, b remote.ReplicaSize) int {
+	return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+// freeSpaceAdvice returns the fix for a nearly full disk. It suggests halving the size of a
+// topic's replica only if the topic takes up at least a tenth of the disk.
+func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir) finding.Fix {
+	topicBytes := bytesByTopic(dir)
+	tenthOfDisk := dir.TotalBytes / 10
+	for _, replica := range slices.SortedFunc(slices.Values(dir.Replicas), largestFirst) {
+		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
+			continue
+		}
+		halve := disks.BrokerConnection(metadata).AlterConfigs(kafkatool.NamedEntity("topics", replica.Topic)).
+			With(kafkatool.AddConfig(fmt.Sprintf("retention.bytes=%d", replica.Bytes/2))...)
+		return finding.Advice("Enlarge the disk, or reassign partitions to other brokers.").
+			Casef("Alternatively").
+			Thenf("Reduce the retention of topic %s, which permanently deletes its oldest records.", replica.Topic).
+			Run(halve).
+			Risky(risky.ReduceRetention, risky.Observed{risky.RetentionAppliesToTopic: true})
+	}
+
+	mountPoint := finding.NewCommand("df", "--output=target", dir.Path).PipeTo(finding.NewCommand("tail", "-n", "1"))
+	usage := finding.NewCommand("du", "-xk", "")
+	usage.Substitution = &finding.Substitution{Command: mountPoint}
+	return finding.Fixf("On the host of broker %d, see what uses the space.", broker).
+		Run(usage.PipeTo(finding.NewCommand("sort", "-n")).PipeTo(finding.NewCommand("tail"))).
+		Thenf("Enlarge the disk, reassign partitions to other brokers, or delete files that do not belong to Kafka.")
+}
+
+// canHalveRetention reports whether retention.bytes would shrink a replica. Kafka deletes only
+// whole segments, and only if the topic's cleanup.policy includes delete.
+func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
+	const defaultSegmentBytes = 1 << 30
+
+	configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: replica.Topic}]
+	segmentBytes, err := strconv.ParseInt(configs["segment.bytes"], 10, 64)
+	if err != nil {
+		segmentBytes = defaultSegmentBytes
+	}
+	isInternal := strings.HasPrefix(replica.Topic, "_")
+	isTiered := facts.HasRemoteStorageEnabled(metadata, replica.Topic)
+	deletes := strings.Contains(cmp.Or(configs["cleanup.policy"], "delete"), "delete")
+	if !deletes || isInternal || isTiered {
+		return false
+	}
+	return replica.Bytes/2 >= segmentBytes
+}
+
+// usedPercent returns how full the disk of a log directory is. Its size must be known.
+func usedPercent(dir remote.LogDir) float64 {
+	return 100 * float64(dir.TotalBytes-dir.FreeBytes) / float64(dir.TotalBytes)
+}

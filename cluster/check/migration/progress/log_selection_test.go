@@ -1,0 +1,123 @@
+package progress_test
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/cluster/check/migration/progress"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Each node has its own copy of the metadata log. The report is based on the most recent
+// copy, even if it belongs to an observer.
+func TestMostRecentCopyIsUsed(t *testing.T) {
+	fsys := migrationCorpus(t)
+
+	t.Run("logs of different stages", func(t *testing.T) {
+		report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, stage1, stage4, stage2)})
+		assertSuffix(t, report.Log.Name, "4-finalised")
+		assertEqual(t, "Stage", report.Stage, zkmigration.Finalised)
+		assertEqual(t, "len(Copies)", len(report.Copies), 3)
+	})
+
+	t.Run("observer ahead of the controller", func(t *testing.T) {
+		report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
+		assertSuffix(t, report.Log.Name, "broker1-stage2-dual-write")
+		const brokerLastOffset = 94 // The controller's log ends one record earlier.
+		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, brokerLastOffset)
+	})
+}
+
+func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
+	own := openLogs(t, migrationCorpus(t), stage1)
+	foreign := openLogs(t, blockedCorpus(t), "stage1-ibp38")
+	inputs := map[string]zkmigration.Input{
+		"foreign copy":   {Logs: slices.Concat(own, foreign), Release: release.V3_9},
+		"foreign backup": {Logs: own, Backup: foreign, Release: release.V3_9},
+	}
+	for name, in := range inputs {
+		t.Run(name, func(t *testing.T) {
+			if _, err := tryExamine(in); !errors.Is(err, copies.ErrDifferentClusters) {
+				t.Errorf("Examine() error = %v, want %v", err, copies.ErrDifferentClusters)
+			}
+		})
+	}
+}
+
+func TestObserverAheadOfVoters(t *testing.T) {
+	// Each copy is opened at a different point while the same log grows.
+	l := atStage(t, zkmigration.DualWrite)
+	late := l.openAt("late")
+
+	l.topic("b", 1)
+	voter := l.openAt("voter")
+	same := l.openAt("same")
+
+	// Nodes 1 and 2 are observers, and each has more records than the logs above.
+	observer := l.topic("c", 1).openAs("observer", 1)
+	furthest := l.kraftBroker(1).openAs("furthest", 2)
+
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(late, voter, same, observer, furthest)})
+	assertEqual(t, "Log.Name", report.Log.Name, "furthest")
+	assertEqual(t, "Hybrid", report.Hybrid, false)
+	assertRules(t, report.Blockers())
+	assertRelations(t, report, map[string]string{
+		"late":     "behind",
+		"voter":    "behind",
+		"same":     "behind",
+		"observer": "behind",
+		"furthest": "reference",
+	})
+}
+
+func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
+	good := atStage(t, zkmigration.DualWrite)
+	position := good.topic("b", 1).lastBatchByte()
+	good.topic("c", 1).topic("d", 1)
+	bad := good.clone()
+	bad.corruptAt(position)
+
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
+	blocker := requireFinding(t, report.Blockers(), "migration-logs-disagree")
+	assertEqual(t, "Log.Name", report.Log.Name, "good")
+	assertEqual(t, "blocker.File", blocker.File, "bad")
+	assertEqual(t, "Message", blocker.Message, "this metadata log is corrupt")
+	assertRelations(t, report, map[string]string{"bad": "damaged", "good": "reference"})
+}
+
+// Records after the damage do not make a copy more recent.
+func TestDamagedCopyEndsAtItsDamage(t *testing.T) {
+	bad := atStage(t, zkmigration.DualWrite)
+	position := bad.topic("b", 1).lastBatchByte()
+	short := bad.clone()
+	bad.topic("c", 1).kraftBroker(1)
+	bad.corruptAt(position)
+
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
+	assertEqual(t, "Log.Name", report.Log.Name, "short")
+	requireFinding(t, report.Blockers(), "migration-logs-disagree")
+}
+
+func TestDivergedCopyIsReported(t *testing.T) {
+	l := atStage(t, zkmigration.DualWrite).topic("b", 1).topic("c", 1).topic("d", 1)
+	common := l.logs() // opened first, because divergedCopies appends to l
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(common, divergedCopies(l))})
+	assertPrefix(t, requireFinding(t, report.Blockers(), "migration-logs-disagree").Message,
+		"this metadata log differs from the log that this report is based on (")
+}
+
+// assertRelations checks how each copy, by name, relates to the copy that the report uses.
+func assertRelations(t *testing.T, report *progress.Report, want map[string]string) {
+	t.Helper()
+	got := map[string]string{}
+	for _, c := range report.Copies {
+		got[c.Name] = string(c.Relation)
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("relations = %v, want %v", got, want)
+	}
+}

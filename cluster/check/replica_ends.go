@@ -1,0 +1,43 @@
+package check
+
+import (
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// replicaEnd implements [disks.Cluster.EndOf]. A broker's answer takes precedence over its files,
+// which may be an older copy.
+func (p *Pass) replicaEnd(broker int32, topic *image.Topic, partition *image.Partition) (disks.ReplicaEnd, bool) {
+	name := PartitionName(topic, partition)
+	if end, isReported := p.Cluster.ReplicaEnds[broker][name]; isReported && p.Cluster.LiveMetadata.Known() {
+		return disks.ReplicaEnd{Broker: broker, LeaderEpoch: end.Epoch, EndOffset: end.Offset}, true
+	}
+
+	for _, n := range p.AllNodes {
+		if n.NodeID != broker {
+			continue
+		}
+		replica, isPresent := n.FindReplica(name)
+		if !isPresent && partition.Offline() {
+			replica, isPresent = n.findRunningReplica(name)
+		}
+
+		// A directory without a segment may be part of a copy that was made without topic data.
+		if isPresent && replica.TopicID == topic.ID && !replica.HasNoSegment {
+			return disks.EndOnDisk(broker, replica.Dir, &replica.Replica)
+		}
+	}
+	return disks.ReplicaEnd{}, false
+}
+
+// findRunningReplica is like [Node.FindReplica] for the directories that were read while Kafka used
+// them. The result is reliable only for a partition without a leader, whose log cannot change.
+func (n *Node) findRunningReplica(name string) (StoredReplica, bool) {
+	if n.runningIndex == nil {
+		n.runningIndex = facts.NewReplicaIndex(n.Facts.RunningDirectories)
+	}
+	var found StoredReplica
+	found.Dir = n.runningIndex.Find(name, &found.Replica)
+	return found, found.Dir != nil
+}

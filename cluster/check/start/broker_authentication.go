@@ -1,0 +1,128 @@
+package start
+
+import (
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// BrokerLoginRefused is the rule for a broker that other brokers do not accept.
+var BrokerLoginRefused = finding.Register(finding.Rule{
+	Slug:     "broker-authentication-failed",
+	Severity: finding.Error,
+	What:     "A broker cannot authenticate to other brokers on the inter-broker listener.",
+	Why:      "The broker serves clients, but its replicas fall behind and the partitions become under-replicated.",
+	Fix: "Configure the same credentials for the inter-broker listener on all brokers, then restart the " +
+		"brokers that you changed.",
+})
+
+var brokerAuthenticationCheck = &check.Check{
+	Subject:  "authentication between brokers",
+	Needs:    facts.KindConfig,
+	Optional: facts.KindStores | facts.KindLiveMetadata | facts.KindMetadataLog,
+	Metadata: check.CurrentMetadata,
+	Cluster:  checkBrokerAuthentication,
+}
+
+// rejectedBroker is a broker that cannot connect to some of the other brokers.
+type rejectedBroker struct {
+	broker      *check.Node
+	rejectedBy  []int32                  // the IDs of the brokers that it cannot connect to
+	lastFailure *check.ConnectionFailure // why the connection to the last of them fails
+}
+
+// checkBrokerAuthentication reports the brokers that cannot authenticate to other brokers
+// on the inter-broker listener.
+//
+// One wrong password breaks the connections in both directions, so the correctly configured
+// brokers are rejected too. Only the brokers with the most rejections are reported.
+func checkBrokerAuthentication(p *check.Pass) {
+	rejected := findRejectedBrokers(p)
+
+	mostRejections := 0
+	for _, r := range rejected {
+		mostRejections = max(mostRejections, len(r.rejectedBy))
+	}
+
+	for _, r := range rejected {
+		if len(r.rejectedBy) == mostRejections {
+			headline := r.broker.Title() + " cannot replicate from " + text.Nodes("broker", r.rejectedBy)
+			p.Report(r.lastFailure.Finding(BrokerLoginRefused, interBrokerLoginPlace(r.broker), headline))
+		}
+	}
+}
+
+// findRejectedBrokers checks the connection from each broker to each other broker. It
+// ignores the brokers that will not start.
+func findRejectedBrokers(p *check.Pass) []rejectedBroker {
+	brokers := sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
+		return n.IsBroker() && n.Outcome == check.Starts
+	})
+
+	var rejected []rejectedBroker
+	for _, client := range brokers {
+		result := rejectedBroker{broker: client}
+		for _, server := range brokers {
+			if server == client {
+				continue
+			}
+			if failure := interBrokerFailure(p, client, server); failure != nil {
+				result.rejectedBy = append(result.rejectedBy, server.NodeID)
+				result.lastFailure = failure
+			}
+		}
+		if len(result.rejectedBy) > 0 {
+			rejected = append(rejected, result)
+		}
+	}
+	return rejected
+}
+
+// interBrokerFailure returns why one broker cannot connect to another, or nil. If dynamic
+// configs override mismatched credentials, it lists the credentials as not checked.
+func interBrokerFailure(p *check.Pass, client, server *check.Node) *check.ConnectionFailure {
+	connection := BrokerLink(client, server)
+
+	if failure := authenticationFailure(p, connection, p.Metadata); failure != nil {
+		if !hasDynamicCredentials(client) && !hasDynamicCredentials(server) {
+			return failure
+		}
+		p.Skip("the SASL credentials of "+client.Title(),
+			"the inter-broker credentials in the configuration files do not match, but a dynamic sasl.jaas.config "+
+				"may override them. kraftctl cannot check dynamic credentials, so look for authentication errors "+
+				"in the brokers' server logs")
+	}
+	return handshakeFailure(connection)
+}
+
+// interBrokerLoginPlace returns the most specific setting in a broker's file that determines
+// its credentials for the inter-broker listener.
+func interBrokerLoginPlace(broker *check.Node) finding.Place {
+	const key = "sasl.jaas.config"
+	listener := broker.InterBrokerListenerName
+	mechanism, _ := broker.Text("sasl.mechanism.inter.broker.protocol")
+	return broker.Place(
+		mechanismPrefix(listener, mechanism)+key,
+		config.ListenerPrefix(listener)+key,
+		key,
+		"inter.broker.listener.name",
+	)
+}
+
+// hasDynamicCredentials reports whether a dynamic config sets a JAAS entry of the
+// inter-broker listener. A connection then uses either that entry or the one in the file,
+// depending on when Kafka created the connection.
+func hasDynamicCredentials(n *check.Node) bool {
+	prefix := config.ListenerPrefix(n.InterBrokerListenerName)
+	for key := range n.Effective.Applied {
+		if strings.HasPrefix(key, prefix) && strings.HasSuffix(key, ".jaas.config") {
+			return true
+		}
+	}
+	return false
+}

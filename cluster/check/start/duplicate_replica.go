@@ -1,0 +1,168 @@
+package start
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+var partitionTwice = finding.Register(finding.Rule{
+	Slug:     "partition-in-two-directories",
+	Severity: finding.Error,
+	What: "The same partition exists in two log directories of a broker. This can happen when a failed disk " +
+		"comes back.",
+	Why: "The broker will fail to start. Kafka's error suggests deleting one of the two partition " +
+		"directories, but that directory may be the one with the records.",
+	Fix: "Run 'kraftctl preflight' on the broker's configuration file. It compares the two copies, and prints a " +
+		"command if one of them is merely outdated.\nThe sizes of the directories do not show which one to keep.",
+})
+
+// duplicate is a partition that has two directories, in the order in which Kafka loads them.
+type duplicate struct {
+	partition     string
+	first, second check.StoredReplica
+}
+
+// duplicateKind is equal for the duplicates that one fix repairs.
+type duplicateKind struct {
+	keptDir, outdatedDir *facts.Directory
+	isPrefix             bool // the kept copy has all records of the outdated one
+	hasTwoTopicIDs       bool
+}
+
+// order returns the copy to keep, and the other one.
+func (d duplicate) order() (kept, outdated check.StoredReplica) {
+	if isPrefixOf(&d.second.Replica, &d.first.Replica) {
+		return d.first, d.second
+	}
+	return d.second, d.first
+}
+
+func (d duplicate) kind() duplicateKind {
+	kept, outdated := d.order()
+	hasBothIDs := kept.TopicID != clusterid.Zero && outdated.TopicID != clusterid.Zero
+	return duplicateKind{
+		keptDir:        kept.Dir,
+		outdatedDir:    outdated.Dir,
+		isPrefix:       isPrefixOf(&outdated.Replica, &kept.Replica),
+		hasTwoTopicIDs: hasBothIDs && kept.TopicID != outdated.TopicID,
+	}
+}
+
+// exitOnDuplicatePartitions reports duplicates of one kind. The evidence describes the first in detail.
+func exitOnDuplicatePartitions(p *check.Pass, n *check.Node, duplicates []duplicate) {
+	example := duplicates[0]
+	kind := example.kind()
+	f := partitionTwice.At(finding.Place{File: replicaPath(example.second)},
+		"partition %s also exists in log directory %s", example.partition, example.first.Dir.Path)
+	f = f.WithEvidence(describeCopy(example.first), describeCopy(example.second))
+
+	var names []string
+	var firsts, seconds, outdated []check.StoredReplica
+	for _, d := range duplicates {
+		_, copyToSetAside := d.order()
+		names = append(names, d.partition)
+		firsts = append(firsts, d.first)
+		seconds = append(seconds, d.second)
+		outdated = append(outdated, copyToSetAside)
+	}
+
+	noun := "copy"
+	if len(duplicates) > 1 {
+		noun = "copies"
+	}
+	f.Fix = finding.Fixf("Keep the %[1]s in %[2]s, and set the other %[1]s aside until the broker has rejoined the "+
+		"ISR.", noun, kind.keptDir.Path).Run(setReplicasAside(p, outdated, "duplicate")).
+		Risky(risky.SetDuplicateReplicaAside, risky.Observed{risky.DuplicateIsPrefix: kind.isPrefix})
+
+	if kind.hasTwoTopicIDs {
+		f = f.WithEvidence(fmt.Sprintf("the copies belong to different topics of the same name, with IDs %s and %s",
+			example.first.TopicID, example.second.TopicID))
+
+		// If both topics were deleted, the next check treats the remaining copy like any other replica.
+		f.Fix = deletedTopicsOption(p, n, seconds...).Or(deletedTopicsOption(p, n, firsts...)).Or(f.Fix)
+	}
+	if len(duplicates) > 1 {
+		f = f.WithEvidence("also affected: " + text.JoinFirstTen(names[1:]))
+	}
+
+	f.Fix = n.ForbidStart().Then(f.Fix)
+	p.Exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
+		example.partition, replicaPath(example.first), replicaPath(example.second)))
+	n.MarkFaulty(facts.KindReplicas) // it is not known which of the two will be kept
+}
+
+func describeCopy(r check.StoredReplica) string {
+	if !r.HasRecords {
+		return replicaPath(r) + " has no records"
+	}
+	return fmt.Sprintf("%s ends at offset %d in leader epoch %d", replicaPath(r), r.EndOffset, r.LastBatchEpoch)
+}
+
+// isPrefixOf reports whether the log of longer continues that of shorter. As in Kafka's
+// replication protocol, two logs with the same leader epoch at an offset agree up to that offset.
+func isPrefixOf(shorter, longer *facts.Replica) bool {
+	if shorter.EndOffset == 0 {
+		return shorter.TopicID == longer.TopicID || shorter.TopicID == clusterid.Zero
+	}
+	if shorter.TopicID != longer.TopicID || shorter.EndOffset > longer.EndOffset {
+		return false
+	}
+
+	lastEpoch := shorter.LastBatchEpoch
+	if !shorter.HasRecords {
+		lastEpoch = epochBefore(shorter, shorter.EndOffset)
+	}
+	return lastEpoch >= 0 && lastEpoch == epochBefore(longer, shorter.EndOffset)
+}
+
+func replicaPath(r check.StoredReplica) string {
+	return filepath.Join(r.Dir.Path, r.Name)
+}
+
+// setReplicasAside returns a command that gives partition directories a name or a place in which
+// Kafka ignores them.
+func setReplicasAside(p *check.Pass, replicas []check.StoredReplica, label string) finding.Command {
+	var rows [][]string
+	for _, inDir := range sliceutil.GroupBy(replicas, func(r check.StoredReplica) *facts.Directory { return r.Dir }) {
+		prefix, suffix := asideAffixes(p, inDir[0].Dir, label)
+		for _, r := range inDir {
+			rows = append(rows, []string{replicaPath(r), prefix + r.Name + suffix})
+		}
+	}
+	if len(rows) == 1 {
+		return finding.NewCommand("mv", "-T").With(rows[0]...)
+	}
+	return finding.ForEach(rows, `mv -T "$1" "$2"`)
+}
+
+// asideAffixes returns the text that precedes and follows the name of a replica of dir in the path to
+// which it is set aside.
+func asideAffixes(p *check.Pass, dir *facts.Directory, label string) (prefix, suffix string) {
+	// Kafka 3.6.0 and earlier cannot parse the suffix -stray and fail to start, and they delete or
+	// use a directory with any suffix that they can parse. Only a later metadata.version rules out
+	// such a broker.
+	metadata := p.BestMetadata()
+	if metadata == nil || metadata.Features[image.MetadataVersionFeature] < release.LevelStray {
+		return filepath.Clean(dir.Path) + ".", "." + label
+	}
+
+	// The label is numbered if an earlier repair has used it.
+	suffix = fmt.Sprintf(".%s-stray", label)
+	hasSuffix := func(other facts.InactiveReplica) bool { return strings.HasSuffix(other.Directory, suffix) }
+	for number := 2; slices.ContainsFunc(dir.Contents.Value.Inactive, hasSuffix); number++ {
+		suffix = fmt.Sprintf(".%s%d-stray", label, number)
+	}
+	return filepath.Clean(dir.Path) + "/", suffix
+}

@@ -1,0 +1,353 @@
+package start
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+var emptyDisk = finding.Register(finding.Rule{
+	Slug:     "empty-disk",
+	Severity: finding.Error,
+	What: "A node has an empty disk that may replace a lost one, or a controller has lost its metadata log. No " +
+		"active controller is available to confirm that the node can safely start without its data.",
+	Why: "A broker with an empty disk can become a partition's leader, and the other replicas then delete their " +
+		"records. A controller with an empty disk can help to elect a leader that lacks committed metadata.",
+	Fix: "Start the nodes that still have their data, then run 'kraftctl ensure' again.\n" +
+		"If at least half of the controllers have lost their metadata logs, see 'kraftctl recover --help'.",
+	HelpTopic: "lost-quorum",
+})
+
+var emptyDiskCheck = &check.Check{
+	Subject:      "the log directories",
+	Rules:        []*finding.Rule{emptyDisk},
+	Needs:        facts.KindDirectories | facts.KindIntent | facts.KindVoters,
+	Wants:        facts.KindMetadataLog | facts.KindReplicas,
+	Optional:     facts.KindLiveMetadata | facts.KindConfig,
+	FindsHazards: true,
+	// Formatting cannot be undone, even if the node then fails to start.
+	IncludeFailed: true,
+	NeedsLeaderIf: mayHaveLostData,
+	EachNode:      checkEmptyDisk,
+}
+
+// checkEmptyDisk makes a node that may have lost its data wait for the cluster. Once the
+// cluster's metadata is available, checkLastReplicas decides whether the node is needed.
+func checkEmptyDisk(p *check.Pass, n *check.Node) {
+	intent := p.Cluster.Intent
+	live := p.Cluster.LiveMetadata
+	if live.Known() || !mayHaveLostData(p, n) {
+		return
+	}
+
+	cause := live.Reason.Cause
+	if cause == facts.NotCollected {
+		return // the caller will query the controllers and run the checks again
+	}
+
+	if evidenceOfLostLog(n) != "" || mustWaitForCluster(p, n, cause) {
+		p.Hazard(emptyDiskHazard(p, n, live.Reason))
+		return
+	}
+
+	// The node may start. List the check as skipped, unless the operator has announced a new
+	// cluster and no controller could be reached, which is the expected state.
+	subject := "whether " + n.Title() + " is missing topic records"
+	fix := finding.Advice("If this is an existing cluster, first start the nodes that still have their data.").
+		Does(finding.StartOthers(n.NodeID))
+	switch {
+	case cause != facts.Unreachable:
+		p.SkipWithFix(subject, "the controllers could not be queried ("+live.Reason.Message+")", fix)
+	case intent.FirstDeploymentUntil.IsZero() || live.Reason.HasUnusableSettings:
+		p.SkipWithFix(subject,
+			"no active controller was found ("+live.Reason.Message+"), which is normal for a new cluster", fix)
+	}
+}
+
+// mayHaveLostData reports whether a node has an empty disk or has lost its metadata log, and other
+// controllers could tell whether it may start.
+func mayHaveLostData(p *check.Pass, n *check.Node) bool {
+	// A sole controller or the future leader has no cluster to wait for.
+	// checkEmptyLogElection covers an empty disk on a sole voter.
+	isOwnQuorum := quorum.IsOnlyController(n.Node) || p.Election.Leader == n
+	if isOwnQuorum || n.Facts.HasMisplacedLog() {
+		return false
+	}
+
+	// A dedicated controller with an empty disk waits only if the cluster is known to exist.
+	hasEmptyDisk := mayHaveLostDisk(n) && (n.IsBroker() || p.Cluster.IsDeployed())
+	return hasEmptyDisk || evidenceOfLostLog(n) != ""
+}
+
+// AwaitCluster returns the decision for the only node in cluster if it cannot be formatted until
+// a controller reports the cluster, because the cluster ID or the voters are not known before
+// then. For the same reason, there is no override. reason is why no controller has done so.
+// The only voter is refused instead, because its wait would never end.
+func AwaitCluster(cluster *facts.Cluster, reason facts.Reason) Decision {
+	p := check.NewPass(cluster)
+	n := p.Nodes[0]
+	if n.IsOnlyVoter() && reason.Cause == facts.Unreachable {
+		return Decision{Action: Refuse, Blockers: []Blocker{{Hazard: noClusterToJoinHazard(p, n)}}}
+	}
+
+	hazard := emptyDiskHazard(p, n, reason)
+	if n.HasMetadataRecords() {
+		hazard.Message = n.Title() + " has lost its meta.properties and must wait until the cluster is running"
+		hazard.Why = "kraftctl needs the cluster ID to recreate meta.properties."
+	}
+	if reason.Hint != "" {
+		hazard.Fix = hintFix(reason).Then(hazard.Fix)
+	}
+	hazard.Fix = check.WithStartForbidden(hazard.Fix, n.Node)
+	return Decision{Action: Wait, Blockers: []Blocker{{Hazard: hazard}}}
+}
+
+// noClusterToJoinHazard explains why the only voter cannot be formatted to join a running cluster.
+func noClusterToJoinHazard(p *check.Pass, n *check.Node) check.Hazard {
+	f := emptyDisk.At(finding.Place{File: n.File}, "%s is not formatted and has no other controller to join", n.Title())
+	if n.HasMetadataRecords() {
+		f.Why = "kraftctl needs the cluster ID to recreate meta.properties."
+		f.Fix = n.ForbidStart().
+			Then(recreateMetaFix(p, n, n.MetadataDirectory(), "Recreate meta.properties", finding.Command{}))
+		return check.Hazard{Finding: f, Remedy: check.FixOnly}
+	}
+
+	f.Why = "If the cluster has run before, bootstrapping it again would lose all of its topics, users and ACLs."
+	f.Fix = n.ForbidStart()
+	if !showsEarlierRun(n.Facts) {
+		f.Fix = f.Fix.Casef(ifClusterIsNew).Thenf("Pass --first-voter %d as the only quorum flag, and set "+
+			"--first-deployment-until to a time in the near future.", n.NodeID).Finally()
+	}
+	f.Fix = f.Fix.Then(recoverLostLogsFix(p, []int32{n.NodeID}))
+	return check.Hazard{Finding: f, Remedy: check.FixOnly}
+}
+
+// evidenceOfLostLog returns a clause that shows that a controller has lost its metadata log
+// since an earlier run. It returns "" if the controller has its log, if this may be its first
+// start after formatting, or if it cannot take part in an election with other voters.
+func evidenceOfLostLog(n *check.Node) string {
+	hasEmptyLog := n.Facts.MetadataLog.Known() && !n.HasMetadataRecords()
+	if !n.IsController() || !hasEmptyLog || n.Exits() || len(n.EffectiveVoterIDs()) == 1 {
+		return ""
+	}
+	return evidenceOfEarlierRun(n)
+}
+
+// evidenceOfRemovedLog returns a clause that shows that the directory of the metadata log was
+// removed after Kafka had run, or "". Kafka creates that directory before any other file.
+func evidenceOfRemovedLog(n *check.Node) string {
+	// An empty disk never had the directory; see mayHaveLostDisk.
+	metadataDir := n.MetadataDirectory()
+	if metadataDir.HasMetadataLog || metadataDir.WillBeFormatted {
+		return ""
+	}
+	for _, dir := range n.Facts.Directories {
+		if dir.LockedSinceFormatting || dir.UsedByBroker {
+			return "Kafka has run on " + dir.Path + " before, but " + metalog.PartitionDir + " is missing"
+		}
+	}
+	return ""
+}
+
+// mayHaveLostDisk reports whether the node is about to format or use an empty disk that may
+// replace a lost one.
+func mayHaveLostDisk(n *check.Node) bool {
+	hasFailedDisk := len(n.Offline) > 0
+	if hasFailedDisk || hasAllData(n) {
+		return false
+	}
+	if formatsEmptyDisk(n) {
+		return true
+	}
+	isStartingBroker := n.IsBroker() && !n.Exits()
+	return isStartingBroker && !n.HasMetadataRecords() && (hasNeverRunOnDisks(n) || hasOnlyIdleDisks(n))
+}
+
+// hasOnlyIdleDisks reports whether a broker has run, but has neither a metadata log nor topic
+// records. They may all be in a directory that was removed from log.dirs, or a cleanup job may have
+// deleted every *.log file.
+func hasOnlyIdleDisks(n *check.Node) bool {
+	for _, dir := range n.LoadedDirectories() {
+		for r := range dir.Contents.Value.Replicas.All() {
+			if r.EndOffset > 0 {
+				return false
+			}
+		}
+	}
+	hasEmptiedLog := n.Facts.MetadataLog.Known() && n.Log.EarlierRecords != ""
+	return hasEmptiedLog || evidenceOfRemovedLog(n) != ""
+}
+
+// formatsEmptyDisk reports whether ensure will format a log directory that has no data.
+func formatsEmptyDisk(n *check.Node) bool {
+	return slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
+		return dir.WillBeFormatted && !dir.HasData
+	})
+}
+
+// mustWaitForCluster reports whether a node with an empty disk may belong to a cluster that
+// already exists. cause is why the controllers did not provide the metadata.
+func mustWaitForCluster(p *check.Pass, n *check.Node, cause facts.Cause) bool {
+	if p.Cluster.IsDeployed() {
+		return true
+	}
+
+	// Formatting cannot be undone, so it is allowed only if no controller could be reached.
+	if formatsEmptyDisk(n) && cause != facts.Unreachable {
+		return true
+	}
+
+	// Until the time in --first-deployment-until, a formatted node must be able to restart
+	// in a new cluster.
+	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero()
+	controllersExist := cause == facts.NoLeader || cause == facts.NoAnswer
+	return controllersExist && !isFirstDeployment
+}
+
+// emptyDiskHazard explains why a node with an empty disk or without its metadata log must wait.
+// reason is why the cluster metadata is unavailable.
+func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Hazard {
+	f := emptyDisk.At(finding.Place{File: n.File},
+		"%s has an empty disk and must wait until the cluster is running", n.Title())
+	state := "an empty disk"
+	lostLog := evidenceOfLostLog(n)
+	if lostLog != "" {
+		state = "an empty metadata log"
+		f.Message = n.Title() + " has lost its metadata log and must wait until the quorum has a leader"
+		f = f.WithEvidence(lostLog)
+	}
+	f = f.WithEvidence(reason.Message).WithEvidence(reason.Details...)
+
+	f.Why = "A broker with an empty disk can become a partition's leader, " +
+		"and the other replicas then delete their records."
+	if !n.IsBroker() || lostLog != "" {
+		f.Why = "A controller with an empty metadata log can help to elect a leader that lacks committed metadata."
+	}
+
+	switch reason.Cause {
+	case facts.ClientSettings:
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
+		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
+		f.Fix = clientSettingsFix(reason)
+	case facts.LocalError, facts.InternalError:
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
+		f.Fix = finding.Advice(cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again."))
+	default:
+		f.Fix = waitForClusterFix(p, n, reason, lostLog != "")
+		if dir := n.MetadataDirectory(); lostLog != "" && dir.WillBeFormatted && !dir.HasData {
+			f.Fix = finding.Fixf("Check that the disk for %s is mounted.", dir.Path).Then(f.Fix)
+		}
+	}
+
+	hazard := check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Remedy: check.WaitOrOverride, Cause: reason.Cause}
+	if lostLog != "" {
+		hazard.Affected = []string{lostLog} // a later loss has other evidence, and needs a new token
+	}
+	return hazard
+}
+
+// waitForClusterFix returns the advice for a node that waits for a quorum leader. hasRunBefore
+// is true if the node's own disk shows that the cluster exists.
+func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason, hasRunBefore bool) finding.Fix {
+	mayBeNew := reason.Cause == facts.Unreachable && !hasRunBefore
+	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero() && !p.Cluster.IsDeployed()
+
+	// One node cannot see how many controllers have lost their logs, so waiting may never end.
+	fix := finding.Fixf("Start the nodes that still have their data, then run this command again.").
+		Does(finding.StartOthers(n.NodeID)).
+		Casef("If at least half of the controllers have lost their metadata logs").
+		Thenf("Recover the quorum as described in 'kraftctl recover --help'.").
+		See(emptyDisk.HelpTopic)
+	if hasRunBefore || p.Cluster.IsDeployed() {
+		fix = withOnlyVoterOption(p, n, fix)
+	}
+	switch {
+	case mayBeNew && isFirstDeployment:
+		fix = finding.Fixf("Start the controller that bootstraps the cluster, then run this command again.").
+			Does(finding.StartOthers(n.NodeID))
+	case mayBeNew:
+		fix = withNewClusterOption(fix)
+	}
+	if reason.HasUnusableSettings {
+		fix = withClientSettingsOption(fix)
+	}
+	return fix
+}
+
+func withNewClusterOption(fix finding.Fix) finding.Fix {
+	return fix.Casef("If this is a new cluster").Thenf("Set --first-deployment-until to a time in the near future.")
+}
+
+func withClientSettingsOption(fix finding.Fix) finding.Fix {
+	return fix.Casef("To connect with other client settings").Thenf("Pass --command-config FILE.")
+}
+
+// hasAllData reports whether the node has its metadata log and, according to that log,
+// every log directory whose loss would put records at risk.
+func hasAllData(n *check.Node) bool {
+	if !n.HasMetadataRecords() {
+		return false
+	}
+	if !n.IsBroker() {
+		return true
+	}
+	if registration := n.Log.State.Brokers[n.NodeID]; registration != nil && len(registration.Directories) > 0 {
+		return hasDirectories(n, registration.Directories) || hasEveryEligibleReplica(n)
+	}
+	// Before metadata.version 3.7-IV2, brokers do not register their directories.
+	return hasAssignedReplicas(n, n.Log.State.Image)
+}
+
+// hasAssignedReplicas reports whether the node has every replica that metadata assigns to
+// it.
+func hasAssignedReplicas(n *check.Node, metadata *image.Image) bool {
+	for topic, partition := range n.LocalPartitions(metadata) {
+		if _, ok := n.FindReplica(check.PartitionName(topic, &partition)); !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// hasNeverRunOnDisks reports whether a broker has never run with its current disks. If the
+// metadata log is in one of log.dirs, only that directory counts. Otherwise, all of
+// log.dirs must be unused.
+func hasNeverRunOnDisks(n *check.Node) bool {
+	if slices.Contains(n.LogDirs, n.MetadataLogDir) {
+		return !n.MetadataDirectory().UsedByBroker
+	}
+	return !slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool { return dir.UsedByBroker })
+}
+
+// clientSettingsFix returns the advice for security settings with which kraftctl cannot
+// connect. reason describes the connection error.
+func clientSettingsFix(reason facts.Reason) finding.Fix {
+	switch {
+	case reason.Hint == "":
+		return withClientSettingsOption(finding.Advice("Correct the security settings that kraftctl uses to connect."))
+	case reason.HintFlag == remote.ClientFileFlag:
+		return hintFix(reason)
+	default:
+		return withClientSettingsOption(hintFix(reason))
+	}
+}
+
+// hintFix returns the hint of reason, which must not be empty, as a step.
+func hintFix(reason facts.Reason) finding.Fix {
+	sentence := text.Sentence(reason.Hint)
+	command := finding.Command{Args: reason.HintCommand}
+	introduction, endsWithCommand := strings.CutSuffix(sentence, command.String()+".")
+	if command.IsZero() || !endsWithCommand {
+		return finding.Advice(sentence)
+	}
+	return finding.Advice(strings.TrimSpace(introduction)).Run(command)
+}

@@ -1,0 +1,108 @@
+package start
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+var emptyLogElectionCheck = &check.Check{
+	Subject:      "the metadata log",
+	Needs:        facts.KindDirectories | facts.KindMetadataLog | facts.KindVoters,
+	Optional:     facts.KindReplicas | facts.KindIntent,
+	FindsHazards: true,
+	EachNode:     checkEmptyLogElection,
+}
+
+// checkEmptyLogElection finds the only voter of an existing cluster whose metadata log is
+// empty. It elects itself at once, and the cluster continues without any of its metadata.
+// checkOnlyVoterLog covers a voter that has replicas.
+func checkEmptyLogElection(p *check.Pass, n *check.Node) {
+	intent := p.Cluster.Intent
+	if !n.IsController() || n.HasMetadataRecords() || losesOnlyCopy(n) || n.LostLog != nil {
+		return
+	}
+
+	self := []int32{n.NodeID}
+	if !electsItself(n) && !slices.Equal(intent.InitialVoters, self) {
+		warnAboutEmptyController(p, n)
+		return
+	}
+
+	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir},
+		"%s is the only voter and would start the cluster with an empty metadata log", n.Title())
+	f.Why = "The cluster would lose all of its topics, users and ACLs, and brokers would mark their replicas as stray."
+	f.Fix = recoverLostLogsFix(p, self)
+
+	// A formatted node with both roles may be a whole new cluster that starts late.
+	mayBeLateFirstStart := n.IsBroker() && !n.MetadataDirectory().WillBeFormatted
+
+	// The empty log is a hazard only if there is evidence that the cluster already exists.
+	switch earlierLeader := evidenceOfEarlierLeader(n); {
+	case earlierLeader != "":
+		f = f.WithEvidence(earlierLeader)
+
+	case p.Cluster.IsDeployed() && !mayBeLateFirstStart:
+		f = f.WithEvidence("the cluster should already exist, because " + describeDeadline(intent.FirstDeploymentUntil))
+		f.Fix = withNewClusterOption(f.Fix)
+
+	default:
+		// No topic records are known to be at risk, and the earlier run may have ended before the
+		// first election, so this is only a warning.
+		if earlierRun := evidenceOfEarlierRun(n); earlierRun != "" && HasEmptyLog(n) && !hasZooKeeperDisk(n) {
+			f.Severity = finding.Warning
+			p.Report(f.WithEvidence(earlierRun))
+		}
+		return
+	}
+
+	p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f)})
+}
+
+// electsItself reports whether a node is the only voter, and Kafka will find that voter at startup.
+func electsItself(n *check.Node) bool {
+	return n.IsOnlyVoter() && len(n.EffectiveVoterIDs()) > 0
+}
+
+// describeDeadline returns a clause about a value of --first-deployment-until that has passed.
+func describeDeadline(deadline time.Time) string {
+	if deadline.Equal(quorum.PastDeadline()) {
+		return fmt.Sprintf("--first-deployment-until is %q", quorum.Past)
+	}
+	return fmt.Sprintf("--first-deployment-until (%s) has passed", deadline.UTC().Format(time.RFC3339))
+}
+
+// evidenceOfEarlierLeader returns a clause that shows that the quorum had a leader although the
+// node's metadata log is empty, or "" if the files of the log do not show that. The epoch alone
+// proves nothing, because candidates raise it before the first election.
+func evidenceOfEarlierLeader(n *check.Node) string {
+	if state := n.Log.QuorumState; remembersLeader(state) {
+		return fmt.Sprintf("the quorum-state file shows that the cluster already had a leader in epoch %d",
+			state.LeaderEpoch)
+	}
+	return n.Log.EarlierRecords
+}
+
+// warnAboutEmptyController covers a formatted controller that is one of several. Its empty log
+// may be that of a first start, and is otherwise harmless unless other voters have lost their
+// logs too, which one node cannot see.
+func warnAboutEmptyController(p *check.Pass, n *check.Node) {
+	if n.MetadataDirectory().WillBeFormatted {
+		return // see checkEmptyDisk
+	}
+	if !p.Cluster.IsDeployed() || evidenceOfLostLog(n) != "" {
+		return // a new cluster, or a case for checkEmptyDisk
+	}
+	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir}, "%s will start with an empty metadata log", n.Title())
+	f.Severity = finding.Warning
+	f.Why = "The controller will copy the log from the quorum leader. If a majority of the voters have empty logs, " +
+		"they could instead elect a leader that has no metadata."
+	f.Fix = finding.Advice("Make sure that the other controllers still have their metadata logs.").
+		Thenf("Start those controllers first.").Does(finding.StartOthers(n.NodeID))
+	p.Report(f)
+}

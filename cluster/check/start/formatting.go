@@ -1,0 +1,239 @@
+package start
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/loading"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+var recoveryIsFinishedCheck = &check.Check{
+	Subject:      "the log directories",
+	Needs:        facts.KindDirectories,
+	FindsHazards: true,
+	EachNode:     checkRecoveryIsFinished,
+}
+
+// checkRecoveryIsFinished finds the log directories of an interrupted 'kraftctl recover apply'. It is
+// separate from checkFormatting, whose hazards would make ensure query the controllers.
+func checkRecoveryIsFinished(p *check.Pass, n *check.Node) {
+	for _, dir := range n.Facts.Directories {
+		if dir.Meta.Value.State != facts.Recovering {
+			continue
+		}
+		f := loading.NotFormatted.At(finding.Place{File: dir.Path},
+			"the log directory is part of an unfinished recovery")
+		f = f.WithEvidence(dir.Meta.Value.Error)
+		f.Fix = finding.Advice("Run the same 'kraftctl recover apply' command again.")
+		p.Hazard(check.Hazard{Finding: f, Remedy: check.FixOnly})
+		p.Exit(n, f, "")
+		n.MarkFaulty(check.DiskFacts)
+	}
+}
+
+var formattingCheck = &check.Check{
+	Subject: "the log directories",
+	Needs:   facts.KindDirectories,
+	Optional: facts.KindConfig | facts.KindVoters | facts.KindVersion | facts.KindMetadataLog | facts.KindReplicas |
+		facts.KindLiveMetadata,
+	FindsHazards: true,
+	EachNode:     checkFormatting,
+}
+
+// checkFormatting predicts an exit if a meta.properties file is missing or unusable. It
+// follows kafka.server.KafkaRaftServer.initializeLogDirs.
+func checkFormatting(p *check.Pass, n *check.Node) {
+	hasAnyFile := slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
+		return dir.Meta.Value.State != facts.Unformatted
+	})
+	if !hasAnyFile && len(n.Facts.Directories) > 0 {
+		exitUnformatted(p, n, n.MetadataDirectory(), "No readable meta.properties files found.")
+		return
+	}
+
+	for _, dir := range n.Facts.Directories {
+		checkMetaProperties(p, n, dir)
+	}
+}
+
+// checkMetaProperties checks the meta.properties file of one log directory.
+func checkMetaProperties(p *check.Pass, n *check.Node, dir *facts.Directory) {
+	meta := dir.Meta.Value
+	file := metaprops.FileIn(dir.Path)
+	hasReservedID := meta.DirectoryID != nil && meta.DirectoryID.ReservedDirectory()
+
+	switch {
+	case meta.State == facts.Unformatted:
+		exitUnformatted(p, n, dir, fmt.Sprintf(
+			"No `meta.properties` found in %s (have you run `kafka-storage.sh` to format the directory?)",
+			dir.Path))
+
+	case meta.State == facts.Recovering:
+		// checkRecoveryIsFinished has reported the directory.
+
+	case meta.State == facts.Unreadable:
+		f := damagedMetaFinding(p, n, dir, "cannot read meta.properties").WithEvidence(meta.Error)
+		if dir.Path == n.MetadataLogDir {
+			exitOnMetaProperties(p, n, f, "Error while reading meta.properties file "+file)
+			return
+		}
+		n.Offline[dir.Path] = f
+		f.Severity = finding.Warning
+		f.Why = "Kafka will treat the log directory as failed and start without its replicas."
+		p.Report(f)
+
+	case meta.NodeID == nil:
+		f := damagedMetaFinding(p, n, dir, "meta.properties has no node ID")
+		exitOnMetaProperties(p, n, f, "Error: node ID not found in "+dir.Path)
+
+	case !meta.HasClusterID():
+		f := damagedMetaFinding(p, n, dir, "meta.properties has no cluster ID")
+		exitOnMetaProperties(p, n, f, "Error: cluster ID not found in "+dir.Path)
+
+	case hasReservedID && release.DirectoryIDs.Contains(n.Version):
+		f := damagedMetaFinding(p, n, dir, "meta.properties has a directory.id that Kafka reserves for internal use")
+		exitOnMetaProperties(p, n, f,
+			fmt.Sprintf("Invalid reserved directory ID %s found in %s", meta.DirectoryID, dir.Path))
+	}
+}
+
+// exitOnMetaProperties records an exit because of a missing or unusable meta.properties. The
+// directory then has no ID that could be compared with the metadata.
+func exitOnMetaProperties(p *check.Pass, n *check.Node, f finding.Finding, kafkaMessage string) {
+	p.Exit(n, unlessLogIsLost(n, f), kafkaMessage)
+	n.MarkFaulty(facts.KindDirectories)
+}
+
+// damagedMetaFinding describes an unusable meta.properties file, and how to recreate it.
+func damagedMetaFinding(p *check.Pass, n *check.Node, dir *facts.Directory, message string) finding.Finding {
+	file := metaprops.FileIn(dir.Path)
+	f := loading.MetaProperties.At(finding.Place{File: file}, "%s", message)
+	f.Fix = recreateMetaFix(p, n, dir, "Rename meta.properties and recreate it", finding.MoveAside(file))
+	return f
+}
+
+// recreateMetaFix returns the fix that gives dir a new meta.properties. action starts the
+// sentence, and rename is the command that moves the old file aside, if there is one.
+func recreateMetaFix(
+	p *check.Pass, n *check.Node, dir *facts.Directory, action string, rename finding.Command,
+) finding.Fix {
+	// "auto" takes the cluster ID from another log directory or from a running controller. The
+	// only controller cannot ask itself, and the metadata log does not record the ID.
+	hasIDElsewhere := slices.ContainsFunc(n.Facts.Directories, func(other *facts.Directory) bool {
+		return other != dir && other.Meta.Value.HasClusterID()
+	})
+	hasNoPeerToQuery := n.IsOnlyVoter() || quorum.IsOnlyController(n.Node)
+
+	// ensure identifies the directory by the topic IDs of its replicas.
+	var fix finding.Fix
+	if replicas := replicasWithoutTopicID(n); n.IsOnlyVoter() && len(replicas) > 0 {
+		fix = writeTopicIDsFix(p, n, replicas)
+	}
+
+	clusterID := autoClusterID
+	if hasNoPeerToQuery && !hasIDElsewhere {
+		clusterID = clusterIDPlaceholder
+		fix = fix.Thenf("Replace CLUSTER_ID with the cluster's ID, which is in the meta.properties of " +
+			"any broker and in old server logs.")
+	}
+	recreate := ensureCommand(n, clusterID, n.Version.String(), joinFlags(n)...)
+	return fix.Thenf("%s (existing data is kept).", action).Run(finding.Sequence(rename, recreate)).
+		Does(finding.Format(n.NodeID)).
+		Risky(risky.RecreateMetaProperties, risky.Observed{risky.MetaPropertiesIsLost: !dir.Meta.Value.ReadFailed})
+}
+
+// exitUnformatted records that a node will exit because dir has no meta.properties.
+func exitUnformatted(p *check.Pass, n *check.Node, dir *facts.Directory, kafkaMessage string) {
+	// If an earlier problem already stops the node, formatting would not let it start.
+	if n.Outcome == check.Starts {
+		n.IsUnformatted = true
+	}
+	exitOnMetaProperties(p, n, unformattedFinding(p, n, dir), kafkaMessage)
+}
+
+// unformattedFinding describes a directory without meta.properties. The fix depends on
+// whether the directory exists and has data.
+func unformattedFinding(p *check.Pass, n *check.Node, dir *facts.Directory) finding.Finding {
+	place := finding.Place{File: dir.Path}
+	formatDisk := formatEmptyDiskFix(p, n, dir)
+	nested := ownNestedLogDirs(n, dir)
+	misspelled, intended := misspelledDirectoryKey(n)
+
+	var f finding.Finding
+	switch {
+	case misspelled != "" && !dir.HasData:
+		f = loading.NotFormatted.At(place, "%s is misspelled as %s, so Kafka would use its default log directory",
+			intended, misspelled)
+		f.Fix = finding.Fixf("Rename %s to %s in %s.", misspelled, intended, n.File)
+	case len(nested) > 0 && !dir.HasMetadataLog:
+		f = loading.NotFormatted.At(place, "the log directory is not formatted, but its subdirectory %s is", nested[0])
+		f.Fix = correctLogDirFix(n, dir, nested[0])
+	case dir.Absent:
+		f = loading.NotFormatted.At(place,
+			"the log directory does not exist; the disk is not mounted or the path has changed")
+		f.Fix = finding.Fixf("Mount the disk, or correct the path in the configuration file.").Then(formatDisk)
+	case dir.HasData:
+		f = loading.NotFormatted.At(place, "the log directory contains data but no meta.properties")
+		f.Fix = recreateMetaFix(p, n, dir, "Recreate meta.properties", finding.Command{})
+	default:
+		f = loading.NotFormatted.At(place, "the log directory is empty; the disk is not mounted or not formatted yet")
+		f.Fix = finding.Fixf("Mount the disk.").Then(formatDisk)
+	}
+	return f
+}
+
+// misspelledDirectoryKey returns a key that resembles log.dirs or log.dir, if the node sets neither and
+// therefore uses Kafka's default directory.
+func misspelledDirectoryKey(n *check.Node) (misspelled, intended string) {
+	directoryKeys := []string{"log.dirs", "log.dir"}
+	if !n.Facts.HasConfigFile() || slices.ContainsFunc(directoryKeys, n.IsSet) {
+		return "", ""
+	}
+
+	for _, entry := range n.Props.Entries() {
+		if similar, _ := release.SimilarConfigKey(n.Release, entry.Key); slices.Contains(directoryKeys, similar) {
+			return entry.Key, similar
+		}
+	}
+	return "", ""
+}
+
+// ownNestedLogDirs returns the names of the subdirectories of dir that are formatted for the node,
+// but are neither in its configuration nor copies of its log directories.
+func ownNestedLogDirs(n *check.Node, dir *facts.Directory) []string {
+	return sliceutil.Filter(sliceutil.SortedKeys(dir.NestedLogDirs), func(name string) bool {
+		meta := dir.NestedLogDirs[name]
+		isCopy := slices.ContainsFunc(n.Facts.Directories, func(own *facts.Directory) bool {
+			id := own.Meta.Value.DirectoryID
+			return id != nil && meta.DirectoryID != nil && *id == *meta.DirectoryID
+		})
+		isConfigured := n.Facts.Directory(filepath.Join(dir.Path, name)) != nil
+		clusterID := n.Facts.ClusterID()
+		isOwn := meta.NodeID != nil && *meta.NodeID == n.NodeID &&
+			(clusterID == "" || identity.SameCluster(clusterID, meta.ClusterID))
+		return isOwn && !isCopy && !isConfigured
+	})
+}
+
+// correctLogDirFix returns the fix for a configuration that has the parent of the node's log directory.
+func correctLogDirFix(n *check.Node, dir *facts.Directory, name string) finding.Fix {
+	key := "metadata.log.dir"
+	if slices.Contains(n.LogDirs, dir.Path) {
+		key = "log.dirs"
+	}
+
+	nested := filepath.Join(dir.Path, name)
+	return finding.Fixf("Replace %s with %s in %s, because that subdirectory is a log directory of %s.",
+		dir.Path, nested, key, n.Title()).
+		Thenf("Do not move or delete %s.", nested)
+}

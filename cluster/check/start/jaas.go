@@ -1,0 +1,101 @@
+package start
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+var loginMissing = finding.Register(finding.Rule{
+	Slug:     "jaas-config-missing",
+	Severity: finding.Error,
+	What: "A SASL listener has no JAAS configuration, either in the configuration file or in the file " +
+		"named by java.security.auth.login.config.",
+	Why: "The node will fail to start.",
+	Fix: "Set listener.name.NAME.MECHANISM.sasl.jaas.config. If KAFKA_OPTS points Kafka to a JAAS file, run " +
+		"kraftctl with the same KAFKA_OPTS.",
+})
+
+var jaasCheck = &check.Check{
+	Subject:  "the SASL credentials",
+	Needs:    facts.KindConfig,
+	Wants:    facts.KindMetadataLog,
+	Optional: facts.KindLiveMetadata,
+	EachNode: checkJAAS,
+}
+
+// checkJAAS verifies that each mechanism of each SASL listener has a JAAS entry
+// (JaasContext.loadServerContext).
+//
+// A broker creates its listeners from the file and its own snapshot, but takes no key with
+// a listener prefix from the snapshot. A dynamic JAAS entry therefore comes too late.
+func checkJAAS(p *check.Pass, n *check.Node) {
+	initial := n.Effective.Initial
+	for _, listener := range initial.Listeners {
+		if !strings.HasPrefix(listener.Protocol, "SASL") {
+			continue
+		}
+		mechanisms := initial.List("sasl.enabled.mechanisms")
+		if own, ok := n.ExplicitValue(config.ListenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
+			mechanisms = strings.Split(own, ",")
+		}
+		for _, mechanism := range mechanisms {
+			checkJAASEntry(p, n, listener.Name, strings.TrimSpace(mechanism))
+		}
+	}
+}
+
+// checkJAASEntry checks the JAAS entry for one mechanism of one listener.
+func checkJAASEntry(p *check.Pass, n *check.Node, listener, mechanism string) {
+	subject := "the SASL credentials of " + n.Title()
+	key := mechanismPrefix(listener, mechanism) + "sasl.jaas.config"
+	entry, isSet := n.ExplicitValue(key)
+	usesJAASFile := n.Facts.UsesJAASFile
+
+	switch {
+	case n.Unresolved(key):
+		p.Skip(subject, "cannot resolve the config provider reference in "+key)
+
+	case isSet:
+		if _, err := config.ParseLogin(entry); err != nil {
+			f := validate.LoginUnreadable.Finding(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
+			f.Key = key
+			f.Fix = finding.Advice(`Write the JAAS entry as MODULE required username="..." password="..."; ` +
+				`including the semicolon. Escape quotation marks in a value as \".`)
+			p.Exit(n, f, err.Error())
+		}
+
+	case !usesJAASFile.Known():
+		p.Skip(subject, key+" is not set, so Kafka must be started with a JAAS file (java.security.auth.login.config)")
+
+	case usesJAASFile.Value:
+		p.Skip(subject, "the credentials are in the JAAS file that KAFKA_OPTS points to")
+
+	default:
+		f := missingJAASFinding(n, listener, mechanism, key)
+		p.Exit(n, f, fmt.Sprintf("Could not find a 'KafkaServer' or '%s.KafkaServer' entry in the JAAS configuration. "+
+			"System property 'java.security.auth.login.config' is not set", strings.ToLower(listener)))
+	}
+}
+
+// missingJAASFinding reports that key, the JAAS entry for a mechanism of a listener, is not set.
+func missingJAASFinding(n *check.Node, listener, mechanism, key string) finding.Finding {
+	f := loginMissing.At(n.Place("listener.security.protocol.map", "listeners"),
+		"listener %s has no JAAS configuration for SASL mechanism %s", listener, mechanism)
+	f.Key = key
+	f.Fix = finding.Advice("Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, " +
+		"run kraftctl with the same KAFKA_OPTS.")
+
+	if !hasListenerInFile(n, listener) {
+		f.Place = n.Place()
+		f = f.WithEvidence("listener "+listener+" was added by a dynamic config",
+			"a dynamic JAAS config does not help, because a starting broker loads it only after creating the listener")
+		f.Fix = finding.Advice("Set " + key + " in the configuration file, even if a dynamic config sets it too.")
+	}
+	return f
+}

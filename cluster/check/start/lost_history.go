@@ -1,0 +1,192 @@
+// This file reports the nodes that have metadata which the running quorum has lost.
+
+package start
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/loading"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// MetadataLost is the rule for a running quorum that lacks metadata which the cluster once had.
+var MetadataLost = finding.Register(finding.Rule{
+	Slug:     "metadata-lost",
+	Severity: finding.Error,
+	Impact:   finding.MetadataLoss,
+	Causes:   finding.Causes{InCluster: []*finding.Rule{loading.VotersChanged}},
+	Effects: finding.Effects{
+		InCluster: append([]*finding.Rule{
+			&validate.ConsumerGroupsCannotWork.Rule, &validate.ReplicationFactorExceedsBrokers.Rule,
+		}, quorum.VoterRules...),
+	},
+	What: "The controllers have started a new metadata history, or have lost topics that a node still has. This " +
+		"happens if a majority of the voters starts with empty disks, or is restored from an old backup. " +
+		"For Strimzi, the finding is a warning if only the ages of the claims suggest the loss.",
+	Why: "A node that follows the controllers discards its own metadata log, which may be the only copy. A broker " +
+		"then marks the replicas of the missing topics as stray.",
+	Fix: "Do not start or restart any node, and do not recreate the topics.\nRun 'kraftctl doctor' on each node to " +
+		"find a metadata log that still has the topics.\nPass that log or a backup to 'kraftctl recover plan'.",
+})
+
+// lostHistoryCheck is also run on its own; see [FindingAgainstVoter].
+var lostHistoryCheck = &check.Check{
+	Subject:      "the metadata log",
+	Rules:        []*finding.Rule{MetadataLost, SnapshotDiverged, NodeReplaced},
+	Needs:        facts.KindMetadataLog,
+	Wants:        facts.KindDirectories,
+	Optional:     facts.KindPods | returnFacts&^facts.KindDirectories | facts.KindVoters | facts.KindReplicas,
+	FindsHazards: true,
+	Cluster:      checkLostHistory,
+}
+
+// checkLostHistory reports the nodes whose history the quorum leader lacks. Those that may have the
+// only copy of a topic share one finding.
+func checkLostHistory(p *check.Pass) {
+	var holders []*check.Node
+	for _, n := range p.AllNodes {
+		comparison := n.Facts.LeaderComparison
+		if reportIfReplaced(p, n) || hasVoterAdvice(n) {
+			continue
+		}
+
+		subject := "whether the quorum leader has the metadata of " + n.Title()
+		result := comparison.Value
+		switch {
+		case !comparison.Known():
+			if comparison.Reason.Cause != facts.NotCollected {
+				p.SkipUnknown(subject, comparison.Reason)
+			}
+		case holdsLostHistory(n) && hasReturned(p, n) && result.Coverage != copies.OtherHistory:
+			reportReturnedHolder(p, n)
+		case holdsLostHistory(n):
+			holders = append(holders, n)
+		case n.Log.SnapshotFault.Is(metalog.OtherHistory):
+			// checkSnapshot has reported the node, whose own log shows which history is right.
+		case divergesFromLeader(n) && leaderPredatesRecovery(n):
+			reportOtherHistory(p, n, oldQuorumFinding(n))
+		case divergesFromLeader(n):
+			reportOtherHistory(p, n, contradictsLeaderFinding(p, n))
+		case len(result.NodeOnlyTopics) > 0 && !n.Facts.Running:
+			// A topic may never have been committed, or may have been deleted long ago.
+			p.Skip(subject, result.Describe(leaderTitle(result), n.Title()))
+		}
+	}
+
+	switch {
+	case slices.ContainsFunc(holders, divergesFromLeader):
+		p.Hazard(check.Hazard{Finding: lostHistoryFinding(p, holders)})
+	case len(holders) > 0:
+		p.Report(lostHistoryFinding(p, holders))
+	}
+}
+
+// reportReturnedHolder reports a node with topics that a recovery has given up. Clients may have used
+// the recovered cluster since, so the only fix is to join it.
+func reportReturnedHolder(p *check.Pass, n *check.Node) {
+	if n.Log.SnapshotFault.Is(metalog.OtherHistory) {
+		return // checkSnapshot has reported the node
+	}
+	f := lostHistoryFinding(p, []*check.Node{n})
+	f = f.WithEvidence("the quorum was recovered without " + n.Title())
+	f.Fix = adoptLeaderHistoryFix(p, n)
+	reportOtherHistory(p, n, f)
+}
+
+// holdsLostHistory reports whether the node has committed topics that the leader lacks, or has nothing
+// in common with the leader. The comparison with the leader must be known.
+func holdsLostHistory(n *check.Node) bool {
+	result := n.Facts.LeaderComparison.Value
+	return result.Coverage == copies.OtherHistory || (result.LacksHistory() && hasReplicaOfLostTopic(n))
+}
+
+// hasVoterAdvice reports whether the finding about a node's changed voters has the comparison.
+func hasVoterAdvice(n *check.Node) bool {
+	exitsForVoters := n.Log.Survey.HasKind(survey.VotersDiffer)
+	return n.Facts.HasChangedVoters() && (n.IsController() || exitsForVoters)
+}
+
+// hasReplicaOfLostTopic reports whether a topic that the leader lacks was committed. A metadata log
+// can end with uncommitted records, but a broker creates a replica only after the commit.
+func hasReplicaOfLostTopic(n *check.Node) bool {
+	lost := n.Facts.LeaderComparison.Value.NodeOnlyTopics
+	for _, dir := range n.Facts.Directories {
+		if !dir.Contents.Known() {
+			continue
+		}
+		for r := range dir.Contents.Value.Replicas.All() {
+			if slices.Contains(lost, r.Topic) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func leaderTitle(comparison facts.LeaderComparison) string {
+	return fmt.Sprintf("node %d", comparison.Leader.LeaderID)
+}
+
+// lostHistoryFinding describes the nodes that still have the metadata which the leader lacks.
+func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
+	first := holders[0]
+	comparison := first.Facts.LeaderComparison.Value
+	ids := sliceutil.Map(holders, func(n *check.Node) int32 { return n.NodeID })
+	nodes := text.Nodes("node", ids)
+
+	headline := "the controllers have lost topics that are still in the metadata log of %s"
+	if comparison.Coverage == copies.OtherHistory {
+		headline = "the controllers have a new metadata history, without the records of %s"
+	}
+	f := MetadataLost.At(finding.Place{File: first.MetadataLogDir}, headline, nodes)
+	f = f.WithEvidence(comparison.Describe(leaderTitle(comparison)+" (the quorum leader)", first.Title()))
+	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
+		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
+
+	stop := finding.Fixf("Stop the controllers, so that you can recover the old metadata.").
+		Does(finding.Stop(comparison.Leader.VoterIDs()...))
+	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes).
+		Then(stopForRecovery(p.Cluster, stop)).
+		Then(restoreHistoryFix(p, holders))
+	return f
+}
+
+// restoreHistoryFix returns the steps that replace the leader's history with that of holders,
+// which must have been compared with the leader.
+func restoreHistoryFix(p *check.Pass, holders []*check.Node) finding.Fix {
+	voters := holders[0].Facts.LeaderComparison.Value.Leader.VoterIDs()
+	lost := sliceutil.Reject(voters, func(id int32) bool {
+		return slices.ContainsFunc(holders, func(n *check.Node) bool { return n.NodeID == id })
+	})
+	recovery := NewQuorumRecovery(p.Cluster, voters, lost)
+	recovery.Nodes = sliceutil.Map(holders, func(n *check.Node) *facts.Node { return n.Facts })
+
+	// The voters are running, so they have disks. 'recover apply' refuses a disk that the plan has not
+	// seen if it has another directory ID or a later epoch.
+	var fix finding.Fix
+	unseen := sliceutil.Reject(lost, func(id int32) bool { return isPassed(p, id) })
+	isStrimzi := slices.ContainsFunc(p.Cluster.Pods, func(pod *facts.Pod) bool { return pod.Strimzi != nil })
+	if len(unseen) > 0 && len(p.Cluster.Pods) == 0 {
+		fix = finding.Fixf("Add %s to the next command. Pass each configuration file as ssh://HOST/PATH, or "+
+			"together with the node's metadata log directory.", text.Nodes("controller", unseen))
+	}
+
+	// The log of a node that has followed the leader can look more recent. On Strimzi, the plan
+	// recognizes such a log by itself.
+	hasOtherLog := func(n *check.Node) bool { return n.HasMetadataRecords() && !slices.Contains(holders, n) }
+	best := mostUpToDate(holders, (*check.Node).HasMetadataRecords)
+	if best != nil && !isStrimzi && (!fix.IsEmpty() || slices.ContainsFunc(p.AllNodes, hasOtherLog)) {
+		recovery.Copy = &best.NodeID
+	}
+	return fix.Then(recovery.Advice())
+}

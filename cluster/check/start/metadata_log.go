@@ -1,0 +1,140 @@
+package start
+
+import (
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/loading"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+var metadataLogShortened = finding.Register(finding.Rule{
+	Slug:     "metadata-log-shortened",
+	Severity: finding.Warning,
+	What: "A controller's metadata log ends before the last epoch in its leader-epoch-checkpoint file begins. " +
+		"Segments may have been deleted or truncated, or the controller stopped while it was truncating its log.",
+	Why: "The controller copies the missing records from the leader. If it is the only voter, " +
+		"those records are lost, and brokers will set aside the replicas of the topics that they defined.",
+	Fix: "If another controller has a complete log, start that controller first.\nOtherwise, run " +
+		"'kraftctl doctor' with the log directories of all nodes before you start this controller.",
+})
+
+// The rules of these checks are in package loading.
+var metadataLogIsSupportedCheck = &check.Check{
+	Subject: "the metadata log",
+	Needs:   facts.KindMetadataLog | facts.KindVersion,
+	Optional: facts.KindConfig | facts.KindVoters | facts.KindDirectories |
+		facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum,
+	Provisional:  []*finding.Rule{loading.VotersChanged},
+	IncludeReady: true, // its log is read only if the user has passed its directory
+	EachNode:     checkMetadataLogIsSupported,
+}
+
+var metadataLogIsIntactCheck = &check.Check{
+	Subject:  "the metadata log",
+	Needs:    facts.KindMetadataLog,
+	Optional: returnFacts | facts.KindVoters | facts.KindReplicas,
+	// The checks for hazards compare the disks with this log.
+	FindsHazards: true,
+	Rules:        []*finding.Rule{metadataLogShortened},
+	IncludeReady: true,
+	EachNode:     checkMetadataLogIsIntact,
+}
+
+// checkMetadataLogIsSupported predicts an exit if the Kafka version cannot load an intact
+// metadata log, and reports the metadata that the version would ignore.
+func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
+	if p.Cluster.Premises.NoVersionLoads && p.Assumption == p.Cluster.Version.Reason.Message {
+		p.Assumption = ""
+	}
+
+	surveyed := &n.Log.Survey
+	exits := false
+	for obstacle, f := range loading.Findings(surveyed) {
+		if obstacle.IsCorruption() || !surveyed.IsFatal(obstacle) {
+			continue
+		}
+
+		if check.HasRule(f, loading.VotersChanged) && n.Facts.HasChangedVoters() {
+			f = withVoterAdvice(p, f, n)
+		}
+
+		// A version that was pinned in a manifest is easily forgotten during an upgrade.
+		if p.Cluster.Version.Certainty == facts.Assumed {
+			f.Fix = finding.Fixf("If the assumed Kafka version is wrong, set --kafka-version " +
+				"and ignore the following advice.").Then(f.Fix)
+		}
+		p.Exit(n, f, obstacle.KafkaMessage())
+		if !listsAllObstacles(p) {
+			return
+		}
+		exits = true
+	}
+
+	if obstacle, found := sliceutil.Find(surveyed.Obstacles, survey.Obstacle.IsFromFuture); found && !exits {
+		f := loading.Describe(surveyed, obstacle)
+		p.SkipWithFix("the new features in the metadata log", f.Message, f.Fix)
+	}
+	for obstacle, f := range loading.Findings(surveyed) {
+		switch {
+		case obstacle.IsCorruption() || surveyed.IsFatal(obstacle):
+		case obstacle.Effect == survey.Hides && !exits:
+			f.Severity = finding.Error // the node would run without a part of its metadata
+			p.Report(f)
+		case listsAllObstacles(p):
+			p.Report(f)
+		}
+	}
+}
+
+// listsAllObstacles reports whether to continue after the obstacle at which Kafka exits, and to
+// include the notes. An operator who plans to change the version needs the complete list.
+func listsAllObstacles(p *check.Pass) bool {
+	return p.Cluster.Premises.VersionMayChange
+}
+
+// checkMetadataLogIsIntact reports foreign files, corruption and missing records in a
+// node's metadata log.
+func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
+	for _, path := range n.Log.ForeignFiles {
+		exitOnForeignFile(p, n, path)
+	}
+	isFatal := false
+	for obstacle, f := range loading.Findings(&n.Log.Survey) {
+		if obstacle.DamagesRecords() {
+			f = unlessLogIsLost(n, withLogRepair(p, n, f))
+		}
+		switch {
+		case !obstacle.IsCorruption():
+		case !n.Log.Survey.IsFatal(obstacle):
+			p.Report(f)
+		default:
+			p.Exit(n, f, obstacle.KafkaMessage())
+			n.MarkFaulty(facts.KindMetadataLog)
+			if !listsAllObstacles(p) {
+				return
+			}
+			isFatal = true
+		}
+	}
+	if isFatal || n.Log.NeedsOtherCopy() || n.LostLog != nil {
+		return // the damage explains a log that ends early, and its finding has the repair
+	}
+
+	// An epoch that starts after the end of the log suggests lost records. It is only a warning,
+	// because Kafka updates leader-epoch-checkpoint in the background after a truncation.
+	if n.IsController() && n.Log.LastEpochStart > n.Log.EndOffset {
+		f := metadataLogShortened.At(finding.Place{File: n.MetadataLogDir},
+			"the metadata log of %s ends at offset %d, but it once reached offset %d",
+			n.Title(), n.Log.EndOffset, n.Log.LastEpochStart)
+		f.Fix = finding.Casef("If another controller has a complete log").
+			Thenf("Start that controller first.").Does(finding.StartOthers(n.NodeID)).
+			Casef("Otherwise").
+			Thenf("Before you start %s, run 'kraftctl doctor' with the log directories of all nodes.", n.Title())
+		if catchesUpAfterElection(p, n) {
+			f.Fix = p.Cluster.LogComparison.Value.Advice
+		}
+		p.Report(f)
+	}
+}

@@ -1,0 +1,395 @@
+// This file recognizes the old machine of a node that another machine has replaced.
+
+package start
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// NodeReplaced is the rule for a machine whose node ID now belongs to another machine.
+var NodeReplaced = finding.Register(finding.Rule{
+	Slug:     "node-replaced",
+	Severity: finding.Error,
+	Impact:   finding.Danger,
+	What: "Another process uses the node's ID, or has taken it over with other disks or another address after a " +
+		"recovery. The finding is a warning if the metadata only suggests a replacement, or if the old machine " +
+		"has registered again and its replacement is not running.",
+	Why: "The old disks lack everything that the replacement has acknowledged. If the node is a controller, both " +
+		"machines can also vote, so a network partition can produce two leaders.",
+	Fix:       "Keep Kafka stopped on the old machine, and disable its service.",
+	HelpTopic: "returned-nodes",
+})
+
+// returnFacts are the facts that show whether a node has returned after a recovery, or was replaced.
+const returnFacts = facts.KindConfig | facts.KindDirectories | facts.KindLiveMetadata | facts.KindQuorum |
+	facts.KindLeader | facts.KindLeaderComparison | facts.KindReadiness
+
+// reportIfReplaced reports a node that must not be repaired or started, and returns whether it did.
+func reportIfReplaced(p *check.Pass, n *check.Node) bool {
+	signs := gatherReplacementSigns(p, n)
+	verdict, evidence := signs.decide()
+	if verdict == diskDisplaced {
+		p.Hazard(displacedHazard(n, evidence))
+		return true
+	}
+	if verdict != diskReplaced {
+		if !n.Facts.Config.Known() && leaderStatus(p, n) != nil && (signs.missedRecovery || signs.hasNewerAddress) {
+			p.Skip("whether another machine runs as "+n.Title(), "the node's configuration file is not on this machine")
+		}
+		if verdict == diskSuspect && !n.Facts.MayHaveOtherDirectories {
+			warnOfReplacement(p, n, evidence)
+		}
+		return false
+	}
+
+	f := NodeReplaced.At(finding.Place{File: n.MetadataLogDir},
+		"%s has been replaced, and must not run with these disks", n.Title())
+	f = f.WithEvidence(evidence)
+	f.NodeID = new(n.NodeID)
+	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s with these disks.", n.Title()).
+		Thenf("On the old machine of %s, make sure that Kafka is stopped, and disable its service.", n.Title()).
+		Thenf("Keep the old disks until you are sure that you need none of their records.").See("returned-nodes")
+	p.Hazard(check.Hazard{Finding: f, Affected: []string{n.MetadataLogDir}})
+	return true
+}
+
+// warnOfReplacement reports a suspicion, which does not block the start.
+func warnOfReplacement(p *check.Pass, n *check.Node, evidence string) {
+	f := NodeReplaced.At(finding.Place{File: n.MetadataLogDir}, "another machine may have replaced %s", n.Title())
+	f = f.WithEvidence(evidence)
+	f.Severity = finding.Warning
+	f.NodeID = new(n.NodeID)
+	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s with these disks if it was replaced.", n.Title()).
+		Thenf("Find out whether another machine has node.id=%d.", n.NodeID).
+		Casef("If there is such a machine").
+		Thenf("Stop Kafka on this machine, and disable its service. Then use only the other machine.").
+		Casef("Otherwise").Thenf("Continue to use these disks, and ignore this warning.").
+		See("returned-nodes")
+	p.Report(f)
+}
+
+// isSuspectedReplacement reports whether f comes from [warnOfReplacement].
+func isSuspectedReplacement(f finding.Finding) bool {
+	return check.HasRule(f, NodeReplaced) && f.Severity < finding.Error
+}
+
+// displacedHazard describes a replacement whose ID is in use on the machine that it has replaced.
+func displacedHazard(n *check.Node, evidence string) check.Hazard {
+	f := NodeReplaced.At(finding.Place{File: n.MetadataLogDir},
+		"the old machine of %s is running again, although this machine has replaced it", n.Title())
+	f = f.WithEvidence(evidence)
+	f.NodeID = new(n.NodeID)
+	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s while its old machine is running.", n.Title()).
+		Thenf("On the old machine of %s, stop Kafka and disable its service.", n.Title()).
+		Thenf("Run this command again. Keep the disks of both machines.").See("returned-nodes")
+	return check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Affected: []string{n.MetadataLogDir}}
+}
+
+// isRetired reports whether h is about disks that must never run again, unlike a [displacedHazard].
+func isRetired(h check.Hazard) bool {
+	return check.HasRule(h.Finding, NodeReplaced) && h.Remedy != check.WaitOrOverride
+}
+
+// ReplacedDisksGuard returns the guard that reduces a report that includes the disks of a replaced node to
+// the findings about that fault, and those of the rules in keep. The other checks have counted those
+// disks as a member, so their fixes would bring them back.
+func ReplacedDisksGuard(keep ...*finding.Rule) *check.Check {
+	return &check.Check{
+		Subject: "the disks of replaced nodes",
+		Cluster: func(p *check.Pass) { checkReplacedDisks(p, keep) },
+	}
+}
+
+func checkReplacedDisks(p *check.Pass, keep []*finding.Rule) {
+	if !slices.ContainsFunc(p.Hazards, isRetired) {
+		return
+	}
+
+	p.Withdraw(func(f finding.Finding) bool {
+		isAboutReplacement := check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f)
+		return !isAboutReplacement && !check.HasRule(f, keep...)
+	})
+	p.WithdrawSkips()
+	p.SkipWithFix("the rest of the cluster", "the arguments include the old disks of a replaced node",
+		finding.Fixf("Run this command again with the replacement, and without the old disks."))
+}
+
+// newestState returns the live metadata, or else that in the newest known log of the node's cluster. The
+// epoch is that of the leader, or else of that log.
+func newestState(p *check.Pass, n *check.Node) (state *image.Image, epoch int32) {
+	newest := cmp.Or(mostUpToDate(p.AllNodes, func(other *check.Node) bool {
+		return other.HasMetadataRecords() && identity.SameCluster(other.Facts.ClusterID(), n.Facts.ClusterID())
+	}), n)
+	state, epoch = newest.Log.State.Image, newest.Log.EndEpoch
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		state = live.Value.Image
+	}
+	if status := leaderStatus(p, n); status != nil {
+		epoch = status.LeaderEpoch
+	}
+	return state, epoch
+}
+
+// wasVoter reports whether the node's own log has ever listed its metadata log directory as a voter.
+func wasVoter(n *check.Node) bool {
+	id := n.MetadataDirectory().Meta.Value.DirectoryID
+	voter := n.Log.State.Voters[n.NodeID]
+	return id != nil && (voter != nil && voter.Directory == *id || slices.Contains(n.Log.VoterDirectories, *id))
+}
+
+// predatesRecovery reports whether the directory with the node's metadata log was a data directory before the
+// recovery. Other directories do not count, because one of them may be back after a start without it.
+func predatesRecovery(n *check.Node) bool {
+	id := n.MetadataDirectory().Meta.Value.DirectoryID
+	holdsData := slices.Contains(n.LogDirs, n.MetadataLogDir)
+	return holdsData && id != nil && slices.Contains(n.Log.Succession.Original.Directories, *id)
+}
+
+// ownMachine describes the node as its next registration will. Without a configured host, the
+// address is unknown.
+func ownMachine(n *check.Node) facts.Machine {
+	var machine facts.Machine
+	for _, dir := range n.DataDirectories() {
+		if id := dir.Meta.Value.DirectoryID; id != nil {
+			machine.Directories = append(machine.Directories, *id)
+		}
+	}
+	if n.Facts.HasConfigFile() {
+		for _, listener := range slices.Concat(n.AdvertisedControllerListeners, n.AdvertisedListeners) {
+			machine.Addresses = append(machine.Addresses, listener.HostPort.String())
+		}
+	}
+	return machine
+}
+
+// hasSuccessor reports whether the node had its ID at the latest recovery, and another machine has
+// registered with that ID since.
+func hasSuccessor(n *check.Node) bool {
+	own := ownMachine(n)
+	isOtherMachine := func(machine facts.Machine) bool { return !own.Is(machine) }
+	return own.Is(n.Log.Succession.Original) && slices.ContainsFunc(n.Log.Succession.Successors, isOtherMachine)
+}
+
+// mayBeReplaced reports whether the live metadata is needed to rule out a replacement.
+func mayBeReplaced(p *check.Pass, n *check.Node) bool {
+	return hasReturned(p, n) || hasSuccessor(n) || n.Facts.IsBehindFollower(leaderStatus(p, n))
+}
+
+// isReplaced reports whether another machine is known to have the node's ID.
+func isReplaced(p *check.Pass, n *check.Node) bool {
+	verdict, _ := gatherReplacementSigns(p, n).decide()
+	return verdict == diskReplaced
+}
+
+// diskVerdict is whether a node's disks still stand for its ID.
+type diskVerdict int
+
+const (
+	diskAccepted diskVerdict = iota
+	diskSuspect
+	diskReplaced
+	diskDisplaced // the disks are current, but the machine that they have replaced is using the ID
+)
+
+// replacementSigns compare a node's disks with the newest known state of its cluster.
+type replacementSigns struct {
+	nodeID int32
+
+	isRecovered        bool // the cluster has been recovered at some time
+	missedRecovery     bool // the node's log or snapshot is from the old quorum
+	endsBeforeRecovery bool // the node has not fetched from the recovered quorum
+	predatesRecovery   bool // see [predatesRecovery]
+
+	isVoter       bool // the voter set has one of the disks
+	hasOtherVoter bool // the voter set has another disk for the node's ID
+	wasVoter      bool // see [wasVoter]
+
+	// These signs come from [facts.Succession], so they do not depend on which machine has started last.
+	hasSuccessor bool // see [hasSuccessor]
+	isDisplaced  bool // the node is such a successor, and the original machine is registered again
+
+	isUnregistered      bool   // a broker has used the disks, but its registration has none of them
+	hasOtherDirectories bool   // see [hasOtherDirectories]
+	hasNewerAddress     bool   // see [hasNewerAddress]
+	foreignAddress      string // the registered address, if it cannot be the node's own
+
+	isRunning     bool
+	isActive      bool // the node is stopped, but the leader counts its ID as caught up
+	runsElsewhere bool // a process with the node's ID has more records than the node
+}
+
+// decide returns the verdict of the strongest sign, and its evidence. The voter set comes first, because
+// only an operator changes it. The order of the registrations comes next, and the current registration
+// last, because it belongs to the machine that has started last.
+func (s replacementSigns) decide() (verdict diskVerdict, evidence string) {
+	otherVoter := fmt.Sprintf("the voter set now has another directory ID for node %d", s.nodeID)
+	otherDirectories := fmt.Sprintf("the cluster metadata has other directory IDs for node %d", s.nodeID)
+	succeeded := fmt.Sprintf("another machine has registered as node %d since the recovery", s.nodeID)
+
+	// No single sign suffices: the operator may have edited the address, and the leader counts a node as
+	// caught up for some seconds after it has stopped.
+	isTakenOver := s.hasNewerAddress && (s.isActive || s.missedRecovery) || s.isActive && s.missedRecovery
+
+	switch {
+	case s.isVoter && !s.missedRecovery:
+		return diskAccepted, ""
+	case s.isRecovered && s.hasOtherVoter && s.wasVoter: // a new disk has never been a voter
+		return diskReplaced, otherVoter
+	case s.isDisplaced && (s.runsElsewhere || s.isActive):
+		return diskDisplaced, fmt.Sprintf("the machine that was node %d before the recovery has registered again, "+
+			"and follows the quorum leader", s.nodeID)
+	case s.isDisplaced:
+		return diskAccepted, ""
+	case s.hasSuccessor && s.runsElsewhere:
+		return diskReplaced, succeeded
+	case s.isUnregistered && (s.predatesRecovery || s.runsElsewhere), s.missedRecovery && s.hasOtherDirectories:
+		return diskReplaced, otherDirectories
+	case isTakenOver && s.foreignAddress != "":
+		return diskReplaced, fmt.Sprintf("node %d is registered at %s, which is not this node's address",
+			s.nodeID, s.foreignAddress)
+	case s.isActive && s.endsBeforeRecovery:
+		return diskReplaced, fmt.Sprintf("a process with node ID %d has caught up with the quorum leader, but this "+
+			"metadata log ends before the recovery", s.nodeID)
+	case s.hasSuccessor: // or the operator has given up the replacement
+		return diskSuspect, succeeded
+	case s.hasOtherVoter && s.predatesRecovery: // or a data directory has taken over from a failed metadata disk
+		return diskSuspect, otherVoter
+	case s.isRecovered && s.isUnregistered && !s.endsBeforeRecovery && !s.isRunning: // or meta.properties is new
+		return diskSuspect, otherDirectories
+	default:
+		return diskAccepted, ""
+	}
+}
+
+// gatherReplacementSigns returns no signs for an empty log, or for a node of another cluster.
+func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
+	status := leaderStatus(p, n)
+	id := n.Facts.ClusterID()
+	if !n.HasMetadataRecords() || status != nil && identity.ClustersDiffer(id, status.ClusterID) {
+		return replacementSigns{}
+	}
+
+	state, epoch := newestState(p, n)
+	voter := state.Voters[n.NodeID]
+	isStopped := n.Facts.HasConfigFile() && !isRunning(n) && !n.Facts.Readiness.Value.Listening
+	succession := n.Log.Succession
+	own := ownMachine(n)
+	isSuccessor := !own.Is(succession.Original) && slices.ContainsFunc(succession.Successors, own.Is)
+	signs := replacementSigns{
+		nodeID:              n.NodeID,
+		isRecovered:         timeline.IsRecoveryBetween(0, epoch),
+		missedRecovery:      hasMissedRecovery(n, epoch),
+		endsBeforeRecovery:  timeline.IsRecoveryBetween(n.Log.EndEpoch, epoch),
+		predatesRecovery:    predatesRecovery(n),
+		isVoter:             voter != nil && n.DirectoryWithID(voter.Directory) != nil,
+		hasOtherVoter:       n.IsController() && (n.Facts.LacksVoterDisk(state) || leaderHasOtherVoter(n, status)),
+		wasVoter:            wasVoter(n),
+		hasSuccessor:        hasSuccessor(n),
+		isDisplaced:         isSuccessor && facts.RegisteredMachine(state, n.NodeID).Is(succession.Original),
+		isUnregistered:      n.Facts.LacksRegisteredDirectories(state),
+		hasOtherDirectories: hasOtherDirectories(n, state),
+		hasNewerAddress:     hasNewerAddress(n, state),
+		isRunning:           isRunning(n),
+		isActive:            isStopped && status != nil && status.Follower(n.NodeID) != nil,
+
+		// Without the configuration, the directories may be an older copy of only some of the node's disks.
+		runsElsewhere: n.Facts.HasConfigFile() && n.Facts.IsBehindFollower(status),
+	}
+	if registered := registeredEndpoints(n, state); len(registered) > 0 && !mayAdvertise(n, registered) {
+		signs.foreignAddress = registered[0].Address()
+	}
+	return signs
+}
+
+// leaderHasOtherVoter is like [facts.Node.LacksVoterDisk] for a caller that has not fetched the
+// leader's log. status may be nil.
+func leaderHasOtherVoter(n *check.Node, status *quorum.Status) bool {
+	if status == nil || !status.IsDynamic() || status.Voter(n.NodeID) == nil {
+		return false
+	}
+	id, err := clusterid.Parse(status.Voter(n.NodeID).DirectoryID)
+	return err == nil && n.DirectoryWithID(id) == nil
+}
+
+// hasNewerAddress reports whether the node's registration in state has other endpoints than that in its own log.
+func hasNewerAddress(n *check.Node, state *image.Image) bool {
+	earlier := registeredEndpoints(n, n.Log.State.Image)
+	return len(earlier) > 0 && !slices.Equal(registeredEndpoints(n, state), earlier)
+}
+
+// leaderStatus returns the leader's view of the quorum, or nil. It prefers the one from before the
+// disks were read, because a node that is starting may have caught up since.
+func leaderStatus(p *check.Pass, n *check.Node) *quorum.Status {
+	if query := p.Cluster.LeaderQuery(); query != nil {
+		return query.Status.Value
+	}
+	if n.Facts.LeaderComparison.Known() {
+		return &n.Facts.LeaderComparison.Value.Leader
+	}
+	return nil
+}
+
+// hasOtherDirectories reports whether state has directory IDs for the node, and the node has none of them.
+func hasOtherDirectories(n *check.Node, state *image.Image) bool {
+	// A node that has lost a disk, or was passed without it, still has the ID in its log. A log without
+	// any ID may be that of the replacement, which is still catching up.
+	earlier := n.Log.State.DirectoriesOf(n.NodeID)
+	isOwn := func(id clusterid.ID) bool { return n.DirectoryWithID(id) != nil || slices.Contains(earlier, id) }
+	ids := state.DirectoriesOf(n.NodeID)
+	return len(ids) > 0 && len(earlier) > 0 && !slices.ContainsFunc(ids, isOwn)
+}
+
+// registeredEndpoints returns the endpoints in the node's registration, or nil if state has none.
+func registeredEndpoints(n *check.Node, state *image.Image) []image.Endpoint {
+	if controller := state.Controllers[n.NodeID]; controller != nil && n.IsController() {
+		return controller.Endpoints
+	}
+	if broker := state.Brokers[n.NodeID]; broker != nil {
+		return broker.Endpoints
+	}
+	return nil
+}
+
+// mayAdvertise reports whether one of the registered endpoints can be the node's own.
+func mayAdvertise(n *check.Node, registered []image.Endpoint) bool {
+	var own []config.Endpoint
+	if n.Facts.HasConfigFile() {
+		own = slices.Concat(n.AdvertisedControllerListeners, n.AdvertisedListeners)
+	}
+	earlier := registeredEndpoints(n, n.Log.State.Image)
+
+	return slices.ContainsFunc(registered, func(endpoint image.Endpoint) bool {
+		// Without a configured host, Kafka advertises the name of the machine, which only the log shows.
+		mayBeOwnHost := len(earlier) == 0 || slices.Contains(earlier, endpoint)
+		if len(own) == 0 {
+			return mayBeOwnHost
+		}
+		return slices.ContainsFunc(own, func(listener config.Endpoint) bool {
+			if listener.Host == "" || config.IsWildcard(listener.Host) {
+				return mayBeOwnHost
+			}
+			return strings.EqualFold(listener.Host, endpoint.Host) && listener.Port == int(endpoint.Port)
+		})
+	})
+}
+
+// earlierFinding returns the first finding about the node that has one of the rules.
+func earlierFinding(p *check.Pass, n *check.Node, rules ...*finding.Rule) (finding.Finding, bool) {
+	return sliceutil.Find(p.Predictions(), func(f finding.Finding) bool {
+		return check.HasRule(f, rules...) && !isSuspectedReplacement(f) && f.NodeID != nil && *f.NodeID == n.NodeID
+	})
+}

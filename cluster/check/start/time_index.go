@@ -1,0 +1,28 @@
+package start
+
+import (
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+)
+
+var timeIndexesCheck = &check.Check{
+	Subject:      "the replicas",
+	Needs:        facts.KindReplicas,
+	Wants:        facts.KindConfig,
+	Optional:     facts.KindDirectories,
+	Metadata:     check.AnyMetadata,
+	BrokersOnly:  true,
+	FindsHazards: true,
+	EachNode:     checkTimeIndexes,
+}
+
+// checkTimeIndexes finds replicas whose time index was not trimmed, so that retention will
+// delete their newest records. See [disks.FindUntrimmedIndexes].
+func checkTimeIndexes(p *check.Pass, n *check.Node) {
+	for _, dir := range n.LoadedDirectories() {
+		if f, partitions := disks.FindUntrimmedIndexes(dir, n.NodeID, n.Node, p.Metadata); f != nil {
+			p.Hazard(check.Hazard{Finding: *f, Affected: partitions})
+		}
+	}
+}

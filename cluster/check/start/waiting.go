@@ -1,0 +1,204 @@
+// This file handles the brokers that must not start, but whose process has already been started.
+// Such a process completes its start as soon as the other nodes provide a quorum.
+
+package start
+
+import (
+	"path"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// HasProcess reports whether anything shows that a node's process is running.
+func HasProcess(n *facts.Node) bool {
+	responds := n.Ready || n.BrokerResponds || n.Readiness.Value.ControllerResponds
+	return responds || n.Running || n.HasProcess || n.IsLocked
+}
+
+// hasStarted reports whether a broker is known to have completed its start. Kafka answers on a broker
+// listener only after the first unfencing, and keeps answering if it later loses the quorum.
+func hasStarted(n *facts.Node) bool { return n.Ready || n.BrokerResponds }
+
+// IsWaiting reports whether a broker has a process that is known not to have completed its start.
+func IsWaiting(n *facts.Node) bool {
+	readiness := n.Readiness.Value
+	isClosed := func(c quorum.Check) bool {
+		// A process that hangs after its start accepts connections, and answers on no listener.
+		mayHang := c.IsSilent && !readiness.ControllerResponds
+		return c.Role == "broker" && c.State == quorum.NotReady && !mayHang
+	}
+	return HasProcess(n) && !hasStarted(n) && slices.ContainsFunc(readiness.UnreadyRoles, isClosed)
+}
+
+// MayLackDisk reports whether a broker that does not serve clients may have lost a disk with replicas.
+// The broker of a new cluster looks the same.
+func MayLackDisk(n *check.Node) bool {
+	isRead := n.Facts.MetadataLog.Known() && !n.Facts.MayHaveOtherDirectories
+	return n.IsBroker() && !hasStarted(n.Facts) && isRead && !hasAllData(n)
+}
+
+// HasUnseenNodes reports whether the cluster may have a controller or a broker that was not passed.
+func HasUnseenNodes(p *check.Pass) bool {
+	state := p.Cluster.NewestMetadata()
+	if state == nil || !p.Cluster.HasAllControllers() {
+		return true
+	}
+	return slices.ContainsFunc(sliceutil.SortedKeys(state.Brokers), func(id int32) bool { return !isPassed(p, id) })
+}
+
+// isQuorumStopped reports whether too many voters are known to be stopped for a leader to exist.
+func isQuorumStopped(p *check.Pass) bool {
+	newest := mostUpToDate(p.AllNodes, func(n *check.Node) bool { return n.IsController() && n.HasMetadataRecords() })
+	if newest == nil || p.Cluster.LiveMetadata.Known() {
+		return false
+	}
+	voters := newest.EffectiveVoterIDs()
+	mayRun := sliceutil.Filter(voters, func(id int32) bool {
+		n, isPassed := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+		return !isPassed || HasProcess(n.Facts)
+	})
+	return len(voters) > 0 && !majority.Reached(len(mayRun), len(voters))
+}
+
+func isAboutLostRecords(f finding.Finding) bool {
+	return check.HasRule(f, disks.LastReplica, unflushedRecords)
+}
+
+// WaitingBrokersGuard must be the last guard, because its steps must precede all others.
+var WaitingBrokersGuard = &check.Check{
+	Subject:  "the brokers that are waiting for a quorum",
+	Optional: check.DiskFacts | returnFacts | facts.KindVoters | facts.KindPods,
+	Cluster:  checkWaitingBrokers,
+}
+
+// LockedReplicasGuard must be the first guard, because the others depend on its findings.
+var LockedReplicasGuard = &check.Check{
+	Subject:  "the replicas in locked directories",
+	Optional: ChecksAfterLint().Needs(),
+	Cluster:  checkLockedReplicas,
+}
+
+// checkLockedReplicas reports the losses of records that only the replicas in locked directories show.
+// The other checks ignore such replicas, but without a quorum, their broker may not have loaded them yet.
+func checkLockedReplicas(p *check.Pass) {
+	isLockedBroker := func(n *check.Node) bool { return n.Facts.RunningDirectories != nil && n.IsBroker() }
+	if !slices.ContainsFunc(p.AllNodes, isLockedBroker) || !isQuorumStopped(p) {
+		return
+	}
+
+	stopped := *p.Cluster
+	stopped.Nodes = sliceutil.Map(p.AllNodes, func(n *check.Node) *facts.Node {
+		if n.Facts.RunningDirectories == nil {
+			return n.Facts
+		}
+		unlocked := *n.Facts
+		unlocked.Running = false
+		unlocked.Directories = n.Facts.RunningDirectories
+		return &unlocked
+	})
+	stopped.Partial = !stopped.HasAllControllers()
+	losses := sliceutil.Filter(check.Run(&stopped, ChecksAfterLint()).Findings, isAboutLostRecords)
+	if !slices.ContainsFunc(losses, func(f finding.Finding) bool { return f.Prohibits(finding.Start()) }) {
+		return
+	}
+
+	p.Withdraw(isAboutLostRecords)
+	for _, loss := range losses {
+		p.Report(loss)
+	}
+}
+
+// checkWaitingBrokers makes the stop of the brokers that must not start precede every fix that starts
+// any node, or that needs one of those brokers to be stopped.
+func checkWaitingBrokers(p *check.Pass) {
+	nodes := nodesToStop(p)
+	if len(nodes) == 0 {
+		return
+	}
+
+	ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
+	startsNode := func(step finding.Step) bool {
+		return step.Action.Verb == finding.VerbStart || step.Action.Verb == finding.VerbRestart
+	}
+	p.Require(finding.Precondition{
+		Concerns: func(f finding.Finding) bool {
+			return f.Prohibits(finding.Start(ids...)) || slices.ContainsFunc(f.Steps(), startsNode)
+		},
+		Fix: stopWaitingFix(nodes, p.Cluster.Pods),
+		Reminder: finding.Fixf("First stop %s, as described above.", text.Nodes("node", ids)).
+			Does(finding.Stop(ids...)),
+	})
+}
+
+// nodesToStop returns the brokers that have a process, although a finding prohibits their start.
+// It omits a node that serves clients, or whose process may hold the last copy of the metadata.
+func nodesToStop(p *check.Pass) []*check.Node {
+	if !slices.ContainsFunc(p.Cluster.Nodes, HasProcess) {
+		return nil
+	}
+	findings := p.Findings()
+	return sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
+		reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n.NodeID) })
+		mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
+			return f.Prohibits(finding.Stop(n.NodeID))
+		})
+		switch {
+		case len(reasons) == 0 || mustRun || hasStarted(n.Facts):
+			return false
+		case slices.ContainsFunc(reasons, isAboutLostRecords):
+			return IsWaiting(n.Facts) || HasProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
+		default:
+			// With a quorum, any other harm has already been done.
+			isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0
+			hasNothingToLose := (n.HasMetadataRecords() || isNewDisk) && !n.Log.Survey.FailsToLoad()
+			return IsWaiting(n.Facts) && p.Cluster.LeaderQuery() == nil && hasNothingToLose
+		}
+	})
+}
+
+// prohibitsStartOf ignores a prohibition of all starts, which asks to leave the cluster as it is.
+func prohibitsStartOf(f finding.Finding, nodeID int32) bool {
+	return slices.ContainsFunc(f.Forbids, func(p finding.Prohibition) bool {
+		return p.Action.Verb == finding.VerbStart && slices.Contains(p.Action.NodeIDs, nodeID)
+	})
+}
+
+// KillFix returns the steps that kill a node, and no other node on its host. reason is a clause that
+// follows "Kill node 1 on its host". A node takes its lock only some seconds after the JVM has started.
+func KillFix(nodeID int32, metadataLogDir, reason string) finding.Fix {
+	kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(metadataLogDir, facts.LockName))
+	return finding.Fixf("Kill node %d on its host, %s. If the node is still starting and the command finds no "+
+		"process, repeat the command.", nodeID, reason).Run(kill).Does(finding.Stop(nodeID))
+}
+
+// stopWaitingFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
+func stopWaitingFix(nodes []*check.Node, pods []*facts.Pod) finding.Fix {
+	if len(pods) > 0 && pods[0].Strimzi != nil {
+		return pods[0].Strimzi.StopAdvice()
+	}
+
+	// preflight reads the volumes of pods, but does not collect the pods.
+	isInPod := func(n *check.Node) bool { return facts.IsPodAddress(n.File) }
+	if len(pods) > 0 || slices.ContainsFunc(nodes, isInPod) {
+		ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
+		return finding.Fixf("Stop %s now, because Kafka is already running and will rejoin as soon as it can. "+
+			"A deleted pod returns at once, so follow \"Hold back one pod\" in the runbook.", text.Nodes("node", ids)).
+			Run(finding.NewCommand("kraftctl", "help", "cluster-crash")).Does(finding.Stop(ids...))
+	}
+
+	var fix finding.Fix
+	for _, n := range nodes {
+		fix = fix.Then(KillFix(n.NodeID, n.MetadataLogDir, "because it will rejoin as soon as it can")).
+			Thenf("Stop any service that would restart %s, as with 'systemctl stop --no-block SERVICE'. "+
+				"If the process has returned, kill it again.", n.Title())
+	}
+	return fix
+}

@@ -1,0 +1,120 @@
+package start
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// These checks find settings that were left over from ZooKeeper mode.
+var zooKeeperAuthorizerCheck = &check.Check{
+	Subject:  "the authorizer",
+	Needs:    facts.KindConfig,
+	Linted:   true,
+	EachNode: checkZooKeeperAuthorizer,
+}
+
+var migrationFlagCheck = &check.Check{
+	Subject:  "the ZooKeeper migration setting",
+	Needs:    facts.KindConfig | facts.KindMetadataLog | facts.KindVersion,
+	EachNode: checkMigrationFlag,
+	Rules:    []*finding.Rule{BornInKRaft},
+}
+
+// checkZooKeeperAuthorizer finds an authorizer that fails with a NullPointerException on
+// 3.9.2, and with a ClassNotFoundException on 4.3.1.
+func checkZooKeeperAuthorizer(p *check.Pass, n *check.Node) {
+	const key = "authorizer.class.name"
+	class, _ := n.Text(key)
+	name, needsZooKeeper := validate.ZooKeeperAuthorizerName(class)
+	hasKRaftRole := n.IsBroker() || n.IsController()
+	if !needsZooKeeper || !hasKRaftRole {
+		return
+	}
+
+	f := validate.ZooKeeperAuthorizer.Finding(n.Place(key),
+		"%s stores ACLs in ZooKeeper and does not work on a KRaft node", name)
+	f.Key = key
+	p.Exit(n, f, "")
+}
+
+// BornInKRaft is the rule for a migration to controllers that have already created a cluster.
+var BornInKRaft = finding.Register(finding.Rule{
+	Slug:     "migration-not-enabled-at-bootstrap",
+	Severity: finding.Error,
+	What: "A node is configured for a ZooKeeper migration, but the controllers were first started without " +
+		"zookeeper.metadata.migration.enable=true. Their metadata log shows a cluster that was created in KRaft mode.",
+	Why: "A controller that has the migration enabled will exit as soon as it is elected leader, and the " +
+		"ZooKeeper cluster cannot be migrated to these controllers.",
+	Fix: "Remove zookeeper.metadata.migration.enable from the controller's configuration file. If the controllers " +
+		"are meant for a migration, run 'kraftctl migration' on their log directories for the next step.",
+})
+
+// checkMigrationFlag follows ActivationRecordsGenerator.recordsForNonEmptyLog (seen on
+// 3.9.2). Kafka 4.0 and later ignore the setting.
+func checkMigrationFlag(p *check.Pass, n *check.Node) {
+	const key = "zookeeper.metadata.migration.enable"
+	const neverMigrated = 0 // ZkMigrationState.NONE
+
+	state := n.Log.State.Migration
+	wasNeverMigrated := state != nil && *state == neverMigrated
+	if !n.IsController() || !n.Bool(key) || !wasNeverMigrated {
+		return
+	}
+
+	f := BornInKRaft.At(n.Place(key), "%s is true, but the cluster was created in KRaft mode", key)
+	f.Key = key
+	f.Why = "The controller will exit as soon as it is elected leader."
+	f.Fix = finding.Advice("Remove " + key + " from the controller's configuration file.")
+	p.Exit(n, f, "Should not have ZK migrations enabled on a cluster that was created in KRaft mode.")
+}
+
+// explainZooKeeperDisk returns a refusal with the missing migration as its cause, if the node has
+// a disk from ZooKeeper mode and no known metadata shows a migration. It returns any other
+// refusal unchanged. Such a disk is no fault in itself, because a migrated broker keeps version 0
+// of meta.properties (seen on 3.9.2).
+func explainZooKeeperDisk(p *check.Pass, n *check.Node, f finding.Finding) finding.Finding {
+	dirs := sliceutil.Filter(n.Facts.Directories, func(dir *facts.Directory) bool {
+		return dir.Meta.Value.IsFromZooKeeper
+	})
+	if len(dirs) == 0 || showsMigration(p, n) {
+		return f
+	}
+
+	paths := text.FormatEach(dirs, func(dir *facts.Directory) string { return dir.Path })
+	f.Evidence = slices.Concat(
+		[]string{"meta.properties has version=0 in " + text.JoinFirstTen(paths), f.Message}, f.Evidence)
+	f.Message = n.Title() + " has a disk from ZooKeeper mode, but no migration to KRaft was found"
+	f.Why = "Only a migration copies the topics from ZooKeeper to KRaft. Without it, the broker marks its " +
+		"replicas as stray (Kafka 3.6 and earlier deletes them)."
+	f.Fix = finding.Casef("If the cluster has never been migrated").
+		Thenf("Restore the Kafka version and the configuration with which the broker ran in ZooKeeper mode.").
+		Thenf("Migrate the cluster with Kafka 3.9. This command prints the next step.").
+		Run(finding.NewCommand("kraftctl", "migration", n.ConfigArgument())).
+		Casef("Otherwise").Then(f.Fix)
+	return f
+}
+
+// showsMigration reports whether KRaft metadata has the topics of a node. The recorded migration
+// state cannot answer that, because Kafka 4 omits it from snapshots.
+func showsMigration(p *check.Pass, n *check.Node) bool {
+	if n.Log.State.Topics.Len() > 0 {
+		return true
+	}
+	for _, dir := range n.Facts.Directories {
+		if p.Metadata == nil || !dir.Contents.Known() {
+			continue
+		}
+		for r := range dir.Contents.Value.Replicas.All() {
+			if p.Metadata.Topics.ByID(r.TopicID) != nil {
+				return true
+			}
+		}
+	}
+	return false
+}

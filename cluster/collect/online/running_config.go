@@ -1,0 +1,64 @@
+package online
+
+import (
+	"context"
+
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+)
+
+// remoteConfigsOf returns the configurations that the probed or contacted brokers have reported.
+func remoteConfigsOf(probes []*facts.BrokerProbe, contacts []*facts.Contact) facts.BrokerConfigs {
+	configs := facts.BrokerConfigs{}
+	for _, contact := range contacts {
+		if contact.Config.Known() || contact.Config.Reason.Cause != facts.NotCollected {
+			configs[contact.NodeID] = contact.Config
+		}
+	}
+	for _, probe := range probes {
+		if probe.Config != nil {
+			configs[probe.NodeID] = *probe.Config
+		}
+	}
+	return configs
+}
+
+// queryAllConfigs queries both the responding local brokers and the remote brokers.
+func (q *Querier) queryAllConfigs(cluster *Cluster) facts.BrokerConfigs {
+	connector := q.Connector
+	configs := facts.BrokerConfigs{}
+	if len(cluster.Facts.RemoteConfigs) > 0 {
+		isRemote := func(id int32) bool { return cluster.localNode(id) == nil }
+		configs = remoteConfigsOf(q.probeBrokers(cluster, connector, isRemote), nil)
+	}
+
+	for _, node := range cluster.Nodes {
+		if node.isRespondingBroker() {
+			configs[node.Member.ID] = node.queryRunningConfig(connector)
+		}
+	}
+	return configs
+}
+
+// queryBrokerConfig returns the configuration that the broker at address reports.
+// Without keys, it requests all settings.
+func queryBrokerConfig(
+	conn *remote.Cluster, address string, brokerID int32, keys ...string,
+) facts.Fact[map[string]remote.BrokerConfig] {
+	running, err := conn.BrokerConfigs(context.Background(), address, []int32{brokerID}, keys...)
+	if err != nil {
+		return facts.NotKnown[map[string]remote.BrokerConfig](QueryErrorReason(err))
+	}
+	return facts.Observe(running)
+}
+
+// queryRunningConfig returns the configuration that a responding local broker reports.
+func (n *Node) queryRunningConfig(connector Connector) facts.Fact[map[string]remote.BrokerConfig] {
+	conn, err := connector.Connect(n.brokerOptions())
+	if err != nil {
+		return facts.NotKnown[map[string]remote.BrokerConfig](QueryErrorReason(err))
+	}
+	defer conn.Close()
+
+	return queryBrokerConfig(conn, conn.Servers()[0], n.Member.ID)
+}

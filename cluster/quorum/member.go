@@ -1,0 +1,100 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// Member identifies a node to the quorum.
+type Member struct {
+	ID          int32             // -1 if only the node's address is known
+	DirectoryID string            // of the metadata log directory; empty if unknown
+	ClusterID   string            // from meta.properties; empty if unknown
+	Endpoints   []config.Endpoint // the advertised controller listeners
+
+	// Refusal is why the node's disk must not become a voter, or nil. [Join] returns it unless the
+	// node is already a voter.
+	Refusal error
+}
+
+// MemberOf identifies a node from its configuration and its meta.properties. hostname is used
+// for endpoints without a host. On error, the result still has the ID and the endpoints.
+func MemberOf(node *config.Node, hostname string) (Member, error) {
+	member := Member{ID: node.NodeID, Endpoints: slices.Clone(node.AdvertisedControllerListeners)}
+	for i, endpoint := range member.Endpoints {
+		if endpoint.Host == "" {
+			member.Endpoints[i].Host = hostname
+		}
+	}
+
+	dirs := metaprops.Load(node.Disk, []string{node.MetadataLogDir})
+	dir := dirs[0] // Load returns one entry for each path.
+	if errors.Is(dir.Err, metaprops.ErrRecoveryUnfinished) {
+		return member, fmt.Errorf("%w; %s", dir.Err, fault.FinishRecoveryHint)
+	}
+	if dir.Err != nil {
+		return member, dir.Err
+	}
+	if dir.State != metaprops.Formatted || dir.Properties.DirectoryID == nil {
+		return member, fault.New(fault.Usage, "if the node is new, format it with 'kraftctl ensure'",
+			"log directory %s is not formatted, or was formatted by a Kafka version older than 3.7",
+			node.MetadataLogDir)
+	}
+
+	member.DirectoryID = dir.Properties.DirectoryID.String()
+	member.ClusterID = dir.Properties.ClusterID
+	return member, nil
+}
+
+// ControllerOptions returns the addresses and security settings with which node connects to the
+// controllers. If the configuration has no controllers, the options have no servers and an
+// error in Unusable, which [remote.Connect] returns.
+func ControllerOptions(node *config.Node) remote.Options {
+	options := remote.Options{Servers: slices.Clone(node.BootstrapServers)}
+	for _, voter := range node.Voters {
+		if server := voter.HostPort.String(); !slices.Contains(options.Servers, server) {
+			options.Servers = append(options.Servers, server)
+		}
+	}
+	if len(options.Servers) == 0 || len(node.ControllerListenerNames) == 0 {
+		err := fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names",
+			"%s does not specify any controllers", node.File)
+		return remote.Options{Unusable: err}
+	}
+	options.UseListener(node, node.ControllerListenerName())
+	return options
+}
+
+// IsOnlyController reports whether node is a controller whose configuration refers to no
+// other controller. A single bootstrap address does not prove that, because it can belong
+// to another node or to a service in front of several controllers.
+func IsOnlyController(node *config.Node) bool {
+	if !node.IsController() {
+		return false
+	}
+	if len(node.Voters) > 0 {
+		return len(node.Voters) == 1
+	}
+	return len(node.BootstrapServers) == 1 && isOwnController(node, node.BootstrapServers[0])
+}
+
+// isOwnController reports whether server is the address of one of node's controller listeners,
+// with either the advertised host or a loopback host.
+func isOwnController(node *config.Node, server string) bool {
+	for _, listener := range node.AdvertisedControllerListeners {
+		for _, host := range []string{listener.Host, "localhost", "127.0.0.1", "::1"} {
+			ownAddress := config.HostPort{Host: host, Port: listener.Port}
+			if strings.EqualFold(server, ownAddress.String()) {
+				return true
+			}
+		}
+	}
+	return false
+}

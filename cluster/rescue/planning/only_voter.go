@@ -1,0 +1,46 @@
+// This file identifies the log directories of a quorum's only voter if they have lost meta.properties.
+// That file cannot be recreated first, because it would let the voter start a new, empty cluster.
+
+package planning
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
+	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// rebuildsOnlyVoter reports whether the request replaces the metadata of a broker that is also the only voter.
+func (r *Request) rebuildsOnlyVoter(node *config.Node) bool {
+	isReplaced := r.WithoutMetadata || slices.Contains(r.Dead, node.NodeID)
+	return isReplaced && node.IsBroker() && recovery.IsOnlyVoter(node)
+}
+
+// hasLostIdentity reports whether dir has replicas but no meta.properties.
+func hasLostIdentity(dir *facts.Directory) bool {
+	return dir.Meta.Known() && dir.Meta.Value.State == facts.Unformatted && dir.UsedByBroker
+}
+
+// hasUnidentifiedReplicas reports whether a log directory of node on this machine has lost its identity.
+func hasUnidentifiedReplicas(node *config.Node) bool {
+	return slices.ContainsFunc(node.LogDirs, func(dir string) bool {
+		const withReplicas = false
+		return hasLostIdentity(ondisk.ReadDirectory(node.Disk, dir, withReplicas))
+	})
+}
+
+// assumeNodeID assigns the directories that have lost their identity to the node that is configured with
+// them. The planner adds the cluster ID, and 'recover apply' writes the files.
+func (r *Request) assumeNodeID(node *facts.Node) {
+	if node.MayHaveOtherDirectories || !r.rebuildsOnlyVoter(node.Settings()) {
+		return
+	}
+	for _, dir := range node.BrokerDirectories() {
+		if hasLostIdentity(dir) {
+			dir.Meta.Value = facts.Meta{State: facts.Formatted, NodeID: new(node.Settings().NodeID)}
+			dir.WillBeFormatted = true
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package recovery
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/cluster/rescue/reconcile"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Old metadata disables the features that were enabled later. Their clients then fail, and a
+// transaction that is open under transaction.version 2 can never end (observed on 4.3.1).
+
+// UsedFeature is a feature level that the brokers' disks show to be in use, but the source log lacks.
+type UsedFeature struct {
+	Name  string `json:"feature"`
+	Level int16  `json:"level"`
+
+	// IsRestored is true if the seed sets the level. Otherwise, the operator has to.
+	IsRestored bool `json:"restored"`
+}
+
+// String returns NAME=LEVEL.
+func (f UsedFeature) String() string { return fmt.Sprintf("%s=%d", f.Name, f.Level) }
+
+// FeatureHistory has the first Kafka version that can write the records of each feature, and the
+// first that has the feature itself. In between, a setting enabled an early access version.
+var FeatureHistory = map[string]struct{ records, Feature release.Release }{
+	coordinator.GroupFeature:       {records: release.V3_7, Feature: release.V4_0},
+	coordinator.ShareFeature:       {records: release.V4_0, Feature: release.V4_1},
+	coordinator.StreamsFeature:     {records: release.V4_1, Feature: release.V4_1},
+	coordinator.TransactionFeature: {records: release.V4_0, Feature: release.V4_0},
+}
+
+// findUsedFeatures returns the levels above those in state that clients have used after the time
+// since, in Unix milliseconds. A level that was used only earlier was downgraded on purpose.
+func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.Inventory) []UsedFeature {
+	levels := map[string]int16{}
+	oldestPossible := oldestReleaseFor(state)
+	for _, log := range newestCoordinatorLogs(inventories) {
+		for name, use := range log.Features {
+			history, isKnown := FeatureHistory[name]
+			if isKnown && use.Time > since && use.Level > state.Features[name] {
+				levels[name] = max(levels[name], use.Level)
+				oldestPossible = max(oldestPossible, history.records)
+			}
+		}
+	}
+
+	// A controller exits if its log has a level that it does not support.
+	var used []UsedFeature
+	for _, name := range sliceutil.SortedKeys(levels) {
+		feature := UsedFeature{Name: name, Level: levels[name]}
+		feature.IsRestored = oldestPossible >= FeatureHistory[name].Feature || AllNodesSupport(state, feature)
+		used = append(used, feature)
+	}
+	return used
+}
+
+// oldestReleaseFor returns the oldest Kafka version that supports the metadata.version of state.
+func oldestReleaseFor(state *image.Image) release.Release {
+	level := state.Features[release.MetadataVersionFeature]
+	if level > release.Newest().LatestStableMetadataVersion().Level {
+		return release.Next()
+	}
+	for _, candidate := range release.All() {
+		version, isKnown := candidate.MetadataVersionAt(level)
+		if isKnown && version.Stable(candidate) {
+			return candidate
+		}
+	}
+	return release.All()[0]
+}
+
+// AllNodesSupport reports whether every registration includes a level, as Kafka requires for an upgrade.
+func AllNodesSupport(state *image.Image, feature UsedFeature) bool {
+	for _, broker := range state.Brokers {
+		if broker.Features[feature.Name].Max < feature.Level {
+			return false
+		}
+	}
+	for _, controller := range state.Controllers {
+		if controller.Features[feature.Name].Max < feature.Level {
+			return false
+		}
+	}
+	return len(state.Controllers) > 0
+}
+
+// restoreFeatures adds the levels that are in use to the tail of a seed whose source log may be stale.
+func restoreFeatures(e *evidence, tail *Tail) []UsedFeature {
+	since := e.source.LastTime
+	if e.opts.rebuild != nil {
+		since = 0 // a generated log has no history
+	}
+
+	used := findUsedFeatures(e.state, since, e.opts.Inventories)
+	for _, feature := range used {
+		if feature.IsRestored {
+			record := &metadata.FeatureLevelRecord{Name: feature.Name, FeatureLevel: feature.Level}
+			tail.changes = append(tail.changes, metadata.AppendFramed(nil, record, 0))
+		}
+	}
+	return used
+}

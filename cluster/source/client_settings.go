@@ -1,0 +1,179 @@
+package source
+
+import (
+	"errors"
+	"io/fs"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const (
+	commonConfigFlag     = remote.ClientFileFlag
+	brokerConfigFlag     = "--broker-command-config"
+	controllerConfigFlag = "--controller-command-config"
+)
+
+// clientFilePlaceholders has a separate placeholder for each flag, because the files differ.
+var clientFilePlaceholders = map[string]string{
+	commonConfigFlag:     "CLIENT_FILE",
+	brokerConfigFlag:     "BROKER_CLIENT_FILE",
+	controllerConfigFlag: "CONTROLLER_CLIENT_FILE",
+}
+
+// HasRoleConfig reports whether brokers and controllers have separate client settings.
+func (o *Opener) HasRoleConfig() bool {
+	return o.Connection.BrokerClientFile != "" || o.Connection.ControllerClientFile != ""
+}
+
+// clientFile is a client properties file and the flag that names it.
+type clientFile struct {
+	flag string
+	name string // empty if the flag was not passed
+}
+
+// PrintableFlagValue returns the value with which a suggested command repeats a flag, such as
+// "--command-config". If the flag names a client file that the current command has used up, such as
+// /dev/fd/63, or has the content of a file, the result is a placeholder. Any other value is returned unchanged.
+func PrintableFlagValue(flag, value string) string {
+	placeholder, namesClientFile := clientFilePlaceholders[flag]
+	if namesClientFile && (value == inputfs.Stdin || fsx.IsSingleUse(value) || isFileContent(value)) {
+		return placeholder
+	}
+	return value
+}
+
+// isFileContent reports whether the value of a flag consists of settings rather than a path, as after
+// $(command) instead of <(command). It can then have passwords, and must not be printed.
+func isFileContent(value string) bool {
+	if !strings.ContainsAny(value, "=\n") {
+		return false
+	}
+	_, err := fsx.OS{}.Lstat(value)
+	return err != nil && !errors.Is(err, fs.ErrPermission)
+}
+
+// clientFileFor returns the file for a kind of listener, or the zero value if there is none.
+// The flag for a specific role takes precedence over --command-config. If the role is not
+// known, any of the files is used, starting with that of --command-config.
+func (f *Connection) clientFileFor(role remote.Role) clientFile {
+	common := clientFile{flag: commonConfigFlag, name: f.ClientFile}
+	broker := clientFile{flag: brokerConfigFlag, name: f.BrokerClientFile}
+	controller := clientFile{flag: controllerConfigFlag, name: f.ControllerClientFile}
+
+	var candidates []clientFile
+	switch role {
+	case remote.Broker:
+		candidates = []clientFile{broker, common}
+	case remote.Controller:
+		candidates = []clientFile{controller, common}
+	default:
+		candidates = []clientFile{common, broker, controller}
+	}
+
+	for _, file := range candidates {
+		if file.name != "" {
+			return file
+		}
+	}
+	return clientFile{}
+}
+
+// applyClientFiles replaces the security settings in opts with those that the flags select.
+func (o *Opener) applyClientFiles(opts *remote.Options) error {
+	roleFile := o.Connection.clientFileFor(opts.Role)
+	if roleFile.name != "" {
+		settings, err := o.readClientFile(roleFile)
+		if err != nil {
+			return err
+		}
+		opts.Use(settings)
+	}
+
+	// A client that starts at a broker may go on to connect to the controllers, whose
+	// listener can require different settings.
+	controllerFile := o.Connection.clientFileFor(remote.Controller)
+	if controllerFile.name != "" && controllerFile != roleFile {
+		settings, err := o.readClientFile(controllerFile)
+		if err != nil {
+			return err
+		}
+		opts.ControllerSettings = &settings
+	}
+	return nil
+}
+
+// ClientSettings reads the file of --command-config.
+func (o *Opener) ClientSettings(file string) (remote.Settings, error) {
+	return o.readClientFile(clientFile{flag: commonConfigFlag, name: file})
+}
+
+// readClientFile reads the settings of a Kafka client. The files that they name, including
+// the JAAS file, are read with the permissions of the user who owns the settings.
+func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
+	if isFileContent(file.name) {
+		return remote.Settings{}, fault.New(fault.Usage, "to pass the output of a command, use <(COMMAND)",
+			"invalid value for %s: must be the path of an existing file, not its content", file.flag)
+	}
+
+	content, err := o.readProperties(file.name)
+	if err != nil {
+		hint := "pass the path of a client properties file to " + file.flag
+		if errors.Is(err, fs.ErrPermission) {
+			hint = fsx.PermissionHintFor(err)
+		}
+		return remote.Settings{}, fault.AsUsage(fault.FlagFileError("read", file.flag, file.name, err), hint)
+	}
+
+	// Unlike a node, a client of Kafka runs with the default settings.
+	if java.IsUTF16(content.Text) {
+		o.env.Console.WarnAbout(utf16Error(file.name), "The settings in the file have no effect.")
+	}
+
+	// Only a client's settings may name pipes. What is written to a pipe in a node's configuration
+	// is meant for Kafka.
+	options := content.Options(release.Newest())
+	options.ReadFile = o.streams.ReferenceReader(content.authority)
+	properties, resolved, err := config.ParseClientProperties(content.Text, options)
+	if err != nil {
+		return remote.Settings{}, explainClientFile(err, options)
+	}
+
+	// A JAAS error does not fail the read. It is passed on as the reason why the settings
+	// cannot be used.
+	jvm := o.jvmFromEnvironment(content.authority)
+	jvm.ReadFile = options.ReadFile
+	loginErr := remote.AddClientLogin(jvm, properties)
+	return remote.Settings{
+		Properties: properties,
+		Resolved:   resolved,
+		ReadFile:   options.ReadFile,
+		JVM:        &jvm,
+		Unusable:   loginErr,
+	}, nil
+}
+
+// explainClientFile returns an error of [config.ParseClientProperties] as a usage error with a hint.
+func explainClientFile(err error, options config.Options) error {
+	if problem, ok := errors.AsType[*config.Problem](err); ok {
+		return fault.AsUsage(err, problem.Hint)
+	}
+
+	unresolved, ok := errors.AsType[*config.UnresolvedError](err)
+	switch {
+	case !ok:
+		return fault.AsUsage(err, "")
+	case options.Shared:
+		return fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
+			unresolved.File, unresolved.Key, unresolved.Reference, fsx.ErrSharedConfig)
+	default:
+		return fault.New(fault.Usage, "correct the reference, or add its provider to config.providers",
+			"%s: %s: no value found for %s", unresolved.File, unresolved.Key, unresolved.Reference)
+	}
+}

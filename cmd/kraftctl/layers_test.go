@@ -1,0 +1,104 @@
+package main
+
+import (
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// layers lists the folders from the highest layer to the lowest. A package belongs to the longest
+// folder that contains it. It may import the packages of that folder and those of lower layers, but
+// not those of another folder in its own layer.
+var layers = [][]string{
+	{"cmd", "conformance"},
+	{"cluster/testkit", "docs"},
+	{"internal/testkit"},
+
+	{"cluster/rescue"},
+	{"cluster/ensure"},
+	{"cluster/check", "cluster/collect"},
+	{"cluster/collect/facts"},
+	{"cluster/source"},
+	{"cluster/explain", "cluster/quorum", "cluster/scaffold"},
+	{"cluster/remote"},
+
+	{"format", "inspect", "validate"},
+
+	{"kraft"},
+	{"metaprops"},
+	{"kraft/release"},
+	{"clusterid"},
+	{"internal"},
+}
+
+// findLayer returns the folder of a package and its index in layers, or -1 if it has no layer.
+func findLayer(pkg string) (folder string, index int) {
+	for folder = pkg; folder != "."; folder = path.Dir(folder) {
+		index = slices.IndexFunc(layers, func(folders []string) bool { return slices.Contains(folders, folder) })
+		if index >= 0 {
+			return folder, index
+		}
+	}
+	return "", -1
+}
+
+// TestLayers exempts tests, so that they can compare packages.
+func TestLayers(t *testing.T) {
+	const root = "../.."
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		isHidden := name != "." && strings.HasPrefix(entry.Name(), ".")
+		if entry.IsDir() && (isHidden || entry.Name() == "testdata") {
+			return fs.SkipDir
+		}
+		if strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {
+			checkImports(t, name, readOwnImports(t, filepath.Join(root, name)))
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func checkImports(t *testing.T, file string, imports []string) {
+	t.Helper()
+	folder, layer := findLayer(path.Dir(file))
+	if layer < 0 {
+		t.Errorf("%s is in no layer; add its folder to the list", file)
+		return
+	}
+	for _, imported := range imports {
+		importedFolder, importedLayer := findLayer(imported)
+		if importedFolder != folder && importedLayer <= layer {
+			t.Errorf("%s imports %s, which is not in a lower layer than %s", file, imported, folder)
+		}
+	}
+}
+
+// readOwnImports returns the packages of this module that a file imports, relative to the module.
+func readOwnImports(t *testing.T, file string) []string {
+	t.Helper()
+	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var packages []string
+	for _, spec := range parsed.Imports {
+		imported, _ := strconv.Unquote(spec.Path.Value) // the parser has checked the literal
+		if pkg, isOwn := strings.CutPrefix(imported, "github.com/kraftctl/kraftctl/"); isOwn {
+			packages = append(packages, pkg)
+		}
+	}
+	return packages
+}
