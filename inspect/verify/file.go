@@ -132,7 +132,7 @@ func describeLoss(d *metalog.Damage) string {
 }
 
 // A File holds the result of verifying one file. Its JSON form is stable and is described
-// in docs/reference/metadata-logs.md.
+// in docs/json/README.md.
 type File struct {
 	Path    string       `json:"file"` // the path as shown to the user
 	Kind    metalog.Kind `json:"kind"`

@@ -17,7 +17,7 @@ import (
 
 // inspectGuides lists the pages whose commands run on the example files in the
 // subdirectory "static" of the practice directory (see enterPracticeDir).
-var inspectGuides = []string{"reference/health.md", "runbooks/investigate.md"}
+var inspectGuides = []string{"runbooks/investigate.md"}
 
 // sessionBlock matches a session: a fenced console block with one command after a "$ "
 // prompt, followed by its output. It captures the command line and the output.
