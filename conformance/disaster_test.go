@@ -19,7 +19,7 @@ import (
 // In threeCombinedNodes, nodes 1 to 3 have both roles.
 
 // disasters are the cases in which the surviving metadata does not describe the brokers'
-// disks. docs/contributing/recovery-proof.md lists them.
+// disks.
 var disasters = []struct {
 	name   string
 	layout layout

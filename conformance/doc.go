@@ -15,9 +15,8 @@
 // must not be in /tmp, because some tests keep log directories there and expect no warning.
 //
 // By default, long tables run only their most important rows. With
-// KRAFTCTL_CONFORMANCE_ALL=1, which "make conformance-all" sets, every row of
-// docs/contributing/recovery-proof.md runs, and TestStarts generates 300 situations
-// instead of 15.
+// KRAFTCTL_CONFORMANCE_ALL=1, which "make conformance-all" sets, every row runs, and
+// TestStarts generates 300 situations instead of 15.
 //
 // With KRAFTCTL_CONFORMANCE_FORMATTER=kafka, Kafka's StorageTool formats the directories
 // instead of kraftctl. Use it to tell a bug in this harness from a bug in kraftctl.
@@ -28,7 +27,11 @@
 //	go test -tags conformance ./conformance -run 'TestStarts$' -v -seed 1000 -n 100
 //
 // TestLifecycle runs ensure before every start of a node while a cluster goes through
-// random operations and failures. CONTRIBUTING.md describes how to run it.
+// random operations and failures. Whenever ensure blocks a node, the test starts Kafka anyway,
+// and fails unless that start causes harm. lifecycle_test.go lists the environment variables
+// that select the steps:
+//
+//	go test -tags conformance ./conformance -run 'TestLifecycle$' -count=1 -timeout 2h -v
 //
 // TestRandomDisasters recovers clusters from random disasters, and TestRemovedProtections
 // checks that they can fail. See "make disasters" and "make protections" in

@@ -18,7 +18,16 @@ import (
 )
 
 // This file judges status and doctor by their verdicts, exit codes, severities and node IDs. It does
-// not depend on the names of rules or node states.
+// not depend on the names of rules or node states. The invariants are:
+//
+//	verdict    each command reports one of the expectedVerdicts
+//	exit code  each exit code follows from the verdict and, for doctor, from the findings
+//	agreement  both commands report the same verdict
+//	routine    without a fault, doctor has no warning or error
+//	naming     if a fault makes the cluster degraded or unhealthy, the first warning or error
+//	           of doctor names a faulty node
+//
+// The last two apply only to a cluster without a wrong setting.
 
 // A commandReport is the result of status or doctor with --output json.
 type commandReport struct {

@@ -18,7 +18,19 @@ import (
 )
 
 // This file checks the invariants after a random disaster. It reads the cluster and its disks
-// without kraftctl.
+// without kraftctl. The invariants are:
+//
+//   - Every acknowledged record that survives on a disk is readable at its offset, unless the
+//     plan named that loss.
+//   - The plan names every partition that lost acknowledged records. For a partition that left
+//     no trace, it must admit that metadata and records may be lost.
+//   - The plan does not deny a loss of topics or ACLs that happened.
+//   - Group offsets and the outcomes of transactions are kept, unless the plan named a loss in
+//     their partitions. No group is beyond the end of a partition.
+//   - No producer ID or leader epoch from before the disaster is used again.
+//   - Every controller is a voter, and every partition has its former number of replicas.
+//   - No write fails or is lost during a rolling restart, and the replicas agree afterward.
+//   - No transaction hangs at the end, so recover verify must have reported each hanging one.
 
 // lossClaims is what a plan says about losses, under the JSON key topicData.
 type lossClaims struct {

@@ -22,7 +22,12 @@ import (
 
 // The files random_*_test.go generate disasters from numbers. A cluster lives through a history
 // and suffers damage, an operator recovers it, and a judge checks the invariants that
-// docs/contributing/recovery-proof.md lists.
+// random_judge_test.go lists.
+//
+// The crash of a whole cluster is an exact image of kill -9, but the crash of a single node is
+// imitated, because the servers of a version share one JVM. There is no real network partition:
+// an old quorum runs while the other nodes are down. Tiered storage, authentication, SSH and
+// Kubernetes are not generated.
 
 var (
 	disasterRanges   = flag.String("disasters", "5-6", "the numbers for TestRandomDisasters, such as 7,21-24")

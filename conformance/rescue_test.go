@@ -19,7 +19,7 @@ import (
 // printed plan, and verifies that no record is lost. The cluster is in
 // rescue_cluster_test.go, and recover_plan_test.go runs the commands of a plan.
 
-// A disasterCase is a row of the table in docs/contributing/recovery-proof.md.
+// A disasterCase describes a cluster, what it loses, and the circumstances of its recovery.
 type disasterCase struct {
 	name  string
 	roles map[int]string // process.roles by node ID

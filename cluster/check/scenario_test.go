@@ -23,7 +23,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 )
 
-// scenarioFile is a file in testdata/scenarios; see docs/contributing/new-check.md. Each of
+// scenarioFile is a file in testdata/scenarios; see package scenario. Each of
 // its sections is an input file, or is named after a command and holds the expected result.
 type scenarioFile struct {
 	path    string

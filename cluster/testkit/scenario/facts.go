@@ -1,5 +1,3 @@
-// Package scenario expands the facts.yaml of a scenario into a [collect.Cluster].
-// docs/contributing/new-check.md describes the defaults and the shorthands.
 package scenario
 
 import (
