@@ -17,8 +17,8 @@
 //   - shell browses that tree, like kafka-metadata-shell.
 //   - export writes topics, configurations, users and ACLs as YAML, JSON or commands.
 //   - timeline derives events, such as the election of a controller.
-//   - history lists the changes to one object.
-//   - early interprets the records that precede the oldest snapshot, for timeline and history.
+//   - lifetime finds when each topic was created and deleted.
+//   - early interprets the records that precede the oldest snapshot, for timeline.
 //
 // These packages draw conclusions, on which the checks and 'kraftctl recover' also rely:
 //
@@ -27,6 +27,9 @@
 //   - copies determines which records were committed, and which node's log can be trusted.
 //   - compare reports where the logs of several nodes agree or diverge.
 //   - zkmigration reads the state of a migration from ZooKeeper.
+//
+// Package selector decides what a name, an ID or a glob selects, and package distribution has
+// the errors and notes for metadata that a fork of Kafka has written.
 //
 // Flags, terminals and exit codes belong to cmd/internal/command/investigate.
 package inspect

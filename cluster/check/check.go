@@ -50,7 +50,7 @@ type Check struct {
 	Metadata MetadataNeed
 
 	// A routine restart must not depend on the controllers, so ensure queries them only if a check
-	// for hazards lacks its Metadata, or if a check that declares collect.KindLiveMetadata finds
+	// for hazards lacks its Metadata, or if a check that declares facts.KindLiveMetadata finds
 	// a hazard. Such a check can declare further reasons for the query in these fields.
 	Provisional   []*finding.Rule         // the active controller could change findings of these rules
 	NeedsLeaderIf func(*Pass, *Node) bool // true for a node whose own files cannot settle the check

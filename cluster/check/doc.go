@@ -1,7 +1,7 @@
 // Package check is the framework for checks: pure functions that turn the facts in a
-// [collect.Cluster] into findings. Neither this package nor a check performs I/O.
+// [facts.Cluster] into findings. Neither this package nor a check performs I/O.
 //
-//	collect.Cluster ──► Run ──► Report ──► the policy of a command
+//	facts.Cluster ──► Run ──► Report ──► the policy of a command
 //
 // The checks are in the packages below this one, by subject:
 //
@@ -10,6 +10,10 @@
 //	migration what blocks the next stage of a migration from ZooKeeper
 //	impact    what becomes unavailable while nodes are down
 //	disks     comparisons of log directories with the metadata, which the others share
+//	loading   the rules and fixes for a metadata log that Kafka cannot load
+//
+// Package nodestate decides which state each node is in, verdict decides whether a cluster is
+// healthy, and status builds the overview that the command of that name prints.
 //
 // A check does not know which command runs it. A command chooses a [Suite] of checks,
 // collects the facts that they need, and calls [Run].

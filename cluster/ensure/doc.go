@@ -8,6 +8,6 @@
 //	wait     query the controllers again while other nodes have to start first
 //	format   write the files, but only if the node may start
 //
-// The package knows nothing about recovery plans. Package resume performs a node's steps of
-// a recovery beforehand, and their outcome is passed in as a [Recovery].
+// The ensure command and 'recover apply' both call Run. The package reads no recovery plan. It
+// learns which losses the operator has accepted from a [RecoveryMarker] on the node's disk.
 package ensure

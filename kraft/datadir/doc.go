@@ -3,6 +3,4 @@
 //
 // The segments and indexes of a topic have the same format as those of the metadata log, so
 // package metalog reads them.
-//
-// This package serves only the commands of kraftctl, and is not part of the API.
 package datadir

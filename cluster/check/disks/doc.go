@@ -1,5 +1,5 @@
 // Package disks compares the replicas in brokers' log directories with the cluster
-// metadata. It performs no I/O: its inputs are [collect.Directory] values and a metadata
+// metadata. It performs no I/O: its inputs are [facts.Directory] values and a metadata
 // image.
 //
 // [Compare] lists every replica that does not match the metadata, whether or not the

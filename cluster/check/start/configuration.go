@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// This check does not need collect.KindVersion. If kraftctl has to guess the version, it
+// This check does not need facts.KindVersion. If kraftctl has to guess the version, it
 // picks one that accepts the file, so a rejection means that every version rejects it.
 var configurationIsAcceptedCheck = &check.Check{
 	Subject:  "the configuration",

@@ -36,7 +36,7 @@ var FileOwner = finding.Register(finding.Rule{
 	Fix: "Change the owner of the files to the user that runs Kafka.",
 })
 
-// This check does not need collect.KindDirectories, because a wrong owner is a common
+// This check does not need facts.KindDirectories, because a wrong owner is a common
 // reason why meta.properties cannot be read.
 var diskAccessCheck = &check.Check{
 	Subject:  "the disks",

@@ -1,7 +1,7 @@
 // Package start predicts what Kafka will do when nodes start, and decides whether a node
 // may be started.
 //
-//	collect.Cluster ──► check.Run ──► Report ──► DecideStart ──► format, start, wait or refuse
+//	facts.Cluster ──► check.Run ──► Report ──► DecideStart ──► format, start, wait or refuse
 //
 // Kafka accepts many configurations with which it later fails or loses data. No single file
 // shows such a problem, so the checks simulate the start of all given nodes. They follow the

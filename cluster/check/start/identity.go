@@ -23,7 +23,7 @@ var diskOwnersCheck = &check.Check{
 }
 
 // A directory of another cluster or node must be reported even if another directory
-// cannot be read, so this check does not need collect.KindDirectories.
+// cannot be read, so this check does not need facts.KindDirectories.
 var directoryOwnersCheck = &check.Check{
 	Subject:       "the log directories",
 	Rules:         []*finding.Rule{&validate.ClusterIDDiffers.Rule, &validate.MetaNodeIDDiffers.Rule},

@@ -7,12 +7,12 @@
 //	__cluster_metadata-0/…    the metadata log, if the node has one
 //	kraftctl-facts.json       the node's log directories, its storage settings without secrets,
 //	                          and whether it was running
-//	kraftctl-replicas.bin     the replicas in each log directory; see [collect.ReplicasName]
+//	kraftctl-replicas.bin     the replicas in each log directory; see [facts.ReplicasName]
 //	kraftctl-manifest.json    see package archive; it contains the [Details]
 //
 // The entries kraftctl-facts.json and kraftctl-replicas.bin are called the facts. They exist
 // only if the source is the disks of a node, and not a running cluster or another archive. A
-// backup may come from a compromised machine, so [collect.ReadCollection] validates the facts,
+// backup may come from a compromised machine, so [ondisk.ReadCollection] validates the facts,
 // and no path in them is ever opened on the reader's machine.
 //
 // [ReadNode] gathers the facts. [Take] opens the files of the metadata log and passes a [Plan] to

@@ -81,7 +81,7 @@ func (files Files) expand(t testing.TB) object {
 	t.Helper()
 	cluster := merge(parseYAML(t, defaultCluster), parseYAML(t, files["facts.yaml"])).(object)
 
-	// "nodes", "voters" and "metadata" are shorthands that collect.Cluster does not have.
+	// "nodes", "voters" and "metadata" are shorthands that facts.Cluster does not have.
 	nodes, _ := take(cluster, "nodes").(object)
 	voters, _ := take(cluster, "voters").([]any)
 	defaults := nodeDefaults{voters: voters, version: cluster["kafkaVersion"], metadata: take(cluster, "metadata")}

@@ -2,7 +2,7 @@
 // recover. It also has the hidden command that kraftctl runs on other hosts and in pods.
 //
 // Each command parses its flags, opens its inputs through package cli, and prints the
-// result. The decisions are made by the libraries in the top-level rescue directory.
+// result. The decisions are made by the packages in cluster/rescue.
 //
 // A recovery uses two terms. The plan describes how the quorum is rebuilt and which
 // data is lost, and is identified by a hash. The seed is the log directory with the
