@@ -12,6 +12,7 @@
 //
 // These packages work on the cluster state that package image builds from the records:
 //
+//   - state loads it from the files of a node, at any offset.
 //   - tree presents the state as a tree of paths, and compares two states.
 //   - views lists topics, brokers and other resources, and filters the lists.
 //   - shell browses that tree, like kafka-metadata-shell.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // This file replays the records that describe the nodes of a cluster: broker and
@@ -191,11 +192,15 @@ func (b *Builder) replayControl(body metadata.Control) {
 	}
 }
 
-// SetVoters corrects the voters of a state that was loaded from a snapshot with the wrong ones; see
-// [metalog.WrongVoters]. Only a dynamic quorum records its voters.
-func (img *Image) SetVoters(record *metadata.VotersRecord) {
-	img.replaceVoters(record)
-	img.KRaftVersion = max(img.KRaftVersion, 1)
+// CorrectVoters replaces the voters of a state that was loaded from a snapshot with the wrong ones; see
+// [metalog.WrongVoters]. It returns false if fault is nil or does not know the right voters.
+func (img *Image) CorrectVoters(fault *metalog.SnapshotFault) bool {
+	if fault == nil || fault.Voters == nil {
+		return false
+	}
+	img.replaceVoters(fault.Voters)
+	img.KRaftVersion = max(img.KRaftVersion, 1) // only a dynamic quorum records its voters
+	return true
 }
 
 // replaceVoters replaces the whole voter set. It does not retain the strings of record.

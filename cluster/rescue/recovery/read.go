@@ -34,9 +34,7 @@ func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if fault := source.SnapshotFault; fault != nil && fault.Voters != nil {
-		end.state.SetVoters(fault.Voters)
-	}
+	end.state.CorrectVoters(source.SnapshotFault)
 	return valid, end, nil
 }
 

@@ -21,7 +21,7 @@ import (
 // ImpactCluster returns the cluster with the state img. The brokers' static settings come
 // from brokerConfig, which is a file, the address of a running broker, or empty.
 func (l *StateLoader) ImpactCluster(img *image.Image, brokerConfig string) (*impact.Cluster, error) {
-	cluster := &impact.Cluster{State: img, Voters: l.quorumState().Voters, Defaults: map[string]string{}}
+	cluster := &impact.Cluster{State: img, Voters: l.QuorumState().Voters, Defaults: map[string]string{}}
 	if brokerConfig == "" {
 		return cluster, nil
 	}

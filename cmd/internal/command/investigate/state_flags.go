@@ -94,12 +94,17 @@ func WithState(app *cli.App, path string, f *StateFlags, use func(*StateLoader, 
 	if err != nil {
 		return err
 	}
-	if f.showsVoters && f.At == "" {
-		if err := loader.correctVoters(img); err != nil {
+	if f.showsVoters && f.At == "" && loader.point == "" {
+		fault, err := loader.CorrectVoters(img)
+		if fault != nil {
+			loader.Report("showing the voters in the log, which the node does not use: %s [%s]",
+				fault.Evidence, fault.Kind)
+		}
+		if err != nil {
 			return err
 		}
 	}
-	loader.addStaticVoters(img)
+	loader.AddStaticVoters(img)
 
 	if err := use(loader, img); err != nil {
 		return err

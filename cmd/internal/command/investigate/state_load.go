@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
+	"github.com/kraftctl/kraftctl/inspect/state"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -18,10 +19,9 @@ import (
 // A StateLoader loads the cluster state at any point of a metadata log, or of its first segment
 // or a snapshot. It reports corruption and inconsistent records on standard error.
 type StateLoader struct {
-	image.States // Log is nil for a single file
+	state.Loader
 
 	Path     string // the path that was opened, without @POINT
-	Damages  int    // the number of corrupt parts found so far
 	Problems int    // the number of inconsistent records found so far
 
 	app    *cli.App
@@ -57,9 +57,9 @@ func openStateLoader(app *cli.App, path string, version release.Release) (*State
 		Release:            version,
 		TrustRegistrations: true,
 		OnProblem:          l.reportProblem,
-		Damaged:            l.reportDamage,
 		OnTopicDeleted:     l.addDeletion,
 	}
+	l.OnDamage = func(d *metalog.Damage) { l.Report("%s [%s]", d.Describe(), d.Kind) }
 
 	targets, err := app.Opener.OpenTargets([]string{l.Path}, source.OneLogPerNode)
 	if err != nil {
@@ -70,43 +70,35 @@ func openStateLoader(app *cli.App, path string, version release.Release) (*State
 		return nil, err
 	}
 	if l.target.File != "" {
+		l.OpenFile = l.target.OpenFile
 		return l, nil
 	}
 
-	l.Log = l.target.Logs[0]
-	if len(l.target.Logs) > 1 {
-		l.Log, err = l.chooseLog(l.target.Logs)
-		if err != nil {
-			return nil, err
-		}
+	assessment, err := l.Choose(l.target.Logs)
+	if assessment != nil {
+		l.noteChoice(assessment)
 	}
-
-	// Every log directory has the bootstrap snapshot, which would look like the state of an empty cluster.
-	if dir := l.Log.LogDir(); l.Log.IsEmpty() && dir.WasUsedByBroker() {
-		return nil, cli.UsageError(fmt.Errorf("%s is a broker's log directory without a metadata log", dir.Path),
+	if errors.Is(err, state.ErrNoMetadataLog) {
+		return nil, cli.UsageError(fmt.Errorf("%s is %w", l.Log.LogDir().Path, err),
 			"pass the node's server.properties, or the log directory that contains "+metalog.PartitionDir)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", l.Path, err)
 	}
 	return l, nil
 }
 
-// chooseLog returns the most recent of several nodes' logs, by the same rules as inspect
-// compare and recover, and prints a note about the choice.
-func (l *StateLoader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
-	assessment, err := copies.AssessLogs(logs)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", l.Path, err)
-	}
+// noteChoice prints which of several nodes' logs is used.
+func (l *StateLoader) noteChoice(assessment *copies.Assessment) {
 	best := assessment.Best()
-
 	l.app.Logf("kraftctl: note: %s contains %d metadata logs; "+
 		"using the most recent, %s (epoch %d, end offset %d)\n",
-		l.Path, len(logs), best.Name, best.LastEpoch, best.End)
+		l.Path, len(l.target.Logs), best.Name, best.LastEpoch, best.End)
 	if assessment.Conflict != nil {
 		l.app.Logf("kraftctl: warning: the metadata logs diverged at offset %d, "+
 			"so the selected log may be wrong; run: %s\n",
 			assessment.Conflict.Offset, l.app.Suggest("inspect compare", l.Path))
 	}
-	return best.Log, nil
 }
 
 // At returns the state at a point in the syntax of [source.ParsePoint]. An empty point means the
@@ -129,7 +121,7 @@ func (l *StateLoader) locator() source.Locator {
 
 // stateBefore returns the state that the records before the offset end produce.
 func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
-	img, err := l.load(end)
+	loaded, err := l.Load(end)
 	if _, ok := errors.AsType[*metalog.NoBaseError](err); ok {
 		return nil, l.app.ExplainMissingBase(err) // a later offset would not help
 	}
@@ -140,62 +132,15 @@ func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.reportExtensions(img.Extensions)
 
-	// An offset in the image is negative if no such record was replayed. What formatting wrote
-	// precedes offset 0, and is all that describes a node until the first election.
-	hasRecords := img.Provenance.Offset >= 0
-	hasElection := img.Leader.Offset >= 0
-	isFormatted := end == image.End && l.Damages == 0 && len(img.Features)+len(img.Voters) > 0
-	if !hasRecords && !hasElection && !isFormatted {
+	l.reportExtensions(loaded.Extensions)
+	if loaded.IsEmpty {
 		return nil, l.noRecordsError(end)
 	}
-	if !hasElection {
-		l.noteEmptyLog()
-	}
-
-	// If the replayed records contain no election, the quorum-state file may name the leader.
-	// That file describes only the present, so it is not used for earlier points.
-	if end == image.End && !hasElection {
-		l.addStoredLeader(img)
-	}
-	return img, nil
-}
-
-// noteEmptyLog prints a note if the log has no records. The state would otherwise look like that of an
-// empty cluster, although the node may have lost its records.
-func (l *StateLoader) noteEmptyLog() {
-	if l.Log == nil || l.Damages > 0 {
-		return
-	}
-	if end, err := l.Log.End(); err == nil && end.Offset == 0 {
+	if loaded.IsLogEmpty {
 		l.Report("note: the metadata log in %s has no records; showing what the node was formatted with", l.Path)
 	}
-}
-
-// addStoredLeader sets the leader of img from the quorum-state file, unless the file names no
-// leader or is from an earlier epoch than img.
-func (l *StateLoader) addStoredLeader(img *image.Image) {
-	quorum := l.quorumState()
-	if quorum.LeaderID < 0 || quorum.LeaderEpoch < img.Provenance.Epoch {
-		return
-	}
-	const unknownOffset = -1
-	img.Leader = image.Leader{ID: quorum.LeaderID, Epoch: quorum.LeaderEpoch, Offset: unknownOffset}
-}
-
-// load replays the records before the offset end.
-func (l *StateLoader) load(end int64) (*image.Image, error) {
-	if l.Log != nil {
-		return l.Before(end)
-	}
-
-	f, err := l.target.OpenFile()
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return image.LoadFile(f, end, l.Options)
+	return loaded.Image, nil
 }
 
 // noRecordsError explains why the state is empty: the records before the offset end are corrupt or
@@ -218,58 +163,8 @@ func (l *StateLoader) noRecordsError(end int64) error {
 		"to see which offsets the log covers, run: "+l.app.Suggest("inspect ls", l.Path).String())
 }
 
-// correctVoters replaces the voters of img, the state at the end of the log, if the newest snapshot has
-// the wrong ones.
-func (l *StateLoader) correctVoters(img *image.Image) error {
-	if l.Log == nil || l.point != "" {
-		return nil
-	}
-	fault, err := l.Log.FindSnapshotFault(nil)
-	if fault.Is(metalog.WrongVoters) {
-		img.SetVoters(fault.Voters)
-		l.Damages++
-		l.Report("showing the voters in the log, which the node does not use: %s [%s]", fault.Evidence, fault.Kind)
-	}
-	return err
-}
-
-// addStaticVoters adds the voters of a static quorum to img, because no record lists them.
-// The IDs come from the quorum-state file, and the endpoints from the controllers'
-// registrations.
-func (l *StateLoader) addStaticVoters(img *image.Image) {
-	if len(img.Voters) > 0 {
-		return
-	}
-	for _, id := range l.quorumState().Voters {
-		img.Voters[id] = &image.Voter{ID: id}
-		if c := img.Controllers[id]; c != nil {
-			img.Voters[id].Endpoints = c.Endpoints
-		}
-	}
-}
-
-// quorumState returns the node's quorum-state file. If there is no readable file, the result
-// has no leader and no voters.
-func (l *StateLoader) quorumState() metalog.Quorum {
-	if l.Log != nil {
-		if q, err := l.Log.Quorum(); err == nil {
-			return q
-		}
-	}
-	return metalog.Quorum{LeaderID: noNodeID}
-}
-
 // maxReported is the number of problems that are printed. Further problems are only counted.
 const maxReported = 20
-
-// reportDamage counts and prints a corrupt part of a file.
-func (l *StateLoader) reportDamage(d *metalog.Damage) {
-	if d.Tail {
-		return // an incomplete last batch is normal while the node is writing
-	}
-	l.Damages++
-	l.Report("%s [%s]", d.Describe(), d.Kind)
-}
 
 // reportProblem counts and prints a record that is inconsistent with the state before it.
 func (l *StateLoader) reportProblem(p image.Problem) {
