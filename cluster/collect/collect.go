@@ -23,8 +23,12 @@ import (
 
 // Needs describes which facts to collect, and what the caller knows about the nodes.
 type Needs struct {
-	Kinds   facts.Kinds
+	Kinds facts.Kinds
+
+	// Version is the Kafka version that was detected. If it is unknown, one is assumed; see [ResolveVersion].
 	Version facts.Fact[release.Release]
+	// PrefersLoadingVersion makes [Collect] assume an older version if only that loads all metadata logs.
+	PrefersLoadingVersion bool
 	// IsVersionTarget is true if the nodes will run exactly Version, even if their registrations
 	// show that they have run a version that is newer than kraftctl.
 	IsVersionTarget bool
@@ -40,9 +44,8 @@ type Needs struct {
 	// ConfigAssumption makes [facts.Node.Config] an assumed fact, unless it is empty.
 	ConfigAssumption string
 	UsesJAASFile     facts.Fact[bool]
-	// ClassPaths lists the entries of Kafka's class path in Java's notation, by the name of the
-	// configuration file.
-	ClassPaths   map[string]facts.Fact[[]string]
+	// ClassPath returns the entries of Kafka's class path in Java's notation. If it is nil, they are unknown.
+	ClassPath    func(configFile string, version release.Release) facts.Fact[[]string]
 	LintSettings *validate.Settings // may be nil
 
 	// LiveMetadata is copied to [facts.Cluster.LiveMetadata], if the caller has already fetched it.
@@ -79,7 +82,10 @@ type Result struct {
 	// last one has no nodes, and holds the facts that belong to no particular cluster.
 	Clusters []*facts.Cluster
 
-	// LeaderLogs describes how [Needs.Version] would load each of [Needs.LeaderLogs].
+	// Version is [Needs.Version], or the version that was assumed in its place.
+	Version release.Release
+
+	// LeaderLogs describes how Version would load each of [Needs.LeaderLogs].
 	LeaderLogs []facts.Fact[*survey.Result]
 
 	collector *collector
@@ -93,6 +99,25 @@ type Result struct {
 // file, as log directories, in an archive, or on another machine. Only [facts.Node.Config], and the
 // facts that are found through it, depend on the form.
 func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
+	result := collectOnce(ctx, set, needs)
+	if needs.Version.Known() || !needs.PrefersLoadingVersion || result.Version.IsFuture() {
+		return result
+	}
+
+	// The first guess rests on the configuration files, and usually fits the logs too.
+	newest, found := result.newestLoadingVersion()
+	if found && newest != result.Version {
+		needs.Version = assumeVersion(newest)
+		result = collectOnce(ctx, set, needs)
+	}
+	for _, cluster := range result.Clusters {
+		cluster.Premises.NoVersionLoads = !found
+	}
+	return result
+}
+
+// collectOnce is like [Collect], but ignores [Needs.PrefersLoadingVersion].
+func collectOnce(ctx context.Context, set *source.Set, needs Needs) *Result {
 	c := newCollector(set, needs)
 	if needs.Kinds.Has(facts.RunningKinds) {
 		c.startSession()
@@ -131,7 +156,7 @@ func State(ctx context.Context, set *source.Set, needs Needs, brokerKeys ...stri
 	start := needs.now()
 	for _, cluster := range c.clusters {
 		cluster.Facts = c.QueryState(cluster)
-		cluster.Facts.Version = needs.Version
+		cluster.Facts.Version = c.needs.Version
 	}
 	c.examineTime = needs.now().Sub(start)
 	return c.finish(ctx, disks)
@@ -162,7 +187,8 @@ func (c *collector) finish(ctx context.Context, disks []*ondisk.Disks) *Result {
 	c.CompareAddresses(ctx, c.clusters)
 	c.addPods(disks)
 
-	result := &Result{LeaderLogs: surveyLeaderLogs(&c.needs, c.set.ConfigOfClusterLogs), collector: c}
+	result := &Result{Version: c.needs.Version.Value, collector: c}
+	result.LeaderLogs = surveyLeaderLogs(&c.needs, c.set.ConfigOfClusterLogs)
 	for _, cluster := range c.clusters {
 		result.Clusters = append(result.Clusters, cluster.Facts)
 	}
@@ -187,6 +213,7 @@ type collector struct {
 }
 
 func newCollector(set *source.Set, needs Needs) *collector {
+	needs.Version = ResolveVersion(needs.Version, set, needs.Overrides)
 	c := &collector{
 		set:          set,
 		needs:        needs,
@@ -405,7 +432,7 @@ func (n *Needs) readOptions() ondisk.Options {
 		IsVersionTarget:       n.IsVersionTarget,
 		Now:                   n.now,
 		Overrides:             n.Overrides,
-		ClassPaths:            n.ClassPaths,
+		ClassPath:             n.ClassPath,
 		VerifyAllSegments:     n.VerifyAllSegments,
 		KeepRunningReplicas:   n.KeepRunningReplicas,
 		SkipUnchangedReplicas: n.SkipUnchangedReplicas,

@@ -15,10 +15,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// NewestLoadingVersion returns the newest Kafka version, up to [Needs.Version], that accepts the
+// newestLoadingVersion returns the newest Kafka version, up to [Needs.Version], that accepts the
 // configuration files and loads all metadata logs without ignoring any metadata. It reads the logs
 // again only if Needs.Version does not load them.
-func (r *Result) NewestLoadingVersion() (version release.Release, found bool) {
+func (r *Result) newestLoadingVersion() (version release.Release, found bool) {
 	needs := &r.collector.needs
 	logs := r.surveyedLogs()
 	if !slices.ContainsFunc(logs, func(log *surveyedLog) bool { return !log.loads }) {
@@ -27,8 +27,7 @@ func (r *Result) NewestLoadingVersion() (version release.Release, found bool) {
 
 	files := r.collector.set.AllConfigs()
 	for _, older := range slices.Backward(release.All()) {
-		isRejected := func(file *source.ConfigFile) bool { return file.Check(older, needs.Overrides...).Refusal != nil }
-		if older >= needs.Version.Value || slices.ContainsFunc(files, isRejected) {
+		if older >= needs.Version.Value || !acceptsAll(older, files, needs.Overrides) {
 			continue
 		}
 		if !slices.ContainsFunc(logs, func(log *surveyedLog) bool { return !log.loadsOn(older, needs) }) {

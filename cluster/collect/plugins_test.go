@@ -69,7 +69,7 @@ func TestPluginIsLookedUpOnClassPath(t *testing.T) {
 				for _, entry := range test.classPath {
 					entries = append(entries, filepath.Join(root, entry))
 				}
-				needs.ClassPaths = map[string]facts.Fact[[]string]{parsed.Node.File: facts.Observe(entries)}
+				needs.ClassPath = func(string, release.Release) facts.Fact[[]string] { return facts.Observe(entries) }
 			}
 
 			plugins := collect.Collect(t.Context(), parsed.AsSet(), needs).Clusters[0].Nodes[0].Plugins

@@ -24,10 +24,10 @@ type Input struct {
 	Overrides []config.Property
 
 	Detected kafkaversion.Result         // the result of version detection, which may be a guess
-	Version  facts.Fact[release.Release] // the version for the checks: the detected one, or an assumption
+	Version  facts.Fact[release.Release] // the version for the checks; if it is unknown, [LoadNode] assumes one
 
 	UsesJAASFile facts.Fact[bool]
-	ClassPath    facts.Fact[[]string]
+	ClassPath    func(configFile string, version release.Release) facts.Fact[[]string] // may be nil
 }
 
 // check parses the file and returns the problems that the given Kafka version finds in it.
@@ -50,6 +50,7 @@ type Node struct {
 // because that verdict may be wrong and must not keep a formatted node from starting.
 // The only error is for a file that does not locate the node's data; see [RefuseConfig].
 func LoadNode(input Input, notes Notes) (*Node, error) {
+	input.Version = collect.ResolveVersion(input.Version, source.SetOf(input.File), input.Overrides)
 	version := input.Version
 	if version.Certainty == facts.Observed {
 		assumption := fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, input.Detected.From)
@@ -136,7 +137,7 @@ func (n *Node) collect(ctx context.Context, env *Env, skipUnchangedReplicas bool
 		Now:                   env.Now,
 		ConfigAssumption:      assumption,
 		UsesJAASFile:          n.input.UsesJAASFile,
-		ClassPaths:            map[string]facts.Fact[[]string]{n.Settings().File: n.input.ClassPath},
+		ClassPath:             n.input.ClassPath,
 		SkipUnchangedReplicas: skipUnchangedReplicas,
 	}).Clusters[0]
 	cluster.Partial = true

@@ -122,13 +122,14 @@ func collectFacts(version release.Release, configs ...*facts.Config) *facts.Clus
 		Kinds:             start.ClusterChecks().Needs() &^ facts.KindNetwork,
 		Version:           facts.Observe(version),
 		UsesJAASFile:      facts.Observe(false),
-		ClassPaths:        map[string]facts.Fact[[]string]{},
 		VerifyAllSegments: true,
+
+		// The situations were recorded without plugins.
+		ClassPath: func(string, release.Release) facts.Fact[[]string] { return facts.Observe([]string{}) },
 	}
 	set := &source.Set{}
 	for _, c := range configs {
 		set.Nodes = append(set.Nodes, c.AsSet().Nodes...)
-		needs.ClassPaths[c.Node.File] = facts.Observe([]string{}) // the situations were recorded without plugins
 	}
 	return collect.Collect(context.Background(), set, needs).Clusters[0]
 }

@@ -23,8 +23,8 @@ type Options struct {
 	IsVersionTarget bool
 	Now             func() time.Time
 
-	Overrides  []config.Property
-	ClassPaths map[string]facts.Fact[[]string]
+	Overrides []config.Property
+	ClassPath func(configFile string, version release.Release) facts.Fact[[]string]
 
 	VerifyAllSegments     bool
 	KeepRunningReplicas   bool
@@ -56,7 +56,11 @@ func ReadConfigured(node *facts.Node, opts Options) *metalog.Log {
 		node.Stores = openStores(node.Config)
 	}
 	if opts.Kinds.Has(facts.KindPlugins) {
-		node.Plugins = findPlugins(node.Settings(), opts.ClassPaths[node.Settings().File])
+		var classPath facts.Fact[[]string]
+		if opts.ClassPath != nil {
+			classPath = opts.ClassPath(node.Settings().File, node.Settings().Release)
+		}
+		node.Plugins = findPlugins(node.Settings(), classPath)
 	}
 	return log
 }

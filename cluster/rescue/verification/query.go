@@ -21,7 +21,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // An Observer gathers the facts for [Verify], once or repeatedly.
@@ -31,8 +30,6 @@ type Observer struct {
 
 	// Scope returns an opener that has not cached any host, and a function that closes its files.
 	Scope func() (opener *source.Opener, end func())
-	// Version returns the Kafka version with which configuration files are interpreted.
-	Version func(*source.Set) facts.Fact[release.Release]
 	// Now returns the current time.
 	Now func() time.Time
 
@@ -93,7 +90,7 @@ func (o *Observer) examine(ctx context.Context, route online.BrokerQuery, seen *
 		set.Clusters = []*source.Cluster{{Address: address, Options: route.Controllers, Brokers: route.Forwarded}}
 	}
 	opener.KeepDownloads()
-	needs := collect.Needs{Kinds: healthChecks().Needs(), Version: o.Version(set), Now: o.Now, Opener: opener}
+	needs := collect.Needs{Kinds: healthChecks().Needs(), Now: o.Now, Opener: opener}
 	facts := collect.Collect(ctx, set, needs)
 	seen.diagnose(facts.Clusters)
 	if seen.Health != nil && seen.Health.NeedsSecondLook {
@@ -121,7 +118,7 @@ func openNodes(ctx context.Context, opener *source.Opener, names []string) (*sou
 func (o *Observer) readNodes(
 	ctx context.Context, set *source.Set, kinds facts.Kinds,
 ) (nodes []*facts.Node, failures []string) {
-	needs := collect.Needs{Kinds: kinds, Version: o.Version(set), KeepRunningReplicas: true}
+	needs := collect.Needs{Kinds: kinds, KeepRunningReplicas: true}
 	for _, cluster := range collect.Collect(ctx, set, needs).Clusters {
 		nodes = append(nodes, cluster.Nodes...)
 		for _, input := range cluster.UnusableInputs {

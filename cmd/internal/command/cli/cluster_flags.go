@@ -64,7 +64,7 @@ func (f *ClusterFlags) Needs(app *App, set *source.Set, kinds facts.Kinds) (coll
 
 	return collect.Needs{
 		Kinds:        kinds,
-		Version:      VersionFact(detected, set, overrides),
+		Version:      DetectedVersion(detected),
 		Now:          app.Now,
 		Opener:       app.Opener,
 		Overrides:    overrides,

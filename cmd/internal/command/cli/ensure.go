@@ -31,14 +31,13 @@ func (app *App) EnsureEnv() ensure.Env {
 func (app *App) EnsureInput(
 	file *source.ConfigFile, overrides []config.Property, detected kafkaversion.Result,
 ) ensure.Input {
-	version := VersionFact(detected, source.SetOf(file), overrides)
 	return ensure.Input{
 		File:         file,
 		Overrides:    overrides,
 		Detected:     detected,
-		Version:      version,
+		Version:      DetectedVersion(detected),
 		UsesJAASFile: app.UsesJAASFile(),
-		ClassPath:    app.ClassPath(file.Name, version.Value),
+		ClassPath:    app.ClassPath,
 	}
 }
 

@@ -5,32 +5,21 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file describes kraftctl's environment to the checks that predict whether a node will
 // start. Each result is a [facts.Fact]: a value that was observed, assumed, or is unknown.
 
-// VersionFact returns the Kafka version that was detected. If detection failed, it assumes
-// a version that fits the files in set and the metadata logs of their nodes.
-func VersionFact(
-	detected kafkaversion.Result, set *source.Set, overrides []config.Property,
-) facts.Fact[release.Release] {
-	if detected.Guess == "" {
-		return facts.Observe(detected.Release)
+// DetectedVersion returns the Kafka version that was detected. If detection failed, the fact is
+// unknown, and package collect assumes a version.
+func DetectedVersion(detected kafkaversion.Result) facts.Fact[release.Release] {
+	if detected.Guess != "" {
+		return facts.Fact[release.Release]{}
 	}
-
-	return AssumeVersion(ondisk.GuessVersion(set, overrides))
-}
-
-// AssumeVersion returns the assumption that the nodes run a Kafka version.
-func AssumeVersion(version release.Release) facts.Fact[release.Release] {
-	return facts.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version))
+	return facts.Observe(detected.Release)
 }
 
 // UsesJAASFile reports whether KAFKA_OPTS points Kafka to a JAAS file. If it does not, the

@@ -203,7 +203,7 @@ func requireArguments(clusters []*facts.Cluster, args []string) error {
 }
 
 // collectFacts collects the facts for the Kafka version that is specified or detected, or else for an
-// assumption that fits the files. It also returns the needs with that version.
+// assumption that fits the files. It also returns what it has requested.
 func (o *preflightOptions) collectFacts(
 	ctx context.Context, app *cli.App, set *source.Set, checks check.Suite, overrides []config.Property,
 ) (*collect.Result, collect.Needs, error) {
@@ -215,34 +215,33 @@ func (o *preflightOptions) collectFacts(
 	if err != nil {
 		return nil, collect.Needs{}, err
 	}
-	version := cli.VersionFact(detected, set, overrides)
 	hasPassedLogs := len(leaderLogs)+len(logsInDirectories(set)) > 0
-	if hasPassedLogs && detected.Guess == "" && detected.From != kafkaversion.Flag && !version.Value.IsFuture() {
+	if hasPassedLogs && detected.Guess == "" && detected.From != kafkaversion.Flag && !detected.Release.IsFuture() {
 		app.Logf("kraftctl: note: checking against Kafka %s (from %s)\n", detected.Release, detected.From)
 	}
 
-	collectFor := func(version facts.Fact[release.Release]) (*collect.Result, collect.Needs) {
-		needs := preflightNeeds(app, set, checks, version, overrides)
-		needs.LeaderLogs = leaderLogs
-		return collect.Collect(ctx, set, needs), needs
+	needs := collect.Needs{
+		Kinds:                 checks.Needs(),
+		Version:               cli.DetectedVersion(detected),
+		PrefersLoadingVersion: true,
+		IsVersionTarget:       detected.Guess == "",
+		Now:                   app.Now,
+		Opener:                app.Opener,
+		Overrides:             overrides,
+		ClassPath:             app.ClassPath,
+		VerifyAllSegments:     true,
+		LeaderLogs:            leaderLogs,
+
+		// preflight is documented to run in Kafka's environment. If KAFKA_OPTS names no JAAS file
+		// here, that is therefore an observation about Kafka and not an assumption.
+		UsesJAASFile: facts.Observe(app.UsesJAASFile().Value),
 	}
 	app.Opener.KeepDownloads()
-	facts, needs := collectFor(version)
+	collected := collect.Collect(ctx, set, needs)
 
-	// The first guess rests on the configuration files, and usually fits the logs too.
-	if detected.Guess != "" && !version.Value.IsFuture() {
-		newest, found := facts.NewestLoadingVersion()
-		if found && newest != version.Value {
-			facts, needs = collectFor(cli.AssumeVersion(newest))
-		}
-		for _, cluster := range facts.Clusters {
-			cluster.Premises.NoVersionLoads = !found
-		}
-	}
-
-	detected.Release = needs.Version.Value
+	detected.Release = collected.Version
 	app.NoteAssumedVersion(detected)
-	return facts, needs, nil
+	return collected, needs, nil
 }
 
 // uncheckedContainers returns what is not checked about the nodes in Compose files.
@@ -255,31 +254,6 @@ func uncheckedContainers(set *source.Set) []finding.Skipped {
 		Because: "only the configuration and the meta.properties files in bind mounts were read; " +
 			"to check the rest, pass the mounted directories",
 	}}
-}
-
-// preflightNeeds describes what to collect about the nodes that are about to start.
-func preflightNeeds(
-	app *cli.App, set *source.Set, checks check.Suite, version facts.Fact[release.Release],
-	overrides []config.Property,
-) collect.Needs {
-	needs := collect.Needs{
-		Kinds:             checks.Needs(),
-		Version:           version,
-		IsVersionTarget:   version.Certainty == facts.Observed,
-		Now:               app.Now,
-		Opener:            app.Opener,
-		Overrides:         overrides,
-		ClassPaths:        map[string]facts.Fact[[]string]{},
-		VerifyAllSegments: true,
-
-		// preflight is documented to run in Kafka's environment. If KAFKA_OPTS names no JAAS file
-		// here, that is therefore an observation about Kafka and not an assumption.
-		UsesJAASFile: facts.Observe(app.UsesJAASFile().Value),
-	}
-	for _, file := range set.Configs() {
-		needs.ClassPaths[file.Name] = app.ClassPath(file.Name, version.Value)
-	}
-	return needs
 }
 
 // checkStarts runs the checks on each cluster, and returns the combined report.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/cluster/collect"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 	"github.com/kraftctl/kraftctl/cluster/rescue/backup"
@@ -108,7 +109,7 @@ func (f *backupFlags) newRequest(app *cli.App, configs []string, overrides []con
 	if err != nil {
 		return request, err
 	}
-	request.Version = cli.VersionFact(detected, source.SetOf(files...), overrides)
+	request.Version = collect.ResolveVersion(cli.DetectedVersion(detected), source.SetOf(files...), overrides)
 	if len(files) == 0 {
 		return request, nil
 	}

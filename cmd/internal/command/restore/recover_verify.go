@@ -9,16 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/rescue/planfile"
 	"github.com/kraftctl/kraftctl/cluster/rescue/verification"
 	"github.com/kraftctl/kraftctl/cluster/source"
-	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // recoverVerifyOptions holds the flags of the recover verify command.
@@ -133,10 +130,6 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*verificati
 		Scope: func() (*source.Opener, func()) {
 			scope, end := app.Scope()
 			return scope.Opener, end
-		},
-		Version: func(set *source.Set) facts.Fact[release.Release] {
-			// The nodes are running, so any version that accepts their files will do.
-			return cli.VersionFact(kafkaversion.Result{Guess: "not detected"}, set, nil)
 		},
 	}, nil
 }

@@ -1,9 +1,13 @@
-package ondisk
+// This file assumes a Kafka version if none was detected.
+
+package collect
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -11,16 +15,28 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// GuessVersion returns the Kafka version to assume if none was detected: the newest known version
+// ResolveVersion returns detected if it is known, and otherwise an assumption that fits the files in
+// set. [Collect] and [State] call it for [Needs.Version], so it is only for a caller that must parse a
+// configuration before it collects.
+func ResolveVersion(
+	detected facts.Fact[release.Release], set *source.Set, overrides []config.Property,
+) facts.Fact[release.Release] {
+	if detected.Known() {
+		return detected
+	}
+	return assumeVersion(guessVersion(set, overrides))
+}
+
+func assumeVersion(version release.Release) facts.Fact[release.Release] {
+	return facts.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version))
+}
+
+// guessVersion returns the Kafka version to assume if none was detected: the newest known version
 // that accepts all files in set, or [release.Next] if the files need a newer one and a node has
 // registered as such. If no version fits, it returns the newest known version.
-func GuessVersion(set *source.Set, overrides []config.Property) release.Release {
+func guessVersion(set *source.Set, overrides []config.Property) release.Release {
 	files := set.AllConfigs()
-	acceptsAll := func(version release.Release) bool {
-		isRejected := func(file *source.ConfigFile) bool { return file.Check(version, overrides...).Refusal != nil }
-		return !slices.ContainsFunc(files, isRejected)
-	}
-	if acceptsAll(release.Newest()) {
+	if acceptsAll(release.Newest(), files, overrides) {
 		return release.Newest()
 	}
 
@@ -40,11 +56,17 @@ func GuessVersion(set *source.Set, overrides []config.Property) release.Release 
 	}
 
 	for _, version := range slices.Backward(release.All()) {
-		if version.LatestMetadataVersion().Level >= level && acceptsAll(version) {
+		if version.LatestMetadataVersion().Level >= level && acceptsAll(version, files, overrides) {
 			return version
 		}
 	}
 	return release.Newest()
+}
+
+// acceptsAll reports whether version accepts each of the files.
+func acceptsAll(version release.Release, files []*source.ConfigFile, overrides []config.Property) bool {
+	isRejected := func(file *source.ConfigFile) bool { return file.Check(version, overrides...).Refusal != nil }
+	return !slices.ContainsFunc(files, isRejected)
 }
 
 // logsOfConfigs returns the metadata logs that belong to the configurations in set, including copies.
@@ -58,8 +80,9 @@ func logsOfConfigs(set *source.Set, overrides []config.Property) []*metalog.Log 
 				logs = append(logs, dir.Log)
 			}
 		case node.Config != nil:
-			parsed := &facts.Node{Config: facts.Observe(ParseConfigFile(node.Config, release.Newest(), overrides))}
-			if log, err := OpenMetadataLog(parsed); err == nil && log != nil {
+			parsed := ondisk.ParseConfigFile(node.Config, release.Newest(), overrides)
+			log, err := ondisk.OpenMetadataLog(&facts.Node{Config: facts.Observe(parsed)})
+			if err == nil && log != nil {
 				logs = append(logs, log)
 			}
 		}
