@@ -55,12 +55,12 @@ func (r *Resolver) findInClientFile() (string, error) {
 	return address, err
 }
 
-// findInEnvironment returns the default address, or "". With the address, it applies the default
+// findInEnvironment returns the default address, or "". With the address, it implies the default
 // client file. That file is never used for another address, which must not receive its credentials.
 func (r *Resolver) findInEnvironment() (string, error) {
 	address, _ := r.Opener.env.LookupEnv(addressVariable)
 	file, _ := r.Opener.env.LookupEnv(clientFileVariable)
-	if r.Flags.Changed(clientFileFlag) {
+	if r.isSet(clientFileFlag) {
 		file = ""
 	}
 
@@ -70,7 +70,8 @@ func (r *Resolver) findInEnvironment() (string, error) {
 			return "", err
 		}
 		r.Opener.env.Console.Note("using " + inFile + " and " + file + " from " + clientFileVariable)
-		return inFile, r.Flags.Set(clientFileFlag, file)
+		r.imply(clientFileFlag, file)
+		return inFile, nil
 	}
 
 	address = ClusterAddress(address)
@@ -82,7 +83,7 @@ func (r *Resolver) findInEnvironment() (string, error) {
 	// A saved cluster has its own client file.
 	note := "using " + address + " from " + addressVariable
 	if file != "" && !isSaved(address) {
-		_ = r.Flags.Set(clientFileFlag, file) // a string flag accepts any value
+		r.imply(clientFileFlag, file)
 		note += " and " + file + " from " + clientFileVariable
 	}
 	r.Opener.env.Console.Note(note)

@@ -13,10 +13,14 @@ import (
 type Flags interface {
 	// Value returns the value of a flag, and whether the command has that flag.
 	Value(name string) (value string, exists bool)
-	// Changed reports whether a flag has been passed or set.
+	// Changed reports whether a flag has been passed.
 	Changed(name string) bool
-	// Set sets a flag as if the user had passed it.
-	Set(name, value string) error
+}
+
+// An ImpliedFlag is a value that the command must use as if the user had passed it.
+type ImpliedFlag struct {
+	Name, Value string
+	IfInvalid   error // the error to report if the flag rejects Value; nil for the flag's own error
 }
 
 // A Resolver turns all notations of a target into complete addresses and ordinary flags: HOST:PORT,
@@ -27,11 +31,12 @@ type Resolver struct {
 	Needs   Needs
 	Flags   Flags
 	ProcDir string // where [FromLocalNode] looks for a process; if it is empty, there is no such default
+
+	implied []ImpliedFlag
 }
 
 // Resolve returns args with the target from the command line, or else with the default target. It
-// does not use the network, so it can run before the arguments are validated. Call it only once,
-// because it sets flags.
+// does not use the network, so it can run before the arguments are validated.
 func (r *Resolver) Resolve(args []string) ([]string, error) {
 	if r.Needs.Config == ConfigLocatesLogs {
 		args = r.Opener.WithoutRepeatedNodes(args)
@@ -61,7 +66,19 @@ func (r *Resolver) Resolve(args []string) ([]string, error) {
 	return args, r.Needs.rejectSecondSource(args)
 }
 
-// flag returns the value of a flag, or "" if the command does not have it.
+// ImpliedFlags returns the flags that belong to the resolved target, such as those of a saved cluster.
+func (r *Resolver) ImpliedFlags() []ImpliedFlag { return r.implied }
+
+func (r *Resolver) imply(name, value string) {
+	r.implied = append(r.implied, ImpliedFlag{Name: name, Value: value})
+}
+
+// isSet reports whether a flag has been passed or implied.
+func (r *Resolver) isSet(name string) bool {
+	return r.Flags.Changed(name) || slices.ContainsFunc(r.implied, func(f ImpliedFlag) bool { return f.Name == name })
+}
+
+// flag returns the value that was passed for a flag, or "" if the command does not have it.
 func (r *Resolver) flag(name string) string {
 	value, _ := r.Flags.Value(name)
 	return value
@@ -119,7 +136,8 @@ func (r *Resolver) addNamespace(args []string) ([]string, error) {
 
 	// Whoever types "inspect dump -n 20" is thinking of head, not of kubectl.
 	if _, err := strconv.Atoi(namespace); err == nil && r.hasFlag("limit") {
-		return args, r.Flags.Set("limit", namespace)
+		r.imply("limit", namespace)
+		return args, nil
 	}
 
 	for i, arg := range args {

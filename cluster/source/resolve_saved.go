@@ -27,10 +27,11 @@ func (r *Resolver) expandSavedWithConfig(args []string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return expanded[:len(args)], r.Flags.Set("config", expanded[len(args)])
+	r.imply("config", expanded[len(args)])
+	return expanded[:len(args)], nil
 }
 
-// expandSaved replaces each @NAME in args with its address, and sets the flags that are saved with it.
+// expandSaved replaces each @NAME in args with its address, and implies the flags that are saved with it.
 func (r *Resolver) expandSaved(args []string) ([]string, error) {
 	var clusters []*savedCluster
 	for i, arg := range args {
@@ -53,9 +54,7 @@ func (r *Resolver) expandSaved(args []string) ([]string, error) {
 			if err := checkSharedFlag(saved, name, clusters); err != nil {
 				return nil, err
 			}
-			if err := r.setSavedFlag(saved, name); err != nil {
-				return nil, err
-			}
+			r.implySavedFlag(saved, name)
 		}
 	}
 	return args, nil
@@ -64,11 +63,11 @@ func (r *Resolver) expandSaved(args []string) ([]string, error) {
 // usesSavedFlag reports whether the command takes the value of a flag from a saved cluster.
 func (r *Resolver) usesSavedFlag(name string) bool {
 	switch {
-	case !r.hasFlag(name) || r.Flags.Changed(name):
+	case !r.hasFlag(name) || r.isSet(name):
 		return false
 	case strings.HasSuffix(name, clientFileFlag):
 		// A saved file for one role would otherwise override the file that the user has passed.
-		return !r.Flags.Changed(clientFileFlag)
+		return !r.isSet(clientFileFlag)
 	case strings.HasPrefix(name, "allow-"):
 		return r.Needs.OnlyReads
 	default:
@@ -88,17 +87,15 @@ func checkSharedFlag(saved *savedCluster, name string, clusters []*savedCluster)
 	return nil
 }
 
-// setSavedFlag sets a flag as if the user had passed it.
-func (r *Resolver) setSavedFlag(saved *savedCluster, name string) error {
+// implySavedFlag implies the saved value of a flag.
+func (r *Resolver) implySavedFlag(saved *savedCluster, name string) {
 	values := []string{saved.Flags[name]}
 	if name == "resolve" { // the flag can be repeated, but a key cannot
 		values = strings.Fields(strings.ReplaceAll(values[0], ",", " "))
 	}
 	for _, value := range values {
-		if r.Flags.Set(name, value) != nil {
-			return fault.AsUsage(fmt.Errorf("%s: invalid value %q for %s.%s", saved.File, value, saved.Name, name),
-				"use a value that --"+name+" accepts; see 'kraftctl help connect'")
-		}
+		invalid := fault.AsUsage(fmt.Errorf("%s: invalid value %q for %s.%s", saved.File, value, saved.Name, name),
+			"use a value that --"+name+" accepts; see 'kraftctl help connect'")
+		r.implied = append(r.implied, ImpliedFlag{Name: name, Value: value, IfInvalid: invalid})
 	}
-	return nil
 }

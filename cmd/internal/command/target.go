@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -74,11 +75,20 @@ func (r *targetResolver) newResolver() *source.Resolver {
 	return &source.Resolver{Opener: r.app.Opener, Needs: r.needs(), Flags: commandFlags{r.cmd}, ProcDir: r.app.ProcDir}
 }
 
+// applyFlags sets flags as if the user had passed them.
+func (r *targetResolver) applyFlags(implied []source.ImpliedFlag) error {
+	for _, flag := range implied {
+		if err := r.cmd.Flags().Set(flag.Name, flag.Value); err != nil {
+			return cmp.Or(flag.IfInvalid, err)
+		}
+	}
+	return nil
+}
+
 // commandFlags implements [source.Flags].
 type commandFlags struct{ cmd *cobra.Command }
 
-func (f commandFlags) Changed(name string) bool     { return f.cmd.Flags().Changed(name) }
-func (f commandFlags) Set(name, value string) error { return f.cmd.Flags().Set(name, value) }
+func (f commandFlags) Changed(name string) bool { return f.cmd.Flags().Changed(name) }
 
 func (f commandFlags) Value(name string) (string, bool) {
 	flag := f.cmd.Flag(name)
@@ -116,8 +126,9 @@ func (r *targetResolver) resolve(args []string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	args, err = r.newResolver().Resolve(args)
-	if err != nil {
+	resolver := r.newResolver()
+	args, err = resolver.Resolve(args)
+	if err := cmp.Or(r.applyFlags(resolver.ImpliedFlags()), err); err != nil {
 		return nil, err
 	}
 	r.args = args

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -27,7 +28,8 @@ func (r *targetResolver) completeTargets(next cobra.CompletionFunc) cobra.Comple
 		}
 
 		// The names of topics come from the cluster that the earlier words select.
-		if explicit, err := resolver.AddExplicitTarget(args); err == nil && len(args) >= resolver.Needs.FirstSource() {
+		explicit, err := resolver.AddExplicitTarget(args)
+		if cmp.Or(r.applyFlags(resolver.ImpliedFlags()), err) == nil && len(args) >= resolver.Needs.FirstSource() {
 			args = explicit
 		}
 		return next(cmd, args, typed)
