@@ -65,28 +65,21 @@ func validateNode(node *Node) error {
 	return nil
 }
 
-// UnmarshalJSON decodes untrusted input. It also accepts the checkpoints of existing replicas in
-// "checkpoints", where earlier backups have them.
-func (c *Contents) UnmarshalJSON(data []byte) error {
-	type fields Contents // has no UnmarshalJSON method
-	var decoded struct {
-		fields
-		Replicas []Replica `json:"replicas"`
-	}
-	if err := decodeStrictly(data, &decoded); err != nil {
+// UnmarshalJSON decodes untrusted input.
+func (l *ReplicaList) UnmarshalJSON(data []byte) error {
+	var replicas []Replica
+	if err := decodeStrictly(data, &replicas); err != nil {
 		return err
 	}
 
 	previousName := ""
-	for i := range decoded.Replicas {
-		if err := checkReplica(&decoded.Replicas[i], previousName); err != nil {
+	for i := range replicas {
+		if err := checkReplica(&replicas[i], previousName); err != nil {
 			return err
 		}
-		previousName = decoded.Replicas[i].Name
+		previousName = replicas[i].Name
 	}
-
-	*c = Contents(decoded.fields)
-	c.SetReplicas(decoded.Replicas, c.UnmatchedCheckpoints)
+	*l = NewReplicaList(replicas...)
 	return nil
 }
 
@@ -150,12 +143,6 @@ func (f *Fact[T]) UnmarshalJSON(data []byte) error {
 
 // isObservedJSON reports whether data is a plain value rather than an [uncertainFactJSON].
 func isObservedJSON(data []byte) bool {
-	// This is the start of an encoded [Contents]. Searching the replicas of a large broker
-	// for the keys would take as long as decoding them.
-	if bytes.HasPrefix(data, []byte(`{"replicas":`)) {
-		return true
-	}
-
 	var uncertain uncertainFactJSON
 	if err := json.Unmarshal(data, &uncertain); err != nil {
 		return true // for example, a number or a list

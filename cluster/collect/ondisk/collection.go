@@ -106,6 +106,16 @@ func ReadCollection(files fs.FS, manifest *archive.Manifest, displayName string)
 	if err := collection.Node.CheckInventory(); err != nil {
 		return nil, invalid(archive.FactsName, err)
 	}
+
+	// Those replicas lack their checkpoints, without which a loss of records would go unnoticed.
+	if manifest.Kind == archive.Collection {
+		collection.Node.ForgetReplicas(facts.Reason{
+			Cause:   facts.NotProvided,
+			Subject: "the replicas in " + displayName,
+			Message: "an unreleased build of kraftctl created the archive",
+			Hint:    "back up the node again",
+		})
+	}
 	return collection, nil
 }
 

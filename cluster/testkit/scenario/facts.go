@@ -248,14 +248,16 @@ func defaultDirectory(t testing.TB, id int, settings *config.Node, path, disk st
 	return dir
 }
 
-// expandReplicas turns the replicas of a directory, keyed by TOPIC-PARTITION, into a list.
+// expandReplicas turns the replicas of a directory, keyed by TOPIC-PARTITION, into a list. It moves
+// each of the checkpoints to its replica, if there is one.
 func expandReplicas(value any) {
 	contents, _ := value.(object)
 	replicas, _ := take(contents, "replicas").(object)
+	checkpoints, _ := contents["checkpoints"].(object)
 	var list []any
 	for _, name := range slices.Sorted(maps.Keys(replicas)) {
 		separator := strings.LastIndexByte(name, '-')
-		list = append(list, merge(object{
+		replica := merge(object{
 			"topicPartition": name,
 			"topic":          name[:separator],
 			"partition":      json.Number(name[separator+1:]),
@@ -264,7 +266,10 @@ func expandReplicas(value any) {
 			"hasRecords":     true,
 			"lastBatchEpoch": 2,
 			"latestEpoch":    2,
-		}, replicas[name]))
+		}, replicas[name]).(object)
+		checkpoint, _ := take(checkpoints, name).(object)
+		maps.Copy(replica, checkpoint)
+		list = append(list, replica)
 	}
 	if list != nil {
 		contents["replicas"] = list

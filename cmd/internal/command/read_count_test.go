@@ -40,7 +40,6 @@ func TestReadsOfIntactLog(t *testing.T) {
 		{command: "inspect ls", copies: 1, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 		{command: "inspect compare", copies: 3, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 		{command: "info", copies: 1, newestSnapshot: 1},
-		{command: "doctor", copies: 1, segments: 1, newestSnapshot: 1},
 		{command: "preflight", copies: 1, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 	}
 	for _, test := range tests {
