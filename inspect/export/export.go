@@ -61,9 +61,9 @@ type Options struct {
 // encoding or write error.
 func WriteYAML(out io.Writer, img *image.Image, opts Options) error {
 	format := documentFormat{
-		newEncoder: func(w io.Writer) encoder { return encode.NewYAMLEncoder(w) },
-		separator:  "\n---\n",
-		suffix:     "\n",
+		encode:    encode.YAML,
+		separator: "\n---\n",
+		suffix:    "\n",
 	}
 	if opts.DamagedParts > 0 {
 		format.prefix = incompleteComment(opts.DamagedParts)
@@ -76,31 +76,28 @@ func WriteYAML(out io.Writer, img *image.Image, opts Options) error {
 // first encoding or write error.
 func WriteJSON(out io.Writer, img *image.Image, opts Options) error {
 	format := documentFormat{
-		newEncoder: func(w io.Writer) encoder { return encode.JSON(w, "") },
-		prefix:     `{"apiVersion":"` + APIVersion + `","kind":"List","items":[` + "\n",
-		separator:  ",\n",
-		suffix:     "\n]}\n",
+		encode:    func(w io.Writer, document any) error { return encode.JSON(w, "").Encode(document) },
+		prefix:    `{"apiVersion":"` + APIVersion + `","kind":"List","items":[` + "\n",
+		separator: ",\n",
+		suffix:    "\n]}\n",
 	}
 	return format.write(out, img, &opts)
 }
 
-// An encoder writes one document, followed by a newline.
-type encoder interface {
-	Encode(document any) error
-}
+// An encodeFunc writes one document, followed by a newline.
+type encodeFunc func(out io.Writer, document any) error
 
 // documentFormat describes how a sequence of documents is encoded and delimited.
 type documentFormat struct {
-	newEncoder func(io.Writer) encoder
-	prefix     string // before the first document
-	separator  string // between documents
-	suffix     string // after the last document
+	encode    encodeFunc
+	prefix    string // before the first document
+	separator string // between documents
+	suffix    string // after the last document
 }
 
 // write writes the document that describes the source, and then the selected objects.
 func (f documentFormat) write(out io.Writer, img *image.Image, opts *Options) error {
-	w := &documentWriter{out: bufio.NewWriterSize(out, outputBufferSize)}
-	w.encoder = f.newEncoder(&w.encoded)
+	w := &documentWriter{out: bufio.NewWriterSize(out, outputBufferSize), encode: f.encode}
 
 	w.writeDocument(f.prefix, newOrigin(img, opts))
 	for _, section := range sections {
@@ -114,15 +111,15 @@ func (f documentFormat) write(out io.Writer, img *image.Image, opts *Options) er
 // A documentWriter writes encoded documents. It defers all errors until finish.
 type documentWriter struct {
 	out       *bufio.Writer // keeps the first write error for Flush
-	encoder   encoder       // writes to encoded
-	encoded   bytes.Buffer  // the current document
-	encodeErr error         // the first error of encoder
+	encode    encodeFunc
+	encoded   bytes.Buffer // the current document
+	encodeErr error        // the first error of encode
 }
 
-// writeDocument writes delimiter and then document, without the encoder's trailing newline.
+// writeDocument writes delimiter and then document, without the trailing newline.
 func (w *documentWriter) writeDocument(delimiter string, document any) {
 	w.encoded.Reset()
-	err := w.encoder.Encode(document)
+	err := w.encode(&w.encoded, document)
 	if w.encodeErr == nil {
 		w.encodeErr = err
 	}

@@ -70,3 +70,15 @@ func (r *indentReader) newLine() {
 		r.out.WriteString("  ")
 	}
 }
+
+// stringLength returns the length, including quotes, of the JSON string at the start of in.
+func stringLength(in []byte) int {
+	for i := 1; ; i++ {
+		switch in[i] {
+		case '\\':
+			i++ // skip the escaped character, which may be a quote
+		case '"':
+			return i + 1
+		}
+	}
+}

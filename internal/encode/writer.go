@@ -25,12 +25,10 @@ type writer struct {
 	err      error  // once set, nothing more is written to out
 
 	// The remaining fields are reused to avoid allocations for each value.
-	encoder        *json.Encoder               // for values without a fast path
-	encoderOutput  bytes.Buffer                // the destination of encoder
-	addMember      func(key string, value any) // the method value of writeMember
-	memberDepth    int                         // the depth of the innermost open object
-	converterInput []byte                      // the JSON of a value that becomes YAML
-	scalars        scalarCache
+	encoder       *json.Encoder               // for values without a fast path
+	encoderOutput bytes.Buffer                // the destination of encoder
+	addMember     func(key string, value any) // the method value of writeMember
+	memberDepth   int                         // the depth of the innermost open object
 }
 
 // flush empties the buffer. It stores a write error in w.err.
@@ -184,7 +182,6 @@ func (w *writer) beginElement(depth int) {
 		w.buf = append(w.buf, ',')
 	}
 	if w.indented {
-		// Compact output is not flushed here, because it may still be converted to YAML.
 		w.flushIfFull()
 		w.buf = appendNewline(w.buf, depth+indentWidth)
 	}
