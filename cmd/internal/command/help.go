@@ -59,6 +59,9 @@ func printBriefHelp(cmd *cobra.Command, _ []string) {
 	switch {
 	case cmd.HasAvailableSubCommands():
 		fmt.Fprintf(out, "\nRun '%s COMMAND --help' for more information about a command.\n", cmd.CommandPath())
+		if !cmd.HasParent() {
+			fmt.Fprintln(out, "Run 'kraftctl help triage' during an incident, or 'kraftctl help topics' for all guides.")
+		}
 	case cmd.Long != "":
 		program := cmd.Root().Name()
 		subcommands := strings.TrimPrefix(cmd.CommandPath(), program)

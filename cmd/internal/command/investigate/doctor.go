@@ -34,8 +34,8 @@ func NewDoctor(app *cli.App) *cobra.Command {
 		Use:     "doctor [FILE | PATH | kafka://HOST:PORT | k8s://NAMESPACE/NAME]...",
 		Aliases: []string{"diagnose"},
 		Short:   "Find out why a node or cluster is not working",
-		Long: `Find out why a node or cluster is not working. The command lists the problems that it finds,
-starting with the root cause, and shows the evidence and a suggested fix for each. It does not
+		Long: `Find out why a node or cluster is not working. The command lists the problems that it finds
+in the order in which to fix them, and shows the evidence and a suggested fix for each. It does not
 change anything.
 
 Pass any combination of these arguments. The more you pass, the more doctor can cross-check.
