@@ -31,7 +31,8 @@ func newRecordingBuilder() *recordingBuilder {
 // applyAll applies the valid records of log that consume does not take, and returns their number.
 func (b *recordingBuilder) applyAll(log *metalog.Log, consume metalog.Consumer) int {
 	count := 0
-	for r, err := range log.Records(metalog.Span{To: metalog.End, AsKafka: true, Consume: consume}, metalog.AllNoOps()) {
+	span := metalog.Span{To: metalog.End, AsKafka: true, Consume: consume}
+	for r, err := range log.Records(span, metalog.AllNoOps()) {
 		if err == nil {
 			b.Apply(r)
 			count++

@@ -60,7 +60,7 @@ func printBriefHelp(cmd *cobra.Command, _ []string) {
 	case cmd.HasAvailableSubCommands():
 		fmt.Fprintf(out, "\nRun '%s COMMAND --help' for more information about a command.\n", cmd.CommandPath())
 		if !cmd.HasParent() {
-			fmt.Fprintln(out, "Run 'kraftctl help triage' during an incident, or 'kraftctl help topics' for all guides.")
+			fmt.Fprintln(out, "Run 'kraftctl help triage' during an incident, or 'kraftctl help topics' for guides.")
 		}
 	case cmd.Long != "":
 		program := cmd.Root().Name()

@@ -134,10 +134,10 @@ type locatedText struct {
 var textFile = regexp.MustCompile(
 	`\.(md|ya?ml|service|tmpl)$|^(Makefile|\.ci/.*|.*/demo\.sh|validate/catalogue/.*|(cmd|validate)/.*\.txt)$`)
 
-// historicalPages mention the commands of earlier builds.
-var historicalPages = []string{"CHANGELOG.md", "ORIGIN.md"}
+// exemptPages may mention commands that no longer exist, or that the reader is about to add.
+var exemptPages = []string{"CHANGELOG.md", "ORIGIN.md", "new-command.md"}
 
-// repositoryTexts returns all text files except historicalPages, and the strings and commands in
+// repositoryTexts returns all text files except exemptPages, and the strings and commands in
 // all Go files except tests.
 func repositoryTexts(t *testing.T) []locatedText {
 	t.Helper()
@@ -151,7 +151,7 @@ func repositoryTexts(t *testing.T) []locatedText {
 			return err
 		}
 		switch {
-		case !entry.Type().IsRegular() || slices.Contains(historicalPages, entry.Name()):
+		case !entry.Type().IsRegular() || slices.Contains(exemptPages, entry.Name()):
 		case textFile.MatchString(filepath.ToSlash(relative)):
 			page, err := os.ReadFile(path)
 			if err != nil {

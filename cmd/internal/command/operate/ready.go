@@ -65,7 +65,8 @@ through the running Kafka process or KAFKA_OPTS. To use other credentials, pass 
 If the broker and controller listeners need different settings, pass --broker-command-config
 and --controller-command-config.
 
-Use this command as a readiness probe. Do not use it for these probes:
+Use this command as a readiness probe, and set publishNotReadyAddresses on the nodes' Services (see
+'kraftctl help deploy'). Do not use it for these probes:
   - A liveness probe on any node. If the quorum loses its majority, every node would be restarted.
   - A startup probe on a controller. A controller is not ready while it waits for other controllers,
     and restarting it only delays the election.
