@@ -15,7 +15,6 @@ import (
 // TestDeployAnsible runs the documented tasks with ansible-core for a node with a dynamic
 // quorum, and then starts Kafka twice. As root, it runs Kafka as another user.
 func TestDeployAnsible(t *testing.T) {
-	requireFullSuite(t)
 	beginParallel(t)
 
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)

@@ -161,7 +161,6 @@ func (p podTemplate) runInitContainer(t *testing.T, n *node, cluster []*node) {
 // creates one cluster of three nodes. Node 0 must rejoin that cluster after losing its disk.
 // Unlike the tests in the kubernetes directory, this test does not require root.
 func TestDeployKubernetes(t *testing.T) {
-	requireFullSuite(t)
 	beginParallel(t)
 	validator := filepath.Join(installPythonTools(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate")
 	runCommand(t, "../deploy/kubernetes", validator, "--strict",
