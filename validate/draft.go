@@ -146,6 +146,12 @@ func (f *draft) subject() subject {
 func (f *draft) finish(maskAll func(string) string) finding.Finding {
 	softenAssumed(&f.Finding, f.involvedNodes())
 
+	// No line of the file is at fault for the value of an override.
+	if n := f.node; n.isOverridden(f.Key) && !n.src.isGenerated() && f.Place == n.place(f.Key) {
+		f.Place = finding.Place{File: f.File}
+		f.evidence("the value of %s comes from the command line, not from the file", f.Key)
+	}
+
 	// Two nodes may get the same value from different references, so the node's own
 	// references take precedence.
 	maskOwn := newValueMasker([]*node{f.node})
