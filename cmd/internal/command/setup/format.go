@@ -51,7 +51,8 @@ Exit codes:
   2  invalid arguments or configuration
   3  a directory is already formatted, belongs to another cluster or node, or is in use
   4  writing failed or was interrupted`,
-		Example: `  id=$(kraftctl random-uuid)
+		Example: `  export KAFKA_HOME=/opt/kafka   # or pass --kafka-version
+  id=$(kraftctl random-uuid)
   kraftctl format -c server.properties -t $id
   kraftctl format -c server.properties -t $id --kafka-version 3.9 --dry-run
   kraftctl format -c controller.properties -t $id --standalone
