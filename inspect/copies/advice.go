@@ -48,7 +48,7 @@ func (a *Assessment) ExplainStart() []string {
 	}
 	for _, id := range a.Hold {
 		// The records after the damage are readable, so the other paragraphs call this log complete.
-		if c := byVoter[id]; c != nil && c.IsComplete() && c.Damage != nil {
+		if c := byVoter[id]; c != nil && c.IsComplete() && c.Damage != nil && c.Loss != nil {
 			paragraphs = append(paragraphs, fmt.Sprintf("The metadata log of %s is damaged. "+
 				"Kafka will delete some of its valid records at startup.", c.Title()))
 		}
