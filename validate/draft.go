@@ -149,7 +149,7 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 	// No line of the file is at fault for the value of an override.
 	if n := f.node; n.isOverridden(f.Key) && !n.src.isGenerated() && f.Place == n.place(f.Key) {
 		f.Place = finding.Place{File: f.File}
-		f.evidence("the value of %s comes from the command line, not from the file", f.Key)
+		f.evidence("the value of %s comes from --set, --override or a dynamic config, not from the file", f.Key)
 	}
 
 	// Two nodes may get the same value from different references, so the node's own
