@@ -26,7 +26,7 @@ func TestOldBackupOverNewerData(t *testing.T) {
 		{name: "recover with broker directories", rebuild: (*rescue).recoverFromBackupAndDisks},
 	}
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
-		for _, tt := range sample(1, tests) {
+		for _, tt := range tests {
 			t.Run(version+" "+tt.name, func(t *testing.T) {
 				beginParallel(t)
 				const topic = "precious"

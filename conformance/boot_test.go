@@ -18,7 +18,7 @@ var releases = sliceutil.Map(release.All(), release.Release.Observed)
 // and still has a topic and a record after a restart.
 func TestBoot(t *testing.T) {
 	t.Parallel()
-	for _, version := range sample(2, releases) {
+	for _, version := range sample(4, releases) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)

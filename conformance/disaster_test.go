@@ -46,7 +46,7 @@ var disasters = []struct {
 		run:    listDiskAgain,
 	},
 	{name: "no metadata", layout: layout{roles: dedicatedNodes}, run: loseEveryMetadataLog},
-	{name: "same backup twice", layout: layout{roles: dedicatedNodes}, run: useBackupTwice},
+	{name: "same backup twice", layout: layout{roles: dedicatedNodes}, run: useBackupTwice, defaultVersion: "4.3.1"},
 	{
 		name:   "stale broker backups",
 		layout: layout{roles: dedicatedNodes, separateBrokerJVM: true},
@@ -56,7 +56,7 @@ var disasters = []struct {
 	{name: "leftover seed", layout: layout{roles: dedicatedNodes}, run: replaceDiskOfSeedNode},
 	{name: "dead voters with disks", layout: layout{roles: dedicatedNodes}, run: moveLogsOfDeadVoters},
 	{name: "restored voters", layout: layout{roles: dedicatedNodes}, run: restoreDisksOfVoters},
-	{name: "old quorum", layout: layout{roles: dedicatedNodes}, run: returnWithOldQuorum},
+	{name: "old quorum", layout: layout{roles: dedicatedNodes}, run: returnWithOldQuorum, defaultVersion: "4.3.1"},
 	{name: "tails", layout: layout{roles: dedicatedNodes}, run: leaveTornAndUncommittedTails},
 	{name: "fatal record", layout: layout{roles: dedicatedNodes}, run: discardFatalRecord},
 	{name: "given up topic", layout: layout{roles: dedicatedNodes}, run: giveUpLateTopic},

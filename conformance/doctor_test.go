@@ -404,7 +404,6 @@ func TestDoctorDuplicateNodeID(t *testing.T) {
 // TestDoctorCertificates gives a broker certificates that the controller rejects, and
 // verifies that doctor explains why.
 func TestDoctorCertificates(t *testing.T) {
-	requireFullSuite(t)
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
 	controller := newNode(t, k, 1, "controller")

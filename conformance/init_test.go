@@ -3,9 +3,7 @@
 package conformance
 
 import (
-	"maps"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -25,11 +23,11 @@ func TestInit(t *testing.T) {
 			{"--tls=false", "--sasl", "scram"},
 		},
 	}
-	for _, version := range sample(2, slices.Sorted(maps.Keys(flagsByVersion))) {
+	for version, flagSets := range flagsByVersion {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
-			for _, flags := range flagsByVersion[version] {
+			for _, flags := range flagSets {
 				dir := filepath.Join(t.TempDir(), "cluster")
 				args := []string{
 					"init", "--kafka-version", version,

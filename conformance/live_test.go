@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -131,10 +132,14 @@ func readLogBatches(t *testing.T, path string) []byte {
 // TestLiveFollow follows the metadata log while topics are created, snapshots are taken
 // and leaders are killed. Every committed record must appear exactly once and in order.
 func TestLiveFollow(t *testing.T) {
-	requireFullSuite(t)
 	t.Parallel()
-	const duration = 2 * time.Minute
-	for _, version := range liveVersions {
+	versions := []string{"4.3.1"}
+	duration := 15 * time.Second
+	if sampling.IsFullSuite() {
+		versions = liveVersions
+		duration = 2 * time.Minute
+	}
+	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)

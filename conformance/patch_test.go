@@ -16,7 +16,6 @@ import (
 // configuration. kraftctl must agree with the releases before and after the fix. In
 // KAFKA-18281, Kafka 3.9.0 rejects a controller listener on 0.0.0.0 that is not advertised.
 func TestPatchDefects(t *testing.T) {
-	requireFullSuite(t)
 	beginParallel(t)
 	const (
 		common   = "node.id=1\ncontroller.quorum.voters=1@localhost:9093\ncontroller.listener.names=CONTROLLER\n"

@@ -157,7 +157,7 @@ func TestPreflight(t *testing.T) {
 	for _, p := range preflightPairs {
 		groups[p.dir] = append(groups[p.dir], p)
 	}
-	for _, name := range sample(3, slices.Sorted(maps.Keys(groups))) {
+	for _, name := range sample(5, slices.Sorted(maps.Keys(groups))) {
 		t.Run(name, func(t *testing.T) {
 			beginParallel(t)
 			dir := preflightDirs[name]

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
 // alice is a SCRAM user in the syntax of --add-scram. The salt is fixed so that every tool
@@ -146,7 +147,7 @@ func TestRemoveAutoJoiningControllers(t *testing.T) {
 // the crash of a node.
 func TestInitialControllers(t *testing.T) {
 	t.Parallel()
-	for _, version := range sample(1, []string{"4.3.1", "4.1.2"}) {
+	for _, version := range []string{"4.1.2", "4.3.1"} {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
@@ -163,7 +164,9 @@ func TestInitialControllers(t *testing.T) {
 
 			broker := nodes[0]
 			mustHaveVoters(t, broker.address(), 1, 2, 3)
-			mustFollowCrashInStatus(t, broker, nodes[1])
+			if version == "4.3.1" || sampling.IsFullSuite() {
+				mustFollowCrashInStatus(t, broker, nodes[1])
+			}
 			mustRoundTripRecord(t, broker.address())
 			mustLogIn(t, broker)
 		})

@@ -354,7 +354,6 @@ func countDistinctRecords(t *testing.T, seeds []string, topic string, enough int
 // min.insync.replicas that only the brokers' files set, and a dedicated controller whose
 // restart leaves no record. It then finishes the rolling restart with the printed flags.
 func TestRestartNextStops(t *testing.T) {
-	requireFullSuite(t)
 	beginParallel(t)
 	k := fetchKafka(t, "3.7.2")
 	controller := newNode(t, k, 1, "controller")

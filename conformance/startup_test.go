@@ -33,7 +33,7 @@ func TestStartUpOnDamage(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
 	files := corpus.Load(t, filepath.Join("..", "inspect", "verify", "testdata"), "startup-damage")
-	for _, c := range sample(8, corpus.Corruptions) {
+	for _, c := range sample(20, corpus.Corruptions) {
 		t.Run(c.Name, func(t *testing.T) {
 			n := newNode(t, k, 1, "controller")
 			staticQuorum(t, n)

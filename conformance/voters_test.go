@@ -54,7 +54,7 @@ func (n *node) mustQuery(t *testing.T, wantCode int, args ...string) queryReport
 // controller and a broker through a stop and a start.
 func TestVotersComeAndGo(t *testing.T) {
 	t.Parallel()
-	for _, version := range sample(1, []string{"4.4.0", "4.3.1", "4.1.2", "4.0.2", "3.9.2"}) {
+	for _, version := range sample(2, []string{"3.9.2", "4.0.2", "4.1.2", "4.3.1", "4.4.0"}) {
 		t.Run(version, func(t *testing.T) { votersComeAndGo(t, version) })
 	}
 }
@@ -177,7 +177,7 @@ func TestUpgradeQuorum(t *testing.T) {
 		supported     bool
 		fullSuiteOnly bool
 	}{
-		{version: "3.9.2", fullSuiteOnly: true},
+		{version: "3.9.2"},
 		{version: "4.0.2", fullSuiteOnly: true},
 		{version: "4.1.2", supported: true, fullSuiteOnly: true},
 		{version: "4.3.1", supported: true},
