@@ -216,7 +216,7 @@ func TestTieredRecoveryWithoutEpochs(t *testing.T) {
 	c.startAsPrinted(t, applied)
 	mustBeReady(t, c.nodes[1], c.nodes[12])
 	check := nodeCommand{Node: 11, Line: applied.commandWith(t, "kraftctl ensure").String()}
-	if output, _ := c.sh(t, check); !bytes.Contains(output, []byte("so that node 11 copies the records from the leader")) {
+	if output, _ := c.sh(t, check); !bytes.Contains(output, []byte("node 11 copies the records from the leader")) {
 		t.Fatalf("want the advice to copy the replica from the leader, got:\n%s", output)
 	}
 	followProcedure(t, c.kafka, risky.RefetchReplica, "preflight", "-c", c.nodes[11].conf)
