@@ -103,7 +103,14 @@ func groupByQuorum(nodes []*node) [][]*node {
 	})
 
 	// The most common lists are probably correct, so the others are compared with them.
-	slices.SortStableFunc(identical, func(a, b []*node) int { return cmp.Compare(len(b), len(a)) })
+	// A controller adds itself to its list, so in a tie, the list of a broker or the shorter
+	// list is the one that the other lists have in common.
+	slices.SortStableFunc(identical, func(a, b []*node) int {
+		return cmp.Or(
+			cmp.Compare(len(b), len(a)),
+			cmp.Compare(countTrue(a[0].controller), countTrue(b[0].controller)),
+			cmp.Compare(len(a[0].knownControllers()), len(b[0].knownControllers())))
+	})
 	groups := mergeOverlapping(identical)
 
 	// Likewise, a group without a cluster ID is keyed by a path, so it is not merged.

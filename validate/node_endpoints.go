@@ -150,15 +150,22 @@ func (n *node) forEachQuorumAddress(visit func(key string, address config.HostPo
 // knownControllers returns the sorted addresses of the controllers that the node lists. A
 // controller without a voter list includes its own addresses.
 func (n *node) knownControllers() []string {
-	var addresses []string
-	n.forEachQuorumAddress(func(_ string, address config.HostPort) { addresses = append(addresses, address.String()) })
-
-	isDynamicController := n.controller && len(n.voters) == 0
-	if _, listener, ok := n.controllerEndpoint(); ok && isDynamicController {
+	var own []string
+	_, listener, hasListener := n.controllerEndpoint()
+	if hasListener && n.controller && len(n.voters) == 0 {
 		for _, host := range n.hosts() {
-			addresses = append(addresses, config.HostPort{Host: host, Port: listener.Port}.String())
+			own = append(own, config.HostPort{Host: host, Port: listener.Port}.String())
 		}
 	}
+
+	addresses := slices.Clone(own)
+	n.forEachQuorumAddress(func(_ string, address config.HostPort) {
+		// Every controller is localhost to itself, so that address does not tell quorums apart.
+		isOwnLoopback := len(own) > 0 && isLoopback(address.Host) && address.Port == listener.Port
+		if !isOwnLoopback {
+			addresses = append(addresses, address.String())
+		}
+	})
 	return sortedSet(addresses)
 }
 
