@@ -61,7 +61,13 @@ var (
 	listenerNotAdvertised      = &Rule{Rule: warning("listener-not-advertised"), cluster: reportMismatches}
 	SASLMechanismDiffers       = &Rule{Rule: failure("sasl-mechanism-differs"), cluster: reportMismatches}
 	votersDiffer               = &Rule{Rule: failure("voters-differ"), cluster: reportMismatches}
-	voterEndpointMismatch      = &Rule{Rule: failure("voter-endpoint-mismatch"), cluster: reportMismatches}
+	VoterEndpointMismatch      = &Rule{Rule: failure("voter-endpoint-mismatch"), cluster: reportMismatches}
+
+	BootstrapEndpointMismatch = &Rule{
+		Rule:    failure("bootstrap-endpoint-mismatch"),
+		Range:   release.Since(release.V3_9),
+		cluster: reportMismatches,
+	}
 )
 
 // These rules also apply during a ZooKeeper migration; see package migration.

@@ -104,20 +104,11 @@ var catalogue = []*Rule{
 	{Rule: warning("controllers-on-one-host"), cluster: checkControllersOnOneHost},
 	votersDiffer,
 	{Rule: warning("mixed-quorum-config"), Range: release.Since(release.V3_9), cluster: checkMixedQuorumConfig},
-	voterEndpointMismatch,
+	VoterEndpointMismatch,
 	{Rule: failure("voter-not-a-controller"), cluster: checkVoterNotAController},
 	{Rule: failure("process-roles-missing"), cluster: checkProcessRolesMissing},
 	ControllerListenerNameDiffers,
-	{
-		Rule:    failure("bootstrap-endpoint-mismatch"),
-		Range:   release.Since(release.V3_9),
-		cluster: checkBootstrapEndpointMismatch,
-	},
-	{
-		Rule:    advice("bootstrap-servers-differ"),
-		Range:   release.Since(release.V3_9),
-		cluster: checkBootstrapServersDiffer,
-	},
+	BootstrapEndpointMismatch,
 
 	// Security protocols and SASL mechanisms
 	SecurityProtocolDiffers,

@@ -24,6 +24,7 @@ type topology struct {
 	hostOwners map[string]*node  // see [hostOwners]
 	neighbours map[string]*node  // see [cluster]
 
+	isPartial        bool // the cluster may have further nodes
 	hasSeveralNodes  bool // the cluster has, or may have, more than one node
 	isLocal          bool // all nodes share one machine
 	hasRemoteBrokers bool // followers cannot reach a leader on a loopback address
@@ -101,6 +102,7 @@ func (c *cluster) topology() *topology {
 	t := &topology{
 		hostOwners:       hostOwners(c.nodes),
 		neighbours:       c.neighbours,
+		isPartial:        c.partial,
 		hasSeveralNodes:  hasSeveralNodes,
 		isLocal:          c.isLocal,
 		hasRemoteBrokers: isDistributed,

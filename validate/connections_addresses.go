@@ -88,7 +88,7 @@ func (t *topology) compareVoterEntries(ch channel) []mismatch {
 			owner = t.neighbours[s.listed.Host] // the entry may have been copied from another cluster
 		}
 
-		m := mismatch{rule: voterEndpointMismatch, at: &s.end, key: votersKey, isCertain: true}
+		m := mismatch{rule: VoterEndpointMismatch, at: &s.end, key: votersKey, isCertain: true}
 		m.voter = config.Voter{ID: s.id, HostPort: s.listed}
 		switch {
 		case s.listed.Port != s.advertised.Port:

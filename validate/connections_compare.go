@@ -19,8 +19,10 @@ type mismatch struct {
 	rule      *Rule
 	at        *end
 	key       string
-	voter     config.Voter // the affected entry, if key is votersKey
+	voter     config.Voter // the affected entry, if key is votersKey or bootstrapKey
 	isCertain bool         // no port forwarding, alias or shared machine can make the connection work
+
+	leadsNowhere bool // see [QuorumListFault]
 
 	message  string
 	why, fix string // empty if the rule's text applies
@@ -47,6 +49,22 @@ func (m mismatch) severity() finding.Severity {
 	return finding.Warning
 }
 
+// finding returns the mismatch as a finding without a place, for use outside the linter.
+func (m mismatch) finding() finding.Finding {
+	f := m.rule.Finding(finding.Place{}, "%s", m.message)
+	f.NodeID = &m.at.id
+	f.Key = m.key
+	f.Severity = m.severity()
+	f.Why = cmp.Or(m.why, f.Why)
+	if m.evidence != "" {
+		f = f.WithEvidence(m.evidence)
+	}
+	if m.fix != "" {
+		f.Fix = finding.Advice(m.fix)
+	}
+	return f
+}
+
 // reportMismatches is the check of every rule about connections.
 func reportMismatches(c *cluster, r *Rule) {
 	for _, m := range c.mismatches {
@@ -71,6 +89,8 @@ func reportMismatches(c *cluster, r *Rule) {
 		switch m.key {
 		case votersKey:
 			f.pointAt(voterEntry(m.voter))
+		case bootstrapKey:
+			f.pointAt(addressEntry(m.voter.HostPort.String()))
 		case listenersKey, advertisedKey, protocolsKey, controllerKey:
 			f.pointAt(listenerEntry(m.at.listener))
 		}
@@ -89,7 +109,7 @@ func (t *topology) compare() []mismatch {
 		mismatches = append(mismatches, ch.compareProtocols()...)
 		mismatches = append(mismatches, ch.compareMechanisms()...)
 	}
-	return mismatches
+	return append(mismatches, t.compareQuorumLists(mismatches)...)
 }
 
 // compareProtocols finds the ends whose security protocol differs from that of most servers.

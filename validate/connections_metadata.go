@@ -1,7 +1,6 @@
 package validate
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -23,15 +22,7 @@ type EndpointFault struct {
 func CompareEndpoints(metadata *image.Image, interBroker string) []EndpointFault {
 	var faults []EndpointFault
 	for _, m := range topologyOf(metadata, interBroker).compare() {
-		f := m.rule.Finding(finding.Place{}, "%s", m.message)
-		f.NodeID = &m.at.id
-		f.Key = m.key
-		f.Severity = m.severity()
-		f.Why = cmp.Or(m.why, f.Why)
-		if m.fix != "" {
-			f.Fix = finding.Advice(m.fix)
-		}
-		faults = append(faults, EndpointFault{Finding: f, IsController: m.at.channel == quorumChannel})
+		faults = append(faults, EndpointFault{Finding: m.finding(), IsController: m.at.channel == quorumChannel})
 	}
 	return faults
 }

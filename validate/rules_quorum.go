@@ -125,10 +125,31 @@ func quorumScheme(n *node) string {
 
 // checkMixedQuorumConfig reports clusters that mix static and dynamic quorum settings.
 func checkMixedQuorumConfig(c *cluster, r *Rule) {
+	lacksVoters := func(n *node) bool { return voterMap(n) == "" }
+	if len(c.controllers) > 0 && !slices.ContainsFunc(c.controllers, lacksVoters) {
+		reportBrokersWithoutVoters(c, r)
+		return
+	}
+
 	forEachDeviating(c.nodes, c.nodes, quorumScheme, isController, func(n, ref *node) {
 		r.at(n, quorumKey(n), "this node uses %s, but other nodes use %s", quorumScheme(n), quorumScheme(ref)).
 			compareWith(ref, quorumKey(ref), "one of the other nodes, for comparison")
 	})
+}
+
+// reportBrokersWithoutVoters reports the brokers that have only bootstrap servers, although every
+// controller lists voters. Only the metadata log shows whether that quorum is really static.
+func reportBrokersWithoutVoters(c *cluster, r *Rule) {
+	for _, n := range c.nodes {
+		if quorumScheme(n) != bootstrapKey {
+			continue
+		}
+		r.at(n, bootstrapKey, "the controllers set %s, but this broker does not", votersKey).
+			because("If the quorum is static, no broker starts with only "+bootstrapKey+
+				", because a broker registers through its voter list.").
+			advise("Copy %s from a controller's configuration.", votersKey).
+			compareWith(c.voterSource, votersKey, "the voters are set here")
+	}
 }
 
 // checkControllerListenerNameDiffers reports nodes whose controller listener name differs

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -31,12 +30,6 @@ func voterMap(n *node) string {
 
 // bootstrapSet returns controller.quorum.bootstrap.servers as a [trait].
 func bootstrapSet(n *node) string { return asSet(text.Strings(n.bootstrap)) }
-
-// checkBootstrapServersDiffer reports nodes whose bootstrap servers differ from those of the
-// majority.
-func checkBootstrapServersDiffer(c *cluster, r *Rule) {
-	r.reportDifference(c, bootstrapSet, bootstrapKey, "controller.quorum.bootstrap.servers differs from other nodes")
-}
 
 // checkDuplicateVoterID reports IDs that appear twice in the voter list.
 func checkDuplicateVoterID(n *node, r *Rule) {
@@ -134,70 +127,5 @@ func checkVoterNotAController(c *cluster, r *Rule) {
 		r.at(ref, votersKey, "controller.quorum.voters lists %s, but no matching node configuration was found",
 			text.Nodes("voter", missing)).
 			pointAt(func(entry string) bool { return strings.HasPrefix(entry, fmt.Sprintf("%d@", missing[0])) })
-	}
-}
-
-// controllerAddresses returns the ports and the full addresses at which the controllers
-// can be reached according to their own configurations.
-func (c *cluster) controllerAddresses() (ports map[int]bool, addresses map[config.HostPort]bool) {
-	ports = map[int]bool{}
-	addresses = map[config.HostPort]bool{}
-	var servers []*server
-	for _, n := range c.controllers {
-		servers = append(servers, n.quorumServers(n.controllerName())...)
-	}
-
-	for _, s := range servers {
-		e := s.advertised
-		if e == (config.HostPort{}) {
-			continue
-		}
-
-		ports[e.Port] = true
-		addresses[e] = true
-		if !isNamed(e.Host) { // the controller may be reached at the hosts of its other listeners
-			for _, host := range s.node.hosts() {
-				addresses[config.HostPort{Host: host, Port: e.Port}] = true
-			}
-		}
-		if s.listed.Host != "" { // the file sets both quorum keys
-			addresses[s.listed] = true
-		}
-	}
-	return ports, addresses
-}
-
-// checkBootstrapEndpointMismatch reports bootstrap servers at which no controller listens.
-// The finding is a warning if other bootstrap servers remain.
-func checkBootstrapEndpointMismatch(c *cluster, r *Rule) {
-	ports, addresses := c.controllerAddresses()
-	if len(ports) == 0 || c.partial {
-		return
-	}
-
-	owners := hostOwners(c.nodes)
-	hasNoController := func(server config.HostPort) bool {
-		if addresses[server] {
-			return false
-		}
-		if !isPort(server.Port) || config.IsWildcard(server.Host) {
-			return false // reported by port-out-of-range or voter-unroutable
-		}
-
-		// An unknown host with a controller's port may be an alias of that controller.
-		_, isClusterHost := owners[server.Host]
-		isKnownHost := isClusterHost || c.neighbours[server.Host] != nil
-		return isKnownHost || !ports[server.Port]
-	}
-
-	example := c.controllers[0]
-	for _, n := range c.nodes {
-		wrong := text.Strings(sliceutil.Filter(n.bootstrap, hasNoController))
-		if len(wrong) > 0 {
-			r.at(n, bootstrapKey, "no controller listens on %s", text.JoinFirstTen(slices.Compact(wrong))).
-				pointAt(addressEntry(wrong[0])).
-				severityIf(len(wrong) < len(n.bootstrap), finding.Warning).
-				compareWith(example, example.advertisedBy, "a controller's address is set here")
-		}
 	}
 }

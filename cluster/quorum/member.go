@@ -53,16 +53,23 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 	return member, nil
 }
 
+// ControllerServers returns every address in node's configuration at which kraftctl may reach a
+// controller, as HOST:PORT. Unlike Kafka, kraftctl tries both the bootstrap servers and the voters.
+func ControllerServers(node *config.Node) []string {
+	servers := slices.Clone(node.BootstrapServers)
+	for _, voter := range node.Voters {
+		if server := voter.HostPort.String(); !slices.Contains(servers, server) {
+			servers = append(servers, server)
+		}
+	}
+	return servers
+}
+
 // ControllerOptions returns the addresses and security settings with which node connects to the
 // controllers. If the configuration has no controllers, the options have no servers and an
 // error in Unusable, which [remote.Connect] returns.
 func ControllerOptions(node *config.Node) remote.Options {
-	options := remote.Options{Servers: slices.Clone(node.BootstrapServers)}
-	for _, voter := range node.Voters {
-		if server := voter.HostPort.String(); !slices.Contains(options.Servers, server) {
-			options.Servers = append(options.Servers, server)
-		}
-	}
+	options := remote.Options{Servers: ControllerServers(node)}
 	if len(options.Servers) == 0 || len(node.ControllerListenerNames) == 0 {
 		err := fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names",
 			"%s does not specify any controllers", node.File)

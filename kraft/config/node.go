@@ -132,8 +132,14 @@ func (n *Node) hasListener(name string) bool {
 // AnyVoterID is the ID of an entry in controller.quorum.bootstrap.servers.
 const AnyVoterID = -1
 
-// ControllerAddresses returns the controller addresses in the node's configuration.
+// ControllerAddresses returns one address for each controller that the node's configuration names:
+// the voters, or else the bootstrap servers. If both keys are set, Kafka looks for the leader only at
+// the bootstrap servers, but those need not list every controller.
 func (n *Node) ControllerAddresses() []Voter {
+	if len(n.Voters) > 0 {
+		return slices.Clone(n.Voters)
+	}
+
 	var addresses []Voter
 	for _, server := range n.BootstrapServers {
 		host, portText, err := net.SplitHostPort(server)
@@ -145,7 +151,7 @@ func (n *Node) ControllerAddresses() []Voter {
 			addresses = append(addresses, Voter{ID: AnyVoterID, HostPort: hostPort})
 		}
 	}
-	return append(addresses, n.Voters...)
+	return addresses
 }
 
 // VoterIDs returns the distinct IDs in controller.quorum.voters in ascending order.

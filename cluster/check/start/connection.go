@@ -42,14 +42,16 @@ func voteRequestFailure(p *check.Pass, candidate, voter *check.Node) *check.Conn
 // controllerFailure returns why a node cannot connect to a controller, or nil. SCRAM users
 // are looked up in metadata.
 func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *image.Image) *check.ConnectionFailure {
-	hasAddress := client.HasDynamicQuorum() || slices.ContainsFunc(client.ControllerAddresses(), controller.MayListenAt)
-	if !hasAddress && areConfigsKnown(client, controller) {
+	// In a dynamic quorum, the leader tells a node where the voters are; see checkQuorumLists.
+	usesVoterList := len(client.Voters) > 0 && !client.HasDynamicQuorum() && !controller.HasDynamicQuorum()
+	lacksAddress := usesVoterList && !slices.ContainsFunc(client.Voters, controller.MayListenAt)
+	if lacksAddress && areConfigsKnown(client, controller) {
 		return &check.ConnectionFailure{
 			Cause: "wrong controller address",
 			Detail: fmt.Sprintf("none of the controller addresses in %s matches a listener of %s",
 				client.File, controller.Title()),
-			Fix: fmt.Sprintf("Correct the address of %s in controller.quorum.voters or "+
-				"controller.quorum.bootstrap.servers in %s.", controller.Title(), client.SettingsLocation()),
+			Fix: fmt.Sprintf("Correct the address of %s in controller.quorum.voters in %s.",
+				controller.Title(), client.SettingsLocation()),
 		}
 	}
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -96,9 +96,7 @@ func controllerServers(n *check.Node) []string {
 	if !n.Facts.HasConfigFile() {
 		return nil // the addresses in a layout are placeholders
 	}
-	return sliceutil.Map(n.ControllerAddresses(), func(address config.Voter) string {
-		return address.HostPort.String()
-	})
+	return quorum.ControllerServers(n.Node)
 }
 
 // recordedVoter returns a node's entry in the newest known voter set of its cluster, or nil. The

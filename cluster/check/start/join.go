@@ -53,7 +53,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 	// A controller whose own address is not among the static voters may be reached through a
 	// forwarded port. That can be ruled out only if the configuration is known to apply
 	// unchanged. The bootstrap servers, in contrast, need not list every controller.
-	listsOwnAddress := n.HasDynamicQuorum() || slices.ContainsFunc(n.ControllerAddresses(), n.MayListenAt)
+	listsOwnAddress := n.HasDynamicQuorum() || slices.ContainsFunc(n.Voters, n.MayListenAt)
 	mayBeForwarded := len(n.Voters) > 0 && !listsOwnAddress && n.Facts.Config.Certainty == facts.Assumed
 	if n.IsController() && mayBeForwarded {
 		p.Skip("the controller address of "+n.Title(), "none of the controller addresses in "+n.File+

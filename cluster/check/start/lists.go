@@ -71,6 +71,7 @@ var joinChecks = check.List{
 	ownPLAINLoginCheck,
 	scramuserCheck,
 	joinCheck,
+	quorumListsCheck,
 	acceptedLoginCheck,
 	brokerListenerNameCheck,
 	lostHistoryCheck,
