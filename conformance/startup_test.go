@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"net"
@@ -84,27 +85,126 @@ func TestRefusals(t *testing.T) {
 			}
 			staticQuorum(t, n)
 			n.format(t)
-			want := predictRefusal(t, n)
-
-			n.start(t)
-			eventually(t, "the node has stopped", func() error {
-				if !n.proc.hasExited() {
-					return errors.New("still running")
-				}
-				return nil
-			})
-			if !n.logContains(want) {
-				t.Errorf("the log does not contain %q", want)
-			}
+			checkRefusal(t, n, predictRefusal(t, n))
 		})
 	}
 }
 
-// predictRefusal returns the message that, according to preflight, Kafka logs when the node
-// fails to start.
-func predictRefusal(t *testing.T, n *node) string {
+// checkRefusal starts a node, and verifies that it exits with a message.
+func checkRefusal(t *testing.T, n *node, message string) {
 	t.Helper()
-	got := runCommand(t, n.dir, kraftctl(t), "preflight", n.conf, "--output", "json")
+	n.start(t)
+	eventually(t, "the node has stopped", func() error {
+		if !n.proc.hasExited() {
+			return errors.New("still running")
+		}
+		return nil
+	})
+	if !n.logContains(message) {
+		t.Errorf("the log does not contain %q", message)
+	}
+}
+
+// TestOAuthRefusals is like TestRefusals for the settings that an OAuth listener needs since
+// Kafka 4.4. It also starts the similar nodes that preflight must approve.
+func TestOAuthRefusals(t *testing.T) {
+	beginParallel(t)
+	keySet := filepath.Join(t.TempDir(), "jwks.json")
+	if err := os.WriteFile(keySet, []byte(`{"keys":[]}`), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	keySetURL := "file:" + keySet
+
+	for _, tt := range sample(3, oauthCases(keySetURL)) {
+		t.Run(tt.name, func(t *testing.T) {
+			version := cmp.Or(tt.version, "4.4.0")
+			n := newNode(t, fetchKafka(t, version), 1, cmp.Or(tt.roles, combinedRoles))
+			n.jvmFlags = []string{"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=" + keySetURL}
+			for _, line := range tt.settings {
+				key, value, _ := strings.Cut(line, "=")
+				n.set(key, value)
+			}
+			staticQuorum(t, n)
+			n.format(t)
+
+			if !tt.starts {
+				checkRefusal(t, n, predictRefusal(t, n, "--kafka-version", version))
+				return
+			}
+			runCommand(t, n.dir, kraftctl(t), "preflight", n.conf, "--kafka-version", version).
+				mustSucceed(t, "preflight")
+			n.start(t)
+			n.waitUntilReady(t)
+		})
+	}
+}
+
+// An oauthCase is a node with an OAuth listener.
+type oauthCase struct {
+	name     string
+	version  string // 4.4.0 by default
+	roles    string // both roles by default
+	settings []string
+	starts   bool
+}
+
+// oauthCases returns the cases of TestOAuthRefusals.
+func oauthCases(keySetURL string) []oauthCase {
+	const (
+		classes   = "org.apache.kafka.common.security.oauthbearer."
+		listener  = "listener.name.sasl_plaintext."
+		mechanism = listener + "oauthbearer."
+		login     = "sasl.jaas.config=" + classes + `OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="a";`
+		handler   = "sasl.server.callback.handler.class=" + classes + "OAuthBearerValidatorCallbackHandler"
+		validator = "sasl.oauthbearer.jwt.validator.class=" + classes
+		issuer    = "sasl.oauthbearer.expected.issuer="
+		audience  = "sasl.oauthbearer.expected.audience="
+		waiver    = "sasl.oauthbearer.allow.unverified."
+	)
+	jwks := "sasl.oauthbearer.jwks.endpoint.url=" + keySetURL
+
+	// Each function adds to the settings of the previous one.
+	enabled := func(more ...string) []string {
+		return append([]string{listener + "sasl.enabled.mechanisms=OAUTHBEARER", mechanism + login}, more...)
+	}
+	validated := func(more ...string) []string { return append(enabled(mechanism+handler, jwks), more...) }
+	noIssuer := func(more ...string) []string { return append(validated(audience+"kafka"), more...) }
+
+	return []oauthCase{
+		{name: "no issuer", settings: noIssuer()},
+		{name: "no audience", settings: validated(issuer + "idp")},
+		{name: "no JWKS URL", settings: enabled(mechanism+handler, issuer+"idp", audience+"kafka")},
+		{name: "empty issuer hides the general one", settings: noIssuer(issuer+"idp", mechanism+issuer)},
+		{name: "issuer of another listener", settings: noIssuer("listener.name.plaintext." + issuer + "idp")},
+		{name: "broker validator", settings: noIssuer(validator + "BrokerJwtValidator")},
+		{name: "other validator for the mechanism", settings: noIssuer(mechanism + validator + "ClientJwtValidator")},
+		{
+			name:  "controller listener",
+			roles: "controller",
+			settings: []string{
+				"listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT",
+				"sasl.enabled.mechanisms=OAUTHBEARER",
+				"sasl.mechanism.controller.protocol=OAUTHBEARER",
+				"listener.name.controller.oauthbearer." + login,
+				"listener.name.controller.oauthbearer." + handler,
+				jwks,
+			},
+		},
+		{name: "general issuer", settings: noIssuer(issuer + "idp"), starts: true},
+		{name: "issuer of the listener", settings: noIssuer(listener + issuer + "idp"), starts: true},
+		{name: "issuer of the mechanism", settings: noIssuer(mechanism + issuer + "idp"), starts: true},
+		{name: "waived", settings: validated(waiver+"issuer=true", mechanism+waiver+"audience=true"), starts: true},
+		{name: "other validator", settings: noIssuer(listener + validator + "ClientJwtValidator"), starts: true},
+		{name: "handler without the mechanism's prefix", settings: enabled(listener+handler, jwks), starts: true},
+		{name: "Kafka 4.3", version: "4.3.1", settings: validated(), starts: true},
+	}
+}
+
+// predictRefusal returns the message that, according to preflight, Kafka logs when the node
+// fails to start. The flags are passed to preflight.
+func predictRefusal(t *testing.T, n *node, flags ...string) string {
+	t.Helper()
+	got := runCommand(t, n.dir, kraftctl(t), append([]string{"preflight", n.conf, "--output", "json"}, flags...)...)
 	var report struct {
 		Nodes []struct{ KafkaMessage string }
 	}

@@ -94,7 +94,7 @@ func checkRefusedAtStart(n *node, r *Rule) {
 		if late.Stops {
 			r.at(n, late.Key, "%s", late.Headline).
 				evidence("Kafka's error: %s", late.Message).
-				severityIf(late.Removed && isVersionGuessed, finding.Warning).
+				severityIf(late.WorkedBefore && isVersionGuessed, finding.Warning).
 				advise("%s", late.Hint)
 		} else {
 			r.at(n, late.Key, "%s", late.Headline).

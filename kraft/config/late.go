@@ -14,7 +14,10 @@ type LateFailure struct {
 	*Problem
 	Listener string // the affected listener; empty if the setting is not specific to one
 	Stops    bool   // the process exits; if false, it runs but connections to Listener fail
-	Removed  bool   // the setting names a class that only earlier Kafka versions have
+
+	// WorkedBefore is true if earlier Kafka versions may start with the setting, for example
+	// because it names a class that has since been removed.
+	WorkedBefore bool
 }
 
 // LateFailures returns the settings that will stop the node or break a listener even

@@ -36,7 +36,7 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 }
 
 // saslFailure returns a failure for the first setting of a listener that names a Kafka
-// class that does not exist, and whether there is one.
+// class that does not exist, or else for missing OAuth settings, and whether there is one.
 func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 	prefix := ListenerPrefix(listener)
 	for _, key := range sliceutil.SortedKeys(n.originals) {
@@ -53,14 +53,14 @@ func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 				Pos:      n.Pos(key),
 				Hint:     movedOAuthClassHint(value),
 			}
-			return LateFailure{Problem: problem, Listener: listener, Stops: true, Removed: true}, true
+			return LateFailure{Problem: problem, Listener: listener, Stops: true, WorkedBefore: true}, true
 		}
 		if problem := findUnknownLoginModule(key, value); problem != nil {
 			problem.Pos = n.Pos(key)
 			return LateFailure{Problem: problem, Listener: listener, Stops: true}, true
 		}
 	}
-	return LateFailure{}, false
+	return n.oauthFailure(listener)
 }
 
 // tlsFailure returns the first TLS failure of a listener, and whether there is one. The

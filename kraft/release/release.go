@@ -178,6 +178,10 @@ func startsWithDigit(s string) bool { return s != "" && '0' <= s[0] && s[0] <= '
 // Migrating is the range of releases that can migrate a cluster from ZooKeeper to KRaft.
 var Migrating = Range{Since: V3_4, Until: V3_9}
 
+// RequiresOAuthClaims is the range of releases whose validator for OAuth tokens does not start
+// without an expected issuer and audience. Kafka 4.3.1 only logs a warning.
+var RequiresOAuthClaims = Since(V4_4)
+
 // Each of these ranges holds the releases in which kafka-storage has a certain behavior, as
 // observed with Kafka 3.3.2 to 4.4.0.
 var (
