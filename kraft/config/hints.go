@@ -12,7 +12,7 @@ import (
 // This file builds the hints for values that have the wrong type or fail a validator.
 
 // typeHint explains how to fix a value that does not have the type of def.
-func typeHint(def *release.ConfigKey, value string) string {
+func (n *Node) typeHint(def *release.ConfigKey, value string) string {
 	// Look for common mistakes first, whatever the type is.
 	value = java.Trim(value)
 	switch {
@@ -24,7 +24,7 @@ func typeHint(def *release.ConfigKey, value string) string {
 	case strings.HasPrefix(value, removedOAuthPackage):
 		return movedOAuthClassHint(value)
 	case value == "" && def.Type != release.TypeClass:
-		return emptyValueHint(def)
+		return n.emptyValueHint(def)
 	}
 
 	switch def.Type {
@@ -33,31 +33,42 @@ func typeHint(def *release.ConfigKey, value string) string {
 	case release.TypeClass:
 		return "set " + def.Name + " to the fully qualified name of a class on the node's classpath, or remove the line"
 	case release.TypeDouble:
-		return "set " + def.Name + " to a decimal number, such as 0.5"
+		return "set " + def.Name + " to a number without a unit, and use a point as the decimal separator"
 	case release.TypeInt, release.TypeShort, release.TypeLong:
 		return integerHint(def, value)
 	}
 	return ""
 }
 
+// groupedInteger matches an integer whose separators have only one meaning, such as 1_000, 1,000 or
+// 1.000.000. In 1,5 and 1.000, they may be decimal separators.
+var groupedInteger = text.LazyRegexp(`^-?(?:\d+(?:_\d+)+|[1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3}){2,}))$`)
+
 // integerHint explains how to fix a value that is not an integer of the right size.
 func integerHint(def *release.ConfigKey, value string) string {
-	// The value may have digit separators, as in 1_000 or 1,000.
-	_, isInteger := parseInteger(value, 64)
-	digits := strings.NewReplacer("_", "", ",", "", ".", "").Replace(value)
-	if n, ok := parseInteger(digits, 64); ok && !isInteger {
-		return fmt.Sprintf("set %s to a number with digits only, such as %d", def.Name, n)
-	}
-
-	isNodeID := synonymOf[def.Name] != "" // only node.id and broker.id have synonyms
-	if isNodeID && looksLikePodName(value) {
+	if isNodeIDKey(def.Name) && looksLikePodName(value) {
 		return "set " + def.Name + " to a number; in a StatefulSet, use the pod label apps.kubernetes.io/pod-index"
 	}
-	if isNodeID {
-		return "set " + def.Name + " to the node's numeric ID, such as 1"
+	if isNodeIDKey(def.Name) {
+		return nodeIDHint(def.Name)
 	}
 
-	return fmt.Sprintf("set %s to a %d-bit integer, without a unit", def.Name, integerBits[def.Type])
+	bits := integerBits[def.Type]
+	digits := strings.NewReplacer("_", "", ",", "", ".", "").Replace(value)
+	if n, fits := parseInteger(digits, bits); fits && groupedInteger().MatchString(value) {
+		return fmt.Sprintf("set %s to a number with digits only, such as %d", def.Name, n)
+	}
+	if strings.ContainsAny(value, ".,") {
+		return fmt.Sprintf("set %s to a whole number (a %d-bit integer), with digits only", def.Name, bits)
+	}
+	return fmt.Sprintf("set %s to a %d-bit integer, without a unit", def.Name, bits)
+}
+
+// isNodeIDKey reports whether key is node.id or broker.id, which are the only keys with synonyms.
+func isNodeIDKey(key string) bool { return synonymOf[key] != "" }
+
+func nodeIDHint(key string) string {
+	return "set " + key + " to the node's numeric ID, which must be unique in the cluster"
 }
 
 // looksLikePodName reports whether value ends with a dash and a number, as in kafka-0.
@@ -71,8 +82,30 @@ func looksLikePodName(value string) bool {
 }
 
 // emptyValueHint explains how to fix a value that must not be empty.
-func emptyValueHint(def *release.ConfigKey) string {
-	return "set a value for " + def.Name + ", or remove the line"
+func (n *Node) emptyValueHint(def *release.ConfigKey) string {
+	switch {
+	case def.Name == "broker.id" && n.IsSet("node.id"):
+		return "remove broker.id and keep only node.id"
+	case isNodeIDKey(def.Name):
+		return nodeIDHint(def.Name)
+	case valueAdvice[def.Name] != "":
+		return "set " + def.Name + valueAdvice[def.Name]
+	case n.canUseDefault(def):
+		return "set a value for " + def.Name + ", or remove the line to use the default"
+	}
+	return "set a value for " + def.Name
+}
+
+// canUseDefault reports whether a hint may offer to remove a key. The defaults for a node's addresses
+// and directories rarely work, and may put its data in /tmp.
+func (n *Node) canUseDefault(def *release.ConfigKey) bool {
+	switch def.Name {
+	case listenersKey, advertisedKey, logDirsKey, logDirKey:
+		return false
+	case "remote.log.storage.manager.class.name", RemoteMetadataListenerKey:
+		return !n.Bool(tieredKey)
+	}
+	return def.Kind != release.DefaultRequired
 }
 
 // rangeHint explains how to fix a number that is out of range.
@@ -99,14 +132,19 @@ func choiceHint(def *release.ConfigKey, value string) string {
 	)
 
 	unquoted := strings.Trim(value, `"' `)
+	var similar []string
 	for choice := range strings.SplitSeq(def.Values, ", ") {
 		if strings.EqualFold(choice, unquoted) {
 			return fmt.Sprintf("use exactly %s in %s; the value is case-sensitive and must not be quoted",
 				choice, def.Name)
 		}
-		if len(choice) >= minChoiceLength && text.Distance(choice, strings.ToLower(unquoted)) <= maxTypos {
-			return fmt.Sprintf("did you mean %s? Valid values for %s are %s", choice, def.Name, def.Values)
+		typos := text.Distance(strings.ToLower(choice), strings.ToLower(unquoted))
+		if len(choice) >= minChoiceLength && typos <= maxTypos {
+			similar = append(similar, choice)
 		}
+	}
+	if len(similar) == 1 {
+		return fmt.Sprintf("did you mean %s? Valid values for %s are %s", similar[0], def.Name, def.Values)
 	}
 	return "set " + def.Name + " to one of " + def.Values
 }

@@ -80,14 +80,21 @@ func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFail
 	return LateFailure{}, false
 }
 
-// locateListenerProblem sets the position of a problem. If the listener overrides the
-// problem's key, it also adds the listener's prefix to the key.
+// locateListenerProblem sets the position of a problem. It also adds the listener's
+// prefix to the problem's key and to the keys in its hint, if the listener overrides them.
 func (n *Node) locateListenerProblem(listener string, problem *Problem) {
-	if listenerKey := ListenerPrefix(listener) + problem.Key; n.IsSet(listenerKey) {
-		problem.Key = listenerKey
+	effectiveKey := func(key string) string {
+		if listenerKey := ListenerPrefix(listener) + key; n.IsSet(listenerKey) {
+			return listenerKey
+		}
+		return key
 	}
+	problem.Key = effectiveKey(problem.Key)
+	problem.Hint = tlsKeyPattern().ReplaceAllStringFunc(problem.Hint, effectiveKey)
 	problem.Pos = n.Pos(problem.Key)
 }
+
+var tlsKeyPattern = text.LazyRegexp(`\bssl(?:\.[a-z]+)+`)
 
 // loginPackage is the Java package that contains Kafka's loginModules.
 const loginPackage = "org.apache.kafka.common.security."

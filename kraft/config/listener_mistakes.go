@@ -232,7 +232,7 @@ func (c *checker) findWrongAdvertisedName() *listenerMistake {
 	}
 	mistake := c.addListener(unbound.Name, unbound.Port, advertisedKey)
 	if mistake != nil {
-		mistake.hint += ", or remove " + unbound.Name + " from " + advertisedKey
+		mistake.hint += c.offerToUnadvertise(unbound.Name)
 	}
 	return mistake
 }

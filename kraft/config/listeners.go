@@ -58,7 +58,7 @@ func (c *checker) readInterBrokerListener() bool {
 		return false
 	}
 
-	name, problem := c.normalizeListenerName(value, "set "+interBrokerKey+" to a listener name, or remove the line")
+	name, problem := c.normalizeListenerName(value, "set "+interBrokerKey+" to the name of a broker listener")
 	if problem == nil && c.ProtocolMap[name] == "" {
 		problem = c.unmappedListenerProblem(name,
 			fmt.Sprintf("Listener with name %s defined in %s not found in %s.", name, interBrokerKey, protocolMapKey))

@@ -113,13 +113,13 @@ func (c *checker) failMissing(key string) {
 
 // failWrongType reports that value does not have the type of def.
 func (c *checker) failWrongType(def *release.ConfigKey, value, reason string) {
-	problem := c.failInvalid(def.Name, value, reason, typeHint(def, value))
+	problem := c.failInvalid(def.Name, value, reason, c.typeHint(def, value))
 
 	// Kafka copies node.id to broker.id and may report the key that is not in the file.
 	if problem.Key != def.Name {
 		written := *def
 		written.Name = problem.Key
-		problem.Hint = typeHint(&written, value) + " (Kafka copies this setting to " + def.Name + ")"
+		problem.Hint = c.typeHint(&written, value) + " (Kafka copies this setting to " + def.Name + ")"
 	}
 }
 
@@ -222,7 +222,7 @@ func (c *checker) runValidator(def *release.ConfigKey, value parsedValue) (reaso
 
 	case release.CheckNonEmpty:
 		if value.text == "" {
-			return "String must be non-empty", emptyValueHint(def)
+			return "String must be non-empty", c.emptyValueHint(def)
 		}
 
 	case release.CheckMetadataVersion:
@@ -241,7 +241,7 @@ func (c *checker) checkList(def *release.ConfigKey, value string) bool {
 	isStrict := def.Check == release.CheckDistinctList
 	if value == "" {
 		if isStrict && !def.EmptyAllowed {
-			c.fail(def.Name, emptyListMessage(def), emptyValueHint(def))
+			c.fail(def.Name, emptyListMessage(def), c.emptyValueHint(def))
 			return false
 		}
 		return true

@@ -121,11 +121,15 @@ func (c *checker) checkInterBrokerListenerIsAdvertised() {
 		return
 	}
 
+	hint := fmt.Sprintf("the inter-broker listener %s is not advertised; set inter.broker.listener.name to one of %s",
+		c.InterBrokerListenerName, strings.Join(names, ", "))
+	if c.isConfigured(interBrokerProtocolKey) {
+		hint += ", and remove " + interBrokerProtocolKey // Kafka allows only one of the two keys
+	}
 	c.fail(c.firstSetKey(interBrokerKey, interBrokerProtocolKey),
 		"inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options "+
 			"based on currently configured listeners are "+strings.Join(names, ","),
-		fmt.Sprintf("the inter-broker listener %s is not advertised; set inter.broker.listener.name to one of %s",
-			c.InterBrokerListenerName, strings.Join(names, ", ")))
+		hint)
 
 	// Skip the later checks of the inter-broker listener, whichever key was reported.
 	c.failed[interBrokerKey] = true
@@ -143,9 +147,18 @@ func (c *checker) checkAdvertisedListenersExist() {
 		fmt.Sprintf("advertised.listeners listener names must be equal to or a subset of the ones defined in "+
 			"listeners. Found %s. The valid options based on the current configuration are %s",
 			strings.Join(endpointNames(advertised), ","), strings.Join(endpointNames(c.Listeners), ",")),
-		fmt.Sprintf("add %s to listeners, or remove it from advertised.listeners", unknown.Name))
+		"add "+unknown.Name+" to listeners"+c.offerToUnadvertise(unknown.Name))
 	problem.Headline = "listener " + unknown.Name + " is in advertised.listeners but not in listeners"
 	problem.isUnboundListener = true
+}
+
+// offerToUnadvertise returns the alternative that ends the hint for an advertised listener that is not
+// in listeners. It returns "" if the broker must advertise that listener.
+func (c *checker) offerToUnadvertise(name string) string {
+	if name == c.InterBrokerListenerName || len(c.advertisedToClients()) == 1 {
+		return ""
+	}
+	return ", or remove " + name + " from " + advertisedKey
 }
 
 // checkCordonedLogDirs requires either a list of log directories or a single *, which

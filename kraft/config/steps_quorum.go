@@ -211,10 +211,14 @@ func (c *checker) checkBrokerHasNoControllerListener() {
 		return
 	}
 
+	hint := "remove " + listener.Name + " from listeners; only controllers use that listener"
+	if len(c.Listeners) == 1 {
+		hint = fmt.Sprintf("replace %s in listeners with a broker listener; only controllers use %[1]s", listener.Name)
+	}
 	c.failAt(listenersKey, listener.Pos,
 		"controller.listener.names must not contain a value appearing in the 'listeners' configuration when "+
 			"running KRaft with just the broker role",
-		"remove "+listener.Name+" from listeners; only controllers use that listener")
+		hint)
 
 	// Skip the later checks of the advertised listeners, which would repeat this mistake.
 	c.failed[derivedAdvertised] = true
@@ -280,6 +284,7 @@ func (c *checker) checkOnlyControllerListeners() {
 	// If no listener is a controller listener, the mistake is in controller.listener.names.
 	if len(clientListeners) == len(c.Listeners) {
 		problem.Code = c.noControllerListenerCode()
+		problem.Hint = "set listeners to a controller listener, and put its name in controller.listener.names"
 	} else {
 		problem.Code = ClientListenerOnController
 	}

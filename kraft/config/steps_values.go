@@ -113,14 +113,14 @@ func (c *checker) checkLogRoll() {
 	key := c.durationKey("log.roll.ms", "log.roll.hours")
 	c.require(c.integer(key) >= 1, key,
 		"log.roll.ms must be greater than or equal to 1",
-		"set log.roll.ms (or log.roll.hours) to 1 or more")
+		"set "+key+" to 1 or more")
 }
 
 func (c *checker) checkLogRollJitter() {
 	key := c.durationKey("log.roll.jitter.ms", "log.roll.jitter.hours")
 	c.require(c.integer(key) >= 0, key,
 		"log.roll.jitter.ms must be greater than or equal to 0",
-		"set log.roll.jitter.ms (or log.roll.jitter.hours) to 0 or more")
+		"set "+key+" to 0 or more")
 }
 
 // checkLogRetention rejects only 0. A negative value means unlimited retention.
@@ -128,8 +128,7 @@ func (c *checker) checkLogRetention() {
 	key := c.durationKey("log.retention.ms", "log.retention.minutes", "log.retention.hours")
 	c.require(c.integer(key) != 0, key,
 		"log.retention.ms must be unlimited (-1) or, greater than or equal to 1",
-		"set log.retention.ms (or log.retention.minutes or log.retention.hours) to 1 or more, or to -1 for "+
-			"unlimited retention")
+		"set "+key+" to 1 or more, or to -1 for unlimited retention")
 }
 
 // durationKey returns the key that takes effect when several keys express one duration in
@@ -165,8 +164,7 @@ func (c *checker) checkTieredStorageLogDirs() {
 	dirs, key := c.effectiveLogDirs()
 	c.require(len(dirs) <= 1, key,
 		"Multiple log directories `"+strings.Join(dirs, ",")+"` are not supported when remote log storage is enabled",
-		"keep only one directory in log.dirs, set remote.log.storage.system.enable=false, or upgrade to "+
-			"Kafka 3.8 or later")
+		"set remote.log.storage.system.enable=false, or upgrade to Kafka 3.8 or later")
 }
 
 // checkCleanerBuffer requires more than 1 MiB of buffer for each log cleaner thread.
@@ -181,10 +179,13 @@ func (c *checker) checkCleanerBuffer() {
 	}
 
 	bytesPerThread := c.integer(dedupeBufferKey) / threads
+	hint := fmt.Sprintf("set log.cleaner.dedupe.buffer.size to %d or more", (mebibyte+1)*threads)
+	if threads > 1 && c.integer(dedupeBufferKey) > mebibyte {
+		hint += fmt.Sprintf(", or reduce log.cleaner.threads (currently %d)", threads)
+	}
 	c.require(bytesPerThread > mebibyte, c.firstSetKey(dedupeBufferKey, cleanerThreadsKey),
 		"log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.",
-		fmt.Sprintf("set log.cleaner.dedupe.buffer.size to more than %d, or reduce log.cleaner.threads (currently %d)",
-			mebibyte*threads, threads))
+		hint)
 }
 
 func (c *checker) checkReplicaSocketTimeout() {

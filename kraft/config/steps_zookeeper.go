@@ -99,7 +99,7 @@ func (c *checker) checkMigration() {
 		c.fail("authorizer.class.name",
 			"ZooKeeper migration does not yet support authorizers. "+
 				"Remove authorizer.class.name before performing a migration.",
-			"remove authorizer.class.name, or upgrade to Kafka 3.5 or later before you migrate")
+			"upgrade to Kafka 3.5 or later before you migrate; removing authorizer.class.name would disable all ACLs")
 		return
 	}
 
