@@ -85,6 +85,10 @@ func TestKubernetes(t *testing.T) {
 		return append([]edit{oneReplica, {from: podVoters, to: voter}, factorsOfOne}, more...)
 	}
 
+	probeWithReady := func(suffix string) edit {
+		return edit{from: tcpProbe, to: "exec: {command: [sh, -c, '/opt/kraftctl ready -c file" + suffix + "']}"}
+	}
+
 	const orderedDeadlock = "error pods-never-ready podManagementPolicy:14"
 
 	// The voter list is on line 28, and moves up by one for each line that is deleted above it.
@@ -120,6 +124,8 @@ func TestKubernetes(t *testing.T) {
 		},
 		{name: "names of ready pods only", edits: []edit{readyPodsOnly}, want: dnsDeadlock(27)},
 		{name: "names of ready pods only, without a probe", edits: []edit{readyPodsOnly, noProbe}, want: ""},
+		{name: "kraftctl ready", edits: []edit{readyPodsOnly, probeWithReady("")}, want: dnsDeadlock(27)},
+		{name: "kraftctl ready that may fail", edits: []edit{readyPodsOnly, probeWithReady(" || true")}, want: ""},
 		{
 			name:  "DNS names under a Service with an address",
 			edits: []edit{readyPodsOnly, withClusterIP},

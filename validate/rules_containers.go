@@ -17,8 +17,11 @@ import (
 
 // readinessNeedsQuorum reports whether the node's health check passes only once there is a
 // quorum. A broker opens its client ports only then, whereas a controller opens its port
-// immediately.
+// immediately. "kraftctl ready" waits for the quorum in both roles.
 func (n *node) readinessNeedsQuorum() bool {
+	if n.src.Container.ProbesQuorum {
+		return true
+	}
 	return n.broker && slices.ContainsFunc(n.brokerEndpoints(n.listeners), func(e config.Endpoint) bool {
 		return slices.Contains(n.src.Container.ProbedPorts, e.Port)
 	})
@@ -62,27 +65,33 @@ func reportBlockedProbe(n *node, r *Rule, probe *manifest.BlockedProbe) {
 // reportQuorumDeadlocks reports deadlocks in which a voter becomes ready only with
 // a quorum, and the quorum needs that voter to be ready.
 func reportQuorumDeadlocks(c *cluster, r *Rule) {
-	if c.voterSource == nil {
+	quorumSize, isKnown := c.quorumSize()
+	if !isKnown {
 		return
 	}
 
-	quorumSize, _ := c.quorumSize() // with a voter list, known whenever there is a controller
-	voters := sliceutil.Filter(c.controllers, func(n *node) bool {
-		_, isVoter := c.voterSource.voter(n.id)
-		return isVoter
-	})
-
-	if reported := reportDependencyDeadlock(r, voters, quorumSize); reported {
-		return
+	// The files do not list the voters of a dynamic quorum, so every controller counts as one.
+	voters := c.controllers
+	if c.voterSource != nil {
+		voters = sliceutil.Filter(c.controllers, func(n *node) bool {
+			_, isVoter := c.voterSource.voter(n.id)
+			return isVoter
+		})
+		if reported := reportDependencyDeadlock(r, voters, quorumSize); reported {
+			return
+		}
 	}
 
 	waitingPods := sliceutil.Filter(voters, func(n *node) bool {
 		return n.src.Container.InPod && n.readinessNeedsQuorum()
 	})
 
-	reportOrderedPods(r, waitingPods, quorumSize)
-	reportUnpublishedPods(r, c.voterSource, waitingPods, quorumSize)
+	c.reportOrderedPods(r, waitingPods, quorumSize)
+	c.reportUnpublishedPods(r, waitingPods, quorumSize)
 }
+
+// standaloneCaveat is the evidence for a deadlock that the first start of a dynamic quorum can avoid.
+const standaloneCaveat = "a quorum that begins with one voter may start once, but not again after all pods have stopped"
 
 // lacksMajority reports whether a quorum has no majority while some of its voters are absent.
 func lacksMajority(quorumSize, absent int) bool {
@@ -116,7 +125,7 @@ func reportDependencyDeadlock(r *Rule, voters []*node, quorumSize int) bool {
 
 // reportOrderedPods reports StatefulSets that create their pods one at a time, although
 // the first pod cannot become ready alone.
-func reportOrderedPods(r *Rule, pods []*node, quorumSize int) {
+func (c *cluster) reportOrderedPods(r *Rule, pods []*node, quorumSize int) {
 	// The pods of one StatefulSet share the place of their podManagementPolicy.
 	statefulSets := sliceutil.GroupBy(pods, func(n *node) finding.Place { return n.src.Container.Ordered })
 
@@ -125,25 +134,64 @@ func reportOrderedPods(r *Rule, pods []*node, quorumSize int) {
 		policy := first.src.Container.Ordered
 		isOrdered := policy.Line > 0
 		laterPods := len(statefulSet) - 1
-		if isOrdered && lacksMajority(quorumSize, laterPods) {
-			r.add(first, "podManagementPolicy", policy, "the StatefulSet will never create its second pod").
-				because(fmt.Sprintf("Kubernetes creates the second pod only after the first pod is ready. The first "+
-					"pod cannot become ready until a majority of the %s are running.",
-					text.Count(quorumSize, "controller"))).
-				advise("Set podManagementPolicy: Parallel. The field is immutable, so you must " +
-					"recreate an existing StatefulSet.")
+		if !isOrdered || !lacksMajority(quorumSize, laterPods) {
+			continue
+		}
+
+		f := r.add(first, "podManagementPolicy", policy, "the StatefulSet will never create its second pod").
+			because(fmt.Sprintf("Kubernetes creates the second pod only after the first pod is ready. The first "+
+				"pod cannot become ready until a majority of the %s are running.",
+				text.Count(quorumSize, "controller"))).
+			advise("Set podManagementPolicy: Parallel. The field is immutable, so you must " +
+				"recreate an existing StatefulSet.")
+		if c.voterSource == nil {
+			f.Message = "the StatefulSet may never create its second pod"
+			f.warn().evidence(standaloneCaveat)
 		}
 	}
 }
 
+// A podAddress is the host at which the nodes contact a controller in a pod.
+type podAddress struct {
+	pod   *node
+	key   string            // the setting that has the host; empty if the files do not show the host
+	entry func(string) bool // matches the entry in that setting
+	host  string
+	route manifest.Route
+}
+
+// addressOfPod returns the host of a controller in the voter set. A dynamic quorum stores the
+// advertised address there (KIP-853), and uses its bootstrap servers only to find the leader.
+// They merely suggest the host of a controller that advertises none.
+func (c *cluster) addressOfPod(n *node) podAddress {
+	at := func(key string, entry func(string) bool, host string) podAddress {
+		return podAddress{pod: n, key: key, entry: entry, host: host, route: n.resolve(host)}
+	}
+
+	if c.voterSource != nil {
+		voter, _ := c.voterSource.voter(n.id)
+		return at(votersKey, voterEntry(voter), voter.Host)
+	}
+	if key, endpoint, ok := n.controllerEndpoint(); ok && !config.IsWildcard(endpoint.Host) {
+		return at(key, listenerEntry(endpoint.Name), endpoint.Host)
+	}
+	for _, server := range n.bootstrap {
+		address := at(bootstrapKey, addressEntry(server.String()), server.Host)
+		if address.route.Pod != "" && follow(address.route, server.Port, n).node != nil {
+			return address
+		}
+	}
+	return podAddress{pod: n}
+}
+
 // reportUnpublishedPods reports voters behind a Service that routes only to ready pods.
-// ref is the node whose voter list applies.
-func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
-	unpublished := sliceutil.Filter(pods, func(n *node) bool {
-		voter, _ := ref.voter(n.id)
-		route := n.resolve(voter.Host)
-		needsOnlyItself := quorumSize == 1 && route.InOwnHostsFile
-		return route.Service != nil && !route.Service.PublishesNotReady && !needsOnlyItself
+func (c *cluster) reportUnpublishedPods(r *Rule, pods []*node, quorumSize int) {
+	// Without an advertised host, a controller uses its fully qualified name, which is in its hosts file.
+	canReachItself := func(a podAddress) bool { return a.route.InOwnHostsFile || a.key == bootstrapKey }
+
+	unpublished := sliceutil.Filter(sliceutil.Map(pods, c.addressOfPod), func(a podAddress) bool {
+		needsOnlyItself := quorumSize == 1 && canReachItself(a)
+		return a.route.Service != nil && !a.route.Service.PublishesNotReady && !needsOnlyItself
 	})
 
 	if len(unpublished) == 0 {
@@ -156,20 +204,26 @@ func reportUnpublishedPods(r *Rule, ref *node, pods []*node, quorumSize int) {
 	}
 
 	first := unpublished[0]
-	voter, _ := ref.voter(first.id)
-	route := first.resolve(voter.Host)
-	settings := "publishNotReadyAddresses: true in Service " + route.Service.Name + "."
-	if route.Pod != "" && !route.Service.Headless {
+	service := first.route.Service
+	settings := "publishNotReadyAddresses: true in Service " + service.Name + "."
+	if first.route.Pod != "" && !service.Headless {
 		settings = "clusterIP: None and " + settings + recreateService
 	}
 
-	r.at(first, votersKey, "the pods will never become ready because the controllers cannot reach each other").
-		evidence("controller.quorum.voters uses the host %s", voter.Host).
+	f := r.at(first.pod, first.key, "the pods will never become ready because the controllers cannot reach each other").
+		evidence("%s uses the host %s", first.key, first.host).
 		because("The Service routes only to ready pods, but a pod becomes ready only after it reaches "+
 			"the controllers.").
-		pointAt(voterEntry(voter)).
-		advise("Set %s", settings).
-		addRelated(route.Service.Place, "the Service is defined here")
+		pointAt(first.entry).
+		advise("Set %s", settings)
+	f.addRelated(service.Place, "the Service is defined here")
+
+	// The first voter of a dynamic quorum can become ready alone, unless it needs the Service to do so.
+	mayStartAlone := func(a podAddress) bool { return canReachItself(a) || !a.pod.broker }
+	if c.voterSource == nil && (len(unpublished) < quorumSize || slices.ContainsFunc(unpublished, mayStartAlone)) {
+		f.Message = "the pods may never become ready because the controllers cannot reach each other"
+		f.warn().evidence(standaloneCaveat)
+	}
 }
 
 // checkDataInPod reports data that is lost when Kubernetes recreates a pod.

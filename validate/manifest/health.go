@@ -27,6 +27,7 @@ type healthCheck struct {
 func (c *container) setHealthCheck(words []string, at finding.Place) {
 	c.probe = words
 	c.ProbedPorts = portsIn(words)
+	c.ProbesQuorum = runsReady(words)
 	c.health.script = healthScript(words)
 	c.health.place = at
 }

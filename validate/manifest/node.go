@@ -101,6 +101,8 @@ type Node struct {
 	HasPersistentMount bool
 	// ProbedPorts lists the ports that must respond before the container is ready or healthy.
 	ProbedPorts []int
+	// ProbesQuorum is true if the container is ready or healthy only once "kraftctl ready" succeeds.
+	ProbesQuorum bool
 	// BlockedProbe is the probe that cannot succeed until a pod is ready, or nil.
 	BlockedProbe *BlockedProbe
 	// After maps the names of the services that must be healthy before this node starts to

@@ -36,10 +36,18 @@ func (c *container) readProbes() {
 		port = cmp.Or(portsByName[port], port)
 		c.probe = append(c.probe, command...)
 		c.ProbedPorts = append(c.ProbedPorts, portsIn(append(command, port))...)
+		c.ProbesQuorum = c.ProbesQuorum || runsReady(command)
 	}
 
 	// A liveness probe does not delay readiness, so its ports are not recorded.
 	c.probe = append(c.probe, c.spec.texts("livenessProbe", "exec", "command")...)
+}
+
+// runsReady reports whether a probe or a health check fails if "kraftctl ready" does.
+func runsReady(command []string) bool {
+	script := commandPrefix().ReplaceAllString(healthScript(command), "")
+	words := strings.Fields(decisiveCommand(script))
+	return len(words) > 1 && path.Base(words[0]) == "kraftctl" && words[1] == "ready"
 }
 
 // portNumber matches a number with two to five digits.
