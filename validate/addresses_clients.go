@@ -255,6 +255,7 @@ func (v visit) isMeantFor(broker *node) bool {
 // trimNamespace returns SERVICE for SERVICE.NAMESPACE[.svc[.DOMAIN]]. It returns other hosts unchanged.
 func trimNamespace(host, namespace string) string {
 	service, domain, _ := strings.Cut(host, ".")
+	namespace = cmp.Or(namespace, manifest.OwnNamespace)
 	if domain == namespace || strings.HasPrefix(domain+".", namespace+".svc.") {
 		return service
 	}

@@ -409,8 +409,9 @@ const (
 
 func TestStatefulSetAddresses(t *testing.T) {
 	const (
-		together = " | namespace: shop => namespace: data"
-		overlay  = " | #end => -- kustomization.yaml --\nresources: [kafka.yaml]\nnamespace: prod"
+		together     = " | namespace: shop => namespace: data"
+		ownNamespace = ", namespace: data =>  | .data.svc => .$(NS).svc"
+		overlay      = " | #end => -- kustomization.yaml --\nresources: [kafka.yaml]\nnamespace: prod"
 	)
 	runAddressTests(t, podsWithClient, []addressTest{
 		{"valid", "", "", ""},
@@ -431,6 +432,18 @@ func TestStatefulSetAddresses(t *testing.T) {
 		{"bound port", "//:9092 => //:9094", badPort, ""},
 		{"short name in one namespace", ".data.svc.cluster.local => " + together, "", ""},
 		{"namespace set at deployment", ", namespace: data =>  | .data => .prod", "", ""},
+		{"own namespace, which is unknown", ownNamespace, "", ""},
+		{"placeholder for the namespace", "namespace: data => namespace: '${NS}' | .data.svc => .$(NS).svc", "", ""},
+		{"own namespace in a voter", ownNamespace + " | less:9093 => less.$(NS).svc:9093", "", ""},
+		{
+			"own namespace, which the voters name", ownNamespace + " | less:9093 => less.prod.svc.cluster.local:9093" +
+				" | local:9092' => local:9092,CONTROLLER://$(POD).kafka-headless.$(NS).svc.cluster.local:9093'",
+			"", "",
+		},
+		{
+			"own namespace, which only the Services name",
+			"{name: kafka, namespace: data} => {name: kafka} | .data.svc => .$(NS).svc", "", "",
+		},
 		{"namespace set by an overlay", ".data => .prod" + overlay, "", ""},
 		{"other cluster domain", "cluster.local => k8s.example", "", ""},
 		{"pod IP", podHost + " => $(IP)", "", ""},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // parseHostPort parses [scheme://]host:port and canonicalizes the host. It splits at the
@@ -67,7 +68,7 @@ func isNamed(host string) bool { return !config.IsWildcard(host) && !isLoopback(
 
 // hostsDiffer reports whether two canonical hosts are certainly different. An IP address
 // may belong to any name, and a short name may be the same host as a longer name that
-// starts with it.
+// starts with it. An unknown namespace may be any namespace.
 func hostsDiffer(a, b string) bool {
 	if a == b || isIP(a) != isIP(b) {
 		return false
@@ -76,6 +77,13 @@ func hostsDiffer(a, b string) bool {
 		return true
 	}
 
-	oneIsShortName := strings.HasPrefix(a, b+".") || strings.HasPrefix(b, a+".")
-	return !oneIsShortName
+	labelsOfA := strings.Split(a, ".")
+	labelsOfB := strings.Split(b, ".")
+	for i := range min(len(labelsOfA), len(labelsOfB)) {
+		isUnknown := labelsOfA[i] == manifest.OwnNamespace || labelsOfB[i] == manifest.OwnNamespace
+		if labelsOfA[i] != labelsOfB[i] && !isUnknown {
+			return true
+		}
+	}
+	return false
 }

@@ -1,6 +1,7 @@
 package validate_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // podVoters is the voter list of statefulSetCluster.
@@ -248,4 +250,98 @@ func TestDeployExample(t *testing.T) {
 			t.Errorf("with the same node.id in all pods: got findings %q, want an error", summarizeFindings(report))
 		}
 	})
+}
+
+// TestFaultsInDeployExample plants one fault at a time in the example, which must be found whether or
+// not the manifests name their namespace.
+func TestFaultsInDeployExample(t *testing.T) {
+	var example string
+	for _, name := range []string{"kafka.yaml", "brokers.yaml"} {
+		data, err := os.ReadFile("../deploy/kubernetes/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		example += "---\n" + string(data)
+	}
+
+	tests := []struct{ name, from, to, rule string }{
+		{"listener name", "value: PLAINTEXT://", "value: INTERNAL://", "listener-unmapped"},
+		{"advertised port", "svc:9092", "svc:9094", "listener-address-mismatch"},
+		{"bound port", "PLAINTEXT://:9092", "PLAINTEXT://:9094", "listener-address-mismatch"},
+		{"no port", "svc:9092", "svc", "kafka-rejects"},
+		{"same pod", "://kafka-$(NODE_ID).kafka.$", "://kafka-0.kafka.$", "advertised-collision"},
+		{"other Service", ").kafka-broker.$", ").kafka.$", "advertised-address-has-no-listener"},
+		{"no Service", ").kafka.$", ").$", "advertised-address-has-no-listener"},
+		{"ready pods only", "publishNotReadyAddresses: true", "", "pods-never-ready"},
+	}
+	for _, namespace := range []string{"", "  namespace: prod\n"} {
+		valid := strings.ReplaceAll(example, "\nmetadata:\n", "\nmetadata:\n"+namespace)
+		found, err := validate.Find(memoryFS{"kafka.yaml": valid}.fs(), nil, nil, []string{"kafka.yaml"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, source := range found.Sources {
+			if unknown := source.Container.Unknown; len(unknown) > 0 {
+				t.Errorf("with %q: %s has the unknown settings %q, want none", namespace, source.Path, unknown)
+			}
+		}
+
+		for _, test := range tests {
+			files := []exampleFile{{Name: "kafka.yaml", Text: strings.Replace(valid, test.from, test.to, 1)}}
+			report := checkFiles(t, files, validate.Options{Release: release.V4_3})
+			if !hasFinding(report, test.rule) {
+				t.Errorf("%s, with %q: got %q, want %s", test.name, namespace, summarizeFindings(report), test.rule)
+			}
+
+			output, err := json.Marshal(report)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if strings.Contains(strings.ToLower(string(output)), manifest.OwnNamespace) {
+				t.Errorf("%s: the report shows the stand-in for the namespace: %s", test.name, output)
+			}
+		}
+	}
+}
+
+// TestDynamicQuorumDeadlocks edits the example, because Kafka's images format only static quorums.
+func TestDynamicQuorumDeadlocks(t *testing.T) {
+	example, err := os.ReadFile("../deploy/kubernetes/kafka.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const (
+		controller = ",CONTROLLER://kafka-$(NODE_ID).kafka:9093"
+		fullName   = ",CONTROLLER://kafka-$(NODE_ID).kafka.$(NAMESPACE).svc.cluster.local:9093"
+		bootstrap  = "kafka-0.kafka:9093,kafka-1.kafka:9093,kafka-2.kafka:9093"
+		publish    = "publishNotReadyAddresses: true"
+		budget     = "apiVersion: policy/v1"
+		service    = "apiVersion: v1\nkind: Service\nmetadata: {name: quorum}\n" +
+			"spec: {selector: {app: kafka}, ports: [{port: 9093}]}\n---\n"
+	)
+	tests := []struct {
+		name  string
+		edits []string // pairs of old and new text
+		want  string   // the severity and key of the deadlock
+	}{
+		{"ready pods only", []string{publish, ""}, "error advertised.listeners"},
+		{"no probe", []string{publish, "", "readinessProbe", "livenessProbe"}, ""},
+		{"first voter finds itself", []string{publish, "", controller, fullName}, "warning advertised.listeners"},
+		{"no advertised host", []string{publish, "", controller, ""}, "warning controller.quorum.bootstrap.servers"},
+		{"bootstrap through ready pods", []string{bootstrap, "quorum:9093,kafka:9093", budget, service + budget}, ""},
+		{"ordered pods", []string{"Policy: Parallel", "Policy: OrderedReady"}, "warning podManagementPolicy"},
+	}
+	for _, test := range tests {
+		files := []exampleFile{{Name: "kafka.yaml", Text: strings.NewReplacer(test.edits...).Replace(string(example))}}
+		report := checkFiles(t, files, validate.Options{Release: release.V4_3})
+
+		var deadlocks []string
+		for _, f := range findingsOfRule(report.Findings, "pods-never-ready") {
+			deadlocks = append(deadlocks, f.Severity.String()+" "+f.Key)
+		}
+		if got := strings.Join(deadlocks, ", "); got != test.want {
+			t.Errorf("%s: got the deadlocks %q, want %q", test.name, got, test.want)
+		}
+	}
 }

@@ -5,12 +5,13 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/redact"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // newValueMasker returns a function that replaces the resolved values of nodes in a text
-// with the references that produced them.
+// with the references that produced them. It also replaces the stand-in for an unknown namespace.
 func newValueMasker(nodes []*node) func(text string) string {
-	var resolved []map[string]string
+	resolved := []map[string]string{{manifest.OwnNamespace: "<namespace>"}}
 	for _, n := range nodes {
 		resolved = append(resolved,
 			n.src.Container.Resolved, // variables of a manifest

@@ -28,6 +28,9 @@ const (
 	podNameLabel  = "metadata.labels['statefulset.kubernetes.io/pod-name']"
 )
 
+// namespaceField is the field path of a pod's namespace.
+const namespaceField = "metadata.namespace"
+
 // noOrdinal is the ordinal of a pod that does not belong to a StatefulSet.
 const noOrdinal = -1
 
@@ -141,6 +144,7 @@ func (p pod) readEnv(entry *node, c *container) {
 	variable := setting{name: name.value, place: name.Place}
 	if source := entry.get("valueFrom"); source != nil {
 		variable.value, variable.whyUnknown = p.resolveValueFrom(source)
+		variable.isNamespace = variable.whyUnknown != "" && source.text("fieldRef", "fieldPath") == namespaceField
 		c.recordConfigMapReferences(variable) // no other source has a known value with a reference
 	} else if value := entry.get("value"); value != nil && !value.null {
 		variable.place = value.Place
@@ -179,7 +183,7 @@ func (p pod) resolveFieldRef(fieldPath string) (value, whyUnknown string) {
 		return p.name, ""
 	case fieldPath == podNameLabel && p.inStatefulSet():
 		return p.name, ""
-	case fieldPath == "metadata.namespace" && p.namespace() != "":
+	case fieldPath == namespaceField && plainName().MatchString(p.namespace()):
 		return p.namespace(), ""
 	case fieldPath == podIndexLabel && p.inStatefulSet():
 		return strconv.Itoa(p.ordinal), ""

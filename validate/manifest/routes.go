@@ -46,7 +46,7 @@ func (p pod) parseDNSName(host string) (name dnsName, ok bool) {
 	prefix = strings.TrimSuffix(prefix, ".")
 	labels := strings.Split(prefix, ".")
 	last := labels[len(labels)-1]
-	endsInNamespace := hasSvcLabel || last == "default" || p.namespaces[last]
+	endsInNamespace := hasSvcLabel || last == "default" || last == OwnNamespace || p.namespaces[last]
 
 	switch {
 	case len(labels) == 1:
@@ -139,6 +139,9 @@ func (p *podSite) queryDNS(host string) Route {
 	}
 
 	namespace := cmp.Or(name.namespace, p.effectiveNamespace())
+	if namespace == OwnNamespace {
+		namespace = "" // the name may come from another pod, whose namespace is unknown
+	}
 	if reason, fix := p.whyPodHasNoName(name, namespace); reason != "" {
 		return Route{WhyUnresolvable: reason, Fix: fix, IsCertain: true}
 	}
@@ -229,6 +232,9 @@ func (p *podSite) HostsFrom(other Site, like string) []string {
 	model, _ := from.parseDNSName(like)
 	if strings.HasSuffix(like, clusterDomain) {
 		model.suffix = ".svc" + clusterDomain
+	}
+	if strings.Contains(like, OwnNamespace) {
+		model.namespace = OwnNamespace // even if the name is malformed
 	}
 	qualifier := ""
 	needsNamespace := model.namespace != "" || model.suffix != "" || from.namespace() != p.namespace()

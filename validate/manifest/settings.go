@@ -24,6 +24,8 @@ type setting struct {
 	template string
 	// isFromSharedSource is true for a variable from env_file or envFrom.
 	isFromSharedSource bool
+	// isNamespace is true for a variable that holds the pod's namespace, if that is unknown.
+	isNamespace bool
 	// isDerived is true for a property that the image computes from other variables than its own.
 	isDerived bool
 }

@@ -52,8 +52,8 @@ func (s *substitutions) add(variable setting) string {
 // apply replaces the markers in marked with their values. If a value is unknown, so is the
 // whole result, and whyUnknown is the reason for the first such value.
 //
-// The exception is an unknown host of a listener or voter. It is replaced by a made-up
-// name, so that the rest of the address can be checked.
+// The exceptions are an unknown host of a listener or voter, and an unknown namespace in a
+// host. They are replaced by made-up names, so that the rest of the address can be checked.
 //
 // The result is empty if it exceeds the limits of r; see [Result.reserve].
 func (s substitutions) apply(r *Result, marked string) (value, whyUnknown string) {
@@ -84,6 +84,8 @@ func (s substitutions) apply(r *Result, marked string) (value, whyUnknown string
 		case surroundsHost(result.String(), marked[position+size:]):
 			inserted = madeUpHost(variable)
 			r.noteMadeUpHost(inserted)
+		case variable.isNamespace && surroundsDomainLabel(result.String(), marked[position+size:]):
+			inserted = OwnNamespace
 		case index < firstUnknown:
 			firstUnknown = index
 			whyUnknown = variable.whyUnknown
@@ -101,6 +103,17 @@ func (s substitutions) apply(r *Result, marked string) (value, whyUnknown string
 func surroundsHost(before, after string) bool {
 	startsAddress := strings.HasSuffix(before, "://") || strings.HasSuffix(before, "@")
 	return startsAddress && strings.HasPrefix(after, ":")
+}
+
+// OwnNamespace is the label that stands for the pod's namespace in a host name, if the manifest
+// leaves the namespace to the deployment. It may be any namespace, and must never be shown.
+const OwnNamespace = "kraftctl-own-namespace"
+
+// surroundsDomainLabel reports whether the text between before and after is a whole label of a
+// host name, other than the first one.
+func surroundsDomainLabel(before, after string) bool {
+	endsLabel := after == "" || after[0] == '.' || after[0] == ':'
+	return strings.HasSuffix(before, ".") && endsLabel
 }
 
 // madeUpHost returns a host name for an unknown variable, such as pod-ip for POD_IP. The
