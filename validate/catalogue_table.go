@@ -137,8 +137,9 @@ var catalogue = []*Rule{
 	ReplicationFactorExceedsBrokers,
 	ConsumerGroupsCannotWork,
 	{Rule: advice("default-replication-one"), Profile: Production, cluster: checkDefaultReplicationOne},
+	{Rule: warning("offsets-replication-one"), cluster: checkOffsetsReplicationOne},
 	{Rule: warning("topic-defaults-differ"), cluster: checkTopicDefaultsDiffer},
-	{Rule: advice("min-isr-from-controller"), Range: release.Since(release.V4_1), cluster: checkMinISRFromController},
+	{Rule: warning("min-isr-from-controller"), Range: release.Since(release.V4_1), cluster: checkMinISRFromController},
 	{Rule: warning("rack-partial"), cluster: checkRackPartial},
 	RackUnbalanced,
 

@@ -151,8 +151,8 @@ func TestFleet(t *testing.T) {
 			}
 
 			for _, f := range report.Findings {
-				// The cases predate this rule, and many of them violate it.
-				if f.Rule == "scram-between-controllers" {
+				// The cases predate these rules, and many of them violate one.
+				if f.Rule == "scram-between-controllers" || f.Rule == "min-isr-from-controller" {
 					continue
 				}
 

@@ -18,7 +18,7 @@ import (
 var uniformBrokerSettings = [][]string{
 	{"min.insync.replicas"},
 	{"unclean.leader.election.enable"},
-	{"auto.create.topics.enable"},
+	{autoCreateKey},
 	{"message.max.bytes"},
 	{"compression.type"},
 	{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
@@ -121,7 +121,7 @@ func (n *node) describeSetting(key string) string {
 // effectOfDifference describes what happens when nodes disagree on key. For most keys, that
 // is the rule's general explanation.
 func (r *Rule) effectOfDifference(key string) string {
-	if key == "auto.create.topics.enable" {
+	if key == autoCreateKey {
 		return "Whether a topic is created automatically depends on which broker the client contacts."
 	}
 	if strings.HasPrefix(key, "offsets.topic.") || strings.HasPrefix(key, "transaction.state.log.") {

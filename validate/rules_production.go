@@ -73,7 +73,7 @@ func checkUncleanLeaderElection(n *node, r *Rule) {
 
 // checkAutoCreateTopics reports brokers that create topics on first use, explicitly or by default.
 func checkAutoCreateTopics(n *node, r *Rule) {
-	const key = "auto.create.topics.enable"
+	const key = autoCreateKey
 	if !n.servesClients() || !n.Bool(key) {
 		return
 	}

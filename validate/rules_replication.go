@@ -15,6 +15,8 @@ import (
 const (
 	defaultFactorKey = "default.replication.factor"
 	offsetsFactorKey = "offsets.topic.replication.factor"
+	autoCreateKey    = "auto.create.topics.enable"
+	minISRKey        = "min.insync.replicas"
 )
 
 // topicFactor describes a key that sets the replication factor of topics that brokers create.
@@ -58,6 +60,10 @@ func findNodeWith(nodes []*node, key string, matches func(int64) bool) (*node, i
 	return nil, 0
 }
 
+// canCountBrokers reports whether the sources appear to include all brokers. If a controller is
+// missing, brokers may be missing as well.
+func (c *cluster) canCountBrokers() bool { return !c.partial && hasAllVoters(c.nodes) }
+
 // hasFewerBrokers reports whether the cluster has too few brokers for a replication factor.
 func (c *cluster) hasFewerBrokers(factor int64) bool {
 	// A node that names no controller cannot be grouped with the rest of its cluster.
@@ -75,8 +81,8 @@ func (c *cluster) onAllBrokers() string {
 
 // checkReplicationFactorExceedsBrokers reports replication factors that the brokers cannot satisfy.
 func checkReplicationFactorExceedsBrokers(c *cluster, r *Rule) {
-	if c.partial || !hasAllVoters(c.nodes) {
-		return // brokers may be missing as well
+	if !c.canCountBrokers() {
+		return
 	}
 
 	for _, topic := range topicFactors {
@@ -129,62 +135,49 @@ func checkConsumerGroupsCannotWork(c *cluster, r *Rule) {
 	}
 }
 
-// checkDefaultReplicationOne reports a cluster of at least 3 brokers whose first controller
+// checkDefaultReplicationOne reports a cluster of at least 3 brokers in which a controller
 // creates topics with only one replica by default.
 func checkDefaultReplicationOne(c *cluster, r *Rule) {
 	const minBrokers = 3
-	if len(c.controllers) == 0 || len(c.brokers) < minBrokers {
+	if len(c.brokers) < minBrokers {
 		return
 	}
 
-	first := c.controllers[0]
-	if factor, ok := first.Int(defaultFactorKey); ok && factor == 1 {
-		r.at(first, defaultFactorKey, "default.replication.factor is 1 although the cluster has %d brokers",
+	if n, _ := findNodeWith(c.controllers, defaultFactorKey, isOne); n != nil {
+		r.at(n, defaultFactorKey, "default.replication.factor is 1 although the cluster has %d brokers",
 			len(c.brokers))
 	}
 }
 
-// checkTopicDefaultsDiffer reports topic defaults that differ between the first controller
-// and a broker. Before Kafka 4.3, automatically created topics use the broker's defaults, so
-// the difference is more serious there.
-func checkTopicDefaultsDiffer(c *cluster, r *Rule) {
-	if len(c.controllers) == 0 {
+func isOne(factor int64) bool { return factor == 1 }
+
+// checkOffsetsReplicationOne reports a cluster that replicates its topics by default, but not
+// __consumer_offsets. Kafka's sample files set the factor of that topic to 1.
+func checkOffsetsReplicationOne(c *cluster, r *Rule) {
+	n, _ := findNodeWith(c.brokers, offsetsFactorKey, isOne)
+	if n == nil {
 		return
 	}
 
-	first := c.controllers[0]
-	for _, key := range []string{"num.partitions", defaultFactorKey} {
-		controllerValue, isKnown := first.Int(key)
-		if !isKnown {
-			continue
-		}
+	// Since Kafka 4.3, the default belongs in the controllers' files.
+	deciding := slices.Concat([]*node{n}, c.controllers)
+	ref, defaultFactor := findNodeWith(deciding, defaultFactorKey, func(factor int64) bool { return factor > 1 })
 
-		broker, brokerValue := findNodeWith(c.brokers, key, func(value int64) bool { return value != controllerValue })
-		if broker != nil {
-			r.at(first, key, "%s is %d on this controller but %d on a broker", key, controllerValue, brokerValue).
-				advise("Set %s to the same value on controllers and brokers.", key).
-				severityIf(c.release >= release.V4_3, finding.Info).
-				compareWith(broker, key, "the broker's value")
-		}
+	// With more replicas than brokers, no consumer group would work.
+	factor := defaultFactor
+	if c.canCountBrokers() && c.hasFewerBrokers(factor) {
+		factor = int64(len(c.brokers))
 	}
-}
+	if factor < 2 {
+		return
+	}
 
-// checkMinISRFromController reports dedicated controllers whose min.insync.replicas
-// overrides a higher value on the brokers.
-func checkMinISRFromController(c *cluster, r *Rule) {
-	const key = "min.insync.replicas"
-	for _, n := range c.controllers {
-		controllerValue, isKnown := n.Int(key)
-		if !isKnown || n.broker {
-			continue
-		}
-		broker, brokerValue := findNodeWith(c.brokers, key, func(value int64) bool { return value > controllerValue })
-		if broker != nil {
-			r.at(n, key, "min.insync.replicas is %d on this controller, which overrides the brokers' value of %d",
-				controllerValue, brokerValue).
-				advise("Set min.insync.replicas=%d on all controllers.", brokerValue).
-				compareWith(broker, key, "this broker's value is overridden")
-		}
+	f := r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is 1, but default.replication.factor is %d",
+		defaultFactor)
+	f.Fix = finding.Fixf("Set %s to %d on all brokers.", offsetsFactorKey, factor).
+		Thenf("If __consumer_offsets already exists, add replicas to it with kafka-reassign-partitions.sh.")
+	if ref != n {
+		f.compareWith(ref, defaultFactorKey, "the default for other topics")
 	}
 }
 
@@ -193,7 +186,7 @@ var isrPairs = []struct {
 	isrKey, factorKey string
 	needsFactor       bool // compare the pair only if factorKey is set
 }{
-	{isrKey: "min.insync.replicas", factorKey: defaultFactorKey, needsFactor: true},
+	{isrKey: minISRKey, factorKey: defaultFactorKey, needsFactor: true},
 	{isrKey: "transaction.state.log.min.isr", factorKey: "transaction.state.log.replication.factor"},
 	{isrKey: "share.coordinator.state.topic.min.isr", factorKey: "share.coordinator.state.topic.replication.factor"},
 }
@@ -228,6 +221,8 @@ func (n *node) minISRs() []minISR {
 
 // checkMinISRExceedsReplication reports a minimum ISR that is larger than the number of replicas.
 func checkMinISRExceedsReplication(n *node, r *Rule) {
+	checkOffsetsBelowMinISR(n, r)
+
 	for _, s := range n.minISRs() {
 		if s.isr > s.factor && s.factor > 0 {
 			// Since Kafka 3.7, the minimum is capped at the replication factor, so the
@@ -237,6 +232,23 @@ func checkMinISRExceedsReplication(n *node, r *Rule) {
 				advise("Lower %s, or raise %s.", s.isrKey, s.factorKey).
 				severityIf(n.Release >= release.V3_7, finding.Info)
 		}
+	}
+}
+
+// checkOffsetsBelowMinISR reports a broker on which every write to __consumer_offsets fails. Unlike
+// the other internal topics, that topic has no minimum of its own.
+func checkOffsetsBelowMinISR(n *node, r *Rule) {
+	if !n.servesClients() || n.Release >= release.V3_7 {
+		return
+	}
+
+	isr, hasISR := n.Int(minISRKey)
+	factor, hasFactor := n.Int(offsetsFactorKey)
+	if hasISR && hasFactor && isr > factor && factor > 0 {
+		key := n.firstSetKey(offsetsFactorKey, minISRKey)
+		r.at(n, key, "%s=%d is greater than %s=%d", minISRKey, isr, offsetsFactorKey, factor).
+			because("Writes to __consumer_offsets will fail with NOT_ENOUGH_REPLICAS, so no consumer group will work.").
+			advise("Lower %s, or raise %s before Kafka creates __consumer_offsets.", minISRKey, offsetsFactorKey)
 	}
 }
 

@@ -112,17 +112,10 @@ func (d templateData) ControllersAdvertise() bool {
 	return d.Release >= release.V3_9
 }
 
-// BrokersHaveDefaults reports whether brokers use default.replication.factor. After Kafka
-// 4.2 only controllers do, and a broker that has the key logs a warning at every start.
+// BrokersHaveDefaults reports whether brokers need default.replication.factor. After Kafka
+// 4.2 they use the controller's value, and a broker that has the key logs a warning at every start.
 func (d templateData) BrokersHaveDefaults() bool {
 	return d.Release <= release.V4_2
-}
-
-// OnlyControllersHaveDefaults reports whether the cluster has brokers whose
-// default.replication.factor differs from that of the controllers.
-func (d templateData) OnlyControllersHaveDefaults() bool {
-	hasDedicatedBrokers := !d.Combined || d.Brokers > d.Controllers
-	return hasDedicatedBrokers && !d.BrokersHaveDefaults() && d.Replicas() > 1
 }
 
 // RaisesMetadataRetention reports whether to raise metadata.max.retention.bytes. With the default

@@ -1,0 +1,170 @@
+package validate_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// filesWithDefaults returns a cluster with a file for each of names, in which c1 to c3 are controllers,
+// k1 to k3 are combined nodes, and b1 to b3 are brokers. settings maps a prefix of those names to further
+// lines, which are separated by spaces.
+func filesWithDefaults(names string, settings map[string]string) []exampleFile {
+	const format = "process.roles=%s\nnode.id=%s\nlisteners=%s\nlog.dirs=/data\n" +
+		"controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@h1:9093,2@h2:9093,3@h3:9093\n"
+
+	var files []exampleFile
+	for name := range strings.FieldsSeq(names) {
+		id := name[1:]
+		text := map[byte]string{
+			'c': fmt.Sprintf(format, "controller", id, "CONTROLLER://h"+id+":9093"),
+			'k': fmt.Sprintf(format, "broker,controller", id, "PLAINTEXT://h"+id+":9092,CONTROLLER://h"+id+":9093"),
+			'b': fmt.Sprintf(format, "broker", "1"+id, "PLAINTEXT://"+name+":9092"),
+		}[name[0]]
+		for prefix, lines := range settings {
+			if strings.HasPrefix(name, prefix) {
+				text += strings.ReplaceAll(lines, " ", "\n") + "\n"
+			}
+		}
+		files = append(files, exampleFile{Name: name + ".properties", Text: text})
+	}
+	return files
+}
+
+func TestTopicDefaults(t *testing.T) {
+	const (
+		dedicated = "c1 c2 c3 b1 b2 b3"
+		combined  = "k1 k2 k3"
+		factor    = "default.replication.factor=3"
+		minimum   = "min.insync.replicas=2"
+		offsets   = "offsets.topic.replication.factor=1"
+	)
+	type settings = map[string]string
+
+	tests := []struct {
+		name     string
+		version  release.Release
+		nodes    string
+		settings settings
+		want     string // the node and the rule of the only warning, or empty
+		wantText string // a part of its evidence or fix
+	}{
+		{
+			"factor only on brokers", release.V4_4, dedicated,
+			settings{"b": factor},
+			"c1 topic-defaults-differ", "also 1 in c2.properties and c3.properties",
+		},
+		{
+			"factor on the first controller", release.V4_4, dedicated,
+			settings{"b": factor, "c1": factor},
+			"c2 topic-defaults-differ", "Set default.replication.factor=3 on all controllers.",
+		},
+		{
+			"factor missing on a combined node", release.V4_2, combined,
+			settings{"k1": factor, "k2": factor},
+			"k3 topic-defaults-differ", "",
+		},
+		{
+			"controllers disagree", release.V4_4, dedicated,
+			settings{"c1": factor, "c2": factor},
+			"c3 topic-defaults-differ", "3 on another controller",
+		},
+		{
+			"one broker differs", release.V4_4, dedicated,
+			settings{"c": factor, "b1": factor, "b2": factor, "b3": "default.replication.factor=2"},
+			"b3 topic-defaults-differ", "2 on this broker",
+		},
+		{"only on controllers", release.V4_3, dedicated, settings{"c": factor + " " + minimum}, "", ""},
+		{
+			"only on controllers before 4.3", release.V4_2, dedicated,
+			settings{"c": factor},
+			"c1 topic-defaults-differ", "Set default.replication.factor=3 on all brokers",
+		},
+		{
+			"no automatic creation before 4.3", release.V4_2, dedicated,
+			settings{"c": factor, "b": "auto.create.topics.enable=false"},
+			"", "",
+		},
+		{
+			"unknown value", release.V4_4, dedicated,
+			settings{"b": factor, "c": "default.replication.factor=${env:N} config.providers=env " +
+				"config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider"},
+			"", "",
+		},
+
+		{
+			"minimum only on brokers", release.V4_4, dedicated,
+			settings{"b": minimum},
+			"c1 min-isr-from-controller",
+			"--alter --entity-type brokers --entity-default --add-config min.insync.replicas=2",
+		},
+		{"minimum only on brokers before 4.1", release.V4_0, dedicated, settings{"b": minimum}, "", ""},
+		{
+			"minimum missing on a combined node", release.V4_4, combined,
+			settings{"k1": minimum, "k2": minimum},
+			"k3 min-isr-from-controller", "--add-config min.insync.replicas=2",
+		},
+		{
+			"higher minimum on controllers", release.V4_4, dedicated,
+			settings{"b": minimum, "c": "min.insync.replicas=3"},
+			"c1 min-isr-from-controller", "--add-config min.insync.replicas=VALUE",
+		},
+
+		{
+			"one offsets replica", release.V4_4, combined,
+			settings{"k": factor + " " + offsets},
+			"k1 offsets-replication-one", "to 3 on all brokers",
+		},
+		{
+			"one offsets replica, factor on controllers", release.V4_4, dedicated,
+			settings{"c": factor, "b": offsets},
+			"b1 offsets-replication-one", "",
+		},
+		{"one replica for all topics", release.V4_4, combined, settings{"k": offsets}, "", ""},
+		{
+			"one offsets replica on the only broker", release.V4_4, "c1 c2 c3 b1",
+			settings{"": factor, "b": offsets},
+			"b1 replication-factor-exceeds-brokers", "",
+		},
+		{
+			"offsets below the minimum", release.V3_6, "b1",
+			settings{"b": minimum + " " + offsets},
+			"b1 min-isr-exceeds-replication", "raise offsets.topic.replication.factor",
+		},
+		{"offsets below a capped minimum", release.V3_7, "b1", settings{"b": minimum + " " + offsets}, "", ""},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			files := filesWithDefaults(test.nodes, test.settings)
+			report := checkFiles(t, files, validate.Options{Release: test.version})
+
+			var got []string
+			isSuggestion := func(f finding.Finding) bool { return f.Severity == finding.Info }
+			for _, f := range slices.DeleteFunc(report.Findings, isSuggestion) {
+				fixes.Check(t, f)
+				got = append(got, strings.TrimSuffix(f.File, ".properties")+" "+f.Rule)
+				if printed := f.MessageWithEvidence() + " " + f.Fix.Text; !strings.Contains(printed, test.wantText) {
+					t.Errorf("got %q for %v, want it to contain %q", printed, test.settings, test.wantText)
+				}
+			}
+			if strings.Join(got, ", ") != test.want {
+				t.Errorf("got warnings %q for %v, want %q", got, test.settings, test.want)
+			}
+		})
+	}
+}
+
+func TestDefaultReplicationOneOnLaterController(t *testing.T) {
+	files := filesWithDefaults("c1 c2 c3 b1 b2 b3", map[string]string{"c1": "default.replication.factor=3"})
+	report := checkFiles(t, files, validate.Options{Release: release.V4_4, Profile: validate.Production})
+	if got := lastFindingOfRule(t, report, "default-replication-one").File; got != "c2.properties" {
+		t.Errorf("got a finding in %s, want c2.properties", got)
+	}
+}
