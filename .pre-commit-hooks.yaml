@@ -9,11 +9,3 @@
   pass_filenames: false
   always_run: true # an env_file or a start script can have any name, and deleting a file can break a cluster too
   args: [.]
-- id: kraftctl-validate-files
-  name: kraftctl validate (changed files)
-  description: Check each changed server.properties as a Kafka node would, and compare those that changed together
-  entry: .ci/kraftctl validate --partial
-  language: script
-  verbose: true # warnings do not fail the commit; without this, nobody would see them
-  files: (^|/)(server|broker|controller|kafka)[^/]*\.properties$
-  require_serial: true

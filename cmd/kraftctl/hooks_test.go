@@ -1,13 +1,12 @@
 package main
 
-// This file tests the pre-commit hooks that the repository publishes.
+// This file tests the pre-commit hook that the repository publishes.
 
 import (
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,33 +16,21 @@ import (
 type hook struct {
 	ID            string
 	Entry         string // the program and its first arguments
-	Files         string // a pattern for the names of the files to check
 	Args          []string
 	AlwaysRun     bool  `yaml:"always_run"`
 	PassFilenames *bool `yaml:"pass_filenames"` // defaults to true
 }
 
-// command returns the command that pre-commit runs in a new repository with the given files,
-// or nil if pre-commit skips the hook because no file matches.
+// command returns the command that pre-commit runs in a new repository with the given files.
 func (h hook) command(t *testing.T, files map[string]string) *exec.Cmd {
 	t.Helper()
-	pattern := regexp.MustCompile(h.Files)
-	var matching []string
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if pattern.MatchString(name) {
-			matching = append(matching, name)
-		}
-	}
-	if len(matching) == 0 && !h.AlwaysRun {
-		return nil
+	if !h.AlwaysRun || h.PassFilenames == nil || *h.PassFilenames {
+		t.Fatalf("hook %s depends on the changed files, want it to check all nodes together", h.ID)
 	}
 
 	entry := strings.Fields(h.Entry)
 	program := repoPath(t, entry[0])
 	args := slices.Concat(entry[1:], h.Args)
-	if h.PassFilenames == nil || *h.PassFilenames {
-		args = append(args, matching...)
-	}
 	cmd := exec.Command(program, args...)
 	cmd.Dir = newWorkspace(t, files)
 	return cmd
@@ -65,11 +52,7 @@ func TestHooks(t *testing.T) {
 	for _, h := range hooks {
 		for _, test := range tests {
 			t.Run(h.ID+" "+test.name, func(t *testing.T) {
-				cmd := h.command(t, test.files)
-				if cmd == nil {
-					return // pre-commit would not run the hook.
-				}
-				out, err := cmd.CombinedOutput()
+				out, err := h.command(t, test.files).CombinedOutput()
 				if code := exitCode(t, err); code != test.wantCode {
 					t.Errorf("exit code = %d, want %d; output:\n%s", code, test.wantCode, out)
 				}
@@ -98,7 +81,8 @@ git commit -qm later --allow-empty
 // installAndCommit is a shell script that commits all files of a new repository with a hook.
 const installAndCommit = `
 git init -q
-printf 'repos: [{repo: "%s", rev: v1.0.0, hooks: [{id: %s}]}]\n' "$REPOSITORY" "$HOOK" >.pre-commit-config.yaml
+printf 'repos: [{repo: "%s", rev: v1.0.0, hooks: [{id: kraftctl-validate}]}]\n' "$REPOSITORY" \
+  >.pre-commit-config.yaml
 pre-commit install
 git add .
 git commit -qm change
@@ -145,14 +129,14 @@ func TestHooksWithPreCommit(t *testing.T) {
 		const breakNode = "echo KAFKA_NUM_IO_THREADS=many >>variables; git commit -qam threads"
 		cmd := exec.Command("bash", "-ec", installAndCommit+breakNode)
 		cmd.Dir = newWorkspace(t, composeFiles)
-		cmd.Env = append(slices.Clip(env), "HOOK=kraftctl-validate")
+		cmd.Env = env
 		out, err := cmd.CombinedOutput()
 		if code := exitCode(t, err); code != 1 || !strings.Contains(string(out), "num.io.threads") {
 			t.Errorf("exit code = %d, want 1 for num.io.threads; output:\n%s", code, out)
 		}
 	})
 
-	// The hook for the whole repository fails unless it finds a node.
+	// The hook fails unless it finds a node.
 	clientFiles := maps.Clone(validFiles)
 	clientFiles["kafka.properties"] = "bootstrap.servers=kafka1:9092\n"
 	tests := []struct {
@@ -163,17 +147,15 @@ func TestHooksWithPreCommit(t *testing.T) {
 		{name: "client", files: clientFiles, wantCode: 0},
 		{name: "broken node", files: brokenFiles, wantCode: 1},
 	}
-	for _, id := range []string{"kraftctl-validate", "kraftctl-validate-files"} {
-		for _, test := range tests {
-			t.Run(id+" "+test.name, func(t *testing.T) {
-				cmd := exec.Command("bash", "-ec", installAndCommit)
-				cmd.Dir = newWorkspace(t, test.files)
-				cmd.Env = append(slices.Clip(env), "HOOK="+id)
-				out, err := cmd.CombinedOutput()
-				if code := exitCode(t, err); code != test.wantCode || !strings.Contains(string(out), "released\n") {
-					t.Errorf("exit code = %d, want %d from the released binary; output:\n%s", code, test.wantCode, out)
-				}
-			})
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			cmd := exec.Command("bash", "-ec", installAndCommit)
+			cmd.Dir = newWorkspace(t, test.files)
+			cmd.Env = env
+			out, err := cmd.CombinedOutput()
+			if code := exitCode(t, err); code != test.wantCode || !strings.Contains(string(out), "released\n") {
+				t.Errorf("exit code = %d, want %d from the released binary; output:\n%s", code, test.wantCode, out)
+			}
+		})
 	}
 }

@@ -6,7 +6,6 @@ package output_test
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -70,13 +69,12 @@ func TestGitHubAction(t *testing.T) {
 }
 
 func TestPreCommitHooks(t *testing.T) {
-	var hooks []struct{ ID, Name, Entry, Language, Files string }
+	var hooks []struct{ ID, Name, Entry, Language string }
 	if err := yaml.Unmarshal([]byte(readRepositoryFile(t, ".pre-commit-hooks.yaml")), &hooks); err != nil {
 		t.Fatalf(".pre-commit-hooks.yaml: %v", err)
 	}
-	const wantHooks = 2
-	if len(hooks) != wantHooks {
-		t.Errorf("got %d hooks, want %d", len(hooks), wantHooks)
+	if len(hooks) != 1 {
+		t.Errorf("got %d hooks, want 1", len(hooks))
 	}
 
 	const command = ".ci/kraftctl validate"
@@ -92,9 +90,6 @@ func TestPreCommitHooks(t *testing.T) {
 		}
 		if !strings.HasPrefix(hook.Entry, command) {
 			t.Errorf("hook %s: entry = %q, want prefix %q", hook.ID, hook.Entry, command)
-		}
-		if _, err := regexp.Compile(hook.Files); err != nil {
-			t.Errorf("hook %s has an invalid files pattern: %v", hook.ID, err)
 		}
 	}
 }
