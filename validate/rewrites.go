@@ -18,10 +18,6 @@ import (
 )
 
 var (
-	// editCommand matches the commands that change a file in their arguments, write a changed copy
-	// of it, or override the settings that Kafka gets from it.
-	editCommand = text.LazyRegexp(`\b(sed|perl)\s(.*\s)?(-[a-zA-Z]*i|--in-place)|\b(sed|awk|envsubst)\s.*[^2&]>[^&]` +
-		`|--override\b`)
 	// appendTarget captures the file to which a command appends.
 	appendTarget = text.LazyRegexp(`(?:>>|\btee\s+-a)\s*(\S+)`)
 	// copyCommand matches the lines that give a file another name, which is their last word.
@@ -43,7 +39,7 @@ func editingScript(name string, content []byte) string {
 	if !hasCommands || !bytes.Contains(content, []byte(".properties")) {
 		return ""
 	}
-	if !editCommand().Match(content) && !appendTarget().Match(content) {
+	if !filekind.EditCommand().Match(content) && !appendTarget().Match(content) {
 		return ""
 	}
 	return string(content)
@@ -117,7 +113,7 @@ func editedKeys(script, name string) (keys []string, isEdited bool) {
 
 		if match := assignment().FindStringSubmatch(line); match != nil {
 			names = append(names, "$"+match[1])
-		} else if editCommand().MatchString(line) || appendsTo(line, names) {
+		} else if filekind.EditCommand().MatchString(line) || appendsTo(line, names) {
 			inLine := sliceutil.Filter(scriptWord().FindAllString(line, -1), isKafkaKey)
 			if len(inLine) == 0 {
 				return nil, true

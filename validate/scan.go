@@ -248,6 +248,8 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 		file.format = manifestFormat
 	case byName == filekind.Properties && file.kind == nil && isOtherProgramProperties(file.text):
 		file.format = noReader // such as the kafka.properties of a client
+	case filekind.IsScript(file.name, file.text):
+		file.format = noReader // even if it sets no key, it is no properties file
 	case slices.Contains([]*filekind.Kind{nil, filekind.Properties, filekind.Config, filekind.Backup}, file.kind):
 		file.format = propertiesFormat
 	case file.kind == filekind.Template && filekind.IsNodeConfig(file.text) && !isTemplate(file.text):

@@ -31,10 +31,13 @@ const (
 )
 
 var (
-	// setsKey matches a line that sets a KRaft key, formats or starts a node, or enables
-	// KRaft mode in a chart, an Ansible role or a NixOS module.
-	setsKey = text.LazyRegexp(keyPattern + valuePattern + `|` + formatPattern +
-		`|kafka-server-start.*(kraft|--override)` + // kafka-server-start.sh config/kraft/server.properties
+	// runsNode matches a line that formats or starts a node.
+	runsNode = text.LazyRegexp(formatPattern +
+		`|kafka-server-start.*(kraft|--override)`) // kafka-server-start.sh config/kraft/server.properties
+
+	// setsKey matches a line that sets a KRaft key, or enables KRaft mode in a chart, an Ansible
+	// role or a NixOS module.
+	setsKey = text.LazyRegexp(keyPattern + valuePattern +
 		`|(enable|use)[._-]?kraft\b` + // kafka_enable_kraft
 		`|kraft[._-]?(enabled?|mode)["']?\s*[:=]` + // kraft.enabled=true
 		`|services\.apache-kafka\b` + // the NixOS module
@@ -141,8 +144,14 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 			return Template
 		}
 	}
+
+	// A script that only formats or starts a node leaves the configuration to another file.
+	configuresNode := setsNodeKey(c.lower)
+	if !configuresNode && formatsOrStartsNode(c.lower) {
+		configuresNode = !IsScript(name, content) || changesSettings(c.lower)
+	}
 	isContainerScript := kind == Script && startsKafkaContainer(lowerName, c.lower)
-	if !isContainerScript && !setsNodeKey(c.lower) && !embedsResource(c.lower) && !installsKafkaChart(c.lower) {
+	if !isContainerScript && !configuresNode && !embedsResource(c.lower) && !installsKafkaChart(c.lower) {
 		return nil
 	}
 
@@ -197,7 +206,7 @@ func classifyYAML(name string, lower []byte) *Kind {
 
 	// A template may take all its settings from elsewhere, so the image is sufficient.
 	isKafkaTemplate := isTemplate && hasLine(lower, kafkaImage())
-	if !isKafkaTemplate && !setsNodeKey(lower) && !startsKafkaContainer(name, lower) {
+	if !isKafkaTemplate && !setsNodeKey(lower) && !formatsOrStartsNode(lower) && !startsKafkaContainer(name, lower) {
 		return nil
 	}
 
@@ -270,13 +279,16 @@ func isAnsible(name string, lower []byte) bool {
 
 // setsKeyWords are a quick filter that rejects the many files of Kafka clients. Every
 // match of setsKey contains one of them.
-var setsKeyWords = []string{
-	"roles", "quorum", "kraft", "kafka-storage", "kafka-server-start", "apache-kafka", "kafka_controller",
-}
+var setsKeyWords = []string{"roles", "quorum", "kraft", "apache-kafka", "kafka_controller"}
 
-// setsNodeKey reports whether a line sets a key, or runs a command, that only a KRaft node has.
+// setsNodeKey reports whether a line sets a key that only a KRaft node has.
 func setsNodeKey(lower []byte) bool {
 	return containsAny(lower, setsKeyWords) && hasLine(lower, setsKey())
+}
+
+// formatsOrStartsNode reports whether a line runs a command that only a KRaft node needs.
+func formatsOrStartsNode(lower []byte) bool {
+	return containsAny(lower, []string{"kafka-storage", "kafka-server-start"}) && hasLine(lower, runsNode())
 }
 
 // embedsResource reports whether a file in another language than YAML has an operator's KRaft resource.

@@ -9,7 +9,15 @@ var examples = []struct {
 	name, content string
 	want          *Kind
 }{
-	{name: "start.sh", content: "bin/kafka-storage.sh format -t $ID -c $FILE", want: Script},
+	{name: "start.sh", content: "bin/kafka-storage.sh format -t $ID -c $FILE"},
+	{name: "bin/start", content: "#!/bin/sh\nkafka-server-start.sh config/kraft/server.properties >> out.log"},
+	{name: "Makefile", content: "format:\n\tkafka-storage.sh format --feature metadata.version=30 -c $(FILE)"},
+	{name: "start.sh", content: "# sed -i s/1/2/ $FILE\nkafka-storage.sh format -t $ID -c $FILE"},
+	{name: "start.sh", content: "sed -i s/1/2/ $FILE\nkafka-storage.sh format -t $ID -c $FILE", want: Script},
+	{name: "start.sh", content: "echo node.id=$1 >> $FILE\nkafka-storage.sh format -c $FILE", want: Script},
+	{name: "start.sh", content: "cat a b > server.properties\nkafka-storage.sh format -c $FILE", want: Script},
+	{name: "start.sh", content: "kafka-server-start.sh $FILE --override $SETTING", want: Script},
+	{name: "Dockerfile", content: "RUN kafka-storage.sh format -t $ID -c $FILE", want: Dockerfile},
 	{name: "bin/entrypoint", content: "#!/bin/sh\necho process.roles=broker >> $FILE", want: Script},
 	{name: "up.sh", content: "docker run -d \\\n -p 9092:9092 apache/kafka:4.1.0", want: Script},
 	{name: "up.sh", content: "podman run --env-file e confluentinc/confluent-local", want: Script},
