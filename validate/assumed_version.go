@@ -113,7 +113,10 @@ func recheckNodes(nodes []*node, version release.Release, opts Options) []*node 
 	}
 
 	alternatives := readNodes(sources, opts)
-	runParallel(len(alternatives), func(i int) { alternatives[i].check(opts.Profile) })
+	runParallel(len(alternatives), func(i int) {
+		alternatives[i].isIgnored = nodes[i].isIgnored
+		alternatives[i].check(opts.Profile)
+	})
 	return alternatives
 }
 

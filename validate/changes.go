@@ -94,6 +94,11 @@ func (r *Report) addChanges(nodes []*node, opts Options) {
 		Partial:    opts.Partial || base.Partial,
 	}
 	oldNodes := readNodes(base.Sources, baseOpts)
+	oldComments := commentsIn(textsOf(base.Sources, nil), base.Sources)
+	for _, old := range oldNodes {
+		old.isIgnored = ignoresEveryRule(base.currentName(old.file()), oldComments[old.file()], opts.Settings)
+	}
+
 	review := newReview(oldNodes, nodes, r.Files, opts)
 	notChecked := slices.Concat(review.unreadInBase(), review.changedOverlays(oldNodes))
 	for _, old := range sliceutil.Filter(oldNodes, review.isIncompleteAndChanged) {
@@ -219,7 +224,7 @@ func (r *review) newComparison(before []*node) *comparison {
 		if current == nil {
 			continue
 		}
-		if current.isInNoCluster() {
+		if current.isIncomplete() {
 			c.notChecked = append(c.notChecked, r.uncomparedNode(old, "the new configuration is incomplete"))
 			continue
 		}

@@ -97,7 +97,7 @@ func (r *review) unreadInBase() []finding.Skipped {
 // comparison covers it, although it may have data and has changed.
 func (r *review) isIncompleteAndChanged(old *node) bool {
 	mayHaveData := old.src.Container.IsFragment || old.keepsData()
-	if !old.isInNoCluster() || !mayHaveData {
+	if !old.isIncomplete() || old.isIgnored || !mayHaveData {
 		return false
 	}
 	current := r.counterparts[old]

@@ -16,6 +16,7 @@ type cluster struct {
 	why        string           // the reason for grouping these nodes
 	nodes      []*node          // sorted by path
 	neighbours map[string]*node // the nodes with properties files in all clusters, by host
+	separated  [][]*node        // all groups that [separate] returned with this one
 	mismatches []mismatch       // the faults of the connections; set by check
 
 	// The remaining fields are set by survey.

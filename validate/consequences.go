@@ -125,7 +125,7 @@ func (c *cluster) checkCopy(nodes []*node, opts Options) []*node {
 		n.check(opts.Profile)
 	}
 
-	alternative := &cluster{name: c.name, neighbours: c.neighbours, nodes: nodes}
+	alternative := &cluster{name: c.name, neighbours: c.neighbours, separated: c.separated, nodes: nodes}
 	alternative.survey(opts)
 	alternative.check()
 	return nodes

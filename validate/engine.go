@@ -16,11 +16,11 @@ import (
 // Check applies the rules to sources and returns the report. The order of the sources does
 // not matter, but their paths must be unique.
 func Check(sources []Source, opts Options) *Report {
-	nodes, clusters := applyRules(sources, opts)
-	softenVersionDependent(nodes, clusters, opts)
-
 	texts := textsOf(sources, opts.Metas)
 	comments := commentsIn(texts, sources)
+
+	nodes, clusters := applyRules(sources, comments, opts)
+	softenVersionDependent(nodes, clusters, opts)
 	for _, c := range clusters {
 		c.mergeConsequences(comments, opts)
 	}
@@ -52,8 +52,12 @@ func Check(sources []Source, opts Options) *Report {
 }
 
 // applyRules reads the nodes, divides them into clusters, and records the findings in the nodes.
-func applyRules(sources []Source, opts Options) ([]*node, []*cluster) {
+// comments holds the ignore comments of each file.
+func applyRules(sources []Source, comments map[string][]Ignore, opts Options) ([]*node, []*cluster) {
 	nodes := readNodes(sources, opts)
+	for _, n := range nodes {
+		n.isIgnored = ignoresEveryRule(n.file(), comments[n.file()], opts.Settings)
+	}
 	runParallel(len(nodes), func(i int) { nodes[i].check(opts.Profile) })
 
 	clusters := clustersOf(nodes, opts)
@@ -139,6 +143,12 @@ func (n *node) check(profile Profile) {
 	// The lines that an image appends to a mounted file are meant to override it.
 	if file := n.src.Container.HostFile; file != "" {
 		n.findings = slices.DeleteFunc(n.findings, func(f *draft) bool { return f.rule.Textual && f.File != file })
+	}
+
+	// No cluster completes this node. The report still counts its suppressed findings.
+	if n.isIgnored {
+		n.peers = []*node{n}
+		n.reportRefusals()
 	}
 }
 

@@ -17,6 +17,7 @@ func CheckBeforeFormatting(text []byte, reading config.Options, extra ...*Rule) 
 		Patch:   reading.Patch,
 		Reading: func(string) config.Options { return reading },
 	})
+	n.isBeingFormatted = true
 
 	for _, rule := range catalogue {
 		if !rule.beforeFormatting && !slices.Contains(extra, rule) {

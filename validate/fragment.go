@@ -16,7 +16,7 @@ func (n *node) checkFragment() {
 	n.reportRefusals()
 }
 
-// isInNoCluster reports whether the node cannot be compared with other nodes.
-func (n *node) isInNoCluster() bool {
+// isIncomplete reports whether the node lacks a configuration that could be compared with others.
+func (n *node) isIncomplete() bool {
 	return n.src.Container.ExitsBeforeKafka || n.src.Container.IsFragment
 }

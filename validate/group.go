@@ -11,7 +11,7 @@ import (
 )
 
 // clustersOf divides nodes into clusters, sorted by the path of their first node. A container
-// that exits before Kafka starts belongs to no cluster, and neither does a fragment.
+// that exits before Kafka starts belongs to no cluster, and neither does a fragment or an ignored file.
 //
 // Properties files are split only if they certainly belong to several clusters, because a
 // wrong split would hide a disagreement between nodes.
@@ -30,14 +30,18 @@ func clustersOf(all []*node, opts Options) []*cluster {
 
 	files := sliceutil.Filter(nodes, (*node).isPropertiesFile)
 	clusters, ownFiles := splitOffShipped(files)
-	for _, group := range separate(ownFiles) {
-		clusters = append(clusters, &cluster{nodes: group, why: "properties files in the same directory tree"})
+	fileGroups := separate(ownFiles)
+	for _, group := range fileGroups {
+		const why = "properties files in the same directory tree"
+		clusters = append(clusters, &cluster{nodes: group, separated: fileGroups, why: why})
 	}
 
 	containers := sliceutil.Reject(nodes, (*node).isPropertiesFile)
 	for _, deployed := range sliceutil.GroupBy(containers, func(n *node) *Deployment { return n.src.Deployment }) {
-		for _, group := range separate(deployed) {
-			clusters = joinDeployment(clusters, group)
+		groups := separate(deployed)
+		for _, group := range groups {
+			const why = "all nodes defined in this file"
+			clusters = joinDeployment(clusters, &cluster{nodes: group, separated: groups, why: why})
 		}
 	}
 
@@ -52,6 +56,9 @@ func clustersOf(all []*node, opts Options) []*cluster {
 	slices.SortFunc(clusters, func(a, b *cluster) int { return byPath(a.nodes[0], b.nodes[0]) })
 	return clusters
 }
+
+// isInNoCluster reports whether the node is not compared with other nodes.
+func (n *node) isInNoCluster() bool { return n.isIncomplete() || n.isIgnored }
 
 // nameClusters names each cluster after its deployment file or its directory. If that name
 // is ambiguous, it uses the path of the first node.
@@ -123,15 +130,15 @@ func shippedClusters(server *node, nodeAt map[string]*node) []*cluster {
 }
 
 // joinDeployment adds the nodes of a deployment to the first cluster that they complete, or
-// else appends a new cluster. It modifies clusters and returns the updated slice.
-func joinDeployment(clusters []*cluster, nodes []*node) []*cluster {
-	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completeEachOther(nodes, c.nodes) })
+// else appends them as a new cluster. It modifies clusters and returns the updated slice.
+func joinDeployment(clusters []*cluster, deployed *cluster) []*cluster {
+	i := slices.IndexFunc(clusters, func(c *cluster) bool { return completeEachOther(deployed.nodes, c.nodes) })
 	if i < 0 {
-		return append(clusters, &cluster{nodes: nodes, why: "all nodes defined in this file"})
+		return append(clusters, deployed)
 	}
 
 	clusters[i] = &cluster{
-		nodes: slices.Concat(clusters[i].nodes, nodes),
+		nodes: slices.Concat(clusters[i].nodes, deployed.nodes),
 		why:   "nodes in separate files that list the same voters",
 	}
 	return clusters

@@ -52,6 +52,11 @@ type node struct {
 	peers    []*node         // the nodes of the cluster, including this node
 	findings []*draft        // what the rules have reported so far
 
+	// isIgnored means that the user ignores every rule for the node's file, as for a spare copy.
+	isIgnored bool
+
+	isBeingFormatted bool // see [CheckBeforeFormatting]
+
 	// versionAssumption is a phrase such as "the node runs Kafka 4.3". It is set if the
 	// version is a guess, and another version would accept the configuration.
 	versionAssumption string

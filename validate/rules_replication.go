@@ -114,11 +114,26 @@ func reportExcessiveFactor(c *cluster, r *Rule, n *node, topic topicFactor, fact
 	if !n.IsSet(topic.key) {
 		value += " by default"
 	}
-	r.at(n, topic.key, "%s is %s, but the cluster has only %s",
+	f := r.at(n, topic.key, "%s is %s, but the cluster has only %s",
 		topic.key, value, text.Count(len(c.brokers), "broker")).
 		because(topic.why).
 		severityIf(topic.isOptional && c.profile != Production, finding.Info).
 		advise("Set %s to %d%s, or add brokers.", topic.key, len(c.brokers), c.onAllBrokers())
+	c.questionGrouping(f)
+}
+
+// questionGrouping replaces the advice to lower a replication factor if the cluster may have more
+// brokers than were grouped with it. That advice would hide the real fault, and remove redundancy.
+func (c *cluster) questionGrouping(f *draft) {
+	other := c.possibleBroker()
+	if other == nil {
+		return
+	}
+
+	f.evidence("this finding assumes that %s belongs to another cluster", other.src.Path)
+	f.Fix = finding.Advice(
+		"If the nodes should form one cluster, use 'kraftctl validate --cluster' to find the settings that differ.").
+		Thenf("Change %s only if the clusters are meant to be separate.", f.Key)
 }
 
 // checkConsumerGroupsCannotWork reports a cluster that certainly has too few brokers for
@@ -129,9 +144,10 @@ func checkConsumerGroupsCannotWork(c *cluster, r *Rule) {
 	}
 
 	if n, factor := findNodeWith(c.brokers, offsetsFactorKey, c.hasFewerBrokers); n != nil {
-		r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is %d, but the cluster has only %s", factor,
+		f := r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is %d, but the cluster has only %s", factor,
 			text.Count(len(c.brokers), "broker")).
 			advise("Set offsets.topic.replication.factor to %d%s.", len(c.brokers), c.onAllBrokers())
+		c.questionGrouping(f)
 	}
 }
 

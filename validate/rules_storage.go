@@ -123,6 +123,9 @@ func checkLogDirInTmp(n *node, r *Rule) {
 	if n.src.Deployment != nil {
 		return // in a container, /tmp lasts as long as any other directory outside a volume
 	}
+	if n.isUnusedSample() {
+		return
+	}
 
 	n.forEachDataDir(func(key, dir string) {
 		if !slices.ContainsFunc(volatileDirs, func(volatile string) bool { return fsx.Within(dir, volatile) }) {

@@ -38,6 +38,22 @@ func separate(nodes []*node) [][]*node {
 	return groups
 }
 
+// possibleBroker returns a broker that [separate] has placed in another cluster by a guess, or nil.
+// That broker could join this cluster with its ID, and its own group is either incomplete or could
+// join as a whole. A template that makes each node its own only voter has that effect.
+func (c *cluster) possibleBroker() *node {
+	isTaken := func(n *node) bool { return n.hasID && c.ids[n.id] != nil }
+	couldJoin := func(n *node) bool { return n.servesClients() && n.hasID && !isTaken(n) && !n.isSample() }
+
+	for _, group := range c.separated {
+		broker, found := sliceutil.Find(group, couldJoin)
+		if found && (!slices.ContainsFunc(group, isTaken) || !hasAllVoters(group)) {
+			return broker
+		}
+	}
+	return nil
+}
+
 // sampleLogDirs maps the name of each sample file in a Kafka distribution to its log.dirs.
 var sampleLogDirs = map[string]string{
 	"broker.properties":          "/tmp/kraft-broker-logs",
@@ -51,6 +67,22 @@ var sampleLogDirs = map[string]string{
 func (n *node) isSample() bool {
 	dir, isSampleName := sampleLogDirs[path.Base(n.src.Path)]
 	return isSampleName && n.text(logDirsKey) == dir && n.usesSampleQuorum()
+}
+
+// isUnusedSample reports whether the node is one of Kafka's sample files, and shows no sign of use:
+// it keeps the original log directory, that directory is not formatted, and it names no other host.
+func (n *node) isUnusedSample() bool {
+	if n.isBeingFormatted || len(n.metas) > 0 {
+		return false
+	}
+
+	// Up to Kafka 3.9, config/server.properties is a ZooKeeper broker without listeners.
+	isZooKeeperSample := path.Base(n.src.Path) == "server.properties" && n.text(logDirsKey) == "/tmp/kafka-logs" &&
+		n.writtenValue(zookeeperKey) == "localhost:2181" && !n.IsSet(listenersKey)
+	isKRaftSample := n.isSample() && (n.hasAdvertised || !n.broker)
+
+	hosts, allKnown := mentionedHosts([]*node{n})
+	return (isKRaftSample || isZooKeeperSample) && allKnown && !slices.ContainsFunc(hosts, isNamed)
 }
 
 // usesSampleQuorum reports whether the node's only controller is that of Kafka's sample files.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -69,5 +70,44 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 				t.Errorf("duplicate-node-id reported = %t, want %t", got, test.wantDuplicateID)
 			}
 		})
+	}
+}
+
+func TestTemporaryDirectoryOfSamples(t *testing.T) {
+	sample := localNode("server.properties", "broker,controller", 1, "/tmp/kraft-combined-logs").Text
+	const local = "advertised.listeners=PLAINTEXT://localhost:9092\n"
+	const zooKeeper = "broker.id=0\nlog.dirs=/tmp/kafka-logs\nzookeeper.connect="
+
+	tests := []struct {
+		name, file, text string
+		wantWarning      bool
+	}{
+		{"untouched", "server.properties", sample + local, false},
+		{"renamed", "kafka1.properties", sample + local, true},
+		{"named host", "server.properties", sample + "advertised.listeners=PLAINTEXT://kafka1:9092\n", true},
+		{"advertises the machine's name", "server.properties", sample, true},
+		{"untouched with ZooKeeper", "server.properties", zooKeeper + "localhost:2181\n", false},
+		{"another ZooKeeper", "server.properties", zooKeeper + "zk1:2181\n", true},
+	}
+	for _, test := range tests {
+		files := []exampleFile{{Name: test.file, Text: test.text}}
+		report := checkFiles(t, files, validate.Options{Release: release.V3_9})
+		if got := hasFinding(report, validate.LogDirInTmp.Slug); got != test.wantWarning {
+			t.Errorf("%s: log-dir-in-tmp reported = %t, want %t", test.name, got, test.wantWarning)
+		}
+	}
+
+	// A sample is in use once its directory is being formatted.
+	source := validate.Source{Path: "server.properties", Text: []byte(sample + local)}
+	findings := validate.CheckBeforeFormatting(source.Text, config.Options{File: source.Path, Release: release.V3_9})
+	if len(findingsOfRule(findings, validate.LogDirInTmp.Slug)) == 0 {
+		t.Errorf("got findings %+v before formatting, want log-dir-in-tmp", findings)
+	}
+
+	meta := validate.Meta{Owner: source.Path, Text: []byte("version=1\nnode.id=1\ncluster.id=x9Vr5NUKQf6WNMfuo6_ETQ\n")}
+	opts := validate.Options{Release: release.V3_9, Metas: []validate.Meta{meta}}
+	report := validate.Check([]validate.Source{source}, opts)
+	if !hasFinding(report, validate.LogDirInTmp.Slug) {
+		t.Errorf("got findings %+v after formatting, want log-dir-in-tmp", report.Findings)
 	}
 }

@@ -61,6 +61,16 @@ func findSuppression(
 	return suppression{}, false
 }
 
+// ignoresEveryRule reports whether the settings, which may be nil, or the file's own comments
+// suppress all rules in a file. An entry that names an old value accepts only one change.
+func ignoresEveryRule(file string, comments []Ignore, settings *Settings) bool {
+	coversFile := func(i Ignore) bool { return i.suppresses(anyRule, file) && i.oldValue() == "" }
+	if slices.ContainsFunc(comments, coversFile) {
+		return true
+	}
+	return settings != nil && slices.ContainsFunc(settings.Ignores, coversFile)
+}
+
 // noteUnknownRules adds a note for each ignore comment whose rule does not exist.
 func (r *Report) noteUnknownRules(comments map[string][]Ignore) {
 	for _, file := range sliceutil.SortedKeys(comments) {

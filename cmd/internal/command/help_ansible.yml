@@ -6,7 +6,10 @@
 #   kraftctl help ansible > kraftctl-render.yml
 #   ansible-playbook -i inventory.ini kraftctl-render.yml \
 #     -e kraftctl_hosts=kafka -e kraftctl_template=roles/kafka/templates/server.properties.j2
-#   kraftctl validate kraftctl-rendered
+#   kraftctl validate --cluster --kafka-version 4.3 kraftctl-rendered
+#
+# Pass your own Kafka version, because the rendered files do not show it. With --cluster, the nodes are
+# compared even if they list different controllers, so render only the hosts of one cluster.
 #
 # Variables (paths are relative to this playbook):
 #   kraftctl_template  The template. For an installed collection, start with ansible_collections/.

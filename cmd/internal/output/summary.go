@@ -109,6 +109,9 @@ func (t *textReport) writeSummary(report *validate.Report) {
 		t.b.WriteString("Nothing was checked.\n")
 	} else {
 		checked := text.Count(files.read, checkedNoun(report.Files))
+		if len(report.Clusters) > 1 {
+			checked += " in " + text.Count(len(report.Clusters), "cluster")
+		}
 		t.printf("Found %s in %s (checked against %s).\n", describeFindings(report), checked, describeRelease(report))
 	}
 

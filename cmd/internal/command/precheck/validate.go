@@ -51,7 +51,7 @@ type validateOptions struct {
 func NewValidate(app *cli.App) *cobra.Command {
 	var o validateOptions
 	cmd := &cobra.Command{
-		Use:     "validate PATH...",
+		Use:     "validate [PATH...]",
 		Aliases: []string{"lint"},
 		Short:   "Check Kafka configuration files for errors and inconsistencies",
 		Long: `Check Kafka configuration files before you deploy them, for example in CI. The command checks each
@@ -61,7 +61,8 @@ each other.
 Each finding (a reported problem) shows the line, the consequence, the fix, and the name of the rule
 that found it. For more about a rule, run 'kraftctl explain RULE'.
 
-PATH is a file, a directory, a glob pattern, or - for standard input. These inputs are supported:
+PATH is a file, a directory, a glob pattern, or - for standard input. The default is the working
+directory. These inputs are supported:
   - *.properties files
   - Docker Compose files, and the output of 'docker inspect'
   - Kubernetes manifests, Strimzi resources, and the output of 'kubectl get -o yaml'
@@ -82,7 +83,7 @@ reads its environment variables. A finding that depends on an assumption is repo
 and states the assumption.
 
 The command works out which nodes belong to the same cluster. To see the grouping, pass --verbose.
-To treat all nodes as one cluster, pass --cluster.
+To treat all nodes as one cluster, pass --cluster. To leave out a spare file, ignore the rule "*" for it.
 
 By default, only the files under PATH are read, except for those in .git. A symbolic link that leads
 elsewhere is listed as not checked. If you trust the configurations, and they refer to environment
@@ -115,7 +116,7 @@ Exit codes:
      code is also 1 if a node was not checked.
   2  no node was checked, the arguments are invalid, the input is too large, or a file that you
      passed cannot be read`,
-		Example: `  kraftctl validate .
+		Example: `  kraftctl validate
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
   helm template kafka charts/kafka --values production.yaml | kraftctl validate -
@@ -130,9 +131,7 @@ Exit codes:
 			}
 			paths := slices.Concat(o.configs, args)
 			if len(paths) == 0 {
-				return cli.UsageError(
-					errors.New("missing PATH: specify a file, a directory, a glob pattern, or - for standard input"),
-					"run 'kraftctl validate --help' for examples")
+				paths = []string{"."}
 			}
 			return runValidate(app, &o, cmd.Flags().Changed, paths)
 		},
