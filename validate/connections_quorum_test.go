@@ -49,6 +49,7 @@ func TestQuorumLists(t *testing.T) {
 		{"IP addresses", "dynamic named", "456", bootstrap + "10.0.0.1:9093,10.0.0.2:9093", ""},
 		{"qualified names", "dynamic named", "456", bootstrap + "kafka1.example.com:9093,kafka2.example.com:9093", ""},
 		{"retired host", "dynamic named", "456", bootstrap + "old:9093,kafka1:9093,kafka2:9093", ""},
+		{"one name for all voters", "dynamic combined", "123", bootstrap + "kraft:9093", ""},
 		{"one name for all", "dynamic named", "456", bootstrap + "kraft:9093", ""},
 	}
 	for _, test := range tests {

@@ -96,6 +96,10 @@ func nearestDir(n *node, dirs []string) int {
 func groupByQuorum(nodes []*node) [][]*node {
 	// A node without known controllers is keyed by its path, so it forms its own group.
 	identical := sliceutil.GroupBy(nodes, func(n *node) string {
+		// Controllers that share one name, such as a Service, have no other address in common.
+		if len(n.voters) == 0 && len(n.bootstrap) == 1 && isNamed(n.bootstrap[0].Host) {
+			return n.bootstrap[0].String()
+		}
 		if controllers := n.knownControllers(); len(controllers) > 0 {
 			return strings.Join(controllers, ",")
 		}
@@ -129,7 +133,7 @@ func groupByQuorum(nodes []*node) [][]*node {
 }
 
 // mergeOverlapping merges each candidate into the earlier group that lists mostly the same
-// controllers, if there is one. All nodes of a candidate must list the same controllers.
+// controllers, if there is one. The first node of a candidate stands for the others.
 func mergeOverlapping(candidates [][]*node) [][]*node {
 	var groups [][]*node
 	index := quorumIndex{byAddress: map[string][]int{}}

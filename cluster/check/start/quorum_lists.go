@@ -14,7 +14,7 @@ var quorumListsCheck = &check.Check{
 	Subject:  "the controller addresses",
 	Rules:    []*finding.Rule{&validate.BootstrapEndpointMismatch.Rule, &validate.VoterEndpointMismatch.Rule},
 	Needs:    facts.KindConfig | facts.KindVoters,
-	Optional: facts.KindMetadataLog | facts.KindDirectories,
+	Wants:    facts.KindMetadataLog | facts.KindDirectories,
 	Linted:   true,
 	EachNode: checkQuorumLists,
 }
