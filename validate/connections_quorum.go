@@ -243,7 +243,7 @@ func (q *quorumSearch) findUnusedAddresses(list quorumList) *mismatch {
 		return nil
 	}
 
-	m := list.mismatch("no controller listens on %s", text.JoinFirstTen(text.Strings(unused)))
+	m := list.mismatch("no controller of this cluster listens on %s", text.JoinFirstTen(text.Strings(unused)))
 	m.voter.HostPort = unused[0]
 	m.leadsNowhere = len(unused) == len(list.entries)
 	if m.leadsNowhere {
@@ -291,7 +291,8 @@ func (q *quorumSearch) findForeignHosts(list quorumList) *mismatch {
 
 	var hosts []string
 	for _, entry := range list.entries {
-		if !isNamed(entry.Host) || q.mayBeControllerHost(entry.Host) {
+		isMalformed := strings.Contains(entry.Host, "@") // Kafka rejects a voter's ID in a bootstrap server
+		if isMalformed || !isNamed(entry.Host) || q.mayBeControllerHost(entry.Host) {
 			return nil
 		}
 		hosts = append(hosts, entry.Host)

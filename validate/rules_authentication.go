@@ -250,6 +250,8 @@ func checkURLNotAllowed(n *node, r *Rule) {
 		url := java.Trim(e.Value)
 		r.at(n, e.Key, "Kafka %s will exit unless a JVM option allows this OAuth URL", n.Release).
 			evidence("%s is %s", e.Key, url).
+			because("Kafka accepts only the OAuth URLs in that option. kraftctl sees only the JVM options "+
+				"that a Compose file or a manifest sets.").
 			severityIf(n.src.Release == nil, finding.Info).
 			advise("Add -D%s=%s to KAFKA_OPTS. Separate multiple URLs with commas.", option, url)
 		return

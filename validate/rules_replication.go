@@ -71,8 +71,11 @@ func (c *cluster) hasFewerBrokers(factor int64) bool {
 	return factor > int64(len(c.brokers)) && !slices.ContainsFunc(c.brokers, isUngrouped)
 }
 
-// onAllBrokers qualifies a fix that is reported for one broker, but applies to each of them.
-func (c *cluster) onAllBrokers() string {
+// whereToSet qualifies a fix that is reported for one node, but applies to each node that uses key.
+func (c *cluster) whereToSet(key string) string {
+	if key == defaultFactorKey && slices.ContainsFunc(c.controllers, (*node).onlyController) {
+		return " on all controllers and brokers"
+	}
 	if len(c.brokers) == 1 {
 		return ""
 	}
@@ -90,8 +93,13 @@ func checkReplicationFactorExceedsBrokers(c *cluster, r *Rule) {
 			continue // reported as an error by consumer-groups-cannot-work
 		}
 
-		// Prefer a broker that sets the key, because its file has a line to point at.
-		explicit := sliceutil.Filter(c.brokers, func(n *node) bool { return n.IsSet(topic.key) })
+		users := c.brokers
+		if topic.key == defaultFactorKey && len(c.brokers) > 0 {
+			users = slices.Concat(c.brokers, c.controllers) // the controllers create the other topics
+		}
+
+		// Prefer a node that sets the key, because its file has a line to point at.
+		explicit := sliceutil.Filter(users, func(n *node) bool { return n.IsSet(topic.key) })
 		if n, factor := findNodeWith(explicit, topic.key, c.hasFewerBrokers); n != nil {
 			reportExcessiveFactor(c, r, n, topic, factor)
 			continue
@@ -108,7 +116,7 @@ func checkReplicationFactorExceedsBrokers(c *cluster, r *Rule) {
 	checkRemoteMetadataFactor(c, r)
 }
 
-// reportExcessiveFactor records the finding for a replication factor of broker n.
+// reportExcessiveFactor records the finding for a replication factor of n.
 func reportExcessiveFactor(c *cluster, r *Rule, n *node, topic topicFactor, factor int64) {
 	value := strconv.FormatInt(factor, 10)
 	if !n.IsSet(topic.key) {
@@ -118,7 +126,7 @@ func reportExcessiveFactor(c *cluster, r *Rule, n *node, topic topicFactor, fact
 		topic.key, value, text.Count(len(c.brokers), "broker")).
 		because(topic.why).
 		severityIf(topic.isOptional && c.profile != Production, finding.Info).
-		advise("Set %s to %d%s, or add brokers.", topic.key, len(c.brokers), c.onAllBrokers())
+		advise("Set %s to %d%s, or add brokers.", topic.key, len(c.brokers), c.whereToSet(topic.key))
 	c.questionGrouping(f)
 }
 
@@ -146,7 +154,7 @@ func checkConsumerGroupsCannotWork(c *cluster, r *Rule) {
 	if n, factor := findNodeWith(c.brokers, offsetsFactorKey, c.hasFewerBrokers); n != nil {
 		f := r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is %d, but the cluster has only %s", factor,
 			text.Count(len(c.brokers), "broker")).
-			advise("Set offsets.topic.replication.factor to %d%s.", len(c.brokers), c.onAllBrokers())
+			advise("Set offsets.topic.replication.factor to %d%s.", len(c.brokers), c.whereToSet(offsetsFactorKey))
 		c.questionGrouping(f)
 	}
 }
@@ -188,8 +196,8 @@ func checkOffsetsReplicationOne(c *cluster, r *Rule) {
 		return
 	}
 
-	f := r.at(n, offsetsFactorKey, "offsets.topic.replication.factor is 1, but default.replication.factor is %d",
-		defaultFactor)
+	f := r.at(n, offsetsFactorKey, "%s is 1, but other topics get %d replicas by default",
+		offsetsFactorKey, defaultFactor)
 	f.Fix = finding.Fixf("Set %s to %d on all brokers.", offsetsFactorKey, factor).
 		Thenf("If __consumer_offsets already exists, add replicas to it with kafka-reassign-partitions.sh.")
 	if ref != n {
@@ -274,7 +282,7 @@ func checkMinISRNoSpare(n *node, r *Rule) {
 		if s.isr == s.factor && s.factor > 1 {
 			key := n.firstSetKey(s.isrKey, s.factorKey)
 			r.at(n, key, "%s and %s are both %d", s.isrKey, s.factorKey, s.isr).
-				advise("Set %s to %d.", s.isrKey, s.factor-1)
+				advise("Set %s to %d on every node that sets it.", s.isrKey, s.factor-1)
 		}
 	}
 }

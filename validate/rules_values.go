@@ -95,12 +95,12 @@ func checkRefusedAtStart(n *node, r *Rule) {
 			r.at(n, late.Key, "%s", late.Headline).
 				evidence("Kafka's error: %s", late.Message).
 				severityIf(late.WorkedBefore && isVersionGuessed, finding.Warning).
-				advise("%s", late.Hint)
+				advise("%s", text.Sentence(late.Hint))
 		} else {
 			r.at(n, late.Key, "%s", late.Headline).
 				evidence("Kafka's error: %s", late.Message).
 				because("The node will start, but clients will not be able to use this listener.").
-				advise("%s", late.Hint)
+				advise("%s", text.Sentence(late.Hint))
 		}
 	}
 

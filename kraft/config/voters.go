@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -67,9 +68,12 @@ func (c *checker) parseBootstrapServer(entry string, _ Position) (string, *Probl
 		subject = "{} for the configuration {}"
 	}
 
+	hint := fmt.Sprintf("write %q as host:port in %s, with commas between entries", entry, bootstrapKey)
+	if strings.Contains(entry, "@") {
+		hint = "remove the node ID and the @ from each entry of " + bootstrapKey
+	}
 	malformed := newProblem(
-		"Failed to parse host name from "+subject+`. Each entry should be in the form "{host}:{port}"`,
-		fmt.Sprintf("write %q as host:port in controller.quorum.bootstrap.servers, with commas between entries", entry))
+		"Failed to parse host name from "+subject+`. Each entry should be in the form "{host}:{port}"`, hint)
 	_, problem := c.parseAddress(bootstrapKey, entry, malformed)
 	return entry, problem
 }
