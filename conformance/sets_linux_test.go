@@ -174,6 +174,25 @@ var operatorEdits = []setEdit{
 		outcome: outcomeFailover,
 	},
 	{
+		name: "one-broker-has-no-jaas-config", layout: dynamicDedicated,
+		changes: []fileChange{
+			onBrokers.replace(`CLIENT:PLAINTEXT`, "CLIENT:PLAINTEXT,PARTNER:SASL_PLAINTEXT"),
+			onBrokers.replace(`,CLIENT://([\w.]+):9094`, "$0,PARTNER://$1:9095"),
+			onBrokers.add("sasl.enabled.mechanisms=SCRAM-SHA-512"),
+			nodeIDs{4, 5}.add("listener.name.partner.scram-sha-512.sasl.jaas.config=" +
+				"org.apache.kafka.common.security.scram.ScramLoginModule required;"),
+		},
+		outcome: outcomeRefuses,
+	},
+	{
+		name: "brokers-keep-zookeeper-keys", layout: dynamicDedicated,
+		changes: []fileChange{
+			onBrokers.replace(`node.id=(\d)`, "$0\nbroker.id=$1"),
+			onBrokers.add("zookeeper.connect=zookeeper.prod.example.net:2181", "inter.broker.protocol.version=3.9"),
+		},
+		outcome: outcomeWorks,
+	},
+	{
 		name: "voters-include-planned-controllers", layout: staticDedicated,
 		changes: []fileChange{
 			onBothRoles.set(votersKey, prodVoters+",7@kafka7.prod.example.net:9093,8@kafka8.prod.example.net:9093"),
