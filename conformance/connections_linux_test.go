@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -107,9 +106,10 @@ func TestConnections(t *testing.T) {
 }
 
 // A namedCluster has controllers 1 and 2, and brokers 3 and 4, in one JVM. Node N binds only to
-// kafkaN, which is 127.0.0.1N, so that localhost leads to no other node, as on separate machines.
+// kafkaN, which is a machine of its own in the hostTable.
 type namedCluster struct {
 	host     *jvmHost
+	names    hostTable
 	nodes    []*node
 	seed     string
 	attempts int
@@ -131,9 +131,9 @@ func startNamedCluster(t *testing.T, isDynamic bool) *namedCluster {
 	nodes[1].set("controller.quorum.election.timeout.ms", "3600000")
 	nodes[1].set("controller.quorum.fetch.timeout.ms", "3600000")
 
-	hosts := "127.0.0.1 localhost\n"
+	names := hostTable{}
 	for _, n := range nodes {
-		hosts += fmt.Sprintf("127.0.0.1%d kafka%[1]d\n", n.id)
+		names.addMachine(n.id, fmt.Sprint("kafka", n.id))
 		listeners := fmt.Sprintf("CONTROLLER://kafka%d:%d", n.id, controllerPort)
 		if n.isBroker() {
 			listeners = fmt.Sprintf("PLAINTEXT://kafka%d:%d,EXTERNAL://kafka%d:%d",
@@ -162,10 +162,9 @@ func startNamedCluster(t *testing.T, isDynamic bool) *namedCluster {
 		n.format(t, args...)
 	}
 
-	hostsFile := filepath.Join(t.TempDir(), "hosts")
-	mustWriteFile(t, hostsFile, hosts, 0o644)
 	c := &namedCluster{
-		host:  newHost(t, k, "-Djdk.net.hosts.file="+hostsFile),
+		host:  newHost(t, k, names.jvmFlag(t)),
+		names: names,
 		nodes: nodes,
 		seed:  fmt.Sprint("kafka3:", externalPort),
 	}
@@ -186,11 +185,7 @@ func (c *namedCluster) tryMutant(t *testing.T, m connectionMutant) {
 
 	healthy := mustReadFile(t, n.conf)
 	replacement := strings.ReplaceAll(m.replacement, "UNUSED", fmt.Sprint(freePort(t)))
-	mutated := regexp.MustCompile(m.pattern).ReplaceAllString(healthy, replacement)
-	if mutated == healthy {
-		t.Fatalf("%s: %q matches nothing", m.name, m.pattern)
-	}
-	mustWriteFile(t, n.conf, mutated, 0o644)
+	mustWriteFile(t, n.conf, mustReplacePattern(t, healthy, m.pattern, replacement), 0o644)
 	c.restart(t, affected...)
 	if m.voterHost != "" {
 		c.switchToVoterHost(t, m.voterHost)
@@ -215,6 +210,16 @@ func (c *namedCluster) tryMutant(t *testing.T, m connectionMutant) {
 	mustWriteFile(t, n.conf, healthy, 0o644)
 	c.restart(t, affected...)
 	c.mustWrite(t)
+}
+
+// mustReplacePattern replaces all matches of a pattern, and fails the test if that changes nothing.
+func mustReplacePattern(t *testing.T, text, pattern, replacement string) string {
+	t.Helper()
+	changed := regexp.MustCompile(pattern).ReplaceAllString(text, replacement)
+	if changed == text {
+		t.Fatalf("replacing %q with %q changes nothing in:\n%s", pattern, replacement, text)
+	}
+	return changed
 }
 
 func mustReportRule(t *testing.T, rule string, args ...string) {
@@ -292,10 +297,14 @@ func (c *namedCluster) switchToVoterHost(t *testing.T, host string) {
 
 func (c *namedCluster) connect(t *testing.T) *kgo.Client {
 	t.Helper()
-	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, strings.Replace(address, "kafka", "127.0.0.1", 1))
-	}
-	return connect(t, c.seed, kgo.Dialer(dial), kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(200*time.Millisecond),
+	return connectByName(t, c.names, c.seed)
+}
+
+// connectByName returns a client that resolves names with a table. It writes each record to the
+// partition that the record specifies, and retries quickly.
+func connectByName(t *testing.T, names hostTable, seed string) *kgo.Client {
+	t.Helper()
+	return connect(t, seed, names.dialer(), kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(200*time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProduceRequestTimeout(2*time.Second))
 }
 
@@ -309,7 +318,25 @@ func (c *namedCluster) write(t *testing.T) error {
 
 	c.attempts++
 	topic := fmt.Sprint("attempt-", c.attempts)
-	request := newCreateTopicRequest(topic, map[string]string{"min.insync.replicas": "2"}, []int32{3, 4}, []int32{4, 3})
+	err := writeThroughEachBroker(ctx, client, topic, 3, 4)
+	if err == nil {
+		c.written = append(c.written, topic)
+	}
+	return err
+}
+
+// writeThroughEachBroker creates a topic in which each broker leads one partition. It then writes
+// a record to each partition, which all the brokers must replicate.
+func writeThroughEachBroker(ctx context.Context, client *kgo.Client, topic string, brokers ...int32) error {
+	var assignment [][]int32
+	var records []*kgo.Record
+	for i := range brokers {
+		assignment = append(assignment, slices.Concat(brokers[i:], brokers[:i]))
+		records = append(records, &kgo.Record{Topic: topic, Partition: int32(i)})
+	}
+
+	configs := map[string]string{"min.insync.replicas": fmt.Sprint(len(brokers))}
+	request := newCreateTopicRequest(topic, configs, assignment...)
 	response, err := request.RequestWith(ctx, client.SeedBrokers()[0])
 	if err != nil {
 		return err
@@ -317,12 +344,7 @@ func (c *namedCluster) write(t *testing.T) error {
 	if err := responseError(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage); err != nil {
 		return err
 	}
-
-	err = client.ProduceSync(ctx, &kgo.Record{Topic: topic}, &kgo.Record{Topic: topic, Partition: 1}).FirstErr()
-	if err == nil {
-		c.written = append(c.written, topic)
-	}
-	return err
+	return client.ProduceSync(ctx, records...).FirstErr()
 }
 
 func (c *namedCluster) mustWrite(t *testing.T) {

@@ -109,13 +109,11 @@ func hostsFlag(t *testing.T, names ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var hosts strings.Builder
-	for _, name := range append([]string{"localhost", machine}, names...) {
-		hosts.WriteString("127.0.0.1 " + name + "\n")
+	hosts := hostTable{}
+	for _, name := range append([]string{machine}, names...) {
+		hosts[name] = "127.0.0.1"
 	}
-	file := filepath.Join(t.TempDir(), "hosts")
-	mustWriteFile(t, file, hosts.String(), 0o644)
-	return "-Djdk.net.hosts.file=" + file
+	return hosts.jvmFlag(t)
 }
 
 // loggingFlags returns the JVM flags that send log messages of at least the given level to
