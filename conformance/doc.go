@@ -26,6 +26,11 @@
 //
 //	go test -tags conformance ./conformance -run 'TestStarts$' -v -seed 1000 -n 100
 //
+// TestSets compares validate with the behavior of a whole cluster after one edit to its files.
+// To keep the files of the sets:
+//
+//	go test -tags conformance ./conformance -run 'TestSets$' -v -artifacts -outputdir /tmp
+//
 // TestLifecycle runs ensure before every start of a node while a cluster goes through
 // random operations and failures. Whenever ensure blocks a node, the test starts Kafka anyway,
 // and fails unless that start causes harm. lifecycle_test.go lists the environment variables
@@ -50,6 +55,6 @@
 // the JVM of a jvmHost instead, and newTieredCluster starts one with tiered storage. Tests
 // poll for asynchronous results with eventually.
 //
-// Servers listen only on 127.0.0.1, and every server is stopped by its process ID. A test with
-// parallel subtests also calls t.Parallel, so that other tests can run while it waits for Kafka.
+// Servers listen only on loopback addresses, and every server is stopped by its process ID. A test
+// with parallel subtests also calls t.Parallel, so that other tests can run while it waits for Kafka.
 package conformance
