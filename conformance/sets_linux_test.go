@@ -378,6 +378,11 @@ var operatorEdits = []setEdit{
 		outcome: outcomeWorks,
 	},
 	{
+		name: "brokers-do-not-map-the-controller-listener", layout: staticDedicated,
+		changes: []fileChange{onBrokers.replace(`CONTROLLER:PLAINTEXT,`, "")},
+		outcome: outcomeRefuses,
+	},
+	{
 		name: "voters-include-planned-controllers", layout: staticDedicated,
 		changes: []fileChange{
 			onBothRoles.set(votersKey, prodVoters+",7@kafka7.prod.example.net:9093,8@kafka8.prod.example.net:9093"),
