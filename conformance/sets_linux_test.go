@@ -381,6 +381,7 @@ var operatorEdits = []setEdit{
 		name: "brokers-do-not-map-the-controller-listener", layout: staticDedicated,
 		changes: []fileChange{onBrokers.replace(`CONTROLLER:PLAINTEXT,`, "")},
 		outcome: outcomeRefuses,
+		failure: `not found in listener.security.protocol.map`,
 	},
 	{
 		name: "voters-include-planned-controllers", layout: staticDedicated,
