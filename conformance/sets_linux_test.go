@@ -356,6 +356,8 @@ var operatorEdits = []setEdit{
 		outcome: outcomeFailover,
 		failure: `cannot write to a topic with the defaults`,
 		symptom: `NotEnoughReplicasException`,
+
+		knownLimitation: "an operator may prefer durability to availability, so this is only a suggestion",
 	},
 	{
 		name: "one-broker-has-no-jaas-config", layout: dynamicDedicated,
