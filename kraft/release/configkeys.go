@@ -161,6 +161,11 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 	return best, best != ""
 }
 
+// IsUnknownConfigKey reports whether no known release reads a key, not even through a built-in plugin.
+func IsUnknownConfigKey(name string) bool {
+	return len(configKeyRows(name)) == 0 && !IsReadOutsideConfigDef(name)
+}
+
 // configKeyRows returns all definitions of a key, sorted by release.
 func configKeyRows(name string) []ConfigKey {
 	// The generated table configKeys is sorted by name, and then by release.

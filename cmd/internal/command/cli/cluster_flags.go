@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -36,7 +37,7 @@ func (f *ClusterFlags) Register(app *App, cmd *cobra.Command) {
 
 // Open calls [source.Open] with args and the values of --config and --set.
 func (f *ClusterFlags) Open(ctx context.Context, app *App, args source.Args) (*source.Set, error) {
-	overrides, err := f.overrides.Properties()
+	overrides, err := f.overrides.Properties(app, f.kafkaVersion, slices.Concat(args.Names, f.Configs)...)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +48,7 @@ func (f *ClusterFlags) Open(ctx context.Context, app *App, args source.Args) (*s
 
 // Needs describes what to collect about set, and detects the Kafka version for it.
 func (f *ClusterFlags) Needs(app *App, set *source.Set, kinds facts.Kinds) (collect.Needs, error) {
-	overrides, err := f.overrides.Properties()
+	overrides, err := f.overrides.Properties(app, f.kafkaVersion, set.InstallationPaths...)
 	if err != nil {
 		return collect.Needs{}, err
 	}

@@ -47,10 +47,16 @@ func (o *ConfigOptions) Register(cmd *cobra.Command) {
 	}
 }
 
+// DeferKeyError makes [ConfigOptions.Read] pass the error for a misspelled key in --set to report,
+// and continue. Such a key then has no effect, as in Kafka.
+func (o *ConfigOptions) DeferKeyError(report func(error)) {
+	o.overrides.deferKeyError = report
+}
+
 // Read returns the configuration file and the overrides. The file is read only once,
 // because it can be a pipe.
 func (o *ConfigOptions) Read(app *App) (*source.ConfigFile, []config.Property, error) {
-	overrides, err := o.overrides.Properties()
+	overrides, err := o.overrides.Properties(app, o.KafkaVersion, o.File)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -6,13 +6,20 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Overrides holds the values of the --set flag, which corresponds to --override of
 // kafka-server-start.sh.
 type Overrides struct {
 	values []string // each as key=value
+
+	// deferKeyError, if set, receives the error for a misspelled key in place of the caller.
+	deferKeyError func(error)
+	// areKeysAccepted keeps a later call of Properties from reporting the same keys again.
+	areKeysAccepted bool
 }
 
 // Register adds the flag to a command.
@@ -21,8 +28,12 @@ func (o *Overrides) Register(cmd *cobra.Command) {
 		"override a setting in the configuration file, as `key=value` (repeatable)")
 }
 
-// Properties returns the overrides in the order in which they were passed.
-func (o *Overrides) Properties() ([]config.Property, error) {
+// IsPassed reports whether the command line has the flag.
+func (o *Overrides) IsPassed() bool { return len(o.values) > 0 }
+
+// Properties returns the overrides in the order in which they were passed. A misspelled key is
+// an error. versionFlag and paths determine the Kafka version, as for [App.KafkaRelease].
+func (o *Overrides) Properties(app *App, versionFlag string, paths ...string) ([]config.Property, error) {
 	var properties []config.Property
 	for i, setting := range o.values {
 		key, value, found := strings.Cut(setting, "=")
@@ -33,5 +44,43 @@ func (o *Overrides) Properties() ([]config.Property, error) {
 		}
 		properties = append(properties, config.Property{Key: key, Value: value})
 	}
+
+	if o.areKeysAccepted {
+		return properties, nil
+	}
+	if err := checkKeys(app, properties, kafkaversion.Sources{Flag: versionFlag, Paths: paths}); err != nil {
+		if o.deferKeyError == nil {
+			return nil, err
+		}
+		o.deferKeyError(err)
+	}
+	o.areKeysAccepted = true
 	return properties, nil
+}
+
+// checkKeys returns an error for the first key that no Kafka version reads, but that resembles a
+// key of the node's version. Any other unknown key may belong to a plugin or to a distribution.
+func checkKeys(app *App, overrides []config.Property, sources kafkaversion.Sources) error {
+	for _, override := range overrides {
+		if !release.IsUnknownConfigKey(override.Key) {
+			continue
+		}
+
+		detected, _ := app.DetectKafkaVersion(sources) // the command reports an invalid version
+		version := detected.Release
+		similar, isSimilar := release.SimilarConfigKey(version, override.Key)
+		if !isSimilar {
+			continue
+		}
+
+		if version.IsFuture() {
+			app.Notes().Advise(fmt.Sprintf("--set has the key %q, which resembles %s; assuming that the key "+
+				"is new in Kafka %s", override.Key, similar, version))
+			continue
+		}
+		err := fmt.Errorf("--set has the unknown key %q, which resembles %s", override.Key, similar)
+		return UsageError(err, "rename the key to "+similar+"; if the key belongs to a plugin, omit it, "+
+			"because kraftctl does not need the value")
+	}
+	return nil
 }

@@ -110,7 +110,7 @@ type preflightReport struct {
 
 // run predicts what happens when the nodes that args refer to start, and prints the result.
 func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string) error {
-	overrides, err := o.overrides.Properties()
+	overrides, err := o.overrides.Properties(app, o.kafkaVersion, slices.Concat(args, o.configs)...)
 	if err != nil {
 		return err
 	}

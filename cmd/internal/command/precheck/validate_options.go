@@ -23,7 +23,7 @@ func (o *validateOptions) configureLinter(
 	if err := checkIgnoredRules(o.Ignored); err != nil {
 		return kafkaversion.Result{}, err
 	}
-	overrides, err := o.overrides.Properties()
+	overrides, err := o.overrides.Properties(app, o.kafkaVersion, paths...)
 	if err != nil {
 		return kafkaversion.Result{}, err
 	}

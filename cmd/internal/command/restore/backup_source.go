@@ -28,7 +28,7 @@ import (
 func (f *backupFlags) openSource(app *cli.App, args []string, checkDirs func(...string) error) (*backup.Source, error) {
 	paths, configArgs := source.SplitNodeConfigs(args)
 	configs := slices.Concat(f.configs, configArgs)
-	overrides, err := f.overrides.Properties()
+	overrides, err := f.overrides.Properties(app, f.kafkaVersion, configs...)
 	if err != nil {
 		return nil, err
 	}
@@ -62,8 +62,8 @@ func (f *backupFlags) openSource(app *cli.App, args []string, checkDirs func(...
 // dropRepeatedNode handles a node that was passed both as a configuration file and as log directories.
 // It removes one of the two from f.configs or from args, and returns the remaining arguments.
 func (f *backupFlags) dropRepeatedNode(app *cli.App, args []string) []string {
-	// An override can move the log directories. openSource reports an invalid one.
-	if overrides, err := f.overrides.Properties(); err != nil || len(overrides) > 0 {
+	// An override can move the log directories.
+	if f.overrides.IsPassed() {
 		return args
 	}
 

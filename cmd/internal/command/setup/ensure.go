@@ -28,6 +28,7 @@ that file, ensure recreates the file and keeps the data.
 
 If no directory has to be formatted, an invalid input that only formatting needs causes at most a
 warning. Examples are the Kafka version, --add-scram-file and the flags that set up the quorum.
+The same applies to a misspelled key in --set.
 
 If Kafka will merely fail to start or become ready, ensure prints a warning and exits with code 0.
 It blocks the start only in these cases:
@@ -68,7 +69,7 @@ empty disk waits for an existing cluster.
 With --strict, any warning blocks the start, and nothing is formatted. These warnings are exempt,
 because a correct setup can cause them:
   - --add-scram has no effect on this node, or --add-scram-file is unreadable and not needed.
-  - A setting has an unknown value, and Kafka is newer than kraftctl.
+  - A setting has an unknown key or value, and Kafka is newer than kraftctl.
   - A setting that formatting does not need has an unresolved config provider reference.
   - node.id or process.roles was taken from the log directories.
 
@@ -149,6 +150,9 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	} {
 		cli.DeferParseError(flags.Lookup(name), o.addInputError)
 	}
+
+	// Kafka ignores a misspelled --override, so a formatted node may have run with the mistake for years.
+	o.config.DeferKeyError(o.addInputError)
 }
 
 // addInputError records the fault of an input that only formatting needs.
