@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -191,6 +192,29 @@ func ancestors(dir string) []string {
 		dirs = append(dirs, parent)
 	}
 	return dirs
+}
+
+// checkNotDefaultByMistake rejects an unformatted directory that the node would use only because
+// the key for its directories is misspelled.
+func (r *Request) checkNotDefaultByMistake(dir string) error {
+	if r.Exact {
+		return nil // Kafka's tool does not make this check.
+	}
+	misspelling, isMisspelled := r.Node.MisspelledDirectoryKey(dir)
+	if !isMisspelled {
+		return nil
+	}
+
+	// Renaming the key would move a node away from the data that it already has in dir.
+	partitions, _ := datadir.Partitions(fsx.Dir(r.Node.Disk, dir))
+	if _, err := r.Node.Disk.Stat(fsx.Join(dir, metalog.PartitionDir)); err == nil || len(partitions) > 0 {
+		return nil
+	}
+
+	hint := fmt.Sprintf("rename %s to %s; if the node is meant to use the default directory, set log.dirs=%s instead",
+		misspelling.Key, misspelling.Intended, dir)
+	return r.configErrorf(misspelling.Key, hint, "cannot format the default log directory %s, because %s is "+
+		"misspelled as %s", dir, misspelling.Intended, misspelling.Key)
 }
 
 // checkOutsideOtherNodes rejects a new directory inside another node's log directory,

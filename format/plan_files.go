@@ -32,6 +32,9 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 			continue
 		}
 
+		if err := p.checkNotDefaultByMistake(dir); err != nil {
+			return err
+		}
 		if err := p.checkOutsideOtherNodes(dir); err != nil {
 			return err
 		}

@@ -114,8 +114,8 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 			return r.applyDecision(ctx, cluster, plannedFormatting{}, decision, nil)
 		}
 	}
-	if waiting, mustWait := errors.AsType[*waitError](err); mustWait {
-		return r.applyDecision(ctx, cluster, formatting, waiting.decision, nil)
+	if blocked, isBlocked := errors.AsType[*decisionError](err); isBlocked {
+		return r.applyDecision(ctx, cluster, formatting, blocked.decision, nil)
 	}
 	if err != nil {
 		return Result{}, err
@@ -131,8 +131,8 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 // isRefusal reports whether an error from planning means that the node cannot be formatted in its present
 // state. Another process that works on the same directories is no reason to refuse.
 func isRefusal(err error) bool {
-	_, mustWait := errors.AsType[*waitError](err)
-	return mustWait || fault.KindOf(err) == fault.Conflict && !isConcurrentRun(err)
+	_, isBlocked := errors.AsType[*decisionError](err)
+	return isBlocked || fault.KindOf(err) == fault.Conflict && !isConcurrentRun(err)
 }
 
 // isConcurrentRun reports whether another process is formatting the same node, or has just done so.

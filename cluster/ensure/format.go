@@ -79,6 +79,10 @@ func (r *Request) planFormatting(ctx context.Context, cluster *facts.Cluster) (p
 		return plannedFormatting{}, err
 	}
 
+	if decision, isRefused := start.RefuseDefaultDirectory(cluster); isRefused {
+		return plannedFormatting{}, &decisionError{decision: decision}
+	}
+
 	if r.Format.ClusterID != Auto {
 		req.ClusterID = cluster.ExpectedClusterID(stored)
 	}

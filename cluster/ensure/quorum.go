@@ -82,7 +82,7 @@ func usageError(err error, hint string) error {
 
 // resolveAuto replaces "auto" in a request: it sets the cluster ID, and whether the node
 // bootstraps a new cluster or joins one. It returns a sentence that explains the choice, or a
-// [*waitError] if the choice depends on controllers that are not running.
+// [*decisionError] if the choice depends on controllers that are not running.
 func (r *Request) resolveAuto(
 	ctx context.Context, cluster *facts.Cluster, req *format.Request,
 ) (explanation string, err error) {
@@ -188,17 +188,18 @@ func (r *Request) decideBootstrap(
 		return start.AwaitCluster(cluster, facts.ReasonOf(cause, err))
 	})
 	if decision.Action != start.Format {
-		return quorum.Decision{}, &waitError{decision: decision}
+		return quorum.Decision{}, &decisionError{decision: decision}
 	}
 	return choice, err
 }
 
-// waitError reports that formatting cannot be planned until other nodes are running.
-type waitError struct {
-	decision start.Decision // its action is [start.Wait], or [start.Refuse] if there are no such nodes
+// decisionError reports that formatting cannot be planned until other nodes are running, or until
+// the operator has acted.
+type decisionError struct {
+	decision start.Decision // its action is [start.Wait] or [start.Refuse]
 }
 
-func (e *waitError) Error() string { return e.decision.Blockers[0].Message }
+func (e *decisionError) Error() string { return e.decision.Blockers[0].Message }
 
 // askForClusterID sets cluster.ReportedClusterIDs if --cluster-id is "auto" and the ID therefore
 // comes from the node's disk, which may be the wrong one.

@@ -238,8 +238,9 @@ func (c *checker) readRemainingFields() {
 	c.UnstableFeatureVersions = c.Bool("unstable.feature.versions.enable") ||
 		c.Bool("unstable.metadata.versions.enable")
 
+	c.hasImageLogDirs = c.opts.HasImageLogDirs
 	c.LogDirs, _ = c.effectiveLogDirs()
-	if dir, ok := c.Text("metadata.log.dir"); ok {
+	if dir, ok := c.Text(metadataDirKey); ok {
 		c.MetadataLogDir = dir
 	} else if len(c.LogDirs) > 0 {
 		c.MetadataLogDir = c.LogDirs[0]

@@ -33,6 +33,9 @@ type Options struct {
 	// The user cannot open that text, so the result has no positions.
 	FromVariables bool
 
+	// HasImageLogDirs is true if that image has added its own default for log.dirs to the text.
+	HasImageLogDirs bool
+
 	// Unknown lists keys whose values cannot be determined. Checks that read them are skipped.
 	Unknown []string
 

@@ -39,6 +39,7 @@ const (
 const (
 	logDirsKey        = "log.dirs"
 	logDirKey         = "log.dir"
+	metadataDirKey    = "metadata.log.dir"
 	cordonedKey       = "cordoned.log.dirs"
 	dedupeBufferKey   = "log.cleaner.dedupe.buffer.size"
 	cleanerThreadsKey = "log.cleaner.threads"

@@ -81,6 +81,8 @@ type Node struct {
 	unresolvedRefs map[string]string // for each key, a reference that its provider did not resolve
 	resolved       map[string]string // see Verdict.Resolved
 
+	hasImageLogDirs bool // see Options.HasImageLogDirs
+
 	readFile func(name string) ([]byte, error) // see Options.ReadFile
 	findJVM  func(*Node) JVM                   // see Options.FindJVM
 }

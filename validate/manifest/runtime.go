@@ -97,13 +97,7 @@ func (l Launcher) DefaultClusterID() string { return l.family.defaultClusterID }
 func (l Launcher) Generate(
 	environ []string, mounted []byte, readFile func(name string) ([]byte, error),
 ) (properties []byte, unread []error) {
-	var env settings
-	for _, entry := range slices.Sorted(slices.Values(environ)) {
-		if name, value, _ := strings.Cut(entry, "="); strings.HasPrefix(name, VariablePrefix) {
-			env = append(env, setting{name: name, value: value})
-		}
-	}
-
+	env := kafkaVariables(environ)
 	config := l.family.configure(imageInput{env: env, file: &configFile{text: mounted}})
 	unread = addSecrets(&config.generated, env, readFile)
 
@@ -115,6 +109,25 @@ func (l Launcher) Generate(
 		properties = fmt.Appendf(properties, "\n%s=%s", property.name, property.value)
 	}
 	return properties, unread
+}
+
+// AddsLogDirs reports whether the image sets log.dirs to its own default, because no variable in
+// environ sets that key.
+func (l Launcher) AddsLogDirs(environ []string) bool {
+	env := kafkaVariables(environ)
+	config := l.family.configure(imageInput{env: env, file: &configFile{}})
+	return !env.isSet("KAFKA_LOG_DIRS") && config.generated.isSet("log.dirs")
+}
+
+// kafkaVariables returns the entries of environ that start with [VariablePrefix], sorted by name.
+func kafkaVariables(environ []string) settings {
+	var env settings
+	for _, entry := range slices.Sorted(slices.Values(environ)) {
+		if name, value, _ := strings.Cut(entry, "="); strings.HasPrefix(name, VariablePrefix) {
+			env = append(env, setting{name: name, value: value})
+		}
+	}
+	return env
 }
 
 // addSecrets completes props with the truststore and the passwords in secretsDir.

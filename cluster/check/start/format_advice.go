@@ -43,8 +43,12 @@ func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *facts.Directory) find
 		return awaitLeaderFix(p, n, fix)
 	}
 	flags := append(joinFlags(n), "--first-deployment-until", quorum.Past)
-	return fix.Casef("If the node or the disk is new in an existing cluster").
-		Then(formatSteps(p, n, dir, autoClusterID, flags...))
+	fix = fix.Casef("If the node or the disk is new in an existing cluster")
+	if usesKafkaDefault(n, dir) {
+		// See RefuseDefaultDirectory.
+		fix = fix.Thenf("Set log.dirs in %s to a directory on a persistent disk.", n.SettingsLocation())
+	}
+	return fix.Then(formatSteps(p, n, dir, autoClusterID, flags...))
 }
 
 // awaitLeaderFix returns the options for the empty disk of a controller while the quorum has no leader.

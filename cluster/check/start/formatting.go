@@ -167,14 +167,12 @@ func unformattedFinding(p *check.Pass, n *check.Node, dir *facts.Directory) find
 	place := finding.Place{File: dir.Path}
 	formatDisk := formatEmptyDiskFix(p, n, dir)
 	nested := ownNestedLogDirs(n, dir)
-	misspelled, intended := misspelledDirectoryKey(n)
+	misspelling, isMisspelled := n.MisspelledDirectoryKey(dir.Path)
 
 	var f finding.Finding
 	switch {
-	case misspelled != "" && !dir.HasData:
-		f = loading.NotFormatted.At(place, "%s is misspelled as %s, so Kafka would use its default log directory",
-			intended, misspelled)
-		f.Fix = finding.Fixf("Rename %s to %s in %s.", misspelled, intended, n.File)
+	case isMisspelled && !dir.HasData:
+		f = misspelledDirectoryFinding(n, dir, misspelling)
 	case len(nested) > 0 && !dir.HasMetadataLog:
 		f = loading.NotFormatted.At(place, "the log directory is not formatted, but its subdirectory %s is", nested[0])
 		f.Fix = correctLogDirFix(n, dir, nested[0])
@@ -190,22 +188,6 @@ func unformattedFinding(p *check.Pass, n *check.Node, dir *facts.Directory) find
 		f.Fix = finding.Fixf("Mount the disk.").Then(formatDisk)
 	}
 	return f
-}
-
-// misspelledDirectoryKey returns a key that resembles log.dirs or log.dir, if the node sets neither and
-// therefore uses Kafka's default directory.
-func misspelledDirectoryKey(n *check.Node) (misspelled, intended string) {
-	directoryKeys := []string{"log.dirs", "log.dir"}
-	if !n.Facts.HasConfigFile() || slices.ContainsFunc(directoryKeys, n.IsSet) {
-		return "", ""
-	}
-
-	for _, entry := range n.Props.Entries() {
-		if similar, _ := release.SimilarConfigKey(n.Release, entry.Key); slices.Contains(directoryKeys, similar) {
-			return entry.Key, similar
-		}
-	}
-	return "", ""
 }
 
 // ownNestedLogDirs returns the names of the subdirectories of dir that are formatted for the node,

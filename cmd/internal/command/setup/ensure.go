@@ -37,6 +37,8 @@ It blocks the start only in these cases:
   - The broker would discard topic records that may exist nowhere else.
   - A dedicated broker has replicas that neither its metadata log nor the leader's snapshot lists.
   - The directory with a partition's only replica is unmounted, empty or no longer in log.dirs.
+  - The default log directory is empty, and a key such as log.dirs is misspelled.
+  - Kafka's default log directory is empty after the time in --first-deployment-until.
   - A node that has already run needs formatting, but Kafka would exit for another reason.
   - A disk is empty while an existing cluster is down (see --first-deployment-until below).
   - A controller has lost its metadata log, and the quorum has no leader.
@@ -49,7 +51,7 @@ It blocks the start only in these cases:
 To start the node anyway, pass the token from the error message to --allow. A token applies to one
 finding on one node, and expires at the end of the next day (UTC). There is no token for a log
 directory that contradicts --cluster-id or node.id, for a metadata log in the wrong directory, or
-for an unfinished recovery.
+for an unfinished recovery. To have the default log directory formatted, name it in log.dirs.
 
 With --cluster-id auto, ensure compares the cluster ID on disk with that of the controllers that
 respond within 2 seconds.

@@ -46,6 +46,9 @@ The findings of 'kraftctl validate' about the file's syntax and directories are 
 warnings. A cluster ID with white space or control characters is refused for an empty disk,
 unless the running controllers already have that ID.
 
+If no log directory is configured and a key resembles log.dirs, log.dir or metadata.log.dir, the
+default directory is not formatted. Correct the key, or set log.dirs to the default directory.
+
 Exit codes:
   0  the directories were formatted, or were skipped because of --ignore-formatted
   2  invalid arguments or configuration
