@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 	"unicode"
 
@@ -103,18 +102,6 @@ func FindInvisibleCharacter(id string) (character rune, found bool) {
 		}
 	}
 	return 0, false
-}
-
-// IsPortableToAnyVersion reports whether the request can be carried out without knowing the
-// Kafka version. The version decides the file layout and the default metadata.version, so
-// the request must determine both.
-func (r *Request) IsPortableToAnyVersion() bool {
-	setsMetadataVersion := func(feature string) bool {
-		name, _, _ := strings.Cut(feature, "=")
-		return strings.TrimSpace(name) == release.MetadataVersionFeature
-	}
-	hasMetadataVersion := r.ReleaseVersion != nil || slices.ContainsFunc(r.Features, setsMetadataVersion)
-	return r.Portable && hasMetadataVersion
 }
 
 // hasBehavior reports whether the requested Kafka version is in the range of versions

@@ -20,7 +20,7 @@ import (
 func (p *Plan) addWarnings() {
 	p.warnClusterID()
 	p.warnScram()
-	if p.Portable {
+	if p.Portable && !p.SetsMetadataVersion() {
 		p.warnUnportableVersion()
 	}
 
@@ -105,7 +105,7 @@ func (p *Plan) writesBootstrapRecords() bool {
 	})
 }
 
-// warnUnportableVersion warns if the previous Kafka version does not support the chosen
+// warnUnportableVersion warns if the previous Kafka version does not support the default
 // metadata.version.
 func (p *Plan) warnUnportableVersion() {
 	previous := p.Release - 1 // Releases are numbered consecutively.

@@ -122,10 +122,11 @@ func (r *Request) planFormatting(ctx context.Context, cluster *facts.Cluster) (p
 // newFormatRequest combines the flags with the node's Kafka version and configuration. stored
 // is the current state of the node's disks.
 func (r *Request) newFormatRequest(stored *facts.Node) (format.Request, error) {
-	version, err := r.formattingVersion(stored)
+	req, err := r.chooseLayout(stored)
 	if err != nil {
 		return format.Request{}, err
 	}
+	version := req.Release
 	input := &r.Node.input
 	r.Env.warn(input.File.Lint(version, input.Overrides))
 	settings, warnings, err := nodeconfig.Accept(input.File.Name, version, input.check(version), format.DependsOnKey)
@@ -136,9 +137,7 @@ func (r *Request) newFormatRequest(stored *facts.Node) (format.Request, error) {
 		return format.Request{}, err
 	}
 
-	req := r.Format
 	req.Rand = r.Env.Rand
-	req.Release = version
 	req.Node = settings
 	req.MatchesAnyCluster = r.ExplicitClusterID() == ""
 
@@ -154,13 +153,13 @@ func (r *Request) newFormatRequest(stored *facts.Node) (format.Request, error) {
 	return req, nil
 }
 
-// formattingVersion returns the Kafka version whose file layout to write, or an error if
-// that version can only be guessed.
-func (r *Request) formattingVersion(stored *facts.Node) (release.Release, error) {
+// chooseLayout returns r.Format with the Kafka version and the layout to format for, or an
+// error if they can only be guessed.
+func (r *Request) chooseLayout(stored *facts.Node) (format.Request, error) {
 	detected := r.Node.input.correctVersionFromLog(stored)
-	note, err := detected.RequireForFormatting(r.Format.IsPortableToAnyVersion(), r.CommandLine)
+	req, note, err := detected.ChooseLayout(r.Format, r.Node.input.check, kafkaversion.FlagHint(r.CommandLine))
 	if err != nil {
-		return 0, err
+		return format.Request{}, err
 	}
 	if detected.Release.IsFuture() && !r.Node.input.Detected.Release.IsFuture() {
 		note = kafkaversion.FutureNote(detected.Release) // only the log has revealed the version
@@ -168,7 +167,7 @@ func (r *Request) formattingVersion(stored *facts.Node) (release.Release, error)
 	if note != "" {
 		r.Env.Notes.Note(note)
 	}
-	return detected.Release, nil
+	return req, nil
 }
 
 // correctVersionFromLog returns the version that the node's metadata log implies, if in.Detected

@@ -4,7 +4,9 @@ package kafkaversion
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -46,22 +48,69 @@ func supportsLevel(version release.Release, level int16) bool {
 	return metadataVersion.Stable(version) || version == release.Newest()
 }
 
-// RequireForFormatting returns an error if the Kafka version is only a guess, because a node
-// does not start on files that were written for a newer version. Otherwise, it returns a note
-// for the user, which is empty if the user specified the version or if [FutureNote] applies.
+// VariableHint tells the user of a drop-in how to specify the Kafka version.
+const VariableHint = "set " + Variable + " to the Kafka version that this node runs"
+
+// FlagHint tells the user of a kraftctl command how to specify the Kafka version. It ends with
+// commandLine, which is the user's command.
+func FlagHint(commandLine string) string {
+	return "set " + Home + ", or pass the version that this node runs (see kafka-topics.sh --version): " +
+		commandLine + " " + Flag + " VERSION"
+}
+
+// ChooseLayout returns req with the Release and the layout for which to format the node, and a
+// note for the user. The note is empty if the user specified the version or if [FutureNote] applies.
 //
-// isPortable is true if the files do not depend on the version. commandLine is the user's
-// command, which the hint repeats.
-func (r Result) RequireForFormatting(isPortable bool, commandLine string) (note string, err error) {
-	switch {
-	case r.From == "" && isPortable:
-		return fmt.Sprintf("no Kafka version was detected; checking the configuration against Kafka %s", r.Release), nil
-	case r.Guess != "":
-		hint := "set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): " +
-			commandLine + " --kafka-version VERSION"
-		return "", fault.New(fault.Usage, hint, "%s", r.Guess)
-	case r.From != Flag && r.From != Variable && !r.Release.IsFuture():
-		return fmt.Sprintf("detected Kafka %s (from %s)", r.Release, r.From), nil
+// A node does not start on files that were written for a newer version, so a guess is never
+// enough. If no version was detected, a request with --release-version gets the portable layout,
+// which that version and all later ones can read. Any other request fails.
+//
+// check parses the node's configuration. hint is [VariableHint] or the result of [FlagHint].
+func (r Result) ChooseLayout(
+	req format.Request, check func(release.Release) *config.Verdict, hint string,
+) (chosen format.Request, note string, err error) {
+	req.Release = r.Release
+	if r.isSupported() {
+		if r.From != Flag && r.From != Variable && !r.Release.IsFuture() {
+			note = fmt.Sprintf("detected Kafka %s (from %s)", r.Release, r.From)
+		}
+		return req, note, nil
 	}
-	return "", nil
+	if r.isFound() {
+		// No layout is known to suit the unsupported Kafka that is installed.
+		return req, "", fault.New(fault.Usage, hint, "%s", r.Guess)
+	}
+
+	namesOldestVersion := req.ReleaseVersion != nil || (req.Portable && req.SetsMetadataVersion())
+	if !namesOldestVersion {
+		hint = "add --release-version VERSION, such as 3.9, to format for that Kafka version and later ones. " +
+			"Otherwise, " + hint
+		return req, "", fault.New(fault.Usage, hint, "%s", r.Guess)
+	}
+
+	// The node's roles and voters are available even if the newest version rejects the file.
+	parsed := req
+	parsed.Node = check(release.Newest()).Node
+	oldest, err := parsed.OldestReader()
+	if err != nil {
+		refusal := fault.New(fault.Usage, "change --release-version or --feature. Otherwise, "+hint, "%s", r.Guess)
+		refusal.Details = []string{err.Error()}
+		return req, "", refusal
+	}
+
+	req.Release = newestAccepting(oldest, check)
+	req.Portable = true
+	return req, fmt.Sprintf("%s; using a layout for Kafka %s and later", r.Guess, oldest), nil
+}
+
+// newestAccepting returns the newest Kafka version since oldest that accepts the configuration,
+// because the node may run any of them. If all reject the configuration, it returns oldest, so
+// that the caller reports why the version that the user named does.
+func newestAccepting(oldest release.Release, check func(release.Release) *config.Verdict) release.Release {
+	for _, version := range slices.Backward(release.All()) {
+		if version > oldest && check(version).Refusal == nil {
+			return version
+		}
+	}
+	return oldest
 }

@@ -8,6 +8,7 @@
 package dropin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -32,9 +33,10 @@ const exitFailure = 1
 // invocation is one run of kraftctl in place of a Kafka tool.
 type invocation struct {
 	*cli.App
-	name    string          // a key of tools
-	release release.Release // the Kafka version to imitate
-	args    []string        // the command line without the program name
+	detected kafkaversion.Result // the result of version detection, which may be a guess
+	name     string              // a key of tools
+	release  release.Release     // the Kafka version to imitate
+	args     []string            // the command line without the program name
 }
 
 // tool returns the description of the imitated tool.
@@ -67,21 +69,13 @@ func (inv *invocation) main() int {
 	if err != nil {
 		return inv.fail(err)
 	}
+	inv.detected = detected
 	inv.release = detected.Release.Known()
-	if detected.Release.IsFuture() {
-		// A drop-in promises the exact behavior of Kafka's tool, which is unknown for this version.
-		detected.Guess = fmt.Sprintf("Kafka %s (from %s) is newer than this kraftctl", detected.Release, detected.From)
-	}
 
 	// If the installed Kafka has an unsupported version, its own tool is the safer choice.
-	isGuess := detected.Guess != ""
-	isUnsupportedVersion := isGuess && detected.From != ""
+	isUnsupportedVersion := inv.versionDoubt() != "" && detected.From != ""
 	if isUnsupportedVersion && inv.findRunClassScript() != "" {
-		return inv.delegateToKafka(errors.New(detected.Guess))
-	}
-	if isGuess {
-		fmt.Fprintf(inv.Err, "kraftctl: note: %s; assuming the latest version, %s. Set %s or %s\n",
-			detected.Guess, inv.release, kafkaversion.Variable, kafkaversion.Home)
+		return inv.delegateToKafka(errors.New(inv.versionDoubt()))
 	}
 
 	// Output is escaped only on a terminal. Elsewhere, it must be identical to Kafka's.
@@ -90,6 +84,24 @@ func (inv *invocation) main() int {
 		defer flush()
 	}
 	return inv.runCommand()
+}
+
+// versionDoubt explains why inv.release may not be the version of the replaced tool. It returns
+// "" if there is no doubt.
+func (inv *invocation) versionDoubt() string {
+	if inv.detected.Release.IsFuture() {
+		// A drop-in promises the exact behavior of Kafka's tool, which is unknown for this version.
+		return fmt.Sprintf("Kafka %s (from %s) is newer than this kraftctl", inv.detected.Release, inv.detected.From)
+	}
+	return inv.detected.Guess
+}
+
+// noteAssumedVersion tells the user if inv.release is only an assumption.
+func (inv *invocation) noteAssumedVersion() {
+	if doubt := inv.versionDoubt(); doubt != "" {
+		fmt.Fprintf(inv.Err, "kraftctl: note: %s; assuming the latest version, %s. Set %s or %s\n",
+			doubt, inv.release, kafkaversion.Variable, kafkaversion.Home)
+	}
 }
 
 // detectVersion finds the Kafka version in the environment, or in the installation that
@@ -106,12 +118,17 @@ func (inv *invocation) detectVersion() (kafkaversion.Result, error) {
 func (inv *invocation) runCommand() int {
 	root := inv.tool().newCommand(inv)
 	cmd, operands, err := inv.parseArgs(root)
+	willFormat := err == nil && cmd.Name() == formatName
+	if !willFormat {
+		inv.noteAssumedVersion() // format has its own note, because it never writes on an assumption
+	}
 	if errors.Is(err, pflag.ErrHelp) {
 		return inv.printHelp(cmd)
 	}
 	if err != nil {
-		fmt.Fprintf(inv.Err, "%s: %v\n  hint: %s --help lists the options of Kafka %s\n",
-			cmd.CommandPath(), err, cmd.CommandPath(), inv.release)
+		hint := cmp.Or(cli.EquivalentFlagHint(cmd, inv.args),
+			fmt.Sprintf("%s --help lists the options of Kafka %s", cmd.CommandPath(), inv.release))
+		fmt.Fprintf(inv.Err, "%s: %v\n  hint: %s\n", cmd.CommandPath(), err, hint)
 		return exitFailure
 	}
 

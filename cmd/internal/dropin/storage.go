@@ -8,10 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -38,7 +41,11 @@ func (inv *invocation) infoCommand() *cobra.Command {
 		Use:   "info",
 		Short: "Show the cluster ID and node ID in each log directory, and report problems.",
 	}
-	return inv.withNodeConfig(cmd, func(node *config.Node) error {
+	return inv.withConfig(cmd, func(file *source.ConfigFile) error {
+		node, err := parseNodeConfig(file, inv.release)
+		if err != nil {
+			return err
+		}
 		isKRaft := node.Roles != config.Roles{} // A ZooKeeper broker has no process.roles.
 		info, err := metaprops.Inspect(node.Disk, inv.release, isKRaft, node.Directories())
 		if err != nil {
@@ -52,31 +59,76 @@ func (inv *invocation) infoCommand() *cobra.Command {
 	})
 }
 
+// formatName is the name of the only subcommand that writes to log directories.
+const formatName = "format"
+
 // formatCommand returns the subcommand format. It sets [format.Request.Exact], so that it
 // accepts and rejects the same requests as Kafka's tool.
 func (inv *invocation) formatCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "format", Short: "Format the log directories of a node."}
+	cmd := &cobra.Command{Use: formatName, Short: "Format the log directories of a node."}
 	req := format.Request{Release: inv.release, Exact: true}
 	setup.RegisterRequest(cmd, &req)
 	cmd.Flags().BoolVarP(&req.IgnoreFormatted, "ignore-formatted", "g", false,
 		"skip directories that are already formatted instead of failing")
 
-	return inv.withNodeConfig(cmd, func(node *config.Node) error {
-		req.Node = node
-		req.Now = inv.Now()
-		req.Rand = inv.Rand
-		plan, err := format.NewPlan(req)
+	return inv.withConfig(cmd, func(file *source.ConfigFile) error {
+		plan, err := inv.planFormatting(req, file)
 		if err != nil {
 			return err
 		}
 
 		ctx, stop := cli.Interruptible()
 		defer stop()
-		if err := plan.Apply(ctx, node.Disk); err != nil {
+		if err := plan.Apply(ctx, plan.Node.Disk); err != nil {
 			return err
 		}
 		return inv.printLines(compat.FormatLines(plan)...)
 	})
+}
+
+// planFormatting plans req for the node that file configures, and prints a note if the Kafka
+// version is in doubt. It fails if the files to write would depend on a guessed version.
+func (inv *invocation) planFormatting(req format.Request, file *source.ConfigFile) (*format.Plan, error) {
+	check := func(version release.Release) *config.Verdict { return file.Check(version) }
+	req, note, versionErr := inv.detected.ChooseLayout(req, check, kafkaversion.VariableHint)
+	plan, err := inv.newPlan(req, file)
+
+	// Scripts run "format --ignore-formatted" before every start, so the version must not keep
+	// a formatted node from starting.
+	wouldWrite := err == nil && len(plan.Directories) > 0
+	if versionErr != nil && wouldWrite {
+		return nil, withHint(versionErr)
+	}
+
+	if req.Portable {
+		inv.Notes().Note(note)
+	} else {
+		inv.noteAssumedVersion()
+	}
+	return plan, err
+}
+
+// newPlan completes req with the node's configuration, and plans it.
+func (inv *invocation) newPlan(req format.Request, file *source.ConfigFile) (*format.Plan, error) {
+	node, err := parseNodeConfig(file, req.Release.Known())
+	if err != nil {
+		return nil, err
+	}
+	req.Node = node
+	req.Now = inv.Now()
+	req.Rand = inv.Rand
+	return format.NewPlan(req)
+}
+
+// withHint appends the details and the hint of err to its message. A drop-in otherwise omits
+// them, because most hints name flags and commands of kraftctl.
+func withHint(err error) error {
+	explained, ok := errors.AsType[*fault.Error](err)
+	if !ok {
+		return err
+	}
+	lines := append(slices.Clone(explained.Details), "hint: "+explained.Hint)
+	return fmt.Errorf("%w\n  %s", err, strings.Join(lines, "\n  "))
 }
 
 // randomUUIDCommand returns the subcommand random-uuid.
@@ -106,32 +158,26 @@ func (inv *invocation) lookupCommand(lookup setup.Lookup) *cobra.Command {
 	return lookup.Command
 }
 
-// withNodeConfig adds the --config flag to cmd, and makes cmd call run with the validated
-// configuration.
-func (inv *invocation) withNodeConfig(cmd *cobra.Command, run func(node *config.Node) error) *cobra.Command {
+// withConfig adds the --config flag to cmd, and makes cmd call run with that file.
+func (inv *invocation) withConfig(cmd *cobra.Command, run func(file *source.ConfigFile) error) *cobra.Command {
 	path := cmd.Flags().StringP("config", "c", "", "path to the node's server.properties `file`")
 	requireFlags(cmd, "config")
 
 	cmd.RunE = func(*cobra.Command, []string) error {
-		node, err := inv.readNodeConfig(*path)
+		file, err := inv.Opener.ReadConfig(*path)
 		if err != nil {
 			return err
 		}
-		return run(node)
+		return run(file)
 	}
 	return cmd
 }
 
-// readNodeConfig reads a server.properties file and validates it as Kafka does. It returns a
+// parseNodeConfig validates a server.properties file as the given Kafka version does. It returns a
 // needsJavaError if a value that affects formatting comes from a third-party config provider,
 // which is a Java class.
-func (inv *invocation) readNodeConfig(path string) (*config.Node, error) {
-	file, err := inv.Opener.ReadConfig(path)
-	if err != nil {
-		return nil, err
-	}
-
-	options := file.Options(inv.release)
+func parseNodeConfig(file *source.ConfigFile, version release.Release) (*config.Node, error) {
+	options := file.Options(version)
 	options.ShowResolved = true // the message must match that of Kafka's tool
 	verdict := config.Check(file.Text, options)
 	for _, value := range verdict.Unresolved {

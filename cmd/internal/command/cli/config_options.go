@@ -76,19 +76,21 @@ func (o *ConfigOptions) Read(app *App) (*source.ConfigFile, []config.Property, e
 // file, the error names the offending line. An unresolved config provider reference is an
 // error only for the keys that formatting depends on, and a warning otherwise.
 func (o *ConfigOptions) Node(app *App, version release.Release) (*config.Node, error) {
-	explain := func(err error) error {
-		return source.ExplainConfigError(err, o.File, "a configuration file", "pass the node's server.properties")
-	}
 	file, overrides, err := o.Read(app)
 	if err != nil {
-		return nil, explain(err)
+		return nil, o.ExplainError(err)
 	}
 
 	node, warnings, err := nodeconfig.Accept(o.File, version, file.Check(version, overrides...), format.DependsOnKey)
 	for _, warning := range warnings {
 		app.Notes().Warn(warning)
 	}
-	return node, explain(err)
+	return node, o.ExplainError(err)
+}
+
+// ExplainError improves an error about the configuration if the argument is another kind of input.
+func (o *ConfigOptions) ExplainError(err error) error {
+	return source.ExplainConfigError(err, o.File, "a configuration file", "pass the node's server.properties")
 }
 
 // RunningNode is like [ConfigOptions.Node] for a command that only connects to running nodes.

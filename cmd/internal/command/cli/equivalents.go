@@ -43,12 +43,23 @@ const (
 	shellHint   = "run 'kraftctl inspect shell DIR', where DIR is a log directory or a snapshot file"
 )
 
+// metadataVersionFlag is for the commands that select a metadata.version with --release-version.
+var metadataVersionFlag = equivalent{
+	words: "--metadata-version --metadata.version",
+	hint:  "use --release-version, which accepts a Kafka version (3.9) or a metadata.version (3.9-IV0)",
+}
+
 // equivalents maps the path of a command to the hints that apply to it. The first match is used.
 var equivalents = map[string][]equivalent{
 	"kraftctl": slices.Concat(kafkaTools, tasks),
 	"kraftctl format": {
 		{words: "--log-dir --log-dirs", hint: "use --set log.dirs=DIR"},
+		metadataVersionFlag,
 	},
+	"kraftctl ensure":               {metadataVersionFlag},
+	"kraftctl version-mapping":      {metadataVersionFlag},
+	"kafka-storage format":          {metadataVersionFlag},
+	"kafka-storage version-mapping": {metadataVersionFlag},
 	"kraftctl quorum": {
 		{words: "--status --replication", hint: quorumStatusHint},
 	},
@@ -214,6 +225,18 @@ func findEquivalent(cmd *cobra.Command, word string, args []string) string {
 			if e.matches(word, args) {
 				return e.hint
 			}
+		}
+	}
+	return ""
+}
+
+// EquivalentFlagHint returns the hint for the first flag in args that has an equivalent in cmd,
+// or "" if there is none. It is for the drop-ins, which do not use cobra's parser.
+func EquivalentFlagHint(cmd *cobra.Command, args []string) string {
+	for _, arg := range args {
+		name, _, _ := strings.Cut(arg, "=")
+		if hint := findEquivalent(cmd, name, nil); hint != "" {
+			return hint
 		}
 	}
 	return ""

@@ -26,6 +26,9 @@ CLUSTER_ID (see 'kraftctl help images').
 A directory that has a meta.properties file is never changed. If a directory has data but has lost
 that file, ensure recreates the file and keeps the data.
 
+To format a directory, ensure needs the Kafka version. If it cannot detect a Kafka installation,
+pass --release-version or --kafka-version (see 'kraftctl help kafka-version').
+
 If no directory has to be formatted, an invalid input that only formatting needs causes at most a
 warning. Examples are the Kafka version, --add-scram-file and the flags that set up the quorum.
 The same applies to a misspelled key in --set.
@@ -90,6 +93,7 @@ func NewEnsure(app *cli.App) *cobra.Command {
 		Short: "Format a node if necessary, and check that it is safe to start",
 		Long:  ensureHelp,
 		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
+  kraftctl ensure -c server.properties -t "$CLUSTER_ID" --release-version 3.9
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --first-deployment-until past
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --set node.id="${HOSTNAME##*-}"

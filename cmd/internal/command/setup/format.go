@@ -35,6 +35,10 @@ func NewFormat(app *cli.App) *cobra.Command {
 before you start Kafka on a new node. In scripts that run before every start, use 'kraftctl ensure'
 instead.
 
+The files depend on the Kafka version. If kraftctl cannot detect a Kafka installation, pass
+--release-version to format for that version and all later ones, or --kafka-version to format for
+exactly one version (see 'kraftctl help kafka-version').
+
 In a container that is configured with KAFKA_* variables, pass --from-env instead of FILE and
 CLUSTER_ID (see 'kraftctl help images').
 
@@ -54,11 +58,13 @@ Exit codes:
   2  invalid arguments or configuration
   3  a directory is already formatted, belongs to another cluster or node, or is in use
   4  writing failed or was interrupted`,
-		Example: `  export KAFKA_HOME=/opt/kafka   # or pass --kafka-version
-  id=$(kraftctl random-uuid)
+		Example: `  id=$(kraftctl random-uuid)
+  kraftctl format -c server.properties -t $id --release-version 3.9
+  kraftctl format -c controller.properties -t $id --release-version 3.9 --standalone
+  kraftctl format -c server.properties -t $id --kafka-version 4.3 --dry-run
+
+  export KAFKA_HOME=/opt/kafka   # kraftctl detects the version of this installation
   kraftctl format -c server.properties -t $id
-  kraftctl format -c server.properties -t $id --kafka-version 3.9 --dry-run
-  kraftctl format -c controller.properties -t $id --standalone
   kraftctl format -c server.properties -t $id --add-scram-file users.txt`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req, err := o.request(app, cmd)
@@ -100,7 +106,7 @@ func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringArrayVar(&o.scramFiles, "add-scram-file", nil,
 		"read --add-scram values from this `file`, one per line (- for standard input)")
 	flags.BoolVar(&o.req.Portable, "portable", false,
-		"use a layout that Kafka 3.7 to 4.4 can all read, for when you do not know which version will start")
+		"use a layout that Kafka 3.7 to 4.4 can all read (implied by --release-version if no Kafka is detected)")
 	flags.StringVar(&o.owner, "owner", "", "set the owner of the new files to `USER[:GROUP]` (requires root)")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be written without writing anything")
 	app.RegisterOutput(cmd)
@@ -167,14 +173,10 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 		return req, err
 	}
 
-	detected, err := detectVersion(app, &o.config)
+	req, err := chooseLayout(app, cmd, &o.config, req)
 	if err != nil {
 		return req, err
 	}
-	if err := requireVersion(app, cmd, req, detected); err != nil {
-		return req, err
-	}
-	req.Release = detected.Release
 
 	// The findings come first, because they may explain why Kafka rejects the file. The
 	// checks of ensure report SCRAM between controllers, but format does not run them.

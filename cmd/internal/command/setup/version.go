@@ -43,12 +43,22 @@ func versionFromDisk(app *cli.App, o *cli.ConfigOptions) kafkaversion.Result {
 	return kafkaversion.ForLevel(level, node.MetadataLogDir, check)
 }
 
-// requireVersion returns an error if the Kafka version is only a guess. Otherwise, it prints
-// a note unless the user specified the version.
-func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, detected kafkaversion.Result) error {
-	note, err := detected.RequireForFormatting(req.IsPortableToAnyVersion(), cli.CommandLine(cmd, nil))
+// chooseLayout returns req with the Kafka version and the layout to format for, and prints a
+// note unless the user specified the version.
+func chooseLayout(app *cli.App, cmd *cobra.Command, o *cli.ConfigOptions, req format.Request) (format.Request, error) {
+	detected, err := detectVersion(app, o)
+	if err != nil {
+		return req, err
+	}
+	file, overrides, err := o.Read(app)
+	if err != nil {
+		return req, o.ExplainError(err)
+	}
+
+	check := func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
+	req, note, err := detected.ChooseLayout(req, check, kafkaversion.FlagHint(cli.CommandLine(cmd, nil)))
 	if note != "" {
 		app.Notes().Note(note)
 	}
-	return err
+	return req, err
 }

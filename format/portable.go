@@ -1,0 +1,70 @@
+package format
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file determines which Kafka versions can read the portable layout of a request.
+
+// SetsMetadataVersion reports whether --release-version or --feature selects the
+// metadata.version, which otherwise depends on the Kafka version.
+func (r *Request) SetsMetadataVersion() bool {
+	isMetadataVersion := func(feature string) bool {
+		name, _, _ := strings.Cut(feature, "=")
+		return strings.TrimSpace(name) == release.MetadataVersionFeature
+	}
+	return r.ReleaseVersion != nil || slices.ContainsFunc(r.Features, isMetadataVersion)
+}
+
+// OldestReader returns the oldest Kafka version in which the requested metadata.version is
+// stable. That version and all later ones can read the files of a [Request.Portable] request.
+//
+// It fails if the rest of the request needs a later version, or if the metadata.version is not
+// stable in the newest version. r.Release is ignored, and r.Node is required.
+func (r *Request) OldestReader() (release.Release, error) {
+	newest := *r
+	newest.Release = release.Newest()
+	levels, err := newest.parseFeatures()
+	if err != nil {
+		return 0, err
+	}
+	version, err := newest.resolveMetadataVersion(levels)
+	if err != nil {
+		return 0, err
+	}
+	oldest, isStable := sliceutil.Find(release.All(), version.Stable)
+	if !isStable {
+		return 0, fmt.Errorf("metadata.version %s is not ready for production in Kafka %s",
+			version.Name, newest.Release)
+	}
+
+	isKRaft := r.Node.IsBroker() || r.Node.IsController()
+	isDynamicQuorum := isKRaft && len(r.Node.Voters) == 0
+	if isDynamicQuorum && !release.ChoosesLevels.Contains(oldest) {
+		return 0, fmt.Errorf("metadata.version %s belongs to Kafka %s, which requires controller.quorum.voters",
+			version.Name, oldest)
+	}
+	for _, name := range sliceutil.SortedKeys(levels) {
+		if name != release.MetadataVersionFeature && !supportsFeatureLevel(oldest, name, levels[name]) {
+			return 0, fmt.Errorf("metadata.version %s belongs to Kafka %s, which does not support %s=%d",
+				version.Name, oldest, name, levels[name])
+		}
+	}
+	return oldest, nil
+}
+
+// supportsFeatureLevel reports whether version can run a feature level in production.
+func supportsFeatureLevel(version release.Release, name string, level int16) bool {
+	if level == 0 {
+		return true // No record is written for a disabled feature.
+	}
+	const allowUnstable = false
+	feature, _ := version.Feature(name) // An unknown feature has no levels.
+	_, isSupported := feature.Level(version, level, allowUnstable)
+	return isSupported
+}
