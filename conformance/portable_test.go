@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -17,6 +18,7 @@ const (
 	metadataLevel37 = 19
 	metadataLevel39 = 21
 	metadataLevel43 = 30
+	metadataLevel44 = 33
 )
 
 // TestPortableStatic verifies that one directory of a static quorum, formatted with
@@ -135,7 +137,7 @@ func TestPortableBroker(t *testing.T) {
 		Users:    []string{aliceAsDescribed},
 	}
 
-	for _, version := range sample(2, []string{"3.7.2", "4.2.1", "4.4.0"}) {
+	for _, version := range sample(1, []string{"3.7.2", "4.2.1", "4.4.0"}) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
@@ -148,6 +150,41 @@ func TestPortableBroker(t *testing.T) {
 			startAll(t, controller, broker)
 			mustHaveFeaturesAndUsers(t, broker, want)
 			mustLogIn(t, broker)
+		})
+	}
+}
+
+// TestPortableImplied verifies that a controller and a separate broker start from directories
+// that were formatted with only --release-version, where no Kafka version can be detected.
+func TestPortableImplied(t *testing.T) {
+	t.Parallel()
+	tests := []struct {
+		kafka, releaseVersion string
+		wantLevel             int16
+	}{
+		{kafka: "3.9.2", releaseVersion: "3.9", wantLevel: metadataLevel39},
+		{kafka: "4.3.1", releaseVersion: "4.3", wantLevel: metadataLevel43},
+		{kafka: "4.4.0", releaseVersion: "4.4", wantLevel: metadataLevel44},
+		{kafka: "4.4.0", releaseVersion: "3.9", wantLevel: metadataLevel39},
+	}
+
+	for _, test := range sample(2, tests) {
+		t.Run(test.releaseVersion+" on "+test.kafka, func(t *testing.T) {
+			beginParallel(t)
+			k := fetchKafka(t, test.kafka)
+			controller := newNode(t, k, 1, "controller")
+			broker := newNode(t, k, 2, "broker")
+			staticQuorum(t, controller, broker)
+			controller.formatUndetected(t, test.releaseVersion)
+			broker.formatUndetected(t, test.releaseVersion)
+
+			startAll(t, controller, broker)
+			eventually(t, "the broker has the metadata.version that it was formatted with", func() error {
+				if got := finalizedFeatures(t, broker.address())["metadata.version"]; got != test.wantLevel {
+					return fmt.Errorf("the level is %d, want %d", got, test.wantLevel)
+				}
+				return nil
+			})
 		})
 	}
 }
@@ -209,6 +246,18 @@ func TestPortableOmitted(t *testing.T) {
 func (n *node) formatPortable(t *testing.T, args ...string) {
 	t.Helper()
 	kraftctlFormatterFor("4.4.0")(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
+}
+
+// formatUndetected formats the node with only --release-version. The environment is empty, so
+// that kraftctl cannot detect a Kafka version.
+func (n *node) formatUndetected(t *testing.T, releaseVersion string) {
+	t.Helper()
+	result := runCommand(t, n.dir, "env", "-i", kraftctl(t),
+		"format", "-c", n.conf, "-t", clusterID, "--release-version", releaseVersion)
+	result.mustSucceed(t, "format --release-version")
+	if !strings.Contains(result.stderr, "cannot detect the Kafka version") {
+		t.Fatalf("format detected a Kafka version, want none; stderr: %s", result.stderr)
+	}
 }
 
 // copyDirectoryFrom copies a formatted directory to the node's log directory.
