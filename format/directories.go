@@ -241,7 +241,7 @@ func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
 	if r.Exact {
 		return nil // Kafka's tool does not make this check.
 	}
-	if _, err := r.Node.Disk.Stat(fsx.Join(dir, metalog.PartitionDir)); err == nil {
+	if r.hasMetadataLog(dir) {
 		return nil // The node has used dir, which has only lost its meta.properties.
 	}
 

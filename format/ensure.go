@@ -67,13 +67,18 @@ func (a *Assessment) inState(state DirectoryState) []Directory {
 // if it belongs to another cluster or node, if it is unreadable, or if a running node has
 // locked it while formatting is needed. Nothing is planned if there is a conflict.
 //
-// Ensure returns the same errors as NewPlan, and a [*fsx.LockedError] while another
+// Ensure also plans to recreate the meta.properties of a directory with metadata records, which
+// NewPlan refuses. A metadata log records neither its cluster nor its node, so the caller must
+// establish that the log belongs to the cluster before it applies such a plan.
+//
+// Otherwise, Ensure returns the same errors as NewPlan, and a [*fsx.LockedError] while another
 // kraftctl process is working on a directory. If the directories were classified before the
 // error occurred, the assessment is returned too, but its plan must not be applied.
 func Ensure(req Request) (*Assessment, error) {
 	// Plan as if with --ignore-formatted, and treat a blank meta.properties as missing.
 	plan := newEmptyPlan(req)
 	plan.IgnoreFormatted = true
+	plan.acceptsMetadataRecords = true
 	plan.Node.Disk = blankHidingFS{FS: req.Node.Disk}
 
 	clusterID, err := plan.normalizedClusterID()

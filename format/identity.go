@@ -9,15 +9,48 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/datadir"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // This file recovers the identity of a directory that has lost its meta.properties. The
 // quorum identifies a voter by its directory ID, and brokers locate replicas by it, so the
-// directory must get back the ID that is recorded in the metadata log.
+// directory must get back the ID that is recorded in the metadata log. That log does not
+// show whose it is, so nothing here vouches for the log itself; see [Ensure].
+
+// hasMetadataLog reports whether dir contains the directory of a metadata log. It is false if dir
+// cannot be read, which Apply reports.
+func (r *Request) hasMetadataLog(dir string) bool {
+	_, err := r.Node.Disk.Stat(fsx.Join(dir, metalog.PartitionDir))
+	return err == nil
+}
+
+// checkNoMetadataRecords returns a conflict if dir, which has no meta.properties, may have
+// metadata records.
+func (r *Request) checkNoMetadataRecords(dir string) error {
+	if r.Exact {
+		return nil // Kafka's tool does not make this check.
+	}
+	if !r.hasMetadataLog(dir) {
+		return nil
+	}
+
+	const hint = "the log does not record its cluster or node, so check that the correct disk is mounted; " +
+		"then " + repairHint
+	local, err := loadLocalMetadata(r.Node.Disk, dir, skipPartitions)
+	switch {
+	case err != nil:
+		return conflictErrorf(hint, "log directory %s has an unreadable metadata log and no meta.properties: %s",
+			dir, err)
+	case local.hasRecords:
+		return conflictErrorf(hint, "log directory %s has metadata records but no meta.properties", dir)
+	default:
+		return nil
+	}
+}
 
 // directoryIdentity is the former identity of a directory without meta.properties.
 type directoryIdentity struct {
-	hasData bool          // the node has used the directory for its metadata log or partitions
+	hasData bool          // a node has used the directory for its metadata log or partitions
 	id      *clusterid.ID // the former directory ID, or nil if the log does not record one
 }
 
@@ -45,8 +78,13 @@ func (r *Request) recoverIdentity(dir string, usedIDs map[clusterid.ID]bool) (di
 	if err != nil {
 		hint := fmt.Sprintf("run 'kraftctl inspect verify %s' to check the metadata log", text.ShellQuote(metadataDir))
 		return directoryIdentity{}, conflictErrorf(hint,
-			"log directory %s has no meta.properties, and the metadata log that identifies its node is unreadable: %s",
-			dir, err)
+			"log directory %s has no meta.properties, and the node's metadata log is unreadable: %s", dir, err)
+	}
+
+	if owner, found := local.findOtherOwner(r.Node.NodeID, partitions); found {
+		return directoryIdentity{}, conflictErrorf("mount the disk of this node, or correct node.id",
+			"log directory %s has no meta.properties, and its partitions are assigned to broker %d, not to node %d",
+			dir, owner, r.Node.NodeID)
 	}
 
 	// The voter set records the ID of a voter's metadata log directory. Any other
@@ -87,12 +125,6 @@ func (r *Request) recoverIdentity(dir string, usedIDs map[clusterid.ID]bool) (di
 func (m *localMetadata) identifyByPartitions(
 	dir string, nodeID int32, partitions []datadir.Partition, usedIDs map[clusterid.ID]bool,
 ) (directoryIdentity, error) {
-	if owner, found := m.findOtherOwner(nodeID, partitions); found {
-		return directoryIdentity{}, conflictErrorf("mount the disk of this node, or correct node.id",
-			"log directory %s has no meta.properties, and its partitions are assigned to broker %d, not to node %d",
-			dir, owner, nodeID)
-	}
-
 	assignedIDs := m.assignedDirectories(nodeID, partitions)
 	if len(assignedIDs) == 0 {
 		return directoryIdentity{}, conflictErrorf(misplacedReplicasHint,

@@ -12,6 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -213,12 +215,56 @@ func TestPartitionsOfAnotherBrokerAreAConflict(t *testing.T) {
 
 	t.Run("NewPlan", func(t *testing.T) {
 		_, err := format.NewPlan(seeded(req))
-		checkConflictError(t, err, "assigned to broker 12")
+		checkConflictError(t, err, "has metadata records but no meta.properties")
 	})
 	t.Run("Ensure", func(t *testing.T) {
 		_, err := format.Ensure(seeded(req))
 		checkConflictError(t, err, "assigned to broker 12")
 	})
+}
+
+// TestVoterDoesNotClaimPartitionsOfAnotherBroker verifies that a voter's entry in the log does not
+// make the disk its own. Every node of the cluster has that entry.
+func TestVoterDoesNotClaimPartitionsOfAnotherBroker(t *testing.T) {
+	orders := &metadata.TopicRecord{Name: "orders", TopicId: metadata.UUID{1}}
+	voters := &metadata.VotersRecord{Voters: []metadata.Voter{
+		{VoterId: 1, VoterDirectoryId: metadata.UUID{11}}, {VoterId: 2, VoterDirectoryId: metadata.UUID{12}},
+	}}
+	disk := lab.NewNode(2).Elect(1, 1, 1, 2).Control(1, voters).
+		Append(1, orders, &metadata.PartitionRecord{TopicId: orders.TopicId, Replicas: []int32{2}, Isr: []int32{2}})
+	disk.Extra["orders-0/partition.metadata"] = fmt.Appendf(nil, "version: 0\ntopic_id: %s", orders.TopicId)
+
+	root := t.TempDir()
+	if err := os.CopyFS(root, disk.Files()); err != nil {
+		t.Fatal(err)
+	}
+	req := newRequest(t, release.V4_3, fmt.Sprintf(controllerConfig, 1), filepath.Join(root, disk.Dir()))
+	req.NoInitialControllers = true
+	removeProperties(t, req.Node.MetadataLogDir)
+
+	_, err := format.Ensure(seeded(req))
+	checkConflictError(t, err, "assigned to broker 2")
+}
+
+// TestNewPlanRefusesMetadataRecordsInAnyDirectory mounts a controller's disk as a broker's second disk.
+func TestNewPlanRefusesMetadataRecordsInAnyDirectory(t *testing.T) {
+	req := capturedNode{
+		release:  release.V3_9,
+		scenario: "jbod",
+		config:   brokerConfig,
+		id:       12,
+		dirs:     []string{"3.9.2/broker12/d1", "3.9.2/controller1"},
+	}.newRequest(t)
+	req.IgnoreFormatted = true
+	removeProperties(t, req.Node.LogDirs[1])
+
+	_, err := format.NewPlan(seeded(req))
+	checkConflictError(t, err, "has metadata records but no meta.properties")
+
+	req.Exact = true
+	if _, err := format.NewPlan(seeded(req)); err != nil {
+		t.Errorf("NewPlan with Exact returned %v, want no error, like Kafka's tool", err)
+	}
 }
 
 // checkConflictError verifies that err is a conflict whose message contains want.

@@ -3,6 +3,7 @@ package format
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -39,13 +40,17 @@ type Plan struct {
 
 	advice     []string                        // see IsAdvice
 	properties map[string]metaprops.Properties // the planned meta.properties, by directory
+	repaired   []string                        // the directories with data, which get only meta.properties
+
+	acceptsMetadataRecords bool // see [Ensure]
 }
 
 // NewPlan validates req and plans the formatting without writing anything.
 //
-// It fails if the request is invalid or contradicts the data on disk. If a directory is already
-// formatted, the error matches [ErrAlreadyFormatted]. The plan is never nil: after an error, it
-// holds the decisions made so far and must not be applied.
+// It fails if the request is invalid or contradicts the data on disk, or if a directory has metadata
+// records but no meta.properties. If a directory is already formatted, the error matches
+// [ErrAlreadyFormatted]. The plan is never nil: after an error, it holds the decisions made so far
+// and must not be applied.
 func NewPlan(req Request) (*Plan, error) {
 	if err := req.checkRequiredFields(); err != nil {
 		return &Plan{Request: req}, err
@@ -169,12 +174,21 @@ func (p *Plan) Kind(dir string) string {
 	}
 }
 
+// IsRepair reports whether all planned directories already have data, so that the plan only
+// recreates their meta.properties. The feature levels, users and voters then have no effect.
+func (p *Plan) IsRepair() bool {
+	return len(p.repaired) > 0 && len(p.repaired) == len(p.Directories)
+}
+
 // Lines returns the messages to print when the plan is applied.
 func (p *Plan) Lines() []string {
 	if len(p.Directories) == 0 {
 		return []string{"All of the log directories are already formatted."}
 	}
 	return sliceutil.Map(p.Directories, func(work stage.Work) string {
+		if slices.Contains(p.repaired, work.Dir) {
+			return fmt.Sprintf("Recreating meta.properties in %s.", work.Dir)
+		}
 		return fmt.Sprintf("Formatting %s %s with metadata.version %s.",
 			p.Kind(work.Dir), work.Dir, p.MetadataVersion.Name)
 	})

@@ -41,6 +41,11 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 		if err := p.checkNotParentOfOwnDir(dir, p.ClusterID); err != nil {
 			return err
 		}
+		if !p.acceptsMetadataRecords {
+			if err := p.checkNoMetadataRecords(dir); err != nil {
+				return err
+			}
+		}
 		if err := p.addDirectory(dir, usedIDs); err != nil {
 			return err
 		}
@@ -66,7 +71,7 @@ func (p *Plan) addDirectory(dir string, usedIDs map[clusterid.ID]bool) error {
 		return err
 	}
 
-	// A directory that already holds this node's data needs only its meta.properties.
+	// A directory that already holds data needs only its meta.properties.
 	var files []stage.File
 	if previous.hasData {
 		// The printed repair has this placeholder, and Kafka would accept it as an ID.
@@ -75,6 +80,7 @@ func (p *Plan) addDirectory(dir string, usedIDs map[clusterid.ID]bool) error {
 				"cannot recreate meta.properties in %s with a placeholder as the cluster ID", dir)
 		}
 		p.warnLostProperties(dir, previous.id)
+		p.repaired = append(p.repaired, dir)
 	} else {
 		files = p.checkpointFiles(dir)
 	}

@@ -50,13 +50,12 @@ func (p *Plan) IsAdvice(warning string) bool { return slices.Contains(p.advice, 
 // warnLostProperties warns that meta.properties is recreated in a directory with data. id
 // is the recovered directory ID, or nil if the metadata log has none.
 func (p *Plan) warnLostProperties(dir string, id *clusterid.ID) {
+	directoryID := ""
 	if id != nil {
-		p.warnf("log directory %s has lost its meta.properties; recreating the file with directory ID %s "+
-			"from the metadata log", dir, id)
-		return
+		directoryID = fmt.Sprintf(", with directory ID %s from the metadata log", id)
 	}
-	p.warnf("log directory %s has lost its meta.properties; recreating the file because the metadata log "+
-		"shows that the data belongs to node %d", dir, p.Node.NodeID)
+	p.warnf("log directory %s has data but no meta.properties; recreating the file for node %d in cluster %s%s",
+		dir, p.Node.NodeID, p.ClusterID, directoryID)
 }
 
 // warnClusterID warns about an ID that some Kafka versions or tools reject.

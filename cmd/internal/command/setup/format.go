@@ -46,6 +46,9 @@ All checks run before anything is written, and each directory is formatted atomi
 directory that is already formatted is never changed. It causes exit code 3 unless you
 pass --ignore-formatted.
 
+A directory that has metadata records but no meta.properties is refused, because it may be the disk
+of another cluster. Run 'kraftctl preflight' to get the fix.
+
 The findings of 'kraftctl validate' about the file's syntax and directories are printed as
 warnings. A cluster ID with white space or control characters is refused for an empty disk,
 unless the running controllers already have that ID.
@@ -56,7 +59,8 @@ default directory is not formatted. Correct the key, or set log.dirs to the defa
 Exit codes:
   0  the directories were formatted, or were skipped because of --ignore-formatted
   2  invalid arguments or configuration
-  3  a directory is already formatted, belongs to another cluster or node, or is in use
+  3  a directory is already formatted, has metadata records, belongs to another cluster or node,
+     or is in use
   4  writing failed or was interrupted`,
 		Example: `  id=$(kraftctl random-uuid)
   kraftctl format -c server.properties -t $id --release-version 3.9
@@ -265,7 +269,7 @@ func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan) error {
 func (o *formatOptions) printPlan(app *cli.App, plan *format.Plan, toReport func(planJSON) any) error {
 	report := newPlanJSON(plan, o.dryRun, app.Warnings())
 	if report.WouldChange {
-		return app.Print(toReport(report), cli.Text(planText(text.Escaped(report))))
+		return app.Print(toReport(report), cli.Text(planText(text.Escaped(report), plan)))
 	}
 	return app.Print(toReport(report), cli.Lines(plan.Lines()))
 }

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/format"
@@ -127,11 +128,26 @@ func describePlannedDirectories(plan *format.Plan, changed bool) []format.Direct
 	return dirs
 }
 
-// planText returns the text that --dry-run prints.
-func planText(report planJSON) string {
+// planText returns the text that --dry-run prints for a plan and its report.
+func planText(report planJSON, plan *format.Plan) string {
 	out := &strings.Builder{}
 	fmt.Fprintf(out, "Dry run: format plan for node %d in cluster %s (Kafka %s). No files were written.\n",
 		report.NodeID, report.ClusterID, report.KafkaVersion)
+	if !plan.IsRepair() {
+		writeBootstrapMetadata(out, report)
+	}
+
+	for _, dir := range report.Directories {
+		fmt.Fprintf(out, "%s: %s\n", dir.Path, dir.State)
+		for _, file := range dir.Files {
+			fmt.Fprintf(out, "  write %s (%d bytes, mode %s)\n", file.Path, file.Size, file.Mode)
+		}
+	}
+	return out.String()
+}
+
+// writeBootstrapMetadata describes the feature levels, users and voters of a plan.
+func writeBootstrapMetadata(out io.Writer, report planJSON) {
 	for _, feature := range report.Features {
 		fmt.Fprintf(out, "  %s\n", &feature)
 	}
@@ -148,12 +164,4 @@ func planText(report planJSON) string {
 		fmt.Fprintf(out, ", %d USER_SCRAM_CREDENTIAL_RECORD", len(report.Users))
 	}
 	fmt.Fprintln(out)
-
-	for _, dir := range report.Directories {
-		fmt.Fprintf(out, "%s: %s\n", dir.Path, dir.State)
-		for _, file := range dir.Files {
-			fmt.Fprintf(out, "  write %s (%d bytes, mode %s)\n", file.Path, file.Size, file.Mode)
-		}
-	}
-	return out.String()
 }
