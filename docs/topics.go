@@ -44,6 +44,7 @@ var Topics = []Topic{
 	{Name: "copy-metadata-log", Page: "how-to/quorum.md", Anchor: "copy-the-leaders-metadata-log"},
 	{Name: "deploy", Page: "how-to/deploy.md"},
 	{Name: "move-log-directory", Page: "how-to/deploy.md", Anchor: "move-a-log-directory"},
+	{Name: "lost-meta-properties", Page: "how-to/deploy.md", Anchor: "recreate-a-lost-metaproperties"},
 	{Name: "two-metadata-logs", Page: "how-to/deploy.md", Anchor: "return-the-metadata-log-to-its-disk"},
 	{Name: "override-refusal", Page: "how-to/deploy.md", Anchor: "override-a-refusal"},
 	{Name: "images", Page: "how-to/images.md"},

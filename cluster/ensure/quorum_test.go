@@ -73,6 +73,13 @@ func TestRunAdvisesToAddOnlyNewObservers(t *testing.T) {
 		if err := os.Remove(metaprops.FileIn(request.Node.Settings().MetadataLogDir)); err != nil {
 			t.Fatal(err)
 		}
+
+		// No leader is running that could confirm the log.
+		waiting, err := ensure.Run(t.Context(), request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Allow = ensure.OverrideTokens(waiting.Decision)
 		checkAdvice(t, request, process, false)
 	})
 }

@@ -106,6 +106,13 @@ func DecideStart(cluster *facts.Cluster, report *check.Report, policy Policy) De
 		warnings = nil
 	}
 
+	// The other findings take the disk for the node's own, and may advise a recovery from it.
+	isAboutOrigin := func(b Blocker) bool { return check.HasRule(b.Finding, UnidentifiedLog) }
+	if origin, found := sliceutil.Find(decision.Blockers, isAboutOrigin); found {
+		decision = Decision{Blockers: []Blocker{origin}}
+		warnings = nil
+	}
+
 	if policy.Strict {
 		for _, f := range warnings {
 			hazard := check.Hazard{Finding: f, Remedy: check.FixOnly}

@@ -45,7 +45,18 @@ var emptyDiskCheck = &check.Check{
 func checkEmptyDisk(p *check.Pass, n *check.Node) {
 	intent := p.Cluster.Intent
 	live := p.Cluster.LiveMetadata
-	if live.Known() || !mayHaveLostData(p, n) {
+	if live.Known() {
+		return
+	}
+
+	fix := finding.Advice("If this is an existing cluster, first start the nodes that still have their data.").
+		Does(finding.StartOthers(n.NodeID))
+	if !mayHaveLostData(p, n) {
+		if formatsControllerUnchecked(p, n) && intent.FirstDeploymentUntil.IsZero() {
+			p.SkipWithFix("whether "+n.Title()+" has lost its metadata log",
+				"without --first-deployment-until, an empty controller is assumed to be new, and does not wait "+
+					"for a quorum leader", fix)
+		}
 		return
 	}
 
@@ -62,8 +73,6 @@ func checkEmptyDisk(p *check.Pass, n *check.Node) {
 	// The node may start. List the check as skipped, unless the operator has announced a new
 	// cluster and no controller could be reached, which is the expected state.
 	subject := "whether " + n.Title() + " is missing topic records"
-	fix := finding.Advice("If this is an existing cluster, first start the nodes that still have their data.").
-		Does(finding.StartOthers(n.NodeID))
 	switch {
 	case cause != facts.Unreachable:
 		p.SkipWithFix(subject, "the controllers could not be queried ("+live.Reason.Message+")", fix)
@@ -76,16 +85,27 @@ func checkEmptyDisk(p *check.Pass, n *check.Node) {
 // mayHaveLostData reports whether a node has an empty disk or has lost its metadata log, and other
 // controllers could tell whether it may start.
 func mayHaveLostData(p *check.Pass, n *check.Node) bool {
-	// A sole controller or the future leader has no cluster to wait for.
-	// checkEmptyLogElection covers an empty disk on a sole voter.
-	isOwnQuorum := quorum.IsOnlyController(n.Node) || p.Election.Leader == n
-	if isOwnQuorum || n.Facts.HasMisplacedLog() {
+	if isOwnQuorum(p, n) || n.Facts.HasMisplacedLog() {
 		return false
 	}
 
 	// A dedicated controller with an empty disk waits only if the cluster is known to exist.
 	hasEmptyDisk := mayHaveLostDisk(n) && (n.IsBroker() || p.Cluster.IsDeployed())
 	return hasEmptyDisk || evidenceOfLostLog(n) != ""
+}
+
+// isOwnQuorum reports whether a node is the sole controller or the future leader, and so has no
+// cluster to wait for. checkEmptyLogElection covers an empty disk on a sole voter.
+func isOwnQuorum(p *check.Pass, n *check.Node) bool {
+	return quorum.IsOnlyController(n.Node) || p.Election.Leader == n
+}
+
+// formatsControllerUnchecked reports whether ensure will format the empty metadata disk of a
+// dedicated controller that has peers. A query would not help, because a new cluster has no leader either.
+func formatsControllerUnchecked(p *check.Pass, n *check.Node) bool {
+	dir := n.MetadataDirectory()
+	isEmpty := dir.WillBeFormatted && !n.HasMetadataRecords() && !n.Facts.HasMisplacedLog()
+	return isEmpty && !n.IsBroker() && !isOwnQuorum(p, n)
 }
 
 // AwaitCluster returns the decision for the only node in cluster if it cannot be formatted until
@@ -95,12 +115,15 @@ func mayHaveLostData(p *check.Pass, n *check.Node) bool {
 func AwaitCluster(cluster *facts.Cluster, reason facts.Reason) Decision {
 	p := check.NewPass(cluster)
 	n := p.Nodes[0]
-	if n.IsOnlyVoter() && reason.Cause == facts.Unreachable {
+	needsLeader := n.Facts.HasUnidentifiedLog() && hasPeers(p, n)
+	if n.IsOnlyVoter() && !needsLeader && reason.Cause == facts.Unreachable {
 		return Decision{Action: Refuse, Blockers: []Blocker{{Hazard: noClusterToJoinHazard(p, n)}}}
 	}
 
 	hazard := emptyDiskHazard(p, n, reason)
-	if n.HasMetadataRecords() {
+	if needsLeader {
+		hazard = uncomparedLogHazard(n, reason)
+	} else if n.HasMetadataRecords() {
 		hazard.Message = n.Title() + " has lost its meta.properties and must wait until the cluster is running"
 		hazard.Why = "kraftctl needs the cluster ID to recreate meta.properties."
 	}

@@ -146,6 +146,11 @@ func recreateMetaFix(
 		fix = fix.Thenf("Replace CLUSTER_ID with the cluster's ID, which is in the meta.properties of " +
 			"any broker and in old server logs.")
 	}
+	if dir.Path == n.MetadataLogDir && n.HasMetadataRecords() && hasPeers(p, n) && !p.Cluster.LiveMetadata.Known() {
+		fix = fix.Thenf("Start the other controllers first if they are stopped, because the next command compares " +
+			"the metadata log with the quorum leader's log.").Does(finding.StartOthers(n.NodeID)).
+			See(UnidentifiedLog.HelpTopic)
+	}
 	recreate := ensureCommand(n, clusterID, n.Version.String(), joinFlags(n)...)
 	return fix.Thenf("%s (existing data is kept).", action).Run(finding.Sequence(rename, recreate)).
 		Does(finding.Format(n.NodeID)).

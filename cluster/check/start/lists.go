@@ -21,6 +21,7 @@ var ownFileChecks = check.List{
 	metadataLocationCheck,
 	recoveryIsFinishedCheck,
 	onlyVoterLogCheck,
+	logOriginCheck,
 	formattingCheck,
 
 	// The metadata log.

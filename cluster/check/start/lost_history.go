@@ -56,11 +56,11 @@ func checkLostHistory(p *check.Pass) {
 	var holders []*check.Node
 	for _, n := range p.AllNodes {
 		comparison := n.Facts.LeaderComparison
-		if reportIfReplaced(p, n) || hasVoterAdvice(n) {
+		if hasRejectedLog(p, n) || reportIfReplaced(p, n) || hasVoterAdvice(n) {
 			continue
 		}
 
-		subject := "whether the quorum leader has the metadata of " + n.Title()
+		subject := leaderHasMetadataSubject(n)
 		result := comparison.Value
 		switch {
 		case !comparison.Known():
@@ -89,6 +89,11 @@ func checkLostHistory(p *check.Pass) {
 	case len(holders) > 0:
 		p.Report(lostHistoryFinding(p, holders))
 	}
+}
+
+// leaderHasMetadataSubject names the comparison with the leader in the list of what was not checked.
+func leaderHasMetadataSubject(n *check.Node) string {
+	return "whether the quorum leader has the metadata of " + n.Title()
 }
 
 // reportReturnedHolder reports a node with topics that a recovery has given up. Clients may have used

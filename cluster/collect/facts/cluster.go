@@ -188,7 +188,8 @@ type Node struct {
 	LogPath string `json:"logPath,omitempty"`
 
 	// LeaderComparison is collected only if an active controller has answered, and either
-	// [Node.HasChangedVoters] is true or the live metadata does not show a common history.
+	// [Node.HasChangedVoters] or [Node.HasUnidentifiedLog] is true, or the live metadata does not show
+	// a common history.
 	LeaderComparison Fact[LeaderComparison] `json:"leaderComparison,omitzero"`
 
 	// UnrecordedTopics are the topics of stray replicas that the node's metadata log has never had,

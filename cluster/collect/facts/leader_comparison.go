@@ -44,3 +44,19 @@ func (n *Node) HasChangedVoters() bool {
 	isDynamic := len(n.MetadataLog.Value.State.Voters) > 0 && n.Settings().Release >= release.V3_9
 	return !isDynamic && !slices.Equal(recorded, configured)
 }
+
+// HasUnidentifiedLog reports whether a stopped node's metadata log may have records, and no
+// meta.properties on that disk states their cluster. A file that is only planned states nothing.
+// It is false for a bare directory, which may be an incomplete copy.
+func (n *Node) HasUnidentifiedLog() bool {
+	dir := n.Directory(n.Settings().MetadataLogDir)
+	if dir == nil || !dir.HasMetadataLog || n.MayHaveOtherDirectories || n.Ready || n.Running {
+		return false
+	}
+
+	// The file may be intact if the disk has failed, or if a recovery has renamed the file.
+	meta := dir.Meta.Value
+	isLost := dir.Meta.Known() && !meta.ReadFailed && meta.State != Recovering && !meta.HasClusterID()
+	mayHaveRecords := !n.MetadataLog.Known() || n.MetadataLog.Value.EndOffset > 0
+	return (isLost || dir.WillBeFormatted) && mayHaveRecords
+}

@@ -19,11 +19,11 @@ import (
 )
 
 // CompareWithLeader sets [facts.Node.LeaderComparison] for the configured nodes whose voters have
-// changed. It does nothing unless c.LiveMetadata is known.
+// changed, or whose log is unidentified. It does nothing unless c.LiveMetadata is known.
 func CompareWithLeader(c *facts.Cluster, connector Connector) {
 	for _, node := range c.Nodes {
 		node.LeaderComparison = facts.Fact[facts.LeaderComparison]{}
-		if c.LiveMetadata.Known() && node.Config.Known() && node.HasChangedVoters() {
+		if c.LiveMetadata.Known() && node.Config.Known() && (node.HasChangedVoters() || node.HasUnidentifiedLog()) {
 			node.LeaderComparison = compareNodeWithLeader(connector, quorum.ControllerOptions(node.Settings()), node)
 		}
 	}

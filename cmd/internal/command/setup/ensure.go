@@ -24,7 +24,9 @@ In a container that is configured with KAFKA_* variables, pass --from-env instea
 CLUSTER_ID (see 'kraftctl help images').
 
 A directory that has a meta.properties file is never changed. If a directory has data but has lost
-that file, ensure recreates the file and keeps the data.
+that file, ensure recreates the file and keeps the data. If the data includes metadata records, the
+quorum leader must have their history, unless the node is the only controller (see
+'kraftctl help lost-meta-properties').
 
 To format a directory, ensure needs the Kafka version. If it cannot detect a Kafka installation,
 pass --release-version or --kafka-version (see 'kraftctl help kafka-version').
@@ -36,6 +38,7 @@ The same applies to a misspelled key in --set.
 If Kafka will merely fail to start or become ready, ensure prints a warning and exits with code 0.
 It blocks the start only in these cases:
   - A log directory belongs to another cluster or node.
+  - A metadata log has no meta.properties, and no quorum leader confirms its history.
   - The broker is the last in-sync replica of a partition but has lost the records.
   - The broker would discard topic records that may exist nowhere else.
   - A dedicated broker has replicas that neither its metadata log nor the leader's snapshot lists.
@@ -53,8 +56,9 @@ It blocks the start only in these cases:
 
 To start the node anyway, pass the token from the error message to --allow. A token applies to one
 finding on one node, and expires at the end of the next day (UTC). There is no token for a log
-directory that contradicts --cluster-id or node.id, for a metadata log in the wrong directory, or
-for an unfinished recovery. To have the default log directory formatted, name it in log.dirs.
+directory that contradicts --cluster-id or node.id, for a metadata log that is in the wrong directory
+or has lost its meta.properties and shares no history with the leader, or for an unfinished recovery.
+To have the default log directory formatted, name it in log.dirs.
 
 With --cluster-id auto, ensure compares the cluster ID on disk with that of the controllers that
 respond within 2 seconds.
@@ -64,6 +68,7 @@ deployment. That time decides what happens if a node has an empty disk and no co
   - Before that time, ensure assumes a new cluster and formats the disk. It also does so without
     the flag, except on the first voter (see below).
   - After that time, ensure assumes an outage and makes the node wait for the cluster.
+For a dedicated controller, the same applies if other controllers are reachable but have no leader.
 Once the cluster exists, pass --first-deployment-until past.
 
 To set up a dynamic quorum, pass the same --first-voter flag, which implies --quorum auto, on every
