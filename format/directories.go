@@ -15,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/datadir"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -207,7 +206,7 @@ func (r *Request) checkNotDefaultByMistake(dir string) error {
 
 	// Renaming the key would move a node away from the data that it already has in dir.
 	partitions, _ := datadir.Partitions(fsx.Dir(r.Node.Disk, dir))
-	if _, err := r.Node.Disk.Stat(fsx.Join(dir, metalog.PartitionDir)); err == nil || len(partitions) > 0 {
+	if r.hasMetadataLog(dir) || len(partitions) > 0 {
 		return nil
 	}
 
