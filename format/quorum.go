@@ -18,7 +18,7 @@ import (
 
 // quorumHint is the fix for a controller of a dynamic quorum that has no quorum flag.
 const quorumHint = "for a new cluster, pass --standalone on one controller or --initial-controllers on every " +
-	"initial controller; to join an existing quorum, pass --no-initial-controllers"
+	"initial controller; to join an existing quorum or to add a disk, pass --no-initial-controllers"
 
 // initialVoters returns the voters selected by --standalone or --initial-controllers, or
 // nil if the node is formatted without voters.

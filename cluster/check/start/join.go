@@ -7,7 +7,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/validate"
 )
 
 var neverJoins = finding.Register(finding.Rule{
@@ -36,10 +35,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 	leader := p.Election.Leader
 
 	// A wrong cluster ID already has a finding, which knows the odd one out.
-	isForeign := slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
-		return check.HasRule(f, &validate.ClusterIDDiffers.Rule) && f.NodeID != nil && *f.NodeID == n.NodeID
-	})
-	if isForeign && n != leader {
+	if hasForeignDisk(p, n) && n != leader {
 		n.Outcome = check.NeverReady
 		return
 	}

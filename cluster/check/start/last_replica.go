@@ -284,8 +284,8 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 				risky.AssignmentsAreCurrent:    p.MetadataSource != check.FromOwnCopy,
 				risky.PartitionHasNoRemoteData: len(p.WithRemoteData(partitions)) == 0,
 			})
-		f.Fix = finding.Fixf("Before you start %s, look for its missing topic records on another disk, in a *-stray "+
-			"directory or in a backup.", n.Title()).Then(startAnyway)
+		f.Fix = finding.Fixf("Before you start %s, check the paths in log.dirs, and look for its missing topic "+
+			"records on another disk, in a *-stray directory or in a backup.", n.Title()).Then(startAnyway)
 		p.Report(f.WithEvidence(evidence))
 
 	case mayDeleteRemoteData, deletesRemoteData:

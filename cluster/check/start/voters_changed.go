@@ -37,7 +37,7 @@ var leaderHasHistoryCheck = &check.Check{
 // ran with. Kafka 3.7 and earlier exits if they differ, which checkMetadataLogIsSupported
 // reports. Later versions do not compare them.
 func checkStaticVoters(p *check.Pass, n *check.Node) {
-	if hasOtherVoters(n) {
+	if hasOtherVoters(p, n) {
 		reportChangedVoters(p, n, changedVotersFinding(p, n))
 	}
 }
@@ -45,7 +45,7 @@ func checkStaticVoters(p *check.Pass, n *check.Node) {
 // checkLeaderHasHistory finds a controller that is about to follow new voters whose leader
 // lacks its history. Kafka 3.8 and later then truncates the controller's metadata log.
 func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
-	if !hasOtherVoters(n) || !p.Cluster.LiveMetadata.Known() {
+	if !hasOtherVoters(p, n) || !p.Cluster.LiveMetadata.Known() {
 		return
 	}
 
@@ -68,8 +68,9 @@ func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
 }
 
 // hasOtherVoters reports whether n is a controller whose quorum has other members than in its last run.
-func hasOtherVoters(n *check.Node) bool {
-	return n.IsController() && n.Facts.HasChangedVoters() && !isRenumberedOnlyVoter(n)
+// The disk of another cluster has that cluster's voters, and restoring those would dismantle this one.
+func hasOtherVoters(p *check.Pass, n *check.Node) bool {
+	return n.IsController() && n.Facts.HasChangedVoters() && !isRenumberedOnlyVoter(n) && !hasForeignDisk(p, n)
 }
 
 // isRenumberedOnlyVoter reports whether n was the only voter and remains so with a new ID. It then
