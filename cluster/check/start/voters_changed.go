@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -27,8 +28,9 @@ var staticVotersCheck = &check.Check{
 var leaderHasHistoryCheck = &check.Check{
 	Subject: "the metadata log",
 	Needs:   facts.KindMetadataLog | facts.KindVoters,
-	Optional: facts.KindConfig | facts.KindDirectories |
-		facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum | facts.KindVersion,
+	Wants:   facts.KindDirectories,
+	Optional: facts.KindConfig | facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum |
+		facts.KindVersion,
 	FindsHazards: true,
 	EachNode:     checkLeaderHasHistory,
 }
@@ -51,6 +53,8 @@ func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
 
 	comparison := n.Facts.LeaderComparison
 	switch {
+	case comparison.Known() && identity.ClustersDiffer(n.Facts.ClusterID(), comparison.Value.Leader.ClusterID):
+		// A node never follows the leader of another cluster; see checkJoin.
 	case removedVotersCanElect(n) && !addedVotersCanElect(n):
 		// A leader among the remaining voters does not show that the removed ones have stopped.
 		reportSecondQuorum(p, n, changedVotersFinding(p, n))
