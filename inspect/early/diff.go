@@ -19,6 +19,7 @@ type namedField struct {
 
 var namedFields = []namedField{
 	{name: "leader", field: Leader},
+	{name: "leaderEpoch", field: LeaderEpoch},
 	{name: "replicas", field: Replicas},
 	{name: "isr", field: ISR},
 	{name: "recovery", field: Recovery},

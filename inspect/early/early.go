@@ -28,6 +28,7 @@ const (
 	ELR
 	LastKnownELR
 	Directories // of a partition or a broker
+	LeaderEpoch // only a replay can count it, so it is never known for an older topic
 
 	BrokerEpoch
 	Fenced
@@ -35,7 +36,7 @@ const (
 	Cordoned
 )
 
-// PartitionFields are all fields of a partition.
+// PartitionFields are all fields of a partition, except for its epochs.
 const PartitionFields = Leader | Recovery | Replicas | ISR | Adding | Removing | ELR | LastKnownELR | Directories
 
 // Has reports whether f includes all of the given fields.

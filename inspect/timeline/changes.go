@@ -96,8 +96,8 @@ type partitionDelta struct {
 	isUnnamed     bool             // the topic has only an ID
 }
 
-// A partitionDiffer lists the changed fields of partitions. It omits their two epochs, which Kafka
-// increases as a side effect. Millions of records then make only a few different changes, which it caches.
+// A partitionDiffer lists the changed fields of partitions. Without the epochs, which Kafka increases
+// as a side effect, millions of records make only a few different changes, which it caches.
 type partitionDiffer struct {
 	cache map[string]*sharedChange
 	key   []byte // reused for each lookup
@@ -148,6 +148,9 @@ func appendPartitionKey(key []byte, p *image.Partition, set early.Fields) []byte
 			key = binary.AppendVarint(key, int64(id))
 		}
 	}
+	if set.Has(early.LeaderEpoch) {
+		key = binary.AppendVarint(key, int64(p.LeaderEpoch))
+	}
 	if set.Has(early.Directories) {
 		key = binary.AppendUvarint(key, uint64(len(p.Directories)))
 		for _, id := range p.Directories {
@@ -187,7 +190,7 @@ func (o *observer) copyAffectedEntries() []entry {
 	case *metadata.PartitionRecord, *metadata.PartitionChangeRecord:
 		return nil
 	case *metadata.ClearElrRecord:
-		return nil // it has no event, and can affect every partition
+		return nil // it can affect every partition; see [observer.observeELRClearing]
 	}
 
 	var entries []entry

@@ -149,8 +149,11 @@ func checkClaims(t *testing.T, complete *metalog.Log, claims []claim) {
 	}
 }
 
-// checkNothingIsOmitted checks that the events of a complete log list what their records change.
-func checkNothingIsOmitted(t *testing.T, complete *metalog.Log, claims []claim) {
+// checkNothingIsOmitted checks that the events of a complete log list the required fields that their
+// records change.
+func checkNothingIsOmitted(
+	t *testing.T, complete *metalog.Log, claims []claim, isRequired func(change tree.Change, field string) bool,
+) {
 	t.Helper()
 	forEachTransition(t, complete, func(offset int64, before, after *image.Image) {
 		listed := sliceutil.Filter(claims, func(c claim) bool { return c.covers(offset) })
@@ -159,7 +162,7 @@ func checkNothingIsOmitted(t *testing.T, complete *metalog.Log, claims []claim) 
 				isListed := slices.ContainsFunc(listed, func(c claim) bool {
 					return c.path == change.Path && c.Name == field.Name
 				})
-				if !isListed && field.Name != "leaderEpoch" && field.Name != "partitionEpoch" {
+				if !isListed && isRequired(change, field.Name) {
 					t.Errorf("offset %d: no event lists %s %+v", offset, change.Path, field)
 				}
 			}
@@ -175,7 +178,9 @@ func TestChangesAreTrue(t *testing.T) {
 			for _, opts := range []timeline.Options{{}, timeline.DefaultOptions()} {
 				claims := readClaims(t, complete, opts)
 				checkClaims(t, complete, claims)
-				checkNothingIsOmitted(t, complete, claims)
+				checkNothingIsOmitted(t, complete, claims, func(_ tree.Change, field string) bool {
+					return field != "leaderEpoch" && field != "partitionEpoch"
+				})
 				for range 3 {
 					checkClaims(t, complete, readClaims(t, history.Retained(t), opts))
 				}
@@ -187,4 +192,33 @@ func TestChangesAreTrue(t *testing.T) {
 func TestChangesOfARealClusterAreTrue(t *testing.T) {
 	log := quorumLog(t)
 	checkClaims(t, log, readClaims(t, log, timeline.DefaultOptions()))
+}
+
+// The timeline of a partition lists every change of that partition, including its leader epoch.
+func TestChangesOfAPartitionAreComplete(t *testing.T) {
+	opts := timeline.Options{}
+	opts.Partition = new(int32(0))
+	check := func(t *testing.T, log *metalog.Log) {
+		claims := readClaims(t, log, opts)
+		checkClaims(t, log, claims)
+		checkNothingIsOmitted(t, log, claims, func(change tree.Change, field string) bool {
+			isSelected := tree.IsAtOrBelow(change.Path, "/topics/byName") && strings.HasSuffix(change.Path, "/0")
+			isOmitted := field == "partitionEpoch" || field == "directories" && change.Operation == tree.Added
+			return isSelected && !isOmitted
+		})
+	}
+
+	check(t, quorumLog(t))
+	for seed := range uint64(sampling.Repetitions(24)) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			history := clusterlog.New(seed)
+			complete := history.Complete(t)
+			check(t, complete)
+
+			// The retained records may not concern the partition, and checkClaims requires a claim.
+			if claims := readClaims(t, history.Retained(t), opts); len(claims) > 0 {
+				checkClaims(t, complete, claims)
+			}
+		})
+	}
 }

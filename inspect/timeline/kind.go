@@ -24,7 +24,7 @@ var (
 	LeaderUnclean          = newKind("leader-unclean", Bad)
 	PartitionOffline       = newKind("partition-offline", Bad)
 	ReplicaMoved           = newKind("replica-moved", Info)
-	PartitionChanged       = newKind("partition-changed", Info) // the previous state is unknown
+	PartitionChanged       = newKind("partition-changed", Info) // a minor change, or the previous state is unknown
 	TopicCreated           = newKind("topic-created", Info)
 	TopicDeleted           = newKind("topic-deleted", Warn)
 	PartitionsAdded        = newKind("partitions-added", Info)

@@ -172,6 +172,8 @@ func (o *observer) observeRecord() {
 		o.observePartition(r)
 	case *metadata.PartitionChangeRecord:
 		o.observePartitionChange(r)
+	case *metadata.ClearElrRecord:
+		o.observeELRClearing(r)
 	case *metadata.RegisterBrokerRecord:
 		o.observeBrokerRegistration(r)
 	case *metadata.FenceBrokerRecord:

@@ -81,7 +81,7 @@ func (o *observer) reportTransition(t *image.Transition) {
 	}
 
 	// A transition has the directories only if the record can have changed them.
-	fields := early.PartitionFields
+	fields := o.opts.partitionFields()
 	if !t.ChangesReplicas {
 		fields &^= early.Directories
 	}
@@ -90,6 +90,8 @@ func (o *observer) reportTransition(t *image.Transition) {
 	o.reportISRChange(t.Topic, before, after)
 	if before.Leader != after.Leader {
 		o.reportLeaderChange(t.Topic, before, after)
+	} else if o.opts.followsPartition() {
+		o.reportMinorChange(t.Topic, before, after)
 	}
 	if t.ChangesReplicas {
 		o.reportReassignment(t.Topic, before, after)
@@ -188,15 +190,18 @@ func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.P
 			format: "%s went offline (no leader; previous leader: %s)",
 			group:  previous,
 		}
+		if o.showsLeaderEpoch(topic) {
+			previous += "; " + describeLeaderEpoch(after)
+		}
 		o.fold(topic, after.ID, key, previous, nodes)
 
 	case isUncleanElection(before, after):
 		key := foldKey{kind: LeaderUnclean, format: uncleanFormat(before, after), previousLeader: previousLeader}
-		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
+		o.fold(topic, after.ID, key, o.describeNewLeader(topic, after), nodes)
 
 	case o.wants(LeaderMoved):
 		key := foldKey{kind: LeaderMoved, format: leaderMovedFormat, previousLeader: previousLeader}
-		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
+		o.fold(topic, after.ID, key, o.describeNewLeader(topic, after), nodes)
 	}
 }
 
@@ -209,8 +214,12 @@ func uncleanFormat(before, after *image.Partition) string {
 }
 
 // describeNewLeader returns the detail that completes leaderMovedFormat.
-func describeNewLeader(after *image.Partition) string {
-	return "to broker " + strconv.Itoa(int(after.Leader))
+func (o *observer) describeNewLeader(topic *image.Topic, after *image.Partition) string {
+	detail := "to broker " + strconv.Itoa(int(after.Leader))
+	if o.showsLeaderEpoch(topic) {
+		detail += " (" + describeLeaderEpoch(after) + ")"
+	}
+	return detail
 }
 
 // isUncleanElection reports whether the new leader may lack committed records: Kafka marked

@@ -61,8 +61,7 @@ func (o *observer) reportReassignmentEnd(topic *image.Topic, before, after *imag
 func (o *observer) reportImmediateReassignment(topic *image.Topic, before, after *image.Partition) {
 	key := foldKey{kind: ReassignmentEnded, format: "the replicas of %s changed %s"}
 	detail := "from " + text.IDList(before.Replicas) + " to " + text.IDList(after.Replicas)
-	added := without(after.Replicas, before.Replicas)
-	o.fold(topic, after.ID, key, detail, appendWithout(added, before.Replicas, after.Replicas))
+	o.fold(topic, after.ID, key, detail, differingBrokers(after.Replicas, before.Replicas))
 }
 
 // reportDirectoryMoves reports replicas that moved between the log directories of a broker.
@@ -78,17 +77,22 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 		if from == to {
 			continue
 		}
+		broker := after.Replicas[i]
+
 		// A reserved ID is a placeholder, not a directory.
 		if from.ReservedDirectory() || to.ReservedDirectory() {
+			if o.opts.followsPartition() {
+				key := changedKey("the log directory of %s on " + brokerName(broker) + " was set %s")
+				o.fold(topic, after.ID, key, "to "+to.String(), []int32{broker})
+			}
 			continue
 		}
 
-		broker := after.Replicas[i]
 		key := foldKey{kind: ReplicaMoved, format: brokerName(broker) + " moved %s %s"}
 		o.fold(topic, after.ID, key, "to log directory "+to.String(), []int32{broker})
 
 		// Early records may not show which other replicas of an older topic were in sync.
-		if isOlder := o.state().Topics.ByID(topic.ID) == nil; isOlder {
+		if o.isOlderTopic(topic) {
 			continue
 		}
 		replica := AbandonedReplica{

@@ -173,7 +173,7 @@ func (o *observer) reportNewPartition(topic *image.Topic, p *image.Partition) {
 	}
 
 	// The directories of a new partition would make each change unique.
-	const fields = early.PartitionFields &^ early.Directories
+	fields := o.opts.partitionFields() &^ early.Directories
 	o.isMatch = o.opts.MatchesPartition(topic, p)
 	o.diffPartition(partitionDelta{after: p, known: fields, set: fields})
 

@@ -63,9 +63,15 @@ func (n *Node) StartAt(offset int64) *Node {
 
 // Append appends one batch with the given metadata records, encoded at version 0.
 func (n *Node) Append(epoch int32, records ...metadata.Record) *Node {
+	return n.AppendVersion(epoch, 0, records...)
+}
+
+// AppendVersion is like [Node.Append], but encodes the records in the given version instead of version 0.
+func (n *Node) AppendVersion(epoch int32, version int16, records ...metadata.Record) *Node {
 	var encoded []record.Record
 	for i, rec := range records {
-		encoded = append(encoded, record.Record{OffsetDelta: int64(i), Value: metadata.AppendFramed(nil, rec, 0)})
+		value := metadata.AppendFramed(nil, rec, version)
+		encoded = append(encoded, record.Record{OffsetDelta: int64(i), Value: value})
 	}
 	return n.appendBatch(n.nextBatch(epoch), encoded...)
 }
