@@ -52,7 +52,10 @@ var weakerStatements = []struct {
 		early:    regexp.MustCompile(`^partition-changed .* replicas \[(.*)\]; .* completed or was canceled$`),
 		complete: `^reassignment-(ended|cancelled) .*\[$1\]`,
 	},
-	{early: regexp.MustCompile(`^(.* from) an unknown value (to .*)`), complete: `^$1 .* $2`},
+	{
+		early:    regexp.MustCompile(`^(.*) changed from an unknown value (to .*)`),
+		complete: `^$1 (changed from .*|was set again) $2`,
+	},
 	{early: regexp.MustCompile(`^(transaction-aborted) .* at least .*`), complete: `^$1`},
 }
 

@@ -134,7 +134,7 @@ func TestEveryRecordTypeHasAnEvent(t *testing.T) {
 		(*metadata.ProducerIdsRecord)(nil).APIKey():      "brokers allocate IDs routinely",
 		(*metadata.BeginTransactionRecord)(nil).APIKey(): "the records of the transaction have the events",
 		(*metadata.EndTransactionRecord)(nil).APIKey():   "the records of the transaction have the events",
-		(*metadata.ClearElrRecord)(nil).APIKey():         "it accompanies a change of min.insync.replicas",
+		(*metadata.ClearElrRecord)(nil).APIKey():         "only the timeline of a partition shows its effect",
 		(*metadata.AccessControlRecord)(nil).APIKey():    "no Kafka version has written it",
 	}
 	samples := map[int16]metadata.Record{}
@@ -142,6 +142,7 @@ func TestEveryRecordTypeHasAnEvent(t *testing.T) {
 		&metadata.PartitionRecord{TopicId: topic, PartitionId: 5},
 		&metadata.PartitionChangeRecord{TopicId: topic, Leader: 2, LeaderRecoveryState: -1},
 		&metadata.RemoveTopicRecord{TopicId: topic},
+		brokerSetting("", "2"),
 		&metadata.UnfenceBrokerRecord{Id: 1},
 		&metadata.BrokerRegistrationChangeRecord{Fenced: 1},
 	} {

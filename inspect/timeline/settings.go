@@ -25,6 +25,12 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		return // the description is expensive
 	}
 
+	// Kafka writes a record for a broker setting even if the value stays the same. For one broker,
+	// that is the way to reload a key store. For a cluster-wide default, it is no event.
+	if r.ResourceName == "" && o.keepsConfig(r) {
+		return
+	}
+
 	e := o.startEvent(ConfigChanged)
 	e.Text = o.describeConfigChange(r)
 
@@ -39,6 +45,15 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 			e.Nodes = append(e.Nodes, int32(nodeID))
 		}
 	}
+}
+
+// keepsConfig reports whether r is known to leave a setting as it is.
+func (o *observer) keepsConfig(r *metadata.ConfigRecord) bool {
+	oldValue, wasSet := o.state().Configs[image.Resource{Type: r.ResourceType, Name: r.ResourceName}][r.Name]
+	if !wasSet {
+		return !r.Value.Valid && !o.older.IsPreviousUnknown
+	}
+	return r.Value.Valid && r.Value.String == oldValue
 }
 
 // describeConfigChange describes how r is about to change the state. Secrets are masked
@@ -63,7 +78,11 @@ func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 		resourceName = "defaults (cluster-wide)"
 	}
 	resourceType := tree.NameOrNumber(tree.ConfigTypes, r.ResourceType)
-	return resourceType + " " + resourceName + ": " + r.Name + " changed from " + before + " to " + after
+	setting := resourceType + " " + resourceName + ": " + r.Name
+	if wasSet && r.Value.Valid && r.Value.String == oldValue {
+		return setting + " was set again to " + after
+	}
+	return setting + " changed from " + before + " to " + after
 }
 
 // formatConfigValue returns the quoted value, or a placeholder if it is unset or masked.
