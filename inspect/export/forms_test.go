@@ -249,6 +249,16 @@ func TestOngoingReassignmentUsesTargetReplicas(t *testing.T) {
 	checkContains(t, script, "--replica-assignment 3:4\n", `# topic "t" was being reassigned`)
 }
 
+// Kafka reports the old replication factor until a reassignment has added its replicas.
+func TestReplicationFactorExcludesAddedReplicas(t *testing.T) {
+	s := newState()
+	id := metadata.UUID{1}
+	s.apply(&metadata.TopicRecord{Name: "t", TopicId: id})
+	s.addReassigningPartition(id, 0, []int32{1, 2, 3}, []int32{3}, nil)
+
+	checkContains(t, render(t, "yaml", s.Image, export.Options{Kinds: allKinds}), "  replicationFactor: 2\n")
+}
+
 var errDiskFull = errors.New("disk full")
 
 // failingWriter fails every write with errDiskFull.

@@ -82,20 +82,20 @@ func visitTopics(img *image.Image, opts *Options, yield func(object)) {
 			}
 			doc.Spec.Assignment = append(doc.Spec.Assignment, entry)
 		}
-		doc.Spec.ReplicationFactor = commonReplicationFactor(doc.Spec.Assignment)
+		doc.Spec.ReplicationFactor = commonReplicationFactor(t)
 		yield(doc)
 	}
 }
 
-// commonReplicationFactor returns the most frequent number of target replicas, or 0 if
+// commonReplicationFactor returns the most frequent replication factor in t, or 0 if
 // there are no partitions. In a tie, the number that reached that frequency first wins.
-func commonReplicationFactor(partitions []placement) int {
+func commonReplicationFactor(t *image.Topic) int {
 	const maxFactor = 63 // Larger factors are capped, so that the counts need no allocation.
 	var counts [maxFactor + 1]int
 
 	mostCommon := 0
-	for _, partition := range partitions {
-		factor := min(len(partition.targetReplicas()), maxFactor)
+	for p := range t.Partitions() {
+		factor := min(p.ReplicationFactor(), maxFactor)
 		counts[factor]++
 		if counts[factor] > counts[mostCommon] {
 			mostCommon = factor

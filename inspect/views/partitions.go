@@ -25,8 +25,8 @@ func topicRows(img *image.Image, f *Filter, add func(...any)) {
 		hasMatch := false
 		for p = range topic.Partitions() {
 			counts.Add(&p)
-			minReplicas = min(minReplicas, len(p.Replicas))
-			maxReplicas = max(maxReplicas, len(p.Replicas))
+			minReplicas = min(minReplicas, p.ReplicationFactor())
+			maxReplicas = max(maxReplicas, p.ReplicationFactor())
 			hasMatch = hasMatch || f.matchesPartition(&p)
 		}
 		if f.HasPartitionFilter() && !hasMatch {

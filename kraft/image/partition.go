@@ -39,6 +39,10 @@ type Partition struct {
 // Reassigning reports whether replicas are being added or removed.
 func (p *Partition) Reassigning() bool { return len(p.Removing)+len(p.Adding) > 0 }
 
+// ReplicationFactor returns the number of replicas. Like kafka-topics.sh --describe, it ignores
+// replicas that a reassignment is adding.
+func (p *Partition) ReplicationFactor() int { return max(len(p.Replicas)-len(p.Adding), 0) }
+
 // UnderReplicated reports whether a replica is outside the ISR. It ignores replicas that
 // a reassignment is adding.
 func (p *Partition) UnderReplicated() bool {
