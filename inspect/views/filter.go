@@ -20,6 +20,10 @@ type Filter struct {
 	Broker    int32                          // negative for all brokers
 	Required  [len(PartitionConditions)]bool // whether a partition must have each condition
 
+	// IsUnderMinISR reports whether a partition with a leader has too few in-sync replicas. The caller
+	// supplies it, because min.insync.replicas may not be in the metadata. If it is nil, no partition has.
+	IsUnderMinISR func(topic string, p *image.Partition) bool
+
 	// Names are globs, one of which must match a cell of the row. If there are none, every row passes.
 	Names []string
 
@@ -49,16 +53,22 @@ func (f *Filter) TakeResourceType() {
 
 // A PartitionCondition is an abnormal state of a partition.
 type PartitionCondition struct {
-	Name    string // in the STATE column, and as the name of the filter flag
-	applies func(*image.Partition) bool
+	Name    string                      // in the STATE column, and as the name of the filter flag
+	applies func(*image.Partition) bool // nil if [Filter.IsUnderMinISR] decides
+
+	// selectsOffline makes the flag also select the partitions without a leader.
+	selectsOffline bool
 
 	// FilterHelp completes the flag's help "show only partitions ...". If it is empty, the
 	// condition has no flag.
 	FilterHelp string
 }
 
-// Reassigning is the name of the condition of a partition that is being reassigned.
-const Reassigning = "reassigning"
+// The names of the conditions that commands refer to.
+const (
+	Reassigning = "reassigning"
+	UnderMinISR = "under-min-isr"
+)
 
 // PartitionConditions lists the conditions in the order of the STATE column.
 var PartitionConditions = [...]PartitionCondition{
@@ -66,6 +76,11 @@ var PartitionConditions = [...]PartitionCondition{
 		Name:       "offline",
 		FilterHelp: "without a leader",
 		applies:    (*image.Partition).Offline,
+	},
+	{
+		Name:           UnderMinISR,
+		FilterHelp:     "that are below min.insync.replicas or offline",
+		selectsOffline: true, // as kafka-topics.sh --under-min-isr-partitions does
 	},
 	{
 		Name:       "under-replicated",
@@ -83,6 +98,14 @@ var PartitionConditions = [...]PartitionCondition{
 	},
 }
 
+// hasCondition reports whether the partition p of topic has the condition c.
+func (f *Filter) hasCondition(c *PartitionCondition, topic string, p *image.Partition) bool {
+	if c.applies != nil {
+		return c.applies(p)
+	}
+	return f.IsUnderMinISR != nil && f.IsUnderMinISR(topic, p)
+}
+
 // isRecovering reports whether p's leader is recovering from an unclean election.
 func isRecovering(p *image.Partition) bool { return p.Recovery == image.Recovering }
 
@@ -98,16 +121,25 @@ func (f *Filter) Requires(name string) bool {
 }
 
 // matchesPartition reports whether p passes f.Broker, f.Partition and f.Required.
-func (f *Filter) matchesPartition(p *image.Partition) bool {
-	for i, condition := range PartitionConditions {
-		if f.Required[i] && !condition.applies(p) {
-			return false
-		}
-	}
+func (f *Filter) matchesPartition(topic string, p *image.Partition) bool {
 	if f.Partition != nil && p.ID != *f.Partition {
 		return false
 	}
-	return f.Broker < 0 || slices.Contains(p.Replicas, f.Broker)
+	if f.Broker >= 0 && !slices.Contains(p.Replicas, f.Broker) {
+		return false
+	}
+
+	for i, isRequired := range f.Required {
+		if !isRequired {
+			continue
+		}
+		condition := &PartitionConditions[i]
+		isSelected := f.hasCondition(condition, topic, p) || condition.selectsOffline && p.Offline()
+		if !isSelected {
+			return false
+		}
+	}
+	return true
 }
 
 // resolveNames replaces topic IDs in f.Topic and the names with topic names, and
@@ -146,6 +178,7 @@ func (s *Selection) UnmatchedNames() []string {
 
 	unfiltered := NewFilter()
 	unfiltered.RevealsSecrets = s.filter.RevealsSecrets
+	unfiltered.IsUnderMinISR = s.filter.IsUnderMinISR
 	s.view.Rows(s.img, &unfiltered, func(row ...any) {
 		pending = slices.DeleteFunc(pending, func(single *Filter) bool { return single.matchesRow(row) })
 	})

@@ -27,7 +27,7 @@ func topicRows(img *image.Image, f *Filter, add func(...any)) {
 			counts.Add(&p)
 			minReplicas = min(minReplicas, p.ReplicationFactor())
 			maxReplicas = max(maxReplicas, p.ReplicationFactor())
-			hasMatch = hasMatch || f.matchesPartition(&p)
+			hasMatch = hasMatch || f.matchesPartition(topic.Name, &p)
 		}
 		if f.HasPartitionFilter() && !hasMatch {
 			continue
@@ -54,13 +54,13 @@ func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 	for _, topic := range selector.NewTopic(f.Topic).In(img) {
 		row[0] = topic.Name
 		for p = range topic.Partitions() {
-			if !f.matchesPartition(&p) {
+			if !f.matchesPartition(topic.Name, &p) {
 				continue
 			}
 			from, to, catchingUp := reassignmentCells(&p)
 			copy(row[1:], []any{
 				p.ID, cellIf(p.Leader, !p.Offline()), p.LeaderEpoch,
-				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, partitionState(&p),
+				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, f.partitionState(topic.Name, &p),
 				from, to, catchingUp,
 			})
 			add(row...)
@@ -70,10 +70,10 @@ func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 
 // partitionState returns the abnormal conditions of p, or "ok". The result is a string in an
 // interface, so that the usual constant result needs no allocation.
-func partitionState(p *image.Partition) any {
+func (f *Filter) partitionState(topic string, p *image.Partition) any {
 	var state []string
 	for i := range PartitionConditions {
-		if PartitionConditions[i].applies(p) {
+		if f.hasCondition(&PartitionConditions[i], topic, p) {
 			state = append(state, PartitionConditions[i].Name)
 		}
 	}

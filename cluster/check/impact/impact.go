@@ -198,6 +198,20 @@ func (c *Cluster) AffectedPartitions() []Partition {
 	return now.report().Partitions
 }
 
+// A WriteCheck judges single partitions in the current state, as [Cluster.AffectedPartitions] judges all.
+type WriteCheck struct{ now *scenario }
+
+// NewWriteCheck returns a check of the partitions of c.
+func (c *Cluster) NewWriteCheck() WriteCheck { return WriteCheck{now: c.newScenario()} }
+
+// IsUnderMinISR reports whether p has a leader, but too few in-sync replicas for writes with acks=all.
+func (w WriteCheck) IsUnderMinISR(topic string, p *image.Partition) bool {
+	return !p.Offline() && len(p.ISR) < len(p.Replicas) && w.now.predict(topic, p).Effect == RefusesWrites
+}
+
+// AssumesMinISR reports whether any answer so far rests on Kafka's default for [MinISR].
+func (w WriteCheck) AssumesMinISR() bool { return w.now.assumed[assumedMinISR] }
+
 // quorum predicts the quorum without the nodes in down, or returns nil if the voters are
 // unknown.
 func (c *Cluster) quorum(down []int32) *Quorum {

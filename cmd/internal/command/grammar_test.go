@@ -38,6 +38,7 @@ var sharedMeanings = map[string]string{
 	"show-secrets":         "^(print|include) .*secret",
 	"to":                   "^(stop after|compare up to) this",
 	"topic":                "^(select|show only .*) this topic",
+	"under-min-isr":        "^show only .*partitions that are below min.insync.replicas",
 	"under-replicated":     "^show only .*partitions with an out-of-sync replica",
 	"user":                 "^show only .* this user",
 	"wait":                 "^(maximum time|how long) to wait",

@@ -16,7 +16,7 @@ import (
 
 // These are the words with which reports describe a problem.
 var (
-	errorWords   = []string{"damaged", "offline", "down", "unhealthy", "DAMAGED"}
+	errorWords   = []string{"damaged", "offline", "under-min-isr", "down", "unhealthy", "DAMAGED"}
 	warningWords = []string{"degraded", "under-replicated", "fenced", "behind", "unformatted"}
 )
 

@@ -14,6 +14,7 @@ func TestHighlighterSkipsPaths(t *testing.T) {
 		{name: "after a count", line: "48 files: 47 valid, 1 damaged", wantColor: true},
 		{name: "end of a sentence", line: "the file is damaged.", wantColor: true},
 		{name: "list of words", line: "offline,under-replicated", wantColor: true},
+		{name: "state of a partition", line: "under-min-isr,reassigning", wantColor: true},
 		{name: "state of a node", line: "2  broker  down  -", wantColor: true},
 		{name: "verdict", line: "The cluster is unhealthy:", wantColor: true},
 		{name: "part of a verb", line: "broker 2 was shut down cleanly", wantColor: false},

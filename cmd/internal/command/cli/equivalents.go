@@ -114,7 +114,6 @@ var equivalents = map[string][]equivalent{
 
 // partitionFilters has the hints for the filters of kafka-topics.sh.
 var partitionFilters = []equivalent{
-	{words: "--under-min-isr-partitions", hint: minISRHint},
 	{words: "--describe", hint: describeTopicHint},
 }
 
@@ -122,7 +121,7 @@ var partitionFilters = []equivalent{
 const (
 	underReplicatedHint = "run 'kraftctl inspect partitions DIR --under-replicated'"
 	offlineHint         = "run 'kraftctl inspect partitions DIR --offline'"
-	minISRHint          = "run 'kraftctl doctor kafka://HOST:PORT' to find partitions below min.insync.replicas"
+	minISRHint          = "run 'kraftctl inspect partitions DIR --under-min-isr'"
 	describeTopicHint   = "run 'kraftctl inspect partitions DIR --topic TOPIC' to show the leaders, replicas and ISRs"
 )
 

@@ -39,6 +39,7 @@ var flagBySynonym = map[string]string{
 	"override":                    "set",
 	"principal":                   "user",
 	"unavailable-partitions":      "offline",
+	"under-min-isr-partitions":    "under-min-isr",
 	"under-replicated-partitions": "under-replicated",
 }
 

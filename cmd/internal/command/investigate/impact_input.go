@@ -10,13 +10,15 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/online"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// This file gathers the input of the predictions of inspect impact and restart-order.
+// This file gathers the input of the predictions of inspect impact, inspect partitions and
+// restart-order.
 
 // ImpactCluster returns the cluster with the state img. The brokers' static settings come
 // from brokerConfig, which is a file, the address of a running broker, or empty.
@@ -35,6 +37,58 @@ func (l *StateLoader) ImpactCluster(img *image.Image, brokerConfig string) (*imp
 	}
 	defer conn.Close() //nolint:errcheck // the connection was only used for queries
 	return cluster, configureFromBroker(cluster, conn)
+}
+
+// newWriteCheck returns the check of the partitions in img, which is the state at the position at. It
+// looks for min.insync.replicas outside the metadata only if a partition needs that value.
+func (l *StateLoader) newWriteCheck(img *image.Image, at string) (impact.WriteCheck, error) {
+	cluster := &impact.Cluster{State: img, Defaults: map[string]string{}}
+	if !needsStaticMinISR(cluster) {
+		return cluster.NewWriteCheck(), nil
+	}
+
+	_, configs := source.SplitNodeConfigs([]string{l.Path})
+	isLatest := at == "" && l.point == ""
+
+	var err error
+	switch {
+	case l.broker != nil:
+		addBrokerState(l.app, l.Path, cluster, l.broker)
+	case l.target.IsLeaderLog() && isLatest:
+		// If no broker answers, the check assumes Kafka's default.
+		values, _ := queryBrokersOfQuorum(l.app, l.Path, img)
+		cluster.UseBrokerValues(values)
+	case len(configs) > 0:
+		err = configureFromFile(l.app, cluster, l.Path)
+	}
+	return cluster.NewWriteCheck(), err
+}
+
+// needsStaticMinISR reports whether the state of any partition depends on a broker's server.properties.
+func needsStaticMinISR(cluster *impact.Cluster) bool {
+	if !cluster.LacksMinISR() {
+		return false
+	}
+	writes := cluster.NewWriteCheck()
+	for topic, p := range cluster.State.Topics.Unsettled() {
+		writes.IsUnderMinISR(topic.Name, &p)
+		if writes.AssumesMinISR() {
+			return true
+		}
+	}
+	return false
+}
+
+// noteAssumedMinISR prints a note if writes may have missed a partition that rejects writes.
+func (l *StateLoader) noteAssumedMinISR(writes impact.WriteCheck) {
+	if !writes.AssumesMinISR() {
+		return
+	}
+	note := "assumed Kafka's default min.insync.replicas=1 for the topics whose value is unknown"
+	if l.broker == nil && !l.target.IsLeaderLog() {
+		note += "; on a broker's host, pass its server.properties instead of the log directory"
+	}
+	l.app.Notes().Note(note)
 }
 
 // configureFromBroker sets the defaults of cluster to the settings of a running broker.
@@ -72,6 +126,21 @@ func QueryBrokerValues(
 		}
 	}
 	return online.QueryBrokerValues(app.Opener, query, impact.MinISR, impact.Unclean)
+}
+
+// queryBrokersOfQuorum is like [QueryBrokerValues] for a caller that has not yet described the quorum.
+func queryBrokersOfQuorum(app *cli.App, address string, state *image.Image) (map[int32]map[string]string, error) {
+	conn, err := app.Opener.ConnectTo(address)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+
+	status, err := quorum.Describe(context.Background(), conn, conn.Servers()...)
+	if err != nil {
+		return nil, err
+	}
+	return QueryBrokerValues(app, address, state, status)
 }
 
 // configureFromFile sets the defaults of cluster to the settings in a server.properties file.

@@ -38,7 +38,10 @@ func (v *viewCommand) longHelp() string {
 	if v.ListsPartitions {
 		partitionHelp = "\nTo select one partition, pass TOPIC-PARTITION, such as orders-0.\n\n" +
 			"With --reassigning, the table also shows the replicas before and after each reassignment, and\n" +
-			"the new replicas that are not yet in sync."
+			"the new replicas that are not yet in sync.\n\n" +
+			"A partition in the state under-min-isr has a leader, but rejects writes with acks=all. If\n" +
+			"min.insync.replicas is not in the metadata, pass a running cluster, or a broker's\n" +
+			"server.properties as DIR."
 	}
 
 	if v.BrokerCanSupply {
@@ -87,6 +90,14 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 			flags.acceptsBrokerView = v.BrokerCanSupply
 			flags.showsVoters = v.View == views.Voters
 			return WithState(app, args[0], &flags.StateFlags, func(loader *StateLoader, img *image.Image) error {
+				if v.ListsPartitions || flags.Requires(views.UnderMinISR) {
+					writes, err := loader.newWriteCheck(img, flags.At)
+					if err != nil {
+						return err
+					}
+					flags.IsUnderMinISR = writes.IsUnderMinISR
+					defer loader.noteAssumedMinISR(writes)
+				}
 				if loader.broker == nil {
 					return printView(app, loader, img, v.View, &flags)
 				}
