@@ -1,6 +1,9 @@
 package views
 
 // This file defines the views. Each Rows function must produce its cells in the order of the columns.
+//
+// Lists of listeners are hidden instead of shortened: without its middle, a list of two listeners looks like
+// one listener with the wrong protocol.
 
 // Topics lists the topics.
 var Topics = &View{
@@ -62,7 +65,7 @@ var Brokers = &View{
 		{Heading: "EPOCH", Key: "brokerEpoch"},
 		{Heading: "STATE", Key: "state"},
 		{Heading: "RACK", Key: "rack"},
-		{Heading: "LISTENERS", Key: "listeners", IsElastic: true},
+		{Heading: "LISTENERS", Key: "listeners", HideOrder: 2},
 		{Heading: "DIRECTORIES", Key: "directoryCount", HideOrder: 1},
 		{Heading: "LEADS", Key: "leaderCount"},
 		{Heading: "REPLICAS", Key: "replicaCount"},
@@ -79,8 +82,8 @@ var Controllers = &View{
 	Columns: []Column{
 		{Heading: "ID", Key: "nodeId"},
 		{Heading: "STATE", Key: "state"},
-		{Heading: "LISTENERS", Key: "listeners", IsElastic: true},
-		{Heading: "METADATA VERSIONS", Key: "metadataVersions"},
+		{Heading: "LISTENERS", Key: "listeners", HideOrder: 3},
+		{Heading: "METADATA VERSIONS", Key: "metadataVersions", HideOrder: 2},
 		{Heading: "MIGRATION READY", Key: "migrationReady", HideOrder: 1},
 		{Heading: "INCARNATION", Key: "incarnation", wideOnly: true},
 	},
@@ -95,8 +98,8 @@ var Voters = &View{
 	Columns: []Column{
 		{Heading: "ID", Key: "nodeId"},
 		{Heading: "DIRECTORY", Key: "directoryId"},
-		{Heading: "ENDPOINTS", Key: "endpoints", IsElastic: true},
-		{Heading: "KRAFT VERSIONS", Key: "kraftVersions"},
+		{Heading: "ENDPOINTS", Key: "endpoints", HideOrder: 2},
+		{Heading: "KRAFT VERSIONS", Key: "kraftVersions", HideOrder: 1},
 		{Heading: "LEADER", Key: "isLeader"},
 	},
 }

@@ -28,3 +28,19 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		}
 	}
 }
+
+// A shortened list of listeners would look like one listener with the wrong protocol.
+func TestListenersAreNeverShortened(t *testing.T) {
+	enterPracticeDir(t, "static")
+
+	for view, width := range map[string]int{"brokers": 67, "controllers": 38, "voters": 47} {
+		app, stdout, stderr := newCapturingApp()
+		app.Width = width
+		command.Main([]string{"kraftctl", "inspect", view, "controller1"}, app)
+
+		hidesListeners := regexp.MustCompile(`(?s)hidden: .*(LISTENERS|ENDPOINTS)`)
+		if got := stdout.String(); strings.Contains(got, "…") || !hidesListeners.MatchString(got) {
+			t.Errorf("%s at %d columns: want hidden listeners, got:\n%s%s", view, width, got, stderr)
+		}
+	}
+}

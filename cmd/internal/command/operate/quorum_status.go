@@ -218,7 +218,7 @@ func replicaTable(status *quorum.Status, states nodestate.Table) *table.Table {
 		{Heading: "LAG"},
 		{Heading: "LAST CONTACT"},
 		{Heading: "DIRECTORY ID", HideOrder: 1},
-		{Heading: "ENDPOINTS", IsElastic: true},
+		{Heading: "ENDPOINTS", HideOrder: 2},
 	}}
 	for i, replica := range slices.Concat(status.Voters, status.Observers) {
 		isVoter := i < len(status.Voters)
