@@ -132,8 +132,11 @@ func (l Locator) complete(p Point, logs window, rule dayRule) (Point, error) {
 	if !p.written.hasDate && logs.contains(instant.AddDate(0, 0, -1)) {
 		details = append(details, "To select an earlier day, add the date.")
 	}
-	l.note(fmt.Sprintf("read %q as %s, which is %s",
-		p.text, instant.Format("2006-01-02 15:04:05.999 MST"), text.FormatTime(instant.UnixMilli())), details...)
+	meaning := text.FormatTime(instant.UnixMilli())
+	if _, utcOffset := instant.Zone(); utcOffset != 0 {
+		meaning = instant.Format("2006-01-02 15:04:05.999 MST") + ", which is " + meaning
+	}
+	l.note(fmt.Sprintf("read %q as %s", p.text, meaning), details...)
 	return instantPoint(p.text, instant), nil
 }
 
