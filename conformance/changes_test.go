@@ -220,3 +220,48 @@ func (c *changedCluster) testLostOnlyReplicas(t *testing.T) {
 		}
 	}
 }
+
+// TestFormerBroker restarts a combined node as a dedicated controller. doctor must offer to unregister
+// its broker, and must not mistake the fetches of the voter for those of an unregistered broker.
+func TestFormerBroker(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.4.0")
+	nodes := newNodes(t, k, "broker,controller", 1, 2, 3)
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+	host := newHost(t, k)
+	host.start(t, nodes...)
+	for _, n := range nodes {
+		waitForBroker(t, n)
+	}
+	client := connect(t, nodes[1].address())
+	createAssignedTopic(t, client, "orders", nil, []int32{2, 3})
+	produce(t, client, "orders", "first")
+
+	former := nodes[0]
+	host.send(t, "stop 1")
+	former.set("process.roles", "controller")
+	former.set("listeners", "CONTROLLER://"+former.controllerAddress())
+	former.writeConf(t)
+	host.start(t, former)
+
+	url := controllersURL(nodes...)
+	f := waitForFirstFinding(t, nil, "broker-down: broker 1 is fenced and has no replicas", url)
+	operator{kafka: k, cases: []string{"only a controller"}}.follow(t, f.FixOptions)
+	waitForFirstFinding(t, nil, noFindings, url)
+	if got := consume(t, nodes[1].address(), "orders"); got != "first" {
+		t.Errorf("the first record is %q, want %q", got, "first")
+	}
+
+	// The quorum now depends on node 1.
+	host.send(t, "stop 3")
+	waitForFirstFinding(t, nil, "node-down: node 3", url)
+	for _, f := range runDoctor(t, nil, url).Findings {
+		if f.NodeID != nil && *f.NodeID == former.id {
+			t.Errorf("doctor reports the former broker: %+v", f)
+		}
+	}
+}

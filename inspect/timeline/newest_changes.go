@@ -21,7 +21,6 @@ func (n *newestChanges) add(event *Event) *Change {
 	*entry = Change{
 		Time:   image.Timestamp(event.Time),
 		Kind:   event.Kind,
-		Nodes:  append(entry.Nodes[:0], event.Nodes...),
 		Topics: append(entry.Topics[:0], event.Topics[:min(len(event.Topics), maxRecentTopics)]...),
 	}
 	return entry

@@ -142,6 +142,13 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 		f.Severity = finding.Error
 		f.Why = "The broker is running and answers clients, but its metadata is stale."
 		f.Fix = finding.Fixf("Restore the connection from broker %d to the controller listener.", id)
+	case node.RunsWithoutServing && node.IsVoter && !metadata.Topics.HasReplicaOn(id):
+		// The fetches may be those of the controller alone, so they do not show that a broker is running.
+		f.Message += " and has no replicas"
+		f.Why = "No partition is affected. If a node loses its broker role, the broker stays registered, as fenced, " +
+			"until you unregister it."
+		f.Fix = finding.Casef("If node %d is now only a controller", id).Then(unregisterFix(id, health)).
+			Casef("Otherwise").Thenf("Look for progress or errors in the server log of node %d.", id)
 	case node.State == nodestate.Starting:
 		f = f.WithEvidence("the broker has registered and fetches the metadata log, but has not been unfenced yet")
 		f.Fix = finding.Fixf("Wait for broker %d. After an unclean shutdown, it first recovers its logs, "+

@@ -281,19 +281,22 @@ func unusedBrokerFinding(id int32, place finding.Place, health *brokerHealth) fi
 	f.Severity = finding.Info
 	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
 		"unregister it."
+	f.Fix = finding.Casef("If broker %d was removed permanently", id).Then(unregisterFix(id, health))
+	return f
+}
 
+// unregisterFix returns the step that removes the registration of a broker without replicas.
+func unregisterFix(id int32, health *brokerHealth) finding.Fix {
 	if health.view != nil {
-		f.Fix = finding.Casef("If broker %d was removed permanently", id).Then(adviceForLostBroker(id, health))
-		return f
+		return askControllerFix(health)
 	}
 
 	unregister := disks.BrokerConnection(health.metadata).UnregisterBroker(id)
-	f.Fix = finding.Fixf("If broker %d was removed permanently, unregister it.", id).Run(unregister).
+	return finding.Fixf("Unregister broker %d.", id).Run(unregister).
 		Risky(risky.UnregisterBroker, risky.Observed{
 			risky.AssignmentsAreCurrent: health.advice.IsLive,
 			risky.BrokerHasNoReplicas:   !health.metadata.Topics.HasReplicaOn(id),
 		})
-	return f
 }
 
 // adviceForLostBroker returns the steps that remove a broker that is permanently lost.

@@ -2,14 +2,12 @@ package health
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -22,8 +20,7 @@ var brokerUnregistered = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	Impact:   finding.Outage,
 	Causes:   finding.Causes{InCluster: []*finding.Rule{start.StaleLeader}},
-	What: "A broker was unregistered from the cluster, but it is still running or still has replicas assigned to " +
-		"it.",
+	What:     "A broker was unregistered from the cluster, but it still has replicas assigned to it.",
 	Why: "The replicas of an unregistered broker stay out of sync. " +
 		"The broker does not register again until it restarts.",
 	Fix: "Restart the broker.\n" + lostBrokerFix,
@@ -64,41 +61,30 @@ func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
 	return names
 }
 
-// isRunning reports whether a node is running. It uses the result of querying the node on
-// this machine if there is one, and otherwise whether the quorum leader has heard from it.
-func isRunning(p *check.Pass, id int32) bool {
+// isBrokerRunning reports whether a broker is known to be running. It uses the result of querying the
+// node on this machine if there is one, and otherwise whether the quorum leader has heard from it.
+func isBrokerRunning(p *check.Pass, id int32) bool {
 	if n := p.LocalNode(id); n != nil && n.Facts.Readiness.Known() {
-		return !n.Facts.IsDown()
+		return n.IsBroker() && !n.Facts.IsDown()
 	}
-	return nodeStates(p).Node(id).Fetches
+
+	// A voter fetches the metadata log whether or not it has the broker role.
+	node := nodeStates(p).Node(id)
+	return node.Fetches && !node.IsVoter
 }
 
-// reportUnregisteredBrokers reports the brokers that have replicas or are running, but
-// have no registration.
+// reportUnregisteredBrokers reports the brokers that have replicas, but no registration.
 func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
-	candidates := slices.Collect(maps.Keys(health.unavailableReplicas))
-
-	// A running broker without replicas or a registration may simply be starting. Only a
-	// recent unregistration shows that it has lost its registration.
-	for _, change := range recentChanges(p) {
-		if change.Kind == timeline.BrokerUnregistered {
-			running := sliceutil.Filter(change.Nodes, func(id int32) bool { return isRunning(p, id) })
-			candidates = append(candidates, running...)
-		}
-	}
-	slices.Sort(candidates)
-
-	for _, id := range slices.Compact(candidates) {
+	for _, id := range sliceutil.SortedKeys(health.unavailableReplicas) {
 		if health.metadata.Brokers[id] != nil {
 			continue
 		}
 
 		f := unregisteredBrokerFinding(p, health, id)
 		f.NodeID = &id
-		if names := health.unavailableReplicas[id]; len(names) > 0 {
-			f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
-				id, text.Count(len(names), "partition"), text.JoinFirstTen(names)))
-		}
+		names := health.unavailableReplicas[id]
+		f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
+			id, text.Count(len(names), "partition"), text.JoinFirstTen(names)))
 		p.Report(health.withListedPartitions(f, health.affectedBy(id)))
 	}
 }
@@ -106,7 +92,7 @@ func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
 // unregisteredBrokerFinding describes a running or stopped broker without a registration.
 func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) finding.Finding {
 	place := p.PlaceOfNode(id, health.source)
-	if isRunning(p, id) {
+	if isBrokerRunning(p, id) {
 		f := brokerUnregistered.At(place, "broker %d is running but is not registered", id)
 		f.Fix = finding.Fixf("Restart broker %d, so that it registers again. You may have to kill the process: the "+
 			"controlled shutdown will hang, because the controller rejects the broker's heartbeats.", id).

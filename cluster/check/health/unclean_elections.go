@@ -49,7 +49,7 @@ func checkUncleanElections(p *check.Pass) {
 		return
 	}
 	now := presentTime(p)
-	changes := withoutDeletedTopics(recentChanges(p), metadata)
+	changes := withoutDeletedTopics(p.Cluster.Recent.Value.Changes, metadata)
 	electsLastKnownLeader := func(change timeline.Change) bool { return change.ElectsLastKnownLeader }
 
 	// The only replica of a partition is elected in this way after every crash, and truncates no other log.
@@ -156,12 +156,4 @@ func withoutDeletedTopics(changes []timeline.Change, metadata *image.Image) []ti
 		}
 	}
 	return result
-}
-
-// recentChanges returns the recent changes in the metadata log, oldest first, or nil if they are unknown.
-func recentChanges(p *check.Pass) []timeline.Change {
-	if !p.Cluster.Recent.Known() {
-		return nil
-	}
-	return p.Cluster.Recent.Value.Changes
 }
