@@ -99,6 +99,39 @@ func (lab *configLab) testDeletedBeforeStart(t *testing.T) {
 	lab.expectFirst(t, noFindings)
 }
 
+// TestOverriddenMinISR sets min.insync.replicas only on the broker, so the controller makes its own
+// default the cluster-wide value. Kafka refuses to delete that value, and the printed fix must set it.
+func TestOverriddenMinISR(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	const key = "min.insync.replicas"
+	k := fetchKafka(t, "4.4.0")
+	controller := newNode(t, k, 1, "controller")
+	broker := newNode(t, k, 11, "broker")
+	other := newNode(t, k, 12, "broker")
+	for _, n := range []*node{broker, other} {
+		n.set(key, "2")
+	}
+	lab := startConfigLab(t, controller, broker, []*node{controller, broker, other})
+	lab.host.start(t, other)
+	waitForBroker(t, other)
+
+	followFix := func(cases ...string) {
+		t.Helper()
+		const want = "overridden-configuration: dynamic broker configs override the configuration file of node 11"
+		f := waitForFirstFinding(t, []*node{broker}, want)
+		operator{kafka: k, cases: cases}.follow(t, f.FixOptions)
+		lab.expectValue(t, key, "2")
+		waitForFirstFinding(t, []*node{broker}, noFindings)
+	}
+	lab.expectValue(t, key, "1")
+	followFix()
+
+	lab.alter(t, kadm.SetConfig, key, "3")
+	lab.expectValue(t, key, "3")
+	followFix("To lower")
+}
+
 // configLab is a controller and broker 11 in one JVM.
 type configLab struct {
 	host   *jvmHost

@@ -1,16 +1,20 @@
 package health
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -36,11 +40,55 @@ func checkRunningConfig(p *check.Pass, n *check.Node) {
 }
 
 // overriddenConfigFix returns the advice for dynamic configs that override a broker's file.
-// It includes a command if the metadata shows where those configs are set.
 func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Difference) finding.Fix {
+	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
+	others := sliceutil.Reject(keys, func(key string) bool { return key == impact.MinISR })
+	switch {
+	case len(others) == len(keys):
+		return copyOrDeleteFix(p, n, keys)
+	case len(others) == 0:
+		return overriddenMinISRFix(p, n)
+	default:
+		return overriddenMinISRFix(p, n).Casef("For the other keys").Then(copyOrDeleteFix(p, n, others))
+	}
+}
+
+// overriddenMinISRFix returns the steps that set the dynamic min.insync.replicas to the value in the file.
+// While eligible leader replicas are enabled, Kafka refuses to delete the cluster-wide value (KIP-966).
+func overriddenMinISRFix(p *check.Pass, n *check.Node) finding.Fix {
+	inFile, isValid := n.Int(impact.MinISR)
+	if !isValid {
+		return finding.Fixf("Correct %s in the configuration file.", impact.MinISR)
+	}
+
+	running := n.Facts.RunningConfig.Value[impact.MinISR]
+	source := config.FromDefault
+	if running.First != nil {
+		source = running.First.Source
+	}
+	var metadata *image.Image
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		metadata = live.Value.Image
+	}
+
+	setting := fmt.Sprintf("%s=%d", impact.MinISR, inFile)
+	command := start.AlterThroughBroker(metadata, n.NodeID, source).With(kafkatool.AddConfig(setting)...)
+
+	// A higher dynamic value was probably set on purpose, and protects more copies of each record.
+	if dynamic, _ := numberOf(running.Value); dynamic > float64(inFile) {
+		return finding.Casef("To keep the higher minimum").
+			Thenf("Set %s=%s in the configuration file.", impact.MinISR, *running.Value).
+			Casef("To lower the minimum").Thenf("Set the dynamic config to the file's value.").Run(command)
+	}
+	return finding.Fixf("When all replicas are in sync, set the dynamic %s to the file's value.", impact.MinISR).
+		Run(command)
+}
+
+// copyOrDeleteFix returns the advice for overridden keys whose dynamic configs can be deleted. It
+// includes a command if the metadata shows where those configs are set.
+func copyOrDeleteFix(p *check.Pass, n *check.Node, keys []string) finding.Fix {
 	const advice = "Copy the dynamic values into the configuration file, or delete the dynamic configs."
 
-	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
 	if i := slices.IndexFunc(keys, decidesRetention); i >= 0 {
 		return finding.Fixf("Copy the dynamic values into the configuration file. The file's value of %s could make "+
 			"the broker delete records that it keeps now.", keys[i])

@@ -53,7 +53,8 @@ var OverriddenConfiguration = finding.Register(finding.Rule{
 	Severity: finding.Warning,
 	What:     "A dynamic broker config overrides a value in the broker's configuration file.",
 	Why:      "Dynamic configs take precedence, so the value in the file has no effect.",
-	Fix:      "Run 'kafka-configs.sh --describe --all' to see both values, and copy the dynamic value into the file.",
+	Fix: "Run 'kafka-configs.sh --describe --all' to see both values, and make them equal. Do not lower " +
+		"min.insync.replicas or a retention limit unless you intend to.",
 })
 
 var dynamicConfigsCheck = &check.Check{
