@@ -26,6 +26,10 @@ func TestDiagnosisOfEveryScenario(t *testing.T) {
 			diagnosis := health.Diagnose([]*facts.Cluster{cluster})
 			checkLastLine(t, diagnosis, check.Run(cluster, health.Checks()).Hazards)
 
+			for _, skipped := range diagnosis.NotChecked {
+				fixes.CheckSkipped(t, skipped)
+			}
+
 			allowed := finding.ApplyProhibitions(diagnosis.Findings)
 			for i, f := range diagnosis.Findings {
 				fixes.Check(t, f)

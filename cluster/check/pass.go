@@ -291,7 +291,7 @@ func (p *Pass) Hazard(h Hazard) {
 func (p *Pass) Skip(what, because string) { p.SkipWithFix(what, because, finding.Fix{}) }
 
 // SkipWithFix is like Skip, for an item that changes the next step. It is printed in full even
-// without --verbose.
+// without --verbose. Nothing is known about the item, so fix must not have a command.
 func (p *Pass) SkipWithFix(what, because string, fix finding.Fix) {
 	p.SkipItem(finding.Skipped{What: what, Because: because, Fix: fix})
 }

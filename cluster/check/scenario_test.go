@@ -238,6 +238,7 @@ func describeReport(t *testing.T, report *check.Report) string {
 		out.WriteString(describeFinding(f))
 	}
 	for _, skipped := range report.NotChecked {
+		fixes.CheckSkipped(t, skipped)
 		fmt.Fprintf(&out, "not checked: %s: %s\n", skipped.What, skipped.Because)
 	}
 

@@ -164,7 +164,6 @@ func checkMajoritySurvives(p *check.Pass) {
 		return
 	}
 	census := p.Census
-	recovery := suspectedLossFix(p.Cluster, census)
 
 	switch {
 	case hasEvidenceOfLoss(p):
@@ -178,13 +177,15 @@ func checkMajoritySurvives(p *check.Pass) {
 		f.Impact = finding.MetadataLoss
 		f.File = p.Cluster.NodeWithNewestLog().MetadataLogPath()
 		f.Fix = forbidNewDisks(census).Thenf("Start the controllers that still have their disks.").
-			Does(finding.StartOthers(census.Empty...)).Then(recovery)
+			Does(finding.StartOthers(census.Empty...)).Then(suspectedLossFix(p.Cluster, census))
 		p.Report(f)
 
 	case !census.IsQueried && len(census.Suspects()) < len(census.Voters):
-		// The disks of a healthy cluster look the same.
+		// The disks of a healthy cluster look the same, so nothing justifies a recovery command.
 		controllers := text.Nodes("controller", census.Suspects())
-		p.SkipWithFix("whether the quorum has a majority", "the disks of "+controllers+" were not examined", recovery)
+		fix := finding.Fixf("Pass the disks of %s too. If they are permanently lost, follow the runbook.", controllers)
+		p.SkipWithFix("whether the quorum has a majority", "the disks of "+controllers+" were not examined",
+			fix.See(lostQuorumTopic))
 	}
 }
 

@@ -67,3 +67,13 @@ func Check(t testing.TB, f finding.Finding) {
 		}
 	}
 }
+
+// CheckSkipped fails the test if a check that did not run prints a command, or advice that can lose data.
+func CheckSkipped(t testing.TB, skipped finding.Skipped) {
+	t.Helper()
+	advice := FindRiskyAdvice(skipped.Because + ". " + skipped.Fix.Text)
+	if advice != "" || len(skipped.Procedures) > 0 || len(skipped.Commands()) > 0 {
+		t.Errorf("%q was not checked (%s), but has a command or risky advice: %s",
+			skipped.What, skipped.Because, skipped.Fix)
+	}
+}
