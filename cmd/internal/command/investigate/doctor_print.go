@@ -133,11 +133,9 @@ func formatSummary(diagnosis *health.Diagnosis) string {
 	isRunning := diagnosis.Scope == health.OfRunningCluster
 	found := "Found " + text.Count(diagnosis.Problems(), "problem")
 	switch problems := diagnosis.Problems(); {
-	case problems > 0 && diagnosis.Verdict == verdict.Healthy:
-		return found + "; the cluster is otherwise healthy" + diagnosis.Caveats()
 	case problems > 0 && isRunning && diagnosis.Verdict == verdict.Unknown:
 		return found + "; cannot tell whether the cluster is healthy"
-	case problems > 0 && isRunning:
+	case problems > 0 && isRunning && diagnosis.HasProblems():
 		return found + "; the cluster is " + string(diagnosis.Verdict) + diagnosis.Caveats()
 	case problems > 0:
 		return found
