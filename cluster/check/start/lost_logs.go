@@ -172,16 +172,8 @@ func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 		Then(recovery.planStep(followPlan, "SOURCES")).
 		Casef("If no copy survives")
 
-	rebuild := []string{"--without-metadata"}
-
-	// Without a metadata log, only a controller's configuration has the addresses of the voters.
-	hasSettings := func(n *check.Node) bool { return n.Facts.HasStorageSettings() }
-	asksForConfig := slices.Contains(recovery.Sources, check.ConfigPlaceholder)
-	if !slices.ContainsFunc(controllersOf(p), hasSettings) && !asksForConfig {
-		fix = fix.Thenf("Replace %s with the controller's configuration file. Repeat -c for each controller.",
-			check.ConfigPlaceholder)
-		rebuild = append(rebuild, "-c", check.ConfigPlaceholder)
-	}
+	preparation, rebuild := withoutMetadataArguments(p, recovery)
+	fix = fix.Then(preparation)
 	if slices.ContainsFunc(p.AllNodes, (*check.Node).IsBroker) {
 		fix = fix.Thenf(addBrokers)
 	} else {
@@ -190,6 +182,22 @@ func recoverLostLogsFix(p *check.Pass, voters []int32) finding.Fix {
 	}
 	const instruction = "Rebuild the topics without their settings, users or ACLs. " + followPlan
 	return fix.Then(recovery.planStep(instruction, rebuild...))
+}
+
+// withoutMetadataArguments returns the arguments with which 'recover plan' rebuilds the metadata from
+// the replicas, and the step that fills in their placeholder if they have one.
+func withoutMetadataArguments(p *check.Pass, recovery QuorumRecovery) (preparation finding.Fix, arguments []string) {
+	arguments = []string{"--without-metadata"}
+
+	// Without a metadata log, only a controller's configuration has the addresses of the voters.
+	hasSettings := func(n *check.Node) bool { return n.Facts.HasStorageSettings() }
+	asksForConfig := slices.Contains(recovery.Sources, check.ConfigPlaceholder)
+	if slices.ContainsFunc(controllersOf(p), hasSettings) || asksForConfig {
+		return finding.Fix{}, arguments
+	}
+	preparation = finding.Fixf("Replace %s with the controller's configuration file. Repeat -c for each controller.",
+		check.ConfigPlaceholder)
+	return preparation, append(arguments, "-c", check.ConfigPlaceholder)
 }
 
 const lostLogTopic = "lost-metadata-log"

@@ -214,7 +214,10 @@ func recoverOwnDisksFix(p *check.Pass, n *check.Node, recovery QuorumRecovery, p
 	}
 
 	if !n.HasMetadataRecords() {
-		arguments = append(arguments, "--without-metadata")
+		var preparation finding.Fix
+		preparation, arguments = withoutMetadataArguments(p, recovery)
+		fix = fix.Then(preparation)
+
 		version := p.VersionFlag()
 		hasFeatureLevels := func(dir *facts.Directory) bool { return dir.HasBootstrapFile }
 		if version == nil && !slices.ContainsFunc(n.Facts.Directories, hasFeatureLevels) {

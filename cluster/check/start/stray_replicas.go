@@ -365,5 +365,7 @@ func describeStrays(p *check.Pass, n *check.Node, strays []strayCandidate, verb 
 func RestoreStraysFix(p *check.Pass, n *check.Node) finding.Fix {
 	self := []int32{n.NodeID}
 	recovery := NewQuorumRecovery(p.Cluster, self, self)
-	return stopIfRunning(n).Then(recovery.planStep("Restore the stray replicas. "+followPlan, "--without-metadata"))
+	preparation, arguments := withoutMetadataArguments(p, recovery)
+	return stopIfRunning(n).Then(preparation).
+		Then(recovery.planStep("Restore the stray replicas. "+followPlan, arguments...))
 }
