@@ -3,6 +3,7 @@ package check_test
 import (
 	"math/rand/v2"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
+
+// refersToDoctor matches the commands whose reports end with "To get the fix, run: kraftctl doctor".
+var refersToDoctor = regexp.MustCompile(`^kraftctl inspect (compare|verify)\b`)
 
 // TestDiagnosisOfEveryScenario checks what doctor prints after it has grouped and merged the findings.
 func TestDiagnosisOfEveryScenario(t *testing.T) {
@@ -33,6 +37,11 @@ func TestDiagnosisOfEveryScenario(t *testing.T) {
 			allowed := finding.ApplyProhibitions(diagnosis.Findings)
 			for i, f := range diagnosis.Findings {
 				fixes.Check(t, f)
+				for _, command := range f.Commands() {
+					if refersToDoctor.MatchString(command.String()) {
+						t.Errorf("the fix of %s runs %q, which refers back to doctor", f.Rule, command)
+					}
+				}
 				if !f.Fix.Equal(allowed[i].Fix) {
 					t.Errorf("another finding prohibits a step of %s: %s", f.Rule, f.Fix)
 				}

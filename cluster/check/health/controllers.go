@@ -48,8 +48,7 @@ var damagedLeader = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What:     "The active controller returns metadata records that cannot be decoded.",
 	Why:      "The controller may fail to restart, and a controller with a new disk may be unable to catch up.",
-	Fix: "Run 'kraftctl inspect verify' on the log directory of each controller, and then 'kraftctl inspect " +
-		"compare' on all of them, to find an intact metadata log.",
+	Fix:      "Run 'kraftctl doctor' with the log directories of all controllers to find the corrupt file.",
 })
 
 var controllersRespondCheck = &check.Check{

@@ -193,8 +193,6 @@ func checkSharedHistory(p *check.Pass) {
 	f.Why = "The nodes disagree about the cluster's topics. After a restart or an election, brokers can mark " +
 		"replicas as stray."
 	f.Fix = finding.Forbidf(finding.Start(), "Do not start or restart any node yet.").
-		Thenf("Compare the metadata logs.").
-		Run(finding.NewCommand("kraftctl", "inspect", "compare").With(comparison.Paths...)).
 		Casef("If no other finding names the node with the wrong log").Then(start.ChooseLogFix())
 	p.Report(f.WithEvidence(comparison.DivergenceEvidence...))
 }

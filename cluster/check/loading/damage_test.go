@@ -19,7 +19,7 @@ func TestBadCRCIsDamage(t *testing.T) {
 	if got := requireFinding(t, report, "metadata-file-corrupt").Type; got != "bad-crc" {
 		t.Errorf("type of damage = %q, want bad-crc", got)
 	}
-	assertTextContains(t, report, "kraftctl inspect verify .", "CRC mismatch",
+	assertTextContains(t, report, "kraftctl doctor", "CRC mismatch",
 		"warning: starting this node will delete metadata offsets 2 to 3 [metadata-file-corrupt]")
 }
 

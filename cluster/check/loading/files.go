@@ -107,7 +107,7 @@ func damageFix(r *survey.Result, o survey.Obstacle) finding.Fix {
 	switch name := filepath.Base(o.File); {
 	case o.Type == string(verify.MissingSegment) && o.Effect != survey.Note:
 		return finding.Forbidf(finding.Start(nodeIDs(r)...), "Keep the node stopped.").
-			Thenf("Run 'kraftctl inspect compare' on the log directories of all nodes.").
+			Then(finding.Lines(Damage.Fix)).
 			Thenf("If no node has the missing records, look for the segment files or a backup.")
 	case name == "leader-epoch-checkpoint":
 		return finding.Advice("Rename the corrupt file so that Kafka rebuilds it from the metadata log.").Run(rename).
@@ -124,8 +124,7 @@ func damageFix(r *survey.Result, o survey.Obstacle) finding.Fix {
 			"holds this node's last vote.").Does(finding.Start()).
 			Thenf("Rename the corrupt file.").Run(rename).Risky(risky.RenameQuorumState, facts)
 	default:
-		return finding.Advice("Find out which records are lost.").
-			Run(finding.NewCommand("kraftctl", "inspect", "verify", r.Directory))
+		return finding.Lines(Damage.Fix)
 	}
 }
 

@@ -49,7 +49,7 @@ func TestInconsistentRecord(t *testing.T) {
 		report := check(t, inSegment, "4.2")
 		assertFindings(t, report, "stops replay-fails @2")
 		assertVerdict(t, report, survey.Fails)
-		assertTextContains(t, report, "tried to remove the topic", "kraftctl inspect verify --replay .")
+		assertTextContains(t, report, "tried to remove the topic", "recover plan --end-offset")
 		assertTextOmits(t, report, "Wait until every node has written a snapshot")
 	})
 

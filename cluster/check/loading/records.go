@@ -122,8 +122,7 @@ func describeInconsistentRecord(r *survey.Result, o survey.Obstacle) finding.Fin
 	case r.ConfigFile != "":
 		f.Why = "The node will exit while it replays the metadata log."
 	}
-	f.Fix = finding.Advice("List all inconsistent records.").
-		Run(finding.NewCommand("kraftctl", "inspect", "verify", "--replay", r.Directory))
+	f.Fix = finding.Lines(replayFailure.Fix).See("lost-quorum")
 	return f
 }
 

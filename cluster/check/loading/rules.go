@@ -86,8 +86,9 @@ var (
 			"that does not exist. The files themselves can be valid.",
 		Why: "A controller or combined node will exit while it replays the metadata log. A broker-only node " +
 			"will log a metadata loading fault, and its metadata may be incorrect.",
-		Fix: "Run 'kraftctl inspect verify --replay' to list the inconsistent records.\nRun 'kraftctl inspect " +
-			"compare' to find out whether the logs of the other nodes differ.",
+		Fix: "Pass the log directories of all nodes to 'kraftctl doctor', which reports whether their logs have " +
+			"diverged.\nIf every controller has the record, recover the quorum from a backup, or from the earlier " +
+			"records with 'kraftctl recover plan --end-offset'.",
 	})
 )
 

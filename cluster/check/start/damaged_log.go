@@ -22,7 +22,7 @@ import (
 func withLogRepair(p *check.Pass, n *check.Node, f finding.Finding) finding.Finding {
 	isOnlyVoter := slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID})
 
-	// The general fix refers to inspect verify or inspect compare, which refer back to doctor.
+	// The general fix only refers to doctor.
 	f.Fix = finding.Fix{Forbids: f.Forbids}
 
 	switch redundant := n.Log.RedundantSnapshots; {

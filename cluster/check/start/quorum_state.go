@@ -3,7 +3,6 @@ package start
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -20,8 +19,8 @@ var QuorumStateContradicts = finding.Register(finding.Rule{
 	What: "A controller's quorum-state file disagrees with the other controllers about the leader of an epoch. " +
 		"The file was deleted, edited or restored from an older copy.",
 	Why: "The controller will exit as soon as it contacts the other controllers.",
-	Fix: "Compare the controllers' logs with 'kraftctl inspect compare', because the conflict can also mean a " +
-		"split brain.\nIf the logs have not diverged, start the other controllers first and wait until they elect " +
+	Fix: "Run 'kraftctl doctor' with the log directories of all controllers, because the conflict can also mean " +
+		"a split brain.\nIf the logs have not diverged, start the other controllers first and wait until they elect " +
 		"a leader.\nStart the controller that has the conflicting quorum-state file.",
 })
 
@@ -53,10 +52,9 @@ func checkQuorumState(p *check.Pass, n *check.Node) {
 		f := QuorumStateContradicts.At(place,
 			"the quorum-state of %s conflicts with %s, which recorded node %d as leader of epoch %d",
 			n.Title(), other.Title(), otherState.LeaderID, otherState.LeaderEpoch)
-		compare := finding.NewCommand("kraftctl", "inspect", "compare").
-			With(slices.Concat(n.Facts.Arguments(), other.Facts.Arguments(), p.Cluster.Access.Flags)...)
-		f.Fix = finding.Fixf("Compare the logs to rule out a split brain.").Run(compare).
-			Casef("If the logs have not diverged").Then(startAfterLeaderFix(n))
+
+		// If the conflict comes from a split brain, the finding about the diverged logs prohibits these starts.
+		f.Fix = startAfterLeaderFix(n)
 		p.Exit(n, f, fmt.Sprintf(
 			"Received request or response with leader OptionalInt[%d] and epoch %d "+
 				"which is inconsistent with current leader",

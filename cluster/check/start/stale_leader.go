@@ -26,11 +26,9 @@ var StaleLeader = finding.Register(finding.Rule{
 		"metadata log; see 'kraftctl help lost-metadata-log'.",
 	Why: "The cluster would lose the missing metadata records, and brokers would mark the replicas of the " +
 		"missing topics as stray.",
-	Fix: "Do not start the controller.\n" + findCompleteVoters,
+	Fix: "Do not start the controller.\nRun 'kraftctl doctor' with the log directories of all nodes to see which " +
+		"nodes can start.",
 })
-
-const findCompleteVoters = "Run 'kraftctl inspect compare' to see which nodes can start.\n" +
-	"If those nodes are not a majority of the voters, see 'kraftctl recover --help'."
 
 var electedLogCheck = &check.Check{
 	Subject: "whether the controllers have all committed metadata records",
@@ -112,7 +110,8 @@ func topicGapFinding(p *check.Pass, gap topicGap) finding.Finding {
 		"%s could be elected leader with a metadata log that is missing %s",
 		c.Title(), text.Count(len(gap.topics), "topic"))
 
-	f.Fix = c.ForbidStart().Then(finding.Lines(findCompleteVoters))
+	f.Fix = c.ForbidStart().Then(electLeaderFix(p, c)).
+		Casef("If the voters that have the missing topics are not a majority").Thenf("See 'kraftctl recover --help'.")
 	isAddedVoter := holder.Facts.HasChangedVoters() && !slices.Contains(holder.Facts.RecordedVoters(), c.NodeID)
 	if isAddedVoter && holder.IsController() {
 		f.Fix = c.ForbidStart().Then(changedVotersFinding(p, holder).Fix)
@@ -194,13 +193,11 @@ func unsafeElection(cluster *facts.Cluster) *finding.Finding {
 	}
 	f = f.WithEvidence(comparison.DivergenceEvidence...)
 	hold := finding.Forbidf(finding.Start(), "Do not start any node yet.")
-	f.Fix = hold.Thenf("Compare the metadata logs.").
-		Run(finding.NewCommand("kraftctl", "inspect", "compare").With(comparison.Paths...))
 
 	remaining := len(comparison.Voters) - len(comparison.UnsafeVoters)
 	switch {
 	case comparison.Diverged:
-		f.Fix = f.Fix.Then(ChooseLogFix())
+		f.Fix = hold.Then(ChooseLogFix())
 	case len(comparison.SafeVoters) > 0:
 		f.Severity = finding.Warning
 		f.Fix = finding.Forbidf(finding.Start(comparison.UnsafeVoters...), "Do not start %s yet.",
@@ -212,6 +209,8 @@ func unsafeElection(cluster *facts.Cluster) *finding.Finding {
 		recovery := NewQuorumRecovery(cluster, comparison.Voters, comparison.UnsafeVoters)
 		recovery.Nodes = cluster.Nodes // the log of an unsafe voter may still be the best one
 		f.Fix = hold.Casef("To recover the quorum").Then(recovery.Advice())
+	default:
+		f.Fix = hold.Thenf("See 'kraftctl recover --help'.")
 	}
 	return &f
 }
