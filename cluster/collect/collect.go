@@ -123,10 +123,10 @@ func collectOnce(ctx context.Context, set *source.Set, needs Needs) *Result {
 		c.startSession()
 	}
 
-	logs := c.addConfiguredNodes()
+	c.addConfiguredNodes()
 	lint := c.runLinter(nil)
 	disks := c.findClusters(ctx, lint.Value)
-	c.examineClusters(logs)
+	c.examineClusters()
 	result := c.finish(ctx, disks)
 
 	// The linter first ran to group the nodes, before their dynamic configs could be known.
@@ -269,8 +269,8 @@ func (c *collector) optionsOf(file *source.ConfigFile) config.Options {
 	return file.Options(c.needs.Version.Value, overrides...)
 }
 
-// addConfiguredNodes sets c.nodes. It returns the server logs that belong to none of the nodes.
-func (c *collector) addConfiguredNodes() []*source.ServerLog {
+// addConfiguredNodes sets c.nodes.
+func (c *collector) addConfiguredNodes() {
 	isLinted := c.needs.Kinds.Has(facts.KindLint)
 	for _, file := range c.set.Configs() {
 		options := c.optionsOf(file)
@@ -303,27 +303,20 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 		}
 		c.nodes = append(c.nodes, node)
 	}
-
-	logs := source.JoinRotatedLogs(c.set.ServerLogs)
-	if len(c.nodes) == 1 && len(logs) == 1 {
-		// A single log is taken to be that of the single node, whatever ID it contains.
-		c.nodes[0].Log = logs[0]
-		return nil
-	}
-	return logs
 }
 
-// examineClusters sets the facts of each cluster. It assigns logs to their nodes, and records
+// examineClusters sets the facts of each cluster. It assigns the server logs to their nodes, and records
 // the logs that belong to none as unattributed.
-func (c *collector) examineClusters(logs []*source.ServerLog) {
+func (c *collector) examineClusters() {
 	start := c.needs.now()
 
 	// Logs can be assigned only now that the readiness of the nodes is known.
-	remaining := attributeLogs(logs, c.nodes)
+	remaining := attributeLogs(source.JoinRotatedLogs(c.set.ServerLogs), c.nodes)
 	var group sync.WaitGroup
 	group.Go(func() {
 		for _, log := range remaining {
 			serverLog := c.newServerLog(log, 0)
+			serverLog.IsArgument = true
 			serverLog.Errors = c.findErrors(log)
 			c.unattributed.ServerLogs = append(c.unattributed.ServerLogs, serverLog)
 		}

@@ -32,15 +32,16 @@ func (c *collector) readServerLog(node *online.Node) {
 	// A node that has recovered may log nothing afterwards, so only the age of the file shows
 	// that a message has stopped.
 	node.ServerLog = c.newServerLog(node.Log, node.Log.IdleTime(c.needs.now()))
+	node.ServerLog.IsArgument = node.IsLogArgument
 	node.ServerLog.PredatesConfig = node.WasEditedAfterLog(c.needs.now())
 	for _, log := range node.Log.Companions() {
 		companion := &facts.ServerLog{Path: log.Path, Recurring: c.findRecurring(log, log.IdleTime(c.needs.now()))}
 		node.ServerLog.Companions = append(node.ServerLog.Companions, companion)
 	}
 
-	// Searching a log is expensive, and the errors of a ready node matter only if
-	// [Result.LookAgain] confirms a problem.
-	if !node.Ready {
+	// Searching a log is expensive, and the errors of a ready node matter only if the user has
+	// passed the log, or if [Result.LookAgain] confirms a problem.
+	if !node.Ready || node.IsLogArgument {
 		node.ServerLog.Errors = c.findErrors(node.Log)
 	}
 }

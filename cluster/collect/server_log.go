@@ -51,9 +51,23 @@ func authorOf(log *source.ServerLog) (string, bool) {
 // attributeLogs assigns to each node that is not ready the first log with its node ID, and
 // returns the remaining logs.
 //
-// A ready node gets a log only if the node is known to write to that file. The errors in a ready
-// node's log are not reported, but the user has passed any other log in order to see its errors.
+// A ready node gets a log only if it is known to write to that file, or if they are the only node
+// and the only log. The errors in a ready node's log are only informational.
 func attributeLogs(logs []*source.ServerLog, nodes []*online.Node) []*source.ServerLog {
+	assign := func(log *source.ServerLog, node *online.Node) {
+		node.Log = log
+		node.IsLogArgument = true
+	}
+
+	// The ID in the log may be the reason why the node is not ready.
+	if len(nodes) == 1 && len(logs) == 1 {
+		id, found := authorOf(logs[0])
+		if !nodes[0].Ready || !found || id == strconv.Itoa(int(nodes[0].Settings().NodeID)) {
+			assign(logs[0], nodes[0])
+			return nil
+		}
+	}
+
 	nodesByID := map[string][]*online.Node{}
 	for _, node := range nodes {
 		id := strconv.Itoa(int(node.Settings().NodeID))
@@ -68,7 +82,7 @@ func attributeLogs(logs []*source.ServerLog, nodes []*online.Node) []*source.Ser
 	for _, log := range logs {
 		isWriter := func(node *online.Node) bool { return node.Log != nil && node.Log.IsSameFile(log) }
 		if writer, found := sliceutil.Find(nodes, isWriter); found && writer.Ready {
-			writer.Log = log // the report then uses the user's name for the file
+			assign(log, writer) // the report then uses the user's name for the file
 			continue
 		}
 
@@ -79,7 +93,7 @@ func attributeLogs(logs []*source.ServerLog, nodes []*online.Node) []*source.Ser
 			remaining = append(remaining, log)
 			continue
 		}
-		owners[0].Log = log
+		assign(log, owners[0])
 		delete(nodesByID, id)
 	}
 	return remaining
@@ -201,10 +215,11 @@ func newLogError(logged explain.Blame, nodes []*config.Node) facts.LogError {
 		Harmless: logged.Harmless,
 		NonFatal: !logged.Fatal,
 
-		IsAboutPeer: logged.IsAboutPeer(),
-		PeerID:      logged.PeerID(),
-		IsSymptom:   logged.IsSymptom,
-		Storage:     (*facts.StorageFault)(logged.StorageFault()),
+		IsAboutPeer:    logged.IsAboutPeer(),
+		PeerID:         logged.PeerID(),
+		HasUnknownHost: logged.HasUnknownHost(),
+		IsSymptom:      logged.IsSymptom,
+		Storage:        (*facts.StorageFault)(logged.StorageFault()),
 	}
 	if logged.Known != nil {
 		entry.Headline, entry.Details = logged.Known.Summarize(entry.Message)

@@ -57,9 +57,10 @@ func TestPassedLogOfReadyNode(t *testing.T) {
 	}
 	node := &online.Node{Config: facts.ParseConfig([]byte("node.id=1"), config.Options{}), Ready: true}
 	node.Log = open(dir + "/server.log")
+	other := &online.Node{Config: facts.ParseConfig([]byte("node.id=2"), config.Options{})}
 
 	passed := []*source.ServerLog{open(dir + "/./server.log")}
-	if remaining := attributeLogs(passed, []*online.Node{node}); remaining != nil {
+	if remaining := attributeLogs(passed, []*online.Node{node, other}); remaining != nil {
 		t.Errorf("attributeLogs() left %v unattributed, want none", remaining)
 	}
 	if got := node.Log.Companions(); len(got) != 1 || filepath.Base(got[0].Path) != "kafka-authorizer.log" {
@@ -71,6 +72,7 @@ func TestAttributeLogs(t *testing.T) {
 	tests := []struct {
 		name, log    string
 		ready        bool
+		isOnlyNode   bool
 		isAttributed bool
 	}{
 		{name: "own ID", log: "[BrokerServer id=3] sent to Node(id=1]", isAttributed: true},
@@ -79,6 +81,9 @@ func TestAttributeLogs(t *testing.T) {
 		{name: "other node", log: "[BrokerServer id=4] started"},
 		{name: "several nodes", log: "[BrokerServer id=3] started\n[BrokerServer id=4] started"},
 		{name: "no ID", log: "ERROR failed"},
+		{name: "only node", log: "[BrokerServer id=4] started", isOnlyNode: true, isAttributed: true},
+		{name: "only ready node", log: "ERROR failed", isOnlyNode: true, ready: true, isAttributed: true},
+		{name: "only ready node and other ID", log: "[BrokerServer id=4] started", isOnlyNode: true, ready: true},
 	}
 
 	for _, test := range tests {
@@ -87,7 +92,12 @@ func TestAttributeLogs(t *testing.T) {
 			node := &online.Node{Config: &facts.Config{Verdict: verdict}, Ready: test.ready}
 			log := source.NewServerLog("server.log", test.log)
 
-			remaining := attributeLogs([]*source.ServerLog{log}, []*online.Node{node})
+			nodes := []*online.Node{node}
+			if !test.isOnlyNode {
+				nodes = append(nodes, &online.Node{Config: facts.ParseConfig([]byte("node.id=9"), config.Options{})})
+			}
+
+			remaining := attributeLogs([]*source.ServerLog{log}, nodes)
 			if got := node.Log == log; got != test.isAttributed {
 				t.Errorf("log %q is attributed to node 3: %t, want %t", test.log, got, test.isAttributed)
 			}

@@ -85,10 +85,12 @@ var (
 	httpProbe = text.LazyRegexp(`Invalid receive \(size = 1195725856 `)
 
 	// peerUnavailable matches the messages about a node that is down, or whose name does not
-	// resolve while its container is replaced.
+	// resolve while its container is replaced. "Connection to node 2 failed authentication" must not
+	// match, because that node has answered.
 	peerUnavailable = text.LazyRegexp(`could not be established|Error connecting to node|Connection to \S+ .*` +
-		`(failed|was disconnected)|Error (sending|in response for) fetch|Error when sending leader epoch request|` +
-		`timed out before|Unable to resolve address|Bootstrap broker .* disconnected`)
+		`(\) failed\.|was disconnected)|Error (sending|in response for) fetch|` +
+		`Error when sending leader epoch request|timed out before|Unable to resolve address|` +
+		`Bootstrap broker .* disconnected`)
 
 	// peerName matches the part of such a message that identifies the other node.
 	peerName = text.LazyRegexp(`(Connection to|Error connecting to) node \S+|` +

@@ -121,29 +121,59 @@ var unattributedLogsCheck = &check.Check{
 }
 
 // checkServerLog reports the errors in the server log of a node that is not ready, and the
-// recurring messages in the log of any running node.
+// recurring messages in the log of any node.
+//
+// Every error in a log that the user has passed is reported, as it is without the node's configuration.
+// The state of the nodes can only lower its severity; see [asInformation].
 func checkServerLog(p *check.Pass, n *check.Node) {
 	wasQueried := n.Facts.Readiness.Known() || n.Facts.Readiness.Reason.Cause != facts.NotCollected
 	log := n.Facts.ServerLog
 
 	switch {
-	case !wasQueried:
-	case n.Facts.Ready:
-		// A ready node has survived the errors in its log, unless they recur.
-		if log != nil {
-			reportRecurringMessages(p, log, n.Title(), nil)
-		}
 	case log == nil:
-		p.Skip("the server log of "+n.Title(),
-			"the log file was not found; pass its path as an argument, for example /var/log/kafka/server.log")
-	case n.Facts.HasProcess:
+		if wasQueried && !n.Facts.Ready {
+			p.Skip("the server log of "+n.Title(),
+				"the log file was not found; pass its path as an argument, for example /var/log/kafka/server.log")
+		}
+	case n.Facts.Ready:
+		reportSurvivedErrors(p, log, n.Title())
+		reportRecurringMessages(p, log, n.Title(), nil)
+	case n.Facts.HasProcess, !isStopped(n) && !hasFatalError(log): // a process in a container may be invisible
 		reportLogErrors(p, log, n.Title())
 		reportRecurringMessages(p, log, n.Title(), log.Errors.Value)
 	default:
 		for _, f := range logErrorFindings(p, nodeStopped, log, n.Title()) {
 			p.Report(withStartIfOutdated(f, n))
 		}
+		reportRecurringMessages(p, log, n.Title(), log.Errors.Value)
 	}
+}
+
+func hasFatalError(log *facts.ServerLog) bool {
+	return slices.ContainsFunc(log.Errors.Value, func(logged facts.LogError) bool { return !logged.NonFatal })
+}
+
+// reportSurvivedErrors reports the errors in the log of a ready node, if the user has passed that log.
+// It leaves the errors that recur to [reportRecurringMessages].
+func reportSurvivedErrors(p *check.Pass, log *facts.ServerLog, owner string) {
+	if !log.IsArgument {
+		return
+	}
+	for _, logged := range log.Errors.Value {
+		recurring, recurs := sliceutil.Find(log.Recurring.Value, logged.IsSameMessage)
+		if !recurs || isEffect(p, recurring, owner) {
+			f := loggedFinding(nodeLog, log, logged, owner)
+			p.Report(asInformation(f, "The node is ready, so it may have recovered."))
+		}
+	}
+}
+
+// asInformation lowers the severity of a finding about a logged message, and puts the reason
+// before its explanation.
+func asInformation(f finding.Finding, reason string) finding.Finding {
+	f.Severity = finding.Info
+	f.Why = reason + " " + f.Why
+	return f
 }
 
 // withStartIfOutdated advises a start before the fix of a logged error, unless that error has stopped
@@ -151,16 +181,17 @@ func checkServerLog(p *check.Pass, n *check.Node) {
 // such as by stopping the process on a port that the node no longer uses.
 func withStartIfOutdated(f finding.Finding, n *check.Node) finding.Finding {
 	log := n.Facts.ServerLog
-	isFatal := slices.ContainsFunc(log.Errors.Value, func(logged facts.LogError) bool { return !logged.NonFatal })
-	if isFatal && !log.PredatesConfig || f.Prohibits(finding.Start(n.NodeID)) {
+	isCurrent := hasFatalError(log) && !log.PredatesConfig
+	if isCurrent || f.Severity == finding.Info || f.Prohibits(finding.Start(n.NodeID)) {
 		return f
 	}
 
+	startFirst := check.WithProhibitions(startFix("node", n.NodeID), f.Forbids)
 	if log.PredatesConfig {
-		f = f.WithEvidence("the configuration file was changed after this message was logged")
+		f.Fix = startFirst.Casef("If the node stops again").Thenf("Run this check again.")
+		return f.WithEvidence("the configuration file was changed after this message was logged")
 	}
-	f.Fix = check.WithProhibitions(startFix("node", n.NodeID), f.Forbids).
-		Casef("If the node stops again").Thenf("Run this check again.")
+	f.Fix = startFirst.Casef("If the node logs this error again").Then(f.Fix)
 	return f
 }
 
@@ -183,7 +214,8 @@ func reportLogErrors(p *check.Pass, log *facts.ServerLog, owner string) {
 	}
 }
 
-// logErrorFindings returns a finding of rule for each error in a log that is not a mere effect.
+// logErrorFindings returns a finding of rule for each error in a log. A mere effect is informational,
+// and is left out unless the user has passed the log.
 func logErrorFindings(p *check.Pass, rule *finding.Rule, log *facts.ServerLog, owner string) []finding.Finding {
 	if !log.Errors.Known() && log.Errors.Reason.Cause != facts.NotCollected {
 		p.SkipUnknown(log.Path, log.Errors.Reason)
@@ -192,6 +224,10 @@ func logErrorFindings(p *check.Pass, rule *finding.Rule, log *facts.ServerLog, o
 	var findings []finding.Finding
 	for _, logged := range log.Errors.Value {
 		if isEffect(p, logged, owner) {
+			if log.IsArgument {
+				f := loggedFinding(nodeLog, log, logged, owner)
+				findings = append(findings, asInformation(f, "The message may only show that another node is down."))
+			}
 			continue
 		}
 
@@ -237,7 +273,8 @@ func isEffect(p *check.Pass, logged facts.LogError, owner string) bool {
 	if peer != nil && isStopped(peer) || nodeStates(p).Node(*logged.PeerID).State == nodestate.Down {
 		return true
 	}
-	if isSilentVoter(p, *logged.PeerID) {
+	// A wrong host name has its own fix, and would also keep kraftctl from reaching the voter.
+	if isSilentVoter(p, *logged.PeerID) && !logged.HasUnknownHost {
 		return true
 	}
 	if peer != nil && !peer.Facts.Readiness.Known() && peer.Facts.Readiness.Reason.Cause != facts.NotCollected {

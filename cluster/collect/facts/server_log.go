@@ -6,8 +6,11 @@ import "github.com/kraftctl/kraftctl/internal/finding"
 type ServerLog struct {
 	Path string `json:"path"`
 
+	// IsArgument is true if the user has passed the log, and false if kraftctl has found it.
+	IsArgument bool `json:"isArgument,omitempty"`
+
 	// Errors are the most significant errors since the last start. For a ready node, they
-	// are collected only by [collect.Result.LookAgain].
+	// are collected only from an argument, or by [collect.Result.LookAgain].
 	Errors Fact[[]LogError] `json:"errors,omitzero"`
 
 	// Recurring are the messages that the nodes keep logging, whether or not they are ready,
@@ -62,6 +65,8 @@ type LogError struct {
 	IsAboutPeer bool `json:"isAboutPeer,omitempty"`
 	// PeerID is the ID of that node, if the message names it.
 	PeerID *int32 `json:"peerId,omitempty"`
+	// HasUnknownHost is true if the message is about a host name that does not resolve.
+	HasUnknownHost bool `json:"hasUnknownHost,omitempty"`
 	// IsSymptom is true for a warning that a node logged after it had started and lost the quorum leader.
 	IsSymptom bool `json:"isSymptom,omitempty"`
 	// Storage is set if the message reports an I/O error.

@@ -38,6 +38,7 @@ type Node struct {
 	Config         *facts.Config
 	ImageClusterID string            // see [facts.Node.ImageClusterID]
 	Log            *source.ServerLog // nil if the server log was not found
+	IsLogArgument  bool              // the user has passed Log
 	Member         quorum.Member
 	listeners      []quorum.Listener
 	Ready          bool
