@@ -52,7 +52,10 @@ func TestDoctorSickCluster(t *testing.T) {
 	waitForCleanReport(t, nodes)
 
 	stopLogins := keepFailingLogins(t, steady)
-	waitForFirstFinding(t, nodes, "repeated-log-message: node 11: the username or password is wrong")
+	refused := waitForFirstFinding(t, nodes, "repeated-log-message: node 11: the username or password is wrong")
+	if refused.Severity != "info" {
+		t.Errorf("the finding in a healthy cluster is %+v, want the severity info", refused)
+	}
 	stopLogins()
 
 	for range 3 {

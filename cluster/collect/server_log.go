@@ -215,11 +215,12 @@ func newLogError(logged explain.Blame, nodes []*config.Node) facts.LogError {
 		Harmless: logged.Harmless,
 		NonFatal: !logged.Fatal,
 
-		IsAboutPeer:    logged.IsAboutPeer(),
-		PeerID:         logged.PeerID(),
-		HasUnknownHost: logged.HasUnknownHost(),
-		IsSymptom:      logged.IsSymptom,
-		Storage:        (*facts.StorageFault)(logged.StorageFault()),
+		IsAboutPeer:     logged.IsAboutPeer(),
+		PeerID:          logged.PeerID(),
+		HasUnknownHost:  logged.HasUnknownHost(),
+		IsRefusedClient: logged.IsRefusedClient(),
+		IsSymptom:       logged.IsSymptom,
+		Storage:         (*facts.StorageFault)(logged.StorageFault()),
 	}
 	if logged.Known != nil {
 		entry.Headline, entry.Details = logged.Known.Summarize(entry.Message)

@@ -64,9 +64,15 @@ var (
 const memberLoss = `has failed, removing it from the group|consumer poll timeout has expired|` +
 	`fenced from the group because|is fenced by existing member`
 
+// refusal is a pattern for the messages with which a server refuses a login or a request.
+const refusal = `Failed (re-)?authentication with|is Denied operation`
+
 var (
+	// refusedClient matches those messages. They do not name the client ID.
+	refusedClient = text.LazyRegexp(refusal)
+
 	// infoSymptom matches the faults that Kafka logs as INFO.
-	infoSymptom = text.LazyRegexp(`Failed (re-)?authentication with|Rejected connection from|is Denied operation|` +
+	infoSymptom = text.LazyRegexp(refusal + `|Rejected connection from|` +
 		`Closing connection due to error during produce|Auto topic creation failed|` +
 		`Completed rollback of ongoing transaction|` + memberLoss)
 
@@ -96,6 +102,12 @@ var (
 	peerName = text.LazyRegexp(`(Connection to|Error connecting to) node \S+|` +
 		`ReplicaFetcher replicaId=\d+, leaderId=\d+`)
 )
+
+// IsRefusedClient reports whether the entry only records that the node has refused a login or a
+// request. Any client can cause that, including kraftctl.
+func (b Blame) IsRefusedClient() bool {
+	return b.entry.level == levelInfo && refusedClient().MatchString(b.entry.line)
+}
 
 // ReadRecurrences returns up to three recurring messages for each node in a log, the most
 // informative first. It considers the last hour of the node's last run, and only the messages that
@@ -136,9 +148,11 @@ func findRecurrences(entries []entry, idleSeconds int) []Recurrence {
 			continue
 		}
 
-		// One fault is often logged in several wordings, or once for each topic.
+		// One fault is often logged in several wordings, or once for each topic. A client's wrong
+		// password must not hide the node's own.
 		hasSameCause := func(other Recurrence) bool {
-			return blame.Known != nil && other.Known != nil && other.Known.Cause == blame.Known.Cause
+			return blame.Known != nil && other.Known != nil && other.Known.Cause == blame.Known.Cause &&
+				other.IsRefusedClient() == blame.IsRefusedClient()
 		}
 		if !slices.ContainsFunc(found, hasSameCause) {
 			period := time.Duration(group.oldestAge-group.newestAge) * time.Second

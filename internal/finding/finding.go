@@ -122,6 +122,9 @@ type Finding struct {
 	// IsIndependent is true if the check knows that the rule's usual causes do not apply.
 	IsIndependent bool `json:"-"`
 
+	// IsRefusedClient is true if the finding only quotes a login or a request that a node has refused.
+	IsRefusedClient bool `json:"-"`
+
 	// Message is the headline: one claim of at most 100 characters. It never contains the
 	// value of a secret key.
 	Message string `json:"message"`

@@ -55,7 +55,8 @@ const (
 )
 
 // Diagnose runs the checks of doctor on each cluster, groups and sorts their findings, and applies
-// the prohibitions. Apart from that, a finding is printed as its check has built it.
+// the prohibitions. Apart from that and [excuseRefusedClients], a finding is printed as its check has
+// built it.
 func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	var nodes []*facts.Node
 	hasPods := false
@@ -77,6 +78,9 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	}
 
 	diagnosis.assess(clusters, conditions, hasPods)
+	if diagnosis.Verdict == verdict.Healthy {
+		excuseRefusedClients(diagnosis.Findings)
+	}
 
 	diagnosis.Findings = causeAnalysis{nodes: nodes}.group(diagnosis.Findings)
 

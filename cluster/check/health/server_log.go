@@ -59,7 +59,8 @@ var repeatedLogMessage = finding.Register(finding.Rule{
 		AnyError: finding.OfSameNode,
 	},
 	What: "A running node keeps logging the same error, warning or failed authentication, even if the node is " +
-		"ready. Failed connections to another node count only after 5 minutes, because restarts also cause them.",
+		"ready. Failed connections to another node count only after 5 minutes, because restarts also cause them. " +
+		"The logins and requests that a node refuses are informational while the cluster is healthy.",
 	Why: "Kafka retries after most faults, so a message that keeps recurring shows a fault that does not go away.",
 	Fix: "Pass the message to 'kraftctl explain' to see its cause and fix.",
 })
@@ -362,6 +363,17 @@ func failedWritesFinding(log *facts.ServerLog, logged facts.LogError, owner stri
 	return explainLogged(f, logged)
 }
 
+// excuseRefusedClients makes the refused logins and requests in the logs of a healthy cluster
+// informational. The nodes evidently accept each other, and kraftctl itself is refused whenever its
+// user may only read.
+func excuseRefusedClients(findings []finding.Finding) {
+	for i, f := range findings {
+		if f.IsRefusedClient {
+			findings[i] = asInformation(f, "Any client can cause this message, including kraftctl.")
+		}
+	}
+}
+
 // mergeLoggedWarnings keeps one finding for a fault that several nodes log, and adds the other
 // logs to its evidence.
 func mergeLoggedWarnings(findings []finding.Finding) []finding.Finding {
@@ -396,6 +408,7 @@ func explainLogged(f finding.Finding, logged facts.LogError) finding.Finding {
 		f.IsSymptom = true
 	}
 	f.Fix = logged.Fix.Or(finding.Advice("Read the lines that precede this message in the server log."))
+	f.IsRefusedClient = logged.IsRefusedClient
 	f = f.WithEvidence(logged.Message)
 	if !strings.Contains(logged.Message, logged.Time) {
 		f = f.WithEvidence("logged at " + logged.Time)

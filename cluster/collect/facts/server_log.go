@@ -67,6 +67,8 @@ type LogError struct {
 	PeerID *int32 `json:"peerId,omitempty"`
 	// HasUnknownHost is true if the message is about a host name that does not resolve.
 	HasUnknownHost bool `json:"hasUnknownHost,omitempty"`
+	// IsRefusedClient is true if the message only records a login or a request that the node has refused.
+	IsRefusedClient bool `json:"isRefusedClient,omitempty"`
 	// IsSymptom is true for a warning that a node logged after it had started and lost the quorum leader.
 	IsSymptom bool `json:"isSymptom,omitempty"`
 	// Storage is set if the message reports an I/O error.
@@ -82,5 +84,5 @@ type StorageFault struct {
 // IsSameMessage reports whether two messages are from the same node and have the same
 // explanation. Messages without an explanation count as the same.
 func (e LogError) IsSameMessage(other LogError) bool {
-	return other.Source == e.Source && other.Cause == e.Cause
+	return other.Source == e.Source && other.Cause == e.Cause && other.IsRefusedClient == e.IsRefusedClient
 }

@@ -144,6 +144,51 @@ func TestConfigurationHidesNoLoggedError(t *testing.T) {
 	}
 }
 
+// TestRefusedClientsNeedHealthyVerdict checks that refused logins and requests are informational only if
+// the cluster is proved healthy, and that they do not excuse the failed logins of the node itself.
+func TestRefusedClientsNeedHealthyVerdict(t *testing.T) {
+	const (
+		refusedLogin = "INFO [SocketServer listenerType=CONTROLLER, nodeId=3] Failed authentication with /192.0.2.9 " +
+			"(Authentication failed: Invalid username or password)"
+		deniedRequest = "INFO Principal = User:reader is Denied operation = CLUSTER_ACTION from host = 192.0.2.9"
+	)
+	ownLogin := peerMessages["wrong password"].text
+
+	tests := []struct {
+		name     string
+		view     view
+		messages []string
+		want     []string // the severities of the findings that quote messages
+	}{
+		{name: "healthy", messages: []string{refusedLogin, deniedRequest}, want: []string{"info", "info"}},
+		{name: "own login", messages: []string{ownLogin, refusedLogin}, want: []string{"warning", "info"}},
+		{name: "degraded", view: view{stopped: 2}, messages: []string{deniedRequest}, want: []string{"warning"}},
+		{
+			name: "unknown", view: view{refusing: []int32{5}},
+			messages: []string{refusedLogin}, want: []string{"warning"},
+		},
+	}
+	for _, test := range tests {
+		var log strings.Builder
+		for age := 30 * time.Second; age >= 0; age -= time.Second {
+			for _, message := range test.messages {
+				log.WriteString(startTime.Add(-age).Format("[2006-01-02 15:04:05,000] ") + message + "\n")
+			}
+		}
+
+		test.view.command = "doctor $config3"
+		findings := newWorld(t, test.view, fault{}).runDoctor(log.String(), "$config3")
+		for i, message := range test.messages {
+			isWanted := func(f doctorFinding) bool {
+				return f.Severity == test.want[i] && strings.Contains(strings.Join(f.Evidence, "\n"), message)
+			}
+			if !slices.ContainsFunc(findings, isWanted) {
+				t.Errorf("%s: got %+v, want %q with the severity %s", test.name, findings, message, test.want[i])
+			}
+		}
+	}
+}
+
 // A doctorFinding is a finding in the JSON output of doctor.
 type doctorFinding struct {
 	Severity, Message, Fix string
