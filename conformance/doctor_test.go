@@ -508,3 +508,79 @@ func TestDoctorUnreachableAddress(t *testing.T) {
 		t.Errorf("the findings are %+v, want only the one about listener CLIENT", findings)
 	}
 }
+
+// TestOneBrokerHasBadCertificate gives the client listener of one broker an expired certificate, then
+// one for another host, and last a valid one, as the fixes advise.
+func TestOneBrokerHasBadCertificate(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.4.0")
+	steady := newNode(t, k, 1, combinedRoles)
+	victim := newNode(t, k, 2, "broker")
+	nodes := []*node{steady, victim}
+	staticQuorum(t, nodes...)
+
+	// The expiry of a certificate that is itself in the truststore is not checked, so this one signs the others.
+	valid, truststore := keyStores(t, "-ext", "BasicConstraints=ca:true")
+	addresses := map[*node]string{}
+	for _, n := range nodes {
+		addresses[n] = loopback(freePort(t))
+		n.set("listeners", n.property("listeners")+",SSL://"+addresses[n])
+		n.set("listener.security.protocol.map", n.property("listener.security.protocol.map")+",SSL:SSL")
+		n.useStore("ssl", "keystore", valid)
+		n.writeConf(t)
+		n.format(t)
+	}
+	startAll(t, nodes...)
+
+	client := filepath.Join(t.TempDir(), "client.properties")
+	mustWriteFile(t, client, "security.protocol=SSL\nssl.truststore.type=PKCS12\nssl.truststore.location="+truststore+
+		"\nssl.truststore.password="+storePassword+"\n", 0o600)
+	args := []string{"kafka://" + addresses[steady], "--command-config", client}
+	restartWith := func(keystore string) {
+		victim.stop(t)
+		victim.useStore("ssl", "keystore", keystore)
+		victim.writeConf(t)
+		startAll(t, victim)
+	}
+
+	tests := []struct{ name, keytoolArgs, finding, hint string }{
+		{
+			name:        "expired",
+			keytoolArgs: "-startdate -20d -validity 10 -ext SAN=ip:127.0.0.1",
+			finding:     "certificate-invalid: node 2 serves a certificate that expired",
+			hint:        "renew the certificate",
+		},
+		{
+			name:        "misnamed",
+			keytoolArgs: "-ext SAN=dns:other.example",
+			finding:     "connection-rejected: the TLS handshake with broker 2 fails",
+			hint:        "reissue the certificate",
+		},
+	}
+	for _, test := range tests {
+		keystore := filepath.Join(t.TempDir(), "keys.p12")
+		keytool := func(line string, paths ...string) {
+			args := slices.Concat(strings.Fields(line), paths, []string{"-storepass", storePassword})
+			runCommand(t, "", "keytool", args...).mustSucceed(t, "keytool")
+		}
+		keytool("-importkeystore -srcstorepass "+storePassword+" -srckeystore", valid, "-destkeystore", keystore)
+		keytool("-genkeypair -alias leaf -signer node -keyalg RSA -dname CN=leaf "+test.keytoolArgs,
+			"-keystore", keystore)
+		keytool("-delete -alias node", "-keystore", keystore)
+		restartWith(keystore)
+
+		waitForFirstFinding(t, nil, test.finding, args...)
+		if report := runDoctor(t, nil, args...); report.Verdict != "degraded" || len(report.Findings) != 1 {
+			t.Errorf("%s: the report is %+v, want a degraded cluster with 1 finding", test.name, report)
+		}
+		got := runCommand(t, "", kraftctl(t), append([]string{"status"}, args...)...)
+		t.Log(got.stdout)
+		if got.code != exitProblem || !strings.Contains(got.stdout, test.hint) {
+			t.Errorf("%s: status returned %v, want exit code 1 and %q", test.name, got, test.hint)
+		}
+	}
+
+	restartWith(valid)
+	waitForFirstFinding(t, nil, noFindings, args...)
+}

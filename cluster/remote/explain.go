@@ -219,8 +219,8 @@ func describeTLSFailure(err error) (problem, hint string) {
 
 	if _, ok := errors.AsType[x509.HostnameError](err); ok {
 		return "has a certificate that does not match its host name",
-			"use a host name from the server's certificate; if that name is unreachable, add --resolve " +
-				"NAME:PORT=ADDRESS:PORT"
+			"reissue the certificate for this host, or use a host name from the server's certificate; if that " +
+				"name is unreachable, add --resolve NAME:PORT=ADDRESS:PORT"
 	}
 	return "failed the TLS handshake", ""
 }

@@ -42,6 +42,14 @@ func RejectionOf(err error) *Rejection {
 	return nil
 }
 
+// IsCertificateFailure reports whether a TLS handshake failed because one side did not accept the
+// certificate of the other. The server is then reachable.
+func IsCertificateFailure(err error) bool {
+	_, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	kind := rejectionKindOf(err)
+	return isInvalid || kind != "" && kind != WrongProtocol
+}
+
 // markRejection returns err, which [RejectionOf] recognizes if a node would get it as well.
 func (s *security) markRejection(server string, err error) error {
 	isFromNode := s.settings.Origins != nil

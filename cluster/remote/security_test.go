@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -106,6 +107,10 @@ func TestTLSErrors(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := describe(t, trusting(t, test.trusted), test.server)
 			checkFault(t, err, test.wantErr, test.wantHint)
+			want := strings.Contains(test.wantErr, "certificate")
+			if got := remote.IsCertificateFailure(err); got != want {
+				t.Errorf("IsCertificateFailure(%v) = %t, want %t", err, got, want)
+			}
 		})
 	}
 }

@@ -57,10 +57,11 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 			// checkReadiness has the details.
 		case !node.IsNeeded:
 			p.Report(withShutdownEvidence(p, unusedBrokerFinding(node.ID, place, health), broker))
+		case node.State == nodestate.Unreachable && hasAddressFinding(p, node):
+		case node.FailedHandshake != nil:
+			p.Report(failedHandshakeFinding(node))
 		case node.State == nodestate.Unreachable:
-			if !hasAddressFinding(p, node) {
-				p.Report(unreachableBrokerFinding(p, node))
-			}
+			p.Report(unreachableBrokerFinding(p, node))
 		case node.State == nodestate.Stalled, node.State == nodestate.Lagging && !node.IsVoter:
 			p.Report(brokerBehindFinding(node, place))
 		case node.State == nodestate.Lagging, node.State == nodestate.ReplacedDisk && !broker.Fenced:

@@ -182,6 +182,7 @@ func unfencedBrokers(p *check.Pass) []nodestate.Node {
 }
 
 // requireAnswers adds a gap to c for each of the unfenced brokers that should have answered, and has not.
+// A failed handshake is a problem instead, because the broker itself has caused it.
 func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Node) {
 	faults := addressFaults(p)
 	var uncontacted []int32
@@ -194,16 +195,21 @@ func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Nod
 		switch {
 		case node.State == nodestate.Down, node.State == nodestate.ShuttingDown:
 			continue // see examinePartitions
+		case node.FailedHandshake != nil:
+			if len(c.Problems) == 0 {
+				c.Evidence = []string{node.FailedHandshake.Message}
+				if hint := node.FailedHandshake.Hint; hint != "" {
+					c.Evidence = append(c.Evidence, "hint: "+hint)
+				}
+			}
+			c.Refute(verdict.Degradation, describeFailedHandshake(node))
+			continue
 		case node.IsSilent:
 			gap.Because = fmt.Sprintf("broker %d %s", node.ID, isSilent)
 			gap.Fix = finding.Fixf("Check whether the process of broker %d is paused or overloaded.", node.ID)
 		case node.State == nodestate.Unreachable:
 			gap.Because = fmt.Sprintf("broker %d is %s at %s (%s)",
 				node.ID, node.State.Phrase(), node.Address, node.Evidence[0])
-			if failure := contact.Failure; failure != nil && failure.Rejection != nil {
-				gap.Fix = finding.Fixf("Compare the certificate and the login settings of broker %d with those "+
-					"of the other brokers.", node.ID)
-			}
 		case faults[node.ID] == wrongAddress: // a local broker was contacted where it listens
 			gap.Because = fmt.Sprintf("broker %d does not answer at its advertised address", node.ID)
 		case contact.HasAnswered():

@@ -1,16 +1,19 @@
-// This file reports the handshakes that failed although kraftctl used a node's own settings.
-// Unlike checkMutualTrust, it needs the configuration of only one side.
+// This file reports the handshakes that failed although kraftctl used a node's own settings, or
+// settings that other brokers accept. Unlike checkMutualTrust, it does not need the files of both sides.
 
 package health
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -20,7 +23,7 @@ var connectionRejected = finding.Register(finding.Rule{
 	// The files of both sides give a more precise finding.
 	Causes: finding.Causes{InCluster: []*finding.Rule{start.Certificate}},
 	What: "A TLS handshake with a controller or broker fails, although kraftctl uses the keystore, truststore and " +
-		"security protocol in a node's own configuration.",
+		"security protocol in a node's own configuration, or client settings that other brokers accept.",
 	Why: "The node's own connections to that server fail in the same way. Existing connections keep working " +
 		"until they are closed, so the fault may appear only after a restart.",
 	Fix: "Correct the certificate, the truststore or listener.security.protocol.map, and restart the node that " +
@@ -64,6 +67,26 @@ func reportRejection(p *check.Pass, client *check.Node, listener string, reason 
 	}
 	f.NodeID = new(client.NodeID)
 	p.Report(f.WithEvidence(reason.Message))
+}
+
+// describeFailedHandshake returns a clause about a broker that has a [nodestate.Node.FailedHandshake].
+func describeFailedHandshake(node nodestate.Node) string {
+	step := "the TLS handshake"
+	if node.FailedHandshake.Cause == facts.LoginRefused {
+		step = "authentication"
+	}
+	return fmt.Sprintf("%s with broker %d fails", step, node.ID)
+}
+
+// failedHandshakeFinding reports a broker that has a [nodestate.Node.FailedHandshake].
+func failedHandshakeFinding(node nodestate.Node) finding.Finding {
+	f := connectionRejected.At(finding.Place{File: remote.Scheme + node.Address}, "%s", describeFailedHandshake(node))
+	f.NodeID = &node.ID
+	f.Why = "Clients with the same settings cannot open new connections to the broker."
+	if hint := node.FailedHandshake.Hint; hint != "" {
+		f.Fix = finding.Advice(text.Sentence(hint))
+	}
+	return f.WithEvidence(node.Evidence...)
 }
 
 // mayNotAffect reports whether a node may work although its file does not suit server.

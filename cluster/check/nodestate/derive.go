@@ -158,6 +158,7 @@ func (f inputs) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	case node.State == Unreachable:
 		node.Address = route.address
 		node.SharesAddress = route.isShared
+		node.FailedHandshake = route.failedHandshake
 		node.Evidence = route.evidence
 	case (node.State == Down || node.State == Fenced && node.Fetches) && contact.Failure != nil:
 		node.Evidence = []string{contact.Failure.Message}

@@ -16,6 +16,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -39,7 +40,7 @@ const (
 )
 
 // Faults are the states of a needed node that keep a cluster from being healthy, the most serious first.
-// [Unreachable] is not among them, because the cause may be on this machine.
+// [Unreachable] is not among them, because the cause may be on this machine; see [Node.FailedHandshake].
 var Faults = []State{Down, CutOff, Stalled, Fenced, Starting, ShuttingDown, ReplacedDisk, Lagging}
 
 // Phrase returns the state as it reads after "is" or "are".
@@ -82,6 +83,9 @@ type Node struct {
 	// Evidence has lowercase clauses about what kraftctl saw when it contacted the node.
 	Evidence []string `json:"evidence,omitempty"`
 
+	// FailedHandshake is set if the node is unreachable because TLS or authentication fails with client
+	// settings that other brokers accept. That is a fault of the node, and not of the network.
+	FailedHandshake *facts.Reason `json:"-"`
 	// SharesAddress is true if the node is unreachable because another broker advertises Address too.
 	SharesAddress bool `json:"-"`
 	// Fetches is true if the quorum leader is known to hear from the node.

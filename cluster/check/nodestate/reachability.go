@@ -19,6 +19,8 @@ type route struct {
 	address  string
 	evidence []string
 	isShared bool
+
+	failedHandshake *facts.Reason
 }
 
 // failedRoute returns an advertised address of a broker that fails, unlike those of its peers.
@@ -48,7 +50,11 @@ func (f inputs) failedRoute(id int32) (route, bool) {
 	}
 	peers := f.answeringBrokers()
 	works := "this machine can query " + text.Nodes("broker", peers)
-	return route{address: contact.Address, evidence: []string{contact.Failure.Message, works}}, len(peers) > 0
+	failed := route{address: contact.Address, evidence: []string{contact.Failure.Message, works}}
+	if contact.Failure.IsFailedHandshake() {
+		failed.failedHandshake = contact.Failure
+	}
+	return failed, len(peers) > 0
 }
 
 // rivalFor returns the listener of another broker that has the same address as host, or nil. One

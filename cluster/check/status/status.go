@@ -33,8 +33,8 @@ type Summary struct {
 	// Notes are lowercase clauses about facts that do not change the verdict.
 	Notes []string `json:"notes,omitempty"`
 
-	// Evidence has the answers of the servers if none of them is the active controller, or if
-	// they belong to different quorums.
+	// Evidence has the details of the first problem, such as the answers of the servers if none of
+	// them is the active controller.
 	Evidence []string `json:"evidence,omitempty"`
 
 	// Time is when the cluster was queried or, if Directory is set, when the last record was written.

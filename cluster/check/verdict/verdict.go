@@ -218,7 +218,11 @@ func Decide(required []Type, observed []Condition, otherGaps ...Gap) Assessment 
 	a.Reasons.add(Condition{Gaps: otherGaps})
 
 	problems := a.Reasons.Problems
-	slices.SortStableFunc(problems, func(x, y Problem) int { return cmp.Compare(x.Effect, y.Effect) })
+	byEffect := func(x, y Problem) int { return cmp.Compare(x.Effect, y.Effect) }
+	if len(problems) > 0 && slices.MinFunc(problems, byEffect) != problems[0] {
+		a.Reasons.Evidence = nil // another problem becomes the first
+	}
+	slices.SortStableFunc(problems, byEffect)
 	switch {
 	case len(problems) > 0 && problems[0].Effect != Degradation:
 		a.Verdict = Unhealthy

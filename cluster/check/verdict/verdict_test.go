@@ -102,3 +102,17 @@ func TestLessEvidenceIsNeverHealthy(t *testing.T) {
 		}
 	}
 }
+
+func TestEvidenceBelongsToFirstProblem(t *testing.T) {
+	nodes := verdict.Condition{Type: verdict.Nodes, Evidence: []string{"the certificate has expired"}}
+	nodes.Refute(verdict.Degradation, "the TLS handshake with broker 6 fails")
+
+	for effect, want := range map[verdict.Effect][]string{verdict.Degradation: nodes.Evidence, verdict.Outage: nil} {
+		partitions := verdict.Condition{Type: verdict.Partitions}
+		partitions.Refute(effect, "a partition has a problem")
+		got := verdict.Decide(required, []verdict.Condition{nodes, partitions}).Reasons
+		if !slices.Equal(got.Evidence, want) {
+			t.Errorf("the evidence for %q is %q, want %q", got.Clauses(), got.Evidence, want)
+		}
+	}
+}

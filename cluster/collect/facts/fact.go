@@ -76,6 +76,9 @@ type Reason struct {
 	// Rejection is set if a handshake failed although it used a node's own settings.
 	Rejection *remote.Rejection `json:"rejection,omitempty"`
 
+	// IsCertificateFailure is true if kraftctl or a server did not accept the other's certificate.
+	IsCertificateFailure bool `json:"isCertificateFailure,omitempty"`
+
 	// IsSilent is true if a server accepted the connection, but never responded.
 	IsSilent bool `json:"isSilent,omitempty"`
 
@@ -162,10 +165,17 @@ func (r Reason) IsFailure() bool {
 	return slices.Contains([]Cause{NoAnswer, ConnectionClosed, TimedOut, LocalError, InternalError}, r.Cause)
 }
 
+// IsFailedHandshake reports whether a server has answered, but the TLS handshake or the authentication
+// has failed.
+func (r Reason) IsFailedHandshake() bool {
+	return r.IsCertificateFailure || r.Rejection != nil || r.Cause == LoginRefused
+}
+
 // ReasonOf returns a reason with the text, details and hint of err.
 func ReasonOf(cause Cause, err error) Reason {
 	reason := Reason{Cause: cause, Message: err.Error(), Rejection: remote.RejectionOf(err)}
 	reason.IsSilent = remote.IsSilent(err)
+	reason.IsCertificateFailure = remote.IsCertificateFailure(err)
 	if explained, ok := errors.AsType[*fault.Error](err); ok {
 		reason.Details = explained.Details
 		reason.Hint = explained.Hint

@@ -170,7 +170,7 @@ func formatVerdict(s *status.Summary, doctor finding.Command) string {
 	b.WriteString(heading + "\n")
 	for i, problem := range s.Problems {
 		b.WriteString("  " + problem + "\n")
-		if i == 0 { // the evidence is about the quorum, which is listed first
+		if i == 0 { // the evidence is about the first problem
 			for _, line := range s.Evidence {
 				b.WriteString("    " + line + "\n")
 			}
