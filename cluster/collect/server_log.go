@@ -217,7 +217,6 @@ func newLogError(logged explain.Blame, nodes []*config.Node) facts.LogError {
 
 		IsAboutPeer:     logged.IsAboutPeer(),
 		PeerID:          logged.PeerID(),
-		HasUnknownHost:  logged.HasUnknownHost(),
 		IsRefusedClient: logged.IsRefusedClient(),
 		IsSymptom:       logged.IsSymptom,
 		Storage:         (*facts.StorageFault)(logged.StorageFault()),

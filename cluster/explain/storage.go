@@ -39,11 +39,6 @@ func (b Blame) StorageFault() *StorageFault {
 // IsAboutPeer reports whether the entry is about a failed connection to another node.
 func (b Blame) IsAboutPeer() bool { return b.entry.matches(peerUnavailable()) }
 
-// HasUnknownHost reports whether the entry is about a host name that does not resolve.
-func (b Blame) HasUnknownHost() bool {
-	return strings.Contains(b.entry.deepestException(), "UnknownHostException")
-}
-
 // ReadStrayReplica returns the first replica that a node has marked as stray since its last start.
 func ReadStrayReplica(log string) (Blame, bool) {
 	for _, run := range splitByNode(log) {

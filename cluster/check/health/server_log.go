@@ -274,8 +274,7 @@ func isEffect(p *check.Pass, logged facts.LogError, owner string) bool {
 	if peer != nil && isStopped(peer) || nodeStates(p).Node(*logged.PeerID).State == nodestate.Down {
 		return true
 	}
-	// A wrong host name has its own fix, and would also keep kraftctl from reaching the voter.
-	if isSilentVoter(p, *logged.PeerID) && !logged.HasUnknownHost {
+	if isSilentVoter(p, *logged.PeerID) {
 		return true
 	}
 	if peer != nil && !peer.Facts.Readiness.Known() && peer.Facts.Readiness.Reason.Cause != facts.NotCollected {

@@ -65,8 +65,6 @@ type LogError struct {
 	IsAboutPeer bool `json:"isAboutPeer,omitempty"`
 	// PeerID is the ID of that node, if the message names it.
 	PeerID *int32 `json:"peerId,omitempty"`
-	// HasUnknownHost is true if the message is about a host name that does not resolve.
-	HasUnknownHost bool `json:"hasUnknownHost,omitempty"`
 	// IsRefusedClient is true if the message only records a login or a request that the node has refused.
 	IsRefusedClient bool `json:"isRefusedClient,omitempty"`
 	// IsSymptom is true for a warning that a node logged after it had started and lost the quorum leader.

@@ -18,7 +18,7 @@ import (
 // A peerMessage is logged by controller 3 about its connection to controller 2.
 type peerMessage struct {
 	text string
-	// namesCause is false if the message shows only that controller 2 does not answer.
+	// namesCause is false if the message can also mean that controller 2 is down or lost.
 	namesCause bool
 }
 
@@ -41,7 +41,6 @@ var peerMessages = map[string]peerMessage{
 	"unknown host": {
 		text: "WARN [RaftManager id=3] Error connecting to node kafka2:9093 (id: 2 rack: null)\n" +
 			"java.net.UnknownHostException: kafka2: Name or service not known",
-		namesCause: true,
 	},
 	"refused connection": {
 		text: "WARN [RaftManager id=3] Connection to node 2 (kafka2/192.0.2.2:9093) could not be established. " +
