@@ -128,6 +128,13 @@ func IsAuthenticationFailure(err error) bool {
 	return ok
 }
 
+// RejectsNodeCredentials reports whether err is an authentication failure with the settings in a
+// node's configuration, rather than with those of a client file.
+func RejectsNodeCredentials(err error) bool {
+	refused, ok := errors.AsType[*refusedLoginError](err)
+	return ok && refused.isFromNode
+}
+
 // RefusingBroker returns the HOST:PORT of the server if err is an authentication failure at a
 // broker listener, and otherwise "".
 func RefusingBroker(err error) string {

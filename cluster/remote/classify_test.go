@@ -37,7 +37,7 @@ func TestClassifyErrors(t *testing.T) {
 		client       = classes{client: true}
 		unclassified = classes{}
 	)
-	unauthenticated := &link{}
+	unauthenticated := &link{cluster: &Cluster{security: &security{}}}
 	unauthenticated.handshake.Store(&handshake{versions: kmsg.NewPtrApiVersionsResponse()})
 
 	tests := []struct {

@@ -65,6 +65,8 @@ type refusedLoginError struct {
 	message  string
 	server   string
 	isBroker bool // known without a login, because ApiVersions precedes authentication
+
+	isFromNode bool // the credentials are those in a node's configuration
 }
 
 func (e *refusedLoginError) Error() string { return e.message }

@@ -107,6 +107,8 @@ func (l *link) loginError(hint, format string, args ...any) error {
 		message:  l.server + " " + fmt.Sprintf(format, args...),
 		server:   l.server,
 		isBroker: listsRequest(l.handshake.Load().versions, kmsg.Metadata),
+
+		isFromNode: l.cluster.securityFor(l.server).settings.Origins != nil,
 	})
 }
 

@@ -141,3 +141,22 @@ func TestLogin(t *testing.T) {
 		})
 	}
 }
+
+func TestRejectsNodeCredentials(t *testing.T) {
+	server := serve(t, newSASLServer(t).Serve)
+	properties := map[string]string{
+		"security.protocol": "SASL_PLAINTEXT",
+		"sasl.mechanism":    "PLAIN",
+		"sasl.jaas.config":  `org.apache.kafka.common.security.plain.PlainLoginModule required username=a password=b;`,
+	}
+
+	_, err := describe(t, remote.Options{Properties: properties}, server)
+	if !remote.IsAuthenticationFailure(err) || remote.RejectsNodeCredentials(err) {
+		t.Errorf("with a client file, got %v, want a failure that is not attributed to a node", err)
+	}
+
+	_, err = describe(t, remote.Options{Properties: properties, Origins: map[string]string{}}, server)
+	if !remote.RejectsNodeCredentials(err) {
+		t.Errorf("with a node's settings, got %v, want a failure that is attributed to the node", err)
+	}
+}

@@ -117,7 +117,7 @@ func readinessOf(
 	checks []quorum.Check,
 	err error,
 ) facts.Fact[facts.Readiness] {
-	if remote.IsAuthenticationFailure(err) {
+	if remote.RejectsNodeCredentials(err) {
 		return facts.Observe(facts.Readiness{Listening: true, LoginError: err.Error()})
 	}
 	if err != nil {
