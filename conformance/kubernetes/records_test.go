@@ -133,7 +133,7 @@ func (ns *namespace) awaitReplicated(t *testing.T) {
 }
 
 // whileProducing calls action while a producer writes with acks=all. The test fails if a record
-// is not acknowledged.
+// is not acknowledged, or is rejected even once because too few replicas are in sync.
 func (ns *namespace) whileProducing(t *testing.T, action func()) {
 	t.Helper()
 	producer := ns.clientCommand(t, "stream", strconv.Itoa(ns.records))

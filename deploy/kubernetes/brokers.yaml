@@ -54,6 +54,7 @@ spec:
   ordinals:
     start: 100 # the ordinal is the node ID, which must differ from the IDs of the voters
   podManagementPolicy: Parallel # a broker that cannot start must not block the other brokers
+  minReadySeconds: 30 # a pod is ready before its replicas are in sync, so an update must pause after each pod
   selector:
     matchLabels:
       app: kafka-broker

@@ -70,6 +70,7 @@ spec:
   serviceName: kafka
   replicas: 3 # do not scale: every pod is a voter
   podManagementPolicy: Parallel # after an outage, no pod is ready until a majority is running
+  minReadySeconds: 30 # a pod is ready before its replicas are in sync, so an update must pause after each pod
   selector:
     matchLabels:
       app: kafka

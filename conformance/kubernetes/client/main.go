@@ -4,7 +4,8 @@
 // a pod next to the Kafka cluster. The flags -bootstrap and -replicas precede each command.
 //
 //	client write FIRST COUNT   write COUNT records with acks=all, numbered from FIRST
-//	client stream FIRST        write records until standard input is closed, and print how many
+//	client stream FIRST        write records until standard input is closed, and print how many;
+//	                           fail if a partition has too few in-sync replicas
 //	client count               print the number of distinct records in the topic
 //	client replicated          fail unless every replica of the topic is in sync
 //	client fill-metadata       write enough metadata records to trigger a snapshot
@@ -20,6 +21,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -60,13 +62,18 @@ func run(command string, args []string) error {
 		numbers = append(numbers, number)
 	}
 
-	client, err := kgo.NewClient(
+	options := []kgo.Opt{
 		kgo.SeedBrokers(strings.Split(*bootstrap, ",")...),
 		kgo.DefaultProduceTopic(topic),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
-		kgo.DialTimeout(2*time.Second),
-		kgo.MetadataMinAge(500*time.Millisecond),
-	)
+		kgo.DialTimeout(2 * time.Second),
+		kgo.MetadataMinAge(500 * time.Millisecond),
+	}
+	if command == "stream" {
+		// The library's retries would hide a rejected write.
+		options = append(options, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
+	}
+	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return err
 	}
@@ -108,7 +115,11 @@ func write(client *kgo.Client, first, count int) error {
 	for number := first; number < first+count; number++ {
 		records = append(records, kgo.KeyStringRecord(strconv.Itoa(number), "value"))
 	}
-	return client.ProduceSync(ctx, records...).FirstErr()
+	var errs []error
+	for _, result := range client.ProduceSync(ctx, records...) {
+		errs = append(errs, result.Err)
+	}
+	return errors.Join(errs...)
 }
 
 // stream writes records until standard input is closed. It prints "started" after the first
@@ -125,22 +136,44 @@ func stream(client *kgo.Client, first int) error {
 		close(inputClosed)
 	}()
 
-	written := 0
-	for {
-		if err := write(client, first+written, batchSize); err != nil {
-			return fmt.Errorf("after %d records: %w", written, err)
-		}
-		if written == 0 {
-			fmt.Println("started")
-		}
-		written += batchSize
+	if err := writeToCurrentLeaders(client, first, batchSize); err != nil {
+		return err
+	}
+	fmt.Println("started")
 
+	// The batches overlap, because a write that waits for a stopped broker can outlast the period
+	// in which the other brokers reject writes.
+	var batches sync.WaitGroup
+	for written := batchSize; ; written += batchSize {
 		select {
 		case <-inputClosed:
+			batches.Wait()
 			fmt.Println(written)
 			return nil
 		case <-time.After(batchInterval):
 		}
+		batches.Go(func() {
+			if err := writeToCurrentLeaders(client, first+written, batchSize); err != nil {
+				log.Fatalf("after %d records: %v", written, err)
+			}
+		})
+	}
+}
+
+// writeToCurrentLeaders is like write, for a client without retries. Even a graceful restart moves
+// leaders and closes connections, so it repeats the write unless a leader has too few in-sync replicas.
+func writeToCurrentLeaders(client *kgo.Client, first, count int) error {
+	const pause = 100 * time.Millisecond
+
+	deadline := time.Now().Add(timeout)
+	for {
+		err := write(client, first, count)
+		isRejected := errors.Is(err, kerr.NotEnoughReplicas) || errors.Is(err, kerr.NotEnoughReplicasAfterAppend)
+		if err == nil || isRejected || time.Now().After(deadline) {
+			return err
+		}
+		client.ForceMetadataRefresh()
+		time.Sleep(pause)
 	}
 }
 
