@@ -358,17 +358,14 @@ func examineGroups(p *check.Pass) {
 	}
 	factor, isTooHigh := findExcessiveFactor(p, offsetsTopic, factors)
 
-	const unchecked = "the offsets topic could not be checked"
 	switch {
-	case len(metadata.Brokers) == 0: // the controllers of a new cluster start first
-		c.Caveats = []string{unchecked + ", because no broker is registered"}
 	case len(unfencedBrokers(p)) == 0:
 		c.Refute(verdict.Outage, "no broker is available")
 	case isTooHigh:
 		c.Refute(verdict.Outage, "consumer groups cannot work, because "+offsetsTopic.describeFactor(factor, metadata))
 	case nodeStates(p).NoContact != nil: // the caveat of examineNodes already says that no broker was checked
 	case len(factors) == 0 && metadata.Topics.ByName(offsetsTopic.name) == nil:
-		c.Caveats = []string{unchecked}
+		c.Caveats = []string{"the offsets topic could not be checked"}
 	}
 
 	requireSettings(p, &c)

@@ -159,6 +159,10 @@ func TestSummarize(t *testing.T) {
 			},
 			verdict.Healthy, "",
 		},
+		{
+			"no registered broker", func(f fixture) { clear(f.state.Brokers) },
+			verdict.Unhealthy, "no broker is available",
+		},
 		{"stopped broker", stopBroker, verdict.Degraded, "node 4 is down"},
 		{"new leader without observers", func(f fixture) { f.leader.Observers = nil }, verdict.Healthy, ""},
 		{"fenced", func(f fixture) { f.state.Brokers[3].Fenced = true }, verdict.Degraded, "node 3 is fenced"},
