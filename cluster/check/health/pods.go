@@ -204,14 +204,6 @@ func explainSlowStart(pod *facts.Pod) podProblem {
 		problem.summary += ", and the volume is empty"
 		problem.why = whyEmptyVolumeWaits
 	}
-
-	// The node has survived the errors in its log, so they may be unrelated.
-	logged := firstLogError(pod)
-	if logged != nil && logged.Cause != "" && !logged.Harmless {
-		problem.evidence = []string{logged.Message}
-		problem.why = "Possible cause: " + logged.Cause
-		problem.fix = logged.Fix
-	}
 	return problem
 }
 

@@ -120,3 +120,15 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		})
 	}
 }
+
+// Every node logs that it waits for the quorum, so that line does not show that there is no leader.
+func TestCheckPodsDoesNotGuessWhyAPodIsStarting(t *testing.T) {
+	const log = "[2026-01-31 12:00:00,000] INFO [BrokerServer id=0] Waiting for the controller to acknowledge " +
+		"that we are caught up (kafka.server.BrokerServer)\n"
+	pod := podstatus.Status{Name: "kafka-0", Container: "kafka", State: podstatus.Starting}
+
+	findings := checkPods([]*facts.Pod{podWithLog(t, pod, log)})
+	if len(findings) != 1 || !strings.HasPrefix(findings[0].Fix.Text, "See the events") {
+		t.Errorf("checkPods() = %+v, want 1 finding whose fix is to see the events", findings)
+	}
+}
