@@ -65,12 +65,11 @@ type Args struct {
 // Open fetches the hosts and pods, and opens the port-forwards.
 func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	b := &setBuilder{
-		opener:         opener,
-		onlyNodes:      args.OnlyNodes,
-		quiet:          args.Quiet,
-		queriesBrokers: !args.OnlyNodes || args.SkipVolumes,
-		configs:        slices.Clone(args.Configs),
-		stdin:          opener.env.Stdin,
+		opener:    opener,
+		onlyNodes: args.OnlyNodes,
+		quiet:     args.Quiet,
+		configs:   slices.Clone(args.Configs),
+		stdin:     opener.env.Stdin,
 	}
 
 	// A k8s:// address expands to the volumes of its pods, which are then fetched along with
@@ -149,12 +148,11 @@ func (s *Set) isEmpty() bool {
 
 // setBuilder holds the state of one call to [Open].
 type setBuilder struct {
-	set            Set
-	opener         *Opener
-	onlyNodes      bool
-	quiet          bool
-	queriesBrokers bool      // a cluster on Kubernetes also needs port-forwards to its brokers
-	stdin          io.Reader // yields standard input, even after that has been classified
+	set       Set
+	opener    *Opener
+	onlyNodes bool
+	quiet     bool
+	stdin     io.Reader // yields standard input, even after that has been classified
 
 	// These arguments have been classified, but are opened together at the end.
 	configs   []string        // the configuration files of nodes on this machine
@@ -378,7 +376,7 @@ func (b *setBuilder) addClusters() {
 			continue
 		}
 
-		if cluster.Workload != nil && b.queriesBrokers {
+		if cluster.Workload != nil {
 			cluster.Brokers = b.opener.ForwardToBrokers(cluster.Workload)
 		}
 		b.set.Clusters = append(b.set.Clusters, cluster)

@@ -65,6 +65,7 @@ func (ns *namespace) followRecovery(t *testing.T, plan string) (apply string) {
 			apply = command
 			pending = printedCommands(t, output)
 		case strings.HasPrefix(command, "kraftctl recover verify"):
+			output.checkContactedAllBrokers(t)
 			return apply
 		}
 	}

@@ -37,6 +37,14 @@ type brokerFilter func(id int32) bool
 
 func allBrokers(int32) bool { return true }
 
+// brokerLimit returns the largest number of brokers to query in a cluster that was reached by r.
+func (r *Route) brokerLimit() int {
+	if r.IsForwarded {
+		return source.MaxForwardedServers
+	}
+	return maxProbedBrokers
+}
+
 // probeBrokers queries the unfenced brokers that isSelected accepts. The cluster metadata
 // must be known.
 func (q *Querier) probeBrokers(cluster *Cluster, connector Connector, isSelected brokerFilter) []*facts.BrokerProbe {
@@ -46,10 +54,7 @@ func (q *Querier) probeBrokers(cluster *Cluster, connector Connector, isSelected
 		probes[i] = candidate.BrokerProbe
 	}
 
-	limit := maxProbedBrokers
-	if cluster.metadataRoute().IsForwarded {
-		limit = source.MaxForwardedServers
-	}
+	limit := cluster.metadataRoute().brokerLimit()
 	targets, skipped := splitAtLimit(candidates, limit)
 	for _, target := range skipped {
 		target.Failure = limitReason(limit, "brokers")

@@ -60,10 +60,9 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 	r := cluster.metadataRoute()
 	metadata := cluster.Metadata.Value.Image
 	ids := sliceutil.Filter(sliceutil.SortedKeys(metadata.Brokers), func(id int32) bool {
-		hasRoute := !r.IsForwarded || r.forwardedBrokers[id] != ""
-		return hasRoute && isWorthContacting(metadata, id)
+		return isWorthContacting(metadata, id)
 	})
-	ids, _ = splitAtLimit(ids, maxProbedBrokers)
+	ids, _ = splitAtLimit(ids, r.brokerLimit())
 	if len(ids) == 0 {
 		return nil
 	}
