@@ -86,7 +86,7 @@ func downNodeFinding(f finding.Finding, consequences []finding.Finding, cluster 
 	f.Why = nodeDown.Why
 
 	if live := cluster.LiveMetadata; live.Known() {
-		if count := len(partitionsOnUnavailableBrokers(live.Value.Image)[id]); count > 0 {
+		if count := countUnderReplicated(live.Value.Image, id); count > 0 {
 			f = f.WithEvidence(text.CountWithVerb("partition", count) + " under-replicated")
 		}
 	}

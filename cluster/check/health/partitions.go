@@ -61,6 +61,17 @@ func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
 	return names
 }
 
+// countUnderReplicated returns the number of under-replicated partitions that have a replica on a broker.
+func countUnderReplicated(metadata *image.Image, broker int32) int {
+	count := 0
+	for _, partition := range metadata.Topics.WithReplicaOn(func(id int32) bool { return id == broker }) {
+		if partition.UnderReplicated() {
+			count++
+		}
+	}
+	return count
+}
+
 // isBrokerRunning reports whether a broker is known to be running. It uses the result of querying the
 // node on this machine if there is one, and otherwise whether the quorum leader has heard from it.
 func isBrokerRunning(p *check.Pass, id int32) bool {
