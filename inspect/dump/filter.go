@@ -28,7 +28,8 @@ type Filter struct {
 
 	keepsLearning bool // [Filter.learn] sees each record, because the log is still growing
 
-	// decodesAll disables [Filter.topicIDsFor], so that tests can compare the results.
+	// decodesAll disables [Filter.topicIDsFor] and the partition cache, so that tests can compare
+	// the results.
 	decodesAll bool
 }
 
