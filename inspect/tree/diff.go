@@ -2,6 +2,7 @@ package tree
 
 import (
 	"iter"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Operation is the kind of a [Change].
@@ -67,6 +69,8 @@ func Changes(a, b *image.Image) iter.Seq[Change] {
 				diffQuorum(a, b, emit)
 			case "configs":
 				diffConfigs(a, b, emit)
+			case "acls":
+				diffACLs(a, b, emit)
 			case "topics":
 				diffTopics(a, b, emit)
 			default:
@@ -159,8 +163,13 @@ func isRecreated(a, b *image.Image, name string) bool {
 // diffConfigs compares /configs. A configuration refers to its topic by name, but is deleted with
 // the topic, so a new topic with that name shares no values with the old one.
 func diffConfigs(a, b *image.Image, emit func(Change)) {
-	configsA := configsNode(a)
-	configsB := configsNode(b)
+	isSame := func(r image.Resource, x, y map[string]string) bool {
+		return maps.Equal(x, y) && (r.Type != image.TopicConfig || !isRecreated(a, b, r.Name))
+	}
+	onlyA, onlyB := withoutSame(a.Configs, b.Configs, isSame)
+	configsA := configsNode(&image.Image{Configs: onlyA})
+	configsB := configsNode(&image.Image{Configs: onlyB})
+
 	for _, resourceType := range childNames(configsA, configsB) {
 		resourcesA := configsA.Child(resourceType)
 		resourcesB := configsB.Child(resourceType)
@@ -175,6 +184,34 @@ func diffConfigs(a, b *image.Image, emit func(Change)) {
 			}
 		}
 	}
+}
+
+// diffACLs compares /acls.
+func diffACLs(a, b *image.Image, emit func(Change)) {
+	isSame := func(_ metadata.UUID, x, y *image.ACL) bool { return *x == *y }
+	onlyA, onlyB := withoutSame(a.ACLs, b.ACLs, isSame)
+	diffNodes("/acls", aclsNode(&image.Image{ACLs: onlyA}), aclsNode(&image.Image{ACLs: onlyB}), emit)
+}
+
+// withoutSame returns copies of a and b without the entries that are the same in both. That is nearly
+// all of them, and comparing entries is much faster than sorting their names and building their nodes.
+func withoutSame[K comparable, V any](a, b map[K]V, isSame func(key K, x, y V) bool) (onlyA, onlyB map[K]V) {
+	onlyA = map[K]V{}
+	onlyB = map[K]V{}
+	for key, x := range a {
+		if y, inB := b[key]; !inB {
+			onlyA[key] = x
+		} else if !isSame(key, x, y) {
+			onlyA[key] = x
+			onlyB[key] = y
+		}
+	}
+	for key, y := range b {
+		if _, inA := a[key]; !inA {
+			onlyB[key] = y
+		}
+	}
+	return onlyA, onlyB
 }
 
 // diffFields returns the fields that differ. A missing field has the value nil.

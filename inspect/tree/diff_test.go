@@ -1,6 +1,7 @@
 package tree_test
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -86,5 +87,43 @@ func TestDiffOfRecreatedTopicReplacesItsConfiguration(t *testing.T) {
 	}
 	if want := []tree.Operation{tree.Removed, tree.Added}; !slices.Equal(got, want) {
 		t.Errorf("the changes of retention.ms are %q, want %q", got, want)
+	}
+}
+
+// TestDiffOfConfigsAndACLsEqualsThatOfTheirNodes checks that skipping equal entries loses no change.
+func TestDiffOfConfigsAndACLsEqualsThatOfTheirNodes(t *testing.T) {
+	setting := func(resourceType int8, resource, key, value string) metadata.Record {
+		return &metadata.ConfigRecord{
+			ResourceType: resourceType, ResourceName: resource, Name: key, Value: metadata.Str(value),
+		}
+	}
+	acl := func(id byte, principal string) metadata.Record {
+		return &metadata.AccessControlEntryRecord{Id: uuid(id), Principal: principal}
+	}
+	a := replay(
+		setting(image.TopicConfig, "same", "retention.ms", "1"),
+		setting(image.TopicConfig, "changed", "retention.ms", "1"),
+		setting(image.TopicConfig, "changed", "segment.ms", "1"),
+		setting(image.TopicConfig, "extended", "retention.ms", "1"),
+		setting(image.BrokerConfig, "", "num.io.threads", "1"),
+		acl(1, "User:same"), acl(2, "User:old"), acl(3, "User:removed"),
+	)
+	b := replay(
+		setting(image.TopicConfig, "same", "retention.ms", "1"),
+		setting(image.TopicConfig, "changed", "retention.ms", "2"),
+		setting(image.TopicConfig, "changed", "segment.ms", "1"),
+		setting(image.TopicConfig, "extended", "retention.ms", "1"),
+		setting(image.TopicConfig, "extended", "segment.ms", "1"),
+		setting(image.TopicConfig, "added", "retention.ms", "1"),
+		acl(1, "User:same"), acl(2, "User:new"), acl(4, "User:added"),
+	)
+
+	const changeCount = 7
+	var want []tree.Change
+	for _, path := range []string{"/acls", "/configs"} {
+		want = append(want, tree.DiffNodes(path, tree.Root(a).Find(path), tree.Root(b).Find(path))...)
+	}
+	if got := tree.Diff(a, b); len(got) != changeCount || !reflect.DeepEqual(got, want) {
+		t.Errorf("Diff() = %+v, want the %d changes %+v", got, changeCount, want)
 	}
 }

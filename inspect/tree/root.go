@@ -28,7 +28,7 @@ var rootChildren = map[string]func(*image.Image) *Node{
 	"configs":     configsNode,
 	"quotas":      func(img *image.Image) *Node { return DirOf(img.Quotas, ByName, quotaNode) },
 	"producerIds": leafOf(producerFields),
-	"acls":        func(img *image.Image) *Node { return DirOf(img.ACLs, clusterid.Parse, leafOf(aclFields)) },
+	"acls":        aclsNode,
 	"users":       usersNode,
 	"tokens":      func(img *image.Image) *Node { return DirOf(img.Tokens, ByName, leafOf(tokenFields)) },
 }
@@ -173,6 +173,9 @@ func resourcesNode(img *image.Image, resourceType int8) *Node {
 	}
 	return Dir(list, child)
 }
+
+// aclsNode returns /acls, which has the ACLs by ID.
+func aclsNode(img *image.Image) *Node { return DirOf(img.ACLs, clusterid.Parse, leafOf(aclFields)) }
 
 // usersNode returns /users, which has the SCRAM credentials by user and mechanism.
 func usersNode(img *image.Image) *Node {
