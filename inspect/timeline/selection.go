@@ -29,7 +29,7 @@ func (t *Timeline) newTopicFilter() *metadata.TopicFilter {
 	excludesTopics := t.opts.Topic != nil || t.opts.User != ""
 
 	// The health chart counts the partitions of all topics.
-	if !excludesTopics || t.tracksHealth || t.opts.replaysAllTopics {
+	if !excludesTopics || t.tracksHealth || t.opts.replaysEverything {
 		return nil
 	}
 	return &metadata.TopicFilter{Selects: func(topic *metadata.TopicRecord) bool {

@@ -23,7 +23,7 @@ func TestTopicFilterChangesNoOutput(t *testing.T) {
 			opts := Options{Range: topiclog.Range(seed), Fold: time.Duration(seed%3) * time.Second}
 			opts.Topic = selector.NewTopic(pattern)
 			got := writeAllFormats(t, log, opts)
-			opts.replaysAllTopics = true
+			opts.replaysEverything = true
 			want := writeAllFormats(t, log, opts)
 			if got != want {
 				t.Fatalf("seed %d, topic %q: got\n%s\nwant\n%s", seed, pattern, got, want)
