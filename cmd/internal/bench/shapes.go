@@ -145,6 +145,8 @@ var shapes = []shape{
 		size:        64,
 		generate:    writeSegment,
 		jobs: []job{
+			{args: "inspect dump " + segment},
+			{args: "inspect dump --grep leader=1 " + segment},
 			{args: "inspect dump -o text --show-secrets " + segment, kafkaArgs: decodeArgs},
 			{args: "inspect dump -o jsonl " + segment, kafkaArgs: decodeArgs},
 			{args: "inspect dump --headers-only " + segment, kafkaArgs: dumpTool + "--files " + segment},
@@ -162,6 +164,7 @@ var shapes = []shape{
 		jobs: []job{
 			{args: "inspect timeline DIR"},
 			{args: "inspect timeline DIR -o jsonl"},
+			{args: "inspect timeline DIR -o jsonl --verbose"},
 			{args: "inspect timeline DIR --topic " + oneTopic},
 			{args: "inspect dump DIR -o text --topic " + oneTopic},
 		},
@@ -221,6 +224,7 @@ var shapes = []shape{
 			// With so many replicas out of sync, restarts affect availability.
 			{args: "restart-order DIR", exitCode: 1},
 			{args: "doctor DIR", exitCode: 1},
+			{args: "inspect diff DIR --from 1516589"}, // the last 100,000 records of the full size
 		},
 	},
 	{
