@@ -12,5 +12,6 @@ const (
 	AreaNodes          finding.Area = "running nodes"
 	AreaControllers    finding.Area = "controllers"
 	AreaPartitions     finding.Area = "partitions"
+	AreaEvents         finding.Area = "events of the last hour" // only for a running cluster
 	AreaLogs           finding.Area = "logs"
 )

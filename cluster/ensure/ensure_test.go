@@ -69,6 +69,10 @@ func (p *fakeProcess) ClusterState(options remote.Options) (*image.Image, error)
 	return nil, p.ReadClusterLog(options, nil)
 }
 
+func (p *fakeProcess) ReadClusterLogSince(options remote.Options, _ int64, read func(*metalog.Log) error) error {
+	return p.ReadClusterLog(options, read)
+}
+
 func (p *fakeProcess) ReadClusterLog(options remote.Options, _ func(*metalog.Log) error) error {
 	cluster, err := p.Connect(options)
 	if err != nil {

@@ -26,6 +26,7 @@ type listing struct {
 
 	logStartOffset int64 // as reported by the leader
 	hasOlderFiles  bool  // whether the leader retains records before start that are not listed yet
+	completeSince  int64 // all records from this time on are listed, in Unix milliseconds; 0 if unknown
 }
 
 // addNewestFiles adds the files that make up the current state, unless they are already listed.
@@ -70,6 +71,41 @@ func (l *listing) addOlderFiles(leader *leader, missing *MissingSnapshots) error
 	l.start = start
 	l.hasOlderFiles = false
 	return nil
+}
+
+// addRecordsSince is like addOlderFiles, but may omit the records before a time in Unix milliseconds,
+// and the snapshot that precedes them. No request finds an offset of the metadata log by its time, so
+// it steps back until it reaches an older record.
+func (l *listing) addRecordsSince(leader *leader, since int64, missing *MissingSnapshots) error {
+	isListed := l.completeSince != 0 && l.completeSince <= since
+	if isListed || !l.hasOlderFiles {
+		return nil
+	}
+
+	// The first step covers an hour of an idle cluster, which writes 7,200 records in that time.
+	const firstStep = 8000
+	end := l.start.offset
+	for step := int64(firstStep); step > 0 && end-step > l.logStartOffset; step *= 2 {
+		resp, err := leader.fetch(atOffset(end-step), smallFetchBytes)
+		if err != nil {
+			return err
+		}
+		first, err := record.ParseHeader(resp.RecordBatches)
+		if err != nil {
+			break // The leader has deleted these records, or its response is invalid.
+		}
+		if first.MaxTimestamp >= since {
+			continue
+		}
+
+		if err := l.addFirstSegment(leader, resp, end); err != nil {
+			return err
+		}
+		l.start = atOffset(first.BaseOffset)
+		l.completeSince = since
+		return nil
+	}
+	return l.addOlderFiles(leader, missing)
 }
 
 // addCompleteLog adds the records before end of a log that starts at offset 0, and returns the

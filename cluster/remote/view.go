@@ -50,6 +50,10 @@ type ViewOptions struct {
 	// several requests, and up to Kafka 4.2, as much as 8 MiB.
 	OnlyState bool
 
+	// Since, if it is not zero, allows the view to omit the records before that time, in Unix
+	// milliseconds. No snapshot then precedes its first records.
+	Since int64
+
 	// Downloads, if not nil, keeps the fetched files for other views. The caller must close it.
 	Downloads *Downloads
 	// MissingSnapshots, if not nil, is shared with other views.
@@ -114,10 +118,8 @@ func (v *View) list() error {
 	if err := listing.addNewestFiles(&v.leader); err != nil {
 		return err
 	}
-	if !v.options.OnlyState {
-		if err := listing.addOlderFiles(&v.leader, v.options.MissingSnapshots); err != nil {
-			return err
-		}
+	if err := v.addHistory(listing); err != nil {
+		return err
 	}
 
 	for name, content := range listing.files {
@@ -129,6 +131,18 @@ func (v *View) list() error {
 	v.logStart = listing.start
 	v.expired = false
 	return nil
+}
+
+// addHistory adds the files before the newest snapshot that the view's options require.
+func (v *View) addHistory(listing *listing) error {
+	switch {
+	case v.options.OnlyState:
+		return nil
+	case v.options.Since != 0:
+		return listing.addRecordsSince(&v.leader, v.options.Since, v.options.MissingSnapshots)
+	default:
+		return listing.addOlderFiles(&v.leader, v.options.MissingSnapshots)
+	}
 }
 
 // noteDeleted records that the leader deleted data before it was fetched, as happens some

@@ -40,10 +40,16 @@ func (o *Opener) openClusterLog(options remote.Options, viewOptions remote.ViewO
 // ReadClusterLog passes the metadata log of a running cluster's leader to read, and then closes
 // the connections.
 func (o *Opener) ReadClusterLog(controllers remote.Options, read func(*metalog.Log) error) error {
+	return o.ReadClusterLogSince(controllers, 0, read)
+}
+
+// ReadClusterLogSince is like [Opener.ReadClusterLog], but the log may lack the records before a time
+// in Unix milliseconds; see [remote.ViewOptions.Since].
+func (o *Opener) ReadClusterLogSince(controllers remote.Options, since int64, read func(*metalog.Log) error) error {
 	scope, end := o.Scope(o.env)
 	defer end()
 
-	log, err := scope.openClusterLog(controllers, remote.ViewOptions{})
+	log, err := scope.openClusterLog(controllers, remote.ViewOptions{Since: since})
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // areas is the order in which areas are listed.
 var areas = []finding.Area{
 	check.AreaDirectories, check.AreaMetadataLogs, check.AreaConfigurations, check.AreaCertificates, check.AreaPods,
-	check.AreaNodes, check.AreaControllers, check.AreaPartitions, check.AreaLogs,
+	check.AreaNodes, check.AreaControllers, check.AreaPartitions, check.AreaEvents, check.AreaLogs,
 }
 
 // Diagnosis is the report of doctor. Its JSON form is stable at Version 1.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -61,7 +62,7 @@ func checkDuplicateProcesses(p *check.Pass) {
 		// Two controllers take turns every second. The log cannot show whether one of them has been
 		// stopped since, or is only cut off.
 		switch age := timeBetween(duplicate.Time, presentTime(p)); {
-		case age > repetitionPeriod:
+		case age > timeline.FaultPeriod:
 			f.Severity = finding.Info
 		case age > time.Minute:
 			f.Severity = finding.Warning

@@ -149,7 +149,7 @@ func checkAbandonedReplicas(p *check.Pass) {
 		f.Fix = returnDiskFix(p, last.Broker)
 
 		// The metadata cannot show that the operator has accepted the loss.
-		if timeBetween(last.Time, presentTime(p)) > repetitionPeriod {
+		if timeBetween(last.Time, presentTime(p)) > timeline.FaultPeriod {
 			f.Severity = finding.Info
 		}
 		p.Report(f)

@@ -72,8 +72,6 @@ var interruptionsCheck = &check.Check{
 }
 
 const (
-	// repetitionPeriod is how far back interruptions are counted.
-	repetitionPeriod = time.Hour
 	// maxQuietPeriod is how long after the last interruption a fault counts as over.
 	maxQuietPeriod = 15 * time.Minute
 
@@ -115,10 +113,14 @@ func checkInterruptions(p *check.Pass) {
 		return
 	}
 
+	if p.Cluster.LiveMetadata.Known() {
+		p.MarkChecked(check.AreaEvents)
+	}
+
 	now := presentTime(p)
 	recent := func(kind timeline.Kind) series {
 		return sliceutil.Filter(p.Cluster.Recent.Value.Interruptions, func(i timeline.Interruption) bool {
-			return i.Kind == kind && timeBetween(i.Time, now) <= repetitionPeriod
+			return i.Kind == kind && timeBetween(i.Time, now) <= timeline.FaultPeriod
 		})
 	}
 

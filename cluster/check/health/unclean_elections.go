@@ -92,11 +92,11 @@ func hasReplicatedPartition(topic *image.Topic) bool {
 	return false
 }
 
-// electionTimes returns, by topic, the unclean elections within repetitionPeriod before now.
+// electionTimes returns, by topic, the unclean elections within timeline.FaultPeriod before now.
 func electionTimes(changes []timeline.Change, now image.Timestamp) map[string]series {
 	byTopic := map[string]series{}
 	for _, change := range changes {
-		if change.Kind != timeline.LeaderUnclean || timeBetween(change.Time, now) > repetitionPeriod {
+		if change.Kind != timeline.LeaderUnclean || timeBetween(change.Time, now) > timeline.FaultPeriod {
 			continue
 		}
 		for _, topic := range change.Topics {

@@ -25,6 +25,9 @@ type Connector interface {
 	ClusterState(remote.Options) (*image.Image, error)
 	// ReadClusterLog passes the metadata log of the active controller to read.
 	ReadClusterLog(controllers remote.Options, read func(*metalog.Log) error) error
+	// ReadClusterLogSince is like ReadClusterLog, but may omit the records before a time in Unix
+	// milliseconds.
+	ReadClusterLogSince(controllers remote.Options, since int64, read func(*metalog.Log) error) error
 	// AllUnreachable reports whether none of the servers accepts connections. It works
 	// even if the security settings are unusable.
 	AllUnreachable(servers []string) bool

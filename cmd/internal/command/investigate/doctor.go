@@ -75,8 +75,9 @@ doctor checks for:
   - unclean elections
   - errors in server logs, and warnings, rebalances or denied requests that keep recurring
 
-doctor does not guess which change caused a fault. If it has read a metadata log, it prints a
-'kraftctl inspect timeline' command that lists the changes and other events of the last day.
+doctor warns about the events of the last hour, and does not guess which change caused a fault. If it
+has read a metadata log, it prints a 'kraftctl inspect timeline' command that lists the changes and
+other events of the last day.
 
 The findings have a fixed order: recognized errors in files and logs, nodes that are down, the quorum,
 partitions, and history. The last line repeats the first finding. Use --verbose to see every fix, and

@@ -1,0 +1,72 @@
+package timeline_test
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// faultsSince returns the unclean elections of recent from a time on, and the largest number of
+// interruptions that one node had of one kind.
+func faultsSince(recent *timeline.Recent, start image.Timestamp) (elections []timeline.Change, repetitions int) {
+	for _, change := range recent.Changes {
+		if change.Kind == timeline.LeaderUnclean && change.Time >= start {
+			elections = append(elections, change)
+		}
+	}
+	counts := map[[2]any]int{}
+	for _, interruption := range recent.Interruptions {
+		if interruption.Time >= start {
+			series := [2]any{interruption.Kind, interruption.Node}
+			counts[series]++
+			repetitions = max(repetitions, counts[series])
+		}
+	}
+	return elections, repetitions
+}
+
+// TestRecentWithoutDoubtHidesNoFault compares random logs with their last records.
+func TestRecentWithoutDoubtHidesNoFault(t *testing.T) {
+	const reportedRepetitions = 3 // the fewest that doctor reports
+
+	var certain, doubtful int
+	forEachCut(t, func(t *testing.T, complete, pruned *metalog.Log) {
+		state, err := image.Load(complete, image.End, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var summaries []*timeline.Recent
+		for _, log := range []*metalog.Log{complete, pruned} {
+			recent, err := timeline.ReadRecent(log, state.Provenance)
+			if err != nil {
+				t.Fatal(err)
+			}
+			summaries = append(summaries, recent)
+		}
+		whole, partial := summaries[0], summaries[1]
+		if whole.Doubt != "" {
+			t.Errorf("the complete log has the doubt %q, want none", whole.Doubt)
+		}
+		if partial.Doubt != "" {
+			doubtful++
+			return
+		}
+
+		certain++
+		start := image.Timestamp(lab.BaseTimestamp + 1000*pruned.FirstOffset())
+		want, repetitions := faultsSince(whole, start)
+		got, _ := faultsSince(partial, start)
+		isSame := reflect.DeepEqual(got, want)
+		if !isSame || repetitions >= reportedRepetitions {
+			t.Errorf("no doubt and the unclean elections %v, but the complete log has %v and %d repetitions",
+				got, want, repetitions)
+		}
+	})
+	if certain == 0 || doubtful == 0 {
+		t.Errorf("%d logs had no doubt and %d had one, want some of each", certain, doubtful)
+	}
+}
