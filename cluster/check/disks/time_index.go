@@ -2,7 +2,6 @@ package disks
 
 import (
 	"path/filepath"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -27,7 +26,7 @@ func FindUntrimmedIndexes(
 	if !dir.Contents.Value.Summary().HasUntrimmedSegment {
 		return nil, nil
 	}
-	configs := brokerConfigs{broker: broker, file: settings, metadata: metadata}
+	defaults := facts.RetentionDefaults(metadata, broker, settings)
 
 	var partitions, indexFiles []string
 	for replica := range dir.Contents.Value.Replicas.All() {
@@ -38,7 +37,9 @@ func FindUntrimmedIndexes(
 		// Retention does not apply to a replica that the broker marks as stray.
 		danger := CompareReplica(&replica, broker, metadata).Danger
 		isServed := danger == NoDanger || danger == LaterLeaderEpoch
-		if !isServed || !configs.deletesByAge(replica.Topic) {
+		retention := defaults.WithTopicConfigs(facts.TopicConfigs(metadata, replica.Topic))
+		deletesByAge := retention.Deletes && retention.Milliseconds >= 0
+		if !isServed || !deletesByAge {
 			continue
 		}
 
@@ -59,60 +60,4 @@ func FindUntrimmedIndexes(
 		Run(finding.NewCommand("rm", "-f").With(indexFiles...)).
 		Risky(risky.RebuildIndexes, risky.Observed{risky.BrokerStoppedCleanly: dir.CleanShutdown})
 	return &f, partitions
-}
-
-// configKeys are the keys under which one topic config can be set, in order of precedence.
-type configKeys struct {
-	topic  string // overrides the default for one topic
-	broker string // sets the default, dynamically or in the configuration file
-
-	// fileOnly are alternatives to broker that count only in the configuration file.
-	fileOnly []string
-}
-
-// The configs that decide whether Kafka deletes old segments.
-var (
-	retentionTime = configKeys{
-		topic:    "retention.ms",
-		broker:   "log.retention.ms",
-		fileOnly: []string{"log.retention.minutes", "log.retention.hours"},
-	}
-	cleanupPolicy = configKeys{topic: "cleanup.policy", broker: "log.cleanup.policy"}
-)
-
-// brokerConfigs resolves topic configs as one broker sees them.
-type brokerConfigs struct {
-	broker   int32
-	file     *config.Node // the broker's configuration file, or nil
-	metadata *image.Image // holds the dynamic configs
-}
-
-// deletesByAge reports whether time-based retention applies to a topic. That is Kafka's
-// default, so it applies if neither config is set.
-func (c brokerConfigs) deletesByAge(topic string) bool {
-	isUnlimited := strings.HasPrefix(c.lookup(topic, retentionTime), "-") // usually -1
-	isOnlyCompacted := c.lookup(topic, cleanupPolicy) == "compact"
-	return !isUnlimited && !isOnlyCompacted
-}
-
-// lookup returns the effective value of a topic config, or "" if it is not set anywhere.
-func (c brokerConfigs) lookup(topic string, keys configKeys) string {
-	topicResource := image.Resource{Type: image.TopicConfig, Name: topic}
-	if value, ok := c.metadata.Configs[topicResource][keys.topic]; ok {
-		return value
-	}
-
-	if value, ok := facts.DynamicConfigs(c.metadata, c.broker).Get(keys.broker); ok {
-		return value
-	}
-
-	if c.file == nil {
-		return ""
-	}
-	for _, key := range append([]string{keys.broker}, keys.fileOnly...) {
-		if value, ok := c.file.Text(key); ok {
-			return value
-		}
-	}
-	return ""
 }

@@ -18,14 +18,16 @@ import (
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 var reportedLogDirsCheck = &check.Check{
-	Subject:  "the disks of the brokers",
-	Needs:    facts.KindBrokerProbes | facts.KindLiveMetadata,
-	Optional: nodestate.Kinds &^ facts.KindLiveMetadata,
-	Cluster:  checkReportedLogDirs,
+	Subject: "the disks of the brokers",
+	Needs:   facts.KindBrokerProbes | facts.KindLiveMetadata,
+	Optional: nodestate.Kinds&^facts.KindLiveMetadata | facts.KindConfig | facts.KindRemoteConfigs |
+		facts.KindRunningConfig,
+	Cluster: checkReportedLogDirs,
 }
 
 // brokerSkips maps the ID of a broker to the reason why a check could not run for it.
@@ -146,7 +148,7 @@ func reportFullLogDir(p *check.Pass, probe *facts.BrokerProbe, dir remote.LogDir
 	if p.Cluster.BrokerView != nil {
 		dir.Replicas = nil // only the metadata log can justify the advice to delete a topic's records
 	}
-	f.Fix = freeSpaceAdvice(p.Cluster.LiveMetadata.Value.Image, probe.NodeID, dir).See("full-disk")
+	f.Fix = freeSpaceAdvice(p, probe.NodeID, dir).See("full-disk")
 
 	// The broker's report replaces what the file system has shown about the same disk.
 	p.Supersede(f)
@@ -168,11 +170,13 @@ func largestFirst(a, b remote.ReplicaSize) int {
 
 // freeSpaceAdvice returns the fix for a nearly full disk. It suggests halving the size of a
 // topic's replica only if the topic takes up at least a tenth of the disk.
-func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir) finding.Fix {
+func freeSpaceAdvice(p *check.Pass, broker int32, dir remote.LogDir) finding.Fix {
+	metadata := p.Cluster.LiveMetadata.Value.Image
+	defaults := runningRetentionDefaults(p, broker)
 	topicBytes := bytesByTopic(dir)
 	tenthOfDisk := dir.TotalBytes / 10
 	for _, replica := range slices.SortedFunc(slices.Values(dir.Replicas), largestFirst) {
-		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
+		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, defaults, replica) {
 			continue
 		}
 		halve := disks.BrokerConnection(metadata).AlterConfigs(kafkatool.NamedEntity("topics", replica.Topic)).
@@ -192,20 +196,33 @@ func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir) fin
 		Thenf("Enlarge the disk, reassign partitions to other brokers, or delete files that do not belong to Kafka.")
 }
 
+// runningRetentionDefaults returns the retention of topics without overrides on a running broker.
+// The cleanup policy that the broker reports takes precedence over its configuration file.
+func runningRetentionDefaults(p *check.Pass, broker int32) facts.RetentionPolicy {
+	var file *config.Node
+	if n := p.LocalNode(broker); n != nil {
+		file = n.Node
+	}
+	defaults := facts.RetentionDefaults(p.Cluster.LiveMetadata.Value.Image, broker, file)
+	if reported := p.Cluster.RunningConfigOf(broker).Value["log."+facts.CleanupPolicyKey].Value; reported != nil {
+		return defaults.WithTopicConfigs(map[string]string{facts.CleanupPolicyKey: *reported})
+	}
+	return defaults
+}
+
 // canHalveRetention reports whether retention.bytes would shrink a replica. Kafka deletes only
 // whole segments, and only if the topic's cleanup.policy includes delete.
-func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
+func canHalveRetention(metadata *image.Image, defaults facts.RetentionPolicy, replica remote.ReplicaSize) bool {
 	const defaultSegmentBytes = 1 << 30
 
-	configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: replica.Topic}]
+	configs := facts.TopicConfigs(metadata, replica.Topic)
 	segmentBytes, err := strconv.ParseInt(configs["segment.bytes"], 10, 64)
 	if err != nil {
 		segmentBytes = defaultSegmentBytes
 	}
 	isInternal := strings.HasPrefix(replica.Topic, "_")
 	isTiered := facts.HasRemoteStorageEnabled(metadata, replica.Topic)
-	deletes := strings.Contains(cmp.Or(configs["cleanup.policy"], "delete"), "delete")
-	if !deletes || isInternal || isTiered {
+	if !defaults.WithTopicConfigs(configs).Deletes || isInternal || isTiered {
 		return false
 	}
 	return replica.Bytes/2 >= segmentBytes

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/table"
@@ -47,8 +48,8 @@ func (w *planWriter) writeSuspensions(retention *recovery.Retention) {
 	w.writeSuspensionTable(retention.Suspended, len(topics))
 	w.item(
 		"The recovery sets %s and %s of these topics to -1 (unlimited).",
-		recovery.RetentionMsKey,
-		recovery.RetentionBytesKey,
+		facts.RetentionMsKey,
+		facts.RetentionBytesKey,
 	)
 	w.item("After the recovery, %s", howToResumeRetention(topics[0]))
 }
@@ -81,5 +82,5 @@ func howToResumeRetention(topic string) string {
 		"older records as soon as you set it. Then run this command for each topic: "+
 		"%s (or pass --delete-config %s,%s to use the brokers' defaults)",
 		recovery.ResumeRetentionCommand(kafkatool.AnyBroker, topic),
-		recovery.RetentionMsKey, recovery.RetentionBytesKey)
+		facts.RetentionMsKey, facts.RetentionBytesKey)
 }

@@ -45,8 +45,6 @@ const (
 	TieringUnknown  TieringChange = "unknown"  // the disks do not show whether it was enabled
 )
 
-const cleanupPolicyKey = "cleanup.policy"
-
 // newRemoteStorage indexes the evidence of remote data on the disks that are not dead.
 func newRemoteStorage(in *Input, examined []examinedDirectory) *facts.RemoteStorage {
 	dirs := make([]*facts.Directory, len(examined))
@@ -109,7 +107,7 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 	}
 
 	topic := TieredTopic{Topic: name, State: TieringRestored, Assumption: hasData.Reason.Message}
-	policy, hasPolicy := c.in.Metadata.Configs[image.Resource{Type: image.TopicConfig, Name: name}][cleanupPolicyKey]
+	policy, hasPolicy := facts.TopicConfigs(c.in.Metadata, name)[facts.CleanupPolicyKey]
 	switch {
 	case !isInMetadata:
 		topic.keepsPolicy = true // see adoptedConfigs
@@ -159,7 +157,7 @@ func (r *Result) tieringRecords() []metadata.Record {
 			continue
 		}
 		if !topic.keepsPolicy {
-			set(topic.Topic, cleanupPolicyKey, "delete")
+			set(topic.Topic, facts.CleanupPolicyKey, "delete")
 		}
 		set(topic.Topic, facts.RemoteStorageKey, "true")
 	}

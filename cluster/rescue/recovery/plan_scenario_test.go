@@ -20,6 +20,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -451,7 +452,7 @@ func summarizeRetention(plan *Plan, state *image.Image) string {
 		fmt.Fprintf(&out, "assumed Kafka's default on %v\n", brokers)
 	}
 	for topic, partition := range state.Topics.All() {
-		fmt.Fprintf(&out, "%s: %v", topic.Name, topicConfigs(state, topic.Name))
+		fmt.Fprintf(&out, "%s: %v", topic.Name, facts.TopicConfigs(state, topic.Name))
 		if end, exists := plan.TopicData.Ends.Find(topic.Name, partition.ID); exists {
 			if start, isExpected := end.StartOffset(); isExpected {
 				fmt.Fprintf(&out, ", must start at %d", start)

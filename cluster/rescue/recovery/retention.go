@@ -78,8 +78,8 @@ type examinedTopic struct {
 	ends     []reconcile.PartitionEnd
 
 	// policy applies on the broker that was examined last, which has the given defaults.
-	policy   retentionPolicy
-	defaults retentionPolicy
+	policy   facts.RetentionPolicy
+	defaults facts.RetentionPolicy
 
 	reason    SuspensionReason // empty unless the retention is suspended
 	assumedOn []int32          // the brokers on which the retention is only assumed
@@ -104,9 +104,14 @@ func (t *examinedTopic) noteAssumption(brokerID int32) {
 	}
 }
 
+// retentionDefaults returns the policy that a broker applies to topics without overrides.
+func (p *retentionPlanner) retentionDefaults(brokerID int32) facts.RetentionPolicy {
+	return facts.RetentionDefaults(p.state, brokerID, new(p.opts.Configs[brokerID]))
+}
+
 // examineTopic returns the entry for a topic name, with the policy on a broker that has the given
 // defaults.
-func (p *retentionPlanner) examineTopic(name string, defaults retentionPolicy) *examinedTopic {
+func (p *retentionPlanner) examineTopic(name string, defaults facts.RetentionPolicy) *examinedTopic {
 	topic, exists := p.topics[name]
 	if !exists {
 		topic = &examinedTopic{isTiered: p.reconciled.IsTiered(name), ends: p.reconciled.Ends[name]}
@@ -120,7 +125,7 @@ func (p *retentionPlanner) examineTopic(name string, defaults retentionPolicy) *
 	}
 	if !exists || topic.defaults != defaults {
 		topic.defaults = defaults
-		topic.policy = defaults.withTopicConfigs(topicConfigs(p.state, name))
+		topic.policy = defaults.WithTopicConfigs(facts.TopicConfigs(p.state, name))
 	}
 	return topic
 }
@@ -224,7 +229,7 @@ func (p *retentionPlanner) checkStoppedBroker(brokerID int32, dirs []*facts.Dire
 			}
 			if reason, mustSuspend := checkReplicaRetention(&replica, topic.policy, deadline); mustSuspend {
 				topic.suspend(reason)
-			} else if topic.policy.isAssumed() {
+			} else if topic.policy.IsAssumed() {
 				topic.noteAssumption(brokerID)
 			}
 		}
@@ -234,18 +239,18 @@ func (p *retentionPlanner) checkStoppedBroker(brokerID int32, dirs []*facts.Dire
 // checkReplicaRetention reports whether policy may delete records of a replica by deadline.
 // Kafka deletes only whole segments, so it may do so somewhat later.
 func checkReplicaRetention(
-	replica *facts.Replica, policy retentionPolicy, deadline time.Time,
+	replica *facts.Replica, policy facts.RetentionPolicy, deadline time.Time,
 ) (reason SuspensionReason, mustSuspend bool) {
-	if !policy.isLimited() {
+	if !policy.IsLimited() {
 		return "", false
 	}
 	if replica.Bytes == 0 {
 		return ReplicaUnknown, true
 	}
 
-	isTooOld := policy.milliseconds >= 0 && deadline.UnixMilli()-replica.OldestTime > policy.milliseconds
-	isTooLarge := policy.bytes >= 0 && replica.Bytes > policy.bytes
-	if policy.hasUnresolvedDefault {
+	isTooOld := policy.Milliseconds >= 0 && deadline.UnixMilli()-replica.OldestTime > policy.Milliseconds
+	isTooLarge := policy.Bytes >= 0 && replica.Bytes > policy.Bytes
+	if policy.HasUnresolvedDefault {
 		return DefaultUnknown, isTooOld || isTooLarge
 	}
 	return RecordsExpire, isTooOld || isTooLarge
@@ -265,9 +270,9 @@ func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
 			previous = topic
 
 			examined := p.examineTopic(topic.Name, defaults)
-			if examined.policy.isLimited() {
+			if examined.policy.IsLimited() {
 				examined.suspend(ReplicaUnknown)
-			} else if examined.policy.isAssumed() {
+			} else if examined.policy.IsAssumed() {
 				examined.noteAssumption(id)
 			}
 		}
@@ -278,7 +283,7 @@ func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
 func (p *retentionPlanner) checkTieredTopics(tiered []reconcile.TieredTopic) {
 	for _, topic := range tiered {
 		if p.state.Topics.ByName(topic.Topic) != nil && !HasUnlimitedRetention(p.state, topic.Topic) {
-			var anyDefaults retentionPolicy // the policy is not used
+			var anyDefaults facts.RetentionPolicy // the policy is not used
 			p.examineTopic(topic.Topic, anyDefaults).suspend(HasRemoteData)
 		}
 	}
@@ -303,11 +308,11 @@ func (p *retentionPlanner) result() Retention {
 			continue
 		}
 
-		configs := topicConfigs(p.state, topic)
+		configs := facts.TopicConfigs(p.state, topic)
 		key := groupKey{
 			reason:       examined.reason,
-			milliseconds: configs[RetentionMsKey],
-			bytes:        configs[RetentionBytesKey],
+			milliseconds: configs[facts.RetentionMsKey],
+			bytes:        configs[facts.RetentionBytesKey],
 		}
 
 		index, exists := groupIndex[key]
@@ -340,10 +345,12 @@ func (r *Retention) StillSuspended(state *image.Image) []string {
 	return sliceutil.Filter(r.Topics(), func(topic string) bool { return HasUnlimitedRetention(state, topic) })
 }
 
+const unlimitedRetention = "-1"
+
 // HasUnlimitedRetention reports whether a topic overrides both limits with -1.
 func HasUnlimitedRetention(state *image.Image, topic string) bool {
-	configs := topicConfigs(state, topic)
-	return configs[RetentionMsKey] == unlimitedRetention && configs[RetentionBytesKey] == unlimitedRetention
+	configs := facts.TopicConfigs(state, topic)
+	return configs[facts.RetentionMsKey] == unlimitedRetention && configs[facts.RetentionBytesKey] == unlimitedRetention
 }
 
 // records yields the framed metadata records that suspend the retention. Both keys are set,
@@ -352,7 +359,7 @@ func (r *Retention) records(yield func([]byte) bool) {
 	change := &metadata.ConfigRecord{ResourceType: image.TopicConfig, Value: metadata.Str(unlimitedRetention)}
 	var framed []byte
 	for _, topic := range r.Topics() {
-		for _, key := range []string{RetentionBytesKey, RetentionMsKey} {
+		for _, key := range []string{facts.RetentionBytesKey, facts.RetentionMsKey} {
 			change.ResourceName = topic
 			change.Name = key
 			framed = metadata.AppendFramed(framed[:0], change, 0)
@@ -366,6 +373,6 @@ func (r *Retention) records(yield func([]byte) bool) {
 // ResumeRetentionCommand returns the command that sets the retention of a topic, with placeholders
 // for the values.
 func ResumeRetentionCommand(connection kafkatool.Connection, topic string) finding.Command {
-	change := kafkatool.AddConfig(RetentionMsKey+"=MILLISECONDS", RetentionBytesKey+"=BYTES")
+	change := kafkatool.AddConfig(facts.RetentionMsKey+"=MILLISECONDS", facts.RetentionBytesKey+"=BYTES")
 	return connection.AlterConfigs(kafkatool.Topic(topic)).With(change...)
 }

@@ -17,7 +17,7 @@ import (
 // only at the request of a client, as those of Kafka Streams' repartition topics do constantly.
 func (p *retentionPlanner) expectStartOffset(replica *facts.Replica, topic *examinedTopic) {
 	// A topic that is not in the source log gets unlimited retention.
-	canExpire := topic.policy.isLimited() && (topic.owns(replica) || p.state.Topics.ByID(replica.TopicID) != nil)
+	canExpire := topic.policy.IsLimited() && (topic.owns(replica) || p.state.Topics.ByID(replica.TopicID) != nil)
 	if !topic.isTiered && !canExpire {
 		return
 	}
