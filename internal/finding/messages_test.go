@@ -51,29 +51,14 @@ var maySearchMessages = map[string]string{
 // TestNoDecisionsFromMessages checks that rewording a message cannot change a decision. It goes by
 // the names of fields, so it misses a message that was first copied to a variable.
 func TestNoDecisionsFromMessages(t *testing.T) {
-	root := os.DirFS("../..")
 	hasSearch := map[string]bool{}
-	visit := func(name string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if entry.IsDir() && slices.Contains([]string{".git", "conformance", "testdata", "testkit"}, entry.Name()) {
-			return fs.SkipDir
-		}
-		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
-			return nil
-		}
-
+	for _, name := range productFiles(t) {
 		for _, position := range findMessageSearches(t, "../../"+name) {
 			hasSearch[name] = true
 			if maySearchMessages[name] == "" {
 				t.Errorf("%s searches a message, want a typed value or an entry in maySearchMessages", position)
 			}
 		}
-		return nil
-	}
-	if err := fs.WalkDir(root, ".", visit); err != nil {
-		t.Fatal(err)
 	}
 
 	for name := range maySearchMessages {
@@ -81,6 +66,28 @@ func TestNoDecisionsFromMessages(t *testing.T) {
 			t.Errorf("%s does not search a message, want no entry in maySearchMessages", name)
 		}
 	}
+}
+
+// productFiles returns the Go files that are not tests, relative to the root of the repository.
+func productFiles(t *testing.T) []string {
+	t.Helper()
+	var names []string
+	visit := func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() && slices.Contains([]string{".git", "conformance", "testdata", "testkit"}, entry.Name()) {
+			return fs.SkipDir
+		}
+		if strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {
+			names = append(names, name)
+		}
+		return nil
+	}
+	if err := fs.WalkDir(os.DirFS("../.."), ".", visit); err != nil {
+		t.Fatal(err)
+	}
+	return names
 }
 
 // findMessageSearches returns the calls in a Go file that search one of messageFields.

@@ -41,48 +41,49 @@ func checkUnseenNodes(p *check.Pass) {
 	case len(suspects) > 0 && slices.ContainsFunc(p.AllNodes, hasHistory):
 		p.Require(compareReplicasFirst(suspects))
 	case len(suspects) > 0:
-		p.Require(beforeStarts(emptyNodesFix(suspects), anyStart))
+		p.Require(emptyNodesPrecondition(suspects))
 	case isUncertain:
 		p.Require(beforeStarts(finding.Advice("If any broker has lost power or a disk, or a recovery has replaced "+
-			"a node, first pass "+passAllNodes+", and follow that advice instead."), anyStart))
+			"a node, first pass "+passAllNodes+", and follow that advice instead."), finding.Fix{}, anyStart))
 	}
 }
 
 func anyStart(finding.Action) bool { return true }
 
-// beforeStarts returns the precondition that inserts fix before the matching starts. Later fixes get only
-// its first step, which asks for the comparison.
-func beforeStarts(fix finding.Fix, matches func(finding.Action) bool) finding.Precondition {
+// beforeStarts returns the precondition that inserts compare, and then otherwise, before the matching
+// starts. Later fixes get only compare, which asks for the comparison.
+func beforeStarts(compare, otherwise finding.Fix, matches func(finding.Action) bool) finding.Precondition {
 	return finding.Precondition{
 		// A fix that prohibits a start has its own order of starts.
 		Concerns: func(f finding.Finding) bool { return !f.Prohibits(finding.Start()) },
 		Guards:   func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart && matches(step.Action) },
-		Fix:      fix,
-		Reminder: finding.Advice(fix.Steps()[0].Text),
+		Fix:      compare.Then(otherwise),
+		Reminder: compare,
 	}
 }
 
-// emptyNodesFix is the advice if no node has a metadata record or a replica. That is normal at the first
-// boot, when Kafka creates its checkpoint files but no clean shutdown marker. Only the operator or the
-// other nodes can tell that from a lost disk.
-func emptyNodesFix(nodes []*check.Node) finding.Fix {
+// emptyNodesPrecondition applies if no node has a metadata record or a replica. That is normal at the
+// first boot, when Kafka creates its checkpoint files but no clean shutdown marker. Only the operator or
+// the other nodes can tell that from a lost disk.
+func emptyNodesPrecondition(nodes []*check.Node) finding.Precondition {
 	names := nameNodes("node", sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID }))
-	return finding.Fixf("Unless the cluster is new, %s may have lost a disk. In that case, first pass %s, and "+
-		"follow that advice instead.", names, passAllNodes).
-		Thenf("If a disk was lost and you cannot pass all nodes, make sure that Kafka is not running on %s during "+
-			"the next steps, and then run this check again.", names)
+	compare := finding.Fixf("Unless the cluster is new, %s may have lost a disk. In that case, first pass %s, and "+
+		"follow that advice instead.", names, passAllNodes)
+	otherwise := finding.Fixf("If a disk was lost and you cannot pass all nodes, make sure that Kafka is not "+
+		"running on %s during the next steps, and then run this check again.", names)
+	return beforeStarts(compare, otherwise, anyStart)
 }
 
 // compareReplicasFirst returns the precondition for brokers that may have lost records.
 func compareReplicasFirst(suspects []*check.Node) finding.Precondition {
 	ids := sliceutil.Map(suspects, func(n *check.Node) int32 { return n.NodeID })
 	names := nameNodes("node", ids)
-	fix := finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
+	compare := finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
 		"shutdown. Pass %s, and follow that advice instead.", names, passAllNodes)
 	unlessSafe := "unless you have compared the replicas"
 	if !slices.ContainsFunc(suspects, (*check.Node).WasShutDownUncleanly) {
 		unlessSafe += " or the cluster is new"
-		fix = finding.Fixf("Unless the cluster is new, compare the replicas first, because %s may have lost "+
+		compare = finding.Fixf("Unless the cluster is new, compare the replicas first, because %s may have lost "+
 			"a disk. Pass %s, and follow that advice instead.", names, passAllNodes)
 	}
 	matches := func(action finding.Action) bool {
@@ -90,19 +91,20 @@ func compareReplicasFirst(suspects []*check.Node) finding.Precondition {
 	}
 
 	// The start of any other node can complete the start of a broker that is waiting for a quorum.
+	var otherwise finding.Fix
 	for _, n := range suspects {
 		if start.HasProcess(n.Facts) {
 			matches = anyStart
 		}
 		if start.IsWaiting(n.Facts) {
-			fix = fix.Then(start.KillFix(n.NodeID, n.MetadataLogDir, unlessSafe)).
+			otherwise = otherwise.Then(start.KillFix(n.NodeID, n.MetadataLogDir, unlessSafe)).
 				Thenf("Keep the service of %s from restarting it.", n.Title())
 		}
 	}
-	fix = fix.
+	otherwise = otherwise.
 		Thenf("If you cannot compare the replicas, start the other nodes before %s, and run this check again.", names).
 		Does(finding.StartOthers(ids...)).
 		Thenf("Follow the remaining steps only if this advice remains. First back up the log directories of the " +
 			"other nodes.")
-	return beforeStarts(fix, matches)
+	return beforeStarts(compare, otherwise, matches)
 }

@@ -153,7 +153,8 @@ func attributeLintFinding(p *check.Pass, f finding.Finding) finding.Finding {
 		}
 		f.Related = markOverridden(f.Related, n)
 		if f.File == n.File {
-			f = start.AttributeToDynamicConfig(p, n, f, f.Key, suggestedValue(n, f))
+			f.Fix = f.Fix.Then(start.ChangeDynamicConfigFix(p, n, f.Key, suggestedValue(n, f)))
+			f = start.AttributeToDynamicConfig(n, f, f.Key)
 		}
 	}
 	return f

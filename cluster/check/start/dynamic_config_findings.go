@@ -18,9 +18,8 @@ import (
 )
 
 // AttributeToDynamicConfig returns f unchanged unless a dynamic config sets key. In that
-// case editing the file would have no effect, so the result points to the dynamic config
-// and shows how to set it to value. value is empty if the operator has to choose one.
-func AttributeToDynamicConfig(p *check.Pass, n *check.Node, f finding.Finding, key, value string) finding.Finding {
+// case editing the file would have no effect, so the result points to the dynamic config.
+func AttributeToDynamicConfig(n *check.Node, f finding.Finding, key string) finding.Finding {
 	setting, isDynamic := n.Effective.Applied[key]
 	if !isDynamic {
 		return f
@@ -35,14 +34,19 @@ func AttributeToDynamicConfig(p *check.Pass, n *check.Node, f finding.Finding, k
 
 	// No line of the file is at fault.
 	f.Place = n.Place()
+	return f
+}
 
-	alter := alterThroughController(n, setting.Source)
+// ChangeDynamicConfigFix returns the step that sets the dynamic config of key, which must apply to
+// n. value is empty if the operator has to choose one.
+func ChangeDynamicConfigFix(p *check.Pass, n *check.Node, key, value string) finding.Fix {
+	source := n.Effective.Applied[key].Source
+	alter := alterThroughController(n, source)
 	if n.Facts.Ready {
-		alter = AlterThroughBroker(p.Metadata, n.NodeID, setting.Source)
+		alter = AlterThroughBroker(p.Metadata, n.NodeID, source)
 	}
 	change := kafkatool.AddConfig(kafkatool.Setting(key, cmp.Or(value, "VALUE")))
-	f.Fix = f.Fix.Thenf("Change the dynamic config.").Run(alter.With(change...))
-	return f
+	return finding.Fixf("Change the dynamic config.").Run(alter.With(change...))
 }
 
 // ScopeOf returns the adjective for the dynamic configs of a source.

@@ -87,22 +87,24 @@ func attributeListener(p *check.Pass, n *check.Node, f finding.Finding, listener
 		return f
 	}
 
-	var suggestion string // for the dynamic config; empty if the operator has to choose
 	if hasListenerInFile(n, listener.Name) {
 		// The file has the listener at another address, so this address comes from the broker's
 		// snapshot. It applies at the next start even if the dynamic config is changed now.
 		f.Fix = finding.Fixf("Make sure that the broker can listen on %s for one more start, because it will load "+
-			"that address from its metadata snapshot.", listener.HostPort).
-			Casef("To move listener %s to another address after that start", listener.Name)
+			"that address from its metadata snapshot.", listener.HostPort)
+		if _, isDynamic := n.Effective.Applied["listeners"]; isDynamic {
+			f.Fix = f.Fix.Casef("To move listener %s to another address after that start", listener.Name).
+				Then(ChangeDynamicConfigFix(p, n, "listeners", ""))
+		}
 	} else {
 		// Only the dynamic config has the listener, so the value in the file removes it.
-		suggestion, _ = n.Text("listeners")
-		f = f.WithEvidence("the configuration file has listeners=" + ShownValue("listeners", suggestion))
+		inFile, _ := n.Text("listeners")
+		f = f.WithEvidence("the configuration file has listeners=" + ShownValue("listeners", inFile))
 		f.Fix = finding.Fixf("Make sure that the broker can listen on %s.", listener.HostPort).
-			Casef("If you do not need listener %s", listener.Name)
+			Casef("If you do not need listener %s", listener.Name).
+			Then(ChangeDynamicConfigFix(p, n, "listeners", inFile))
 	}
-	// The change of the dynamic config is the step of the option that was just begun.
-	f = AttributeToDynamicConfig(p, n, f, "listeners", suggestion)
+	f = AttributeToDynamicConfig(n, f, "listeners")
 
 	// A node that is needed for the quorum cannot wait for a change of the metadata.
 	if n.IsController() {
