@@ -30,7 +30,7 @@ type testConnector struct {
 
 func (testConnector) HostResolver() remote.HostResolver { return simulate.LookupHost }
 
-func (c testConnector) ReadClusterLog(remote.Options, func(*metalog.Log) error) error {
+func (c testConnector) ReadClusterLogSince(remote.Options, int64, func(*metalog.Log) error) error {
 	c.onRead()
 	return io.EOF
 }
