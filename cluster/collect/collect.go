@@ -226,7 +226,7 @@ func newCollector(set *source.Set, needs Needs) *collector {
 		NeedsAllConfigs: needs.Kinds.Has(facts.KindRemoteConfigs),
 	}
 	if needs.Opener != nil {
-		c.Connector = needs.Opener
+		c.Connector = needs.Opener.Kafka
 	}
 	for _, input := range set.Unusable {
 		c.unattributed.AddUnusable(input.Name, unusableReason(input))
@@ -246,7 +246,7 @@ func (c *collector) hosts() remote.HostResolver {
 func (c *collector) startSession() {
 	if c.Opener != nil {
 		c.Opener = c.Opener.WithSession()
-		c.Connector = c.Opener
+		c.Connector = c.Opener.Kafka
 	}
 }
 

@@ -16,11 +16,11 @@ import (
 	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
-// Migration gathers [facts.KindMigration] for nodes that run the given version. The cluster has no [facts.Node],
-// because
-// a broker in ZooKeeper mode has no roles, and may have no ID. opener may be nil if set has no addresses.
-func Migration(opener *source.Opener, set *source.Set, version release.Release) (*facts.Cluster, error) {
-	state, err := readMigration(opener, set, version)
+// Migration gathers [facts.KindMigration] for nodes that run the given version. The cluster has no
+// [facts.Node], because a broker in ZooKeeper mode has no roles, and may have no ID. connector may be nil if set has
+// no addresses.
+func Migration(connector online.Connector, set *source.Set, version release.Release) (*facts.Cluster, error) {
+	state, err := readMigration(connector, set, version)
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,7 @@ func (r *Result) LookAgain(ctx context.Context) {
 		return
 	}
 
-	c.Opener.RefreshSession()
+	c.Opener.Kafka.RefreshSession()
 	online.ForEachQuery(c.clusters, func(cluster *online.Cluster) {
 		c.TakeSecondLook(cluster, func(look *facts.SecondLook) { c.readReadyBrokers(cluster, look) })
 	})

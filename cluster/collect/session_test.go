@@ -118,7 +118,7 @@ func (c *fakeCluster) collect(t *testing.T, needs Needs) *facts.Cluster {
 	noVariables := func(string) (string, bool) { return "", false }
 	opener, end := source.NewOpener(source.Env{Now: time.Now, LookupEnv: noVariables})
 	defer end()
-	opener.Connection.Timeout = 2 * time.Second
+	opener.Timeouts.Connect = 2 * time.Second
 	needs.Opener = opener
 	needs.Now = time.Now
 

@@ -27,20 +27,24 @@ func (o *Opener) argumentList(argument string) []string {
 		words = append(words, o.Kubernetes.connectionFlags()...)
 	}
 	if IsCluster(argument) {
-		for _, file := range []clientFile{
-			{flag: commonConfigFlag, name: o.Connection.ClientFile},
-			{flag: brokerConfigFlag, name: o.Connection.BrokerClientFile},
-			{flag: controllerConfigFlag, name: o.Connection.ControllerClientFile},
-		} {
-			if file.name != "" {
-				words = append(words, file.flag, PrintableFlagValue(file.flag, file.name))
-			}
-		}
-		for _, mapping := range o.Connection.Resolve {
-			words = append(words, "--resolve", mapping)
-		}
+		words = append(words, o.Kafka.flags()...)
 	}
 	return words
+}
+
+// AccessFlags returns the flags with which a suggested command reaches the same hosts and servers.
+func (o *Opener) AccessFlags() []string {
+	flags := o.SSH.InheritedFlags()
+	if o.SSH.Command != "" {
+		flags = append(flags, "--remote-command", o.SSH.Command)
+	}
+	if file := o.Kafka.ClientFile; file != "" {
+		flags = append(flags, commonConfigFlag, PrintableFlagValue(commonConfigFlag, file))
+	}
+	for _, mapping := range o.Kafka.Resolve {
+		flags = append(flags, "--resolve", mapping)
+	}
+	return flags
 }
 
 // OriginOf returns how the quorum at address was reached and, for a k8s:// address, which of
@@ -48,12 +52,17 @@ func (o *Opener) argumentList(argument string) []string {
 // must have succeeded for the address.
 func (o *Opener) OriginOf(address string, status *quorum.Status) quorum.Origin {
 	origin := quorum.Origin{Arguments: o.argumentList(address)}
-	if !IsKubernetes(address) {
-		return origin
+	if IsKubernetes(address) {
+		origin.Expected, origin.ScaledDown = o.Kubernetes.classifyVoters(address, status)
 	}
-	workload, err := o.FindWorkload(address)
+	return origin
+}
+
+// classifyVoters returns the voters that should have a pod, and those that a scale-down has removed.
+func (k *Kubernetes) classifyVoters(address string, status *quorum.Status) (expected, scaledDown []int32) {
+	workload, err := k.FindWorkload(address)
 	if err != nil {
-		return origin // not expected, because ClusterOptions has cached the workload
+		return nil, nil // not expected, because ClusterOptions has cached the workload
 	}
 
 	for _, voter := range status.Voters {
@@ -63,23 +72,23 @@ func (o *Opener) OriginOf(address string, status *quorum.Status) quorum.Origin {
 		}
 		switch {
 		case slices.Contains(expectations, kube.PodExpected):
-			origin.Expected = append(origin.Expected, voter.ID)
+			expected = append(expected, voter.ID)
 		case slices.Contains(expectations, kube.PodScaledDown):
-			origin.ScaledDown = append(origin.ScaledDown, voter.ID)
+			scaledDown = append(scaledDown, voter.ID)
 		}
 	}
-	return origin
+	return expected, scaledDown
 }
 
 // suggestVolume adds a hint to read a pod's volume if err shows that the quorum at a k8s://
-// address has no leader. It returns any other error, including nil, unchanged.
-func (o *Opener) suggestVolume(address string, err error) error {
+// address has no leader. It returns any other error unchanged. arguments are those of [Opener.Arguments].
+func (k *Kubernetes) suggestVolume(address, arguments string, err error) error {
 	// An unreachable node counts too, because a follower may name a leader whose pod is down.
 	hasNoLeader := remote.IsLeaderless(err) || remote.IsUnreachable(err)
 	if !IsKubernetes(address) || !hasNoLeader {
 		return err
 	}
-	workload, findErr := o.FindWorkload(address)
+	workload, findErr := k.FindWorkload(address)
 	if findErr != nil {
 		return err
 	}
@@ -90,6 +99,6 @@ func (o *Opener) suggestVolume(address string, err error) error {
 		member = controllers[0].Member
 	}
 	hint := fmt.Sprintf("to read a pod's volume instead, pass %s; to diagnose the cluster, run 'kraftctl doctor %s'",
-		member.Address, o.Arguments(address))
+		member.Address, arguments)
 	return &fault.Error{Code: fault.Failure, Err: err, Hint: hint}
 }

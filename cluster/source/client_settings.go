@@ -28,8 +28,23 @@ var clientFilePlaceholders = map[string]string{
 }
 
 // HasRoleConfig reports whether brokers and controllers have separate client settings.
-func (o *Opener) HasRoleConfig() bool {
-	return o.Connection.BrokerClientFile != "" || o.Connection.ControllerClientFile != ""
+func (k *Kafka) HasRoleConfig() bool {
+	return k.BrokerClientFile != "" || k.ControllerClientFile != ""
+}
+
+// flags returns the flags with which a suggested command connects in the same way.
+func (k *Kafka) flags() []string {
+	var words []string
+	common, broker, controller := k.clientFiles()
+	for _, file := range []clientFile{common, broker, controller} {
+		if file.name != "" {
+			words = append(words, file.flag, PrintableFlagValue(file.flag, file.name))
+		}
+	}
+	for _, mapping := range k.Resolve {
+		words = append(words, "--resolve", mapping)
+	}
+	return words
 }
 
 // clientFile is a client properties file and the flag that names it.
@@ -59,13 +74,18 @@ func isFileContent(value string) bool {
 	return err != nil && !errors.Is(err, fs.ErrPermission)
 }
 
+// clientFiles returns the value of each flag that names a client file.
+func (k *Kafka) clientFiles() (common, broker, controller clientFile) {
+	return clientFile{flag: commonConfigFlag, name: k.ClientFile},
+		clientFile{flag: brokerConfigFlag, name: k.BrokerClientFile},
+		clientFile{flag: controllerConfigFlag, name: k.ControllerClientFile}
+}
+
 // clientFileFor returns the file for a kind of listener, or the zero value if there is none.
 // The flag for a specific role takes precedence over --command-config. If the role is not
 // known, any of the files is used, starting with that of --command-config.
-func (f *Connection) clientFileFor(role remote.Role) clientFile {
-	common := clientFile{flag: commonConfigFlag, name: f.ClientFile}
-	broker := clientFile{flag: brokerConfigFlag, name: f.BrokerClientFile}
-	controller := clientFile{flag: controllerConfigFlag, name: f.ControllerClientFile}
+func (k *Kafka) clientFileFor(role remote.Role) clientFile {
+	common, broker, controller := k.clientFiles()
 
 	var candidates []clientFile
 	switch role {
@@ -86,10 +106,10 @@ func (f *Connection) clientFileFor(role remote.Role) clientFile {
 }
 
 // applyClientFiles replaces the security settings in opts with those that the flags select.
-func (o *Opener) applyClientFiles(opts *remote.Options) error {
-	roleFile := o.Connection.clientFileFor(opts.Role)
+func (k *Kafka) applyClientFiles(opts *remote.Options) error {
+	roleFile := k.clientFileFor(opts.Role)
 	if roleFile.name != "" {
-		settings, err := o.readClientFile(roleFile)
+		settings, err := k.readClientFile(roleFile)
 		if err != nil {
 			return err
 		}
@@ -98,9 +118,9 @@ func (o *Opener) applyClientFiles(opts *remote.Options) error {
 
 	// A client that starts at a broker may go on to connect to the controllers, whose
 	// listener can require different settings.
-	controllerFile := o.Connection.clientFileFor(remote.Controller)
+	controllerFile := k.clientFileFor(remote.Controller)
 	if controllerFile.name != "" && controllerFile != roleFile {
-		settings, err := o.readClientFile(controllerFile)
+		settings, err := k.readClientFile(controllerFile)
 		if err != nil {
 			return err
 		}
@@ -110,19 +130,19 @@ func (o *Opener) applyClientFiles(opts *remote.Options) error {
 }
 
 // ClientSettings reads the file of --command-config.
-func (o *Opener) ClientSettings(file string) (remote.Settings, error) {
-	return o.readClientFile(clientFile{flag: commonConfigFlag, name: file})
+func (k *Kafka) ClientSettings(file string) (remote.Settings, error) {
+	return k.readClientFile(clientFile{flag: commonConfigFlag, name: file})
 }
 
 // readClientFile reads the settings of a Kafka client. The files that they name, including
 // the JAAS file, are read with the permissions of the user who owns the settings.
-func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
+func (k *Kafka) readClientFile(file clientFile) (remote.Settings, error) {
 	if isFileContent(file.name) {
 		return remote.Settings{}, fault.New(fault.Usage, "to pass the output of a command, use <(COMMAND)",
 			"invalid value for %s: must be the path of an existing file, not its content", file.flag)
 	}
 
-	content, err := o.readProperties(file.name)
+	content, err := k.configs.readProperties(file.name)
 	if err != nil {
 		hint := "pass the path of a client properties file to " + file.flag
 		if errors.Is(err, fs.ErrPermission) {
@@ -133,13 +153,13 @@ func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
 
 	// Unlike a node, a client of Kafka runs with the default settings.
 	if java.IsUTF16(content.Text) {
-		o.env.Console.WarnAbout(utf16Error(file.name), "The settings in the file have no effect.")
+		k.env.Console.WarnAbout(utf16Error(file.name), "The settings in the file have no effect.")
 	}
 
 	// Only a client's settings may name pipes. What is written to a pipe in a node's configuration
 	// is meant for Kafka.
 	options := content.Options(release.Newest())
-	options.ReadFile = o.streams.ReferenceReader(content.authority)
+	options.ReadFile = k.configs.streams.ReferenceReader(content.authority)
 	properties, resolved, err := config.ParseClientProperties(content.Text, options)
 	if err != nil {
 		return remote.Settings{}, explainClientFile(err, options)
@@ -147,7 +167,7 @@ func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
 
 	// A JAAS error does not fail the read. It is passed on as the reason why the settings
 	// cannot be used.
-	jvm := o.jvmFromEnvironment(content.authority)
+	jvm := k.configs.jvmFromEnvironment(content.authority)
 	jvm.ReadFile = options.ReadFile
 	loginErr := remote.AddClientLogin(jvm, properties)
 	return remote.Settings{

@@ -2,12 +2,11 @@ package source
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // OpenCluster is for a command that needs a running cluster or a node's configuration file. It
@@ -24,7 +23,7 @@ func (o *Opener) OpenCluster(argument string) (*Cluster, error) {
 
 	cluster := &Cluster{Address: argument, Options: options}
 	if IsKubernetes(argument) {
-		cluster.Workload, _ = o.FindWorkload(argument) // ClusterOptions has cached it
+		cluster.Workload, _ = o.Kubernetes.FindWorkload(argument) // ClusterOptions has cached it
 	}
 	return cluster, nil
 }
@@ -35,24 +34,11 @@ func (o *Opener) ConnectToBroker(argument string) (*remote.Cluster, error) {
 	if !IsCluster(argument) {
 		return nil, nil
 	}
-	options, err := o.brokerOptions(argument)
+	options, err := o.optionsFor(argument, remote.Broker)
 	if err != nil {
 		return nil, err
 	}
-	return o.Connect(options)
-}
-
-// IsManagedByStrimzi reports whether Kubernetes shows that Strimzi manages a running cluster. That
-// requires a k8s:// address, but no connection to Kafka.
-func (o *Opener) IsManagedByStrimzi(argument string) (bool, error) {
-	if !isWorkload(argument) {
-		return false, nil
-	}
-	workload, err := o.FindWorkload(argument)
-	if err != nil {
-		return false, err
-	}
-	return slices.ContainsFunc(workload.Members, (*kube.Member).IsStrimzi), nil
+	return o.Kafka.Connect(options)
 }
 
 // RequireCluster returns a usage error unless argument is the address of a running cluster.
@@ -82,54 +68,47 @@ func rejectVolumeAddress(argument string) error {
 // address, the servers are the controllers, and the first call opens port-forwards to them.
 // That first call must not run concurrently with another call.
 func (o *Opener) ClusterOptions(address string) (remote.Options, error) {
-	if !IsKubernetes(address) {
-		servers, err := remote.ParseAddress(address)
-		if err != nil {
-			return remote.Options{}, err
-		}
-		return remote.Options{Servers: servers}, nil
-	}
+	return o.optionsFor(address, remote.Controller)
+}
 
-	workload, err := o.FindWorkload(address)
+// optionsFor is like [Opener.ClusterOptions], but role selects the servers of a k8s:// address.
+func (o *Opener) optionsFor(address string, role remote.Role) (remote.Options, error) {
+	if IsKubernetes(address) {
+		hasClientFile := o.Kafka.clientFileFor(role).name != ""
+		return o.Kubernetes.forwardTo(address, role, hasClientFile)
+	}
+	servers, err := remote.ParseAddress(address)
 	if err != nil {
 		return remote.Options{}, err
 	}
-	servers := workload.ControllerServers()
-	if len(servers) == 0 {
-		return remote.Options{}, fault.AsUsage(fmt.Errorf("%s has no controllers", address),
-			"pass the k8s:// address of the StatefulSet that runs the controllers")
-	}
-	return o.ForwardTo(workload, remote.Controller, servers)
+	return remote.Options{Servers: servers}, nil
 }
 
-// brokerOptions is like [Opener.ClusterOptions], but selects one running broker of a k8s:// address.
-func (o *Opener) brokerOptions(address string) (remote.Options, error) {
-	if !IsKubernetes(address) {
-		return o.ClusterOptions(address)
-	}
-
-	workload, err := o.FindWorkload(address)
+// ConnectTo is like [Kafka.Connect], but takes an address such as kafka://controller1:9093.
+func (o *Opener) ConnectTo(address string) (*remote.Cluster, error) {
+	options, err := o.ClusterOptions(address)
 	if err != nil {
-		return remote.Options{}, err
+		return nil, err
 	}
-	for _, listener := range workload.BrokerListeners() {
-		if listener.Member.IsKafkaRunning() {
-			return o.ForwardTo(workload, remote.Broker, []string{listener.Server})
-		}
-	}
-	return remote.Options{}, fault.New(fault.Failure, "pass a broker's server.properties file instead of this address",
-		"cannot find a running broker with a known listener address in %s", address)
+	return o.Kafka.Connect(options)
 }
 
-// RefreshCluster reads the pods of a k8s:// address again. It does nothing for other addresses.
-func (o *Opener) RefreshCluster(address string) error {
-	if !IsKubernetes(address) {
-		return nil
-	}
-	parsed, err := kube.ParseAddress(address)
+// openClusterAddress opens the metadata log of the running cluster at address.
+func (o *Opener) openClusterAddress(address string) (*inputfs.Source, error) {
+	options, err := o.ClusterOptions(address)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_, err = o.RefreshWorkload(parsed)
-	return err
+	view, err := o.Kafka.openView(options, remote.ViewOptions{})
+	if err != nil {
+		return nil, o.Kubernetes.suggestVolume(address, o.Arguments(address), err)
+	}
+	o.CloseWithScope(view)
+	src := inputfs.FromFS(view, view.Name, view)
+
+	// Behind a port-forward, the leader's own address is of no use on this machine.
+	if options.Dial != nil {
+		src.DisplayPath = address
+	}
+	return src, nil
 }

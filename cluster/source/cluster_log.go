@@ -4,103 +4,66 @@ import (
 	"errors"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // This file opens the metadata log of a running cluster, by fetching it from the leader.
 
-// KeepDownloads keeps the metadata logs that are fetched from now on until the scope ends. Reading
-// the same leader's log again then fetches only the new records. It is not meant for a command
-// that polls, because no record is discarded.
-func (o *Opener) KeepDownloads() {
-	o.downloads = &remote.Downloads{}
-	o.CloseWithScope(o.downloads)
-}
-
-// openClusterLog opens the metadata log of a running cluster's leader.
-func (o *Opener) openClusterLog(options remote.Options, viewOptions remote.ViewOptions) (*metalog.Log, error) {
-	src, err := o.openClusterSource(options, viewOptions)
-	if err != nil {
-		return nil, err
-	}
-
-	const point = "" // the whole log
-	target, err := o.findLogs(src, point)
-	if err != nil {
-		return nil, err
-	}
-	if len(target.Logs) == 0 {
-		return nil, errors.New("the cluster has no metadata log")
-	}
-	return target.Logs[0], nil
-}
-
 // ReadClusterLog passes the metadata log of a running cluster's leader to read, and then closes
 // the connections.
-func (o *Opener) ReadClusterLog(controllers remote.Options, read func(*metalog.Log) error) error {
-	return o.ReadClusterLogSince(controllers, 0, read)
+func (k *Kafka) ReadClusterLog(controllers remote.Options, read func(*metalog.Log) error) error {
+	return k.readLog(controllers, remote.ViewOptions{}, read)
 }
 
-// ReadClusterLogSince is like [Opener.ReadClusterLog], but the log may lack the records before a time
+// ReadClusterLogSince is like [Kafka.ReadClusterLog], but the log may lack the records before a time
 // in Unix milliseconds; see [remote.ViewOptions.Since].
-func (o *Opener) ReadClusterLogSince(controllers remote.Options, since int64, read func(*metalog.Log) error) error {
-	scope, end := o.Scope(o.env)
-	defer end()
-
-	log, err := scope.openClusterLog(controllers, remote.ViewOptions{Since: since})
-	if err != nil {
-		return err
-	}
-	return read(log)
+func (k *Kafka) ReadClusterLogSince(controllers remote.Options, since int64, read func(*metalog.Log) error) error {
+	return k.readLog(controllers, remote.ViewOptions{Since: since}, read)
 }
 
 // ClusterState fetches the current metadata of a running cluster, and closes the connections.
-func (o *Opener) ClusterState(controllers remote.Options) (*image.Image, error) {
-	scope, end := o.Scope(o.env)
-	defer end()
-
-	log, err := scope.openClusterLog(controllers, remote.ViewOptions{OnlyState: true})
-	if err != nil {
-		return nil, err
-	}
-	return image.Load(log, image.End, nil)
+func (k *Kafka) ClusterState(controllers remote.Options) (state *image.Image, err error) {
+	err = k.readLog(controllers, remote.ViewOptions{OnlyState: true}, func(log *metalog.Log) (err error) {
+		state, err = image.Load(log, image.End, nil)
+		return err
+	})
+	return state, err
 }
 
-// openClusterAddress opens the metadata log of the running cluster at address.
-func (o *Opener) openClusterAddress(address string) (*inputfs.Source, error) {
-	options, err := o.ClusterOptions(address)
+// readLog is like [Kafka.ReadClusterLog], for the part of the log that viewOptions selects.
+func (k *Kafka) readLog(options remote.Options, viewOptions remote.ViewOptions, read func(*metalog.Log) error) error {
+	view, err := k.openView(options, viewOptions)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	src, err := o.openClusterSource(options, remote.ViewOptions{})
-	if err != nil {
-		return nil, o.suggestVolume(address, err)
-	}
+	defer view.Close()
 
-	// Behind a port-forward, the leader's own address is of no use on this machine.
-	if options.Dial != nil {
-		src.DisplayPath = address
+	dirs, err := metalog.Find(view, ".", view.Name)
+	if err != nil {
+		return fault.AsUsage(err, "")
 	}
-	return src, nil
+	if len(dirs) == 0 {
+		return errors.New("the cluster has no metadata log")
+	}
+	return read(dirs[0].Log)
 }
 
-// openClusterSource presents the metadata log of a running cluster's leader as a source.
-func (o *Opener) openClusterSource(options remote.Options, viewOptions remote.ViewOptions) (*inputfs.Source, error) {
-	cluster, err := o.Connect(options)
+// openView presents the metadata log of a running cluster's leader as files. The caller must close it.
+func (k *Kafka) openView(options remote.Options, viewOptions remote.ViewOptions) (*remote.View, error) {
+	cluster, err := k.Connect(options)
 	if err != nil {
 		return nil, err
 	}
 
-	viewOptions.Now = o.env.Now()
-	viewOptions.Downloads = o.downloads
-	viewOptions.MissingSnapshots = o.missingSnapshots
+	viewOptions.Now = k.env.Now()
+	viewOptions.Downloads = k.downloads
+	viewOptions.MissingSnapshots = k.missingSnapshots
 	view, err := remote.OpenView(cluster, viewOptions)
 	if err != nil {
 		// OpenView returns a view even on error, and closing the view closes cluster.
 		return nil, errors.Join(err, view.Close())
 	}
-	o.CloseWithScope(view)
-	return inputfs.FromFS(view, view.Name, view), nil
+	return view, nil
 }

@@ -25,11 +25,13 @@ type openedArchive struct {
 	err        error            // if not nil, the other fields must not be used
 }
 
-// unpackCollection opens and verifies the collection in spool, which was fetched from address.
-// machine names the sender in messages, such as "host kafka1".
-func (o *Opener) unpackCollection(spool *inputfs.Spool, address, machine string) *openedArchive {
+// unpackCollection opens and verifies the collection in a finished download.
+func (o *Opener) unpackCollection(d *download) *openedArchive {
+	if d.err != nil {
+		return &openedArchive{err: d.err}
+	}
 	limits := inputfs.Options{MaxUnpacked: transport.MaxOutput, MaxEntries: maxRemoteFiles}
-	src, err := inputfs.ReadSpool(spool, address, limits)
+	src, err := inputfs.ReadSpool(d.spool, d.address, limits)
 	if err != nil {
 		return &openedArchive{err: err}
 	}
@@ -41,7 +43,7 @@ func (o *Opener) unpackCollection(spool *inputfs.Spool, address, machine string)
 	}
 	if collected == nil {
 		const hint = "make sure that the remote user's shell startup files, such as .bashrc, do not print anything"
-		err := fault.New(fault.Failure, hint, "the output of %s is not an archive of a node's disks", machine)
+		err := fault.New(fault.Failure, hint, "the output of %s is not an archive of a node's disks", d.machine)
 		return &openedArchive{err: err}
 	}
 	return &openedArchive{src: src, collection: collected}
@@ -82,11 +84,8 @@ func (o *Opener) OpenCollection(argument string) (*Target, error) {
 	}
 
 	target, err := o.OpenTarget(argument, pathHint)
-	if err != nil {
+	if err != nil || target.Collection == nil {
 		return nil, err
-	}
-	if target.Collection == nil {
-		return nil, nil
 	}
 	return &target, nil
 }

@@ -26,23 +26,25 @@ func (o *Opener) CompleteAddress(typed string) (candidates []string, isPartial, 
 
 	namespace, _ := splitNamespace(typed)
 	if prefix := namespaceAddress(namespace, ""); strings.HasPrefix(typed, prefix) {
-		return text.FormatEach(o.ClusterNames(namespace), func(n string) string { return prefix + n }), false, true
+		names := o.Kubernetes.ClusterNames(namespace)
+		return text.FormatEach(names, func(name string) string { return prefix + name }), false, true
 	}
-	return text.FormatEach(o.NamespaceNames(), func(n string) string { return namespaceAddress(n, "") }), true, true
+	namespaces := o.Kubernetes.NamespaceNames()
+	return text.FormatEach(namespaces, func(name string) string { return namespaceAddress(name, "") }), true, true
 }
 
 // NamespaceNames returns the Kubernetes namespaces, or nil if they cannot be listed.
-func (o *Opener) NamespaceNames() []string {
+func (k *Kubernetes) NamespaceNames() []string {
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
-	names, _ := o.Kubernetes.Client.ListNamespaces(ctx)
+	names, _ := k.Client.ListNamespaces(ctx)
 	return names
 }
 
 // ClusterNames returns the Kafka clusters in a namespace, or nil if they cannot be listed.
-func (o *Opener) ClusterNames(namespace string) []string {
+func (k *Kubernetes) ClusterNames(namespace string) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
-	names, _ := o.Kubernetes.Client.ListClusters(ctx, namespace)
+	names, _ := k.Client.ListClusters(ctx, namespace)
 	return names
 }

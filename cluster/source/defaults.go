@@ -47,8 +47,8 @@ func (r *Resolver) addDefaultTarget(args []string) ([]string, error) {
 
 // findInClientFile returns the address in the file of --command-config, or "".
 func (r *Resolver) findInClientFile() (string, error) {
-	file := r.Opener.Connection.ClientFile
-	address, err := r.Opener.addressInClientFile(file)
+	file := r.Opener.Kafka.ClientFile
+	address, err := r.Opener.Kafka.addressInClientFile(file)
 	if address != "" {
 		r.Opener.env.Console.Note("using " + address + " from " + file)
 	}
@@ -65,7 +65,7 @@ func (r *Resolver) findInEnvironment() (string, error) {
 	}
 
 	if address == "" {
-		inFile, err := r.Opener.addressInClientFile(file)
+		inFile, err := r.Opener.Kafka.addressInClientFile(file)
 		if inFile == "" {
 			return "", err
 		}
@@ -106,11 +106,11 @@ func (r *Resolver) findInProcesses() (string, error) {
 
 // addressInClientFile returns the address in bootstrap.servers or bootstrap.controllers of a client
 // properties file. It returns "" if there is none, or if file is "".
-func (o *Opener) addressInClientFile(file string) (string, error) {
+func (k *Kafka) addressInClientFile(file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	settings, err := o.ClientSettings(file)
+	settings, err := k.ClientSettings(file)
 	if err != nil {
 		return "", err
 	}
@@ -136,10 +136,10 @@ func (o *Opener) addressInClientFile(file string) (string, error) {
 }
 
 // findLocalNode returns the configuration file of the only Kafka process in procDir, which is
-// normally [ProcDir], or "" if there is no such process. From then on, the Opener reads that file
+// normally [ProcDir], or "" if there is no such process. From then on, r reads that file
 // with the permissions, environment and overrides of the process.
-func (o *Opener) findLocalNode(procDir string) (string, error) {
-	processes := findProcessesIn(procDir)
+func (r *configReader) findLocalNode(procDir string) (string, error) {
+	processes := findProcesses(procDir)
 	if len(processes) == 0 {
 		return "", nil
 	}
@@ -152,7 +152,7 @@ func (o *Opener) findLocalNode(procDir string) (string, error) {
 
 	const hint = "pass the node's log directory, or kafka://HOST:PORT"
 	const isDiscovered = true
-	file, err := o.readConfigInUse(names[0], processes, isDiscovered)
+	file, err := r.readConfigInUse(names[0], processes, isDiscovered)
 	if err != nil {
 		return "", fault.New(fault.Usage, hint, "cannot use the Kafka process on this machine: %s", err.Error())
 	}
@@ -163,6 +163,6 @@ func (o *Opener) findLocalNode(procDir string) (string, error) {
 			"cannot use the Kafka process on this machine: %s is not a configuration file", file.Name)
 	}
 	file.options.Overrides = file.Process.Overrides
-	o.localNode = file
+	r.localNode = file
 	return file.Name, nil
 }

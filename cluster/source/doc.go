@@ -7,14 +7,15 @@
 // A command does not test what an argument is. It declares its [Needs], from which a [Resolver]
 // completes the arguments, and a [Requirement] if it accepts only some of their forms.
 //
-// An [Opener] holds the user's connection flags and everything that has been opened. A command
-// uses it in one of these ways:
+// An [Opener] reads local files, and keeps everything that has been opened. It passes each address
+// to [Kafka], [SSH] or [Kubernetes], which hold the flags and the state for their scheme, and use
+// neither the Opener nor each other. A command uses an Opener in one of these ways:
 //
 //   - [Open] accepts any combination of arguments, and returns a [Set] for package collect.
 //   - [Opener.OpenTargets] opens the metadata logs in the arguments, for a command that reads
 //     their records.
 //   - [Opener.ReadConfig] reads a node's configuration file with the permissions of its user.
-//   - [Opener.OpenCluster] finds a running cluster, and [Opener.Connect] returns a client for it.
+//   - [Opener.OpenCluster] finds a running cluster, and [Kafka.Connect] returns a client for it.
 //
 // The packages below source do the work for one kind of argument. Package transport runs kraftctl
 // on another machine, and kube reaches pods. Package kafkaversion detects which version of Kafka

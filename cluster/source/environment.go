@@ -78,7 +78,7 @@ func CheckImageVersion(address string, detected kafkaversion.Result) error {
 
 // readEnvironment returns the configuration at an env:// address, and the permissions with which
 // its references may be resolved.
-func (o *Opener) readEnvironment(address string) ([]byte, fsx.Authority, error) {
+func (r *configReader) readEnvironment(address string) ([]byte, fsx.Authority, error) {
 	launcher, err := launcherAt(address)
 	if err != nil {
 		return nil, fsx.Authority{}, err
@@ -93,9 +93,9 @@ func (o *Opener) readEnvironment(address string) ([]byte, fsx.Authority, error) 
 		}
 	}
 
-	properties, unread := launcher.Generate(o.env.Environ(), mounted, authority.ReadFile)
+	properties, unread := launcher.Generate(r.env.Environ(), mounted, authority.ReadFile)
 	for _, err := range unread {
-		o.env.Console.WarnAbout(err, "Continuing without that password.")
+		r.env.Console.WarnAbout(err, "Continuing without that password.")
 	}
 
 	// The stock file of apache/kafka is not a fallback. It keeps the data in /tmp, so a
@@ -106,14 +106,14 @@ func (o *Opener) readEnvironment(address string) ([]byte, fsx.Authority, error) 
 		return nil, authority, fault.AsUsage(&nodeconfig.Error{Err: err},
 			"run kraftctl with the same variables and mounts as Kafka's container")
 	}
-	o.hasReadEnvironment = true
+	r.hasReadEnvironment = true
 	return properties, authority, nil
 }
 
 // DescribeVariables is [manifest.DescribeVariables] if the command has read a configuration
 // from the environment. Otherwise, it returns "".
-func (o *Opener) DescribeVariables(message string) string {
-	if !o.hasReadEnvironment {
+func (r *configReader) DescribeVariables(message string) string {
+	if !r.hasReadEnvironment {
 		return ""
 	}
 	return manifest.DescribeVariables(message)
@@ -124,7 +124,7 @@ func (o *Opener) DescribeVariables(message string) string {
 // therefore an error if requested, which may be empty, is a different ID.
 //
 // The result is "" if address is the name of an ordinary file.
-func (o *Opener) ImageClusterID(address, requested string) (string, error) {
+func (r *configReader) ImageClusterID(address, requested string) (string, error) {
 	if !IsEnvironment(address) {
 		return "", nil
 	}
@@ -132,7 +132,7 @@ func (o *Opener) ImageClusterID(address, requested string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	id, isDefault := o.clusterIDOf(launcher)
+	id, isDefault := r.clusterIDOf(launcher)
 
 	const hint = "set " + manifest.ClusterIDVariable + " to the ID of the cluster, for both Kafka and kraftctl; " +
 		"for a new cluster, generate an ID with 'kraftctl random-uuid'"
@@ -145,15 +145,15 @@ func (o *Opener) ImageClusterID(address, requested string) (string, error) {
 	case isDefault:
 		err := fmt.Errorf("%s is not set; using %s, the default cluster ID of %s",
 			manifest.ClusterIDVariable, id, launcher.Image)
-		o.env.Console.WarnAbout(err, "Kafka cannot tell this cluster's disks and nodes from those of another "+
+		r.env.Console.WarnAbout(err, "Kafka cannot tell this cluster's disks and nodes from those of another "+
 			"cluster with the default ID.")
 	}
 	return id, nil
 }
 
 // clusterIDOf returns the cluster ID that an image uses in this environment, which may be empty.
-func (o *Opener) clusterIDOf(launcher manifest.Launcher) (id string, isDefault bool) {
-	variable, _ := o.env.LookupEnv(manifest.ClusterIDVariable)
+func (r *configReader) clusterIDOf(launcher manifest.Launcher) (id string, isDefault bool) {
+	variable, _ := r.env.LookupEnv(manifest.ClusterIDVariable)
 	return cmp.Or(variable, launcher.DefaultClusterID()), variable == ""
 }
 
@@ -164,11 +164,11 @@ var identityKeys = slices.Concat([]string{"process.roles", "node.id"}, nodeconfi
 // IgnoredVariables returns the variables with which an image would give the node other roles,
 // another ID or other directories than file does. overrides take precedence over both, unless file
 // is the environment itself. The overrides are then what contradicts the variables.
-func (o *Opener) IgnoredVariables(file *ConfigFile, overrides []config.Property) []string {
+func (r *configReader) IgnoredVariables(file *ConfigFile, overrides []config.Property) []string {
 	var ignored []string
 	for _, key := range identityKeys {
 		variable := manifest.VariableName(manifest.VariablePrefix, key)
-		value, _ := o.env.LookupEnv(variable)
+		value, _ := r.env.LookupEnv(variable)
 		if value == "" {
 			continue
 		}

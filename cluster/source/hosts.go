@@ -1,73 +1,29 @@
 package source
 
 import (
-	"cmp"
 	"context"
-	"time"
+	"errors"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source/transport"
+	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // This file reads nodes on other machines. It runs "kraftctl backup" on each host or pod, and
 // caches the archive that the command prints, which can then be opened like a local one.
 
-// remoteCommandVariable is the environment variable with the default of --remote-command.
-const remoteCommandVariable = "KRAFTCTL_REMOTE_COMMAND"
-
-// Hosts holds the settings that control how to run kraftctl on other machines.
-type Hosts struct {
-	Command string        // --remote-command
-	Timeout time.Duration // --remote-timeout
-}
-
-// InheritedHostFlags returns the flags to append to a command that kraftctl suggests to the
-// user. If KRAFTCTL_REMOTE_COMMAND is in effect, the result passes its value as a flag, because
-// the variable may have been set for only the current command.
-func (o *Opener) InheritedHostFlags() []string {
-	command, _ := o.env.LookupEnv(remoteCommandVariable)
-	if o.Hosts.Command != "" || command == "" {
-		return nil
-	}
-	return []string{"--remote-command", command}
-}
-
-// AccessFlags returns the flags with which a suggested command reaches the same hosts and servers.
-func (o *Opener) AccessFlags() []string {
-	flags := o.InheritedHostFlags()
-	if o.Hosts.Command != "" {
-		flags = append(flags, "--remote-command", o.Hosts.Command)
-	}
-	if file := o.Connection.ClientFile; file != "" {
-		flags = append(flags, commonConfigFlag, PrintableFlagValue(commonConfigFlag, file))
-	}
-	for _, mapping := range o.Connection.Resolve {
-		flags = append(flags, "--resolve", mapping)
-	}
-	return flags
-}
-
-// transportOptions returns the options for running kraftctl over SSH. Flags take precedence
-// over the environment.
-func (o *Opener) transportOptions() transport.Options {
-	fromEnvironment, _ := o.env.LookupEnv(remoteCommandVariable)
-	return transport.Options{
-		Command:        cmp.Or(o.Hosts.Command, fromEnvironment, transport.DefaultCommand),
-		Timeout:        cmp.Or(o.Hosts.Timeout, transport.DefaultTimeout),
-		ConnectTimeout: cmp.Or(o.Connection.Timeout, remote.DefaultTimeout),
-	}
+// A download is the archive that one host or pod prints.
+type download struct {
+	address string
+	spool   *inputfs.Spool // receives the archive
+	machine string         // names the sender in messages, such as "host kafka1"
+	err     error          // why the machine could not be read
 }
 
 // FetchHosts reads, in parallel, the nodes of those arguments that are on other machines. A
 // host that cannot be read is not an error of FetchHosts; [Opener.HostError] reports it.
-func (o *Opener) FetchHosts(arguments []string) error {
-	return o.fetchHosts(context.Background(), arguments)
-}
-
-// fetchHosts is like [Opener.FetchHosts], but also ends when ctx is canceled.
-func (o *Opener) fetchHosts(ctx context.Context, arguments []string) error {
-	var hosts, pods []string
+func (o *Opener) FetchHosts(ctx context.Context, arguments []string) error {
+	var hosts, pods []*download
 	seen := map[string]bool{}
 	for _, argument := range arguments {
 		address, _ := SplitPoint(argument)
@@ -77,17 +33,32 @@ func (o *Opener) fetchHosts(ctx context.Context, arguments []string) error {
 		}
 		seen[address] = true
 
+		d := &download{address: address, spool: inputfs.NewSpool("")}
+		o.CloseWithScope(d.spool)
 		if IsKubernetes(address) {
-			pods = append(pods, address)
+			pods = append(pods, d)
 		} else {
-			hosts = append(hosts, address)
+			hosts = append(hosts, d)
 		}
 	}
 
-	if err := o.fetchOverSSH(ctx, hosts); err != nil {
+	if err := o.SSH.fetch(ctx, hosts); err != nil {
 		return err
 	}
-	return o.fetchPods(ctx, pods)
+	o.cacheDownloads(hosts)
+	if err := o.Kubernetes.fetch(ctx, pods); err != nil {
+		return err
+	}
+	o.cacheDownloads(pods)
+	return nil
+}
+
+// cacheDownloads stores the archive or the error of each download. Unpacking one archive at a time
+// bounds the memory for decompression.
+func (o *Opener) cacheDownloads(downloads []*download) {
+	for _, d := range downloads {
+		o.archives[d.address] = o.unpackCollection(d)
+	}
 }
 
 // HostError returns why [Opener.FetchHosts] could not collect an argument. It returns nil for
@@ -102,7 +73,7 @@ func (o *Opener) HostError(argument string) error {
 
 // requireHosts is like [Opener.FetchHosts], but also fails if any host cannot be read.
 func (o *Opener) requireHosts(arguments []string) error {
-	if err := o.FetchHosts(arguments); err != nil {
+	if err := o.FetchHosts(context.Background(), arguments); err != nil {
 		return err
 	}
 
@@ -113,4 +84,20 @@ func (o *Opener) requireHosts(arguments []string) error {
 		}
 	}
 	return fault.Join(failures)
+}
+
+// IsEmptyPod reports whether a pod could not be fetched because it is known to have no Kafka
+// data. If a pod was fetched, only the facts in its collection show whether it has data.
+func (o *Opener) IsEmptyPod(address string) bool {
+	fetchErr := o.HostError(address)
+	if fetchErr == nil {
+		return false
+	}
+	if errors.Is(fetchErr, kube.ErrEmptyVolume) {
+		return true
+	}
+
+	// The pod could not be read for another reason, which may be that it has no volume.
+	member, err := o.Kubernetes.findMember(address)
+	return err == nil && member.HasNoVolume()
 }

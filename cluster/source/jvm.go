@@ -18,9 +18,9 @@ import (
 // jvmFinder returns a function for [config.Options.FindJVM]. The function prefers the
 // files of the running node, because start scripts and systemd units set a KAFKA_OPTS that
 // kraftctl does not inherit.
-func (o *Opener) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM {
+func (r *configReader) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM {
 	return func(node *config.Node) config.JVM {
-		fromEnvironment := o.jvmFromEnvironment(authority)
+		fromEnvironment := r.jvmFromEnvironment(authority)
 		if process := findProcessOf(node.File, node.MetadataLogDir); process != nil {
 			jvm := jvmOfProcess(process, authority)
 			if namesLoginFile(jvm) || !namesLoginFile(fromEnvironment) {
@@ -37,8 +37,8 @@ func namesLoginFile(jvm config.JVM) bool {
 }
 
 // jvmFromEnvironment returns the JVM that Kafka's scripts would start with KAFKA_OPTS.
-func (o *Opener) jvmFromEnvironment(authority fsx.Authority) config.JVM {
-	options, _ := o.env.LookupEnv("KAFKA_OPTS")
+func (r *configReader) jvmFromEnvironment(authority fsx.Authority) config.JVM {
+	options, _ := r.env.LookupEnv("KAFKA_OPTS")
 	properties := parseSystemProperties(strings.Fields(options))
 	if authority.Restricted() {
 		// Another user's JAAS file could refer to secrets among root's system properties.
@@ -49,7 +49,7 @@ func (o *Opener) jvmFromEnvironment(authority fsx.Authority) config.JVM {
 	}
 	return config.JVM{
 		Properties: properties,
-		Env:        o.env.LookupEnv, // only for the paths in KRB5_CONFIG and KRB5CCNAME
+		Env:        r.env.LookupEnv, // only for the paths in KRB5_CONFIG and KRB5CCNAME
 		UID:        os.Getuid(),
 		ReadFile:   authority.ReadFile,
 		ReadDir:    directoryReader(authority.Disk),

@@ -2,16 +2,25 @@ package source
 
 import (
 	"context"
-	"errors"
+	"slices"
 	"time"
 
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// Kubernetes holds the settings for k8s:// arguments, and the workloads and port-forwards
-// that a command is using. All scopes of an [Opener] share it.
+// Kubernetes finds the workloads of k8s:// addresses, forwards ports to their nodes, and accesses the
+// volumes of their pods.
 type Kubernetes struct {
+	*kubernetesState // shared by all scopes
+
+	env      Env
+	timeouts *Timeouts
+}
+
+// kubernetesState holds the flags for k8s:// addresses, and the workloads and port-forwards that a
+// command is using.
+type kubernetesState struct {
 	Client kube.Client
 
 	// These fields control the helper containers that access the volumes of pods.
@@ -55,49 +64,48 @@ func (k *Kubernetes) VolumeFlags() []string {
 }
 
 // FindWorkload returns the workload, such as a StatefulSet, that a k8s:// address refers to.
-// The result is cached; use [Opener.RefreshWorkload] to read it again.
-func (o *Opener) FindWorkload(argument string) (*kube.Workload, error) {
+// The result is cached; use [Kubernetes.RefreshWorkload] to read it again.
+func (k *Kubernetes) FindWorkload(argument string) (*kube.Workload, error) {
 	address, err := kube.ParseAddress(argument)
 	if err != nil {
 		return nil, err
 	}
-	if cached := o.Kubernetes.workloads[address]; cached != nil {
+	if cached := k.workloads[address]; cached != nil {
 		return cached, nil
 	}
-	return o.RefreshWorkload(address)
+	return k.RefreshWorkload(address)
 }
 
 // RefreshWorkload reads the current state of a workload.
-func (o *Opener) RefreshWorkload(address kube.Address) (*kube.Workload, error) {
-	ctx, stop := o.env.Interruptible(context.Background())
+func (k *Kubernetes) RefreshWorkload(address kube.Address) (*kube.Workload, error) {
+	ctx, stop := k.env.Interruptible(context.Background())
 	defer stop()
 
-	state := o.Kubernetes
-	if state.workloads == nil { // the first use of the client
-		state.workloads = map[kube.Address]*kube.Workload{}
-		state.Client.OnRun = o.env.Console.LogCommand
+	if k.workloads == nil { // the first use of the client
+		k.workloads = map[kube.Address]*kube.Workload{}
+		k.Client.OnRun = k.env.Console.LogCommand
 	}
-	endStep := o.env.Console.BeginStep("Querying Kubernetes")
+	endStep := k.env.Console.BeginStep("Querying Kubernetes")
 	defer endStep()
-	workload, err := state.Client.Find(ctx, address)
+	workload, err := k.Client.Find(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	state.workloads[address] = workload
+	k.workloads[address] = workload
 	return workload, nil
 }
 
 // findMember returns the Kafka node in the pod at podAddress. It first searches the cached
 // workloads, so that the pods of a StatefulSet do not need one request each.
-func (o *Opener) findMember(podAddress string) (*kube.Member, error) {
-	for _, workload := range o.Kubernetes.workloads {
+func (k *Kubernetes) findMember(podAddress string) (*kube.Member, error) {
+	for _, workload := range k.workloads {
 		for _, member := range workload.Members {
 			if member.Address.String() == podAddress {
 				return member, nil
 			}
 		}
 	}
-	workload, err := o.FindWorkload(podAddress)
+	workload, err := k.FindWorkload(podAddress)
 	if err != nil {
 		return nil, err
 	}
@@ -109,18 +117,28 @@ func podAddresses(workload *kube.Workload) []string {
 	return text.FormatEach(workload.Members, func(member *kube.Member) string { return member.Address.String() })
 }
 
-// IsEmptyPod reports whether a pod could not be fetched because it is known to have no Kafka
-// data. If a pod was fetched, only the facts in its collection show whether it has data.
-func (o *Opener) IsEmptyPod(address string) bool {
-	fetchErr := o.HostError(address)
-	if fetchErr == nil {
-		return false
+// RefreshCluster reads the pods of a k8s:// address again. It does nothing for other addresses.
+func (k *Kubernetes) RefreshCluster(address string) error {
+	if !IsKubernetes(address) {
+		return nil
 	}
-	if errors.Is(fetchErr, kube.ErrEmptyVolume) {
-		return true
+	parsed, err := kube.ParseAddress(address)
+	if err != nil {
+		return err
 	}
+	_, err = k.RefreshWorkload(parsed)
+	return err
+}
 
-	// The pod could not be read for another reason, which may be that it has no volume.
-	member, err := o.findMember(address)
-	return err == nil && member.HasNoVolume()
+// IsManagedByStrimzi reports whether Kubernetes shows that Strimzi manages a running cluster. That
+// requires a k8s:// address, but no connection to Kafka.
+func (k *Kubernetes) IsManagedByStrimzi(argument string) (bool, error) {
+	if !isWorkload(argument) {
+		return false, nil
+	}
+	workload, err := k.FindWorkload(argument)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(workload.Members, (*kube.Member).IsStrimzi), nil
 }

@@ -25,13 +25,7 @@ import (
 type Locator struct {
 	now       time.Time
 	lookupEnv func(key string) (string, bool)
-	console   locatorConsole // nil if nothing is reported
-}
-
-// locatorConsole is the part of [Console] that a [Locator] uses.
-type locatorConsole interface {
-	Note(message string, details ...string)
-	WarnAbout(err error, consequence string)
+	console   Console
 }
 
 // Locator returns a Locator that reports to the console of o.
@@ -41,20 +35,8 @@ func (o *Opener) Locator() Locator {
 
 // Quiet returns a copy of l that prints no notes or warnings.
 func (l Locator) Quiet() Locator {
-	l.console = nil
+	l.console = noConsole{}
 	return l
-}
-
-func (l Locator) note(message string, details ...string) {
-	if l.console != nil {
-		l.console.Note(message, details...)
-	}
-}
-
-func (l Locator) warn(err error, consequence string) {
-	if l.console != nil {
-		l.console.WarnAbout(err, consequence)
-	}
 }
 
 // Parse is like [ParsePoint], but returns the zero Point for "", and otherwise a usage error.
@@ -164,7 +146,7 @@ func (l Locator) locateStart(log *metalog.Log, extent logExtent, p Point) (int64
 	if first > 1 {
 		return 0, err
 	}
-	l.note(tooEarly.Error(), fmt.Sprintf("Starting at offset %d.", first))
+	l.console.Note(tooEarly.Error(), fmt.Sprintf("Starting at offset %d.", first))
 	return first + 1, nil
 }
 
@@ -193,7 +175,7 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 		return 0, fault.AsUsage(&TooEarlyError{point: p, log: name, states: states},
 			"specify an offset or a time in that range, or use an older backup")
 	case ends.IsAmbiguous():
-		l.warn(fmt.Errorf("%s is ambiguous in %s, because a controller's clock was set back", p, name),
+		l.console.WarnAbout(fmt.Errorf("%s is ambiguous in %s, because a controller's clock was set back", p, name),
 			describeAmbiguity(ends, extent))
 	case end > extent.Last.Offset && p.isAfter(extent.Last):
 		survey, err := surveyLog(log, extent)
@@ -202,10 +184,11 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 		}
 		extent.First.Time = survey.earliest
 		extent.Last.Time = survey.latest
-		l.warn(fmt.Errorf("%s is after the end of the log in %s, which covers %s", p, name, describeExtent(extent)),
+		l.console.WarnAbout(
+			fmt.Errorf("%s is after the end of the log in %s, which covers %s", p, name, describeExtent(extent)),
 			"Using the end of the log.")
 	case p.IsTime():
-		l.note(fmt.Sprintf("selected offset %d in %s, the last record at or before %s",
+		l.console.Note(fmt.Sprintf("selected offset %d in %s, the last record at or before %s",
 			min(end-1, extent.Last.Offset), name, p))
 	}
 	return end, nil
@@ -318,7 +301,7 @@ func (l Locator) warnIfOutside(to Point, logs window, targets []Target) error {
 	if to.written.clock.Before(logs.first) {
 		place, consequence = "before the start", "No records are selected."
 	}
-	l.warn(fmt.Errorf("%s is %s of the log, which covers %s to %s", to, place,
+	l.console.WarnAbout(fmt.Errorf("%s is %s of the log, which covers %s to %s", to, place,
 		text.FormatTime(logs.first.UnixMilli()), text.FormatTime(logs.last.UnixMilli())), consequence)
 	return nil
 }

@@ -11,10 +11,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// warningRecorder is a [locatorConsole] that keeps the warnings.
-type warningRecorder struct{ strings.Builder }
-
-func (*warningRecorder) Note(string, ...string) {}
+// warningRecorder is a [Console] that keeps the warnings.
+type warningRecorder struct {
+	noConsole
+	strings.Builder
+}
 
 func (r *warningRecorder) WarnAbout(err error, consequence string) { fmt.Fprintln(r, err, consequence) }
 

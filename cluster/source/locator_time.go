@@ -136,7 +136,7 @@ func (l Locator) complete(p Point, logs window, rule dayRule) (Point, error) {
 	if _, utcOffset := instant.Zone(); utcOffset != 0 {
 		meaning = instant.Format("2006-01-02 15:04:05.999 MST") + ", which is " + meaning
 	}
-	l.note(fmt.Sprintf("read %q as %s", p.text, meaning), details...)
+	l.console.Note(fmt.Sprintf("read %q as %s", p.text, meaning), details...)
 	return instantPoint(p.text, instant), nil
 }
 

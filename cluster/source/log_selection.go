@@ -14,11 +14,8 @@ const (
 	// OneLogPerNode selects one metadata log for each node.
 	OneLogPerNode LogSelection = iota
 
-	// MetadataDirs selects every log directory that contains metadata, even if that is only
-	// bootstrap.checkpoint. A node can have several such directories.
-	MetadataDirs
-
-	// MetadataAndTopics selects the same logs as MetadataDirs, and the partitions of topics.
+	// MetadataAndTopics selects the partitions of topics, and every log directory that contains
+	// metadata, even if that is only bootstrap.checkpoint. A node can have several such directories.
 	MetadataAndTopics
 
 	// AllLogDirs also selects log directories without metadata, such as one that holds only

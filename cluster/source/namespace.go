@@ -32,7 +32,7 @@ func mayBeWorkloadName(argument string) bool {
 
 // ExpandNamespace replaces k8s://NAMESPACE with the address of the only Kafka cluster in the
 // namespace. It returns any other argument unchanged.
-func (o *Opener) ExpandNamespace(argument string) (string, error) {
+func (k *Kubernetes) ExpandNamespace(argument string) (string, error) {
 	if !IsKubernetes(argument) {
 		return argument, nil
 	}
@@ -42,13 +42,13 @@ func (o *Opener) ExpandNamespace(argument string) (string, error) {
 		return argument, nil
 	}
 
-	ctx, stop := o.env.Interruptible(context.Background())
+	ctx, stop := k.env.Interruptible(context.Background())
 	defer stop()
-	endStep := o.env.Console.BeginStep("Querying Kubernetes")
+	endStep := k.env.Console.BeginStep("Querying Kubernetes")
 	defer endStep()
 
-	client := &o.Kubernetes.Client
-	client.OnRun = o.env.Console.LogCommand
+	client := &k.Client
+	client.OnRun = k.env.Console.LogCommand
 	names, err := client.ListClusters(ctx, namespace)
 	if err != nil {
 		return "", err
@@ -62,7 +62,7 @@ func (o *Opener) ExpandNamespace(argument string) (string, error) {
 			"pass "+namespaceAddress(namespace, "NAME")+"; list the names with '"+list.String()+"'",
 			"no Kafka cluster was found in namespace %s", namespace)
 	case 1:
-		o.env.Console.Note("using " + addresses[0])
+		k.env.Console.Note("using " + addresses[0])
 		return withPoint(addresses[0], point), nil
 	default:
 		return "", fault.New(fault.Usage, "pass "+text.Or(addresses),

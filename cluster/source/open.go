@@ -78,7 +78,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := opener.fetchHosts(ctx, names); err != nil {
+	if err := opener.FetchHosts(ctx, names); err != nil {
 		return nil, err
 	}
 	for _, name := range names {
@@ -368,7 +368,7 @@ func (b *setBuilder) addClusters() {
 			name := address
 			if IsKubernetes(address) {
 				name = "the controllers and partitions of " + address // its pods are still examined
-				if workload, err := b.opener.FindWorkload(address); err == nil {
+				if workload, err := b.opener.Kubernetes.FindWorkload(address); err == nil {
 					b.set.UnqueriedPods = append(b.set.UnqueriedPods, workload.PodStates(b.opener.env.Now())...)
 				}
 			}
@@ -377,7 +377,7 @@ func (b *setBuilder) addClusters() {
 		}
 
 		if cluster.Workload != nil {
-			cluster.Brokers = b.opener.ForwardToBrokers(cluster.Workload)
+			cluster.Brokers = b.opener.Kubernetes.ForwardToBrokers(cluster.Workload)
 		}
 		b.set.Clusters = append(b.set.Clusters, cluster)
 	}

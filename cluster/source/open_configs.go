@@ -34,7 +34,7 @@ func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
 		return err
 	}
 
-	processes := findProcesses()
+	processes := findProcesses(ProcDir)
 	names := withoutRepeatedPaths(b.configs)
 	if shouldDiscover {
 		names = discoverConfigs(processes)
@@ -116,7 +116,7 @@ func describeDiscovery(names []string, processCount int) string {
 // It tries the processes that use the file, the most trusted first, and reads the file with
 // the permissions of each process's user. Without a process that can read the file, it uses
 // the permissions of the file's owner.
-func (o *Opener) readConfigInUse(name string, processes []*Process, isDiscovered bool) (*ConfigFile, error) {
+func (r *configReader) readConfigInUse(name string, processes []*Process, isDiscovered bool) (*ConfigFile, error) {
 	// Reading a pipe or a device could block.
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, unreadableConfig(notRegularError(name))
@@ -131,7 +131,7 @@ func (o *Opener) readConfigInUse(name string, processes []*Process, isDiscovered
 		// Even if root runs the node, another user may control the content of the file,
 		// so the permissions of the file's owner apply.
 		if process.User.UID == rootUID {
-			file, err := o.ReadConfig(name)
+			file, err := r.ReadConfig(name)
 			if err != nil {
 				return nil, err
 			}
@@ -155,7 +155,7 @@ func (o *Opener) readConfigInUse(name string, processes []*Process, isDiscovered
 	if readErr != nil && isDiscovered {
 		return nil, readErr
 	}
-	return o.ReadConfig(name)
+	return r.ReadConfig(name)
 }
 
 func notRegularError(path string) error {

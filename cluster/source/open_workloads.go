@@ -25,7 +25,7 @@ func (b *setBuilder) addWorkloads(ctx context.Context, args []string, skipVolume
 			expanded = append(expanded, arg)
 			continue
 		}
-		workload, err := b.opener.FindWorkload(arg)
+		workload, err := b.opener.Kubernetes.FindWorkload(arg)
 		if err != nil {
 			return nil, err
 		}

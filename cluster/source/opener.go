@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"io/fs"
@@ -26,7 +27,7 @@ type Env struct {
 	// Hosts is nil except in tests.
 	Hosts remote.HostResolver
 
-	// Console may be nil, in which case nothing is reported, and no helper container is allowed.
+	// Console may be nil, in which case nothing is reported, and the user is never prompted.
 	Console Console
 
 	// Interruptible returns a context that is also canceled by Ctrl-C or SIGTERM, so that child
@@ -57,27 +58,23 @@ type Console interface {
 
 	// IsInteractive reports whether the user can answer prompts.
 	IsInteractive() bool
-	// ConfirmHelpers reports whether the user allows the listed changes to a Kubernetes cluster.
-	// It stops waiting for an answer when interrupted is closed.
-	ConfirmHelpers(interrupted <-chan struct{}, changes []string) bool
-	// ConfirmIdentity is like ConfirmHelpers for the use of the Strimzi operator's identity, which
-	// is read from the named Secrets.
-	ConfirmIdentity(interrupted <-chan struct{}, secrets []string) bool
+	// Confirm prints an explanation, and reports whether the user agrees to continue. It requires an
+	// interactive console, and stops waiting for an answer when interrupted is closed.
+	Confirm(interrupted <-chan struct{}, explanation string) bool
 }
 
 // noConsole is the [Console] of an [Env] that has none.
 type noConsole struct{}
 
-func (noConsole) Note(string, ...string)                         {}
-func (noConsole) WarnAbout(error, string)                        {}
-func (noConsole) LogCommand([]string)                            {}
-func (noConsole) LogDial(string, string, error)                  {}
-func (noConsole) TrackReads(fsys fs.FS) fs.FS                    { return fsys }
-func (noConsole) BeginStep(string) func()                        { return func() {} }
-func (noConsole) PauseProgress() func()                          { return func() {} }
-func (noConsole) IsInteractive() bool                            { return false }
-func (noConsole) ConfirmHelpers(<-chan struct{}, []string) bool  { return false }
-func (noConsole) ConfirmIdentity(<-chan struct{}, []string) bool { return false }
+func (noConsole) Note(string, ...string)               {}
+func (noConsole) WarnAbout(error, string)              {}
+func (noConsole) LogCommand([]string)                  {}
+func (noConsole) LogDial(string, string, error)        {}
+func (noConsole) TrackReads(fsys fs.FS) fs.FS          { return fsys }
+func (noConsole) BeginStep(string) func()              { return func() {} }
+func (noConsole) PauseProgress() func()                { return func() {} }
+func (noConsole) IsInteractive() bool                  { return false }
+func (noConsole) Confirm(<-chan struct{}, string) bool { return false }
 
 // withDefaults returns env with a value for each optional field.
 func (env Env) withDefaults() Env {
@@ -93,42 +90,41 @@ func (env Env) withDefaults() Env {
 	return env
 }
 
-// An Opener opens arguments, and keeps their files, connections and port-forwards open until its
-// scope ends. It fetches each host and unpacks each archive only once. The exported fields hold
-// the user's flags, and must be set before the first use.
+// Timeouts limit how long a command waits for other machines. Zero selects the default.
+type Timeouts struct {
+	Connect time.Duration // --timeout: a connection over SSH or to Kafka, or Kafka's response
+	Remote  time.Duration // --remote-timeout: reading the disks of one host or pod
+}
+
+// An Opener opens paths on this machine, and passes each address to the type for its scheme. It
+// keeps files and connections open until its scope ends, and fetches each host and unpacks each
+// archive only once. The user's flags must be stored in the exported fields before the first use.
 type Opener struct {
-	Connection Connection
-	Hosts      Hosts
+	Kafka      *Kafka
+	SSH        *SSH
 	Kubernetes *Kubernetes
+	Timeouts   *Timeouts // shared by the three types above, and by all scopes
 
-	env     Env
-	session *remote.Session // nil except in the result of WithSession
+	*configReader // shared with Kafka, which reads client files
 
-	downloads        *remote.Downloads        // nil until KeepDownloads is called
-	missingSnapshots *remote.MissingSnapshots // shared by all scopes
-
-	streams *fsx.StreamCache // shared by all scopes
-
-	localNode *ConfigFile // the file that findLocalNode has found, or nil
-
-	hasReadEnvironment bool // a configuration was read from an env:// address
+	env Env
 
 	// closers and archives belong to the current scope. closers is a pointer so that copies of
 	// the Opener within one scope add to the same list.
 	closers  *[]io.Closer
 	archives map[string]*openedArchive // by path or address
-
-	filesWithBOM *sync.Map // the names of the files whose byte order mark has been reported
 }
 
 // NewOpener returns an Opener for one command. The caller must call end, which closes everything
 // that was opened and stops all port-forwards.
 func NewOpener(env Env) (opener *Opener, end func()) {
+	timeouts := &Timeouts{}
 	outer := &Opener{
-		Kubernetes:       &Kubernetes{},
-		missingSnapshots: &remote.MissingSnapshots{},
-		streams:          &fsx.StreamCache{},
-		filesWithBOM:     &sync.Map{},
+		Kafka:        &Kafka{timeouts: timeouts, missingSnapshots: &remote.MissingSnapshots{}},
+		SSH:          &SSH{timeouts: timeouts},
+		Kubernetes:   &Kubernetes{timeouts: timeouts, kubernetesState: &kubernetesState{}},
+		Timeouts:     timeouts,
+		configReader: &configReader{streams: &fsx.StreamCache{}, filesWithBOM: &sync.Map{}},
 	}
 	opener, endScope := outer.Scope(env)
 	return opener, func() {
@@ -141,10 +137,22 @@ func NewOpener(env Env) (opener *Opener, end func()) {
 // connections that are opened through the copy stay open until end is called. Port-forwards are
 // shared by nested scopes, and end with the outermost one.
 func (o *Opener) Scope(env Env) (scope *Opener, end func()) {
-	scope = new(*o)
-	scope.env = env.withDefaults()
-	scope.closers = new([]io.Closer)
-	scope.archives = map[string]*openedArchive{}
+	env = env.withDefaults()
+	scope = &Opener{
+		Kafka:        new(*o.Kafka),
+		SSH:          new(*o.SSH),
+		Kubernetes:   new(*o.Kubernetes),
+		Timeouts:     o.Timeouts,
+		configReader: new(*o.configReader),
+		env:          env,
+		closers:      new([]io.Closer),
+		archives:     map[string]*openedArchive{},
+	}
+	scope.Kafka.env = env
+	scope.Kafka.configs = scope.configReader
+	scope.SSH.env = env
+	scope.Kubernetes.env = env
+	scope.configReader.env = env
 
 	return scope, func() {
 		for _, closer := range slices.Backward(*scope.closers) {
@@ -156,4 +164,25 @@ func (o *Opener) Scope(env Env) (scope *Opener, end func()) {
 // CloseWithScope arranges for closer to be closed at the end of the current scope.
 func (o *Opener) CloseWithScope(closer io.Closer) {
 	*o.closers = append(*o.closers, closer)
+}
+
+// WithSession returns a copy of o whose clients share a [remote.Session] until the scope ends, or o
+// itself if it already has one. The result is meant only for requests that read.
+func (o *Opener) WithSession() *Opener {
+	if o.Kafka.session != nil {
+		return o
+	}
+	shared := *o
+	shared.Kafka = new(*o.Kafka)
+	shared.Kafka.session = remote.NewSession(cmp.Or(o.Timeouts.Connect, remote.DefaultTimeout), o.env.Now)
+	o.CloseWithScope(shared.Kafka.session)
+	return &shared
+}
+
+// KeepDownloads keeps the metadata logs that are fetched from now on until the scope ends. Reading
+// the same leader's log again then fetches only the new records. It is not meant for a command
+// that polls, because no record is discarded.
+func (o *Opener) KeepDownloads() {
+	o.Kafka.downloads = &remote.Downloads{}
+	o.CloseWithScope(o.Kafka.downloads)
 }

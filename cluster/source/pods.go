@@ -12,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/cluster/source/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -22,8 +21,8 @@ import (
 
 // RunOnVolumes runs tasks on the volumes of pods, and sets their results. If that requires
 // helper containers, it first announces them and obtains the user's consent.
-func (o *Opener) RunOnVolumes(ctx context.Context, tasks []*kube.Task) error {
-	ctx, stop := o.env.Interruptible(ctx)
+func (k *Kubernetes) RunOnVolumes(ctx context.Context, tasks []*kube.Task) error {
+	ctx, stop := k.env.Interruptible(ctx)
 	defer stop()
 
 	// Closing the terminal must not leave temporary pods behind either.
@@ -33,21 +32,21 @@ func (o *Opener) RunOnVolumes(ctx context.Context, tasks []*kube.Task) error {
 		defer stopOnHangup()
 	}
 
-	endStep := o.env.Console.BeginStep("Accessing the volumes of the pods")
+	endStep := k.env.Console.BeginStep("Accessing the volumes of the pods")
 	defer endStep()
 
 	session := &kube.Session{
-		StartTimeout: cmp.Or(o.Kubernetes.StartTimeout, kube.DefaultStartTimeout),
-		Client:       &o.Kubernetes.Client,
-		Image:        o.Kubernetes.Image,
-		Timeout:      cmp.Or(o.Hosts.Timeout, transport.DefaultTimeout),
-		Rand:         o.env.Rand,
-		Now:          o.env.Now,
-		Confirm:      func(changes []string) bool { return o.confirmHelpers(ctx, changes) },
+		StartTimeout: cmp.Or(k.StartTimeout, kube.DefaultStartTimeout),
+		Client:       &k.Client,
+		Image:        k.Image,
+		Timeout:      cmp.Or(k.timeouts.Remote, transport.DefaultTimeout),
+		Rand:         k.env.Rand,
+		Now:          k.env.Now,
+		Confirm:      func(changes []string) bool { return k.confirmHelpers(ctx, changes) },
 	}
 	if err := session.Run(ctx, tasks); err != nil {
 		// Errors of the tasks are in Task.Err. Run fails only if it cannot delete a temporary pod.
-		o.env.Console.WarnAbout(err,
+		k.env.Console.WarnAbout(err,
 			"The temporary pod will exit by itself, but Kubernetes will list it until you delete it.")
 	}
 	if ctx.Err() != nil {
@@ -58,58 +57,57 @@ func (o *Opener) RunOnVolumes(ctx context.Context, tasks []*kube.Task) error {
 	return nil
 }
 
-// confirmHelpers reports whether the user allows the changes. A command can visit a volume several
-// times, but announces its helper only once.
-func (o *Opener) confirmHelpers(ctx context.Context, changes []string) bool {
-	state := o.Kubernetes
-	changes = sliceutil.Reject(changes, func(change string) bool { return slices.Contains(state.confirmed, change) })
-	if len(changes) > 0 && !o.env.Console.ConfirmHelpers(ctx.Done(), changes) {
+// confirmHelpers lists the changes, and reports whether the user allows them, either with a flag or at
+// a prompt. Consent lasts for the rest of the command. A command can visit a volume several times,
+// but announces its helper only once.
+func (k *Kubernetes) confirmHelpers(ctx context.Context, changes []string) bool {
+	changes = sliceutil.Reject(changes, func(change string) bool { return slices.Contains(k.confirmed, change) })
+	if len(changes) == 0 {
+		return true
+	}
+	if !k.AllowsHelpers && !k.env.Console.IsInteractive() {
 		return false
 	}
-	state.confirmed = append(state.confirmed, changes...)
+
+	items := sliceutil.Map(changes, func(change string) string { return "- " + change })
+	k.env.Console.Note("to access the pods' volumes, kraftctl will make these Kubernetes changes:", items...)
+	const explanation = "kraftctl deletes its temporary pods afterward.\n" +
+		"An ephemeral container exits by itself, but stays listed until its pod is deleted."
+	if !k.AllowsHelpers && !k.env.Console.Confirm(ctx.Done(), explanation) {
+		return false
+	}
+	k.AllowsHelpers = true
+	k.confirmed = append(k.confirmed, changes...)
 	return true
 }
 
-// fetchPods runs "kraftctl backup" on the volumes of the pods with the given addresses, and
-// stores each pod's archive or error in o.archives.
-func (o *Opener) fetchPods(ctx context.Context, addresses []string) error {
-	if len(addresses) == 0 {
+// fetch runs "kraftctl backup" on the volumes of the pods of downloads, and sets their results.
+func (k *Kubernetes) fetch(ctx context.Context, downloads []*download) error {
+	if len(downloads) == 0 {
 		return nil
 	}
 
-	tasks := make([]*kube.Task, len(addresses))
-	spools := make([]*inputfs.Spool, len(addresses))
-	for i, address := range addresses {
-		member, err := o.findMember(address)
+	tasks := make([]*kube.Task, len(downloads))
+	for i, d := range downloads {
+		member, err := k.findMember(d.address)
 		if err != nil {
 			return err
 		}
-		spools[i] = inputfs.NewSpool("")
-		o.CloseWithScope(spools[i])
-		tasks[i] = kube.CollectTask(member, spools[i])
+		tasks[i] = kube.CollectTask(member, d.spool)
 	}
-	if err := o.RunOnVolumes(ctx, tasks); err != nil {
+	if err := k.RunOnVolumes(ctx, tasks); err != nil {
 		return err
 	}
 
-	for i, address := range addresses {
-		o.archives[address] = o.unpackTask(tasks[i], spools[i], address)
+	for i, d := range downloads {
+		name := tasks[i].Member.Name()
+		d.machine = "pod " + name
+		d.err = tasks[i].Err
+
+		// Name the pod, unless the error already does.
+		if d.err != nil && !strings.Contains(d.err.Error(), name) {
+			d.err = fmt.Errorf("cannot read the volumes of %s: %w", d.machine, d.err)
+		}
 	}
 	return nil
-}
-
-// unpackTask opens the collection that a finished task has written to spool. If the task has
-// failed, the result holds an error that names the pod.
-func (o *Opener) unpackTask(task *kube.Task, spool *inputfs.Spool, address string) *openedArchive {
-	machine := "pod " + task.Member.Name()
-	if task.Err == nil {
-		return o.unpackCollection(spool, address, machine)
-	}
-
-	// Name the pod, unless the error already does.
-	err := task.Err
-	if !strings.Contains(err.Error(), task.Member.Name()) {
-		err = fmt.Errorf("cannot read the volumes of %s: %w", machine, err)
-	}
-	return &openedArchive{err: err}
 }

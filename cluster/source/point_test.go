@@ -12,6 +12,7 @@ import (
 // locatorIn returns a quiet locator for a value of TZ.
 func locatorIn(tz string) Locator {
 	return Locator{
+		console:   noConsole{},
 		now:       time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
 		lookupEnv: func(key string) (string, bool) { return tz, key == "TZ" },
 	}

@@ -18,74 +18,109 @@ import (
 // port-forwards. Each port-forward is a kubectl process.
 const MaxForwardedServers = 16
 
-// ForwardTo returns the connection options for some servers of a workload, and opens their
-// port-forwards. The restrictions of [Opener.ClusterOptions] apply.
-func (o *Opener) ForwardTo(workload *kube.Workload, role remote.Role, servers []string) (remote.Options, error) {
+// forwardTo returns the connection options for the controllers or a broker at address, and opens their
+// port-forwards. Without a client file for the role, the options may have the identity of the Strimzi
+// operator. The restrictions of [Opener.ClusterOptions] apply.
+func (k *Kubernetes) forwardTo(address string, role remote.Role, hasClientFile bool) (remote.Options, error) {
+	workload, err := k.FindWorkload(address)
+	if err != nil {
+		return remote.Options{}, err
+	}
+	servers, err := serversOf(workload, address, role)
+	if err != nil {
+		return remote.Options{}, err
+	}
+
 	options := remote.Options{Servers: servers, Role: role}
-	hasClientFile := o.Connection.clientFileFor(role).name != ""
 	if !hasClientFile && workload.NeedsOperatorIdentity() {
-		var err error
-		if options.Properties, err = o.operatorIdentity(workload); err != nil {
+		if options.Properties, err = k.operatorIdentity(workload); err != nil {
 			return remote.Options{}, err
 		}
 	}
 
-	state := o.Kubernetes
-	if state.forwarder == nil {
-		state.forwarder = state.Client.NewForwarder()
-		state.stopWatching = o.env.CloseOnSignal(state.forwarder)
+	if k.forwarder == nil {
+		k.forwarder = k.Client.NewForwarder()
+		k.stopWatching = k.env.CloseOnSignal(k.forwarder)
 	}
 
 	// Only the first call for a workload opens port-forwards in advance.
-	if !slices.Contains(state.prepared, workload.Address) {
-		if err := workload.Prepare(state.forwarder, servers); err != nil {
+	if !slices.Contains(k.prepared, workload.Address) {
+		if err := workload.Prepare(k.forwarder, servers); err != nil {
 			return remote.Options{}, err
 		}
-		state.prepared = append(state.prepared, workload.Address)
-		o.noteAssumedPort(workload)
+		k.prepared = append(k.prepared, workload.Address)
+		k.noteAssumedPort(workload)
 	}
-	options.Dial = workload.Dialer(state.forwarder)
+	options.Dial = workload.Dialer(k.forwarder)
 	options.Tunnel = workload.Address.String()
 	return options, nil
 }
 
+// serversOf returns one running broker, or all controllers, of the workload at address.
+func serversOf(workload *kube.Workload, address string, role remote.Role) ([]string, error) {
+	if role == remote.Broker {
+		for _, listener := range workload.BrokerListeners() {
+			if listener.Member.IsKafkaRunning() {
+				return []string{listener.Server}, nil
+			}
+		}
+		return nil, fault.New(fault.Failure, "pass a broker's server.properties file instead of this address",
+			"cannot find a running broker with a known listener address in %s", address)
+	}
+
+	servers := workload.ControllerServers()
+	if len(servers) == 0 {
+		return nil, fault.AsUsage(fmt.Errorf("%s has no controllers", address),
+			"pass the k8s:// address of the StatefulSet that runs the controllers")
+	}
+	return servers, nil
+}
+
 // operatorIdentity returns the client properties for a Strimzi cluster. It asks for the user's
 // consent and reads the Secrets only once for each workload.
-func (o *Opener) operatorIdentity(workload *kube.Workload) (map[string]string, error) {
-	state := o.Kubernetes
-	if state.identities == nil {
-		state.identities = map[kube.Address]func() (map[string]string, error){}
+func (k *Kubernetes) operatorIdentity(workload *kube.Workload) (map[string]string, error) {
+	if k.identities == nil {
+		k.identities = map[kube.Address]func() (map[string]string, error){}
 	}
-	if state.identities[workload.Address] == nil {
-		state.identities[workload.Address] = sync.OnceValues(func() (map[string]string, error) {
-			return o.readOperatorIdentity(workload)
+	if k.identities[workload.Address] == nil {
+		k.identities[workload.Address] = sync.OnceValues(func() (map[string]string, error) {
+			return k.readOperatorIdentity(workload)
 		})
 	}
-	return state.identities[workload.Address]()
+	return k.identities[workload.Address]()
 }
 
 // readOperatorIdentity is [kube.Workload.OperatorIdentity] with the user's consent.
-func (o *Opener) readOperatorIdentity(workload *kube.Workload) (map[string]string, error) {
-	ctx, stop := o.env.Interruptible(context.Background())
+func (k *Kubernetes) readOperatorIdentity(workload *kube.Workload) (map[string]string, error) {
+	ctx, stop := k.env.Interruptible(context.Background())
 	defer stop()
 
 	caSecret, identitySecret, err := workload.IdentitySecrets()
 	if err != nil {
 		return nil, err
 	}
-	if !o.env.Console.ConfirmIdentity(ctx.Done(), []string{caSecret, identitySecret}) {
+	secrets := caSecret + " and " + identitySecret
+
+	isAllowed := k.AllowsIdentity
+	if !isAllowed && k.env.Console.IsInteractive() {
+		k.env.Console.Note("to connect to the cluster, kraftctl will read the Secrets " + secrets)
+		const explanation = "They have the identity of the Strimzi operator, which is a super user.\n" +
+			"kraftctl keeps the private key only in memory."
+		isAllowed = k.env.Console.Confirm(ctx.Done(), explanation)
+	}
+	if !isAllowed {
 		return nil, fault.AsUsage(
 			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
-			"pass "+kube.IdentityFlag+" to read the Secrets "+caSecret+" and "+identitySecret+
+			"pass "+kube.IdentityFlag+" to read the Secrets "+secrets+
 				" and connect as the operator, which is a super user, or pass --command-config")
 	}
 	return workload.OperatorIdentity(ctx)
 }
 
 // ForwardToBrokers opens port-forwards to at most [MaxForwardedServers] running brokers of a
-// workload, and returns their addresses by node ID. [Opener.ForwardTo] must have succeeded for
-// the workload.
-func (o *Opener) ForwardToBrokers(workload *kube.Workload) map[int32]string {
+// workload, and returns their addresses by node ID. [Opener.ClusterOptions] must have succeeded
+// for the workload.
+func (k *Kubernetes) ForwardToBrokers(workload *kube.Workload) map[int32]string {
 	addresses := map[int32]string{}
 	var servers []string
 	for _, listener := range workload.BrokerListeners() {
@@ -96,15 +131,15 @@ func (o *Opener) ForwardToBrokers(workload *kube.Workload) map[int32]string {
 	}
 
 	// If a port-forward cannot be opened, the first request to that broker reports the error.
-	_ = workload.Prepare(o.Kubernetes.forwarder, servers)
+	_ = workload.Prepare(k.forwarder, servers)
 	return addresses
 }
 
 // noteAssumedPort prints a note if the port of a controller had to be guessed.
-func (o *Opener) noteAssumedPort(workload *kube.Workload) {
+func (k *Kubernetes) noteAssumedPort(workload *kube.Workload) {
 	for _, listener := range workload.ControllerListeners() {
 		if listener.Assumption != "" {
-			o.env.Console.Note(fmt.Sprintf("cannot determine the listeners of pod %s; assuming that %s",
+			k.env.Console.Note(fmt.Sprintf("cannot determine the listeners of pod %s; assuming that %s",
 				listener.Member.Name(), listener.Assumption))
 			return
 		}
@@ -112,9 +147,9 @@ func (o *Opener) noteAssumedPort(workload *kube.Workload) {
 }
 
 // closeForwards stops the kubectl processes of all port-forwards.
-func (state *Kubernetes) closeForwards() {
-	if state.forwarder != nil {
-		_ = state.forwarder.Close() // never fails
-		state.stopWatching()
+func (k *Kubernetes) closeForwards() {
+	if k.forwarder != nil {
+		_ = k.forwarder.Close() // never fails
+		k.stopWatching()
 	}
 }

@@ -38,13 +38,9 @@ type Process struct {
 	ClientsJar string
 }
 
-// findProcesses returns the Kafka processes on a system that has /proc. They are sorted
+// findProcesses returns the Kafka processes in procDir, such as [ProcDir]. They are sorted
 // by user ID, so that system accounts take precedence over personal ones.
-func findProcesses() []*Process {
-	return findProcessesIn(ProcDir)
-}
-
-func findProcessesIn(procDir string) []*Process {
+func findProcesses(procDir string) []*Process {
 	var processes []*Process
 	for dir, args := range commandLines(procDir) {
 		if process := readProcess(dir, args); process != nil {
@@ -84,7 +80,7 @@ func findProcessOf(configFile, dir string) *Process {
 	}
 
 	const forWriting = true
-	for _, process := range findProcesses() {
+	for _, process := range findProcesses(ProcDir) {
 		if process.User.CanAccess(info, forWriting) && process.uses(configFile) {
 			return process
 		}

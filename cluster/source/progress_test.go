@@ -34,8 +34,8 @@ func TestRequestIsShownAsStep(t *testing.T) {
 	noVariables := func(string) (string, bool) { return "", false }
 	opener, end := NewOpener(Env{LookupEnv: noVariables, Now: time.Now, Console: &console})
 	defer end()
-	opener.Connection.Timeout = time.Millisecond
-	cluster, err := opener.Connect(remote.Options{Servers: []string{server}})
+	opener.Timeouts.Connect = time.Millisecond
+	cluster, err := opener.Kafka.Connect(remote.Options{Servers: []string{server}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,7 @@ func (r *Resolver) expandSaved(args []string) ([]string, error) {
 		switch {
 		case r.Needs.Names != NoNames && i > r.Needs.FirstSource():
 		case isSaved(arg):
-			saved, err := r.Opener.findSaved(arg)
+			saved, err := r.findSaved(arg)
 			if err != nil {
 				return nil, err
 			}

@@ -61,23 +61,23 @@ func isSaved(argument string) bool {
 
 // SavedNames returns @NAME for each saved cluster, or nil if the file cannot be read.
 func (o *Opener) SavedNames() []string {
-	_, clusters, _ := o.readSaved()
+	_, clusters, _ := readSaved(o.env)
 	return text.FormatEach(sliceutil.SortedKeys(clusters), func(name string) string { return savedPrefix + name })
 }
 
 // findSaved returns the cluster for an argument that [isSaved] accepts. Mistakes in the settings
 // of other clusters are ignored.
-func (o *Opener) findSaved(argument string) (*savedCluster, error) {
+func (r *Resolver) findSaved(argument string) (*savedCluster, error) {
 	reference, point := SplitPoint(argument)
 	name := strings.TrimPrefix(reference, savedPrefix)
-	file, clusters, err := o.readSaved()
+	file, clusters, err := readSaved(r.Opener.env)
 	if err != nil {
 		return nil, err
 	}
 	if clusters[name] == nil {
 		hint := "add the line " + name + ".address=kafka://HOST:PORT to that file"
 		if len(clusters) > 0 {
-			hint = "pass " + text.Or(o.SavedNames()) + ", or " + hint
+			hint = "pass " + text.Or(r.Opener.SavedNames()) + ", or " + hint
 		}
 		return nil, fault.New(fault.Usage, hint, "cluster %q is not defined in %s", name, file)
 	}
@@ -89,13 +89,13 @@ func (o *Opener) findSaved(argument string) (*savedCluster, error) {
 				"valid keys are "+text.And(savedKeys)+". Put TLS and SASL settings in the file of command-config",
 				"%s: unknown key %q for cluster %s", file, key, name)
 		}
-		saved.Flags[key], err = o.expandSaved(key, clusters[name][key], filepath.Dir(file))
+		saved.Flags[key], err = expandSavedValue(r.Opener.env, key, clusters[name][key], filepath.Dir(file))
 		if err != nil {
 			return nil, fault.New(fault.Usage, "", "%s: invalid value for %s.%s: %w", file, name, key, err)
 		}
 	}
 
-	if saved.Address, err = o.savedAddress(saved); err != nil {
+	if saved.Address, err = r.savedAddress(saved); err != nil {
 		return nil, err
 	}
 	delete(saved.Flags, addressKey)
@@ -104,7 +104,7 @@ func (o *Opener) findSaved(argument string) (*savedCluster, error) {
 }
 
 // savedAddress returns the address in the settings of a cluster, or else the one in its client file.
-func (o *Opener) savedAddress(saved *savedCluster) (string, error) {
+func (r *Resolver) savedAddress(saved *savedCluster) (string, error) {
 	if address := saved.Flags[addressKey]; address != "" {
 		address = strings.ReplaceAll(address, ", ", ",")
 		if err := RejectPasswords(address); err != nil {
@@ -118,7 +118,7 @@ func (o *Opener) savedAddress(saved *savedCluster) (string, error) {
 	}
 
 	for _, key := range clientFileKeys {
-		if address, err := o.addressInClientFile(saved.Flags[key]); address != "" || err != nil {
+		if address, err := r.Opener.Kafka.addressInClientFile(saved.Flags[key]); address != "" || err != nil {
 			return address, err
 		}
 	}
@@ -126,8 +126,8 @@ func (o *Opener) savedAddress(saved *savedCluster) (string, error) {
 		"%s: cluster %s has no address", saved.File, saved.Name)
 }
 
-// expandSaved replaces the environment variables in a value, and resolves a path relative to dir.
-func (o *Opener) expandSaved(key, value, dir string) (string, error) {
+// expandSavedValue replaces the environment variables in a value, and resolves a path relative to dir.
+func expandSavedValue(env Env, key, value, dir string) (string, error) {
 	isPath := key == "kubeconfig" || slices.Contains(clientFileKeys, key)
 	if rest, isInHome := strings.CutPrefix(value, "~/"); isPath && isInHome {
 		value = "${HOME}/" + rest
@@ -136,7 +136,7 @@ func (o *Opener) expandSaved(key, value, dir string) (string, error) {
 	var err error
 	value = variableReference().ReplaceAllStringFunc(strings.TrimSpace(value), func(reference string) string {
 		name := strings.Trim(reference, "${}")
-		content, _ := o.env.LookupEnv(name)
+		content, _ := env.LookupEnv(name)
 		if content == "" {
 			err = errors.New("the environment variable " + name + " is not set")
 		}
@@ -150,8 +150,8 @@ func (o *Opener) expandSaved(key, value, dir string) (string, error) {
 
 // readSaved returns the path of clusters.properties, and its values by cluster and key. A missing
 // file has no clusters.
-func (o *Opener) readSaved() (file string, clusters map[string]map[string]string, err error) {
-	dir := o.userConfigDir()
+func readSaved(env Env) (file string, clusters map[string]map[string]string, err error) {
+	dir := userConfigDir(env)
 	if !filepath.IsAbs(dir) {
 		return "", nil, fault.New(fault.Usage, "set HOME or XDG_CONFIG_HOME to an absolute path",
 			"cannot find the directory of the saved clusters")
@@ -200,14 +200,14 @@ func (o *Opener) readSaved() (file string, clusters map[string]map[string]string
 }
 
 // userConfigDir is like os.UserConfigDir, but honors XDG_CONFIG_HOME on every system.
-func (o *Opener) userConfigDir() string {
-	if dir, _ := o.env.LookupEnv("XDG_CONFIG_HOME"); dir != "" {
+func userConfigDir(env Env) string {
+	if dir, _ := env.LookupEnv("XDG_CONFIG_HOME"); dir != "" {
 		return dir
 	}
-	home, _ := o.env.LookupEnv("HOME")
+	home, _ := env.LookupEnv("HOME")
 	switch runtime.GOOS {
 	case "windows":
-		dir, _ := o.env.LookupEnv("AppData")
+		dir, _ := env.LookupEnv("AppData")
 		return dir
 	case "darwin":
 		return filepath.Join(home, "Library", "Application Support")

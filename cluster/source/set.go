@@ -127,7 +127,7 @@ type Dir struct {
 // A Cluster is a running cluster.
 type Cluster struct {
 	Address  string         // kafka://HOST:PORT or k8s://NAMESPACE/NAME
-	Options  remote.Options // for [Opener.Connect]
+	Options  remote.Options // for [Kafka.Connect]
 	Workload *kube.Workload // nil for a kafka:// address
 
 	// Brokers has, by node ID, the listener of each broker to which a port-forward is open. It is

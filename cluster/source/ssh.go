@@ -1,20 +1,54 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"strings"
 	"sync"
 
+	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/cluster/source/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // maxParallelHosts limits the number of ssh processes that run at the same time.
 const maxParallelHosts = 32
+
+// remoteCommandVariable is the environment variable with the default of --remote-command.
+const remoteCommandVariable = "KRAFTCTL_REMOTE_COMMAND"
+
+// SSH runs kraftctl on the hosts of ssh:// addresses.
+type SSH struct {
+	Command string // --remote-command
+
+	env      Env
+	timeouts *Timeouts
+}
+
+// InheritedFlags returns the flags to append to a command that kraftctl suggests to the
+// user. If KRAFTCTL_REMOTE_COMMAND is in effect, the result passes its value as a flag, because
+// the variable may have been set for only the current command.
+func (s *SSH) InheritedFlags() []string {
+	command, _ := s.env.LookupEnv(remoteCommandVariable)
+	if s.Command != "" || command == "" {
+		return nil
+	}
+	return []string{"--remote-command", command}
+}
+
+// transportOptions returns the options for running kraftctl over SSH. Flags take precedence
+// over the environment.
+func (s *SSH) transportOptions() transport.Options {
+	fromEnvironment, _ := s.env.LookupEnv(remoteCommandVariable)
+	return transport.Options{
+		Command:        cmp.Or(s.Command, fromEnvironment, transport.DefaultCommand),
+		Timeout:        cmp.Or(s.timeouts.Remote, transport.DefaultTimeout),
+		ConnectTimeout: cmp.Or(s.timeouts.Connect, remote.DefaultTimeout),
+	}
+}
 
 // A HostCall is one run of kraftctl on another host.
 type HostCall struct {
@@ -39,35 +73,27 @@ func SplitSSH(address string) (login, path string, err error) {
 	return strings.TrimSuffix(address, endpoint.Path()), endpoint.Path(), nil
 }
 
-// fetchOverSSH runs "kraftctl backup" on the hosts with the given ssh:// addresses, and stores
-// each host's archive or error in o.archives. It fails only if an address is invalid or the
-// user interrupts it.
-func (o *Opener) fetchOverSSH(ctx context.Context, addresses []string) error {
-	calls := make([]*HostCall, len(addresses))
-	spools := make([]*inputfs.Spool, len(addresses))
-	for i, address := range addresses {
-		spools[i] = inputfs.NewSpool("")
-		o.CloseWithScope(spools[i])
-		calls[i] = &HostCall{Address: address, Output: spools[i]}
+// fetch runs "kraftctl backup" on the hosts of downloads, and sets their results. It fails only if
+// an address is invalid or the user interrupts it.
+func (s *SSH) fetch(ctx context.Context, downloads []*download) error {
+	calls := make([]*HostCall, len(downloads))
+	for i, d := range downloads {
+		calls[i] = &HostCall{Address: d.address, Output: d.spool}
 	}
-	if err := o.RunOnHosts(ctx, calls); err != nil {
+	if err := s.RunOnHosts(ctx, calls); err != nil {
 		return err
 	}
 
-	// Unpacking one archive at a time bounds the memory for decompression.
-	for i, call := range calls {
-		if call.Err != nil {
-			o.archives[call.Address] = &openedArchive{err: call.Err}
-			continue
-		}
-		o.archives[call.Address] = o.unpackCollection(spools[i], call.Address, call.endpoint.Machine())
+	for i, d := range downloads {
+		d.machine = calls[i].endpoint.Machine()
+		d.err = calls[i].Err
 	}
 	return nil
 }
 
 // RunOnHosts runs calls over SSH, and sets their results. It fails only if an address is invalid or
 // the user interrupts it.
-func (o *Opener) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) {
+func (s *SSH) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) {
 	if len(calls) == 0 {
 		return nil
 	}
@@ -79,12 +105,12 @@ func (o *Opener) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) 
 	}
 
 	// Without a signal handler, SIGTERM would leave the ssh processes running.
-	ctx, stop := o.env.Interruptible(ctx)
+	ctx, stop := s.env.Interruptible(ctx)
 	defer stop()
 
-	o.callInParallel(ctx, calls)
-	if o.env.Console.IsInteractive() {
-		o.retryDeniedLogins(ctx, calls)
+	s.callInParallel(ctx, calls)
+	if s.env.Console.IsInteractive() {
+		s.retryDeniedLogins(ctx, calls)
 	}
 	if ctx.Err() != nil {
 		return fault.New(fault.Failure, "", "interrupted while accessing the hosts")
@@ -94,15 +120,15 @@ func (o *Opener) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) 
 
 // callInParallel attempts all calls. It does not let ssh prompt the user, because the
 // prompts of several hosts would compete for the terminal.
-func (o *Opener) callInParallel(ctx context.Context, calls []*HostCall) {
-	options := o.transportOptions()
+func (s *SSH) callInParallel(ctx context.Context, calls []*HostCall) {
+	options := s.transportOptions()
 	slots := make(chan struct{}, maxParallelHosts)
 	var group sync.WaitGroup
 	for _, call := range calls {
 		group.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			call.Err = o.attemptCall(ctx, call, options)
+			call.Err = s.attemptCall(ctx, call, options)
 		})
 	}
 	group.Wait()
@@ -110,20 +136,20 @@ func (o *Opener) callInParallel(ctx context.Context, calls []*HostCall) {
 
 // retryDeniedLogins repeats the calls whose login was denied, one at a time, and lets ssh
 // prompt the user.
-func (o *Opener) retryDeniedLogins(ctx context.Context, calls []*HostCall) {
-	options := o.transportOptions()
+func (s *SSH) retryDeniedLogins(ctx context.Context, calls []*HostCall) {
+	options := s.transportOptions()
 	options.Interactive = true
 	for _, call := range calls {
 		failure, ok := errors.AsType[*transport.Error](call.Err)
 		if ok && failure.Problem == transport.LoginDenied {
-			call.Err = o.attemptCall(ctx, call, options)
+			call.Err = s.attemptCall(ctx, call, options)
 		}
 	}
 }
 
 // attemptCall runs kraftctl on a host, and replaces the contents of call.Output with
 // the output.
-func (o *Opener) attemptCall(ctx context.Context, call *HostCall, options transport.Options) error {
+func (s *SSH) attemptCall(ctx context.Context, call *HostCall, options transport.Options) error {
 	options.Subcommand = call.Subcommand
 	if call.Input != nil {
 		input := call.Input()
@@ -131,14 +157,14 @@ func (o *Opener) attemptCall(ctx context.Context, call *HostCall, options transp
 		options.Input = input
 	}
 
-	o.env.Console.LogCommand(call.endpoint.CommandLine(options))
+	s.env.Console.LogCommand(call.endpoint.CommandLine(options))
 	if err := call.Output.Reset(); err != nil {
 		return err
 	}
-	endStep := o.env.Console.BeginStep("Accessing the disks of " + call.endpoint.Machine())
+	endStep := s.env.Console.BeginStep("Accessing the disks of " + call.endpoint.Machine())
 	defer endStep()
 	if options.Interactive {
-		resume := o.env.Console.PauseProgress() // ssh may prompt on the terminal
+		resume := s.env.Console.PauseProgress() // ssh may prompt on the terminal
 		defer resume()
 	}
 	return transport.Fetch(ctx, call.endpoint, options, call.Output)

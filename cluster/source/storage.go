@@ -1,6 +1,7 @@
 package source
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -23,7 +24,7 @@ func (o *Opener) openSource(path, hint string) (*inputfs.Source, error) {
 		return o.openClusterAddress(path)
 	}
 
-	if err := o.FetchHosts([]string{path}); err != nil {
+	if err := o.FetchHosts(context.Background(), []string{path}); err != nil {
 		return nil, err
 	}
 

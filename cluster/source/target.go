@@ -190,7 +190,7 @@ func (o *Opener) rewindSource(src *inputfs.Source, dirs []metalog.LogDir, point 
 		src.FS = earlier
 
 		if earlier.End < end {
-			o.Locator().note(fmt.Sprintf("reading %s up to offset %d, because offset %d is inside a record batch",
+			o.env.Console.Note(fmt.Sprintf("reading %s up to offset %d, because offset %d is inside a record batch",
 				dir.Path, earlier.End-1, end-1))
 		}
 	}

@@ -46,8 +46,8 @@ func (o *Opener) openConfiguredNode(file, point string) (Target, error) {
 
 // ReadLocations reads a configuration file for the sake of its log directories. Those do not
 // depend on the Kafka version, or on whether Kafka accepts the other settings.
-func (o *Opener) ReadLocations(file string) (*config.Node, error) {
-	files, err := o.ReadNodeConfigs([]string{file})
+func (r *configReader) ReadLocations(file string) (*config.Node, error) {
+	files, err := r.ReadNodeConfigs([]string{file})
 	if err != nil {
 		return nil, err
 	}

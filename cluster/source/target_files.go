@@ -27,25 +27,9 @@ func (t *Targets) CloseWithScope(f *metalog.File) {
 	t.opener.CloseWithScope(f)
 }
 
-// OpenAll opens each target that is a single file, and the files that names selects from
-// each log. It skips local files that were deleted after they were listed, as a running
-// node may do at any time.
-//
-// The caller need not close the files. They are closed at the end of the [Opener.Scope], even
-// if OpenAll returns an error.
-func (t *Targets) OpenAll(names func(*metalog.Log) []metalog.Name) ([]*metalog.File, error) {
-	var files []*metalog.File
-	for f, err := range t.Files(names, nil) {
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, f)
-	}
-	return files, nil
-}
-
-// Files is like [Targets.OpenAll], but opens each file only when the iteration reaches it.
-// It also skips deleted files, and the files stay open until the end of the [Opener.Scope].
+// Files opens each target that is a single file, and the files that names selects from each log,
+// when the iteration reaches them. It skips local files that were deleted after they were listed, as
+// a running node may do at any time. The files stay open until the end of the [Opener.Scope].
 //
 // If part is not nil, only that part of a running cluster's log is fetched, and
 // part.Backward reverses the order of all files. The fetched pieces are in memory and need

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"context"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
@@ -12,10 +13,14 @@ import (
 func (o *Opener) ExpandWorkloads(args []string, volumes Volumes) (expanded, implied []string, err error) {
 	switch volumes {
 	case SinglePodVolumes:
-		expanded, err = o.resolveSinglePods(args)
+		expanded, err = o.Kubernetes.resolveSinglePods(args)
 		return expanded, nil, err
 	case AllVolumes:
-		return o.fetchAllPods(args)
+		expanded, implied, err = o.Kubernetes.resolveAllPods(args)
+		if len(implied) > 0 {
+			err = o.FetchHosts(context.Background(), expanded)
+		}
+		return expanded, implied, err
 	default:
 		return args, nil, nil
 	}
@@ -24,14 +29,14 @@ func (o *Opener) ExpandWorkloads(args []string, volumes Volumes) (expanded, impl
 // resolveSinglePods returns a copy of args in which each k8s://NAMESPACE/NAME that names a
 // pod is replaced with k8s://NAMESPACE/pod/NAME, the address of the pod's volumes. A suffix
 // @POINT, which selects a point in the log, is kept.
-func (o *Opener) resolveSinglePods(args []string) ([]string, error) {
+func (k *Kubernetes) resolveSinglePods(args []string) ([]string, error) {
 	resolved := slices.Clone(args)
 	for i, arg := range args {
 		if !isWorkload(arg) {
 			continue
 		}
 		address, point := SplitPoint(arg)
-		workload, err := o.FindWorkload(address)
+		workload, err := k.FindWorkload(address)
 		if err != nil {
 			return nil, err
 		}
@@ -42,14 +47,14 @@ func (o *Opener) resolveSinglePods(args []string) ([]string, error) {
 	return resolved, nil
 }
 
-// fetchAllPods is [Opener.ExpandWorkloads] for [AllVolumes].
-func (o *Opener) fetchAllPods(args []string) (expanded, implied []string, err error) {
+// resolveAllPods replaces each k8s://NAMESPACE/NAME in args with its pods, which implied also lists.
+func (k *Kubernetes) resolveAllPods(args []string) (expanded, implied []string, err error) {
 	for _, arg := range args {
 		if !isWorkload(arg) {
 			expanded = append(expanded, arg)
 			continue
 		}
-		workload, err := o.FindWorkload(arg)
+		workload, err := k.FindWorkload(arg)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -57,8 +62,5 @@ func (o *Opener) fetchAllPods(args []string) (expanded, implied []string, err er
 		expanded = append(expanded, pods...)
 		implied = append(implied, pods...)
 	}
-	if len(implied) == 0 {
-		return args, nil, nil
-	}
-	return expanded, implied, o.FetchHosts(expanded)
+	return expanded, implied, nil
 }

@@ -20,7 +20,7 @@ func (q *Querier) addEntry(cluster *Cluster, brokers []*facts.Contact) {
 	}
 
 	passed := sliceutil.Filter(cluster.Routes, func(r *Route) bool { return r.Address != "" && !r.IsViaLocalBroker })
-	entry := facts.Entry{UsesResolve: len(q.Opener.Connection.Resolve) > 0}
+	entry := facts.Entry{UsesResolve: len(q.Opener.Kafka.Resolve) > 0}
 	entry.IsConfigFile = len(passed) == 0
 	entry.IsController = len(passed) > 0
 	for _, r := range passed {

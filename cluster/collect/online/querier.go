@@ -195,7 +195,7 @@ func (q *Querier) TakeSecondLook(cluster *Cluster, readFiles func(*facts.SecondL
 		// A leader that was elected during the pause may not have heard from its followers yet.
 		if look.Quorum.Known() && look.Quorum.Value.LeaderEpoch != leader.Status.Value.LeaderEpoch {
 			time.Sleep(facts.SettlingTime)
-			q.Opener.RefreshSession()
+			q.Opener.Kafka.RefreshSession()
 			look.Quorum = describeQuorum(q.Connector, leader.Options)
 		}
 	}

@@ -94,7 +94,7 @@ func (a *agent) readMachine(req request, node localNode) (*recovery.Machine, err
 
 // askControllers queries the controllers. It needs no credentials while all of them are down.
 func (a *agent) askControllers(ctx context.Context, controllers remote.Options) quorumAnswer {
-	if a.env.Opener.AllUnreachable(controllers.Servers) {
+	if a.env.Opener.Kafka.AllUnreachable(controllers.Servers) {
 		return quorumAnswer{}
 	}
 	return newQuorumAnswer(a.queryQuorum(ctx, controllers))
@@ -110,7 +110,7 @@ func newQuorumAnswer(state recovery.QuorumState, err error) quorumAnswer {
 // queryQuorum returns a conflict if the controllers have a leader whose log lacks the seed.
 func (a *agent) queryQuorum(ctx context.Context, controllers remote.Options) (recovery.QuorumState, error) {
 	var state recovery.QuorumState
-	client, err := a.env.Opener.Connect(controllers)
+	client, err := a.env.Opener.Kafka.Connect(controllers)
 	if err != nil {
 		return state, err
 	}
@@ -125,7 +125,7 @@ func (a *agent) queryQuorum(ctx context.Context, controllers remote.Options) (re
 		return state, err
 	}
 
-	err = a.env.Opener.ReadClusterLog(controllers, func(log *metalog.Log) error {
+	err = a.env.Opener.Kafka.ReadClusterLog(controllers, func(log *metalog.Log) error {
 		cluster, err := a.plan.ReadCluster(status, log)
 		if err == nil {
 			state = a.plan.Rollout().DescribeQuorum(cluster)

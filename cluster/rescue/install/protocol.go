@@ -160,7 +160,7 @@ func Serve(ctx context.Context, env Env, in io.Reader, out io.Writer) error {
 		return err
 	}
 
-	env.Opener.Connection.Timeout = req.Timeout
+	env.Opener.Timeouts.Connect = req.Timeout
 	result := (&agent{env: env, plan: plan, seed: open}).handle(ctx, req)
 
 	// The sender would report a broken pipe instead of the response.

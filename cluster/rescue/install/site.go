@@ -104,7 +104,7 @@ func (r *run) send(ctx context.Context, calls []*call) error {
 	var toHosts, toPods []*call
 	for _, c := range calls {
 		c.request.Hash = r.Plan.Hash
-		c.request.Timeout = r.env.Opener.Connection.Timeout
+		c.request.Timeout = r.env.Opener.Timeouts.Connect
 		c.request.Arguments = c.site.arguments
 
 		switch {
@@ -129,12 +129,12 @@ func (r *run) send(ctx context.Context, calls []*call) error {
 		}
 	}
 
-	err := r.env.Opener.RunOnHosts(ctx, hostCalls)
+	err := r.env.Opener.SSH.RunOnHosts(ctx, hostCalls)
 	for i, c := range toHosts {
 		c.decode(hostCalls[i].Err)
 	}
 	if len(tasks) > 0 {
-		err = cmp.Or(err, r.env.Opener.RunOnVolumes(ctx, tasks))
+		err = cmp.Or(err, r.env.Opener.Kubernetes.RunOnVolumes(ctx, tasks))
 	}
 	for i, c := range toPods {
 		c.decode(tasks[i].Err)

@@ -45,7 +45,7 @@ func (r *Request) findLeader(env *Env, plan *recovery.Plan, logs []*copies.Copy)
 	slices.SortStableFunc(logs, func(a, b *copies.Copy) int {
 		return sliceutil.CompareTrueFirst(a.Name == plan.Chosen.Name, b.Name == plan.Chosen.Name)
 	})
-	comparisons, err := online.CompareLogsWithLeader(env.Opener, options, status,
+	comparisons, err := online.CompareLogsWithLeader(env.Opener.Kafka, options, status,
 		sliceutil.Map(logs, func(log *copies.Copy) *metalog.Log { return log.Log })...)
 	if err != nil || len(comparisons) == 0 {
 		return leader
@@ -87,7 +87,7 @@ func describePromptly(env *Env, options remote.Options) (*quorum.Status, error) 
 	ctx, cancel := context.WithTimeout(context.Background(), leaderTimeout)
 	defer cancel()
 
-	cluster, err := env.Opener.Connect(options)
+	cluster, err := env.Opener.Kafka.Connect(options)
 	if err != nil {
 		return nil, err
 	}

@@ -70,7 +70,7 @@ func Open(env *Env, r Request, args []string) (plan *recovery.Plan, unlock func(
 		return nil, nil, err
 	}
 
-	for _, warning := range recovery.CheckLogins(env.Opener.Connect, plan, &r.Options) {
+	for _, warning := range recovery.CheckLogins(env.Opener.Kafka.Connect, plan, &r.Options) {
 		env.Warn(warning.Err, warning.Consequence)
 	}
 	if plan.Out != r.Out {

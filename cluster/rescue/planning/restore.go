@@ -63,11 +63,11 @@ func checkQuorumIsDown(env *Env, original *recovery.OriginalQuorum) error {
 		env.Warn(errors.New(unconfirmed+": the backup contains no controller addresses"), advice)
 		return nil
 	}
-	if env.Opener.AllUnreachable(original.Addresses) {
+	if env.Opener.Kafka.AllUnreachable(original.Addresses) {
 		return nil
 	}
 
-	cluster, err := env.Opener.Connect(remote.Options{Servers: original.Addresses})
+	cluster, err := env.Opener.Kafka.Connect(remote.Options{Servers: original.Addresses})
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -77,7 +78,7 @@ func (r *Request) FindAbsentNodes(args []string) []int32 {
 func (r *Request) openSources(env *Env, args []string) (*recoverySources, error) {
 	// paths[i] is args[i] without the node ID that can precede it, as in 3=PATH.
 	paths, _ := source.SplitNodeIDs(args)
-	if err := env.Opener.FetchHosts(paths); err != nil {
+	if err := env.Opener.FetchHosts(context.Background(), paths); err != nil {
 		return nil, err
 	}
 

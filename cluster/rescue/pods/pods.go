@@ -98,7 +98,7 @@ func awaitTermination(env Env, address string, dead []int32) (*kube.Workload, er
 	const afterGracePeriod = 30 * time.Second
 	const pollInterval = 2 * time.Second
 
-	workload, err := env.Opener.FindWorkload(address)
+	workload, err := env.Opener.Kubernetes.FindWorkload(address)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func awaitTermination(env Env, address string, dead []int32) (*kube.Workload, er
 			env.Notes.Note("waiting for " + text.And(names) + " to terminate")
 		}
 		<-env.After(pollInterval)
-		workload, err = env.Opener.RefreshWorkload(workload.Address)
+		workload, err = env.Opener.Kubernetes.RefreshWorkload(workload.Address)
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +131,7 @@ func awaitTermination(env Env, address string, dead []int32) (*kube.Workload, er
 // Read reads the volumes, and returns the addresses of the pods to plan from.
 func (s *Set) Read(collections *ondisk.Collections, dead []int32) ([]string, error) {
 	addresses := sliceutil.Map(s.Nodes, func(node *Node) string { return node.Address.String() })
-	if err := s.env.Opener.FetchHosts(addresses); err != nil {
+	if err := s.env.Opener.FetchHosts(context.Background(), addresses); err != nil {
 		return nil, err
 	}
 	s.hasReadVolumes = true

@@ -147,12 +147,12 @@ func (o *Observer) queryCluster(
 
 	seen.Failure = facts.Reason{Cause: facts.Unreachable, Message: "no node can be reached", Details: problems}
 	for i, route := range routes {
-		cluster, cause, err := queryLeader(ctx, o.Plan, opener, route.Controllers)
+		cluster, cause, err := queryLeader(ctx, o.Plan, opener.Kafka, route.Controllers)
 		if err == nil {
 			seen.Cluster = cluster
 			route.State = cluster.State
 			route.Status = cluster.Status
-			o.queryBrokers(opener, route, seen)
+			o.queryBrokers(opener.Kafka, route, seen)
 			return route, nil
 		}
 
@@ -217,10 +217,10 @@ func (o *Observer) findRoutes(
 func routeToAddress(opener *source.Opener, address string, passed map[int32]PassedNode) (online.BrokerQuery, error) {
 	route := online.BrokerQuery{Forwarded: map[int32]string{}}
 	if source.IsKubernetes(address) {
-		if err := opener.RefreshCluster(address); err != nil {
+		if err := opener.Kubernetes.RefreshCluster(address); err != nil {
 			return route, err
 		}
-		workload, err := opener.FindWorkload(address)
+		workload, err := opener.Kubernetes.FindWorkload(address)
 		if err != nil {
 			return route, err
 		}

@@ -155,11 +155,10 @@ type podCondition struct {
 }
 
 type containerStatus struct {
-	Name         string         `json:"name"`
-	Ready        bool           `json:"ready"`
-	RestartCount int            `json:"restartCount"`
-	State        containerState `json:"state"`
-	LastState    containerState `json:"lastState"`
+	Name      string         `json:"name"`
+	Ready     bool           `json:"ready"`
+	State     containerState `json:"state"`
+	LastState containerState `json:"lastState"`
 }
 
 // containerState has at most one field that is not nil.

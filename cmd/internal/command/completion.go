@@ -68,7 +68,7 @@ func flagCompletion(app *cli.App, flag *pflag.Flag) cobra.CompletionFunc {
 		return investigate.CompleteTopic(app)
 	case "namespace":
 		return func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-			return offer(app.Opener.NamespaceNames(), typed)
+			return offer(app.Opener.Kubernetes.NamespaceNames(), typed)
 		}
 	case "bootstrap-server", "bootstrap-controller":
 		return func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {

@@ -143,7 +143,7 @@ func (r *targetResolver) resolveFully(args []string) ([]string, error) {
 		return nil, err
 	}
 	for i, arg := range r.args {
-		expanded, err := r.app.Opener.ExpandNamespace(arg)
+		expanded, err := r.app.Opener.Kubernetes.ExpandNamespace(arg)
 		if err != nil {
 			return nil, err
 		}

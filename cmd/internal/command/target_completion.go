@@ -24,7 +24,7 @@ func (r *targetResolver) completeTargets(next cobra.CompletionFunc) cobra.Comple
 
 		resolver := r.newResolver()
 		if r.namespace != "" && len(args) == 0 && resolver.Needs.Names == source.NoNames {
-			return offer(r.app.Opener.ClusterNames(r.namespace), typed)
+			return offer(r.app.Opener.Kubernetes.ClusterNames(r.namespace), typed)
 		}
 
 		// The names of topics come from the cluster that the earlier words select.

@@ -54,13 +54,13 @@ func (inv *invocation) quorumCommand() *cobra.Command {
 func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
 	options := remote.Options{Servers: slices.Concat(q.brokers, q.controllers)}
 	if q.configPath != "" {
-		settings, err := q.Opener.ClientSettings(q.configPath)
+		settings, err := q.Opener.Kafka.ClientSettings(q.configPath)
 		if err != nil {
 			return nil, nil, err
 		}
 		options.Use(settings)
 	}
-	cluster, err := q.Opener.Connect(options)
+	cluster, err := q.Opener.Kafka.Connect(options)
 	if err != nil {
 		return nil, nil, err
 	}

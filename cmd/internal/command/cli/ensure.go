@@ -19,7 +19,7 @@ func (app *App) EnsureEnv() ensure.Env {
 		Now:              app.Now,
 		After:            time.After,
 		Rand:             app.Rand,
-		Connector:        app.Opener,
+		Connector:        app.Opener.Kafka,
 		Notes:            app.Notes(),
 		Interruptible:    withInterrupt,
 		OverlapDiskReads: app.OverlapDiskReads,

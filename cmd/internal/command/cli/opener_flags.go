@@ -12,22 +12,22 @@ import (
 
 // This file adds the flags that configure [App.Opener].
 
-// RegisterRemote adds the flags that [source.Opener.Connect] uses to reach a running cluster.
+// RegisterRemote adds the flags that [source.Kafka.Connect] uses to reach a running cluster.
 func (app *App) RegisterRemote(flags *pflag.FlagSet) {
-	f := &app.Opener.Connection
+	f := app.Opener.Kafka
 	flags.StringVar(&f.ClientFile, "command-config", "",
 		"client properties `file` with the TLS and SASL settings, as in Kafka's tools")
 	flags.StringArrayVar(&f.Resolve, "resolve", nil,
 		"map an advertised HOST:PORT to a reachable ADDRESS:PORT, written as `HOST:PORT=ADDRESS:PORT` (repeatable)")
-	flags.DurationVar(&f.Timeout, "timeout", remote.DefaultTimeout,
+	flags.DurationVar(&app.Opener.Timeouts.Connect, "timeout", remote.DefaultTimeout,
 		"maximum time to wait for a connection or a response")
 }
 
 // RegisterRoleConfigs adds the flags of a command that connects to both brokers and controllers.
 func (app *App) RegisterRoleConfigs(flags *pflag.FlagSet) {
-	flags.StringVar(&app.Opener.Connection.BrokerClientFile, "broker-command-config", "",
+	flags.StringVar(&app.Opener.Kafka.BrokerClientFile, "broker-command-config", "",
 		"client properties `file` for broker listeners only (overrides --command-config)")
-	flags.StringVar(&app.Opener.Connection.ControllerClientFile, "controller-command-config", "",
+	flags.StringVar(&app.Opener.Kafka.ControllerClientFile, "controller-command-config", "",
 		"client properties `file` for controller listeners only (overrides --command-config)")
 }
 
@@ -35,9 +35,9 @@ func (app *App) RegisterRoleConfigs(flags *pflag.FlagSet) {
 func (app *App) RegisterHosts(flags *pflag.FlagSet) {
 	app.RegisterKubernetes(flags)
 	app.registerHelpers(flags)
-	flags.StringVar(&app.Opener.Hosts.Command, "remote-command", "",
+	flags.StringVar(&app.Opener.SSH.Command, "remote-command", "",
 		"`command` that starts kraftctl on ssh:// hosts, such as 'sudo -u kafka kraftctl' (default: kraftctl)")
-	flags.DurationVar(&app.Opener.Hosts.Timeout, "remote-timeout", transport.DefaultTimeout,
+	flags.DurationVar(&app.Opener.Timeouts.Remote, "remote-timeout", transport.DefaultTimeout,
 		"maximum time to read the disks of one host or pod")
 }
 

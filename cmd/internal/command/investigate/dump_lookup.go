@@ -107,9 +107,12 @@ func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options)
 // to a topic only by its ID can be matched and named.
 func readTopicRecords(targets *source.Targets, opts *dump.Options) error {
 	selectFiles := func(log *metalog.Log) []metalog.Name { return dump.TopicSourceFiles(log, &opts.Filter) }
-	files, err := targets.OpenAll(selectFiles)
-	if err != nil {
-		return err
+	var files []*metalog.File
+	for f, err := range targets.Files(selectFiles, nil) {
+		if err != nil {
+			return err
+		}
+		files = append(files, f)
 	}
 
 	// The topics in a single file may have been created in an earlier segment.

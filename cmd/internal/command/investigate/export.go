@@ -206,7 +206,7 @@ func (f *exportFlags) rejectScriptFlags() error {
 // runExport exports the objects of objectType from the metadata at path. An export from
 // corrupt metadata is still written, but results in exit code 1.
 func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
-	if app.Opener.Connection.ClientFile != "" {
+	if app.Opener.Kafka.ClientFile != "" {
 		if err := clientFileRequirement.Check(path); err != nil {
 			return err
 		}

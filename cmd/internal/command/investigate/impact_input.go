@@ -121,11 +121,11 @@ func QueryBrokerValues(
 	query := online.BrokerQuery{State: state, Controllers: running.Options, Status: status}
 	if running.Workload != nil {
 		// If the brokers belong to another workload, their own addresses are the only way.
-		if forwarded := app.Opener.ForwardToBrokers(running.Workload); len(forwarded) > 0 {
+		if forwarded := app.Opener.Kubernetes.ForwardToBrokers(running.Workload); len(forwarded) > 0 {
 			query.Forwarded = forwarded
 		}
 	}
-	return online.QueryBrokerValues(app.Opener, query, impact.MinISR, impact.Unclean)
+	return online.QueryBrokerValues(app.Opener.Kafka, query, impact.MinISR, impact.Unclean)
 }
 
 // queryBrokersOfQuorum is like [QueryBrokerValues] for a caller that has not yet described the quorum.

@@ -28,7 +28,7 @@ func openBrokerView(
 	if err != nil {
 		return nil, err
 	}
-	state, err := online.QueryBroker(app.Opener, options, failure, app.Now())
+	state, err := online.QueryBroker(app.Opener.Kafka, options, failure, app.Now())
 	if err != nil {
 		return nil, err
 	}

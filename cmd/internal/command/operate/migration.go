@@ -109,7 +109,7 @@ func runMigration(app *cli.App, args []string, o *migrationOptions) error {
 
 // examineMigration collects the facts about set, whose nodes run the given version, and checks them.
 func examineMigration(opener *source.Opener, set *source.Set, version release.Release) (*progress.Report, error) {
-	cluster, err := collect.Migration(opener, set, version)
+	cluster, err := collect.Migration(opener.Kafka, set, version)
 	if err != nil {
 		return nil, err
 	}

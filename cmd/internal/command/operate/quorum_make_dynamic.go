@@ -74,7 +74,7 @@ Exit codes:
 // volume it replaces then returns as an observer, while the Kafka resource stays Ready (observed
 // with Strimzi 1.2.0 and Kafka 4.3.1).
 func refuseStrimzi(app *cli.App, target string) error {
-	if isManaged, err := app.Opener.IsManagedByStrimzi(target); err != nil || !isManaged {
+	if isManaged, err := app.Opener.Kubernetes.IsManagedByStrimzi(target); err != nil || !isManaged {
 		return err
 	}
 	return cli.UsageError(errors.New("cannot convert the quorum of a cluster that Strimzi manages"),

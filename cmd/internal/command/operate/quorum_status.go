@@ -106,7 +106,7 @@ func runStatus(app *cli.App, t *target) error {
 		return err
 	}
 	opener := app.Opener.WithSession()
-	cluster, err := opener.Connect(options)
+	cluster, err := opener.Kafka.Connect(options)
 	if err != nil {
 		return err
 	}

@@ -94,7 +94,7 @@ func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
 		return nil, nil, err
 	}
 
-	cluster, err := app.Opener.Connect(options)
+	cluster, err := app.Opener.Kafka.Connect(options)
 	return cluster, node, err
 }
 

@@ -78,7 +78,7 @@ func (f *changeFlags) add(
 	if err != nil {
 		return nil, err
 	}
-	member.Refusal = ensure.RefuseAsVoter(ctx, ondisk.ParseConfigFile(file, node.Release, overrides), app.Opener)
+	member.Refusal = ensure.RefuseAsVoter(ctx, ondisk.ParseConfigFile(file, node.Release, overrides), app.Opener.Kafka)
 	return quorum.Join(ctx, cluster, member, f.dryRun)
 }
 

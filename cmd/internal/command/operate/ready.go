@@ -135,7 +135,7 @@ func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Opti
 
 	scope, end := app.Scope()
 	defer end()
-	checks, err := online.CheckListeners(scope.Opener.WithSession(), listeners)
+	checks, err := online.CheckListeners(scope.Opener.WithSession().Kafka, listeners)
 	if err != nil {
 		return readyJSON{}, err
 	}
@@ -171,7 +171,7 @@ func (t *target) listeners(
 		return []quorum.Listener{listener}, nil, nil
 	}
 
-	listeners, unchecked := listenersOfPods(t.cluster.Workload, options, app.Opener.HasRoleConfig())
+	listeners, unchecked := listenersOfPods(t.cluster.Workload, options, app.Opener.Kafka.HasRoleConfig())
 	return listeners, unchecked, nil
 }
 

@@ -142,7 +142,7 @@ func (r *rollingRestart) refusesConnections(id int32) bool {
 // poll reads the current state of the cluster and decides what to do next.
 func (r *rollingRestart) poll() (next *impact.Next, err error) {
 	if r.needsRefresh {
-		if err := r.app.Opener.RefreshCluster(r.address); err != nil {
+		if err := r.app.Opener.Kubernetes.RefreshCluster(r.address); err != nil {
 			return nil, err
 		}
 	}

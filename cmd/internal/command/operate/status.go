@@ -167,7 +167,7 @@ func (o *statusOptions) summarize(
 
 	if isRepeated {
 		for _, arg := range args {
-			if err := scope.Opener.RefreshCluster(arg); err != nil {
+			if err := scope.Opener.Kubernetes.RefreshCluster(arg); err != nil {
 				return nil, err
 			}
 		}

@@ -235,7 +235,7 @@ func (o *recoverOptions) withPlan(
 	// The plan repeats the command line, and adds its own values for these flags.
 	o.Arguments = cli.Arguments(cmd, args,
 		"hash", "out", "output", "accept-data-loss", "allow-unseen-brokers")
-	o.Arguments = append(o.Arguments, app.Opener.InheritedHostFlags()...)
+	o.Arguments = append(o.Arguments, app.Opener.SSH.InheritedFlags()...)
 
 	if cmd.Flags().Changed("end-offset") {
 		o.EndOffset = &o.endOffset

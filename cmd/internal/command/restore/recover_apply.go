@@ -162,5 +162,5 @@ func accessFlags(app *cli.App, cmd *cobra.Command) []string {
 		}
 	})
 	return slices.Concat(
-		cli.Arguments(cmd, nil, others...), app.Opener.InheritedHostFlags(), app.Opener.Kubernetes.VolumeFlags())
+		cli.Arguments(cmd, nil, others...), app.Opener.SSH.InheritedFlags(), app.Opener.Kubernetes.VolumeFlags())
 }

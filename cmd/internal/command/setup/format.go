@@ -192,7 +192,7 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	if err != nil {
 		return req, err
 	}
-	if err := ensure.CheckNewClusterID(app.Opener, req.Node, req.ClusterID); err != nil {
+	if err := ensure.CheckNewClusterID(app.Opener.Kafka, req.Node, req.ClusterID); err != nil {
 		return req, err
 	}
 
