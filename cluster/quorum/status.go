@@ -140,6 +140,13 @@ func (s *Status) IsSilent(id int32) bool {
 	return replica == nil || !replica.HasFetched() || replica.FetchedAgo > maxSilenceMillis
 }
 
+// IsLagging reports whether a node is silent, or is a voter that is not caught up.
+func (s *Status) IsLagging(id int32) bool {
+	// A voter that came back with a new disk fetches as an observer, and cannot vote.
+	voter := s.Voter(id)
+	return s.IsSilent(id) || voter != nil && !voter.IsCaughtUp()
+}
+
 // BootstrapServers formats the voters as a value for controller.quorum.bootstrap.servers.
 // It returns "" if the leader does not report their endpoints.
 func (s *Status) BootstrapServers() string {

@@ -22,7 +22,7 @@ var layers = [][]string{
 	{"internal/testkit"},
 
 	{"cluster/rescue"},
-	{"cluster/ensure"},
+	{"cluster/ensure", "cluster/replay"},
 	{"cluster/check", "cluster/collect"},
 	{"cluster/collect/facts"},
 	{"cluster/source"},

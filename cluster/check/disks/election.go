@@ -6,6 +6,7 @@ package disks
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -56,8 +57,7 @@ func (c Cluster) ComparePeers(excluded int32, topic *image.Topic, partition *ima
 
 // IsServing reports whether the controller would accept a broker's replica in an unclean election.
 func (c Cluster) IsServing(id int32, partition *image.Partition) bool {
-	broker := c.Metadata.Brokers[id]
-	return broker != nil && !broker.Fenced && !broker.InControlledShutdown && broker.HasOnlineReplica(partition)
+	return facts.IsServing(c.Metadata, id, partition)
 }
 
 // An electionPlan makes the most up-to-date replica of each of some partitions the leader.

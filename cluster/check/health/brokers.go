@@ -118,7 +118,7 @@ type riskList []impact.Partition
 // first. That metadata must be known.
 func partitionsAtRisk(p *check.Pass) []impact.Partition {
 	return check.Cached(p, func() riskList {
-		model := impact.Cluster{State: latestMetadata(p), Defaults: map[string]string{}}
+		model := impact.Cluster{State: latestMetadata(p)}
 
 		// The metadata log lacks the values in the brokers' files.
 		model.BrokerValues = map[int32]map[string]string{}
@@ -128,7 +128,7 @@ func partitionsAtRisk(p *check.Pass) []impact.Partition {
 			}
 		}
 		if view := p.Cluster.BrokerView; view != nil {
-			maps.Copy(model.Defaults, view.TopicDefaults)
+			model.AddDefaults(view.TopicDefaults)
 		}
 		for _, n := range check.Configured(p.GivenNodes) {
 			model.Configure(n.Node)

@@ -7,13 +7,11 @@
 package impact
 
 import (
-	"maps"
 	"slices"
-	"strconv"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -46,16 +44,12 @@ func (e Effect) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 
 // A Cluster is the input of a prediction.
 type Cluster struct {
+	facts.StaticConfigs
+
 	// State is the cluster's metadata.
 	State *image.Image
 	// Voters lists the voters of a static quorum. Those of a dynamic quorum are in State.
 	Voters []int32
-	// Defaults holds the values of [MinISR] and [Unclean] from the brokers'
-	// server.properties, which are not part of the metadata.
-	Defaults map[string]string
-	// BrokerValues holds the values that running brokers have reported for the same configs,
-	// by node ID. They take precedence over Defaults.
-	BrokerValues map[int32]map[string]string
 	// Silent lists nodes that are not fetching from the active controller. They count as
 	// down, regardless of State.
 	Silent []int32
@@ -79,32 +73,12 @@ func (c *Cluster) countEvaluation() {
 
 // The configs that determine the effect on a partition.
 const (
-	MinISR  = "min.insync.replicas"
-	Unclean = "unclean.leader.election.enable"
+	MinISR  = facts.MinISR
+	Unclean = facts.Unclean
 )
 
-// Configure copies the relevant values from a node's configuration to c.Defaults, which
-// must not be nil.
-func (c *Cluster) Configure(node *config.Node) {
-	for _, key := range []string{MinISR, Unclean} {
-		if value, ok := node.ExplicitValue(key); ok {
-			c.Defaults[key] = value
-		}
-	}
-}
-
-// UseBrokerValues sets c.BrokerValues. For the brokers that are not in values, it assumes the
-// highest [MinISR] that any broker has reported. c.Defaults must not be nil.
-func (c *Cluster) UseBrokerValues(values map[int32]map[string]string) {
-	c.BrokerValues = values
-	highest := 0
-	for _, configs := range values {
-		if minISR, err := strconv.Atoi(configs[MinISR]); err == nil && minISR > highest {
-			highest = minISR
-			maps.Copy(c.Defaults, configs)
-		}
-	}
-}
+// assumedMinISR is the entry of [Report.Assumed] for Kafka's default of [MinISR].
+const assumedMinISR = MinISR + "=" + facts.DefaultMinISR
 
 // A Partition is the predicted state of a partition during an outage.
 type Partition struct {
@@ -149,7 +123,7 @@ type Report struct {
 	// Quorum is nil if the voters are unknown.
 	Quorum *Quorum `json:"quorum,omitempty"`
 	// Assumed lists, as key=value, Kafka's defaults that were used because neither the
-	// metadata nor [Cluster.Defaults] has a value.
+	// metadata nor the static configs have a value.
 	Assumed []string `json:"assumed"`
 
 	worst Effect // worst effect in Partitions
@@ -197,20 +171,6 @@ func (c *Cluster) AffectedPartitions() []Partition {
 	}
 	return now.report().Partitions
 }
-
-// A WriteCheck judges single partitions in the current state, as [Cluster.AffectedPartitions] judges all.
-type WriteCheck struct{ now *scenario }
-
-// NewWriteCheck returns a check of the partitions of c.
-func (c *Cluster) NewWriteCheck() WriteCheck { return WriteCheck{now: c.newScenario()} }
-
-// IsUnderMinISR reports whether p has a leader, but too few in-sync replicas for writes with acks=all.
-func (w WriteCheck) IsUnderMinISR(topic string, p *image.Partition) bool {
-	return !p.Offline() && len(p.ISR) < len(p.Replicas) && w.now.predict(topic, p).Effect == RefusesWrites
-}
-
-// AssumesMinISR reports whether any answer so far rests on Kafka's default for [MinISR].
-func (w WriteCheck) AssumesMinISR() bool { return w.now.assumed[assumedMinISR] }
 
 // quorum predicts the quorum without the nodes in down, or returns nil if the voters are
 // unknown.

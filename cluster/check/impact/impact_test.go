@@ -200,7 +200,6 @@ func TestEffectOfOutageOnPartition(t *testing.T) {
 // A file that omits a key, such as a controller's, must not reset a broker's value.
 func TestConfigureKeepsEarlierValues(t *testing.T) {
 	cluster := newCluster(newPartition([]int32{11, 12}, []int32{11}), nil)
-	cluster.Defaults = map[string]string{}
 	for _, properties := range []string{"process.roles=broker\nmin.insync.replicas=2", "process.roles=controller"} {
 		cluster.Configure(config.Check([]byte(properties), config.Options{Release: release.Newest()}).Node)
 	}
@@ -429,7 +428,9 @@ func newLargeCluster(brokers, partitions int32) *impact.Cluster {
 		partition.PartitionId = id
 		builder.Apply(&metalog.Record{Record: partition})
 	}
-	return &impact.Cluster{State: builder.Image(), Defaults: map[string]string{impact.MinISR: "2"}}
+	cluster := &impact.Cluster{State: builder.Image()}
+	cluster.AddDefaults(map[string]string{impact.MinISR: "2"})
+	return cluster
 }
 
 // If every step causes a loss, Parallel must return the same steps as repeated calls of

@@ -128,7 +128,7 @@ func (o *outlook) appendReplicas(dst []replicaOutlook, p *image.Partition) []rep
 
 // addHealthy records the effect of stopping each node of a partition whose replicas are all in sync.
 func (o *outlook) addHealthy(topic *image.Topic, p *image.Partition, replicas []replicaOutlook) {
-	minISR, isAssumed := o.evaluator.lookUpMinISR(topic.Name, p)
+	minISR, isAssumed := o.evaluator.configs.MinISR(topic.Name, p)
 
 	for _, replica := range replicas {
 		node := replica.node
@@ -146,11 +146,11 @@ func (o *outlook) addHealthy(topic *image.Topic, p *image.Partition, replicas []
 
 // addDegraded registers a degraded partition with the nodes of its replicas, and evaluates it.
 func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition, replicas []replicaOutlook) {
-	minISR, _ := o.evaluator.lookUpMinISR(topic.Name, p)
+	minISR, _ := o.evaluator.configs.MinISR(topic.Name, p)
 	degraded := &degradedPartition{
 		topic:             topic,
 		id:                p.ID,
-		configs:           o.evaluator.topicConfigs, // selected by lookUpMinISR
+		configs:           o.evaluator.configs.Overrides(topic.Name),
 		minISR:            minISR,
 		isUnderReplicated: len(p.ISR) < len(p.Replicas),
 		replicas:          replicas,
@@ -228,7 +228,7 @@ func (o *outlook) effectWhileDown(degraded *degradedPartition, down *nodeOutlook
 		o.evaluator.Down = down.healthy.Down
 	}
 	p := degraded.partition()
-	o.evaluator.selectTopic(degraded.topic.Name, degraded.configs)
+	o.evaluator.configs.Select(degraded.topic.Name, degraded.configs)
 	return o.evaluator.predict(degraded.topic.Name, &p).Effect
 }
 
@@ -268,7 +268,7 @@ func (o *outlook) reportIfStopped(id int32) *Report {
 			s.Already--
 		}
 		p := degraded.partition()
-		s.selectTopic(degraded.topic.Name, degraded.configs)
+		s.configs.Select(degraded.topic.Name, degraded.configs)
 		s.add(degraded.topic.Name, &p, degraded.effect)
 	}
 	return s.report()

@@ -155,7 +155,9 @@ func wideCluster(brokers, partitions int32, isDegraded bool) *Cluster {
 		all = append(all, partition)
 	}
 	state.Topics.Put(metadata.UUID{15: 1}, "t", all)
-	return &Cluster{State: state, Defaults: map[string]string{MinISR: "3"}, evaluations: new(int)}
+	cluster := &Cluster{State: state, evaluations: new(int)}
+	cluster.AddDefaults(map[string]string{MinISR: "3"})
+	return cluster
 }
 
 func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {

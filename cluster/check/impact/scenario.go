@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -16,12 +17,7 @@ type scenario struct {
 	cluster *Cluster
 	brokers map[int32]brokerState // states before the nodes in Down stop
 	assumed map[string]bool       // set of entries for Report.Assumed
-
-	// These fields cache the lookups of [scenario.topicConfig], which would otherwise be
-	// repeated per partition.
-	topic        string                     // most recently used topic
-	topicConfigs map[string]string          // configs of that topic
-	inherited    map[nodeConfig]configValue // values for topics that do not override them
+	configs facts.ConfigResolver
 }
 
 // brokerState is a registered broker. The zero value is a broker that is not registered.
@@ -53,11 +49,11 @@ func (c *Cluster) newScenario(down ...int32) *scenario {
 // newScenarioWith is like newScenario, but lets many scenarios share the broker states.
 func (c *Cluster) newScenarioWith(brokers map[int32]brokerState, down ...int32) *scenario {
 	return &scenario{
-		cluster:   c,
-		Report:    Report{Version: jsonVersion, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
-		brokers:   brokers,
-		assumed:   map[string]bool{},
-		inherited: map[nodeConfig]configValue{},
+		cluster: c,
+		Report:  Report{Version: jsonVersion, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
+		brokers: brokers,
+		assumed: map[string]bool{},
+		configs: facts.NewConfigResolver(c.State, c.StaticConfigs),
 	}
 }
 
@@ -104,6 +100,11 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 	var buffer [8]int32 // keeps the ISR on the stack for common replication factors
 	inSync := s.appendInSync(buffer[:0], p)
 
+	minISR, isAssumed := s.configs.MinISR(topic, p)
+	if isAssumed {
+		s.assumed[assumedMinISR] = true
+	}
+
 	// Run a clean election among the replicas that stay available.
 	remaining := *p
 	remaining.ISR = inSync
@@ -113,7 +114,7 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 		Partition: p.ID,
 		Leader:    remaining.Elect(isAvailable),
 		InSync:    []int32{},
-		MinISR:    s.minISR(topic, p),
+		MinISR:    minISR,
 		WaitsFor:  []int32{},
 	}
 
@@ -175,7 +176,11 @@ func (s *scenario) appendInSync(dst []int32, p *image.Partition) []int32 {
 func (s *scenario) electUncleanly(topic string, p *image.Partition) (leader int32, ok bool) {
 	for _, id := range p.Replicas {
 		if s.serves(id, p) {
-			return id, s.allowsUncleanElection(topic)
+			isAllowed, isAssumed := s.configs.AllowsUncleanElection(topic)
+			if isAssumed {
+				s.assumed[Unclean+"="+facts.DefaultUnclean] = true
+			}
+			return id, isAllowed
 		}
 	}
 	return image.NoLeader, false

@@ -97,7 +97,6 @@ func TestStopUsesMinISROfBrokers(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(newPartition(brokers, brokers), nil)
 			c.Voters = []int32{1, 2, 3}
-			c.Defaults = map[string]string{}
 			c.UseBrokerValues(test.values)
 
 			next := c.Next(map[int32]bool{1: true, 2: true, 3: true}, singleNodes).StopOnImpact()

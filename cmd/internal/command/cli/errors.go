@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Exit codes of kraftctl's own commands. A command that replaces a Kafka tool, such as
@@ -28,28 +27,6 @@ func ExitCode(err error) int { return int(fault.KindOf(err)) }
 
 // UsageError returns an [ExitError] for invalid arguments or configuration; see [fault.AsUsage].
 func UsageError(err error, hint string) error { return fault.AsUsage(err, hint) }
-
-// ExplainMissingBase adds the exit code and the next step to a [*metalog.NoBaseError], which any
-// command that needs the cluster's state can meet. It returns other errors unchanged.
-func (app *App) ExplainMissingBase(err error) error {
-	noBase, ok := errors.AsType[*metalog.NoBaseError](err)
-	if _, hasCode := errors.AsType[*ExitError](err); !ok || hasCode {
-		return err
-	}
-
-	dump := app.Suggest("inspect dump", noBase.Path)
-	switch {
-	case noBase.Damage != nil:
-		return &ExitError{Code: ExitFindings, Err: err, Hint: "use another node's log directory or a backup; " +
-			"to see only the readable part of a snapshot, pass its .checkpoint file"}
-	case noBase.IsSingleFile:
-		return UsageError(err, "pass the log directory that contains the segment, or a snapshot (.checkpoint); "+
-			"to read only the segment's records, run: "+dump.String())
-	default:
-		return UsageError(err, "use a copy of the log that includes its newest snapshot (.checkpoint), another "+
-			"node's log directory or a backup; to read only the remaining records, run: "+dump.String())
-	}
-}
 
 // Verdict returns the result of a command that has printed its report. It returns err if
 // that is not nil. Otherwise, unless ok is true, it returns an error with exit code

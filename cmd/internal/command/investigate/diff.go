@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
@@ -109,7 +110,7 @@ func (f *diffFlags) operands(args []string) (from, to string, err error) {
 type diffSide struct {
 	path   string
 	img    *image.Image
-	loader *StateLoader
+	loader *replay.Loader
 }
 
 // label identifies the state in the header of a text report.
@@ -164,7 +165,7 @@ func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, aft
 	if err != nil {
 		return nil, nil, err
 	}
-	start, end, err := loader.locator().EndsAt(loader.Log, fromPoint, toPoint)
+	start, end, err := loader.Locator().EndsAt(loader.Log, fromPoint, toPoint)
 	if tooEarly, ok := errors.AsType[*source.TooEarlyError](err); ok {
 		return nil, nil, cli.UsageError(tooEarly, "to see the changes that the log still has, run: "+
 			timelineCommand(app, fromPath, fromPoint, toPoint).String())
@@ -174,11 +175,11 @@ func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, aft
 	}
 
 	before = &diffSide{path: fromPath, loader: loader}
-	if before.img, err = loader.stateBefore(start); err != nil {
+	if before.img, err = loader.StateBefore(start); err != nil {
 		return nil, nil, err
 	}
 	after = &diffSide{path: toPath, loader: loader}
-	if after.img, err = loader.stateBefore(end); err != nil {
+	if after.img, err = loader.StateBefore(end); err != nil {
 		return nil, nil, err
 	}
 	noteIfBackwards(app, before.img.Provenance.Offset, after.img.Provenance.Offset)
@@ -234,7 +235,7 @@ func resolveDiffPath(before, after *diffSide, input string) (string, error) {
 	}
 	_, found, err := findNode(after.img, path)
 	if err != nil {
-		return "", after.loader.missingTopicError(after.img, tree.TopicSelector(path), err)
+		return "", after.loader.MissingTopicError(after.img, tree.TopicSelector(path), err)
 	}
 	return found, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/views"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -68,7 +69,7 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 		}
 		flags.Names = args[1:]
 		flags.SkipPartitions = true
-		return WithState(app, args[0], &flags.StateFlags, func(loader *StateLoader, state *image.Image) error {
+		return WithState(app, args[0], &flags.StateFlags, func(loader *replay.Loader, state *image.Image) error {
 			effective, err := resolveBroker(app, file, loader.Release, state)
 			if err != nil {
 				return err

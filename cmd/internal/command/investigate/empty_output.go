@@ -5,10 +5,11 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -23,14 +24,6 @@ type searchScope func() ([]source.Searched, error)
 func scopeOf(search source.Search, targets ...source.Target) searchScope {
 	return sync.OnceValues(func() ([]source.Searched, error) { return source.DescribeSearch(search, targets...) })
 }
-
-// logScope returns the scope of a search of l.Log, which must not be nil.
-func (l *StateLoader) logScope(search source.Search) searchScope {
-	return scopeOf(search, l.logTarget())
-}
-
-// logTarget returns a target that has only l.Log.
-func (l *StateLoader) logTarget() source.Target { return source.Target{Logs: []*metalog.Log{l.Log}} }
 
 // noteUnattributed reports that output which is not empty can lack records. [noteEmpty] includes that fact.
 func noteUnattributed(app *cli.App, search source.Search, targets ...source.Target) error {
@@ -47,31 +40,14 @@ func noteEmpty(app *cli.App, noun string, scope searchScope) error {
 	all, err := scope()
 	for _, searched := range all {
 		app.Logf("kraftctl: note: no matching %s in %s (%s)\n", noun, searched.Path, searched)
-		noteUnsearched(app, searched.UnsearchedFiles)
+		noteLines(app, replay.DescribeUnsearched(app.Suggest, searched.UnsearchedFiles))
 	}
 	return err
 }
 
-// describeUnsearched returns the lines that mention [source.Searched.UnsearchedFiles], or nil if there are none.
-func describeUnsearched(app *cli.App, files []string) []string {
-	if len(files) == 0 {
-		return nil
-	}
-	files = sliceutil.Map(files, source.WithoutPoint) // only a directory can be read at a point
-	command := app.Suggest("inspect dump", files[0], files[1:]...)
-	return []string{
-		"The search did not include " + text.Count(len(files), "segment") + " that Kafka has renamed to *.log.deleted.",
-		"To see the records:",
-		"  " + command.String(),
-		"To search them by name, copy the whole directory, remove the suffix .deleted from every file in the copy, " +
-			"and pass the copy. By default, a running node removes these files within a minute.",
-		"If Kafka has truncated the log, these files can contain records that were never committed.",
-	}
-}
-
-// noteUnsearched prints the result of [describeUnsearched] as a note.
-func noteUnsearched(app *cli.App, files []string) {
-	if lines := describeUnsearched(app, files); lines != nil {
+// noteLines prints a headline and further lines as a note, unless lines is nil.
+func noteLines(app *cli.App, lines []string) {
+	if lines != nil {
 		app.Notes().Note(lines[0], lines[1:]...)
 	}
 }
@@ -80,7 +56,7 @@ func noteUnsearched(app *cli.App, files []string) {
 // includes that fact.
 func noteDeletedSegments(app *cli.App, logs ...*metalog.Log) {
 	for _, log := range logs {
-		noteUnsearched(app, log.DeletedSegmentPaths())
+		noteLines(app, replay.DescribeUnsearched(app.Suggest, log.DeletedSegmentPaths()))
 	}
 }
 
@@ -119,4 +95,11 @@ func noteNoRecords(app *cli.App, scope searchScope, paths []string, opts *dump.O
 			"some records contain only the ID, so pass the ID to --topic")
 	}
 	return nil
+}
+
+// noteSkipped prints what a command has left out because kraftctl does not understand it.
+func noteSkipped(app *cli.App, extensions metalog.Extensions) {
+	if note := distribution.SkipNote(extensions); note != "" {
+		app.Logf("kraftctl: note: %s\n", note)
+	}
 }

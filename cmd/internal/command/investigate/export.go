@@ -9,9 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/export"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -224,7 +226,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 		}
 	}
 
-	loader, err := openStateLoader(app, path, release.Newest())
+	loader, err := replay.Open(replayEnv(app), path, release.Newest())
 	if err != nil {
 		return err
 	}
@@ -238,7 +240,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 		return err
 	}
 
-	options, err := f.newOptions(img, objectType, loader)
+	options, err := f.newOptions(app, img, objectType, loader)
 	if err != nil {
 		return err
 	}
@@ -260,15 +262,15 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 			Hint: "if your Kafka version is newer than kraftctl, upgrade kraftctl",
 		}
 	default:
-		return incompleteExportError(loader.app, loader.Path)
+		return incompleteExportError(app, loader.Path)
 	}
 }
 
 // newOptions returns the options for exporting objectType from img, which loader has read.
 func (f *exportFlags) newOptions(
-	img *image.Image, objectType string, loader *StateLoader,
+	app *cli.App, img *image.Image, objectType string, loader *replay.Loader,
 ) (export.Options, error) {
-	kinds, topics, err := f.selectObjects(img, objectType, loader)
+	kinds, topics, err := f.selectObjects(app, img, objectType, loader)
 	if err != nil {
 		return export.Options{}, err
 	}
@@ -296,7 +298,7 @@ func incompleteExportError(app *cli.App, path string) error {
 
 // loadExportImage returns the cluster state at the point that --at selects. The loader
 // counts the parts of the metadata that are corrupt or missing.
-func loadExportImage(loader *StateLoader, at string) (*image.Image, error) {
+func loadExportImage(loader *replay.Loader, at string) (*image.Image, error) {
 	img, err := loader.At(at)
 	if err != nil {
 		// Exit code 1 would mean that an incomplete export was written, but nothing was.
@@ -311,7 +313,7 @@ func loadExportImage(loader *StateLoader, at string) (*image.Image, error) {
 // selectObjects returns the kinds of objects to export and the sorted names of the topics.
 // The names are nil if the export is not limited to specific topics.
 func (f *exportFlags) selectObjects(
-	img *image.Image, objectType string, loader *StateLoader,
+	app *cli.App, img *image.Image, objectType string, loader *replay.Loader,
 ) ([]export.Kind, []string, error) {
 	if len(f.topics) == 0 {
 		return exportKinds[objectType], nil, nil
@@ -319,13 +321,13 @@ func (f *exportFlags) selectObjects(
 
 	var topics []string
 	for _, name := range f.topics {
-		found := topicsNamed(img, name)
+		found := selector.NewTopic(name).In(img)
 		if len(found) == 0 {
-			return nil, nil, loader.missingTopicError(img, name, &cli.ExitError{
+			return nil, nil, loader.MissingTopicError(img, name, &cli.ExitError{
 				Code: cli.ExitFindings,
 				Err: fmt.Errorf("topic %q does not exist in the metadata as of offset %d",
 					name, img.Provenance.Offset),
-				Hint: "to list the topics, run: " + loader.app.Suggest("inspect topics", loader.Path).String(),
+				Hint: "to list the topics, run: " + app.Suggest("inspect topics", loader.Path).String(),
 			})
 		}
 		topics = append(topics, sliceutil.Map(found, func(t *image.Topic) string { return t.Name })...)

@@ -2,6 +2,7 @@ package investigate
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -129,25 +134,29 @@ func SplitImpactArguments(args []string, config string) (path, brokerConfig stri
 func WithImpactCluster(
 	app *cli.App, path, brokerConfig string, flags *StateFlags, use func(cluster *impact.Cluster, isLive bool) error,
 ) error {
-	flags.acceptsBrokerView = true
-	return WithState(app, path, flags, func(loader *StateLoader, img *image.Image) error {
-		cluster, err := loader.ImpactCluster(img, brokerConfig)
+	flags.AcceptsBrokerView = true
+	return WithState(app, path, flags, func(loader *replay.Loader, img *image.Image) error {
+		cluster, err := NewImpactCluster(loader, img, brokerConfig)
 		if err != nil {
 			return err
 		}
-		if state := loader.broker; state != nil {
-			addBrokerState(app, path, cluster, state)
+		if state := loader.Broker; state != nil {
+			cluster.LacksLog = true
+			if state.Quorum.Known() {
+				applyQuorumStatus(cluster, state.Quorum.Value)
+			}
+			loader.AddBrokerView(&cluster.StaticConfigs)
 			return cmp.Or(use(cluster, true), requireProvedState(state))
 		}
-		isLive := loader.target.IsLeaderLog()
+		isLive := loader.Target.IsLeaderLog()
 		if isLive {
 			// The prediction is still useful without the live status.
 			live, err := AddLiveStatus(app, path, cluster)
 			if err != nil {
 				loader.Report("note: cannot check whether all nodes are running: %v", err)
-			} else if brokerConfig == "" && cluster.LacksMinISR() {
+			} else if brokerConfig == "" && facts.LacksMinISR(img) {
 				// If no broker answers, the report states the assumed default.
-				values, _ := QueryBrokerValues(app, path, img, live.Quorum)
+				values, _ := replay.QueryBrokerValues(app.Opener, path, img, live.Quorum)
 				cluster.UseBrokerValues(values)
 			}
 		}
@@ -192,4 +201,75 @@ func selectNodes(cluster *impact.Cluster, selector string) []int32 {
 		}
 	}
 	return nodes
+}
+
+// requireProvedState returns an error if a prediction from a broker's state may have missed an impact.
+func requireProvedState(state *online.BrokerState) error {
+	var reason facts.Reason
+	switch doubts := state.Doubts(); {
+	case len(doubts) > 0:
+		reason = doubts[0].Reason
+	case !state.Quorum.Known():
+		reason = state.Quorum.Reason
+	case state.TopicDefaults == nil && state.TopicConfigsFailure != nil:
+		// Any topic can set its own value, so a broker's file is no substitute.
+		reason.Message = "min.insync.replicas is unknown: " + state.TopicConfigsFailure.Message
+		reason.Hint = "check that you have the DescribeConfigs permission on all topics"
+	default:
+		return nil
+	}
+	return &cli.ExitError{
+		Code:    cli.ExitUsage,
+		Err:     errors.New("cannot rule out an impact on availability"),
+		Details: []string{reason.Message},
+		Hint:    reason.Hint,
+	}
+}
+
+// NewImpactCluster returns the cluster with the state img, which loader has read. The brokers' static
+// settings come from brokerConfig, which is a file, the address of a running broker, or empty.
+func NewImpactCluster(loader *replay.Loader, img *image.Image, brokerConfig string) (*impact.Cluster, error) {
+	static, err := loader.ReadStaticConfigs(img, brokerConfig)
+	return &impact.Cluster{State: img, Voters: loader.QuorumState().Voters, StaticConfigs: static}, err
+}
+
+// LiveStatus is the state of a running cluster's quorum.
+type LiveStatus struct {
+	Quorum   *quorum.Status
+	Progress quorum.Progress
+}
+
+// AddLiveStatus queries the quorum at address, and updates cluster with [applyQuorumStatus].
+func AddLiveStatus(app *cli.App, address string, cluster *impact.Cluster) (LiveStatus, error) {
+	conn, err := app.Opener.ConnectTo(address)
+	if err != nil {
+		return LiveStatus{}, err
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+
+	ctx := context.Background()
+	status, err := quorum.Describe(ctx, conn, conn.Servers()...)
+	if err != nil {
+		return LiveStatus{}, err
+	}
+	applyQuorumStatus(cluster, status)
+
+	progress := quorum.WatchProgress(ctx, conn, status)
+	return LiveStatus{Quorum: status, Progress: progress}, progress.Err
+}
+
+// applyQuorumStatus records in cluster the current leader, the nodes that are not keeping up
+// with the leader, and the voters if they are not known yet.
+func applyQuorumStatus(cluster *impact.Cluster, status *quorum.Status) {
+	// The LeaderChange record that lists static voters may no longer be in the log.
+	if len(cluster.Voters) == 0 {
+		cluster.Voters = status.VoterIDs()
+	}
+
+	for _, node := range cluster.Nodes() {
+		if status.IsLagging(node.Node) {
+			cluster.Silent = append(cluster.Silent, node.Node)
+		}
+	}
+	cluster.State.Leader.ID = status.LeaderID
 }

@@ -64,13 +64,13 @@ func runInspectShell(app *cli.App, path string, words []string, flags *StateFlag
 		Colored:     output.Colored(app.Out, app.LookupEnv),
 		State:       loader.At,
 		NotFound: func(state *image.Image, path string) []string {
-			return loader.explainMissingTopic(state, tree.TopicSelector(path))
+			return loader.ExplainMissingTopic(state, tree.TopicSelector(path))
 		},
 	}
 	if err := session.Open(flags.At); err != nil {
 		return err
 	}
-	loader.quiet = true // opening the session has reported any corruption
+	loader.Quiet = true // opening the session has reported any corruption
 
 	if len(words) == 0 {
 		return RunShell(app, session)
@@ -84,7 +84,7 @@ func runInspectShell(app *cli.App, path string, words []string, flags *StateFlag
 	if runErr != nil {
 		return cli.UsageError(runErr, "")
 	}
-	return loader.verdict()
+	return cli.Verdict(nil, loader.Damages == 0)
 }
 
 // RunShell runs the commands on standard input until "exit" or the end of the input. It uses a

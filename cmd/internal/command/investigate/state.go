@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/shell"
@@ -86,13 +87,13 @@ func runState(app *cli.App, args []string, flags *StateFlags) error {
 	// Loading the partitions is expensive, so they are skipped if path cannot contain any.
 	overlapsTopics := tree.IsAtOrBelow("/topics", path) || tree.IsAtOrBelow(path, "/topics")
 	flags.SkipPartitions = !overlapsTopics
-	return WithState(app, args[0], flags, func(loader *StateLoader, img *image.Image) error {
+	return WithState(app, args[0], flags, func(loader *replay.Loader, img *image.Image) error {
 		if len(args) == 1 && app.Output == cli.OutputText {
 			app.Notes().Note("to see more, pass a path such as /brokers or /")
 		}
 		node, nodePath, err := findNode(img, path)
 		if err != nil {
-			return loader.missingTopicError(img, tree.TopicSelector(path), err)
+			return loader.MissingTopicError(img, tree.TopicSelector(path), err)
 		}
 		return printState(app, img, node, nodePath, flags.showSecrets)
 	})

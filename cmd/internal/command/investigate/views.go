@@ -8,9 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/views"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -87,26 +90,26 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 				flags.TakeResourceType()
 			}
 			flags.SkipPartitions = !v.NeedsPartitions
-			flags.acceptsBrokerView = v.BrokerCanSupply
-			flags.showsVoters = v.View == views.Voters
-			return WithState(app, args[0], &flags.StateFlags, func(loader *StateLoader, img *image.Image) error {
+			flags.AcceptsBrokerView = v.BrokerCanSupply
+			flags.ShowsVoters = v.View == views.Voters
+			return WithState(app, args[0], &flags.StateFlags, func(loader *replay.Loader, img *image.Image) error {
 				if v.ListsPartitions || flags.Requires(views.UnderMinISR) {
-					writes, err := loader.newWriteCheck(img, flags.At)
+					writes, err := loader.NewWriteCheck(img)
 					if err != nil {
 						return err
 					}
 					flags.IsUnderMinISR = writes.IsUnderMinISR
-					defer loader.noteAssumedMinISR(writes)
+					defer loader.NoteAssumedMinISR(writes)
 				}
-				if loader.broker == nil {
+				if loader.Broker == nil {
 					return printView(app, loader, img, v.View, &flags)
 				}
-				failure := loader.broker.ReassignmentsFailure
+				failure := loader.Broker.ReassignmentsFailure
 				if failure != nil && v.HasPartitionFilters && flags.Requires(views.Reassigning) {
 					return cli.UsageError(fmt.Errorf("cannot list the reassignments: %s", failure.Message),
 						"check that the quorum has a leader, and that you have the Describe permission on the cluster")
 				}
-				return printView(app, loader, img, v.WithEmptyColumns(unknownColumns(loader.broker)), &flags)
+				return printView(app, loader, img, v.WithEmptyColumns(unknownColumns(loader.Broker)), &flags)
 			})
 		},
 	}
@@ -134,7 +137,7 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 
 // printView prints the rows of v that flags select. The exit code is 1 if a NAME argument
 // matches nothing.
-func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.View, flags *viewFlags) error {
+func printView(app *cli.App, loader *replay.Loader, img *image.Image, v *views.View, flags *viewFlags) error {
 	flags.RevealsSecrets = flags.showSecrets
 	selection := v.Select(img, &flags.Filter)
 	if err := printRows(app, loader, img, v, flags, selection.Rows); err != nil {
@@ -159,19 +162,20 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.Vie
 
 	// A missing topic is the error if it is all that was requested, and otherwise a note.
 	if err != nil && len(flags.Names) == 1 && flags.Topic == "" {
-		return loader.missingTopicError(img, flags.Names[0], err)
+		return loader.MissingTopicError(img, flags.Names[0], err)
 	}
-	loader.noteMissingTopic(img, flags.Topic)
-	isUnmatched := flags.Topic != "" && len(topicsNamed(img, flags.Topic)) == 0
-	if isUnmatched && loader.explainMissingTopic(img, flags.Topic) == nil {
+	explanation := loader.ExplainMissingTopic(img, flags.Topic)
+	noteLines(app, explanation)
+	isUnmatched := flags.Topic != "" && len(selector.NewTopic(flags.Topic).In(img)) == 0
+	if isUnmatched && explanation == nil {
 		app.Notes().Note(fmt.Sprintf("no topic matches %q as of offset %d", flags.Topic, img.Provenance.Offset))
 	}
-	loader.noteEarlierTopics(img, append([]string{flags.Topic}, flags.Names...))
+	loader.NoteEarlierTopics(img, append([]string{flags.Topic}, flags.Names...))
 
 	// In the list of configurations, a name that has matched is usually a key, not a topic.
 	if !selection.HasRows() || (len(flags.Names) > 1 && v.NeedsPartitions) {
 		for _, name := range flags.Names {
-			loader.noteMissingTopic(img, name)
+			noteLines(app, loader.ExplainMissingTopic(img, name))
 		}
 	}
 	return err
@@ -179,7 +183,7 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *views.Vie
 
 // printRows prints rows in the format that --output selects.
 func printRows(
-	app *cli.App, loader *StateLoader, img *image.Image, v *views.View, flags *viewFlags, rows views.RowSource,
+	app *cli.App, loader *replay.Loader, img *image.Image, v *views.View, flags *viewFlags, rows views.RowSource,
 ) error {
 	if app.Output == cli.OutputLines {
 		return encode.Lines(app.Out, v.Objects(rows))
@@ -187,8 +191,8 @@ func printRows(
 
 	report := map[string]any{"version": 1, "view": v.Name, "provenance": provenanceJSON(img), "rows": v.Objects(rows)}
 	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
-		loader.addTopicSearch(report, img, v.TopicSelectors(&flags.Filter))
-		earlier := loader.earlierTopics(img, append([]string{flags.Topic}, flags.Names...))
+		loader.AddTopicSearch(report, img, v.TopicSelectors(&flags.Filter))
+		earlier := loader.EarlierTopics(img, append([]string{flags.Topic}, flags.Names...))
 		if v.HasTopicFilter && len(earlier) > 0 {
 			report["earlierTopics"] = earlier
 		}
@@ -239,4 +243,19 @@ func reportNoRows(app *cli.App, img *image.Image, v *views.View, flags *viewFlag
 	}
 	_, err := fmt.Fprintf(app.Out, "no %s in the metadata as of offset %d\n", noun, offset)
 	return err
+}
+
+// unknownColumns returns the keys of the columns for which a broker has supplied no values.
+func unknownColumns(state *online.BrokerState) []string {
+	keys := []string{"brokerEpoch", "directoryCount", "metadataVersions", "incarnation", "kraftVersions"}
+	if state.ReassignmentsFailure != nil {
+		keys = append(keys, "reassigningCount", "adding", "removing")
+	}
+	if state.ELRFailure != nil {
+		keys = append(keys, "elr")
+	}
+	if state.TopicConfigsFailure != nil {
+		keys = append(keys, "configCount")
+	}
+	return keys
 }

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
@@ -150,12 +152,12 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 	// The metadata at --from does not change, so it is loaded only once.
 	if r.progress.Initial == nil && r.since != "" {
 		// A restart that has just begun is often newer than the last record, which needs no warning.
-		atStart := investigate.StateFlags{At: r.since, SkipPartitions: true, LocatesQuietly: true}
-		keep := func(_ *investigate.StateLoader, img *image.Image) error {
+		atStart := replay.Request{At: r.since, SkipPartitions: true, LocatesQuietly: true}
+		keep := func(_ *replay.Loader, img *image.Image) error {
 			r.progress.Initial = img
 			return nil
 		}
-		err := investigate.WithState(r.app, r.address, &atStart, keep)
+		err := investigate.WithState(r.app, r.address, &investigate.StateFlags{Request: atStart}, keep)
 		if tooEarly, ok := errors.AsType[*source.TooEarlyError](err); ok {
 			return nil, cli.UsageError(fmt.Errorf("cannot tell which nodes have restarted: %w", tooEarly),
 				"pass the current time as --from, and list the nodes that you have already restarted in --skip")
@@ -165,7 +167,7 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 		}
 	}
 
-	evaluate := func(loader *investigate.StateLoader, img *image.Image) (err error) {
+	evaluate := func(loader *replay.Loader, img *image.Image) (err error) {
 		next, err = r.evaluate(loader, img)
 		return err
 	}
@@ -175,8 +177,8 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 
 // evaluate combines the metadata in img with the live status of the quorum to select the next
 // step. It saves img as r.current.
-func (r *rollingRestart) evaluate(loader *investigate.StateLoader, img *image.Image) (*impact.Next, error) {
-	cluster, err := loader.ImpactCluster(img, r.config)
+func (r *rollingRestart) evaluate(loader *replay.Loader, img *image.Image) (*impact.Next, error) {
+	cluster, err := investigate.NewImpactCluster(loader, img, r.config)
 	if err != nil {
 		return nil, err
 	}
@@ -197,9 +199,9 @@ func (r *rollingRestart) evaluate(loader *investigate.StateLoader, img *image.Im
 
 	// The brokers are not queried while there is a reason to wait, such as a stopped broker.
 	next := r.progress.SelectNext(cluster)
-	if len(next.Nodes) > 0 && r.config == "" && cluster.LacksMinISR() {
+	if len(next.Nodes) > 0 && r.config == "" && facts.LacksMinISR(img) {
 		if r.brokerValues == nil {
-			r.brokerValues, r.brokerErr = investigate.QueryBrokerValues(r.app, r.address, img, live.Quorum)
+			r.brokerValues, r.brokerErr = replay.QueryBrokerValues(r.app.Opener, r.address, img, live.Quorum)
 		}
 		cluster.UseBrokerValues(r.brokerValues)
 		next = r.progress.SelectNext(cluster)

@@ -1,4 +1,4 @@
-package investigate
+package replay
 
 import (
 	"errors"
@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/source"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/export"
 	"github.com/kraftctl/kraftctl/inspect/lifetime"
 	topicselector "github.com/kraftctl/kraftctl/inspect/selector"
@@ -26,28 +25,21 @@ import (
 // This file tells the user what happened to a topic that a command cannot find. A selector is what
 // the user has passed for the topic; see [lifetime.Lifetimes.Explain].
 
-// missingTopicError returns notFound, unless the log explains why selector matches no topic in img.
+// MissingTopicError returns notFound, unless the log explains why selector matches no topic in img.
 // It then returns that explanation as an error with the same exit code.
-func (l *StateLoader) missingTopicError(img *image.Image, selector string, notFound error) error {
-	lines := l.explainMissingTopic(img, selector)
+func (l *Loader) MissingTopicError(img *image.Image, selector string, notFound error) error {
+	lines := l.ExplainMissingTopic(img, selector)
 	if lines == nil {
-		if failure, ok := errors.AsType[*cli.ExitError](notFound); ok && l.isMissingTopic(img, selector) {
+		if failure, ok := errors.AsType[*fault.Error](notFound); ok && l.isMissingTopic(img, selector) {
 			failure.Details = append(failure.Details, l.describeSearch(selector)...)
 		}
 		return notFound
 	}
-	return &cli.ExitError{Code: fault.KindOf(notFound), Err: errors.New(lines[0]), Details: lines[1:]}
+	return &fault.Error{Code: fault.KindOf(notFound), Err: errors.New(lines[0]), Details: lines[1:]}
 }
 
-// noteMissingTopic prints a note if the log explains why selector matches no topic in img.
-func (l *StateLoader) noteMissingTopic(img *image.Image, selector string) {
-	if lines := l.explainMissingTopic(img, selector); lines != nil {
-		l.app.Notes().Note(lines[0], lines[1:]...)
-	}
-}
-
-// explainMissingTopic returns a headline and further lines, or nil if there is nothing to explain.
-func (l *StateLoader) explainMissingTopic(img *image.Image, selector string) []string {
+// ExplainMissingTopic returns a headline and further lines, or nil if there is nothing to explain.
+func (l *Loader) ExplainMissingTopic(img *image.Image, selector string) []string {
 	// The search reads the whole log, which is not worth it for a topic that exists.
 	if !l.isMissingTopic(img, selector) {
 		return nil
@@ -77,8 +69,9 @@ func (l *StateLoader) explainMissingTopic(img *image.Image, selector string) []s
 }
 
 // isMissingTopic reports whether selector matches no topic in img, and there is a log to search for it.
-func (l *StateLoader) isMissingTopic(img *image.Image, selector string) bool {
-	return l.Log != nil && selector != "" && len(topicsNamed(img, selector)) == 0 && !hasPartition(img, selector)
+func (l *Loader) isMissingTopic(img *image.Image, selector string) bool {
+	return l.Log != nil && selector != "" && len(topicselector.NewTopic(selector).In(img)) == 0 &&
+		!hasPartition(img, selector)
 }
 
 // A topicSearch holds the topics that the whole log has ever had.
@@ -89,7 +82,7 @@ type topicSearch struct {
 
 // searchTopics reads the whole log once. The search only explains an answer, so a failure must not
 // replace the command's own result. It returns nil instead, and nothing is claimed about the past.
-func (l *StateLoader) searchTopics() *topicSearch {
+func (l *Loader) searchTopics() *topicSearch {
 	if l.topicSearch != nil {
 		return l.topicSearch
 	}
@@ -97,7 +90,8 @@ func (l *StateLoader) searchTopics() *topicSearch {
 	if err != nil {
 		return nil
 	}
-	searched, err := l.logScope(source.Search{Within: metalog.Whole(), ByEntity: true})()
+	search := source.Search{Within: metalog.Whole(), ByEntity: true}
+	searched, err := source.DescribeSearch(search, source.Target{Logs: []*metalog.Log{l.Log}})
 	if err != nil {
 		return nil
 	}
@@ -105,8 +99,8 @@ func (l *StateLoader) searchTopics() *topicSearch {
 	return l.topicSearch
 }
 
-// A deletedTopic is the JSON form of a topic that was deleted.
-type deletedTopic struct {
+// A DeletedTopic is the JSON form of a topic that was deleted.
+type DeletedTopic struct {
 	Name   string          `json:"name,omitempty"` // empty if the log has only the deletion
 	ID     metadata.UUID   `json:"topicId"`
 	Offset int64           `json:"offset"`
@@ -119,9 +113,9 @@ type vanishedTopic struct {
 	ID   metadata.UUID `json:"topicId"`
 }
 
-// addTopicSearch adds the result of the search to a JSON report, if a selector matches no topic in img.
+// AddTopicSearch adds the result of the search to a JSON report, if a selector matches no topic in img.
 // A deleted topic whose name is unknown is always listed, because it can be the missing one.
-func (l *StateLoader) addTopicSearch(report map[string]any, img *image.Image, selectors []string) {
+func (l *Loader) AddTopicSearch(report map[string]any, img *image.Image, selectors []string) {
 	missing := sliceutil.Filter(selectors, func(selector string) bool { return l.isMissingTopic(img, selector) })
 	if len(missing) == 0 {
 		return
@@ -136,7 +130,7 @@ func (l *StateLoader) addTopicSearch(report map[string]any, img *image.Image, se
 		selected = append(selected, search.lifetimes.Select(selector)...)
 	}
 
-	deleted := []deletedTopic{}
+	deleted := []DeletedTopic{}
 	var vanished []vanishedTopic
 	for _, topic := range search.lifetimes {
 		if topic.MayHaveVanished(img.Provenance.Offset) && slices.Contains(selected, topic) {
@@ -146,7 +140,7 @@ func (l *StateLoader) addTopicSearch(report map[string]any, img *image.Image, se
 		if !wasDeleted || !topic.IsUnnamed && !slices.Contains(selected, topic) {
 			continue
 		}
-		entry := deletedTopic{ID: topic.ID, Offset: topic.Deleted.Offset, Time: topic.Deleted.Time}
+		entry := DeletedTopic{ID: topic.ID, Offset: topic.Deleted.Offset, Time: topic.Deleted.Time}
 		if !topic.IsUnnamed {
 			entry.Name = topic.Name
 		}
@@ -160,7 +154,7 @@ func (l *StateLoader) addTopicSearch(report map[string]any, img *image.Image, se
 }
 
 // describeSearch returns the lines that state the scope of a search that has found no such topic.
-func (l *StateLoader) describeSearch(selector string) []string {
+func (l *Loader) describeSearch(selector string) []string {
 	search := l.searchTopics()
 	if search == nil {
 		return nil
@@ -171,7 +165,7 @@ func (l *StateLoader) describeSearch(selector string) []string {
 	}
 	lines := []string{"No record names such a topic (" + search.searched.String() + ")."}
 	lines = append(lines, l.describeUnnamedDeletions()...)
-	lines = append(lines, describeUnsearched(l.app, search.searched.UnsearchedFiles)...)
+	lines = append(lines, DescribeUnsearched(l.env.Suggest, search.searched.UnsearchedFiles)...)
 	if len(l.Log.Segments) == 0 || l.Log.Segments[0].Offset > 0 {
 		lines = append(lines, "To search earlier records, pass an older backup or another node's log directory.")
 	}
@@ -180,7 +174,7 @@ func (l *StateLoader) describeSearch(selector string) []string {
 
 // describeUnnamedDeletions returns the lines that mention the deleted topics which no search by name can
 // find, or nil if the log has none.
-func (l *StateLoader) describeUnnamedDeletions() []string {
+func (l *Loader) describeUnnamedDeletions() []string {
 	search := l.searchTopics()
 	if search == nil {
 		return nil
@@ -194,23 +188,23 @@ func (l *StateLoader) describeUnnamedDeletions() []string {
 	if count > 1 {
 		summary = fmt.Sprintf("The log has the deletions of %d topics whose names are unknown. To list them:", count)
 	}
-	list := l.app.Suggest("inspect timeline", l.Path)
+	list := l.env.Suggest("inspect timeline", l.Path)
 	return []string{summary, "  " + list.With("--kind", string(timeline.TopicDeleted)).String()}
 }
 
 // addDeletion is [image.Options.OnTopicDeleted].
-func (l *StateLoader) addDeletion(topic *image.Topic, r *metalog.Record) {
-	l.deletions[topic.Name] = deletedTopic{
+func (l *Loader) addDeletion(topic *image.Topic, r *metalog.Record) {
+	l.deletions[topic.Name] = DeletedTopic{
 		Name: topic.Name, ID: topic.ID, Offset: r.Offset, Time: image.Timestamp(r.Timestamp),
 	}
 }
 
-// earlierTopics returns the deleted topics that a selected topic of img has replaced, sorted by name. It
+// EarlierTopics returns the deleted topics that a selected topic of img has replaced, sorted by name. It
 // does not search the records before the snapshot from which img was loaded.
-func (l *StateLoader) earlierTopics(img *image.Image, patterns []string) []deletedTopic {
+func (l *Loader) EarlierTopics(img *image.Image, patterns []string) []DeletedTopic {
 	selectors := sliceutil.Map(patterns, topicselector.NewTopic)
 
-	var earlier []deletedTopic
+	var earlier []DeletedTopic
 	for _, name := range slices.Sorted(maps.Keys(l.deletions)) {
 		successor := img.Topics.ByName(name)
 		selects := func(s *topicselector.Topic) bool { return s.Matches(name, successor.ID) }
@@ -221,11 +215,11 @@ func (l *StateLoader) earlierTopics(img *image.Image, patterns []string) []delet
 	return earlier
 }
 
-// noteEarlierTopics prints a note for each result of [StateLoader.earlierTopics].
-func (l *StateLoader) noteEarlierTopics(img *image.Image, patterns []string) {
-	for _, earlier := range l.earlierTopics(img, patterns) {
-		l.app.Notes().Note(fmt.Sprintf("an earlier topic %q with ID %s was deleted at %s",
-			earlier.Name, earlier.ID, formatMoment(&lifetime.Moment{Offset: earlier.Offset, Time: earlier.Time})))
+// NoteEarlierTopics reports a note for each result of [Loader.EarlierTopics].
+func (l *Loader) NoteEarlierTopics(img *image.Image, patterns []string) {
+	for _, earlier := range l.EarlierTopics(img, patterns) {
+		l.env.Report("note: an earlier topic %q with ID %s was deleted at %s",
+			earlier.Name, earlier.ID, formatMoment(&lifetime.Moment{Offset: earlier.Offset, Time: earlier.Time}))
 	}
 }
 
@@ -250,14 +244,14 @@ func describeVanished(topic *lifetime.Lifetime, searched source.Searched) []stri
 }
 
 // describeDeletion returns the lines that report a deleted topic.
-func (l *StateLoader) describeDeletion(absence *lifetime.Absence) []string {
+func (l *Loader) describeDeletion(absence *lifetime.Absence) []string {
 	topic := absence.Topic
 	if topic.IsUnnamed {
 		lines := []string{
 			fmt.Sprintf("the topic with ID %s was deleted at %s", topic.ID, formatMoment(topic.Deleted)),
 			"Its name and its last state are no longer in the log.",
 		}
-		return append(lines, describeUnsearched(l.app, l.Log.DeletedSegmentPaths())...)
+		return append(lines, DescribeUnsearched(l.env.Suggest, l.Log.DeletedSegmentPaths())...)
 	}
 
 	lines := []string{
@@ -274,13 +268,13 @@ func (l *StateLoader) describeDeletion(absence *lifetime.Absence) []string {
 			text.Count(len(names), "other deleted topic"), shown))
 	}
 	if !topic.HasLastState {
-		changes := l.app.Suggest("inspect timeline", l.Path, "--topic", topic.ID.String(), "--verbose")
+		changes := l.env.Suggest("inspect timeline", l.Path, "--topic", topic.ID.String(), "--verbose")
 		return append(lines, "The topic was deleted before the oldest snapshot, so it cannot be exported. "+
 			"To see its changes:", "  "+changes.String())
 	}
 	lines = append(lines, "To see its last state:", "  "+l.exportCommand(topic).String())
 
-	script := l.exportCommand(topic).With("--output", formatCommands)
+	script := l.exportCommand(topic).With("--output", "commands")
 	if export.IsInternalTopic(topic.Name) {
 		script = script.With("--include-internal")
 	}
@@ -297,14 +291,14 @@ func (l *StateLoader) describeDeletion(absence *lifetime.Absence) []string {
 }
 
 // exportCommand returns the command that prints the last state of a topic.
-func (l *StateLoader) exportCommand(topic *lifetime.Lifetime) finding.Command {
+func (l *Loader) exportCommand(topic *lifetime.Lifetime) finding.Command {
 	// Kafka rejects a name that would be read as a glob or cannot be printed, but a log can have one.
 	selector := topic.Name
 	if selector == "" || strings.ContainsAny(selector, `*?[\`) || text.Escape(selector) != selector {
 		selector = topic.ID.String()
 	}
 
-	command := l.app.Suggest("export topics", l.Path)
+	command := l.env.Suggest("export topics", l.Path)
 	command = command.With("--topic", selector)
 	if topic.Deleted != nil {
 		command = command.With("--at", strconv.FormatInt(topic.Deleted.Offset-1, 10))
@@ -317,8 +311,19 @@ func formatMoment(moment *lifetime.Moment) string {
 	return fmt.Sprintf("%s (offset %d)", moment.Time, moment.Offset)
 }
 
-// topicsNamed returns the topics that a name, an ID or a glob selects, sorted by name. An empty
-// pattern selects all topics.
-func topicsNamed(img *image.Image, pattern string) []*image.Topic {
-	return topicselector.NewTopic(pattern).In(img)
+// DescribeUnsearched returns the lines that mention [source.Searched.UnsearchedFiles], or nil if there are none.
+func DescribeUnsearched(suggest Suggest, files []string) []string {
+	if len(files) == 0 {
+		return nil
+	}
+	files = sliceutil.Map(files, source.WithoutPoint) // only a directory can be read at a point
+	command := suggest("inspect dump", files[0], files[1:]...)
+	return []string{
+		"The search did not include " + text.Count(len(files), "segment") + " that Kafka has renamed to *.log.deleted.",
+		"To see the records:",
+		"  " + command.String(),
+		"To search them by name, copy the whole directory, remove the suffix .deleted from every file in the copy, " +
+			"and pass the copy. By default, a running node removes these files within a minute.",
+		"If Kafka has truncated the log, these files can contain records that were never committed.",
+	}
 }
