@@ -93,6 +93,27 @@ func RequireClusterID(id string) error {
 	return nil
 }
 
+// CheckNewClusterID returns a usage error if formatting node would introduce a cluster ID with
+// white space or invisible characters. Kafka 3.7 and later accept any text, and the ID cannot be
+// changed afterward. A node that is already formatted is accepted, so that it can still get new disks.
+func CheckNewClusterID(node *config.Node, id string) error {
+	character, isSuspicious := FindInvisibleCharacter(id)
+	if !isSuspicious {
+		return nil
+	}
+
+	// The plan compares the ID with those of the formatted directories.
+	if _, isEmpty := ReadClusterID(node); !isEmpty {
+		return nil
+	}
+
+	const hint = "remove the character, which often comes from the file or variable that holds the ID; " +
+		"if an existing cluster has exactly this ID, start its controllers first, and use 'kraftctl ensure'"
+	return fault.New(fault.Usage, hint,
+		"invalid cluster ID %q: must not contain white space or control characters (found %U); nothing was formatted",
+		id, character)
+}
+
 // FindInvisibleCharacter returns the first character of a cluster ID that is white space, a
 // control or formatting character such as a byte order mark, or not valid UTF-8.
 func FindInvisibleCharacter(id string) (character rune, found bool) {

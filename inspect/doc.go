@@ -32,5 +32,5 @@
 // Package selector decides what a name, an ID or a glob selects, and package distribution has
 // the errors and notes for metadata that a fork of Kafka has written.
 //
-// Flags, terminals and exit codes belong to cmd/internal/command/investigate.
+// Flags, terminals and exit codes belong to cmd/internal/command/inspection.
 package inspect

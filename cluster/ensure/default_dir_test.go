@@ -86,7 +86,7 @@ controller.quorum.voters=1@127.0.0.1:9093,2@127.0.0.1:9094,3@127.0.0.1:9095
 				request.FirstDeploymentUntil = quorum.PastDeadline()
 			}
 			if tt.usesAutoID {
-				request.Format.ClusterID = ensure.Auto
+				request.Format.ClusterID = quorum.Auto
 			}
 
 			result, err := ensure.Run(t.Context(), request)

@@ -24,7 +24,7 @@ type Request struct {
 	Env  Env
 	Node *Node
 
-	// Format describes how to format the directories that need it. Its ClusterID may be [Auto].
+	// Format describes how to format the directories that need it. Its ClusterID may be [quorum.Auto].
 	// [Run] sets its Release, Node, Now and Rand.
 	Format format.Request
 	Owner  string // the owner of new files, as USER[:GROUP]; empty to keep the default owner
@@ -38,7 +38,7 @@ type Request struct {
 	ScramError error
 
 	// IsClusterIDKnown means that Format.ClusterID is certainly that of an existing cluster, so
-	// [CheckNewClusterID] does not apply.
+	// [format.CheckNewClusterID] does not apply.
 	IsClusterIDKnown bool
 
 	// AutoQuorum leaves it to [Run] whether a controller bootstraps a dynamic quorum or joins it.

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/ensure"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
@@ -210,7 +211,7 @@ func TestRunTakesClusterIDFromDisk(t *testing.T) {
 	request, _ := newBroker(t, t.TempDir())
 	mustRun(t, request)
 
-	request.Format.ClusterID = ensure.Auto
+	request.Format.ClusterID = quorum.Auto
 	if got := mustRun(t, request).ClusterID; got != clusterID {
 		t.Errorf("ClusterID = %q, want %q", got, clusterID)
 	}

@@ -10,11 +10,15 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -83,11 +87,11 @@ func (r *Request) planFormatting(ctx context.Context, cluster *facts.Cluster) (p
 		return plannedFormatting{}, &decisionError{decision: decision}
 	}
 
-	if r.Format.ClusterID != Auto {
+	if r.Format.ClusterID != quorum.Auto {
 		req.ClusterID = cluster.ExpectedClusterID(stored)
 	}
 	if !r.IsClusterIDKnown {
-		if err := CheckNewClusterID(r.Env.Connector, req.Node, r.ExplicitClusterID()); err != nil {
+		if err := checkNewClusterID(r.Env.Connector, req.Node, r.ExplicitClusterID()); err != nil {
 			return plannedFormatting{}, err
 		}
 	}
@@ -194,4 +198,15 @@ func (in *Input) correctVersionFromLog(stored *facts.Node) kafkaversion.Result {
 		return detected // no known version supports the level
 	}
 	return fromDisk
+}
+
+// checkNewClusterID is like [format.CheckNewClusterID], but accepts the ID of a running cluster, which
+// can then still get new nodes. The controllers are queried only if the ID would otherwise be refused.
+func checkNewClusterID(connector online.Connector, node *config.Node, id string) error {
+	err := format.CheckNewClusterID(node, id)
+	hasID := func(other facts.ReportedClusterID) bool { return identity.SameCluster(other.ClusterID, id) }
+	if err != nil && slices.ContainsFunc(online.QueryClusterIDs(connector, node).Value, hasID) {
+		return nil
+	}
+	return err
 }

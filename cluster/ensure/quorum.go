@@ -19,17 +19,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Auto is the value of --quorum and --cluster-id that leaves the choice to ensure.
-const Auto = "auto"
-
 // usesAuto reports whether --quorum or --cluster-id is "auto".
 func (r *Request) usesAuto() bool {
-	return r.AutoQuorum || r.Format.ClusterID == Auto
+	return r.AutoQuorum || r.Format.ClusterID == quorum.Auto
 }
 
 // ExplicitClusterID returns the value of --cluster-id, or "" if that value is "auto".
 func (r *Request) ExplicitClusterID() string {
-	if r.Format.ClusterID == Auto {
+	if r.Format.ClusterID == quorum.Auto {
 		return ""
 	}
 	return r.Format.ClusterID
@@ -93,7 +90,7 @@ func (r *Request) resolveAuto(
 
 	newcomer := quorum.Newcomer{ID: node.NodeID, FirstVoter: r.FirstVoter, Until: r.FirstDeploymentUntil}
 	newcomer.ClusterID, newcomer.Blank = format.ReadClusterID(node)
-	if req.ClusterID != Auto {
+	if req.ClusterID != quorum.Auto {
 		newcomer.ClusterID = req.ClusterID
 	}
 	decision, err := r.decideBootstrap(ctx, cluster, node, newcomer)
@@ -205,7 +202,7 @@ func (e *decisionError) Error() string { return e.decision.Blockers[0].Message }
 // comes from the node's disk, which may be the wrong one.
 func (r *Request) askForClusterID(cluster *facts.Cluster) {
 	node := cluster.Nodes[0]
-	if r.Format.ClusterID == Auto && node.ClusterID() != "" && !quorum.IsOnlyController(node.Settings()) {
+	if r.Format.ClusterID == quorum.Auto && node.ClusterID() != "" && !quorum.IsOnlyController(node.Settings()) {
 		cluster.ReportedClusterIDs = online.QueryClusterIDs(r.Env.Connector, node.Settings())
 	}
 }

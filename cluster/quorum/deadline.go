@@ -2,6 +2,9 @@ package quorum
 
 import "time"
 
+// Auto is the value of --quorum and --cluster-id that leaves the choice to ensure.
+const Auto = "auto"
+
 // Past is the value of --first-deployment-until which states that the cluster already exists.
 const Past = "past"
 

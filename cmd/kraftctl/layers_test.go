@@ -38,6 +38,15 @@ var layers = [][]string{
 	{"internal"},
 }
 
+// mainJobs lists the folders in cmd/internal that implement the four main jobs. They must not reach
+// any of clusterLogic, even indirectly.
+var (
+	mainJobs = []string{
+		"command/formatting", "command/lint", "command/inspection", "command/cli", "output", "dropin",
+	}
+	clusterLogic = []string{"cluster/check", "cluster/ensure", "cluster/rescue"}
+)
+
 // findLayer returns the folder of a package and its index in layers, or -1 if it has no layer.
 func findLayer(pkg string) (folder string, index int) {
 	for folder = pkg; folder != "."; folder = path.Dir(folder) {
@@ -52,6 +61,7 @@ func findLayer(pkg string) (folder string, index int) {
 // TestLayers exempts tests, so that they can compare packages.
 func TestLayers(t *testing.T) {
 	const root = "../.."
+	importsByPackage := map[string][]string{}
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -61,12 +71,41 @@ func TestLayers(t *testing.T) {
 			return fs.SkipDir
 		}
 		if strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {
-			checkImports(t, name, readOwnImports(t, filepath.Join(root, name)))
+			imports := readOwnImports(t, filepath.Join(root, name))
+			checkImports(t, name, imports)
+			importsByPackage[path.Dir(name)] = append(importsByPackage[path.Dir(name)], imports...)
 		}
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+
+	for _, folder := range mainJobs {
+		checkReach(t, path.Join("cmd/internal", folder), importsByPackage)
+	}
+}
+
+// checkReach reports the shortest chain of imports from start to each package of clusterLogic.
+func checkReach(t *testing.T, start string, importsByPackage map[string][]string) {
+	t.Helper()
+	if _, exists := importsByPackage[start]; !exists {
+		t.Errorf("the package %s does not exist; correct mainJobs", start)
+	}
+
+	chains := map[string]string{start: start}
+	for queue := []string{start}; len(queue) > 0; queue = queue[1:] {
+		pkg := queue[0]
+		if folder, _ := findLayer(pkg); slices.Contains(clusterLogic, folder) {
+			t.Errorf("a main job reaches %s: %s", folder, chains[pkg])
+			continue
+		}
+		for _, imported := range importsByPackage[pkg] {
+			if chains[imported] == "" {
+				chains[imported] = chains[pkg] + " -> " + imported
+				queue = append(queue, imported)
+			}
+		}
 	}
 }
 

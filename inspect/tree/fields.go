@@ -87,7 +87,7 @@ func controllerFields(c *image.Controller) []Field {
 }
 
 // PartitionFields returns the fields of a partition. They must match those of partitionEncoder
-// in package investigate, which writes the same fields without allocating.
+// in package inspection, which writes the same fields without allocating.
 func PartitionFields(p *image.Partition) []Field {
 	fields := make([]Field, 0, 7) // six fixed fields, and usually the directories
 	fields = append(fields,

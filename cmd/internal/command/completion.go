@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -65,7 +65,7 @@ func flagCompletion(app *cli.App, flag *pflag.Flag) cobra.CompletionFunc {
 
 	switch flag.Name {
 	case "topic":
-		return investigate.CompleteTopic(app)
+		return inspection.CompleteTopic(app)
 	case "namespace":
 		return func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 			return offer(app.Opener.Kubernetes.NamespaceNames(), typed)

@@ -4,11 +4,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/formatting"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/lint"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/operate"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/precheck"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/restore"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/startup"
 )
 
 // The help lists commands in the order in which they are added, which is the order of use.
@@ -24,46 +25,49 @@ var commandGroups = []struct {
 	commands []constructor
 }{
 	{
-		title: "Set up:",
+		title: "Format:",
 		commands: []constructor{
-			setup.NewRandomUUID, setup.NewInit, setup.NewFormat, setup.NewInfo, setup.NewEnsure, setup.NewInstall,
-			setup.NewVersionMapping, setup.NewFeatureDependencies,
+			formatting.NewRandomUUID, formatting.NewFormat, formatting.NewInfo,
+			formatting.NewVersionMapping, formatting.NewFeatureDependencies,
+		},
+	},
+	{title: "Lint:", commands: []constructor{lint.NewValidate}},
+	{title: "Inspect:", commands: []constructor{newInspect, inspection.NewExport}},
+	{
+		title: "Start and upgrade nodes:",
+		commands: []constructor{
+			startup.NewInit, startup.NewEnsure, startup.NewPreflight, startup.NewInstall, startup.NewMigration,
 		},
 	},
 	{
-		title:    "Check:",
-		commands: []constructor{precheck.NewValidate, precheck.NewPreflight, precheck.NewExplain},
-	},
-	{
-		title: "Operate:",
+		title: "Diagnose and operate a cluster:",
 		commands: []constructor{
-			operate.NewStatus, operate.NewReady, operate.NewQuorum, operate.NewRestartOrder, operate.NewMigration,
+			operate.NewStatus, operate.NewDoctor, operate.NewExplain,
+			operate.NewReady, operate.NewQuorum, operate.NewRestartOrder,
 		},
 	},
-	{
-		title:    "Investigate:",
-		commands: []constructor{investigate.NewDoctor, investigate.NewInspect, investigate.NewExport},
-	},
-	{
-		title:    "Recover:",
-		commands: []constructor{restore.NewBackup, restore.NewRecover},
-	},
+	{title: "Back up and recover:", commands: []constructor{restore.NewBackup, restore.NewRecover}},
+}
+
+// newInspect returns the inspect command, which has one subcommand from another group.
+func newInspect(app *cli.App) *cobra.Command {
+	return inspection.NewInspect(app, operate.NewInspectImpact(app))
 }
 
 // frequentCommands lists the commands that scripts and health checks run often, and that
 // can finish in milliseconds. Building the whole command tree would be a large part of
 // their running time.
 var frequentCommands = map[string]constructor{
-	"doctor":      investigate.NewDoctor,
-	"ensure":      setup.NewEnsure,
-	"format":      setup.NewFormat,
-	"info":        setup.NewInfo,
-	"inspect":     investigate.NewInspect,
-	"preflight":   precheck.NewPreflight,
-	"random-uuid": setup.NewRandomUUID,
+	"doctor":      operate.NewDoctor,
+	"ensure":      startup.NewEnsure,
+	"format":      formatting.NewFormat,
+	"info":        formatting.NewInfo,
+	"inspect":     newInspect,
+	"preflight":   startup.NewPreflight,
+	"random-uuid": formatting.NewRandomUUID,
 	"ready":       operate.NewReady,
 	"status":      operate.NewStatus,
-	"validate":    precheck.NewValidate,
+	"validate":    lint.NewValidate,
 }
 
 // newRootFor returns a command tree that can run args. If args select one of

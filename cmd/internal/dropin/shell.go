@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -37,7 +37,7 @@ func (inv *invocation) shellCommand() *cobra.Command {
 		}
 
 		fmt.Fprintln(inv.Out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")
-		return investigate.RunShell(inv.App, session)
+		return inspection.RunShell(inv.App, session)
 	}
 	return cmd
 }

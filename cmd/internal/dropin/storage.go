@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/formatting"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -28,7 +28,7 @@ func (inv *invocation) storageCommand() *cobra.Command {
 	commands := []*cobra.Command{inv.infoCommand(), inv.formatCommand(), inv.randomUUIDCommand()}
 	if inv.release >= release.V4_0 {
 		commands = append(commands,
-			inv.lookupCommand(setup.VersionMapping()), inv.lookupCommand(setup.FeatureDependencies()))
+			inv.lookupCommand(formatting.VersionMapping()), inv.lookupCommand(formatting.FeatureDependencies()))
 	}
 	slices.SortFunc(commands, func(a, b *cobra.Command) int { return strings.Compare(a.Name(), b.Name()) })
 	root.AddCommand(commands...)
@@ -67,7 +67,7 @@ const formatName = "format"
 func (inv *invocation) formatCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: formatName, Short: "Format the log directories of a node."}
 	req := format.Request{Release: inv.release, Exact: true}
-	setup.RegisterRequest(cmd, &req)
+	formatting.RegisterRequest(cmd, &req)
 	cmd.Flags().BoolVarP(&req.IgnoreFormatted, "ignore-formatted", "g", false,
 		"skip directories that are already formatted instead of failing")
 
@@ -149,7 +149,7 @@ func (inv *invocation) randomUUIDCommand() *cobra.Command {
 
 // lookupCommand adapts version-mapping or feature-dependencies. If an argument is invalid,
 // the results for the preceding arguments are still printed.
-func (inv *invocation) lookupCommand(lookup setup.Lookup) *cobra.Command {
+func (inv *invocation) lookupCommand(lookup formatting.Lookup) *cobra.Command {
 	lookup.RunE = func(*cobra.Command, []string) error {
 		_, lines, lookupErr := lookup.Answer(inv.release)
 		printErr := inv.printLines(lines...)

@@ -4,12 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/loading"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate"
 )
 
 // Notes prints the notes and warnings of a library on standard error.
@@ -46,19 +41,4 @@ func (n Notes) WarningCount() int { return len(n.app.warnings) - n.app.adviceCou
 // WarnAbout prints an error as a warning; see [App.Warn].
 func (n Notes) WarnAbout(err error, consequence string) {
 	n.app.Warn(err, consequence)
-}
-
-// Diagnose prints what was not checked, and then the findings.
-func (n Notes) Diagnose(report finding.Report) {
-	renderer := output.Renderer{Verbose: n.app.IsVerbose()}
-	if danger, _ := report.GreatestDanger(); !renderer.Verbose && danger.Prohibits(finding.Start()) {
-		renderer.IsBrief = func(f finding.Finding) bool { return f.Severity < danger.Severity && canWait(f) }
-	}
-	fmt.Fprint(n.app.Err, renderer.NotChecked(report.NotChecked), renderer.Findings(report.Findings))
-}
-
-// canWait reports whether the advice of a warning would only distract from a refused start. The
-// evidence, which describes what a damaged log has lost, is still printed.
-func canWait(f finding.Finding) bool {
-	return check.HasRule(f, loading.Damage, &validate.DuplicateNodeID.Rule) && len(f.Procedures) == 0
 }

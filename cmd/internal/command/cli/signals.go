@@ -21,11 +21,11 @@ var signalHandlers atomic.Int32
 // Interruptible returns a context that is canceled by Ctrl-C or SIGTERM, so that work in
 // progress can be rolled back. Neither signal ends the process until stop is called.
 func Interruptible() (ctx context.Context, stop context.CancelFunc) {
-	return withInterrupt(context.Background())
+	return WithInterrupt(context.Background())
 }
 
-// withInterrupt is like [Interruptible], but derives the context from parent.
-func withInterrupt(parent context.Context) (ctx context.Context, stop context.CancelFunc) {
+// WithInterrupt is like [Interruptible], but derives the context from parent.
+func WithInterrupt(parent context.Context) (ctx context.Context, stop context.CancelFunc) {
 	signalHandlers.Add(1)
 	ctx, stopNotifying := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 

@@ -1,9 +1,10 @@
-// Package operate implements the commands that the help lists under "Operate": status, ready,
-// quorum, restart-order and migration.
+// Package operate implements the commands that the help lists under "Diagnose and operate a cluster":
+// status, doctor, explain, ready, quorum and restart-order. It also has "inspect impact", whose
+// prediction restart-order repeats for each node.
+//
+// The status and doctor commands read their arguments with package collect, and pass the facts to
+// cluster/check/health.
 //
 // The ready and quorum commands have a target, which is either a node's configuration file or
 // the address of a cluster. They connect to the target, and call package cluster/quorum.
-//
-// The restart-order command repeats the prediction of "inspect impact" for each node, so it
-// loads the cluster through package investigate.
 package operate

@@ -12,13 +12,13 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
 	"github.com/kraftctl/kraftctl/internal/encode"
 )
 
 // restartFlags holds the flags of the restart-order command.
 type restartFlags struct {
-	investigate.StateFlags
+	inspection.StateFlags
 	config   string // the file or address with the brokers' static settings
 	parallel bool   // restart several brokers of one rack at a time
 	next     bool   // print only the next node
@@ -71,7 +71,7 @@ node counts as restarted if it has registered with the active controller since t
 Before metadata.version 3.7, the restart of a dedicated controller cannot be detected, so the command
 exits with code 1. Restart those controllers yourself, and then list them in --skip.
 
-` + investigate.BrokerViewHelp + `
+` + inspection.BrokerViewHelp + `
 Only the metadata log shows which nodes have restarted, so --next always requires access to the
 controller listener and the ClusterAction permission on the cluster.
 
@@ -119,7 +119,7 @@ func NewRestartOrder(app *cli.App) *cobra.Command {
 	flags.Int32SliceVar(&opts.skip, "skip", nil, "node `IDs` that need no restart, such as 1,2,3")
 	flags.Lookup("skip").DefValue = "" // otherwise the help shows "(default [])"
 	flags.BoolVar(&opts.parallel, "parallel", false, "group the brokers of a rack into one step")
-	flags.StringVarP(&opts.config, "config", "c", "", investigate.BrokerConfigUsage)
+	flags.StringVarP(&opts.config, "config", "c", "", brokerConfigUsage)
 	app.RegisterRemote(flags)
 	app.RegisterHosts(flags)
 	app.DeclareFunc(cmd, opts.needs)
@@ -140,7 +140,7 @@ func (f *restartFlags) needs() source.Needs {
 // runRestartOrder prints all steps of a rolling restart, or only the next one. args are DIR and
 // an optional CONFIG.
 func runRestartOrder(app *cli.App, flags *pflag.FlagSet, args []string, opts restartFlags) error {
-	path, brokerConfig, err := investigate.SplitImpactArguments(args, opts.config)
+	path, brokerConfig, err := splitImpactArguments(args, opts.config)
 	if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func runRestartOrder(app *cli.App, flags *pflag.FlagSet, args []string, opts res
 		}
 		return printRestartOrder(app, cluster.Rolling(detail), impact.RollingText, origin)
 	}
-	return investigate.WithImpactCluster(app, path, brokerConfig, &opts.StateFlags, printOrder)
+	return withImpactCluster(app, path, brokerConfig, &opts.StateFlags, printOrder)
 }
 
 // printNextRestart prints the next node to restart in the cluster at address.

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -157,7 +157,7 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 			r.progress.Initial = img
 			return nil
 		}
-		err := investigate.WithState(r.app, r.address, &investigate.StateFlags{Request: atStart}, keep)
+		err := inspection.WithState(r.app, r.address, &inspection.StateFlags{Request: atStart}, keep)
 		if tooEarly, ok := errors.AsType[*source.TooEarlyError](err); ok {
 			return nil, cli.UsageError(fmt.Errorf("cannot tell which nodes have restarted: %w", tooEarly),
 				"pass the current time as --from, and list the nodes that you have already restarted in --skip")
@@ -171,20 +171,20 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 		next, err = r.evaluate(loader, img)
 		return err
 	}
-	err = investigate.WithState(r.app, r.address, &investigate.StateFlags{}, evaluate)
+	err = inspection.WithState(r.app, r.address, &inspection.StateFlags{}, evaluate)
 	return next, err
 }
 
 // evaluate combines the metadata in img with the live status of the quorum to select the next
 // step. It saves img as r.current.
 func (r *rollingRestart) evaluate(loader *replay.Loader, img *image.Image) (*impact.Next, error) {
-	cluster, err := investigate.NewImpactCluster(loader, img, r.config)
+	cluster, err := newImpactCluster(loader, img, r.config)
 	if err != nil {
 		return nil, err
 	}
 	r.current = img
 
-	live, err := investigate.AddLiveStatus(r.app, r.address, cluster)
+	live, err := addLiveStatus(r.app, r.address, cluster)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ const (
 
 // statusOptions holds the flags of the status command.
 type statusOptions struct {
-	cli.ClusterFlags
+	clusterFlags
 	watch bool
 	wait  time.Duration
 }
@@ -205,7 +205,7 @@ func (o *statusOptions) print(
 	app *cli.App, previous, summary *status.Summary, doctor finding.Command, isLast bool,
 ) error {
 	writeOverview := func(out io.Writer) error {
-		return cli.Text(app.VerboseRenderer().Status(summary, app.Now(), doctor, app.TableWidth()))(out)
+		return cli.Text(formatOverview(app.VerboseRenderer(), summary, app.Now(), doctor, app.TableWidth()))(out)
 	}
 
 	switch {

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/startup"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -109,7 +110,7 @@ func (f *backupFlags) newRequest(app *cli.App, configs []string, overrides []con
 	if err != nil {
 		return request, err
 	}
-	request.Version = collect.ResolveVersion(cli.DetectedVersion(detected), source.SetOf(files...), overrides)
+	request.Version = collect.ResolveVersion(startup.DetectedVersion(detected), source.SetOf(files...), overrides)
 	if len(files) == 0 {
 		return request, nil
 	}

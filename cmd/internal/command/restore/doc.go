@@ -1,5 +1,5 @@
-// Package restore implements the commands that the help lists under "Recover": backup and
-// recover. It also has the hidden command that kraftctl runs on other hosts and in pods.
+// Package restore implements the commands that the help lists under "Back up and recover": backup
+// and recover. It also has the hidden command that kraftctl runs on other hosts and in pods.
 //
 // Each command parses its flags, opens its inputs through package cli, and prints the
 // result. The decisions are made by the packages in cluster/rescue.

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/rescue/install"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/startup"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -147,7 +148,9 @@ func (o *recoverOptions) save(plan *recovery.Plan) error {
 
 // installEnv returns the environment for package install.
 func installEnv(app *cli.App) install.Env {
-	return install.Env{Opener: app.Opener, Ensure: app.EnsureEnv(), Allow: app.AllowedTokens(nil), Notes: app.Notes()}
+	return install.Env{
+		Opener: app.Opener, Ensure: startup.EnsureEnv(app), Allow: startup.AllowedTokens(app, nil), Notes: app.Notes(),
+	}
 }
 
 // accessFlags returns the flags of cmd with which another command can reach the same nodes.

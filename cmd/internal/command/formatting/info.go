@@ -1,0 +1,203 @@
+package formatting
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// infoJSON is the JSON report of the info command.
+type infoJSON struct {
+	Version      int                 `json:"version"`
+	KafkaVersion string              `json:"kafkaVersion"`
+	NodeID       int32               `json:"nodeId"`
+	Directories  []infoDirectoryJSON `json:"directories"`
+	Problems     []string            `json:"problems"` // as reported by kafka-storage info
+	Warnings     []string            `json:"warnings"` // further reasons why the node would not start
+}
+
+// infoDirectoryJSON describes one log directory and its meta.properties.
+type infoDirectoryJSON struct {
+	Path        string  `json:"directory"`
+	State       string  `json:"state"`
+	Reason      string  `json:"reason,omitempty"` // why the directory is unreadable
+	Format      *int    `json:"metaPropertiesVersion,omitempty"`
+	ClusterID   *string `json:"clusterId,omitempty"`
+	NodeID      *int32  `json:"nodeId,omitempty"`
+	DirectoryID string  `json:"directoryId,omitempty"`
+}
+
+// NewInfo returns the info command.
+func NewInfo(app *cli.App) *cobra.Command {
+	opts := &cli.ConfigOptions{}
+	var paths []string // the arguments and the value of --config
+	cmd := &cobra.Command{
+		Use:   "info FILE|DIR...",
+		Short: "Show which cluster and node a log directory belongs to",
+		Long: `Show the cluster ID and node ID of a node's log directories, and report any problems. Use this
+command to check whether a node is formatted.
+
+Pass a node's configuration file (FILE) to check all of its log directories, or pass log
+directories (DIR). DIR can also be an archive, or ssh://HOST/PATH (see 'kraftctl help ssh').
+
+With FILE, the standard output is the same as that of 'kafka-storage info'. kraftctl also detects
+additional problems, such as a mismatched node ID, and prints them as warnings on standard error.
+
+The command does not check the metadata log for corruption. To do that, run 'kraftctl inspect verify'.
+
+Exit codes:
+  0  all directories are formatted
+  1  a directory is missing, unformatted or inconsistent
+  2  invalid configuration
+  4  a file could not be read`,
+		Example: `  kraftctl info /etc/kafka/server.properties
+  kraftctl info /var/lib/kafka
+  kraftctl info server.properties --output json | jq -r '.directories[].clusterId'`,
+		RunE: func(_ *cobra.Command, args []string) error {
+			if len(paths) > 1 {
+				_, logs, err := app.Opener.OpenLogs(paths, source.AllLogDirs)
+				if err != nil {
+					return err
+				}
+				return printLogDirs(app, logs)
+			}
+
+			// A directory or an archive has no configuration to check, so it is only summarized.
+			logs, err := app.Opener.OpenLogDirs(opts.File)
+			if err != nil {
+				return err
+			}
+			if len(logs) > 0 {
+				return printLogDirs(app, logs)
+			}
+
+			detected, err := detectVersion(app, opts)
+			if err != nil {
+				return err
+			}
+			app.NoteAssumedVersion(detected)
+			node, err := opts.Node(app, detected.Release)
+			if err != nil {
+				return err
+			}
+			return runInfo(app, node)
+		},
+	}
+	opts.Register(cmd)
+	cmd.Args = cobra.ArbitraryArgs
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if opts.File != "" {
+			args = append([]string{opts.File}, args...)
+		}
+		paths = args
+		if !cmd.Flags().Changed("set") { // an override can move the log directories
+			paths = app.Opener.WithoutRepeatedNodes(args)
+		}
+
+		// The report on a configuration has another format, and a verdict.
+		_, configs := source.SplitNodeConfigs(paths)
+		switch {
+		case len(paths) == 0:
+			return nil // cobra reports the missing flag
+		case len(configs) > 1:
+			return source.MultipleConfigsError(configs)
+		case len(configs) == 1 && len(paths) > 1:
+			return cli.UsageError(fmt.Errorf("cannot combine %s with other paths", configs[0]),
+				"pass either one configuration file or log directories")
+		}
+		return cmd.Flags().Set("config", paths[0])
+	}
+	app.RegisterOutput(cmd)
+	app.RegisterHosts(cmd.Flags())
+	return cmd
+}
+
+// runInfo reports on the log directories of node. The exit code is 1 if kafka-storage info
+// would report a problem.
+func runInfo(app *cli.App, node *config.Node) error {
+	dirs := node.Directories()
+	ensemble := format.LoadDirectories(node.Disk, dirs)
+	for _, dir := range ensemble {
+		// kafka-storage would misreport such a directory as not formatted.
+		if errors.Is(dir.Err, fs.ErrPermission) {
+			return &cli.ExitError{Code: cli.ExitFailure, Err: dir.Err}
+		}
+	}
+
+	hasRoles := node.Roles != config.Roles{}
+	info, err := metaprops.Inspect(node.Disk, node.Release, hasRoles, dirs)
+	if err != nil {
+		return err
+	}
+	warnings := startupWarnings(node, ensemble, info)
+
+	report := infoJSON{
+		Version:      1,
+		KafkaVersion: node.Release.String(),
+		NodeID:       node.NodeID,
+		Directories:  []infoDirectoryJSON{},
+		Problems:     append([]string{}, info.Problems...),
+		Warnings:     append([]string{}, warnings...),
+	}
+	for _, dir := range ensemble {
+		report.Directories = append(report.Directories, newInfoDirectoryJSON(dir))
+	}
+
+	// The JSON report includes the warnings, so they are printed only with the text output.
+	err = app.Print(report, func(out io.Writer) error {
+		warn(app, warnings...)
+		_, err := fmt.Fprint(out, text.Escaped(info).Text())
+		return err
+	})
+	return cli.Verdict(err, len(info.Problems) == 0)
+}
+
+// startupWarnings returns the problems that would keep the node from starting, but that
+// kafka-storage info does not report.
+func startupWarnings(node *config.Node, ensemble metaprops.Ensemble, info *metaprops.Info) []string {
+	if len(info.Problems) > 0 {
+		return nil
+	}
+
+	// The cluster ID of the first formatted directory is expected in all others.
+	isFormatted := func(dir metaprops.Directory) bool { return dir.State == metaprops.Formatted }
+	formatted, found := sliceutil.Find(ensemble, isFormatted)
+	if !found {
+		return nil
+	}
+	if err := ensemble.Verify(formatted.Properties.ClusterID, node.NodeID); err != nil {
+		return []string{err.Error() + "; the node will fail to start"}
+	}
+	return nil
+}
+
+// newInfoDirectoryJSON describes dir. It omits the IDs that meta.properties does not have.
+func newInfoDirectoryJSON(dir metaprops.Directory) infoDirectoryJSON {
+	report := infoDirectoryJSON{Path: dir.Path, State: dir.State.String()}
+	properties := dir.Properties
+	switch dir.State {
+	case metaprops.Unreadable:
+		report.Reason = dir.Err.Error()
+	case metaprops.Formatted:
+		report.Format = &properties.Version
+		if !properties.NoClusterID {
+			report.ClusterID = &properties.ClusterID
+		}
+		if !properties.NoNodeID {
+			report.NodeID = &properties.NodeID
+		}
+		report.DirectoryID = properties.Directory()
+	}
+	return report
+}

@@ -1,0 +1,107 @@
+package inspection
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
+	"github.com/kraftctl/kraftctl/inspect/load"
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// verifyFlags holds the flags of inspect verify.
+type verifyFlags struct {
+	quiet  bool // omit valid files from the text report, and hide the progress
+	replay bool // also check that the records and snapshots of each log are consistent
+}
+
+// newInspectVerify returns the "inspect verify" command.
+func newInspectVerify(app *cli.App) *cobra.Command {
+	var flags verifyFlags
+	cmd := &cobra.Command{
+		Use:     "verify PATH...",
+		Aliases: []string{"fsck"},
+		Short:   "Check metadata logs and snapshots for corruption",
+		Long: `Check a node's metadata log for corruption. PATH is a log directory, a segment or snapshot file, or
+an archive.
+
+The command checks every batch, record, index and snapshot, as well as related files such as
+meta.properties and quorum-state. For each problem, the report shows which data is lost and what
+Kafka will do at startup. Unless Kafka skips or repairs the damage, the report ends with the
+'kraftctl doctor' command that prints the fix.
+
+The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
+		Example: `  kraftctl inspect verify /var/lib/kafka
+  kraftctl inspect verify backup.tar.gz --output json`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			return runVerify(app, args, flags)
+		},
+	}
+	app.RegisterOutput(cmd)
+	cmd.Flags().BoolVar(&flags.replay, "replay", false,
+		"also replay the log to find inconsistent records and snapshots")
+	cmd.Flags().BoolVarP(&flags.quiet, "quiet", "q", false, "list only files with problems, and hide progress")
+	app.Declare(cmd, source.NeedsAllCopies)
+	return cmd
+}
+
+// runVerify checks the files at paths and prints the report. The exit code is 1 if a file is
+// corrupt or, with --replay, if a log is inconsistent.
+func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
+	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
+	if err != nil {
+		return err
+	}
+	if flags.quiet {
+		app.Progress.Stop()
+	}
+
+	report := verify.NewReport()
+	var allLogs []*metalog.Log
+	for _, target := range targets.List {
+		allLogs = append(allLogs, target.EnclosingLogs()...)
+
+		if target.File != "" {
+			result, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
+			if err != nil {
+				return err
+			}
+			load.Describe(result)
+			report.Add(result)
+		}
+		for _, log := range target.Logs {
+			report.Add(load.Verify(log))
+			if !flags.replay {
+				continue
+			}
+			if err := report.Replay(log); err != nil {
+				return err
+			}
+		}
+	}
+
+	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 || r.Error != "" }
+	isHealthy := report.Valid && !slices.ContainsFunc(report.Replays, hasProblems)
+
+	// The search for another distribution reads the logs again, so it needs a reason.
+	var unsupported error
+	if !isHealthy || report.Extensions().Has(metalog.DistributionFeature) {
+		unsupported = distribution.CheckLogs(allLogs...)
+	}
+	if unsupported != nil {
+		report.KeepOnlyBatchProblems()
+	}
+
+	output := report.Text(flags.quiet)
+	if !isHealthy && unsupported == nil && slices.ContainsFunc(allLogs, needsRepair) {
+		output += suggestDoctor(app, paths, targets.List)
+	}
+	err = app.Print(report, cli.Text(output))
+	return cli.Verdict(cmp.Or(err, unsupported), isHealthy)
+}

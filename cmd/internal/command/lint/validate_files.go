@@ -1,0 +1,79 @@
+package lint
+
+// This file decides which files "kraftctl validate" can read and write. The command often
+// runs in CI on a pull request, whose author must not gain access to anything else.
+
+import (
+	"errors"
+	"path/filepath"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// fileSystem is [fsx.Confined], or [fsx.OS] if the user passed --resolve-references.
+type fileSystem interface {
+	fsx.Reader
+
+	// ReadConfig returns the content of a file and the authority of whoever can write it.
+	ReadConfig(name string) ([]byte, fsx.Authority, error)
+
+	// Resolve returns the path at which a file is to be replaced.
+	Resolve(name string) (string, error)
+}
+
+// filesUnder returns the file system for the given arguments; see [validate.Confine]. The
+// files in alsoReadable are added without their directories.
+func (o *validateOptions) filesUnder(paths []string, alsoReadable ...string) (fileSystem, error) {
+	if o.resolve {
+		return fsx.OS{}, nil
+	}
+
+	confined, err := validate.Confine(paths)
+	if err != nil {
+		return nil, cli.UsageError(err, "")
+	}
+	for _, name := range alsoReadable {
+		if err := confined.AllowFile(name); err != nil {
+			return nil, err
+		}
+	}
+	return confined, nil
+}
+
+// settingsInPaths returns the settings file in the directory of the paths. It returns "" if there
+// is none, or if the working directory has one, which takes precedence.
+func settingsInPaths(files fileSystem, paths []string) string {
+	if _, err := (fsx.OS{}).Stat(validate.SettingsName); err == nil {
+		return ""
+	}
+
+	name := filepath.Join(validate.CommonDir(files, paths), validate.SettingsName)
+	if info, err := files.Stat(name); err != nil || !info.Mode().IsRegular() {
+		return ""
+	}
+	return name
+}
+
+// loadSettings reads the file that --settings names, or the one in the working directory. It
+// ignores the latter if it is a link to another place, and adds a note to found.
+func (o *validateOptions) loadSettings() (settings *validate.Settings, notes []string, err error) {
+	isNamed := o.settingsFile != ""
+	path := "."
+	if isNamed {
+		path = o.settingsFile
+	}
+	files, err := o.filesUnder([]string{path})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	settings, err = cli.LoadSettings(files, o.settingsFile)
+	if !isNamed && errors.Is(err, fsx.ErrOutside) {
+		notes = append(notes, validate.SettingsName+" was ignored, because it is a symbolic link that "+
+			"leads out of the working directory; to use the file, pass its target with --settings")
+		return nil, notes, nil
+	}
+	return settings, nil, err
+}

@@ -1,0 +1,230 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/verdict"
+	"github.com/kraftctl/kraftctl/cluster/collect"
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+)
+
+// helperStartTimeout limits the wait for the helper container in which kraftctl reads a
+// pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
+const helperStartTimeout = 15 * time.Second
+
+// doctorOptions holds the flags of the doctor command.
+type doctorOptions struct {
+	clusterFlags
+	html cli.HTMLFile
+}
+
+// NewDoctor returns the doctor command.
+func NewDoctor(app *cli.App) *cobra.Command {
+	var o doctorOptions
+	cmd := &cobra.Command{
+		Use:     "doctor [FILE | PATH | kafka://HOST:PORT | k8s://NAMESPACE/NAME]...",
+		Aliases: []string{"diagnose"},
+		Short:   "Find out why a node or cluster is not working",
+		Long: `Find out why a node or cluster is not working. The command lists the problems that it finds
+in the order in which to fix them, and shows the evidence and a suggested fix for each. It does not
+change anything.
+
+Pass any combination of these arguments. The more you pass, the more doctor can cross-check.
+  FILE               the server.properties of a node on this machine. doctor also checks that
+                     node's log directories, certificates, server log, process and cluster.
+  PATH               a directory of configuration files, a log directory, an archive of a log
+                     directory, or a server log such as server.log
+  ssh://HOST/PATH    the disks of a node on another host (see 'kraftctl help ssh'); you can also
+                     pass an archive from 'kraftctl backup'. If the node is running, doctor also
+                     queries its controllers from this machine.
+  kafka://HOST:PORT  a broker or a controller of a running cluster. If doctor cannot read the
+                     metadata log, it uses the broker's metadata and lists what that lacks.
+  k8s://NAMESPACE/NAME
+                     a StatefulSet, pod or Strimzi cluster. doctor checks the pods' specification,
+                     state, logs and volumes, and queries the controllers that are running (see
+                     'kraftctl help kubernetes').
+
+Without arguments, doctor uses $KRAFTCTL_ADDRESS (see 'kraftctl help environment'). If that is not
+set, doctor looks for a running Kafka process on this machine, and then for a configuration file in
+the standard locations.
+
+doctor cannot see the --override options of a stopped node. If you start Kafka with --override,
+pass the same settings with --set.
+
+doctor checks for:
+  - configuration errors
+  - dynamic configs that a broker has rejected
+  - deleted dynamic configs that a broker still uses
+  - problems that would prevent a node from starting
+  - replicas on disk that do not match the cluster metadata
+  - nodes that are not ready, and problems with the controller quorum or partition availability
+  - broker disks that are nearly full or offline
+  - hanging or old transactions
+  - expired certificates that a listener still serves
+  - ACLs that lock out the brokers
+  - elections, fencing and ISR changes that keep recurring
+  - unclean elections
+  - errors in server logs, and warnings, rebalances or denied requests that keep recurring
+
+doctor warns about the events of the last hour, and does not guess which change caused a fault. If it
+has read a metadata log, it prints a 'kraftctl inspect timeline' command that lists the changes and
+other events of the last day.
+
+The findings have a fixed order: recognized errors in files and logs, nodes that are down, the quorum,
+partitions, and history. The last line repeats the first finding. Use --verbose to see every fix, and
+the reason for each check that could not run.
+
+With --html FILE, doctor also writes a self-contained web page for a ticket. The page has the verdict,
+the findings, the nodes, a comparison of their metadata logs, and the timeline around the incident.
+Secrets are masked.
+
+Exit codes:
+  0  no problems were found
+  1  problems were found, or the cluster is degraded
+  2  invalid arguments, or the verdict is unknown because a request or a read failed`,
+		Example: `  kraftctl doctor
+  kraftctl doctor /etc/kafka/server.properties
+  kraftctl doctor configs/ kafka://broker1:9092
+  kraftctl doctor k8s://prod/kafka --html incident.html
+  kraftctl doctor server.properties /var/log/kafka/server.log`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), app, args)
+		},
+	}
+	o.Register(app, cmd)
+	o.html.Register(cmd, "an incident report")
+	return cmd
+}
+
+// run examines everything that args refer to, and prints the diagnosis.
+func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) error {
+	if err := o.html.Check(); err != nil {
+		return err
+	}
+
+	app.Opener.Kubernetes.StartTimeout = helperStartTimeout
+	set, err := o.Open(ctx, app, source.Args{Names: args})
+	if err != nil {
+		return err
+	}
+	needs, err := o.Needs(app, set, health.Checks().Needs())
+	if err != nil {
+		return err
+	}
+
+	// Most allocations are cluster metadata that stays in use, so frequent garbage
+	// collection would free little. The replicas in archives are different: the checks create
+	// garbage for each of them, and the collector does not have to scan their packed lists.
+	// A leader's log is different too: every response and every replay leaves megabytes of garbage.
+	hasArchives := slices.ContainsFunc(set.Nodes, func(node *source.Node) bool { return node.Collection != nil })
+	mayFetchLog := len(set.Clusters) > 0 || len(set.Configs()) > 0
+	tuneGC := app.CollectLessOften
+	if hasArchives || mayFetchLog {
+		const gcPercent = 30
+		tuneGC = func() func() { return app.CollectAt(gcPercent) }
+	}
+	restoreGC := tuneGC()
+	defer restoreGC()
+
+	// The state, the recent changes, the second look and the page all read the leader's log.
+	app.Opener.KeepDownloads()
+	facts, diagnosis := diagnose(ctx, app, set, needs)
+	check.CompleteCommands(diagnosis.Findings, set.ConfigNames(), needs.Overrides)
+	if !diagnosis.Timeline.IsZero() {
+		diagnosis.Timeline = diagnosis.Timeline.With(connectionFlags(app)...)
+	}
+	return o.report(app, facts, diagnosis)
+}
+
+// connectionFlags returns the connection flags that the user has passed, followed by flags for the
+// settings that came from elsewhere, such as a saved cluster.
+func connectionFlags(app *cli.App) []string {
+	flags := slices.Clone(app.ConnectionArguments)
+	for nameAndValue := range slices.Chunk(app.Opener.AccessFlags(), 2) {
+		if !slices.Contains(app.ConnectionArguments, nameAndValue[0]) {
+			flags = append(flags, nameAndValue...)
+		}
+	}
+	return flags
+}
+
+// diagnose collects the facts about set, and runs the checks on them.
+func diagnose(
+	ctx context.Context, app *cli.App, set *source.Set, needs collect.Needs,
+) (*collect.Result, *health.Diagnosis) {
+	endCollecting := app.Progress.Begin("Examining the nodes")
+	facts := collect.Collect(ctx, set, needs)
+	endCollecting()
+
+	endChecking := app.Progress.Begin("Running the checks")
+	defer endChecking()
+	diagnosis := health.Diagnose(facts.Clusters)
+
+	// Some findings may only reflect a change that is in progress. Querying the running
+	// clusters again shows whether they persist.
+	if diagnosis.NeedsSecondLook {
+		facts.LookAgain(ctx)
+		diagnosis = health.Diagnose(facts.Clusters)
+	}
+	return facts, diagnosis
+}
+
+// report prints the diagnosis, writes the page if --html asks for one, and returns an error that
+// carries the exit code.
+func (o *doctorOptions) report(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) error {
+	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 && diagnosis.Scope != health.OfRunningCluster {
+		return nothingCheckedError(diagnosis)
+	}
+
+	// The diagnosis comes first, because reading the logs for the page takes time.
+	if !o.html.IsStdout() {
+		if err := app.Print(diagnosis, func(io.Writer) error { return printDiagnosis(app, diagnosis) }); err != nil {
+			return err
+		}
+	}
+	if o.html.IsRequested() {
+		page, err := newPage(app, facts, diagnosis)
+		if err != nil {
+			return err
+		}
+		const hasSecrets = false
+		if err := o.html.Write(app, hasSecrets, page.WriteHTML); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case diagnosis.Problems() > 0 || diagnosis.HasProblems():
+		return &cli.ExitError{Code: cli.ExitFindings}
+	case diagnosis.Verdict == verdict.Unknown:
+		return &cli.ExitError{
+			Code: cli.ExitUsage,
+			Err:  errors.New("some required checks could not run"),
+			Hint: `fix the causes that the report lists under "not checked", then run the command again`,
+		}
+	default:
+		return nil
+	}
+}
+
+// nothingCheckedError returns the error for a run in which every check was skipped.
+func nothingCheckedError(diagnosis *health.Diagnosis) error {
+	err := &cli.ExitError{
+		Code: cli.ExitUsage,
+		Err:  errors.New("none of the checks could run"),
+		Hint: source.ArgsHint,
+	}
+	for _, skipped := range diagnosis.NotChecked {
+		err.Details = append(err.Details, skipped.What+": "+skipped.Because)
+	}
+	return err
+}

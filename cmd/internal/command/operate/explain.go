@@ -1,0 +1,234 @@
+package operate
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cluster/explain"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const (
+	minTailBytes       = 4 << 20 // how much of the end of standard input is kept
+	maxSimilarMessages = 3       // how many Kafka messages a hint suggests
+	maxSearchResults   = 5       // how many messages or rules are explained for keywords
+	maxQuotedInput     = 160     // how much of the input an error message repeats
+)
+
+// NewExplain returns the "kraftctl explain" command.
+func NewExplain(app *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "explain RULE | TEXT... | FILE... | -",
+		Short: "Explain a Kafka error message or a kraftctl rule",
+		Long: `Explain a Kafka error message or a kraftctl rule. Pass one of these:
+  TEXT  lines from a Kafka log, a stack trace, or part of an error message; also the name of an
+        exception, an error code, or up to three keywords
+  FILE  a server log
+  -     text or a server log, read from standard input
+  RULE  the name of one of kraftctl's checks. Commands such as 'kraftctl validate' print this name
+        in brackets after each problem, as in [voters-differ].
+
+For each Kafka message that it recognizes, the command prints the cause, the fix, and the rules that
+detect the problem before a node starts. In a log, it explains only the entries that doctor reports:
+the error that stopped the node, or the problems that remain at the end of the log. It also
+recognizes the errors of the start scripts in the apache/kafka, Confluent and Bitnami images.
+
+Exit codes:
+  0  the message or rule was explained, or the log shows no current problem
+  1  no known message or rule matches`,
+		Example: `  kraftctl explain voters-differ
+  kraftctl explain InconsistentClusterIdException
+  kraftctl explain open files
+  kraftctl explain "No security protocol defined for listener CONTROLLER"
+  kraftctl explain "java.lang.RuntimeException: Stored node id 1 doesn't match previous node id 2 in /d/meta.properties"
+  kraftctl explain /var/log/kafka/server.log
+  tail -n 50 server.log | kraftctl explain -`,
+		Args: cobra.MinimumNArgs(1),
+		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+			return ruleNames(), cobra.ShellCompDirectiveDefault
+		},
+		RunE: func(_ *cobra.Command, args []string) error {
+			inputs, err := readExplainInputs(app, args)
+			if err != nil {
+				return err
+			}
+			return explainInputs(app, inputs)
+		},
+	}
+	app.RegisterOutput(cmd)
+	return cmd
+}
+
+// readExplainInputs returns standard input for "-", the content of each argument if all are files,
+// or else the arguments as one text.
+func readExplainInputs(app *cli.App, args []string) ([]string, error) {
+	joined := strings.Join(args, " ")
+	if joined == "-" {
+		app.Progress.Stop() // a progress indicator would disturb a user who is pasting text
+		pasted, err := readEnd(app.In)
+		if err != nil {
+			return nil, &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}
+		}
+		return []string{pasted}, nil
+	}
+
+	if _, isRule := finding.Lookup(joined); isRule {
+		return []string{joined}, nil
+	}
+	return source.ReadMessages(args)
+}
+
+// readEnd returns at least the last minTailBytes of a stream. The end of a log shows the node's state.
+func readEnd(in io.Reader) (string, error) {
+	var previous []byte
+	for {
+		chunk, err := io.ReadAll(io.LimitReader(in, minTailBytes))
+		if err != nil || len(chunk) < minTailBytes {
+			return string(previous) + string(chunk), err
+		}
+		previous = chunk
+	}
+}
+
+// explainInputs prints the rule that the input names, or the Kafka messages that the inputs contain.
+func explainInputs(app *cli.App, inputs []string) error {
+	whole := strings.TrimSpace(strings.Join(inputs, "\n"))
+	if whole == "" {
+		return cli.UsageError(errors.New("no text to explain"), "pass a rule name or a Kafka error message")
+	}
+
+	explanation := output.Explanation{Version: 1}
+	var unknown []string
+	if rule, ok := finding.Lookup(strings.ToLower(whole)); ok {
+		explanation.Rules = append(explanation.Rules, output.NewRuleInfo(rule))
+	} else {
+		explanation.Messages, unknown = findMessages(inputs)
+	}
+
+	omitted := 0
+	if explanation.IsEmpty() && len(unknown) > 0 {
+		if explanation, omitted = search(whole); explanation.IsEmpty() {
+			return &cli.ExitError{Code: cli.ExitFindings, Err: noMatchError(unknown[0]), Hint: noMatchHint(unknown[0])}
+		}
+		unknown = nil
+	}
+
+	err := app.Print(&explanation, func(io.Writer) error {
+		return explanation.Text(app.Out, output.Colored(app.Out, app.LookupEnv))
+	})
+	for _, entry := range unknown {
+		app.Logf("kraftctl: note: %s\n", noMatchError(entry).Error())
+	}
+	if omitted > 0 {
+		app.Logf("kraftctl: note: omitted %s; add a keyword, or paste the complete log line\n",
+			text.Count(omitted, "more match"))
+	}
+	return err
+}
+
+// findMessages returns the explanations for the inputs, and the texts that have no explanation.
+// Both are empty for logs that show no problem.
+func findMessages(inputs []string) (messages []*explain.Message, unknown []string) {
+	for _, input := range inputs {
+		found, unexplained := explainLog(input)
+
+		// The user has selected the messages of an excerpt, so even the harmless ones are explained.
+		if len(found) == 0 && explain.IsExcerpt(input) {
+			unexplained = nil
+			if found = explain.Explain(input); len(found) == 0 {
+				unexplained = []string{strings.TrimSpace(input)}
+			}
+		}
+		messages = append(messages, found...)
+		unknown = append(unknown, unexplained...)
+	}
+
+	sameCause := sliceutil.GroupBy(messages, func(m *explain.Message) string { return m.Cause })
+	return sliceutil.Map(sameCause, func(group []*explain.Message) *explain.Message { return group[0] }), unknown
+}
+
+// explainLog explains the entries of a log that doctor reports. A single line is not a log.
+func explainLog(log string) (messages []*explain.Message, unknown []string) {
+	if !strings.Contains(strings.TrimSpace(log), "\n") {
+		return nil, nil
+	}
+
+	const idle = 0 // the log may be a copy, so its age means nothing
+	blames, _ := explain.ReadLog(log, remote.ClientID)
+	for _, recurrence := range explain.ReadRecurrences(log, idle, remote.ClientID) {
+		blames = append(blames, recurrence.Blame)
+	}
+	blames = append(blames, explain.ReadLastingFaults(log, idle, remote.ClientID)...)
+	slices.SortStableFunc(blames, func(a, b explain.Blame) int { return sliceutil.CompareTrueFirst(a.Fatal, b.Fatal) })
+
+	for _, blame := range blames {
+		if message := blame.Explanation(); message != nil {
+			messages = append(messages, message)
+		} else {
+			unknown = append(unknown, blame.Quote)
+		}
+	}
+	return messages, unknown
+}
+
+func noMatchError(input string) error {
+	quoted := text.Truncate(release.HideSecrets(input), maxQuotedInput)
+	return fmt.Errorf("%q does not match a rule or a known Kafka error message", quoted)
+}
+
+// search explains the first Kafka messages for an exception name or keywords, or else the first
+// rules whose names, or failing that descriptions, contain the keywords. It also returns the number
+// of further matches.
+func search(query string) (explanation output.Explanation, omitted int) {
+	explanation.Version = 1
+	if messages := explain.Search(query); len(messages) > 0 {
+		explanation.Messages = messages[:min(len(messages), maxSearchResults)]
+		return explanation, len(messages) - len(explanation.Messages)
+	}
+
+	keywords := explain.Keywords(query)
+	hasKeywords := func(r *finding.Rule) bool { return explain.HasKeywords(r.Slug, keywords) }
+	rules := sliceutil.Filter(finding.Rules(), hasKeywords)
+	if len(rules) == 0 {
+		rules = sliceutil.Filter(finding.Rules(), func(r *finding.Rule) bool {
+			return explain.HasKeywords(r.What+" "+r.Why, keywords)
+		})
+	}
+	explanation.Rules = sliceutil.Map(rules[:min(len(rules), maxSearchResults)], output.NewRuleInfo)
+	return explanation, len(rules) - len(explanation.Rules)
+}
+
+// noMatchHint returns the hint for input that matches nothing. It suggests similar rules or
+// Kafka messages, if there are any.
+func noMatchHint(input string) string {
+	isSingleWord := !strings.ContainsAny(input, " \n")
+	if isSingleWord {
+		if names := text.Closest(strings.ToLower(input), ruleNames()); len(names) > 0 {
+			return "similar rules: " + strings.Join(names, ", ")
+		}
+	}
+
+	if similar := explain.Closest(input, maxSimilarMessages); len(similar) > 0 {
+		quoted := text.FormatEach(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
+		return "did you mean " + text.Or(quoted) + "?"
+	}
+	return "paste the unmodified log line, or run 'kraftctl validate' on the " +
+		"configuration files of all nodes"
+}
+
+// ruleNames returns the names of all rules, such as "voters-differ".
+func ruleNames() []string {
+	return text.FormatEach(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
+}

@@ -1,0 +1,277 @@
+package startup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cluster/ensure"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/formatting"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+const ensureHelp = `Format a node's log directories if they are not formatted yet, and check that starting Kafka will
+not destroy data. Run this command before every start of Kafka, for example in an init container.
+
+In a container that is configured with KAFKA_* variables, pass --from-env instead of FILE and
+CLUSTER_ID (see 'kraftctl help images').
+
+A directory that has a meta.properties file is never changed. If a directory has data but has lost
+that file, ensure recreates the file and keeps the data. If the data includes metadata records, the
+quorum leader must have their history, unless the node is the only controller (see
+'kraftctl help lost-meta-properties').
+
+To format a directory, ensure needs the Kafka version. If it cannot detect a Kafka installation,
+pass --release-version or --kafka-version (see 'kraftctl help kafka-version').
+
+If no directory has to be formatted, an invalid input that only formatting needs causes at most a
+warning. Examples are the Kafka version, --add-scram-file and the flags that set up the quorum.
+The same applies to a misspelled key in --set.
+
+If Kafka will merely fail to start or become ready, ensure prints a warning and exits with code 0.
+It blocks the start only in these cases:
+  - A log directory belongs to another cluster or node.
+  - A metadata log has no meta.properties, and no quorum leader confirms its history.
+  - The broker is the last in-sync replica of a partition but has lost the records.
+  - The broker would discard topic records that may exist nowhere else.
+  - A dedicated broker has replicas that neither its metadata log nor the leader's snapshot lists.
+  - The directory with a partition's only replica is unmounted, empty or no longer in log.dirs.
+  - The default log directory is empty, and a key such as log.dirs is misspelled.
+  - Kafka's default log directory is empty after the time in --first-deployment-until.
+  - A node that has already run needs formatting, but Kafka would exit for another reason.
+  - A disk is empty while an existing cluster is down (see --first-deployment-until below).
+  - A controller has lost its metadata log, and the quorum has no leader.
+  - The only voter would discard metadata records because of a corrupt older segment.
+  - The node would bootstrap a second cluster, or elect a leader with an empty metadata log.
+  - The node would load a metadata snapshot that its own log or the quorum leader contradicts.
+  - 'kraftctl recover apply' has not finished replacing the metadata log.
+  - ensure cannot rule out these cases because of an error (see 'kraftctl explain check-failed').
+
+To start the node anyway, pass the token from the error message to --allow. A token applies to one
+finding on one node, and expires at the end of the next day (UTC). There is no token for a log
+directory that contradicts --cluster-id or node.id, for a metadata log that is in the wrong directory
+or has lost its meta.properties and shares no history with the leader, or for an unfinished recovery.
+To have the default log directory formatted, name it in log.dirs.
+
+With --cluster-id auto, ensure compares the cluster ID on disk with that of the controllers that
+respond within 2 seconds.
+
+In production, always set --first-deployment-until to a fixed time shortly after your first
+deployment. That time decides what happens if a node has an empty disk and no controller is reachable:
+  - Before that time, ensure assumes a new cluster and formats the disk. It also does so without
+    the flag, except on the first voter (see below).
+  - After that time, ensure assumes an outage and makes the node wait for the cluster.
+For a dedicated controller, the same applies if other controllers are reachable but have no leader.
+Once the cluster exists, pass --first-deployment-until past.
+
+To set up a dynamic quorum, pass the same --first-voter flag, which implies --quorum auto, on every
+controller. The first voter bootstraps the cluster, and the other controllers join it. Bootstrapping
+requires a --first-deployment-until time in the future. Without that flag, a first voter with an
+empty disk waits for an existing cluster.
+
+With --strict, any warning blocks the start, and nothing is formatted. These warnings are exempt,
+because a correct setup can cause them:
+  - --add-scram has no effect on this node, or --add-scram-file is unreadable and not needed.
+  - A setting has an unknown key or value, and Kafka is newer than kraftctl.
+  - A setting that formatting does not need has an unresolved config provider reference.
+  - node.id or process.roles was taken from the log directories.
+
+Exit codes:
+  0  Kafka can be started; there may be warnings
+  1  the node must wait, for example for other nodes to start; run the command again later
+  2  invalid arguments or security settings
+  3  the node must not start, and nothing was changed
+  4  a local error occurred, or writing was interrupted; run the command again to finish`
+
+// NewEnsure returns the ensure command.
+func NewEnsure(app *cli.App) *cobra.Command {
+	o := &ensureOptions{}
+	cmd := &cobra.Command{
+		Use:   "ensure -c FILE -t CLUSTER_ID",
+		Short: "Format a node if necessary, and check that it is safe to start",
+		Long:  ensureHelp,
+		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
+  kraftctl ensure -c server.properties -t "$CLUSTER_ID" --release-version 3.9
+  kraftctl ensure -c server.properties -t "$CLUSTER_ID" --first-deployment-until past
+  kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
+  kraftctl ensure -c server.properties -t "$CLUSTER_ID" --set node.id="${HOSTNAME##*-}"
+  kraftctl ensure -c server.properties -t auto --first-voter 1 ` +
+			`--first-deployment-until 2026-01-31T12:00:00Z`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			err := o.run(app, cmd)
+			if refusal := ensure.RefuseConfig(err); refusal != nil {
+				return cmp.Or(printUnusableConfig(app, o.Request.ClusterID, err), refusal)
+			}
+			return err
+		},
+	}
+	o.register(app, cmd)
+	return cmd
+}
+
+// ensureOptions holds the flags of ensure.
+type ensureOptions struct {
+	formatting.Options
+	quorum     string    // "manual" or "auto"
+	firstVoter int32     // -1 if --first-voter was not passed
+	until      time.Time // --first-deployment-until; zero if it was not passed
+	wait       time.Duration
+	strict     bool
+	allow      []string // the override tokens from --allow
+
+	inputErrors []error // see [ensure.Request.InputErrors]
+}
+
+// register defines the flags of format, and the additional flags of ensure, on cmd.
+func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
+	o.Register(app, cmd)
+	app.RegisterRemote(cmd.Flags())
+	flags := cmd.Flags()
+	flags.Lookup("cluster-id").Usage = "cluster `ID`, the same on every node; " +
+		"\"auto\" reads the ID from disk or from the running cluster"
+
+	cli.RegisterChoice(cmd, &o.quorum, "quorum", "",
+		"how to set up a dynamic quorum; `mode` \"auto\" bootstraps or joins as needed, and \"manual\" follows "+
+			"--standalone, --initial-controllers or --no-initial-controllers",
+		"manual", quorum.Auto)
+	cli.RegisterNodeID(flags, &o.firstVoter, "first-voter",
+		"node `ID` of the only controller that may bootstrap the cluster, the same on every node "+
+			"(implies --quorum auto)")
+	cli.RegisterFunc(cmd, "first-deployment-until",
+		"after this `time` (RFC 3339, or \"past\" for an existing cluster), format an empty disk only if "+
+			"the cluster is running (recommended)",
+		func(value string) (err error) {
+			o.until, err = parseDeadline(value)
+			return err
+		})
+	flags.DurationVar(&o.wait, "wait", 0, "maximum time to wait for other nodes that must start first")
+	flags.BoolVar(&o.strict, "strict", false, "exit with code 3 and format nothing if there is a warning")
+	flags.StringSliceVar(&o.allow, "allow", nil,
+		"start the node despite the finding that this `token` identifies (repeatable; also "+ensure.AllowVariable+")")
+
+	for _, name := range []string{
+		"quorum", "first-voter", "first-deployment-until", "standalone", "no-initial-controllers", "portable",
+	} {
+		cli.DeferParseError(flags.Lookup(name), o.addInputError)
+	}
+
+	// Kafka ignores a misspelled --override, so a formatted node may have run with the mistake for years.
+	o.Config.DeferKeyError(o.addInputError)
+}
+
+// addInputError records the fault of an input that only formatting needs.
+func (o *ensureOptions) addInputError(err error) {
+	o.inputErrors = append(o.inputErrors, err)
+}
+
+// parseDeadline parses the value of --first-deployment-until. With an error, it returns a time in
+// the past, so that a typo never makes the checks assume a new cluster.
+func parseDeadline(value string) (time.Time, error) {
+	if value == quorum.Past {
+		return quorum.PastDeadline(), nil
+	}
+	deadline, err := source.ParseTime(value)
+	if err != nil {
+		return quorum.PastDeadline(), fmt.Errorf("%w, or %q if the cluster already exists", err, quorum.Past)
+	}
+	return deadline, nil
+}
+
+// isAutoQuorum reports whether --quorum auto was passed, or is implied by --first-voter. It is not
+// implied for a static quorum, in which --first-voter only selects who generates the cluster ID.
+func (o *ensureOptions) isAutoQuorum(cmd *cobra.Command, node *ensure.Node) bool {
+	isSet := cmd.Flags().Changed
+	if isSet("quorum") || slices.ContainsFunc(formatting.ManualQuorumFlags, isSet) {
+		return o.quorum == quorum.Auto
+	}
+	return isSet("first-voter") && len(node.Settings().Voters) == 0
+}
+
+// run validates the flags, prepares the node, and prints the result. It returns an error if the
+// node must not start.
+func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
+	request, err := o.newRequest(app, cmd)
+	if err != nil {
+		return err
+	}
+
+	// The cluster metadata stays in use until the decision is made, so frequent garbage
+	// collection would free little.
+	restoreGC := app.CollectLessOften()
+	defer restoreGC()
+
+	result, err := ensure.Run(context.Background(), request)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(o.printResult(app, result), result.Refusal)
+}
+
+// newRequest combines the flags with the files that they name.
+func (o *ensureOptions) newRequest(app *cli.App, cmd *cobra.Command) (ensure.Request, error) {
+	if err := formatting.CheckClusterID(cmd, o.Request.ClusterID); err != nil {
+		return ensure.Request{}, err
+	}
+	modes := sliceutil.Filter(append([]string{"quorum"}, formatting.ManualQuorumFlags...), cmd.Flags().Changed)
+	if len(modes) > 1 {
+		slices.Sort(modes)
+		err := fmt.Errorf("--%s and --%s cannot be used together", modes[0], modes[1])
+		o.addInputError(cli.UsageError(err, "remove one of the flags"))
+	}
+	scramErr := o.ReadScramFiles(app, &o.Request)
+	node, err := o.loadNode(app)
+	if err != nil {
+		return ensure.Request{}, err
+	}
+
+	return ensure.Request{
+		Env:                  EnsureEnv(app),
+		Node:                 node,
+		Format:               o.Request,
+		InputErrors:          o.inputErrors,
+		ScramError:           scramErr,
+		Owner:                o.Owner,
+		DryRun:               o.DryRun,
+		AutoQuorum:           o.isAutoQuorum(cmd, node),
+		FirstVoter:           o.firstVoter,
+		FirstDeploymentUntil: o.until,
+		Wait:                 o.wait,
+		Strict:               o.strict,
+		Allow:                AllowedTokens(app, o.allow),
+		CommandLine:          cli.CommandLine(cmd, nil),
+	}, nil
+}
+
+// loadNode detects the Kafka version and reads the configuration.
+func (o *ensureOptions) loadNode(app *cli.App) (*ensure.Node, error) {
+	detected, err := app.DetectKafkaVersion(
+		kafkaversion.Sources{Flag: o.Config.KafkaVersion, Paths: []string{o.Config.File}},
+	)
+	if err == nil {
+		err = source.CheckImageVersion(o.Config.File, detected)
+	}
+	if err != nil {
+		o.addInputError(err) // the checks can work with an assumed version
+	}
+	file, overrides, err := o.Config.Read(app)
+	if err != nil {
+		return nil, err
+	}
+	input := ensure.Input{
+		File:         file,
+		Overrides:    overrides,
+		Detected:     detected,
+		Version:      DetectedVersion(detected),
+		UsesJAASFile: UsesJAASFile(app),
+		ClassPath:    classPathFinder(app),
+	}
+	return ensure.LoadNode(input, EnsureEnv(app).Notes)
+}
