@@ -10,9 +10,9 @@
 //   - listing summarizes the contents of each file.
 //   - verify detects corruption, and reports which records can no longer be read.
 //
-// These packages work on the cluster state that package image builds from the records:
+// These packages work on the cluster state that package image builds from the records, and
+// that cluster/replay loads:
 //
-//   - state loads it from the files of a node, at any offset.
 //   - tree presents the state as a tree of paths, and compares two states.
 //   - views lists topics, brokers and other resources, and filters the lists.
 //   - shell browses that tree, like kafka-metadata-shell.

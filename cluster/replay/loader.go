@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
-	"github.com/kraftctl/kraftctl/inspect/state"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -57,12 +56,14 @@ type Request struct {
 }
 
 // A Loader loads the cluster state at any point of a metadata log, or of its first segment
-// or a snapshot. It reports corruption and inconsistent records.
+// or a snapshot. It reads as much of a corrupt log as it can, and reports corruption and inconsistent
+// records. Package inspect/load predicts what Kafka would load instead.
 type Loader struct {
-	state.Loader
+	image.States // Log is nil for a single file
 
 	Path     string // the path that was opened, without @POINT
 	Target   source.Target
+	Damages  int  // the number of corrupt parts found so far
 	Problems int  // the number of inconsistent records found so far
 	Quiet    bool // suppresses reports when the log is read a second time
 
@@ -113,15 +114,11 @@ func Load(env Env, path string, version release.Release, request Request) (*Load
 		return nil, nil, err
 	}
 	if request.ShowsVoters && point == "" {
-		wrong, err := l.CorrectVoters(img)
-		if wrong != nil {
-			l.Report("showing the voters in the log, which the node does not use: %s [%s]", wrong.Evidence, wrong.Kind)
-		}
-		if err != nil {
+		if err := l.correctVoters(img); err != nil {
 			return nil, nil, err
 		}
 	}
-	l.AddStaticVoters(img)
+	l.addStaticVoters(img)
 	return l, img, nil
 }
 
@@ -137,7 +134,6 @@ func Open(env Env, path string, version release.Release) (*Loader, error) {
 		OnProblem:          l.reportProblem,
 		OnTopicDeleted:     l.addDeletion,
 	}
-	l.OnDamage = func(d *metalog.Damage) { l.Report("%s [%s]", d.Describe(), d.Kind) }
 
 	targets, err := env.Opener.OpenTargets([]string{l.Path}, source.OneLogPerNode)
 	if err != nil {
@@ -148,35 +144,41 @@ func Open(env Env, path string, version release.Release) (*Loader, error) {
 		return nil, err
 	}
 	if l.Target.File != "" {
-		l.OpenFile = l.Target.OpenFile
 		return l, nil
 	}
 
-	assessment, err := l.Choose(l.Target.Logs)
-	if assessment != nil {
-		l.noteChoice(assessment)
-	}
-	if errors.Is(err, state.ErrNoMetadataLog) {
-		return nil, fault.AsUsage(fmt.Errorf("%s is %w", l.Log.LogDir().Path, err),
-			"pass the node's server.properties, or the log directory that contains "+metalog.PartitionDir)
-	}
-	if err != nil {
+	if l.Log, err = l.chooseLog(l.Target.Logs); err != nil {
 		return nil, fmt.Errorf("%s: %w", l.Path, err)
+	}
+
+	// Every log directory has the bootstrap snapshot, which would look like the state of an empty cluster.
+	if l.Log.IsEmpty() && l.Log.LogDir().WasUsedByBroker() {
+		return nil, fault.AsUsage(
+			fmt.Errorf("%s is a broker's log directory without a metadata log", l.Log.LogDir().Path),
+			"pass the node's server.properties, or the log directory that contains "+metalog.PartitionDir)
 	}
 	return l, nil
 }
 
-// noteChoice reports which of several nodes' logs is used.
-func (l *Loader) noteChoice(assessment *copies.Assessment) {
+// chooseLog returns the most recent of the logs of one or more nodes, by the same rules as inspect
+// compare and recover. If there are several, it reports which one is used.
+func (l *Loader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
+	if len(logs) == 1 {
+		return logs[0], nil
+	}
+	assessment, err := copies.AssessLogs(logs)
+	if err != nil {
+		return nil, err
+	}
+
 	best := assessment.Best()
-	l.env.Report("note: %s contains %d metadata logs; "+
-		"using the most recent, %s (epoch %d, end offset %d)",
-		l.Path, len(l.Target.Logs), best.Name, best.LastEpoch, best.End)
+	l.env.Report("note: %s contains %d metadata logs; using the most recent, %s (epoch %d, end offset %d)",
+		l.Path, len(logs), best.Name, best.LastEpoch, best.End)
 	if assessment.Conflict != nil {
-		l.env.Report("warning: the metadata logs diverged at offset %d, "+
-			"so the selected log may be wrong; run: %s",
+		l.env.Report("warning: the metadata logs diverged at offset %d, so the selected log may be wrong; run: %s",
 			assessment.Conflict.Offset, l.env.Suggest("inspect compare", l.Path))
 	}
+	return best.Log, nil
 }
 
 // At returns the state at a point in the syntax of [source.ParsePoint]. An empty point means the
@@ -195,50 +197,6 @@ func (l *Loader) Locator() source.Locator {
 		return l.env.Opener.Locator().Quiet()
 	}
 	return l.env.Opener.Locator()
-}
-
-// StateBefore returns the state that the records before the offset end produce.
-func (l *Loader) StateBefore(end int64) (*image.Image, error) {
-	loaded, err := l.Load(end)
-	if _, ok := errors.AsType[*metalog.NoBaseError](err); ok {
-		return nil, ExplainMissingBase(err, l.env.Suggest) // a later offset would not help
-	}
-	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
-		return nil, fault.AsUsage(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
-			"snapshot) or later, or use an older backup", unknown.Before-1))
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	l.reportExtensions(loaded.Extensions)
-	if loaded.IsEmpty {
-		return nil, l.noRecordsError(end)
-	}
-	if loaded.IsLogEmpty {
-		l.Report("note: the metadata log in %s has no records; showing what the node was formatted with", l.Path)
-	}
-	return loaded.Image, nil
-}
-
-// noRecordsError explains why the state is empty: the records before the offset end are corrupt or
-// do not exist.
-func (l *Loader) noRecordsError(end int64) error {
-	if l.Damages > 0 {
-		return &fault.Error{
-			Code: fault.Findings,
-			Err:  fmt.Errorf("the metadata log in %s contains no readable records", l.Path),
-			Hint: "make sure that the file is a metadata log segment or snapshot, " +
-				"and check it with: " + l.env.Suggest("inspect verify", l.Path).String(),
-		}
-	}
-	if end == image.End {
-		return fault.AsUsage(fmt.Errorf("the metadata log in %s contains no records", l.Path),
-			"pass the log directory of a node that has joined the cluster")
-	}
-	return fault.AsUsage(
-		fmt.Errorf("the metadata log in %s contains no records before the requested offset or time", l.Path),
-		"to see which offsets the log covers, run: "+l.env.Suggest("inspect ls", l.Path).String())
 }
 
 // maxReported is the number of problems that are reported. Further problems are only counted.

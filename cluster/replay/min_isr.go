@@ -57,8 +57,10 @@ func (l *Loader) NewWriteCheck(img *image.Image) (*WriteCheck, error) {
 		l.AddBrokerView(&static)
 	case l.Target.IsLeaderLog() && l.point == "":
 		// If no broker answers, the check assumes Kafka's default.
-		values, _ := queryBrokersOfQuorum(l.env.Opener, l.Path, img)
-		static.UseBrokerValues(values)
+		if status, err := DescribeQuorum(l.env.Opener, l.Path); err == nil {
+			values, _ := QueryBrokerValues(l.env.Opener, l.Path, img, status)
+			static.UseBrokerValues(values)
+		}
 	case len(configs) > 0:
 		err = l.configureFromFile(&static, l.Path)
 	}
@@ -143,19 +145,14 @@ func QueryBrokerValues(
 	return online.QueryBrokerValues(opener.Kafka, query, facts.MinISR, facts.Unclean)
 }
 
-// queryBrokersOfQuorum is like [QueryBrokerValues] for a caller that has not yet described the quorum.
-func queryBrokersOfQuorum(opener *source.Opener, address string, state *image.Image) (map[int32]map[string]string, error) {
+// DescribeQuorum returns the status of the quorum at address.
+func DescribeQuorum(opener *source.Opener, address string) (*quorum.Status, error) {
 	conn, err := opener.ConnectTo(address)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close() //nolint:errcheck // the connection was only used for queries
-
-	status, err := quorum.Describe(context.Background(), conn, conn.Servers()...)
-	if err != nil {
-		return nil, err
-	}
-	return QueryBrokerValues(opener, address, state, status)
+	return quorum.Describe(context.Background(), conn, conn.Servers()...)
 }
 
 // configureFromFile sets the defaults in static to the settings in a server.properties file.

@@ -138,3 +138,34 @@ func TestRecoverAppliesBackupOfRunningController(t *testing.T) {
 		t.Errorf("the plan has no command that applies it: %s", out)
 	}
 }
+
+// A backup shows a node's present log only if it is recent, was not scheduled, and the node was stopped.
+func TestCompareKnowsWhetherBackupIsCurrent(t *testing.T) {
+	stopped := enterStoppedCluster(t)
+	mustBackUp(t, stopped, "controller1 --out stopped.tar.zst")
+	mustBackUp(t, stopped, "controller1 --out scheduled-{time}.tar.zst")
+	stop := simulateRunning(t, "controller1")
+	mustBackUp(t, stopped, "controller1 --out running.tar.zst")
+	stop()
+	scheduled, err := filepath.Glob("scheduled-*.tar.zst")
+	if err != nil || len(scheduled) != 1 {
+		t.Fatalf("scheduled backups = %q, %v; want 1", scheduled, err)
+	}
+
+	tests := []struct {
+		archive     string
+		age         time.Duration
+		wantIsStale bool
+	}{
+		{archive: "stopped.tar.zst"},
+		{archive: "stopped.tar.zst", age: 2 * time.Hour, wantIsStale: true},
+		{archive: scheduled[0], wantIsStale: true},
+		{archive: "running.tar.zst", wantIsStale: true},
+	}
+	for _, test := range tests {
+		_, out := runAt(stopped.Add(test.age), "kraftctl inspect compare broker12 "+test.archive)
+		if isStale := strings.Contains(out, "is a backup or an earlier state"); isStale != test.wantIsStale {
+			t.Errorf("compare with %+v: stale = %t; output: %s", test, isStale, out)
+		}
+	}
+}

@@ -1,13 +1,12 @@
 package inspection
 
 import (
-	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/compare"
@@ -107,7 +106,11 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Targ
 		// An earlier state of the log says nothing about the present.
 	case target.IsLeaderLog():
 		c.InUse = ondisk.InUseByNode
-		c.CaughtUpVoters = queryCaughtUpVoters(app, path, c.NodeID)
+
+		// The voters stay unknown if the query fails, or if the node is no longer the leader.
+		if status, err := replay.DescribeQuorum(app.Opener, path); err == nil && status.LeaderID == c.NodeID {
+			c.CaughtUpVoters = status.CaughtUpVoterIDs()
+		}
 	case target.IsFetched():
 		// ReadCopies treats the log of a running voter as a backup. For a comparison, a log
 		// that has just been read from its host is recent enough.
@@ -118,20 +121,4 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Targ
 			c.InUse = ondisk.InUseByNode
 		}
 	}
-}
-
-// queryCaughtUpVoters returns the voters that are caught up with the leader at address. It
-// returns nil if the query fails, or if leaderID is no longer the leader.
-func queryCaughtUpVoters(app *cli.App, address string, leaderID int32) []int32 {
-	conn, err := app.Opener.ConnectTo(address)
-	if err != nil {
-		return nil
-	}
-	defer conn.Close() //nolint:errcheck // the connection was only used for queries
-
-	status, err := quorum.Describe(context.Background(), conn, conn.Servers()...)
-	if err != nil || status.LeaderID != leaderID {
-		return nil
-	}
-	return status.CaughtUpVoterIDs()
 }

@@ -1,0 +1,141 @@
+package replay
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// StateBefore returns the state that the records before the offset end produce, together with what
+// only the other files of the log know.
+func (l *Loader) StateBefore(end int64) (*image.Image, error) {
+	img, err := l.replay(end)
+	if _, ok := errors.AsType[*metalog.NoBaseError](err); ok {
+		return nil, ExplainMissingBase(err, l.env.Suggest) // a later offset would not help
+	}
+	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
+		return nil, fault.AsUsage(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
+			"snapshot) or later, or use an older backup", unknown.Before-1))
+	}
+	if err != nil {
+		return nil, err
+	}
+	l.reportExtensions(img.Extensions)
+
+	// An offset in the image is negative if no such record was replayed.
+	if hasElection := img.Leader.Offset >= 0; hasElection {
+		return img, nil
+	}
+
+	// What formatting wrote precedes offset 0, and is all that describes a node until the first election.
+	hasRecords := img.Provenance.Offset >= 0
+	isFormatted := end == image.End && l.Damages == 0 && len(img.Features)+len(img.Voters) > 0
+	if !hasRecords && !isFormatted {
+		return nil, l.noRecordsError(end)
+	}
+
+	// Such a state looks like that of an empty cluster, although the node may have lost its records.
+	if l.Log != nil && l.Damages == 0 {
+		if logEnd, err := l.Log.End(); err == nil && logEnd.Offset == 0 {
+			l.Report("note: the metadata log in %s has no records; showing what the node was formatted with", l.Path)
+		}
+	}
+
+	// The quorum-state file describes only the present, so it is not used for earlier offsets.
+	if end == image.End {
+		l.addStoredLeader(img)
+	}
+	return img, nil
+}
+
+// noRecordsError explains why the state is empty: the records before the offset end are corrupt or
+// do not exist.
+func (l *Loader) noRecordsError(end int64) error {
+	if l.Damages > 0 {
+		return &fault.Error{
+			Code: fault.Findings,
+			Err:  fmt.Errorf("the metadata log in %s contains no readable records", l.Path),
+			Hint: "make sure that the file is a metadata log segment or snapshot, " +
+				"and check it with: " + l.env.Suggest("inspect verify", l.Path).String(),
+		}
+	}
+	if end == image.End {
+		return fault.AsUsage(fmt.Errorf("the metadata log in %s contains no records", l.Path),
+			"pass the log directory of a node that has joined the cluster")
+	}
+	return fault.AsUsage(
+		fmt.Errorf("the metadata log in %s contains no records before the requested offset or time", l.Path),
+		"to see which offsets the log covers, run: "+l.env.Suggest("inspect ls", l.Path).String())
+}
+
+// replay applies the records before the offset end.
+func (l *Loader) replay(end int64) (*image.Image, error) {
+	l.Damaged = func(d *metalog.Damage) {
+		if !d.Tail { // an incomplete last batch is normal while the node is writing
+			l.Damages++
+			l.Report("%s [%s]", d.Describe(), d.Kind)
+		}
+	}
+	if l.Log != nil {
+		return l.Before(end)
+	}
+
+	f, err := l.Target.OpenFile()
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return image.LoadFile(f, end, l.Options)
+}
+
+// addStoredLeader sets the leader of img from the quorum-state file, unless the file names no
+// leader or is from an earlier epoch than img.
+func (l *Loader) addStoredLeader(img *image.Image) {
+	if quorum := l.QuorumState(); quorum.LeaderID >= 0 && quorum.LeaderEpoch >= img.Provenance.Epoch {
+		const unknownOffset = -1
+		img.Leader = image.Leader{ID: quorum.LeaderID, Epoch: quorum.LeaderEpoch, Offset: unknownOffset}
+	}
+}
+
+// correctVoters replaces the voters of img, the state at the end of the log, if the newest snapshot has
+// the wrong ones. It then counts and reports the fault. It reads the older segments.
+func (l *Loader) correctVoters(img *image.Image) error {
+	if l.Log == nil {
+		return nil // a single file contradicts nothing
+	}
+	wrong, err := l.Log.FindSnapshotFault(nil)
+	if img.CorrectVoters(wrong) {
+		l.Damages++
+		l.Report("showing the voters in the log, which the node does not use: %s [%s]", wrong.Evidence, wrong.Kind)
+	}
+	return err
+}
+
+// addStaticVoters adds the voters of a static quorum to img, because no record lists them. The IDs
+// come from the quorum-state file, and the endpoints from the controllers' registrations.
+func (l *Loader) addStaticVoters(img *image.Image) {
+	if len(img.Voters) > 0 {
+		return
+	}
+	for _, id := range l.QuorumState().Voters {
+		img.Voters[id] = &image.Voter{ID: id}
+		if c := img.Controllers[id]; c != nil {
+			img.Voters[id].Endpoints = c.Endpoints
+		}
+	}
+}
+
+// QuorumState returns the node's quorum-state file. If there is no readable file, the result
+// has no leader and no voters.
+func (l *Loader) QuorumState() metalog.Quorum {
+	if l.Log != nil {
+		if q, err := l.Log.Quorum(); err == nil {
+			return q
+		}
+	}
+	const noLeader = -1
+	return metalog.Quorum{LeaderID: noLeader}
+}
