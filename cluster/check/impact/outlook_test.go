@@ -7,6 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
+	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -74,6 +76,26 @@ func checkOutlookForNode(t *rapid.T, o *outlook, cluster *Cluster, node int32) {
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("impact of node %d after %v:\n%+v\nwant:\n%+v", node, cluster.restarted, got, want)
 	}
+}
+
+// 'inspect partitions' must not import this package, but has to agree with it.
+func TestWriteCheckMatchesPrediction(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		cluster := &Cluster{State: drawImage(t, []int32{0, 1, 2, 3})}
+		loader := &replay.Loader{Broker: &online.BrokerState{}}
+		writes, err := loader.NewWriteCheck(cluster.State)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for topic, p := range cluster.State.Topics.All() {
+			refusesWrites := cluster.newScenario().predict(topic.Name, &p).Effect == RefusesWrites
+			want := refusesWrites && !p.Offline() && len(p.ISR) < len(p.Replicas)
+			if got := writes.IsUnderMinISR(topic.Name, &p); got != want {
+				t.Fatalf("IsUnderMinISR(%+v) = %t, want %t", p, got, want)
+			}
+		}
+	})
 }
 
 // drawImage draws the metadata of a cluster with the given brokers and one topic.
