@@ -74,10 +74,12 @@ func WithState(app *cli.App, path string, f *StateFlags, use func(*replay.Loader
 func replayEnv(app *cli.App) replay.Env {
 	const versionFlag = "" // --kafka-version concerns only the feature levels
 	return replay.Env{
-		Opener:    app.Opener,
-		Now:       app.Now,
-		Suggest:   app.Suggest,
-		Report:    func(format string, args ...any) { app.Logf("kraftctl: "+format+"\n", args...) },
-		VersionOf: func(file string) (release.Release, error) { return app.ReleaseOr(versionFlag, release.Newest(), file) },
+		Opener:  app.Opener,
+		Now:     app.Now,
+		Suggest: app.Suggest,
+		Report:  func(format string, args ...any) { app.Logf("kraftctl: "+format+"\n", args...) },
+		VersionOf: func(file string) (release.Release, error) {
+			return app.ReleaseOr(versionFlag, release.Newest(), file)
+		},
 	}
 }
