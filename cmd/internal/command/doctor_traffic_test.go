@@ -60,7 +60,7 @@ func serveIdleCluster(t *testing.T, change *metadata.PartitionChangeRecord, lie 
 			&metadata.TopicRecord{Name: "orders", TopicId: topicID},
 			&metadata.PartitionRecord{TopicId: topicID, Replicas: []int32{4, 5}, Isr: []int32{leader}, Leader: leader},
 			&metadata.ConfigRecord{
-				ResourceType: int8(image.TopicConfig), ResourceName: "orders",
+				ResourceType: image.TopicConfig, ResourceName: "orders",
 				Name: "unclean.leader.election.enable", Value: metadata.Str("true"),
 			},
 		}
@@ -107,7 +107,10 @@ func TestDoctorDownloadsOlderRecordsOnlyIfInDoubt(t *testing.T) {
 	}{
 		{name: "clean election", want: "events of the last hour"},
 		{name: "unclean election", isr: []int32{5}, wantOlderRecords: true, want: unclean},
-		{name: "failed download", isr: []int32{5}, failsOlder: true, wantOlderRecords: true, want: "may have been unclean"},
+		{
+			name: "failed download", isr: []int32{5}, failsOlder: true,
+			wantOlderRecords: true, want: "may have been unclean",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
