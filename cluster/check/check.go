@@ -35,7 +35,8 @@ type Check struct {
 	// the check is skipped. If one is only assumed, the check's errors become warnings. A check
 	// of the whole cluster sees only the nodes about which these facts are known.
 	//
-	// Every check but a guard must set Needs or Metadata. A check may read only the facts that it declares.
+	// A check must set Needs or Metadata, unless it is a guard or other checks need the same facts. It may
+	// read only the facts that it declares.
 	Needs facts.Kinds
 
 	// Wants lists the kinds of facts without which the check can run, but may miss a problem.

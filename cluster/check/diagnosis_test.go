@@ -22,7 +22,7 @@ import (
 // refersToDoctor matches the commands whose reports end with "To get the fix, run: kraftctl doctor".
 var refersToDoctor = regexp.MustCompile(`^kraftctl inspect (compare|verify)\b`)
 
-// TestDiagnosisOfEveryScenario checks what doctor prints after it has grouped and merged the findings.
+// TestDiagnosisOfEveryScenario checks what doctor prints after it has grouped the findings.
 func TestDiagnosisOfEveryScenario(t *testing.T) {
 	for _, s := range loadScenarios(t) {
 		t.Run(s.path, func(t *testing.T) {
@@ -54,6 +54,29 @@ func TestDiagnosisOfEveryScenario(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestFindingsAreBuiltOnce checks that doctor prints each rule, headline and fix as a check has reported it.
+func TestFindingsAreBuiltOnce(t *testing.T) {
+	for _, s := range loadScenarios(t) {
+		cluster := s.facts(t, "doctor")
+		report := check.Run(cluster, health.Checks())
+
+		// Only these can change the options of a fix.
+		mayChangeFixes := len(report.Preconditions) > 0 || !slices.EqualFunc(report.Findings,
+			finding.ApplyProhibitions(report.Findings), func(a, b finding.Finding) bool { return a.Fix.Equal(b.Fix) })
+
+		for _, printed := range health.Diagnose([]*facts.Cluster{cluster}).Findings {
+			isOriginal := func(f finding.Finding) bool {
+				return f.Rule == printed.Rule && f.Message == printed.Message && f.Severity == printed.Severity &&
+					f.Why == printed.Why && (mayChangeFixes || reflect.DeepEqual(f.Options, printed.Options))
+			}
+			if !slices.ContainsFunc(report.Findings, isOriginal) {
+				t.Errorf("%s: doctor prints %v with the fix %q, want one of %v",
+					s.path, printed, printed.Fix, report.Findings)
+			}
+		}
 	}
 }
 

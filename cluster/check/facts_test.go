@@ -60,13 +60,25 @@ func isGuard(c *check.Check) bool {
 	return slices.Contains(health.Checks().Guards, c) || slices.Contains(start.ClusterChecks().Guards, c)
 }
 
+// sourcesOf returns the checks that are listed as not checked in place of c, which can use the facts
+// of any of them. It returns nil for most checks.
+func sourcesOf(c *check.Check) check.List {
+	if functionName(c) != "health.checkDownNodes" {
+		return nil
+	}
+	sources := []string{"health.checkReadiness", "health.checkBrokers", "health.checkQuorumHealth"}
+	return sliceutil.Filter(health.Checks().Health, func(c *check.Check) bool {
+		return slices.Contains(sources, functionName(c))
+	})
+}
+
 func TestEveryCheckDeclaresFacts(t *testing.T) {
 	checks := allChecks()
 	for _, stage := range zkmigration.Stages {
 		checks = append(checks, migration.Checks(stage).All()...)
 	}
 	for _, c := range checks {
-		if c.Needs == 0 && c.Metadata == check.NoMetadata && !isGuard(c) {
+		if c.Needs == 0 && c.Metadata == check.NoMetadata && !isGuard(c) && sourcesOf(c) == nil {
 			t.Errorf("%s sets neither Needs nor Metadata", functionName(c))
 		}
 		if c.Needs&c.Wants != 0 || (c.Needs|c.Wants)&c.Optional != 0 {
@@ -148,7 +160,9 @@ func TestUnknownFacts(t *testing.T) {
 				isSame := slices.Equal(got.problems(c), want.problems(c))
 				hasUnknownItem := namesItem && c.Reads().Has(kind)
 				usesFallback := kind == facts.KindLiveMetadata && !slices.Contains(checks.Health, c)
-				isListed := got.isListed(c, kind, want) || isListedInSummary(c, partial, got.report)
+				isListed := !isSame && slices.ContainsFunc(append(sourcesOf(c), c), func(c *check.Check) bool {
+					return got.isListed(c, kind, want) || isListedInSummary(c, partial, got.report)
+				})
 				if !isSame && !isListed && !hasUnknownItem && !usesFallback {
 					t.Errorf("without %s, %s reports %q and is not listed as not checked; want %q",
 						name, functionName(c), got.problems(c), want.problems(c))
@@ -301,8 +315,14 @@ func (o observation) text(c *check.Check) string {
 func (o observation) problems(c *check.Check) []string {
 	var problems []string
 	for _, f := range o.findings[c] {
-		if f.Severity > finding.Info {
-			problems = append(problems, f.Rule+" in "+f.File)
+		if f.Severity == finding.Info {
+			continue
+		}
+		problems = append(problems, f.Rule+" in "+f.File)
+		if len(f.NodeIDs) > 0 {
+			for _, member := range f.Related {
+				problems = append(problems, f.Rule+" in "+member.File)
+			}
 		}
 	}
 	slices.Sort(problems)

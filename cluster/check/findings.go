@@ -91,14 +91,13 @@ func (p *Pass) isSuperseded(f finding.Finding) bool {
 }
 
 // compareContents is an arbitrary but complete order of findings. Of two duplicates, the more severe
-// one comes first, and then the one whose fix has more steps.
+// one comes first.
 func compareContents(a, b finding.Finding) int {
 	return cmp.Or(
 		cmp.Compare(a.Rule, b.Rule),
 		cmp.Compare(a.Place.String(), b.Place.String()),
 		cmp.Compare(a.MessageWithEvidence(), b.MessageWithEvidence()),
 		cmp.Compare(b.Severity, a.Severity),
-		cmp.Compare(len(b.Steps()), len(a.Steps())),
 		cmp.Compare(a.Fix.Text, b.Fix.Text),
 	)
 }

@@ -15,7 +15,7 @@ import (
 // modify cluster.
 //
 // The fixes may still contradict each other. Each policy ends with [finding.ApplyProhibitions],
-// because a policy can rewrite a fix or lift a prohibition.
+// because a policy can drop a finding or lift a prohibition.
 func Run(cluster *facts.Cluster, suite Suite) *Report {
 	p := NewPass(cluster)
 	for _, phase := range suite.Start {
@@ -256,6 +256,12 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (facts.Certainty, facts.Reas
 		return facts.Assumed, facts.Reason{Message: OwnCopyIsCurrent}
 	}
 	return facts.Observed, facts.Reason{}
+}
+
+// ObservedMetadataCertainty returns the certainty of [Pass.ObservedMetadata], for a check that also
+// runs without it.
+func (p *Pass) ObservedMetadataCertainty() (facts.Certainty, facts.Reason) {
+	return p.metadataCertainty(&Check{Metadata: ObservedMetadata}, nil)
 }
 
 // invalidatedBy reports whether a check cannot rely on metadata that has the extensions, and why.

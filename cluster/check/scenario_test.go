@@ -180,7 +180,7 @@ func (s *scenarioFile) run(
 	}
 	cluster := s.facts(t, command)
 	if command == "doctor" {
-		// The scenario shows the findings before doctor groups and rewrites them.
+		// The scenario shows the findings before doctor groups them.
 		fixes.CheckReport(t, health.Diagnose([]*facts.Cluster{s.facts(t, command)}).Findings)
 	}
 	if command != "ensure" {

@@ -141,14 +141,13 @@ func assessVoters(s *Status, origin Origin, place Place, stateOf func(id int32) 
 		findings = append(findings, aboutNode(id, f))
 	}
 
-	removable := origin.removableVoters(s)
 	for _, voter := range s.Voters {
 		if voter.IsCaughtUp() || slices.Contains(gone, voter.ID) {
 			continue
 		}
 		f := laggingVoterFinding(s, voter, place, stateOf(voter.ID))
-		if slices.Contains(removable, voter.ID) {
-			f.Fix = f.Fix.Finally().Then(origin.conditionalLeaveAdvice(s, voter.ID))
+		if removal := origin.AdviceIfRemoved(s, voter.ID); !removal.IsEmpty() {
+			f.Fix = f.Fix.Finally().Then(removal)
 		}
 		findings = append(findings, aboutNode(voter.ID, f))
 	}

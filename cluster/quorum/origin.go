@@ -61,13 +61,17 @@ func (o Origin) LeaveAdvice(s *Status) Fix {
 
 	// These voters may only be down temporarily, so the advice covers just the first.
 	if removable := o.removableVoters(s); len(removable) > 0 {
-		return o.conditionalLeaveAdvice(s, removable[0])
+		return o.AdviceIfRemoved(s, removable[0])
 	}
 	return finding.Fix{}
 }
 
-// conditionalLeaveAdvice returns the advice for a voter that is down for an unknown reason.
-func (o Origin) conditionalLeaveAdvice(s *Status, id int32) finding.Fix {
+// AdviceIfRemoved returns the advice for a voter that is down for an unknown reason. It is empty if the
+// removal of the voter cannot be suggested.
+func (o Origin) AdviceIfRemoved(s *Status, id int32) Fix {
+	if !slices.Contains(o.removableVoters(s), id) {
+		return Fix{}
+	}
 	return finding.Casef("If controller %d was removed permanently, for example by a scale-down", id).
 		Thenf("Remove its vote.").Run(o.leaveCommands([]int32{id})).
 		Risky(risky.RemoveVoter, s.observed())

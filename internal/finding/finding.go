@@ -88,6 +88,9 @@ type Subject struct {
 	NodeID    *int32   `json:"nodeId,omitempty"`    // the affected node, if there is only one
 	Directory string   `json:"directory,omitempty"` // the affected log directory
 	Topics    []string `json:"topics,omitempty"`    // the affected topics, if known; sorted
+
+	// NodeIDs are the affected nodes of a finding that reports several nodes together.
+	NodeIDs []int32 `json:"-"`
 }
 
 // AddTopics adds to the affected topics. names may be in any order, and may repeat a topic.
@@ -106,6 +109,9 @@ type Related struct {
 	Place
 	Message string `json:"message"`
 
+	// Rule is the rule of the finding that is quoted here, if there is one.
+	Rule string `json:"-"`
+
 	// Headline replaces Message in a short report. It is empty if all of Message matters.
 	Headline string `json:"-"`
 }
@@ -121,9 +127,6 @@ type Finding struct {
 
 	// IsIndependent is true if the check knows that the rule's usual causes do not apply.
 	IsIndependent bool `json:"-"`
-
-	// IsRefusedClient is true if the finding only quotes a login or a request that a node has refused.
-	IsRefusedClient bool `json:"-"`
 
 	// Message is the headline: one claim of at most 100 characters. It never contains the
 	// value of a secret key.

@@ -7,11 +7,9 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 var brokerBehind = finding.Register(finding.Rule{
@@ -34,7 +32,7 @@ func nodeStates(p *check.Pass) nodestate.Table {
 	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
 }
 
-// reportBrokerStates reports each broker that is not up.
+// reportBrokerStates reports each broker that is neither up nor down.
 func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 	if noContact := health.states.NoContact; noContact != nil {
 		skipped := noContact.Skipped()
@@ -54,9 +52,9 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 
 		switch {
 		case node.IsLocallyDown && !node.RunsWithoutServing:
-			// checkReadiness has the details.
-		case !node.IsNeeded:
-			p.Report(withShutdownEvidence(p, unusedBrokerFinding(node.ID, place, health), broker))
+			// checkDownNodes or checkReadiness has the details.
+		case node.HasStopped():
+			health.markListed(health.affectedBy(node.ID)) // by checkDownNodes
 		case node.State == nodestate.Unreachable && hasAddressFinding(p, node):
 		case node.FailedHandshake != nil:
 			p.Report(failedHandshakeFinding(node))
@@ -67,8 +65,7 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 		case node.State == nodestate.Lagging, node.State == nodestate.ReplacedDisk && !broker.Fenced:
 			// checkQuorumHealth reports the voter.
 		case node.HasProblem():
-			f := withShutdownEvidence(p, unavailableBrokerFinding(node, place, health), broker)
-			p.Report(warnOfUnseenDisk(p, f, health))
+			p.Report(withShutdownEvidence(p, unavailableBrokerFinding(node, place, health), broker))
 		}
 	}
 }
@@ -125,25 +122,20 @@ func brokerBehindFinding(node nodestate.Node, place finding.Place) finding.Findi
 	return f
 }
 
-// unavailableBrokerFinding describes a broker whose replicas are unavailable, and marks its affected
-// partitions as listed. The finding is an error if clients are affected.
+// unavailableBrokerFinding describes a running broker whose replicas are unavailable, and marks its
+// affected partitions as listed.
 func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *brokerHealth) finding.Finding {
 	id := node.ID
-	metadata := health.metadata
 	f := brokerDown.At(place, "broker %d is %s", id, node.State.Phrase())
 	f.NodeID = &id
-	f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the metadata at offset %d (%s).",
-		metadata.Provenance.Offset, text.FormatTime(metadata.Provenance.Timestamp))
-	if health.view != nil {
-		f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the broker at %s.", health.view.Server)
-	}
+	f.Why = health.whyUnavailable()
 
 	switch {
 	case node.State == nodestate.CutOff:
 		f.Severity = finding.Error
 		f.Why = "The broker is running and answers clients, but its metadata is stale."
 		f.Fix = finding.Fixf("Restore the connection from broker %d to the controller listener.", id)
-	case node.RunsWithoutServing && node.IsVoter && !metadata.Topics.HasReplicaOn(id):
+	case node.RunsWithoutServing && node.IsVoter && !health.metadata.Topics.HasReplicaOn(id):
 		// The fetches may be those of the controller alone, so they do not show that a broker is running.
 		f.Message += " and has no replicas"
 		f.Why = "No partition is affected. If a node loses its broker role, the broker stays registered, as fenced, " +
@@ -165,41 +157,10 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 		f.Fix = finding.Fixf("Read the end of the server log of broker %d. It shows whether the broker is "+
 			"recovering its logs, shutting down, or failing to register or to send heartbeats.", id).
 			Casef("If the broker is recovering its logs or shutting down").Thenf("Wait for it to finish.")
-	case node.Fetches || node.State == nodestate.ReplacedDisk:
-		f.Fix = finding.Fixf("Broker %d is running. Look for heartbeat errors in its server log.", id)
-	case node.IsSilent:
-		f.Message = fmt.Sprintf("broker %d %s", id, isSilent)
-		f.Fix = hungNodeFix(id)
-		if !metadata.Brokers[id].Fenced { // it still leads its partitions
-			f.Severity = finding.Error
-		}
-	case node.WasShutDown:
-		f.Message = fmt.Sprintf("broker %d is down%s", id, afterShutdown)
-		f.Fix = withShutdownAdvice(startFix("broker", id))
-		if metadata.Brokers[id].Fenced { // see the next case
-			f.Fix = f.Fix.Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
-		}
-	case !metadata.Brokers[id].Fenced:
-		// The fencing will elect new leaders, so advice for a lost broker would be premature.
-		f.Severity = finding.Error
-		f.Why = "Clients cannot use the partitions that the broker leads until the controller fences it."
-		f.Fix = startFix("broker", id)
-	case node.State == nodestate.Fenced && health.view != nil: // the quorum could not be queried
-		f.Fix = finding.Casef("If the broker is not running").Then(startFix("broker", id)).
-			Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
 	default:
-		if node.State == nodestate.Fenced { // a stored log does not show more
-			f.Message = fmt.Sprintf("broker %d is down (fenced)", id)
-		}
-		f.Fix = startFix("broker", id).Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+		f.Fix = finding.Fixf("Broker %d is running. Look for heartbeat errors in its server log.", id)
 	}
-
-	// The first partition has the worst effect.
-	affected := health.affectedBy(id)
-	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
-		f.Severity = finding.Error
-	}
-	return health.withListedPartitions(f, affected).WithEvidence(node.Evidence...)
+	return health.withEffectsOf(f, id).WithEvidence(node.Evidence...)
 }
 
 // describeSilence continues the headline "broker 1 is fenced" with the result of contacting the broker.
@@ -212,22 +173,4 @@ func describeSilence(node nodestate.Node) string {
 	default:
 		return "" // the broker was not contacted
 	}
-}
-
-// warnOfUnseenDisk qualifies the advice to start a broker for which a replicated partition is waiting. Kafka
-// will elect that broker whatever its disk contains, and only the disk shows whether it has lost records.
-func warnOfUnseenDisk(p *check.Pass, f finding.Finding, health *brokerHealth) finding.Finding {
-	id := *f.NodeID
-	isGiven := slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
-	isAwaited := slices.ContainsFunc(health.affectedBy(id), func(affected impact.Partition) bool {
-		partition, _ := health.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
-		return affected.Effect == impact.Offline && len(partition.Replicas) > 1 &&
-			partition.IsCandidate(id)
-	})
-	isStart := func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart }
-	if isAwaited && !isGiven && slices.ContainsFunc(f.Steps(), isStart) {
-		f.Fix = finding.Forbidf(finding.Action{}, "If broker %d lost power or a disk, run 'kraftctl doctor' on its "+
-			"host before you start it.", id).Then(f.Fix)
-	}
-	return f
 }

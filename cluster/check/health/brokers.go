@@ -66,7 +66,7 @@ var ReplicasNotInSync = finding.Register(finding.Rule{
 
 var brokersCheck = &check.Check{
 	Subject: string(check.AreaPartitions),
-	Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
+	Rules:   []*finding.Rule{brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
 	Optional: nodestate.Kinds | facts.KindAdvertised | facts.KindBrokerProbes | facts.KindConfig |
 		facts.KindRecentChanges | facts.KindServerLogs | facts.KindDirectories | facts.KindReplicas |
 		facts.KindMetadataLog | facts.KindAdvertisedHosts | facts.KindStores |
@@ -75,8 +75,7 @@ var brokersCheck = &check.Check{
 	Cluster:  checkBrokers,
 }
 
-// brokerHealth is the state of the brokers and partitions that the report functions of
-// checkBrokers share.
+// brokerHealth is the state of the brokers and partitions, for checkBrokers and checkDownNodes.
 type brokerHealth struct {
 	metadata *image.Image
 	source   finding.Place // where the metadata comes from
@@ -137,8 +136,20 @@ func partitionsAtRisk(p *check.Pass) []impact.Partition {
 	})
 }
 
-// newBrokerHealth finds the affected partitions. state must be [latestMetadata].
-func newBrokerHealth(p *check.Pass, state *image.Image, source finding.Place) *brokerHealth {
+// examineBrokers finds the affected partitions. It returns nil if no metadata shows the state of the brokers.
+func examineBrokers(p *check.Pass) *brokerHealth {
+	// The metadata on a pod's volume is outdated if the quorum has failed. If it has not, the running
+	// cluster reports the same problems.
+	state, source := p.ObservedMetadata()
+	if state == nil || p.Cluster.StoredMetadata.Known() && len(p.Cluster.AllPods()) > 0 {
+		return nil
+	}
+
+	// A broker that has just started catches up within moments, and an election ends as
+	// quickly. Metadata that was read after a pause shows only the lasting problems.
+	if p.Cluster.SecondLook != nil || isUnsettled(state) || nodeStates(p).IsInTransition {
+		state = p.SettledMetadata(state)
+	}
 	return &brokerHealth{
 		metadata:            state,
 		source:              source,
@@ -186,11 +197,35 @@ func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int
 // withListedPartitions returns f with some affected partitions as its evidence and subject, and
 // adds them to h.listed.
 func (h *brokerHealth) withListedPartitions(f finding.Finding, partitions []impact.Partition) finding.Finding {
+	h.markListed(partitions)
+	f.AddTopics(topicsOf(partitions)...)
+	return f.WithEvidence(describeEffects(partitions)...)
+}
+
+func (h *brokerHealth) markListed(partitions []impact.Partition) {
 	for _, partition := range partitions {
 		h.listed[partition.TopicPartition()] = true
 	}
-	f.AddTopics(topicsOf(partitions)...)
-	return f.WithEvidence(describeEffects(partitions)...)
+}
+
+// withEffectsOf lists the affected partitions of an unavailable broker in f, which becomes an error
+// if clients are affected.
+func (h *brokerHealth) withEffectsOf(f finding.Finding, id int32) finding.Finding {
+	// The first partition has the worst effect.
+	affected := h.affectedBy(id)
+	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
+		f.Severity = finding.Error
+	}
+	return h.withListedPartitions(f, affected)
+}
+
+// whyUnavailable returns the consequence of an unavailable broker, and the source of that claim.
+func (h *brokerHealth) whyUnavailable() string {
+	if h.view != nil {
+		return fmt.Sprintf("The broker's replicas are unavailable, according to the broker at %s.", h.view.Server)
+	}
+	return fmt.Sprintf("The broker's replicas are unavailable, according to the metadata at offset %d (%s).",
+		h.metadata.Provenance.Offset, text.FormatTime(h.metadata.Provenance.Timestamp))
 }
 
 // topicsOf returns the topic of each partition.
@@ -206,39 +241,28 @@ func (h *brokerHealth) isDown(id int32) bool {
 	return broker == nil || broker.Fenced || hasLeft || node.IsLocallyDown
 }
 
-// checkBrokers reports the brokers that are down or lagging, and the partitions that are
-// affected by them.
+// checkBrokers reports the brokers that run but do not serve or lag, and the affected partitions.
 func checkBrokers(p *check.Pass) {
-	metadata, source := p.ObservedMetadata()
-	if metadata == nil {
+	if metadata, _ := p.ObservedMetadata(); metadata == nil {
 		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != facts.NotCollected {
 			p.SkipUnknown(string(check.AreaPartitions), reason)
 		}
 		return
 	}
-
-	// The metadata on a pod's volume is outdated if the quorum has failed. If it has not, the running
-	// cluster reports the same problems.
-	if p.Cluster.StoredMetadata.Known() && len(p.Cluster.AllPods()) > 0 {
+	health := examineBrokers(p)
+	if health == nil {
 		return
-	}
-
-	// A broker that has just started catches up within moments, and an election ends as
-	// quickly. Metadata that was read after a pause shows only the lasting problems.
-	if p.Cluster.SecondLook != nil || isUnsettled(metadata) || nodeStates(p).IsInTransition {
-		metadata = p.SettledMetadata(metadata)
 	}
 
 	// The order matters: reportUnavailablePartitions omits the partitions that the findings
 	// about brokers have already listed.
-	health := newBrokerHealth(p, metadata, source)
 	reportFailedDisks(p, health)
 	reportUnregisteredBrokers(p, health)
 	reportBrokerStates(p, health)
 	reportLaggingReplicas(p, health)
 	reportUnavailablePartitions(p, health)
 	if f := health.advice.FindEndlessReassignments(); f != nil {
-		f.Place = source
+		f.Place = health.source
 		p.Report(*f)
 	}
 	p.MarkChecked(check.AreaPartitions)
@@ -272,17 +296,6 @@ func reportFailedDisks(p *check.Pass, health *brokerHealth) {
 			p.Report(*f)
 		}
 	}
-}
-
-// unusedBrokerFinding describes a fenced broker without replicas, which may have been removed.
-func unusedBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
-	f := brokerDown.At(place, "broker %d is %s and has no replicas", id, health.states.Node(id).State.Phrase())
-	f.NodeID = &id
-	f.Severity = finding.Info
-	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
-		"unregister it."
-	f.Fix = finding.Casef("If broker %d was removed permanently", id).Then(unregisterFix(id, health))
-	return f
 }
 
 // unregisterFix returns the step that removes the registration of a broker without replicas.

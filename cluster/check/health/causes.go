@@ -38,7 +38,7 @@ func ruleOf(f finding.Finding) *finding.Rule {
 
 // group returns one finding for each fault, in the order of the report.
 func (a causeAnalysis) group(findings []finding.Finding) []finding.Finding {
-	return mergeSharedSymptoms(a.groupByCause(mergeLoggedWarnings(findings)))
+	return groupSharedSymptoms(a.groupByCause(mergeLoggedWarnings(findings)))
 }
 
 // groupByCause sorts findings, and moves each finding that another one explains into that finding's
@@ -113,13 +113,23 @@ func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
 // printed, because no fix overrules itself. A cause that prohibits a start has its own order of starts.
 func contradicts(effect, cause finding.Finding) bool {
 	isProhibited := func(step finding.Step) bool { return effect.Overrules(cause, step.Action) }
-	return effect.Severity == finding.Error && !cause.Prohibits(finding.Start()) &&
-		slices.ContainsFunc(cause.Steps(), isProhibited)
+	return isBinding(effect) && !cause.Prohibits(finding.Start()) && slices.ContainsFunc(cause.Steps(), isProhibited)
+}
+
+// isBinding reports whether the prohibitions of an effect also apply to the fix of its cause. A mere
+// precaution, such as keeping the remaining voters up while a node is stopped, must yield to that fix.
+func isBinding(effect finding.Finding) bool {
+	return effect.Severity == finding.Error && !check.HasRule(effect, notReady)
+}
+
+// asRelated returns the line that lists f under another finding.
+func asRelated(f finding.Finding) finding.Related {
+	return finding.Related{Place: f.Place, Rule: f.Rule, Message: f.MessageWithEvidence()}
 }
 
 // withEffect returns cause with effect in its Related list.
 func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding {
-	related := finding.Related{Place: effect.Place, Message: effect.MessageWithEvidence()}
+	related := asRelated(effect)
 	if cause.Place == effect.Place {
 		related.Excerpt = "" // the cause already quotes this line
 	}
@@ -130,10 +140,12 @@ func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding
 	if isObvious || check.HasRule(effect, writesNotReplicated) {
 		related.Headline = effect.Message
 	}
-	cause.Related = slices.Concat(cause.Related, []finding.Related{related}, effect.Related)
+	if len(effect.NodeIDs) == 0 { // otherwise, effect.Related has a line for each node
+		cause.Related = append(slices.Clip(cause.Related), related)
+	}
+	cause.Related = slices.Concat(cause.Related, effect.Related)
 
-	// A mere precaution, such as keeping the remaining voters up, must yield to the cause's fix.
-	if effect.Severity == finding.Error {
+	if isBinding(effect) {
 		cause.Fix = check.WithProhibitions(cause.Fix, effect.Forbids)
 	}
 	return cause
@@ -154,8 +166,9 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	}
 
 	// A stopped broker needs a start of its own once an outage is over.
-	owner := a.nodeOf(f)
-	isStoppedBroker := owner != nil && !owner.Settings().IsController() && check.HasRule(f, notReady) && needsStart(f)
+	owner := a.ownerOf(f)
+	isBroker := owner != nil && !owner.Settings().IsController()
+	isStoppedBroker := isBroker && isStopped(owner) && check.HasRule(f, notReady)
 	if isStoppedBroker && isAboutQuorum(cause) && cause.Impact == finding.Outage && !cause.Prohibits(finding.Start()) {
 		return false
 	}
@@ -217,7 +230,7 @@ func (a causeAnalysis) repeats(x, y finding.Finding) bool {
 	}
 
 	if isNodeSymptom(x) && isNodeSymptom(y) && *x.NodeID != *y.NodeID {
-		return false // mergeSharedSymptoms also counts the nodes in the headline
+		return false // see groupSharedSymptoms
 	}
 
 	// A group shows only the severity and the fix of its first finding.
@@ -260,11 +273,14 @@ func (a causeAnalysis) ownerOf(f finding.Finding) *facts.Node {
 	return first
 }
 
-// nodeOf returns the owner of the file of f, unless f is about another node. The metadata log of one
-// node shows the faults of all nodes.
+// nodeOf returns the owner of the file of f, unless f is about another node or about several. The
+// metadata log of one node shows the faults of all nodes.
 func (a causeAnalysis) nodeOf(f finding.Finding) *facts.Node {
 	owner := a.ownerOf(f)
-	if owner == nil || f.NodeID != nil && owner.Settings().NodeID >= 0 && *f.NodeID != owner.Settings().NodeID {
+	if owner == nil || len(f.NodeIDs) > 0 {
+		return nil
+	}
+	if id := owner.Settings().NodeID; f.NodeID != nil && id >= 0 && *f.NodeID != id {
 		return nil
 	}
 	return owner

@@ -32,6 +32,9 @@ var StoredConditions = []verdict.Type{verdict.Nodes, verdict.Partitions}
 const conditionFacts = nodestate.Kinds&^facts.KindQuorum | facts.KindConfig | facts.KindRemoteConfigs |
 	facts.KindRunningConfig | facts.KindAdvertised
 
+// verdictFacts are the facts that [isHealthy] reads.
+const verdictFacts = conditionFacts | facts.KindQuorum
+
 var conditionChecks = check.List{
 	conditionCheck("whether the quorum commits records", examineQuorum),
 	conditionCheck("whether the nodes are up", examineNodes),
@@ -56,6 +59,14 @@ func Conditions(clusters []*facts.Cluster) []verdict.Condition {
 		conditions = append(conditions, report.Conditions...)
 	}
 	return conditions
+}
+
+// isHealthy reports whether the running clusters meet all conditions.
+func isHealthy(p *check.Pass) bool {
+	return check.Cached(p, func() verdict.Verdict {
+		clusters := append([]*facts.Cluster{p.Cluster}, p.Cluster.Premises.OtherClusters...)
+		return verdict.Decide(RunningConditions, Conditions(clusters)).Verdict
+	}) == verdict.Healthy
 }
 
 // examineQuorum concludes [verdict.Quorum].

@@ -347,23 +347,45 @@ func hasTwoLeaders(p *check.Pass) bool {
 	return leader != nil && leader.Probes.Rival(leader.Status.Value) != nil
 }
 
-// checkQuorumHealth reports the problems that the leader's view of the quorum shows, such
-// as lagging voters.
-func checkQuorumHealth(p *check.Pass) {
-	leader := p.Cluster.LeaderQuery()
-	if leader == nil {
-		return // reported by checkControllersRespond
+// queryToAssess returns the query whose leader shows the state of the quorum, or nil. checkControllersRespond
+// reports a missing leader, and a query through a local broker is assessed for the cluster with the files.
+func queryToAssess(cluster *facts.Cluster) *facts.QuorumQuery {
+	leader := cluster.LeaderQuery()
+	if leader == nil || leader.IsViaLocalBroker && cluster.BrokerView != nil {
+		return nil
 	}
-	if leader.IsViaLocalBroker && p.Cluster.BrokerView != nil {
-		return // reported for the cluster with the files
+	return leader
+}
+
+// assessQuorum returns the problems that the leader of [queryToAssess] shows, such as lagging voters.
+func assessQuorum(p *check.Pass) quorum.Report {
+	leader := queryToAssess(p.Cluster)
+	if leader == nil {
+		return quorum.Report{}
+	}
+	return check.Cached(p, func() quorum.Report {
+		usedNodeSettings := len(leader.ConfigFiles) > 0
+		return quorum.Assess(leader.Status.Value, withNonVoters(p, leader), leader.Progress, leader.Origin,
+			placeOfQuery(p, leader), usedNodeSettings, nodeStates(p).VoterState)
+	})
+}
+
+// checkQuorumHealth reports the problems of [assessQuorum], except what checkDownNodes reports.
+func checkQuorumHealth(p *check.Pass) {
+	leader := queryToAssess(p.Cluster)
+	if leader == nil {
+		return
 	}
 	p.MarkChecked(check.AreaControllers)
+	status := leader.Status.Value
+	assessment := assessQuorum(p)
 
-	usedNodeSettings := len(leader.ConfigFiles) > 0
-	place := placeOfQuery(p, leader)
-	assessment := quorum.Assess(leader.Status.Value, withNonVoters(p, leader), leader.Progress, leader.Origin, place,
-		usedNodeSettings, nodeStates(p).VoterState)
-
+	lacksRegistrations := !p.Cluster.LiveMetadata.Known() || p.Cluster.BrokerView != nil
+	hasNoRole := func(node nodestate.Node) bool { return len(node.Roles) == 0 }
+	mayMissControllers := status.IsDynamic() && len(leader.Probes.NonVoters) == 0 && lacksRegistrations
+	if mayMissControllers && slices.ContainsFunc(nodeStates(p).Nodes, hasNoRole) {
+		p.Skip("whether an observer is a controller", "the metadata log could not be read")
+	}
 	if leader.IsForwarded && !p.Cluster.Advertised.Known() {
 		p.Skip("the advertised addresses", "kraftctl is connected through a port-forward, which bypasses the DNS "+
 			"names and Kubernetes Services that clients use")
@@ -371,13 +393,19 @@ func checkQuorumHealth(p *check.Pass) {
 	for _, skipped := range assessment.NotChecked {
 		p.Skip(skipped.What, skipped.Because)
 	}
+
+	hasDownVoter := slices.ContainsFunc(status.VoterIDs(), func(id int32) bool { return isDownVoter(p, id) })
 	for _, f := range assessment.Findings {
+		isAboutDownVoter := quorum.IsAboutLaggingVoter(f) && isDownVoter(p, *f.NodeID)
+		if isAboutDownVoter || hasDownVoter && quorum.FollowsFromStoppedVoter(f) {
+			continue
+		}
+
 		// The advice names nodes by their IDs, which must therefore be unique.
-		if status := leader.Status.Value; check.HasRule(f, quorum.TwoLeaders) &&
-			!status.SharesNodeIDs(leader.Probes.Rival(status)) {
+		if check.HasRule(f, quorum.TwoLeaders) && !status.SharesNodeIDs(leader.Probes.Rival(status)) {
 			f = start.WithSplitBrainAdvice(p, f)
 		}
-		p.Report(attributeToLocalNode(p, withHungVoterCause(p, f)))
+		p.Report(attributeToLocalNode(p, f))
 	}
 }
 
@@ -389,32 +417,12 @@ func withNonVoters(p *check.Pass, query *facts.QuorumQuery) quorum.Probes {
 		return probes
 	}
 
-	lacksRegistrations := !p.Cluster.LiveMetadata.Known() || p.Cluster.BrokerView != nil
 	for _, node := range nodeStates(p).Nodes {
-		switch {
-		case query.Status.Value.Voter(node.ID) != nil:
-		case slices.Contains(node.Roles, nodestate.ControllerRole):
+		if query.Status.Value.Voter(node.ID) == nil && slices.Contains(node.Roles, nodestate.ControllerRole) {
 			probes.NonVoters = append(probes.NonVoters, node.ID)
-		case len(node.Roles) == 0 && lacksRegistrations:
-			p.Skip("whether an observer is a controller", "the metadata log could not be read")
 		}
 	}
 	return probes
-}
-
-// withHungVoterCause replaces the advice to start or remove a voter whose process still exists.
-func withHungVoterCause(p *check.Pass, f finding.Finding) finding.Finding {
-	if !check.HasRule(f, quorum.VoterBehind) {
-		return f
-	}
-
-	// For a node with both roles, the finding about the broker has this advice.
-	if node := nodeStates(p).Node(*f.NodeID); node.IsSilent && !node.IsBroker() {
-		f.Message = fmt.Sprintf("voter %d %s", node.ID, isSilent)
-		f.IsSymptom = false
-		f.Fix = hungNodeFix(node.ID)
-	}
-	return f
 }
 
 // attributeToLocalNode points a finding about a controller to the controller's configuration

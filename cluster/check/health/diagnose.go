@@ -54,9 +54,9 @@ const (
 	OfRunningCluster
 )
 
-// Diagnose runs the checks of doctor on each cluster, groups and sorts their findings, and applies
-// the prohibitions. Apart from that and [excuseRefusedClients], a finding is printed as its check has
-// built it.
+// Diagnose runs the checks of doctor on each cluster. It then only drops duplicates, lists findings under
+// other findings, sorts them, and applies the prohibitions and preconditions. Apart from that last step,
+// every headline and every option of a fix is as its check has built it.
 func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	var nodes []*facts.Node
 	hasPods := false
@@ -72,16 +72,11 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	for _, cluster := range clusters {
 		report := check.Run(amongOthers(cluster, clusters), Checks())
 		preconditions = append(preconditions, report.Preconditions...)
-		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
 		diagnosis.add(cluster, report)
 		conditions = append(conditions, report.Conditions...)
 	}
 
 	diagnosis.assess(clusters, conditions, hasPods)
-	if diagnosis.Verdict == verdict.Healthy {
-		excuseRefusedClients(diagnosis.Findings)
-	}
-
 	diagnosis.Findings = causeAnalysis{nodes: nodes}.group(diagnosis.Findings)
 
 	// This step comes last, because it moves a prohibition before the fixes that refer to it.

@@ -8,12 +8,12 @@
 //
 // Read [Diagnose] in diagnose.go, list.go for the list of checks, and clock.go as an example
 // of a check. Three files then turn the findings into a diagnosis: causes.go groups and sorts
-// them as their rules declare, merging.go combines repeated findings, and conclusion.go
+// them as their rules declare, shared_symptoms.go groups those of several nodes, and conclusion.go
 // chooses what the report emphasizes.
 //
 // Most other files have the checks of one subject. The larger subjects start here:
 //
-//   - Nodes and the quorum: readiness.go, controllers.go and brokers.go.
+//   - Nodes and the quorum: down_nodes.go, readiness.go, controllers.go and brokers.go.
 //   - Recent metadata changes: changes.go, then change_*.go.
 //   - The settings of running brokers: running_config.go.
 //   - Kubernetes: pods.go and strimzi.go.

@@ -22,6 +22,7 @@ var checks = check.List{
 	quorumHealthCheck,
 	leaderMetadataCheck,
 	disksAreWritableCheck,
+	downNodesCheck,
 	droppedDirectoriesCheck,
 	duplicateProcessesCheck,
 	controllersRegisteredCheck,

@@ -36,7 +36,7 @@ func isLostReplica(f finding.Finding) bool {
 
 // resolveLossFirst returns the precondition of the repairs on the node that has lost a replica.
 func (a causeAnalysis) resolveLossFirst(loss finding.Finding, inPods bool) finding.Precondition {
-	isLoss := func(effect finding.Related) bool { return effect.Message == loss.MessageWithEvidence() }
+	isLoss := func(effect finding.Related) bool { return effect.Rule == loss.Rule && effect.File == loss.File }
 	isRepair := func(f finding.Finding) bool {
 		// The loss may only be resolvable once its cause is repaired, or the quorum is back.
 		mustComeFirst := isLostReplica(f) || slices.ContainsFunc(f.Related, isLoss) || isAboutQuorum(f)

@@ -38,12 +38,11 @@ var readinessCheck = &check.Check{
 	EachNode: checkReadiness,
 }
 
-// checkReadiness reports a node that is stopped, is not ready, or rejects its own
-// credentials.
+// checkReadiness reports a node that is not ready, or rejects its own credentials.
 func checkReadiness(p *check.Pass, n *check.Node) {
 	p.MarkChecked(check.AreaNodes)
-	if n.Facts.Ready || nodeStates(p).Node(n.NodeID).RunsWithoutServing {
-		return // reportBrokerStates describes a fenced broker that is running
+	if n.Facts.Ready || isStopped(n.Facts) || nodeStates(p).Node(n.NodeID).RunsWithoutServing {
+		return // see checkDownNodes, and reportBrokerStates for a fenced broker that is running
 	}
 
 	readiness := n.Facts.Readiness.Value
@@ -57,16 +56,6 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 		f.IsSymptom = false
 		f.Fix = finding.Fixf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
 			"They must belong to a user that the listener of %s accepts.", n.Title())
-	case isStopped(n):
-		f = notReady.At(n.Place(), "%s is not running", n.Title())
-		f.IsSymptom = false
-		f.Why = "A stopped node cannot serve clients or other nodes."
-		f.Fix = startFix("node", n.NodeID)
-		if shutdown := describeNodeShutdown(p, n); shutdown != "" {
-			f.Message += afterShutdown
-			f = f.WithEvidence(shutdown)
-			f.Fix = withShutdownAdvice(f.Fix)
-		}
 	default:
 		f = notReady.At(n.Place(), "%s is not ready", n.Title())
 		f.Fix = finding.Fixf("Unless %s has just started, check its server log for errors.", n.Title())
@@ -77,17 +66,21 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 			Thenf("Check again.").Run(finding.NewCommand("kraftctl", "ready", "-c", n.File))
 	}
 
-	for _, role := range readiness.UnreadyRoles {
-		f = f.WithEvidence(role.Role + " role: " + role.Reason)
-	}
+	f = f.WithEvidence(describeUnreadyRoles(n)...)
 	if f.IsSymptom && !p.Census.LacksLeader { // otherwise, reportMissingLeader quotes the log
 		f = f.WithEvidence(describeActivity(n)...)
 	}
 	p.Report(f)
 }
 
-// isStopped reports whether a node was queried, and has neither a process nor an open port.
-func isStopped(n *check.Node) bool {
-	readiness := n.Facts.Readiness
-	return readiness.Known() && !n.Facts.Ready && !readiness.Value.Listening && !n.Facts.HasProcess
+// describeUnreadyRoles returns a line of evidence for each role of a node that is not ready.
+func describeUnreadyRoles(n *check.Node) []string {
+	var lines []string
+	for _, role := range n.Facts.Readiness.Value.UnreadyRoles {
+		lines = append(lines, role.Role+" role: "+role.Reason)
+	}
+	return lines
 }
+
+// isStopped reports whether a node was queried, and has neither a process nor an open port.
+func isStopped(n *facts.Node) bool { return n.IsDown() && !n.Ready && !n.HasProcess }

@@ -109,7 +109,7 @@ const unknownMessage = "kraftctl does not recognize this message."
 var serverLogCheck = &check.Check{
 	Subject:  "the server log",
 	Needs:    facts.KindServerLogs,
-	Optional: facts.KindReadiness | nodestate.Kinds,
+	Optional: verdictFacts,
 	EachNode: checkServerLog,
 }
 
@@ -117,7 +117,7 @@ var unattributedLogsCheck = &check.Check{
 	Subject:  "the server logs",
 	Rules:    []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
 	Needs:    facts.KindServerLogs,
-	Optional: facts.KindReadiness | nodestate.Kinds,
+	Optional: verdictFacts,
 	Cluster:  checkUnattributedLogs,
 }
 
@@ -139,7 +139,7 @@ func checkServerLog(p *check.Pass, n *check.Node) {
 	case n.Facts.Ready:
 		reportSurvivedErrors(p, log, n.Title())
 		reportRecurringMessages(p, log, n.Title(), nil)
-	case n.Facts.HasProcess, !isStopped(n) && !hasFatalError(log): // a process in a container may be invisible
+	case n.Facts.HasProcess, !isStopped(n.Facts) && !hasFatalError(log): // a process in a container may be invisible
 		reportLogErrors(p, log, n.Title())
 		reportRecurringMessages(p, log, n.Title(), log.Errors.Value)
 	default:
@@ -254,7 +254,7 @@ func logErrorFindings(p *check.Pass, rule *finding.Rule, log *facts.ServerLog, o
 		if recurring, found := sliceutil.Find(log.Recurring.Value, logged.IsSameMessage); found && recurring.Count > 0 {
 			f = f.WithEvidence("the message appears " + describeRepetition(recurring))
 		}
-		findings = append(findings, f)
+		findings = append(findings, excuseRefusedClient(p, f, logged))
 	}
 	return findings
 }
@@ -271,7 +271,7 @@ func isEffect(p *check.Pass, logged facts.LogError, owner string) bool {
 	}
 
 	peer := p.LocalNode(*logged.PeerID)
-	if peer != nil && isStopped(peer) || nodeStates(p).Node(*logged.PeerID).State == nodestate.Down {
+	if peer != nil && isStopped(peer.Facts) || nodeStates(p).Node(*logged.PeerID).State == nodestate.Down {
 		return true
 	}
 	if isSilentVoter(p, *logged.PeerID) {
@@ -332,7 +332,7 @@ func reportRecurringMessages(p *check.Pass, log *facts.ServerLog, owner string, 
 			f = loggedFinding(repeatedLogMessage, log, recurring, owner).
 				WithEvidence("the message appears " + describeRepetition(recurring))
 		}
-		p.Report(f)
+		p.Report(excuseRefusedClient(p, f, recurring))
 	}
 	for _, companion := range log.Companions {
 		reportRecurringMessages(p, companion, owner, nil)
@@ -362,15 +362,14 @@ func failedWritesFinding(log *facts.ServerLog, logged facts.LogError, owner stri
 	return explainLogged(f, logged)
 }
 
-// excuseRefusedClients makes the refused logins and requests in the logs of a healthy cluster
-// informational. The nodes evidently accept each other, and kraftctl itself is refused whenever its
-// user may only read.
-func excuseRefusedClients(findings []finding.Finding) {
-	for i, f := range findings {
-		if f.IsRefusedClient {
-			findings[i] = asInformation(f, "Any client can cause this message, including kraftctl.")
-		}
+// excuseRefusedClient makes the finding about a refused login or request informational if the cluster is
+// healthy. The nodes evidently accept each other, and kraftctl itself is refused whenever its user may
+// only read. The check must declare [verdictFacts].
+func excuseRefusedClient(p *check.Pass, f finding.Finding, logged facts.LogError) finding.Finding {
+	if !logged.IsRefusedClient || !isHealthy(p) {
+		return f
 	}
+	return asInformation(f, "Any client can cause this message, including kraftctl.")
 }
 
 // mergeLoggedWarnings keeps one finding for a fault that several nodes log, and adds the other
@@ -407,7 +406,6 @@ func explainLogged(f finding.Finding, logged facts.LogError) finding.Finding {
 		f.IsSymptom = true
 	}
 	f.Fix = logged.Fix.Or(finding.Advice("Read the lines that precede this message in the server log."))
-	f.IsRefusedClient = logged.IsRefusedClient
 	f = f.WithEvidence(logged.Message)
 	if !strings.Contains(logged.Message, logged.Time) {
 		f = f.WithEvidence("logged at " + logged.Time)

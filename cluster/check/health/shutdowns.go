@@ -57,9 +57,9 @@ func describeNodeShutdown(p *check.Pass, n *check.Node) string {
 	return ""
 }
 
-// withShutdownAdvice extends the advice to start a node that was shut down. It names no node, so that
-// the advice for several nodes can be merged.
-func withShutdownAdvice(start finding.Fix) finding.Fix {
-	return start.Casef("If the shutdown was not planned").
+// unplannedShutdownAdvice follows the start of a node that was shut down. It names no node, so that
+// several nodes can share it.
+func unplannedShutdownAdvice() finding.Fix {
+	return finding.Casef("If the shutdown was not planned").
 		Thenf("Find out what requested it, in the server log and in the events of the service or pod.")
 }

@@ -291,8 +291,7 @@ func (f inputs) localNodes() []*facts.Node {
 // markUnusedBrokers clears IsNeeded for the stopped brokers that have no replicas. They stay
 // registered until an operator unregisters them.
 func (f inputs) markUnusedBrokers(nodes []Node) {
-	isStopped := func(n Node) bool { return n.State == Down || n.State == Fenced && !n.Fetches }
-	hasLiveBroker := slices.ContainsFunc(nodes, func(n Node) bool { return n.IsBroker() && !isStopped(n) })
+	hasLiveBroker := slices.ContainsFunc(nodes, func(n Node) bool { return n.IsBroker() && !n.HasStopped() })
 	mayHideReplicas := len(f.BrokerView.Doubts()) > 0
 	if !hasLiveBroker || mayHideReplicas {
 		return
@@ -301,7 +300,7 @@ func (f inputs) markUnusedBrokers(nodes []Node) {
 	for i, node := range nodes {
 		// Until the broker is fenced, the controller can still assign replicas to it.
 		isFenced := node.IsBroker() && f.metadata.Brokers[node.ID].Fenced
-		if isFenced && isStopped(node) && !node.IsVoter && !f.metadata.Topics.HasReplicaOn(node.ID) {
+		if isFenced && node.HasStopped() && !node.IsVoter && !f.metadata.Topics.HasReplicaOn(node.ID) {
 			nodes[i].IsNeeded = false
 		}
 	}

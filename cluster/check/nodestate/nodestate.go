@@ -109,6 +109,10 @@ type Node struct {
 // IsBroker reports whether the node is a registered broker.
 func (n Node) IsBroker() bool { return slices.Contains(n.Roles, BrokerRole) }
 
+// HasStopped reports whether the node is down, or is fenced and shows no sign of running. It may hang
+// instead; see IsSilent.
+func (n Node) HasStopped() bool { return n.State == Down || n.State == Fenced && !n.Fetches }
+
 // HasProblem reports whether the node keeps the cluster from being healthy.
 func (n Node) HasProblem() bool { return n.IsNeeded && slices.Contains(Faults, n.State) }
 

@@ -80,6 +80,10 @@ type Premises struct {
 	// the topic data.
 	MayBeCopies bool
 
+	// NeedsFindingPerNode is true if the caller selects findings by their node, so that several nodes
+	// that are down must not be reported together.
+	NeedsFindingPerNode bool
+
 	// OtherClusters are examined together with this cluster. A node that has the disk of another
 	// cluster is a cluster of its own, and its real peers are in one of these.
 	OtherClusters []*Cluster

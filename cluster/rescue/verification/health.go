@@ -30,6 +30,7 @@ func (o *Observation) diagnose(clusters []*facts.Cluster) {
 	if !isFound {
 		return
 	}
+	cluster.Premises.NeedsFindingPerNode = true // see findProblems
 	o.Health = check.Run(cluster, healthChecks())
 	o.States = nodestate.Of(cluster)
 

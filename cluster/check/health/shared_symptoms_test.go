@@ -35,7 +35,7 @@ func TestSixtyBrokersAreOneFinding(t *testing.T) {
 	}
 }
 
-func TestMergingKeepsEveryProhibition(t *testing.T) {
+func TestGroupingKeepsEveryProhibition(t *testing.T) {
 	var findings []finding.Finding
 	for id := range int32(2 * maxSeparateFixes) {
 		f := brokerDown.At(finding.Place{}, "broker %d is down", id)
@@ -43,7 +43,7 @@ func TestMergingKeepsEveryProhibition(t *testing.T) {
 		f.Fix = finding.Forbidf(finding.Format(id), "Do not format broker %d.", id).Then(startFix("broker", id))
 		findings = append(findings, f)
 	}
-	if got := mergeSharedSymptoms(findings); len(got) != 1 || len(got[0].Forbids) != len(findings) {
-		t.Errorf("mergeSharedSymptoms() = %v with the fix %q, want one finding with all prohibitions", got, got[0].Fix)
+	if got := groupSharedSymptoms(findings); len(got) != 1 || len(got[0].Forbids) != len(findings) {
+		t.Errorf("groupSharedSymptoms() = %v with the fix %q, want one finding with all prohibitions", got, got[0].Fix)
 	}
 }

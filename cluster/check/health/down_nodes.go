@@ -1,0 +1,371 @@
+// This file has the only check that reports a node that is down, whatever its roles and whether or not
+// its files were passed. The checks of the readiness, the brokers and the quorum leave out such a node.
+
+package health
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var nodeDown = finding.Register(finding.Rule{
+	Slug:     "node-down",
+	Severity: finding.Warning,
+	Impact:   finding.Outage,
+	Causes: finding.Causes{
+		InCluster: []*finding.Rule{
+			start.StaleLeader, start.MetadataLost, quorum.TwoLeaders, brokersLockedOut,
+		},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, advertisedAddress},
+		AnyError: finding.OfSameNode,
+	},
+	What: "A node that is both a broker and a voter is down: the broker is fenced or unreachable, and the quorum " +
+		"leader no longer hears from the voter. The finding is an error if clients are affected.",
+	Why: "The node's replicas are unavailable, and the quorum tolerates fewer failures.",
+	Fix: "Start the node.\n" + lostBrokerFix,
+})
+
+// downNodesCheck has no Needs, because any one of three sources can show that a node is down. If a source
+// is unknown, readinessCheck, brokersCheck or quorumHealthCheck is listed as not checked.
+var downNodesCheck = &check.Check{
+	Subject:  "the nodes that are down",
+	Rules:    []*finding.Rule{nodeDown},
+	Optional: readinessCheck.Reads() | brokersCheck.Reads() | quorumHealthCheck.Reads() | facts.KindLint,
+	Cluster:  checkDownNodes,
+}
+
+// downNode describes a node that is down. Its fix is in two parts, because one step starts several nodes.
+type downNode struct {
+	id      int32
+	noun    string          // what the start calls the node, such as "broker"
+	finding finding.Finding // its fix is not used
+
+	first  finding.Fix // usually the start of the node
+	advice finding.Fix // the prohibitions, and the options that follow first
+
+	onlyNeedsStart bool // nothing is known that the operator must do before the start
+	needsQuorum    bool // the node is only a broker, and no quorum leader has answered
+}
+
+// checkDownNodes reports the nodes that are down.
+func checkDownNodes(p *check.Pass) {
+	var brokers *brokerHealth
+	certainty, reason := p.ObservedMetadataCertainty()
+	if certainty != facts.Unknown {
+		brokers = examineBrokers(p)
+	}
+
+	var observed, inferred []downNode
+	for _, n := range p.GivenNodes {
+		if isStoppedHere(p, n) {
+			observed = append(observed, stoppedNode(p, n, brokers))
+		}
+	}
+	for _, node := range nodeStates(p).Nodes {
+		switch {
+		case node.IsLocallyDown: // see above, or checkReadiness if its process is running
+		case brokers != nil && brokers.metadata.Brokers[node.ID] != nil && node.HasStopped():
+			inferred = append(inferred, downBroker(p, node, brokers))
+		case isDownVoter(p, node.ID):
+			observed = append(observed, downController(p, node))
+		}
+	}
+
+	reportDownNodes(p, observed)
+	if certainty == facts.Assumed {
+		p.Assume(reason.Message)
+	}
+	reportDownNodes(p, inferred)
+}
+
+// reportDownNodes reports the nodes of one kind together if they only need a start, and the others separately.
+func reportDownNodes(p *check.Pass, nodes []downNode) {
+	type kind struct {
+		rule        string
+		needsQuorum bool
+		separateID  int32 // set instead of the other fields for a node that needs its own finding
+	}
+	kindOf := func(n downNode) kind {
+		if !n.onlyNeedsStart || p.Cluster.Premises.NeedsFindingPerNode {
+			return kind{separateID: n.id}
+		}
+		return kind{rule: n.finding.Rule, needsQuorum: n.needsQuorum}
+	}
+
+	for _, group := range sliceutil.GroupBy(nodes, kindOf) {
+		if len(idsOf(group)) > 1 {
+			p.Report(jointFinding(p, group))
+			continue
+		}
+		for _, n := range group {
+			f := n.finding
+			f.Fix = appendOptions(n.first, n.advice)
+			if n.id >= 0 {
+				f.NodeID = &n.id
+			}
+			p.Report(f)
+		}
+	}
+}
+
+// isStoppedHere reports whether a node that was passed is known to have no process.
+func isStoppedHere(p *check.Pass, n *check.Node) bool {
+	return isStopped(n.Facts) && !nodeStates(p).Node(n.NodeID).RunsWithoutServing
+}
+
+// stoppedNode describes a node for which [isStoppedHere] is true. brokers may be nil.
+func stoppedNode(p *check.Pass, n *check.Node, brokers *brokerHealth) downNode {
+	node := nodeStates(p).Node(n.NodeID)
+	f := notReady.At(n.Place(), "%s is not running", n.Title())
+	f.IsSymptom = false
+	f.Why = "A stopped node cannot serve clients or other nodes."
+
+	var advice finding.Fix
+	if shutdown := describeNodeShutdown(p, n); shutdown != "" {
+		f.Message += afterShutdown
+		f = f.WithEvidence(shutdown)
+		advice = unplannedShutdownAdvice()
+	}
+	if brokers != nil && node.State == nodestate.Down && node.IsNeeded {
+		advice = appendOptions(advice, lostBrokerOption(node.ID, brokers))
+	}
+
+	down := newDownNode(p, node, "node", f.WithEvidence(describeUnreadyRoles(n)...), advice)
+	down.needsQuorum = !n.IsController() && p.Cluster.LeaderQuery() == nil
+	return down
+}
+
+// downBroker describes a registered broker that has stopped, and that may also be a voter. The finding is
+// an error if clients are affected.
+func downBroker(p *check.Pass, node nodestate.Node, brokers *brokerHealth) downNode {
+	id := node.ID
+	registration := brokers.metadata.Brokers[id]
+	place := p.PlaceOfNode(id, brokers.source)
+	if !node.IsNeeded {
+		return unusedBroker(p, node, place, brokers)
+	}
+
+	state := "is " + node.State.Phrase()
+	var advice finding.Fix
+	switch {
+	case node.IsSilent:
+		state = isSilent
+	case node.WasShutDown:
+		state = "is down" + afterShutdown
+		advice = unplannedShutdownAdvice()
+	case node.State == nodestate.Fenced && brokers.view == nil: // a stored log does not show more
+		state = "is down (fenced)"
+	}
+
+	noun := "broker"
+	f := brokerDown.At(place, "broker %d %s", id, state)
+	f.Why = brokers.whyUnavailable()
+	stillLeads := !registration.Fenced && (node.IsSilent || !node.WasShutDown)
+	switch {
+	case isDownVoter(p, id):
+		noun = "node"
+		f = nodeDown.At(place, "node %d (broker, controller) %s", id, state)
+	case stillLeads && !node.IsSilent:
+		f.Why = "Clients cannot use the partitions that the broker leads until the controller fences it."
+	}
+	if stillLeads {
+		f.Severity = finding.Error
+	}
+	f = withShutdownEvidence(p, brokers.withEffectsOf(f, id).WithEvidence(node.Evidence...), registration)
+
+	if !node.IsSilent {
+		advice = appendOptions(unseenDiskWarning(p, id, brokers).Then(advice), lostBrokerOption(id, brokers))
+	}
+	down := newDownNode(p, node, noun, f, advice)
+	if node.State == nodestate.Fenced && brokers.view != nil && !node.IsSilent && !node.WasShutDown {
+		down.first = finding.Casef("If the broker is not running").Then(down.first) // the quorum was not queried
+	}
+	return down
+}
+
+// unusedBroker describes a fenced broker without replicas, which may have been removed.
+func unusedBroker(p *check.Pass, node nodestate.Node, place finding.Place, brokers *brokerHealth) downNode {
+	f := brokerDown.At(place, "broker %d is %s and has no replicas", node.ID, node.State.Phrase())
+	f.Severity = finding.Info
+	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
+		"unregister it."
+	return downNode{
+		id:      node.ID,
+		finding: withShutdownEvidence(p, f, brokers.metadata.Brokers[node.ID]),
+		first:   finding.Casef("If broker %d was removed permanently", node.ID).Then(unregisterFix(node.ID, brokers)),
+	}
+}
+
+// downController describes a voter that is down, and that is not known to be a broker.
+func downController(p *check.Pass, node nodestate.Node) downNode {
+	place := p.PlaceOfNode(node.ID, placeOfQuery(p, p.Cluster.LeaderQuery()))
+	if node.IsSilent {
+		f := quorum.VoterBehind.At(place, "voter %d %s", node.ID, isSilent)
+		f.IsSymptom = false
+		return newDownNode(p, node, "controller", f, finding.Fix{})
+	}
+
+	advice := finding.Casef("If the controller is running").
+		Thenf("Look for connection or disk errors in its server log.")
+	return newDownNode(p, node, "controller", quorum.VoterBehind.At(place, "voter %d is down", node.ID), advice)
+}
+
+// newDownNode adds what applies to every kind of node: the first step, and the consequences for the quorum.
+func newDownNode(p *check.Pass, node nodestate.Node, noun string, f finding.Finding, advice finding.Fix) downNode {
+	down := downNode{id: node.ID, noun: noun, finding: f, advice: advice}
+	isHung := node.IsSilent && !node.IsLocallyDown
+	if isHung {
+		down.first = hungNodeFix(node.ID)
+	} else {
+		down.first = startFix(noun, node.ID)
+		down.onlyNeedsStart = !mayHaveOwnFault(p, node)
+	}
+	if !isDownVoter(p, node.ID) {
+		return down
+	}
+
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		if count := countUnderReplicated(live.Value.Image, node.ID); count > 0 {
+			down.finding = down.finding.WithEvidence(text.CountWithVerb("partition", count) + " under-replicated")
+		}
+	}
+	for _, consequence := range assessQuorum(p).Findings {
+		switch {
+		case quorum.FollowsFromStoppedVoter(consequence):
+			down.finding = down.finding.WithEvidence(consequence.MessageWithEvidence())
+			down.advice = down.advice.Then(finding.Fix{Forbids: consequence.Forbids})
+		case quorum.IsAboutLaggingVoter(consequence) && *consequence.NodeID == node.ID:
+			down.finding = down.finding.WithEvidence(consequence.Evidence...) // its headline would repeat the state
+		}
+	}
+	if leader := p.Cluster.LeaderQuery(); !isHung {
+		down.advice = appendOptions(down.advice, leader.Origin.AdviceIfRemoved(leader.Status.Value, node.ID))
+	}
+	return down
+}
+
+// isDownVoter reports whether checkDownNodes reports a node as a voter that is down or hangs. A voter that a
+// scale-down has removed is a problem of the quorum, and so is one whose process is running on this machine.
+func isDownVoter(p *check.Pass, id int32) bool {
+	isBehind := func(f finding.Finding) bool { return quorum.IsAboutLaggingVoter(f) && *f.NodeID == id }
+	if !slices.ContainsFunc(assessQuorum(p).Findings, isBehind) ||
+		slices.Contains(p.Cluster.LeaderQuery().Origin.ScaledDown, id) {
+		return false
+	}
+
+	node := nodeStates(p).Node(id)
+	if node.IsLocallyDown {
+		isThatNode := func(n *check.Node) bool { return n.NodeID == id && isStoppedHere(p, n) }
+		return slices.ContainsFunc(p.GivenNodes, isThatNode)
+	}
+	return node.State == nodestate.Down || node.IsSilent && !node.IsBroker()
+}
+
+// mayHaveOwnFault reports whether the facts about a node suggest why it is down. Such a node needs a finding
+// of its own, which the report can list under that cause.
+func mayHaveOwnFault(p *check.Pass, node nodestate.Node) bool {
+	if hasAddressFinding(p, node) {
+		return true
+	}
+	n, isGiven := sliceutil.Find(p.GivenNodes, func(n *check.Node) bool { return n.NodeID == node.ID })
+	if !isGiven {
+		return false
+	}
+
+	isErrorInFiles := func(f finding.Finding) bool { return f.Severity == finding.Error && n.Facts.Owns(f.File) }
+	hasLoggedError := n.Facts.ServerLog != nil && len(n.Facts.ServerLog.Errors.Value) > 0
+	return n.Pod != nil || hasLoggedError || slices.ContainsFunc(p.Predictions(), isErrorInFiles) ||
+		p.Cluster.Lint.Known() && slices.ContainsFunc(p.Cluster.Lint.Value.Findings, isErrorInFiles)
+}
+
+// lostBrokerOption returns the advice for the case that a broker will not return. It is empty until the
+// broker is fenced, because the fencing will elect new leaders.
+func lostBrokerOption(id int32, brokers *brokerHealth) finding.Fix {
+	if registration := brokers.metadata.Brokers[id]; registration == nil || !registration.Fenced {
+		return finding.Fix{}
+	}
+	return finding.Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, brokers))
+}
+
+// unseenDiskWarning qualifies the advice to start a broker for which a replicated partition is waiting. Kafka
+// will elect that broker whatever its disk contains, and only the disk shows whether it has lost records.
+func unseenDiskWarning(p *check.Pass, id int32, brokers *brokerHealth) finding.Fix {
+	isGiven := slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+	isAwaited := slices.ContainsFunc(brokers.affectedBy(id), func(affected impact.Partition) bool {
+		partition, _ := brokers.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+		return affected.Effect == impact.Offline && len(partition.Replicas) > 1 && partition.IsCandidate(id)
+	})
+	if isGiven || !isAwaited {
+		return finding.Fix{}
+	}
+	return finding.Forbidf(finding.Action{}, "If broker %d lost power or a disk, run 'kraftctl doctor' on its "+
+		"host before you start it.", id)
+}
+
+// jointFinding returns one finding for several nodes, and lists them as related places.
+func jointFinding(p *check.Pass, nodes []downNode) finding.Finding {
+	slices.SortStableFunc(nodes, func(a, b downNode) int { return cmp.Compare(b.finding.Severity, a.finding.Severity) })
+	worst := nodes[0]
+	ids := idsOf(nodes)
+
+	f := ruleOf(worst.finding).At(worst.finding.Place, "%s are down", nameNodes(worst.noun, ids))
+	f.Severity = worst.finding.Severity
+	f.IsSymptom = worst.finding.IsSymptom
+	f.NodeIDs = ids
+	f.Why = worst.finding.Why
+	f.Fix = startFix(worst.noun, ids...).Then(jointAdvice(nodes))
+	f = withOtherNodes(f, sliceutil.Map(nodes, func(n downNode) finding.Finding { return n.finding }))
+
+	// Without a leader, the evidence about a stopped node is mostly its failed connections.
+	if check.HasRule(f, notReady) && p.Cluster.LeaderQuery() == nil {
+		for i, n := range nodes {
+			f.Related[i].Headline = n.finding.Message
+		}
+	}
+	return f
+}
+
+// jointAdvice returns the first few kinds of advice for some nodes, and all of their prohibitions.
+func jointAdvice(nodes []downNode) finding.Fix {
+	groups := sliceutil.GroupBy(nodes, func(n downNode) string { return n.advice.Text })
+	if len(groups) == 1 {
+		return nodes[0].advice
+	}
+
+	var fix finding.Fix
+	for i, group := range groups {
+		advice := group[0].advice
+		if i < maxSeparateFixes && len(advice.Options) > 0 {
+			fix = fix.Casef("For %s", nameNodes("node", idsOf(group))).Then(advice)
+		} else {
+			fix = fix.Then(finding.Fix{Forbids: advice.Forbids})
+		}
+	}
+	if len(groups) > maxSeparateFixes {
+		fix = fix.Finally().Thenf("Run 'kraftctl doctor' again to get the steps for the other nodes.")
+	}
+	return fix
+}
+
+// appendOptions is like [finding.Fix.Then], but does not put next under the last condition of fix.
+func appendOptions(fix, next finding.Fix) finding.Fix {
+	if len(next.Options) > 0 {
+		fix = fix.Finally()
+	}
+	return fix.Then(next)
+}
+
+// idsOf returns the sorted IDs of nodes. Two files can have the same ID.
+func idsOf(nodes []downNode) []int32 {
+	return slices.Compact(slices.Sorted(slices.Values(sliceutil.Map(nodes, func(n downNode) int32 { return n.id }))))
+}
