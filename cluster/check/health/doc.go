@@ -6,7 +6,7 @@
 //
 // # Where to start reading
 //
-// Read [Diagnose] in diagnose.go, list.go for the list of checks, and clock.go as an example
+// Read [Diagnose] in diagnose.go, list.go for the list of checks, and readiness.go as an example
 // of a check. Three files then turn the findings into a diagnosis: causes.go groups and sorts
 // them as their rules declare, shared_symptoms.go groups those of several nodes, and conclusion.go
 // chooses what the report emphasizes.
@@ -14,7 +14,7 @@
 // Most other files have the checks of one subject. The larger subjects start here:
 //
 //   - Nodes and the quorum: down_nodes.go, readiness.go, controllers.go and brokers.go.
-//   - Recent metadata changes: changes.go, then change_*.go.
+//   - Recent metadata changes: interruptions.go and unclean_elections.go.
 //   - The settings of running brokers: running_config.go.
 //   - Kubernetes: pods.go and strimzi.go.
 package health
