@@ -37,9 +37,9 @@ func New(random io.Reader) (ID, error) {
 		if err != nil {
 			return ID{}, fmt.Errorf("reading random bytes for an ID: %w", err)
 		}
-		id := ID(u)
-		isReserved := id == Zero || id == One
-		if !isReserved && !id.startsWithDash() {
+
+		// The version bits already rule out the reserved IDs.
+		if id := ID(u); !id.startsWithDash() {
 			return id, nil
 		}
 	}
@@ -69,10 +69,14 @@ func (id ID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]
 // MarshalText returns the same text as [ID.String].
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 
-// UnmarshalText accepts the same text as [Parse].
-func (id *ID) UnmarshalText(text []byte) (err error) {
-	*id, err = Parse(string(text))
-	return err
+// UnmarshalText accepts the same text as [Parse]. It leaves id unchanged after an error.
+func (id *ID) UnmarshalText(text []byte) error {
+	parsed, err := Parse(string(text))
+	if err != nil {
+		return err
+	}
+	*id = parsed
+	return nil
 }
 
 // ReservedDirectory reports whether Kafka reserves id, so that no directory may use it

@@ -162,3 +162,10 @@ func TestRandomSourceFails(t *testing.T) {
 		t.Errorf("NewDirectory error = %v; want %v", err, broken)
 	}
 }
+
+func TestUnmarshalTextKeepsIDAfterError(t *testing.T) {
+	id := clusterid.One
+	if err := id.UnmarshalText([]byte("invalid")); err == nil || id != clusterid.One {
+		t.Errorf(`UnmarshalText("invalid") = %v and sets the ID to %s; want an error and %s`, err, id, clusterid.One)
+	}
+}
