@@ -40,7 +40,7 @@ type Directory struct {
 type Ensemble []Directory
 
 // FS is the part of a file system that this package reads. Names are operating system
-// paths. [Read] needs none, and the Disk of a config.Node is one.
+// paths. The Disk of a config.Node implements it. For the local disk, see also [Read].
 type FS interface {
 	ReadFile(name string) ([]byte, error)
 	Stat(name string) (fs.FileInfo, error)
@@ -56,8 +56,9 @@ func Load(fsys FS, dirs []string) Ensemble {
 	return ensemble
 }
 
-// Read reads the meta.properties of a log directory on the local disk. The error wraps
-// [fs.ErrNotExist] if the directory is not formatted, and [ErrRecoveryUnfinished] if it must not be.
+// Read reads the meta.properties of a log directory on the local disk. Any error is a
+// [*fs.PathError]. It wraps [fs.ErrNotExist] if the directory is not formatted, and
+// [ErrRecoveryUnfinished] if a recovery has renamed the file.
 func Read(dir string) (Properties, error) {
 	loaded := loadDirectory(fsx.OS{}, dir)
 	if loaded.State == Formatted {

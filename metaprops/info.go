@@ -73,10 +73,10 @@ func Inspect(fsys FS, rel release.Release, isKRaft bool, dirs []string) (*Info, 
 // formatted for ZooKeeper mode, or vice versa. Kafka calls ZooKeeper mode "legacy".
 func (i *inspection) checkMode(isKRaft bool) {
 	switch {
-	case isKRaft && i.firstVersion == zooKeeperVersion:
+	case isKRaft && i.firstVersion == VersionZooKeeper:
 		i.addProblem("The kafka configuration file appears to be for a cluster in KRaft mode, " +
 			"but the directories are formatted for legacy mode.")
-	case !isKRaft && i.firstVersion == kraftVersion:
+	case !isKRaft && i.firstVersion == VersionKRaft:
 		i.addProblem("The kafka configuration file appears to be for a legacy cluster, " +
 			"but the directories are formatted for a cluster in KRaft mode.")
 	}
@@ -130,7 +130,7 @@ func (i *inspection) compareEntries(file string, raw *java.Properties) error {
 	if err != nil {
 		return err
 	}
-	if version != zooKeeperVersion && version != kraftVersion {
+	if version != VersionZooKeeper && version != VersionKRaft {
 		if i.hasFirst {
 			// Kafka's tool crashes here with Scala's message for an empty Option.
 			return errors.New("None.get")
@@ -161,7 +161,7 @@ func (i *inspection) compareEntries(file string, raw *java.Properties) error {
 func decodeVersionBefore37(raw *java.Properties) (int, error) {
 	written, ok := raw.Get(versionKey)
 	if !ok {
-		return zooKeeperVersion, nil
+		return VersionZooKeeper, nil
 	}
 	version, err := java.ParseInt(written, 32)
 	if err != nil {

@@ -47,7 +47,7 @@ const (
 	directoryIDKey = "directory.id"
 )
 
-// IsKey reports whether Kafka writes a key to meta.properties.
+// IsKey reports whether Kafka writes a key to meta.properties in KRaft mode.
 func IsKey(key string) bool {
 	switch key {
 	case versionKey, clusterIDKey, nodeIDKey, directoryIDKey:
@@ -59,8 +59,8 @@ func IsKey(key string) bool {
 
 // The values of [Properties.Version].
 const (
-	zooKeeperVersion = 0
-	kraftVersion     = 1
+	VersionZooKeeper = 0
+	VersionKRaft     = 1
 )
 
 // dateLayout is java.util.Date.toString: EEE MMM dd HH:mm:ss zzz yyyy.
@@ -72,7 +72,7 @@ func FileIn(dir string) string { return fsx.Join(dir, Name) }
 
 // Properties is the content of a meta.properties file.
 type Properties struct {
-	Version     int           // the file's format: 1 in KRaft mode, 0 in ZooKeeper mode
+	Version     int           // the file's format: VersionKRaft or VersionZooKeeper
 	ClusterID   string        // cluster.id as written; it need not be a valid UUID
 	NodeID      int32         // node.id, or broker.id in version 0
 	DirectoryID *clusterid.ID // directory.id; nil when the file has none
@@ -82,7 +82,7 @@ type Properties struct {
 }
 
 // IsFromZooKeeper reports whether a broker in ZooKeeper mode created the file.
-func (p Properties) IsFromZooKeeper() bool { return p.Version == zooKeeperVersion }
+func (p Properties) IsFromZooKeeper() bool { return p.Version == VersionZooKeeper }
 
 // IDs returns the cluster ID and the node ID. Each is nil if the file lacks it.
 func (p Properties) IDs() (clusterID *string, nodeID *int32) {
@@ -96,7 +96,7 @@ func (p Properties) IDs() (clusterID *string, nodeID *int32) {
 }
 
 // Parse parses a meta.properties file as Kafka 3.7 and later do. Errors have Kafka's
-// messages.
+// messages. Unlike Kafka, it rejects a file of more than 1 MiB.
 func Parse(data []byte) (Properties, error) {
 	// Kafka writes about 150 bytes. Each line of a crafted file needs as much memory as that.
 	const maxSize = 1 << 20
@@ -122,13 +122,13 @@ func decode(raw *java.Properties) (Properties, error) {
 	p := Properties{Version: version}
 
 	writtenID, hasNodeID := raw.Get(p.idKey())
-	if !hasNodeID && version == kraftVersion {
-		return p, fmt.Errorf("Failed to find %s", p.idKey())
+	if !hasNodeID && version == VersionKRaft {
+		return Properties{}, fmt.Errorf("Failed to find %s", p.idKey())
 	}
 	if hasNodeID {
 		nodeID, err := java.ParseInt(writtenID, 32)
 		if err != nil {
-			return p, fmt.Errorf("Unable to read %s as a base-10 number.", p.idKey())
+			return Properties{}, fmt.Errorf("Unable to read %s as a base-10 number.", p.idKey())
 		}
 		p.NodeID = int32(nodeID)
 	}
@@ -141,13 +141,13 @@ func decode(raw *java.Properties) (Properties, error) {
 	if written, ok := raw.Get(directoryIDKey); ok {
 		id, err := clusterid.Parse(written)
 		if err != nil {
-			return p, fmt.Errorf("Unable to read directory.id as a Uuid: %w", err)
+			return Properties{}, fmt.Errorf("Unable to read directory.id as a Uuid: %w", err)
 		}
 		p.DirectoryID = &id
 	}
 
-	if !hasClusterID && version == kraftVersion {
-		return p, errors.New("cluster.id was not found.")
+	if !hasClusterID && version == VersionKRaft {
+		return Properties{}, errors.New("cluster.id was not found.")
 	}
 	return p, nil
 }
@@ -156,14 +156,14 @@ func decode(raw *java.Properties) (Properties, error) {
 func decodeVersion(raw *java.Properties) (int, error) {
 	written, ok := raw.Get(versionKey)
 	if !ok {
-		return zooKeeperVersion, nil
+		return VersionZooKeeper, nil
 	}
 
 	version, err := java.ParseInt(java.Trim(written), 32)
 	if err != nil {
 		return 0, fmt.Errorf("Invalid meta.properties version string '%s'", written)
 	}
-	if version != zooKeeperVersion && version != kraftVersion {
+	if version != VersionZooKeeper && version != VersionKRaft {
 		return 0, fmt.Errorf("Unknown meta.properties version number %d", version)
 	}
 	return int(version), nil
@@ -171,7 +171,7 @@ func decodeVersion(raw *java.Properties) (int, error) {
 
 // idKey returns the key of the node's ID.
 func (p Properties) idKey() string {
-	if p.Version == zooKeeperVersion {
+	if p.Version == VersionZooKeeper {
 		return "broker.id"
 	}
 	return nodeIDKey
@@ -187,7 +187,7 @@ func (p Properties) Directory() string {
 
 // Marshal returns the file as the given Kafka version writes it, with the keys in the
 // order of Java's hash table. The date comment shows now in its own time zone. Marshal
-// supports only version 1, because it always writes node.id.
+// supports only [VersionKRaft], because it always writes node.id and cluster.id.
 func (p Properties) Marshal(rel release.Release, now time.Time) []byte {
 	// Up to 3.6, Kafka writes non-ASCII characters as escapes. Later versions write UTF-8.
 	escaping := java.ToWriter
@@ -227,7 +227,10 @@ func (p Properties) String() string {
 
 // formatEntries returns {key=value, …} with sorted keys.
 func formatEntries(entries map[string]string) string {
-	pairs := sliceutil.Map(sliceutil.SortedKeys(entries), func(key string) string { return key + "=" + entries[key] })
+	var pairs []string
+	for _, key := range sliceutil.SortedKeys(entries) {
+		pairs = append(pairs, key+"="+entries[key])
+	}
 	return "{" + strings.Join(pairs, ", ") + "}"
 }
 
