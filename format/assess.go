@@ -69,11 +69,8 @@ func (r *Request) wouldBootstrapQuorum(dir Directory) bool {
 // assessFormatted classifies a directory that has a valid meta.properties. mismatch
 // describes why the directory does not belong to this node, and is empty if it does.
 func (r *Request) assessFormatted(loaded metaprops.Directory, clusterID, mismatch string) Directory {
-	dir := Directory{Path: loaded.Path, State: StateConflict}
 	properties := loaded.Properties
-	if properties.DirectoryID != nil {
-		dir.DirectoryID = properties.DirectoryID.String()
-	}
+	dir := Directory{Path: loaded.Path, State: StateConflict, DirectoryID: properties.Directory()}
 
 	switch {
 	case properties.IsFromZooKeeper():

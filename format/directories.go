@@ -36,8 +36,7 @@ type directoryScan struct {
 	usedIDs     map[clusterid.ID]bool // the IDs of the formatted directories
 }
 
-// scanDirectories classifies the log directories like the requested Kafka version. After
-// an error, the scan holds the directories classified so far.
+// scanDirectories classifies the log directories like the requested Kafka version.
 func (p *Plan) scanDirectories() (directoryScan, error) {
 	if p.hasBehavior(release.FormatsByName) {
 		return p.scanByFileName()
@@ -56,7 +55,7 @@ func (p *Plan) scanByFileName() (directoryScan, error) {
 		case p.IgnoreFormatted:
 			scan.formatted = append(scan.formatted, dir)
 		default:
-			return scan, alreadyFormattedError(dir)
+			return directoryScan{}, alreadyFormattedError(dir)
 		}
 	}
 	return scan, nil
@@ -88,7 +87,7 @@ func (p *Plan) scanByProperties() (directoryScan, error) {
 		usedIDs:     map[clusterid.ID]bool{},
 	}
 	if len(scan.formatted) > 0 && !p.IgnoreFormatted {
-		return scan, alreadyFormattedError(scan.formatted[0])
+		return directoryScan{}, alreadyFormattedError(scan.formatted[0])
 	}
 
 	for _, dir := range ensemble {
@@ -105,18 +104,13 @@ func (p *Plan) scanByProperties() (directoryScan, error) {
 		if dir.State != metaprops.Unreadable {
 			continue
 		}
-		scan.unreadable = append(scan.unreadable, dir)
 		if !canSkipUnreadable {
-			return scan, unreadableDirError(dir)
+			const hint = "make sure that the disk is mounted and readable, then " + repairHint
+			return directoryScan{}, conflictErrorf(hint, "cannot read log directory %s: %s", dir.Path, dir.Err)
 		}
+		scan.unreadable = append(scan.unreadable, dir)
 	}
 	return scan, nil
-}
-
-// unreadableDirError returns the conflict for an unreadable directory that cannot be skipped.
-func unreadableDirError(dir metaprops.Directory) error {
-	const hint = "make sure that the disk is mounted and readable, then " + repairHint
-	return conflictErrorf(hint, "cannot read log directory %s: %s", dir.Path, dir.Err)
 }
 
 // ErrAlreadyFormatted means that a log directory is formatted, and [Request.IgnoreFormatted] is false.
@@ -219,12 +213,12 @@ func (r *Request) checkNotDefaultByMistake(dir string) error {
 // checkOutsideOtherNodes rejects a new directory inside another node's log directory,
 // because a broker does not start if its log directory has an unknown subdirectory.
 func (r *Request) checkOutsideOtherNodes(dir string) error {
+	if r.Exact {
+		return nil // Kafka's tool does not make this check.
+	}
 	outer, addsSubdir, found := EnclosingLogDir(r.Node.Disk, dir)
 	if !found || !addsSubdir {
 		return nil
-	}
-	if r.Exact {
-		return nil // Kafka's tool does not make this check.
 	}
 	if _, isOwn := r.findSameDir(sortedDirectories(r.Node), outer); isOwn {
 		return nil // checkNestedDirs covers the directories of this node.

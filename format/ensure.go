@@ -21,6 +21,7 @@ const (
 )
 
 // Directory is the state of a log directory and the reason for it. Its JSON form is stable.
+// [Ensure] leaves Kind and Files empty; a caller that reports a plan fills them in.
 type Directory struct {
 	Path        string         `json:"directory"`
 	Kind        string         `json:"kind,omitempty"` // see [Plan.Kind]; set only for a planned directory
@@ -71,9 +72,9 @@ func (a *Assessment) inState(state DirectoryState) []Directory {
 // NewPlan refuses. A metadata log records neither its cluster nor its node, so the caller must
 // establish that the log belongs to the cluster before it applies such a plan.
 //
-// Otherwise, Ensure returns the same errors as NewPlan, and a [*fsx.LockedError] while another
-// kraftctl process is working on a directory. If the directories were classified before the
-// error occurred, the assessment is returned too, but its plan must not be applied.
+// Ensure validates all of req only if a directory needs formatting, and then fails like NewPlan.
+// It does not check that the required fields of req are set. It also fails while another
+// kraftctl process has locked a directory.
 func Ensure(req Request) (*Assessment, error) {
 	// Plan as if with --ignore-formatted, and treat a blank meta.properties as missing.
 	plan := newEmptyPlan(req)
@@ -98,7 +99,7 @@ func Ensure(req Request) (*Assessment, error) {
 	// A running node matters only if something must be written. Its directories become
 	// conflicts.
 	if err := assessment.markLockedDirectories(req.Node.Disk); err != nil {
-		return assessment, err
+		return nil, err
 	}
 	if len(assessment.Conflicts()) > 0 {
 		return assessment, nil
@@ -108,10 +109,12 @@ func Ensure(req Request) (*Assessment, error) {
 	for _, failed := range assessment.inState(StateFailed) {
 		plan.Node.LogDirs = sliceutil.Reject(plan.Node.LogDirs, func(dir string) bool { return dir == failed.Path })
 	}
-	assessment.Plan = plan
-	err = plan.build()
+	if err := plan.build(); err != nil {
+		return nil, err
+	}
 	plan.Node.Disk = req.Node.Disk // Blank files are hidden only during planning.
-	return assessment, err
+	assessment.Plan = plan
+	return assessment, nil
 }
 
 // markLockedDirectories marks the directories of a running node as conflicts. A lock held

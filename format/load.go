@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -34,16 +33,11 @@ func EnclosingLogDir(fsys metaprops.FS, dir string) (logDir string, addsSubdir, 
 	}
 
 	child := dir
-	for {
-		parent := fsx.Parent(child)
-		isRoot := parent == fsx.Parent(parent)
-		if parent == "." || isRoot {
-			return "", false, false
-		}
+	for _, parent := range ancestors(dir) {
 		if exists(metaprops.FileIn(parent)) {
-			addsSubdir = !exists(child)
-			return parent, addsSubdir, true
+			return parent, !exists(child), true
 		}
 		child = parent
 	}
+	return "", false, false
 }

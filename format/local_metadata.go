@@ -27,51 +27,44 @@ const (
 // localMetadata is the cluster state according to a node's own copy of the metadata log.
 type localMetadata struct {
 	*image.Image
-	hasRecords bool            // the log holds more than what formatting writes
-	damage     *metalog.Damage // the last corruption other than an incomplete last write, or nil
+	hasRecords bool // the log holds more than what formatting writes
 }
 
 // loadLocalMetadata replays the metadata log in the log directory dir. If there is no log,
-// it reads the bootstrap records instead. After an error, the result holds the state that
-// was loaded so far.
+// it reads the bootstrap records instead.
 //
 // An incomplete write at the end of the log is ignored. Any other corruption is an error,
 // because the unreadable records could change the result.
 func loadLocalMetadata(fsys fsx.FS, dir string, scope replayScope) (*localMetadata, error) {
-	local := &localMetadata{Image: image.New()}
-	if err := local.replay(fsys, dir, metalog.PartitionDir, scope); err != nil {
-		return local, err
+	local, err := replayLog(fsys, dir, metalog.PartitionDir, scope)
+	if err != nil {
+		return nil, err
 	}
 
 	// A snapshot that holds only the initial voters has no metadata.version. The version is
 	// then stored in bootstrap.checkpoint, directly in dir.
 	if !local.hasRecords && local.metadataVersion() == 0 {
-		if err := local.replay(fsys, dir, ".", scope); err != nil {
-			return local, err
-		}
-	}
-
-	if local.damage != nil {
-		return local, local.damage
+		return replayLog(fsys, dir, ".", scope)
 	}
 	return local, nil
 }
 
-// replay sets m to the state at the end of the log in dir/subdir, and records corruption in
-// m.damage. It leaves m unchanged if that directory does not exist.
-func (m *localMetadata) replay(fsys fsx.FS, dir, subdir string, scope replayScope) error {
+// replayLog returns the state at the end of the log in dir/subdir, which is empty if that
+// directory does not exist.
+func replayLog(fsys fsx.FS, dir, subdir string, scope replayScope) (*localMetadata, error) {
 	log, err := metalog.OpenLog(fsx.Dir(fsys, dir), subdir, fsx.Join(dir, subdir))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return &localMetadata{Image: image.New()}, nil
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 
+	var corruption error
 	states := image.States{Log: log}
 	states.Damaged = func(damage *metalog.Damage) {
 		if !damage.Tail {
-			m.damage = damage
+			corruption = damage
 		}
 	}
 	if scope == skipPartitions {
@@ -79,16 +72,17 @@ func (m *localMetadata) replay(fsys fsx.FS, dir, subdir string, scope replayScop
 	}
 	state, err := states.Before(image.End)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	m.Image = state
+	if corruption != nil {
+		return nil, corruption
+	}
 
 	end, err := log.End()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	m.hasRecords = end.Offset > 0
-	return nil
+	return &localMetadata{Image: state, hasRecords: end.Offset > 0}, nil
 }
 
 // metadataVersion returns the level of metadata.version, or 0 if it is not set.
@@ -98,10 +92,13 @@ func (m *localMetadata) metadataVersion() int16 {
 
 // ReadMetadataVersion returns the level of metadata.version in the metadata log directory
 // dir. It falls back to the level that dir was formatted with, and returns 0 if there is
-// none. After an error, the level reflects only the records that could be read.
+// none. It fails if the log is unreadable or corrupt.
 func ReadMetadataVersion(fsys fsx.FS, dir string) (int16, error) {
 	local, err := loadLocalMetadata(fsys, dir, skipPartitions)
-	return local.metadataVersion(), err
+	if err != nil {
+		return 0, err
+	}
+	return local.metadataVersion(), nil
 }
 
 // ReadClusterID returns the cluster ID in the node's log directories, or "" if none is

@@ -23,7 +23,7 @@ func MetadataVersion(version release.MetadataVersion) NamedLevel {
 }
 
 // String returns NAME=LEVEL, followed by the version name in parentheses if there is one.
-func (l *NamedLevel) String() string {
+func (l NamedLevel) String() string {
 	if l.Version != "" {
 		return fmt.Sprintf("%s=%d (%s)", l.Name, l.Level, l.Version)
 	}
@@ -33,7 +33,7 @@ func (l *NamedLevel) String() string {
 // Mapping is a metadata.version with the default levels of all other features. Its JSON
 // form is stable.
 type Mapping struct {
-	Text            string `json:"-"`               // the version as requested, or the full name of the default
+	Text            string `json:"-"`               // the version as requested
 	MetadataVersion string `json:"metadataVersion"` // the full name, such as "3.9-IV0"
 
 	// Features lists metadata.version and then all other features in Kafka's order,
@@ -55,27 +55,21 @@ func (m *Mapping) Lines() []string {
 }
 
 // VersionMapping returns the feature levels that Kafka version r associates with the named
-// metadata.version, or with its default if name is nil. An unstable version must be
-// specified by its full name. An unknown name results in a usage error.
+// metadata.version. An unstable version must be specified by its full name. An unknown name
+// results in a usage error.
 //
 // Source: kafka.tools.StorageTool.runVersionMappingCommand.
-func VersionMapping(r release.Release, name *string) (*Mapping, error) {
-	version := r.LatestStableMetadataVersion()
-	displayName := version.Name
-	if name != nil {
-		parsed, ok := r.ParseMetadataVersion(*name)
-		if !ok || parsed.Level < release.LevelKRaft {
-			return nil, unknownVersionError(r, *name)
-		}
-		version = parsed
-		displayName = *name
+func VersionMapping(r release.Release, name string) (*Mapping, error) {
+	version, ok := r.ParseMetadataVersion(name)
+	if !ok || version.Level < release.LevelKRaft {
+		return nil, unknownVersionError(r, name)
 	}
 
 	features := []NamedLevel{MetadataVersion(version)}
 	for _, feature := range r.Features() {
 		features = append(features, NamedLevel{Name: feature.Name, Level: feature.Default(r, version.Level)})
 	}
-	return &Mapping{Text: displayName, MetadataVersion: version.Name, Features: features}, nil
+	return &Mapping{Text: name, MetadataVersion: version.Name, Features: features}, nil
 }
 
 // Dependency is a feature level and the levels that it requires. Its JSON form is stable.

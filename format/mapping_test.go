@@ -75,9 +75,9 @@ func checkLookup(t *testing.T, run lookupRun) {
 
 // mappingLines returns the output of version-mapping, which uses only the last value.
 func mappingLines(r release.Release, values []string) ([]string, error) {
-	var version *string
+	version := r.LatestStableMetadataVersion().Name
 	if len(values) > 0 {
-		version = &values[len(values)-1]
+		version = values[len(values)-1]
 	}
 	mapping, err := format.VersionMapping(r, version)
 	if err != nil {
@@ -104,16 +104,17 @@ func dependencyLines(r release.Release, values []string) ([]string, error) {
 func TestLookupsSupportEveryRelease(t *testing.T) {
 	for _, r := range release.All() {
 		t.Run(r.String(), func(t *testing.T) {
-			mapping, err := format.VersionMapping(r, nil)
+			latest := r.LatestStableMetadataVersion().Name
+			mapping, err := format.VersionMapping(r, latest)
 			if err != nil {
-				t.Fatalf("VersionMapping(nil): %v", err)
+				t.Fatalf("VersionMapping(%q): %v", latest, err)
 			}
-			if want := r.LatestStableMetadataVersion().Name; mapping.MetadataVersion != want {
-				t.Errorf("VersionMapping(nil) has metadata.version %s, want %s", mapping.MetadataVersion, want)
+			if mapping.MetadataVersion != latest {
+				t.Errorf("VersionMapping(%q) has metadata.version %s, want the same", latest, mapping.MetadataVersion)
 			}
 
 			beforeKRaft := "2.8-IV1"
-			if _, err := format.VersionMapping(r, &beforeKRaft); err == nil {
+			if _, err := format.VersionMapping(r, beforeKRaft); err == nil {
 				t.Errorf("VersionMapping(%q) succeeded, want an error", beforeKRaft)
 			}
 			const negativeLevel = "metadata.version=-1"

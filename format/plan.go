@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -15,7 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// Plan describes everything that formatting a node will do.
+// Plan describes everything that formatting a node will do. Only [NewPlan] and [Ensure]
+// create valid plans. The files are already encoded, so changing a field such as Records
+// does not change what [Plan.Apply] writes.
 type Plan struct {
 	Request
 
@@ -47,18 +48,19 @@ type Plan struct {
 
 // NewPlan validates req and plans the formatting without writing anything.
 //
-// It fails if the request is invalid or contradicts the data on disk, or if a directory has metadata
-// records but no meta.properties. If a directory is already formatted, the error matches
-// [ErrAlreadyFormatted]. The plan is never nil: after an error, it holds the decisions made so far
-// and must not be applied.
+// It fails if the request is invalid or contradicts the data on disk, or if a directory has
+// metadata records but no meta.properties. If a directory is already formatted and
+// [Request.IgnoreFormatted] is false, the error matches [ErrAlreadyFormatted].
 func NewPlan(req Request) (*Plan, error) {
 	if err := req.checkRequiredFields(); err != nil {
-		return &Plan{Request: req}, err
+		return nil, err
 	}
 
 	plan := newEmptyPlan(req)
-	err := plan.build()
-	return plan, err
+	if err := plan.build(); err != nil {
+		return nil, err
+	}
+	return plan, nil
 }
 
 // newEmptyPlan returns a plan that holds only req, with its own copy of req.Node.
@@ -91,13 +93,12 @@ func (p *Plan) build() error {
 		return err
 	}
 
-	// A failed plan still lists the directories that were scanned, as NewPlan promises.
 	scan, err := p.scanDirectories()
-	p.Formatted = scan.formatted
-	p.Skipped = scan.unreadable
 	if err != nil {
 		return err
 	}
+	p.Formatted = scan.formatted
+	p.Skipped = scan.unreadable
 	if err := p.addDirectories(scan.unformatted, scan.usedIDs); err != nil {
 		return err
 	}
@@ -185,13 +186,17 @@ func (p *Plan) Lines() []string {
 	if len(p.Directories) == 0 {
 		return []string{"All of the log directories are already formatted."}
 	}
-	return sliceutil.Map(p.Directories, func(work stage.Work) string {
+
+	var lines []string
+	for _, work := range p.Directories {
 		if slices.Contains(p.repaired, work.Dir) {
-			return fmt.Sprintf("Recreating meta.properties in %s.", work.Dir)
+			lines = append(lines, fmt.Sprintf("Recreating meta.properties in %s.", work.Dir))
+			continue
 		}
-		return fmt.Sprintf("Formatting %s %s with metadata.version %s.",
-			p.Kind(work.Dir), work.Dir, p.MetadataVersion.Name)
-	})
+		lines = append(lines, fmt.Sprintf("Formatting %s %s with metadata.version %s.",
+			p.Kind(work.Dir), work.Dir, p.MetadataVersion.Name))
+	}
+	return lines
 }
 
 // Apply writes the planned files. Each directory is formatted atomically (see

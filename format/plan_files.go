@@ -13,10 +13,6 @@ import (
 
 // This file plans the files and the directory ID of each unformatted log directory.
 
-// kraftPropertiesVersion is the version of meta.properties in KRaft mode. Version 0 is for
-// ZooKeeper mode.
-const kraftPropertiesVersion = 1
-
 // addDirectories plans the files of each directory in dirs. The directory IDs that it
 // assigns are added to usedIDs.
 func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) error {
@@ -85,7 +81,7 @@ func (p *Plan) addDirectory(dir string, usedIDs map[clusterid.ID]bool) error {
 		files = p.checkpointFiles(dir)
 	}
 
-	properties := metaprops.Properties{Version: kraftPropertiesVersion, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
+	properties := metaprops.Properties{Version: metaprops.VersionKRaft, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
 	if p.hasBehavior(release.DirectoryIDs) {
 		properties.DirectoryID, err = p.chooseDirectoryID(dir, previous.id, usedIDs)
 		if err != nil {

@@ -55,7 +55,7 @@ func TestNewPlanReportsFormattedDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := format.NewPlan(request); !errors.Is(err, format.ErrAlreadyFormatted) {
-		t.Errorf("second NewPlan error = %v, want ErrAlreadyFormatted", err)
+	if plan, err := format.NewPlan(request); plan != nil || !errors.Is(err, format.ErrAlreadyFormatted) {
+		t.Errorf("second NewPlan = %v, %v; want nil and ErrAlreadyFormatted", plan, err)
 	}
 }

@@ -99,9 +99,12 @@ const IgnoredScramWarning = "--add-scram and --add-scram-file have no effect bec
 // directory. Kafka does not read the bootstrap records in any other directory.
 func (p *Plan) writesBootstrapRecords() bool {
 	isCheckpoint := func(file stage.File) bool { return strings.HasSuffix(file.Path, ".checkpoint") }
-	return slices.ContainsFunc(p.Directories, func(work stage.Work) bool {
-		return p.isSameDir(work.Dir, p.Node.MetadataLogDir) && slices.ContainsFunc(work.Files, isCheckpoint)
-	})
+	for _, work := range p.Directories {
+		if p.isSameDir(work.Dir, p.Node.MetadataLogDir) {
+			return slices.ContainsFunc(work.Files, isCheckpoint)
+		}
+	}
+	return false
 }
 
 // warnUnportableVersion warns if the previous Kafka version does not support the default

@@ -78,7 +78,11 @@ func VersionMapping() Lookup {
 		"Kafka `version` or metadata.version to look up (default: the latest stable version)")
 
 	answer := func(kafkaVersion release.Release) (any, []string, error) {
-		mapping, err := format.VersionMapping(kafkaVersion, releaseVersion)
+		name := kafkaVersion.LatestStableMetadataVersion().Name
+		if releaseVersion != nil {
+			name = *releaseVersion
+		}
+		mapping, err := format.VersionMapping(kafkaVersion, name)
 		if err != nil {
 			return nil, nil, err
 		}
