@@ -168,8 +168,9 @@ func (b *Batch) Timestamp(r *Record) int64 {
 	return b.BaseTimestamp + r.TimestampDelta
 }
 
-// ParseHeader parses a batch header. It checks only that data has at least [HeaderSize]
-// bytes. It ignores the magic byte, because Kafka reads every magic from 2 on in the same way.
+// ParseHeader parses a batch header. It fails only with a [*TruncatedError], if data has fewer than
+// [HeaderSize] bytes. It ignores the magic byte, because Kafka reads every magic from 2 on in
+// the same way.
 func ParseHeader(data []byte) (Batch, error) {
 	if len(data) < HeaderSize {
 		return Batch{}, &TruncatedError{Want: HeaderSize, Have: int64(len(data))}
@@ -202,7 +203,7 @@ func (b *Batch) SetHeader(data []byte) {
 
 // Parse returns the header and the bytes of the batch at the start of data. The bytes include
 // the header and alias data. Parse fails if the length is invalid, the magic byte is below 2,
-// or the batch is truncated. It does not verify the CRC; see [CheckCRC].
+// or the batch is truncated ([*TruncatedError]). It does not verify the CRC; see [CheckCRC].
 func Parse(data []byte) (Batch, []byte, error) {
 	b, err := ParseHeader(data)
 	if err != nil {
@@ -214,8 +215,8 @@ func Parse(data []byte) (Batch, []byte, error) {
 	case b.Magic < Magic:
 		return b, nil, fmt.Errorf("byte %d: invalid magic byte %d (expected 2)", magicPos, b.Magic)
 	case b.Length < HeaderSize-LogOverhead:
-		return b, nil, fmt.Errorf("byte 8: batch length %d is below the minimum of %d bytes",
-			b.Length, HeaderSize-LogOverhead)
+		return b, nil, fmt.Errorf("byte %d: batch length %d is below the minimum of %d bytes",
+			lengthPos, b.Length, HeaderSize-LogOverhead)
 	case size > int64(len(data)):
 		return b, nil, &TruncatedError{Want: size, Have: int64(len(data))}
 	}
@@ -224,7 +225,8 @@ func Parse(data []byte) (Batch, []byte, error) {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Checksum computes the CRC32C of a complete batch, starting at the attributes.
+// Checksum computes the CRC32C of a complete batch, starting at the attributes. batch must
+// have at least [HeaderSize] bytes.
 func Checksum(batch []byte) uint32 { return crc32.Checksum(batch[attributesPos:], castagnoli) }
 
 // CheckCRC verifies the stored CRC of a complete batch.

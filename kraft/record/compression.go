@@ -51,8 +51,11 @@ const minZstdMemory = 1 << 20
 var errLimit = errors.New("limit")
 
 // Decompressor decompresses records into memory that it reuses. The zero value is ready to use.
+// A Decompressor is not safe for concurrent use.
 type Decompressor struct {
-	Limit int // maximum decompressed size of a batch in bytes; 0 means DefaultLimit
+	// Limit is the maximum decompressed size of a batch in bytes, or 0 for [DefaultLimit]. It
+	// must not change after the first use.
+	Limit int
 
 	out  bytes.Buffer // the decompressed records
 	in   bytes.Reader // the input of the decoders below

@@ -25,7 +25,7 @@ type Header struct {
 // Iterator iterates over the records of a batch. It can be reused for further batches to
 // avoid allocations. The zero value is ready to use.
 //
-//	it.Start(batch, data)
+//	it.Start(&batch, data)
 //	for it.Next() {
 //		use(it.Record())
 //	}
@@ -79,7 +79,8 @@ func (it *Iterator) Next() bool {
 }
 
 // Record returns the current record. It aliases the batch or the memory of the
-// Decompressor, and is valid until the next call to Next.
+// Decompressor, and is valid until the next call to Next or Start. That includes the keys of
+// its headers, although they are strings.
 func (it *Iterator) Record() *Record { return &it.rec }
 
 // Err returns the failure that ended the iteration, or nil.
