@@ -25,13 +25,17 @@ type Decoder struct {
 }
 
 // Decode decodes the value of a metadata record into a new record, and returns the
-// version that it was written with. An unknown type or version yields [*Unknown].
+// version that it was written with. An unknown type or version yields [*Unknown]. The
+// record's strings and byte slices alias value.
+//
+// Decode fails if value is malformed or has bytes after the record. If the header is
+// unreadable or has another frame version, the error is a [*HeaderError].
 func Decode(value []byte) (Record, int16, error) {
 	return new(Decoder).Decode(value)
 }
 
 // DecodeControl decodes the value of a control record into a new body. An unknown type
-// yields [*UnknownControl].
+// yields [*UnknownControl]. The body's strings and byte slices alias value.
 func DecodeControl(controlType int16, value []byte) (Control, error) {
 	return new(Decoder).DecodeControl(controlType, value)
 }

@@ -73,9 +73,6 @@ func appendDouble(dst []byte, v float64) []byte {
 	return java.AppendDouble(dst, v)
 }
 
-// replacement is U+FFFD, which stands for malformed UTF-8.
-const replacement = "\uFFFD"
-
 // shortEscapes maps the characters that Jackson escapes with a backslash and one letter to
 // that letter. Other control characters become \u00XX.
 var shortEscapes = [256]byte{'"': '"', '\\': '\\', '\b': 'b', '\t': 't', '\n': 'n', '\f': 'f', '\r': 'r'}
@@ -85,53 +82,38 @@ var shortEscapes = [256]byte{'"': '"', '\\': '\\', '\b': 'b', '\t': 't', '\n': '
 // in [AppendText].
 func AppendJSONString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
-	dst = appendValidUTF8(dst, s, jsonEscapes)
+
+	// An escaped character is ASCII, so it is never part of a longer sequence of bytes.
+	start := 0
+	for i := range len(s) {
+		if needsEscape(s[i]) {
+			dst = AppendText(dst, s[start:i])
+			dst = appendEscape(dst, s[i])
+			start = i + 1
+		}
+	}
+	dst = AppendText(dst, s[start:])
 	return append(dst, '"')
 }
 
 // AppendText appends s, replacing malformed UTF-8 with U+FFFD exactly as Java's decoder does.
 func AppendText(dst []byte, s string) []byte {
-	return appendValidUTF8(dst, s, noEscapes)
-}
-
-// An escapeMode selects whether appendValidUTF8 escapes characters.
-type escapeMode bool
-
-const (
-	noEscapes   escapeMode = false
-	jsonEscapes escapeMode = true
-)
-
-// appendValidUTF8 implements [AppendText] and the unquoted part of [AppendJSONString].
-func appendValidUTF8(dst []byte, s string, mode escapeMode) []byte {
-	// The bytes in s[start:i] need no change. They are appended at once when the run ends.
-	start := 0
-	for i := 0; i < len(s); {
-		c := s[i]
-		if c < utf8.RuneSelf {
-			if needsEscape(c) && mode == jsonEscapes {
-				dst = append(dst, s[start:i]...)
-				dst = appendEscape(dst, c)
-				start = i + 1
-			}
-			i++
-			continue
-		}
-
-		r, size := utf8.DecodeRuneInString(s[i:])
-		isMalformed := r == utf8.RuneError && size == 1
-		if isMalformed {
-			size = malformedLength(s[i:])
-			dst = append(dst, s[start:i]...)
-			dst = append(dst, replacement...)
-			start = i + size
-		}
-		i += size
+	if utf8.ValidString(s) {
+		return append(dst, s...)
 	}
-	return append(dst, s[start:]...)
+
+	for len(s) > 0 {
+		r, size := utf8.DecodeRuneInString(s)
+		if r == utf8.RuneError && size == 1 {
+			size = malformedLength(s)
+		}
+		dst = utf8.AppendRune(dst, r)
+		s = s[size:]
+	}
+	return dst
 }
 
-// needsEscape reports whether Jackson escapes the ASCII character c.
+// needsEscape reports whether Jackson escapes the byte c.
 func needsEscape(c byte) bool { return c < ' ' || c == '"' || c == '\\' }
 
 // appendEscape appends the JSON escape sequence of the ASCII character c.

@@ -61,7 +61,7 @@ func AppendPartition(dst, value []byte) []byte {
 
 // PartitionCache caches one value for each group of partition records that differ only in their
 // topic ID and partition number. Nearly all records of a snapshot fall into few such
-// groups. The zero value is an empty cache.
+// groups. The zero value is an empty cache. It is not safe for concurrent use.
 type PartitionCache[T any] struct {
 	byAPIKey [partitionChangeKey + 1]stateCache[T] // only the two partition types are used
 }
@@ -78,14 +78,13 @@ const maxCachedStates = 1 << 14
 
 // Get returns the cached value for the group of an encoded record, and whether there is one.
 func (c *PartitionCache[T]) Get(value []byte) (cached T, ok bool) {
-	var zero T
-	if _, _, isPartition := PartitionOf(value); !isPartition {
-		return zero, false
+	if !hasPartitionPrefix(value) {
+		return cached, false
 	}
 
 	states := &c.byAPIKey[value[apiKeyOffset]]
 	if states.version != value[versionOffset] {
-		return zero, false
+		return cached, false
 	}
 	cached, ok = states.byState[string(value[partitionStateOffset:])]
 	return cached, ok
@@ -95,7 +94,7 @@ func (c *PartitionCache[T]) Get(value []byte) (cached T, ok bool) {
 // if value is not a partition record or the cache is full. A record of another version
 // discards the cached values for its type.
 func (c *PartitionCache[T]) Put(value []byte, compute func() T) {
-	if _, _, isPartition := PartitionOf(value); !isPartition {
+	if !hasPartitionPrefix(value) {
 		return
 	}
 

@@ -58,7 +58,8 @@ func ControlTypes() []ControlType {
 	return slices.DeleteFunc(slices.Clone(controlTypes[:]), func(t ControlType) bool { return t.New == nil })
 }
 
-// TypeOf returns the metadata record type with the given API key.
+// TypeOf returns the metadata record type with the given API key, and whether there is one.
+// The result is shared and must not be modified.
 func TypeOf(apiKey int16) (*Type, bool) {
 	if apiKey < 0 || int(apiKey) >= len(types) || types[apiKey].New == nil {
 		return nil, false
@@ -66,7 +67,7 @@ func TypeOf(apiKey int16) (*Type, bool) {
 	return &types[apiKey], true
 }
 
-// ControlTypeOf returns the control record type with the given number.
+// ControlTypeOf is like [TypeOf] for the control record type with the given number.
 func ControlTypeOf(number int16) (*ControlType, bool) {
 	if number < 0 || int(number) >= len(controlTypes) || controlTypes[number].New == nil {
 		return nil, false
