@@ -96,7 +96,7 @@ func (r *Reader) requireBase() error {
 // if r does not read it, or if nobody can have renamed it because a running controller provides it.
 func (r *Reader) logStart() (int64, error) {
 	first := r.log.Segments[0]
-	if _, isRemote := r.log.fsys.(endReporter); !isRemote {
+	if !r.log.isRemote() {
 		for _, f := range r.files {
 			if f.Name == first {
 				return f.startOffset()

@@ -29,7 +29,8 @@ type File struct {
 }
 
 // OpenFile opens the named file of fsys. Messages refer to the file as displayPath. The
-// files of fsys must implement [io.ReaderAt], as those of package inputfs do.
+// files of fsys must implement [io.ReaderAt], as those of [os.DirFS] do. The caller must
+// close the file.
 func OpenFile(fsys fs.FS, name, displayPath string) (*File, error) {
 	f, err := openRegularFile(fsys, name, displayPath)
 	if err != nil {
@@ -91,11 +92,11 @@ func checkRegularFile(fsys fs.FS, name, displayPath string, maxSize int64) error
 	return nil
 }
 
-// openIndex opens the index of the segment f that has the given file name extension.
-func (f *File) openIndex(extension string) (*File, error) {
-	name := strings.TrimSuffix(f.fsPath, ".log") + extension
-	displayPath := strings.TrimSuffix(f.Path, ".log") + extension
-	return OpenFile(f.fsys, name, displayPath)
+// openTimeIndex opens the time index of the segment f.
+func (f *File) openTimeIndex() (*File, error) {
+	name := strings.TrimSuffix(f.fsPath, ".log") + ".timeindex"
+	displayPath := strings.TrimSuffix(f.Path, ".log") + ".timeindex"
+	return openRegularFile(f.fsys, name, displayPath)
 }
 
 // SameLog reports whether both files are segments of the same log that were opened by

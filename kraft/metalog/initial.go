@@ -68,7 +68,7 @@ func (l *Log) classifySnapshot(snapshot Name) (beginning, error) {
 // classifyBeginning reads records until it is known how they begin. Any error is an I/O error.
 func classifyBeginning(records iter.Seq2[*Record, error]) (beginning, error) {
 	found := noRecords
-	for step, err := range ReplayRecords(records, false) {
+	for step, err := range applyTransactions(records, Since(0)) {
 		if err != nil {
 			damage, ok := errors.AsType[*Damage](err)
 			switch {

@@ -2,7 +2,6 @@ package metalog
 
 import (
 	"fmt"
-	"io/fs"
 	"path"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -51,7 +50,7 @@ func (d LogDir) Properties() (metaprops.Properties, error) {
 
 	props, err := metaprops.Parse(data)
 	if err != nil {
-		return props, fmt.Errorf("%s: %w", inputfs.Join(d.Path, metaprops.Name), err)
+		return metaprops.Properties{}, fmt.Errorf("%s: %w", inputfs.Join(d.Path, metaprops.Name), err)
 	}
 	return props, nil
 }
@@ -63,6 +62,6 @@ func (d LogDir) HasMetadata() bool {
 
 // WasUsedByBroker reports whether the directory has the checkpoint that a broker creates at its first start.
 func (d LogDir) WasUsedByBroker() bool {
-	_, err := fs.Stat(d.Log.fsys, path.Join(d.Log.Dir, d.FileName("replication-offset-checkpoint")))
+	_, err := d.Log.Stat(d.FileName("replication-offset-checkpoint"))
 	return err == nil
 }

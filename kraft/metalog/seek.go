@@ -96,7 +96,7 @@ func (f *File) SeekTime(timestamp int64) (int64, error) {
 	if f.Name.Kind != Segment {
 		return 0, nil // Only segments have indexes.
 	}
-	index, err := f.openIndex(".timeindex")
+	index, err := f.openTimeIndex()
 	if err != nil {
 		return 0, nil //nolint:nilerr // without an index, the file is read from its start
 	}

@@ -1,8 +1,6 @@
 package metalog
 
-import (
-	"fmt"
-)
+import "fmt"
 
 // sequence tracks the offset and epoch that the next batch must continue.
 type sequence struct {

@@ -151,13 +151,15 @@ func (l *Log) startAtBestCandidate(span Span) (Base, error) {
 			continue // Records are missing between the snapshot and the log.
 		}
 
-		damage, err := l.checkSnapshot(candidate, span)
-		if err != nil {
-			return Base{}, err
-		}
-		if damage != nil {
-			skipped = append(skipped, damage)
-			continue
+		if !span.Unchecked {
+			damage, err := l.checkSnapshot(candidate)
+			if err != nil {
+				return Base{}, err
+			}
+			if damage != nil {
+				skipped = append(skipped, damage)
+				continue
+			}
 		}
 
 		base := snapshotBase(candidate)
@@ -220,12 +222,8 @@ func (l *Log) startAsKafka(from int64) Base {
 	return Base{}
 }
 
-// checkSnapshot returns the first damage in a snapshot. It returns nil if the snapshot is
-// valid or span.Unchecked is set.
-func (l *Log) checkSnapshot(snapshot Name, span Span) (*Damage, error) {
-	if span.Unchecked {
-		return nil, nil
-	}
+// checkSnapshot returns the first damage in a snapshot, or nil if the snapshot is valid.
+func (l *Log) checkSnapshot(snapshot Name) (*Damage, error) {
 	f, err := l.Open(snapshot)
 	if err != nil {
 		return nil, err
@@ -239,7 +237,8 @@ func (l *Log) checkSnapshot(snapshot Name, span Span) (*Damage, error) {
 	}
 
 	// Records that are certainly valid need not be decoded.
-	decoder := recordDecoder{skip: metadata.IsCertainlyValid, yield: stopAtFirstError}
+	decoder := newRecordDecoder(stopAtFirstError)
+	decoder.skip = metadata.IsCertainlyValid
 	decoder.yieldFile(f, 0)
 
 	if damage, ok := errors.AsType[*Damage](firstErr); ok {

@@ -7,8 +7,6 @@ package metalog
 import (
 	"errors"
 	"iter"
-
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // A Stretch is one replay of contiguous records. Its fields are valid after that replay has ended.
@@ -31,7 +29,7 @@ func (s *Stretch) Replay(read func(Span) iter.Seq2[*Record, error], span Span) i
 	if consume := span.Consume; consume != nil {
 		span.Consume = func(r *Record, value []byte) bool { return !s.hasLoss && consume(r, value) }
 	}
-	return ReplayRecords(s.untilLoss(read(span), span), span.InTransaction)
+	return applyTransactions(s.untilLoss(read(span), span), span)
 }
 
 // untilLoss yields the records of span that belong to s, and all damage up to the next stretch.
@@ -77,47 +75,47 @@ func losesState(err error) bool {
 	return ok && !damage.isBypassed && damage.HidesRecords() && damage.Kind != Undecodable
 }
 
-// SplitAfterLoss is like [Log.SplitEarly] for the offsets from [Stretch.NextOffset] up to the exclusive
-// to. early is nil if a usable snapshot ends at from, and rest is nil if there is none before to.
+// SplitAfterLoss is like [Log.SplitEarly] for the offsets [from, to), where from is
+// [Stretch.NextOffset]. early is nil if a usable snapshot ends at from, and rest is nil if no
+// usable snapshot ends before to.
 func (l *Log) SplitAfterLoss(from, to int64) (early *EarlyRecords, rest *Span, err error) {
-	snapshot, hasSnapshot, err := l.usableSnapshotFrom(from)
+	next, err := l.usableSnapshotFrom(from)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	end := int64(End)
-	names := map[metadata.UUID]string{}
-	if hasSnapshot {
-		end = snapshot.Offset
-		if end < to {
-			rest = &Span{From: end, To: to, Unchecked: true, followsLoss: end == from}
+	span := Span{From: from, To: to, Known: true, followsLoss: true}
+	if next.HasSnapshot {
+		if next.Offset < to {
+			rest = &Span{From: next.Offset, To: to, Unchecked: true, followsLoss: next.Offset == from}
+			span.To = next.Offset
 		}
-		if end == from {
+		if next.Offset == from {
 			return nil, rest, nil
-		}
-		if names, err = l.readTopicNames(snapshot); err != nil {
-			return nil, nil, err
 		}
 	}
 
-	span := Span{From: from, To: min(to, end), Known: true, followsLoss: true}
-	early = &EarlyRecords{Span: span, TopicNames: names, NamesOffset: end, log: l}
-	return early, rest, early.findOpenTransaction(l, end)
+	early, err = l.earlyRecords(span, next)
+	if err != nil {
+		return nil, nil, err
+	}
+	return early, rest, nil
 }
 
-// usableSnapshotFrom returns the oldest valid snapshot whose end offset is at least offset.
-func (l *Log) usableSnapshotFrom(offset int64) (snapshot Name, found bool, err error) {
+// usableSnapshotFrom returns the base for the oldest valid snapshot whose end offset is at least
+// offset, or a base without a snapshot.
+func (l *Log) usableSnapshotFrom(offset int64) (Base, error) {
 	for _, candidate := range l.Snapshots {
 		if candidate.Offset < offset {
 			continue
 		}
 		base, err := l.Start(Until(candidate.Offset))
 		if err != nil {
-			return Name{}, false, err
+			return Base{}, err
 		}
 		if base.Snapshot == candidate && base.damage == nil {
-			return candidate, true, nil
+			return base, nil
 		}
 	}
-	return Name{}, false, nil
+	return Base{}, nil
 }

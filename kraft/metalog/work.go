@@ -13,13 +13,13 @@ type Worker interface {
 	Work(c *Chunk) error
 
 	// Deliver emits the result of the last call to Work. Calls are serialized across all
-	// workers in chunk order. Returning false stops the processing.
+	// workers in chunk order. Returning false or an error stops the processing.
 	Deliver() (more bool, err error)
 }
 
 // Work distributes the chunks that next returns to the workers, each of which runs on its
 // own goroutine, until next returns nil. Calls to next are serialized. The first error is
-// returned after all earlier chunks have been delivered.
+// returned after all earlier chunks have been delivered. There must be at least one worker.
 func Work[W Worker](workers []W, next func() (*Chunk, error)) error {
 	queue := &chunkQueue{next: next, lastDone: make(chan error, 1)}
 	queue.lastDone <- nil // The first chunk has no predecessor to wait for.
@@ -94,21 +94,22 @@ func (q *chunkQueue) run(worker Worker) {
 		if previousErr := <-t.previousDone; previousErr != nil {
 			err = previousErr
 		}
-		if err != nil {
-			t.done <- err
-			return
+		if err == nil {
+			err = deliver(worker)
 		}
 
-		more, err := worker.Deliver()
-		switch {
-		case more:
-			t.done <- err // An error stops the later tasks, including this worker's next one.
-		case err != nil:
-			t.done <- err
-			return
-		default:
-			t.done <- errDone // The worker wants no more chunks.
+		t.done <- err
+		if err != nil {
 			return
 		}
 	}
+}
+
+// deliver calls [Worker.Deliver]. It returns errDone if the worker wants no more chunks.
+func deliver(worker Worker) error {
+	more, err := worker.Deliver()
+	if err == nil && !more {
+		return errDone
+	}
+	return err
 }

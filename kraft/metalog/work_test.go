@@ -4,6 +4,7 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -73,7 +74,9 @@ func (r *deliveryRecorder) run(t *testing.T, workerCount int, next func() (*meta
 		workers[i] = &positionWorker{recorder: r}
 	}
 
-	err := metalog.Work(workers, next)
+	// In the bubble, the workers sleep on a fake clock.
+	var err error
+	synctest.Test(t, func(*testing.T) { err = metalog.Work(workers, next) })
 	if r.overlapped.Load() {
 		t.Fatal("two deliveries ran at the same time, want one at a time")
 	}
