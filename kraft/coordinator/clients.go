@@ -81,21 +81,23 @@ type Clients struct {
 	pending map[int64]map[string]int64
 }
 
-// NewClients returns the state before the first record, or nil if topic has no state of clients.
-func NewClients(topic string) *Clients {
+// NewClients returns the state before the first record. It returns false unless topic is
+// [OffsetsTopic], [ShareStateTopic] or [TransactionsTopic].
+func NewClients(topic string) (*Clients, bool) {
 	if topic != OffsetsTopic && topic != ShareStateTopic && topic != TransactionsTopic {
-		return nil
+		return nil, false
 	}
 	return &Clients{
 		Features: map[string]FeatureUse{},
 		topic:    topic,
-		decoder:  NewDecoder(TopicOf(topic + "-0")),
+		decoder:  NewDecoder(TopicOf(topic)),
 		offsets:  map[string]int64{},
 		pending:  map[int64]map[string]int64{},
-	}
+	}, true
 }
 
-// Replay applies the next record, which belongs to batch.
+// Replay applies the next record, which belongs to batch. It fails if the record is malformed, or if
+// the partition has more than 100,000 positions.
 func (c *Clients) Replay(batch *record.Batch, r *record.Record) error {
 	switch {
 	case len(r.Key) < prefixSize:
@@ -107,8 +109,8 @@ func (c *Clients) Replay(batch *record.Batch, r *record.Record) error {
 
 	switch {
 	case batch.Control():
-		const commitMarker = "\x00\x01"
-		if string(r.Key[prefixSize:]) == commitMarker {
+		const commitMarker = 1 // ControlRecordType.COMMIT
+		if r.ControlType() == commitMarker {
 			maps.Copy(c.offsets, c.pending[batch.ProducerID])
 		}
 		delete(c.pending, batch.ProducerID)
@@ -124,6 +126,7 @@ func (c *Clients) Replay(batch *record.Batch, r *record.Record) error {
 	return nil
 }
 
+// noteGroupType notes the feature that a record type of [OffsetsTopic] requires, if any.
 func (c *Clients) noteGroupType(recordType uint16, batch *record.Batch) {
 	switch {
 	case firstConsumerGroupType <= recordType && recordType <= lastConsumerGroupType:
@@ -135,12 +138,14 @@ func (c *Clients) noteGroupType(recordType uint16, batch *record.Batch) {
 	}
 }
 
+// noteFeature notes that batch uses a level of a feature, unless a higher level has been used.
 func (c *Clients) noteFeature(name string, level int16, batch *record.Batch) {
 	if level >= c.Features[name].Level {
 		c.Features[name] = FeatureUse{Level: level, Time: batch.MaxTimestamp}
 	}
 }
 
+// replayCommit applies an offset commit. In a transaction, it stays pending until the commit marker.
 func (c *Clients) replayCommit(batch *record.Batch, r *record.Record) error {
 	key := string(r.Key[prefixSize:])
 	if r.Value == nil {
@@ -164,6 +169,7 @@ func (c *Clients) replayCommit(batch *record.Batch, r *record.Record) error {
 	return nil
 }
 
+// replayShareState applies a ShareSnapshot or ShareUpdate record (KIP-932).
 func (c *Clients) replayShareState(recordType uint16, r *record.Record) error {
 	key := string(r.Key[prefixSize:])
 	if r.Value == nil {
@@ -234,7 +240,8 @@ func (c *Clients) replayTransaction(batch *record.Batch, r *record.Record) error
 	return nil
 }
 
-// Positions returns the positions after offset 0, sorted by group, topic and partition.
+// Positions returns the positions whose offset is greater than 0, sorted by group, topic
+// and partition.
 func (c *Clients) Positions() []Position {
 	readString := func() string { return string(c.rd.Bytes(int(c.rd.Uint16()))) }
 

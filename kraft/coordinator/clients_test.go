@@ -12,7 +12,7 @@ func TestClientsReplayOffsets(t *testing.T) {
 	key := []byte("\x00\x01" + "\x00\x01g" + "\x00\x01t" + "\x00\x00\x00\x02")
 	commit := func(offset byte) record.Record { return record.Record{Key: key, Value: []byte{1: 3, 9: offset}} }
 
-	clients := NewClients(OffsetsTopic)
+	clients, _ := NewClients(OffsetsTopic)
 	for _, step := range []struct {
 		name       string
 		attributes int16
@@ -44,7 +44,7 @@ func TestSharePositionIncludesStateBatches(t *testing.T) {
 		Key:   []byte{1: shareUpdateType, 3: 1, 4: 'g', 24: 0},
 		Value: []byte{17: 3, 18: 2, 26: 3, 34: 19, 35: 2, 39: 0},
 	}
-	clients := NewClients(ShareStateTopic)
+	clients, _ := NewClients(ShareStateTopic)
 	err := clients.Replay(&record.Batch{}, &update)
 	if got, want := clients.Positions(), []Position{{Group: "g", Offset: 20}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v and error %v, want %v", got, err, want)

@@ -9,9 +9,9 @@ import (
 )
 
 // Record is a decoded record of an internal topic. The Decoder reuses its memory, so it is
-// valid only until the next call to [Decoder.Decode].
+// valid only until the next call to [Decoder.Decode]. Its strings alias the encoded record.
 type Record struct {
-	Type    *Type
+	Type    *Type  // nil if the type is unknown or unreadable
 	Version int16  // version of the value, or -1 for a tombstone
 	Key     []byte // JSON object; nil if the topic's records have no keys
 	Value   []byte // JSON object; nil for a tombstone
@@ -37,6 +37,7 @@ type Decoder struct {
 }
 
 // NewDecoder returns a decoder for the record types of t in all supported Kafka versions.
+// t must be one of the [Topics].
 func NewDecoder(t *Topic) *Decoder { return &Decoder{topic: t} }
 
 // UnknownError reports a record type or version that is not in the schemas.
@@ -68,7 +69,7 @@ func (d *Decoder) Decode(key, value []byte) (*Record, error) {
 	d.reset()
 
 	// Within a topic, either all record types have a key or none has.
-	topicHasKeys := d.topic.Records[0].Key != nil
+	topicHasKeys := d.topic.Records[0].key != nil
 	var err error
 	if topicHasKeys {
 		err = d.decodeKeyed(key, value)
@@ -109,7 +110,7 @@ func (d *Decoder) decodeKeyed(key, value []byte) error {
 	}
 
 	d.flexible = false
-	d.rec.Key = d.appendObject(d.rec.Key, d.rec.Type.Key, keyVersion)
+	d.rec.Key = d.appendObject(d.rec.Key, d.rec.Type.key, keyVersion)
 	if err := d.rd.Err(); err != nil {
 		return fmt.Errorf("key of type %s: %w", d.rec.Type.Name, err)
 	}
@@ -166,7 +167,7 @@ func (d *Decoder) setType(number int16) error {
 func (d *Decoder) decodeValue(version int16) error {
 	r := &d.rec
 	r.Version = version
-	schema := &r.Type.Value
+	schema := &r.Type.value
 	if version > schema.Highest {
 		return &UnknownError{Type: r.Type.Number, Version: version}
 	}

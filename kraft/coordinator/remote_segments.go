@@ -62,7 +62,7 @@ type RemoteSegments struct {
 // NewRemoteSegments returns the state before the first record.
 func NewRemoteSegments() *RemoteSegments {
 	return &RemoteSegments{
-		decoder:  NewDecoder(TopicOf(RemoteLogTopic + "-0")),
+		decoder:  NewDecoder(TopicOf(RemoteLogTopic)),
 		segments: map[clusterid.ID]*segmentRecord{},
 	}
 }

@@ -30,19 +30,18 @@ var schemas embed.FS
 
 // Topic is an internal topic and its record types.
 type Topic struct {
-	Name    string  `json:"topic"`
-	Records []*Type `json:"records"`
+	Name    string
+	Records []*Type
 }
 
 // Type is a record type of an internal topic.
 type Type struct {
-	Number int16  `json:"type"` // identifies the type in an encoded record
-	Name   string // name of Kafka's class without "Key", "Value" or "Record"
+	Number   int16  // identifies the type in an encoded record
+	Name     string // name of Kafka's class without "Key", "Value" or "Record"
+	DumpName string // name of Kafka's constant, such as "OFFSET_COMMIT"
 
-	Key   []field // nil if the records have no key
-	Value layout  // all versions of the value
-
-	DumpName string `json:"-"` // name of Kafka's constant, such as "OFFSET_COMMIT"
+	key   []field // nil if the records have no key
+	value layout  // all versions of the value
 }
 
 // layout describes the encoding of a versioned structure.
@@ -104,8 +103,11 @@ const (
 	namesProtocol  = "protocol" // the protocol type of a group, such as "consumer"
 )
 
-// Topics returns all internal topics. The first call parses the embedded schemas.
-var Topics = sync.OnceValue(func() []*Topic {
+// Topics returns all internal topics. The result is shared and must not be modified.
+func Topics() []*Topic { return loadTopics() }
+
+// loadTopics parses the embedded schemas when it is first called.
+var loadTopics = sync.OnceValue(func() []*Topic {
 	files, err := schemas.ReadDir("schema")
 	if err != nil {
 		panic(err)
@@ -127,24 +129,35 @@ func loadTopic(fileName string) (*Topic, error) {
 	if err != nil {
 		return nil, err
 	}
-	var topic Topic
-	if err := json.Unmarshal(data, &topic); err != nil {
+	var file struct {
+		Topic   string
+		Records []struct {
+			Type  int16
+			Name  string
+			Key   []field
+			Value layout
+		}
+	}
+	if err := json.Unmarshal(data, &file); err != nil {
 		return nil, err
 	}
 
 	// An underscore before each inner capital turns OffsetCommit into OFFSET_COMMIT.
 	innerCapital := regexp.MustCompile(`\B[A-Z]`)
-	for _, recordType := range topic.Records {
-		recordType.DumpName = strings.ToUpper(innerCapital.ReplaceAllString(recordType.Name, "_$0"))
-		prepare(recordType.Key)
-		prepare(recordType.Value.Fields)
+	topic := &Topic{Name: file.Topic}
+	for _, r := range file.Records {
+		prepare(r.Key)
+		prepare(r.Value.Fields)
+		dumpName := strings.ToUpper(innerCapital.ReplaceAllString(r.Name, "_$0"))
+		recordType := &Type{Number: r.Type, Name: r.Name, DumpName: dumpName, key: r.Key, value: r.Value}
+		topic.Records = append(topic.Records, recordType)
 	}
-	return &topic, nil
+	return topic, nil
 }
 
 // TopicOf returns the internal topic of a partition directory, or nil if there is none. It
-// accepts names such as "__consumer_offsets-7", and copies with a prefix such as
-// "node1__consumer_offsets-7".
+// accepts names such as "__consumer_offsets-7", copies with a prefix such as
+// "node1__consumer_offsets-7", and the name of the topic itself.
 func TopicOf(dir string) *Topic {
 	name := path.Base(dir)
 	if dash := strings.LastIndexByte(name, '-'); dash >= 0 {

@@ -27,8 +27,8 @@ func readCoordinatorLogs(files fs.FS, replicas []facts.Replica) []facts.Coordina
 	budget := maxPositionBytes
 	for i := range replicas {
 		replica := &replicas[i]
-		clients := coordinator.NewClients(replica.Topic)
-		if clients == nil {
+		clients, ok := coordinator.NewClients(replica.Topic)
+		if !ok {
 			continue
 		}
 
