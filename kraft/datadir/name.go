@@ -11,7 +11,8 @@ import (
 // it loads a log (LogLoader.load, ProducerStateManager.listSnapshotFiles).
 var offsetExtensions = []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"}
 
-// OffsetInFileName parses the text before the first dot (LogFileUtils.offsetFromFileName).
+// OffsetInFileName returns the number before the first dot in a file name, and reports whether
+// there is one (LogFileUtils.offsetFromFileName).
 func OffsetInFileName(name string) (offset int64, ok bool) {
 	prefix, _, _ := strings.Cut(name, ".")
 	offset, err := strconv.ParseInt(prefix, 10, 64)

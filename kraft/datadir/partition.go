@@ -27,7 +27,8 @@ type Partition struct {
 var partitionNamePattern = text.LazyRegexp(`^([A-Za-z0-9._-]{1,249})-(\d{1,10})$`)
 
 // Partitions lists the topic partitions in the log directory at the root of fsys, excluding
-// the metadata log. After an I/O error, it also returns the partitions that it could list.
+// the metadata log and symbolic links. The result is sorted by name. Like [fs.ReadDir], it returns
+// the partitions that it could list together with an I/O error.
 func Partitions(fsys fs.FS) ([]Partition, error) {
 	var partitions []Partition
 	entries, readErr := fs.ReadDir(fsys, ".")

@@ -11,12 +11,12 @@ import (
 type ProducerStateEntry struct {
 	ProducerID            int64
 	ProducerEpoch         int16
-	LastSequence          int32
-	LastOffset            int64
-	OffsetDelta           int32
-	Timestamp             int64
-	CoordinatorEpoch      int32
-	CurrentTxnFirstOffset int64
+	LastSequence          int32 // sequence number of the last record that the producer wrote
+	LastOffset            int64 // offset of that record
+	OffsetDelta           int32 // LastOffset minus the base offset of that record's batch
+	Timestamp             int64 // time of the last write in Unix milliseconds
+	CoordinatorEpoch      int32 // epoch of the coordinator that wrote the last transaction marker, or -1
+	CurrentTxnFirstOffset int64 // first offset of the open transaction, or -1 if there is none
 }
 
 // ParseProducerState parses an OFFSET.snapshot file, which holds the state of idempotent
