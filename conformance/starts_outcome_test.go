@@ -244,8 +244,7 @@ func (c *trial) forgottenTopic(t *testing.T, leader *trialNode) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ignoreDamage := func(*metalog.Damage) {}
-	state, err := image.Load(log, image.End, ignoreDamage)
+	state, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		t.Fatal(err)
 	}

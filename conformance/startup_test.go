@@ -456,7 +456,7 @@ func lastEpochState(t *testing.T, n *node) (epochStart int64, topics int) {
 		t.Fatalf("cannot parse an epoch from %q: %v", data, err)
 	}
 
-	img, err := image.Load(dirs[0].Log, image.End, nil)
+	img, _, err := image.LoadSkippingDamage(dirs[0].Log, image.End)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ func loadShared(servers []string, downloads *remote.Downloads) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	state, err := image.Load(log, image.End, nil)
+	state, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		return 0, err
 	}

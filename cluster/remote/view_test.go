@@ -263,7 +263,7 @@ func TestSnapshotReplacedDuringDownload(t *testing.T) {
 		t.Helper()
 		log, err := openView(t, remote.DefaultTimeout, servers...)
 		must(t, err)
-		state, err := image.Load(log, image.End, nil)
+		state, _, err := image.LoadSkippingDamage(log, image.End)
 		must(t, err)
 		return state
 	}
@@ -292,7 +292,7 @@ func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	requests := replaceSnapshots(q, snapshotEnds)
 	log, err := openView(t, remote.DefaultTimeout, servers...)
 	must(t, err)
-	_, err = image.Load(log, image.End, nil)
+	_, _, err = image.LoadSkippingDamage(log, image.End)
 	checkError(t, err, "faster than they can be read")
 
 	// The view must give up before the last snapshot, which is never deleted, is served.
@@ -320,7 +320,7 @@ func TestCorruptBatchIsNotRequestedAgain(t *testing.T) {
 
 	// The second load must fail in the same way without a request.
 	for range 2 {
-		_, err := image.Load(log, image.End, nil)
+		_, _, err := image.LoadSkippingDamage(log, image.End)
 		if damage, ok := errors.AsType[*remote.DamageError](err); !ok || damage.Server == "" {
 			t.Errorf("Load error = %v, want a DamageError that names the server", err)
 		}

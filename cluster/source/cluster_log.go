@@ -26,7 +26,7 @@ func (k *Kafka) ReadClusterLogSince(controllers remote.Options, since int64, rea
 // ClusterState fetches the current metadata of a running cluster, and closes the connections.
 func (k *Kafka) ClusterState(controllers remote.Options) (state *image.Image, err error) {
 	err = k.readLog(controllers, remote.ViewOptions{OnlyState: true}, func(log *metalog.Log) (err error) {
-		state, err = image.Load(log, image.End, nil)
+		state, _, err = image.LoadSkippingDamage(log, image.End)
 		return err
 	})
 	return state, err

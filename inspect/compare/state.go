@@ -231,7 +231,7 @@ func (d *StateDifference) add(change tree.Change, showSecrets bool) {
 
 // loadState returns the state of c before offset, or nil if the log does not determine it.
 func loadState(c *copies.Copy, offset int64) (*image.Image, error) {
-	img, err := image.Load(c.Log, offset, nil)
+	img, _, err := image.LoadSkippingDamage(c.Log, offset)
 	if errors.As(err, new(*metalog.UnknownError)) {
 		return nil, nil
 	}

@@ -47,6 +47,7 @@ func ReadLeaderSnapshot(log *metalog.Log) (*LeaderSnapshot, error) {
 	result.EndOffset = newest.Offset
 
 	states := image.States{Log: log}
+	states.Damaged = func(*metalog.Damage) {} // damage is skipped
 	snapshot, err := states.Before(newest.Offset)
 	if err != nil {
 		return nil, err

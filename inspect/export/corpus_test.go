@@ -23,7 +23,7 @@ func loadImage(t testing.TB, scenario, dir string) *image.Image {
 	if err != nil {
 		t.Fatal(err)
 	}
-	img, err := image.Load(log, image.End, nil)
+	img, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -133,7 +133,9 @@ func (r *replay) runOptimistically(records recordSource, observer Observer) erro
 	if r.sawSegmentRecord || r.snapshot.Offset > 0 || r.needsExplanation() {
 		return nil
 	}
-	state, err := image.Load(r.log, image.End, func(*metalog.Damage) { r.hasDamagedInitialRecords = true })
+	states := image.States{Log: r.log}
+	states.Damaged = func(*metalog.Damage) { r.hasDamagedInitialRecords = true }
+	state, err := states.Before(image.End)
 	if noBase, ok := errors.AsType[*metalog.NoBaseError](err); ok {
 		r.hasDamagedInitialRecords = noBase.Damage != nil
 		return nil

@@ -46,7 +46,8 @@ func newSession(t *testing.T) *Session {
 			if !ok {
 				return nil, errors.New("no such point")
 			}
-			return image.Load(log, endOffset, nil)
+			img, _, err := image.LoadSkippingDamage(log, endOffset)
+			return img, err
 		},
 	}
 	if err := session.Open(""); err != nil {

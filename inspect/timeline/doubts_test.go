@@ -35,7 +35,7 @@ func TestRecentWithoutDoubtHidesNoFault(t *testing.T) {
 
 	var certain, doubtful int
 	forEachCut(t, func(t *testing.T, complete, pruned *metalog.Log) {
-		state, err := image.Load(complete, image.End, nil)
+		state, _, err := image.LoadSkippingDamage(complete, image.End)
 		if err != nil {
 			t.Fatal(err)
 		}

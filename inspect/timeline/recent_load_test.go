@@ -57,7 +57,7 @@ func openBusyLog(t *testing.T) busyLog {
 // loadState returns the state at the end of log.
 func loadState(t *testing.T, log *metalog.Log) *image.Image {
 	t.Helper()
-	state, err := image.Load(log, image.End, nil)
+	state, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		t.Fatalf("image.Load: %v", err)
 	}

@@ -11,7 +11,7 @@ import (
 func TestAddOlderShutdowns(t *testing.T) {
 	// Broker 2 began its shutdown at offset 1704, and broker 1 at offset 1781.
 	log := lab.Logs(t, corpusDir, "snapshots", "4.3.1")["node1"]
-	state, err := image.Load(log, image.End, nil)
+	state, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		t.Fatal(err)
 	}

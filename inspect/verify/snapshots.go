@@ -32,6 +32,9 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 		covered[i].To = snapshot.Offset - 1
 	}
 
+	if opts.Damaged == nil {
+		opts.Damaged = func(*metalog.Damage) {} // damage is skipped
+	}
 	b := image.NewBuilder(opts)
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
@@ -43,9 +46,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 			if !isDamage {
 				return nil, nil, readErr
 			}
-			if opts.Damaged != nil {
-				opts.Damaged(damage)
-			}
+			opts.Damaged(damage)
 			continue
 		}
 

@@ -128,7 +128,7 @@ func BenchmarkMillionPartitions(b *testing.B) {
 
 	var img *image.Image
 	for b.Loop() {
-		img, err = image.Load(log, image.End, nil)
+		img, err = image.Load(log, image.End)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -33,7 +33,10 @@ func openLog(t testing.TB, files fs.FS, node string) *metalog.Log {
 // load returns the state before the offset end. Any damage in the log fails the test.
 func load(t testing.TB, log *metalog.Log, end int64) *image.Image {
 	t.Helper()
-	img, err := image.Load(log, end, func(d *metalog.Damage) { t.Error(d) })
+	img, damage, err := image.LoadSkippingDamage(log, end)
+	if len(damage) > 0 {
+		t.Errorf("damaged log: %v", damage)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +190,7 @@ func TestStatesMatchIndependentLoads(t *testing.T) {
 
 			for i, end := range ends {
 				got := images[i]
-				want, err := image.Load(log, end, nil)
+				want, err := image.Load(log, end)
 				if err != nil {
 					t.Fatal(err)
 				}

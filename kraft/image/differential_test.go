@@ -205,6 +205,7 @@ func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 func checkStates(t *testing.T, label string, log *metalog.Log, ends []int64) {
 	t.Helper()
 	states := image.States{Log: log}
+	states.Damaged = func(*metalog.Damage) {} // random logs have corrupt batches
 	var images []*image.Image
 	for _, end := range ends {
 		img, err := states.Before(end)

@@ -19,7 +19,7 @@ func Example() {
 
 	// The offset is exclusive: the record at offset 22 creates the topic plain-2. Use image.End
 	// for the state at the end of the log.
-	state, err := image.Load(metadataLog, 22, func(damage *metalog.Damage) { log.Print(damage) })
+	state, err := image.Load(metadataLog, 22)
 	if err != nil {
 		log.Fatal(err)
 	}

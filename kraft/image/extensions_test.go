@@ -120,7 +120,7 @@ func TestDisklessTopics(t *testing.T) {
 			for i, name := range []string{"a", "b", "__consumer_offsets"} {
 				all = append(all, &metadata.TopicRecord{Name: name, TopicId: metadata.UUID{byte(i + 1)}})
 			}
-			img, err := image.Load(lab.NewNode(1).Append(epoch, append(all, test.configs...)...).Log(t), image.End, nil)
+			img, err := image.Load(lab.NewNode(1).Append(epoch, append(all, test.configs...)...).Log(t), image.End)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,8 @@
 // applies records in order. Records between BeginTransaction and EndTransaction take
 // effect atomically at the end, and are discarded if the transaction is aborted or never
 // ends (KIP-868). A record that cannot be applied is reported as a [Problem] and skipped,
-// as Kafka's loader does after logging a fault.
+// as Kafka's loader does after logging a fault. Corrupt data is an error, unless the caller
+// uses [LoadSkippingDamage] or sets [Options.Damaged].
 //
 // # Memory
 //

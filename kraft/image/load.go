@@ -10,8 +10,30 @@ import (
 // End is the end offset that loads a log up to and including its last record.
 const End = metalog.End
 
+// Load returns the state of log before the offset end, which is exclusive. It fails with a
+// [*metalog.Damage] at the first corrupt or missing data that it reads, even in a snapshot
+// that older files can replace. An unfinished write at the end of the log is not an error,
+// because a running node may be writing it. See [States.Before] for the other errors.
+func Load(log *metalog.Log, end int64) (*Image, error) {
+	states := States{Log: log}
+	return states.Before(end)
+}
+
+// LoadSkippingDamage is like [Load], but continues after damage and returns it in log order,
+// including an unfinished write. A damaged log can yield a state that lacks any number of records.
+func LoadSkippingDamage(log *metalog.Log, end int64) (*Image, []*metalog.Damage, error) {
+	var damage []*metalog.Damage
+	states := States{Log: log}
+	states.Damaged = func(d *metalog.Damage) { damage = append(damage, d) }
+	img, err := states.Before(end)
+	if err != nil {
+		return nil, nil, err
+	}
+	return img, damage, nil
+}
+
 // States loads the states of one log at several offsets. It continues from the previous
-// state if that is less work than starting from a snapshot.
+// state if that is less work than starting from a snapshot. It is not safe for concurrent use.
 type States struct {
 	Options
 	Log *metalog.Log
@@ -26,8 +48,10 @@ type States struct {
 
 // Before returns the state before offset end, replayed from the newest valid snapshot at
 // or before that offset. A log that has no metadata records yet yields the state that formatting
-// wrote. The error is a [*metalog.UnknownError] or an I/O error. The former is
-// wrapped in a [*metalog.NoBaseError] if the segments have no complete state to continue.
+// wrote. Later calls do not modify the result.
+//
+// The error is a [*metalog.Damage] (see [Options.Damaged]), a [*metalog.UnknownError] or an I/O
+// error. A [*metalog.NoBaseError] wraps the second if the segments continue no complete state.
 func (s *States) Before(end int64) (*Image, error) {
 	span := metalog.Until(end)
 	b := NewBuilder(s.Options)
@@ -125,18 +149,9 @@ func (s *States) loadSequentially(b *Builder, span metalog.Span) (*Image, error)
 	return b.load(r.Records(metalog.SkipNoOps(), s.Skip, nil), span.To)
 }
 
-// Load returns the state of a log before the offset end, which is exclusive; see [States.Before].
-//
-// Corrupt data in a segment is not an error: it is skipped, so the state can lack any number of
-// records. Only the calls of damaged show that. Pass nil only if the log was verified, or if the
-// loss is acceptable.
-func Load(log *metalog.Log, end int64, damaged func(*metalog.Damage)) (*Image, error) {
-	s := States{Log: log, Options: Options{Damaged: damaged}}
-	return s.Before(end)
-}
-
 // LoadFile replays one file of records up to offset end, exclusive; a snapshot is
 // replayed as a whole. It returns a [*metalog.NoBaseError] for any segment but the first of a log.
+// Damage is handled as [Options.Damaged] describes.
 func LoadFile(f *metalog.File, end int64, opts Options) (*Image, error) {
 	if err := f.RequireBase(); err != nil {
 		return nil, err
@@ -166,15 +181,15 @@ func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64) (*I
 	return b.Image(), nil
 }
 
-// reportDamage passes err to the Damaged callback if it is a [*metalog.Damage], and
-// returns any other error.
+// reportDamage passes damage to [Options.Damaged]. It returns err if the replay must stop.
 func (b *Builder) reportDamage(err error) error {
-	damage, ok := errors.AsType[*metalog.Damage](err)
-	if !ok {
-		return err
-	}
-	if b.opts.Damaged != nil {
+	damage, isDamage := errors.AsType[*metalog.Damage](err)
+	switch {
+	case isDamage && b.opts.Damaged != nil:
 		b.opts.Damaged(damage)
+		return nil
+	case isDamage && damage.Tail:
+		return nil
 	}
-	return nil
+	return err
 }

@@ -9,11 +9,13 @@ import (
 // same topics and partitions as img. If so, rest is that state without its topics. It
 // compares topics while reading them, so it needs a fraction of the time and memory of
 // [Load]. A false result is inconclusive: it is also returned when records after the
-// snapshot change topics.
+// snapshot change topics. Like [LoadSkippingDamage], it continues after damage, but does not
+// report it.
 func (img *Image) MatchTopics(log *metalog.Log, end int64) (rest *Image, ok bool, err error) {
 	// Topic records that match img are skipped, so they never become part of rest.
 	matcher := topicMatcher{topics: &img.Topics}
 	states := States{Log: log, Skip: matcher.match}
+	states.Damaged = func(*metalog.Damage) {}
 	rest, err = states.Before(end)
 	if err != nil {
 		return nil, false, err

@@ -8,12 +8,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Options configures how faults are reported during replay. With the zero value, corrupt
-// and invalid records are skipped silently.
+// Options configures a replay.
 type Options struct {
-	Damaged   func(*metalog.Damage) // if not nil, called for corrupt data
-	OnProblem func(Problem)         // if not nil, called for records that contradict the state
-	Release   release.Release       // determines which feature levels are reported as unknown
+	// Damaged receives all damage that [States.Before] and [LoadFile] read, and they then continue.
+	// Without it, they fail as [Load] does. A [Builder] reads no files, and does not use it.
+	Damaged func(*metalog.Damage)
+
+	OnProblem func(Problem)   // if not nil, called for records that contradict the state
+	Release   release.Release // determines which feature levels are reported as unknown
 
 	// TrustRegistrations omits [UnknownFeatureLevel] for a level that no known release has, if a
 	// node has registered support for it. It applies only if Release is the newest known release.

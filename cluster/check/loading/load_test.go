@@ -25,9 +25,10 @@ func assertStateIsComplete(t *testing.T, log *metalog.Log, prediction *load.Pred
 		return
 	}
 
-	want, err := image.Load(log, image.End, func(damage *metalog.Damage) {
-		t.Errorf("the prediction has no damage, but image.Load found %v", damage)
-	})
+	want, damage, err := image.LoadSkippingDamage(log, image.End)
+	if len(damage) > 0 {
+		t.Errorf("the prediction has no damage, but the replay found %v", damage)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func findEarlierTopics(controller *facts.Node, log *metalog.Log, peers []*facts.
 			continue
 		}
 
-		state, err := image.Load(log, offset, nil)
+		state, _, err := image.LoadSkippingDamage(log, offset)
 		if err != nil {
 			continue // the log no longer reaches back to the offset
 		}

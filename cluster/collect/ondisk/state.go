@@ -45,13 +45,13 @@ func loadState(disks *Disks) facts.Fact[facts.StoredMetadata] {
 	log := disks.log.Value
 
 	var damage *metalog.Damage
-	state := facts.Gather(func() (*image.Image, error) {
-		return image.Load(log, image.End, func(found *metalog.Damage) {
-			if !found.Tail { // an incomplete last batch is normal while the node is writing
-				damage = cmp.Or(damage, found)
-			}
-		})
-	})
+	states := image.States{Log: log}
+	states.Damaged = func(found *metalog.Damage) {
+		if !found.Tail { // an incomplete last batch is normal while the node is writing
+			damage = cmp.Or(damage, found)
+		}
+	}
+	state := facts.Gather(func() (*image.Image, error) { return states.Before(image.End) })
 
 	// Damage can hide the features from the replay.
 	var unsupported error

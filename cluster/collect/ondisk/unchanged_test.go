@@ -324,7 +324,7 @@ func stateWithISR(t *testing.T, replica *facts.Replica, isr, elr []int32) *image
 	if err != nil {
 		t.Fatal(err)
 	}
-	state, err := image.Load(log, image.End, nil)
+	state, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		t.Fatal(err)
 	}

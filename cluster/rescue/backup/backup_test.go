@@ -84,7 +84,7 @@ func loadImage(t testing.TB, fsys fs.FS, dir string, end int64) *image.Image {
 		t.Fatal(err)
 	}
 
-	img, err := image.Load(log, end, nil)
+	img, _, err := image.LoadSkippingDamage(log, end)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -140,11 +140,13 @@ func (f *Findings) checkFiles(log *metalog.Log, isExactCopy bool) int64 {
 // checkReplay replays log to find the problems that involve several files, such as gaps. An exact
 // copy may have an incomplete end.
 func (f *Findings) checkReplay(log *metalog.Log, isExactCopy bool) error {
-	_, err := image.Load(log, image.End, func(damage *metalog.Damage) {
+	states := image.States{Log: log}
+	states.Damaged = func(damage *metalog.Damage) {
 		if !isExactCopy || !damage.Tail {
 			f.addProblem("%s", describeDamage(damage))
 		}
-	})
+	}
+	_, err := states.Before(image.End)
 	return err
 }
 

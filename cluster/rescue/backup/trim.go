@@ -67,11 +67,13 @@ func (l *examinedLog) replay() (err error) {
 		}
 	}
 
-	l.state, err = image.Load(log, image.End, func(damage *metalog.Damage) {
+	states := image.States{Log: log}
+	states.Damaged = func(damage *metalog.Damage) {
 		if l.damage == nil {
 			l.damage = damage
 		}
-	})
+	}
+	l.state, err = states.Before(image.End)
 	if err != nil && l.damage != nil {
 		l.state = image.New()
 		return nil //nolint:nilerr // the damage keeps the log from being replayed, and is reported instead

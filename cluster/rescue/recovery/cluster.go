@@ -31,7 +31,7 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 			status.ClusterID, p.ClusterID)
 	}
 
-	state, err := image.Load(log, image.End, nil)
+	state, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		return nil, err
 	}

@@ -46,7 +46,10 @@ func corpusLogs(t *testing.T, scenario, version string, nodes ...string) []*meta
 // damaged.
 func loadImage(t *testing.T, log *metalog.Log) *image.Image {
 	t.Helper()
-	img, err := image.Load(log, image.End, func(d *metalog.Damage) { t.Error(d) })
+	img, damage, err := image.LoadSkippingDamage(log, image.End)
+	if len(damage) > 0 {
+		t.Errorf("damaged log: %v", damage)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

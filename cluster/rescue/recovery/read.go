@@ -81,6 +81,7 @@ func findDeletionsInLog(log, source *copies.Copy, unknown map[clusterid.ID]bool)
 		return deleted, nil
 	}
 	states := image.States{Log: valid, Skip: metadata.IsValidPartitionRecord}
+	states.Damaged = func(*metalog.Damage) {} // damage is skipped
 	earlier, err := states.Before(image.End)
 	if err != nil {
 		return nil, err

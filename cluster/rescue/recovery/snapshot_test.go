@@ -67,7 +67,7 @@ func TestSnapshotOmitsUnusedBootstrapRecords(t *testing.T) {
 
 	p := mustPlanCopies(t, copiesOf(t, n), lostMajority())
 	checkSeedSnapshot(t, p)
-	state, err := image.Load(seedLog(t, p), image.End, nil)
+	state, _, err := image.LoadSkippingDamage(seedLog(t, p), image.End)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,7 +48,7 @@ func Write(logDir string, opts Options) error {
 	if err != nil {
 		return err
 	}
-	state, err := image.Load(dirs[0].Log, image.End, nil)
+	state, _, err := image.LoadSkippingDamage(dirs[0].Log, image.End)
 	if err != nil {
 		return err
 	}

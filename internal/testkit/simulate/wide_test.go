@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // TestWideCluster checks the share of under-replicated partitions in a cluster with many
@@ -23,7 +22,10 @@ func TestWideCluster(t *testing.T) {
 		Brokers:     brokers,
 		Tenants:     simulate.Tenants{Topics: 200_000 / scaleDown},
 	})
-	state, err := image.Load(log, image.End, func(damage *metalog.Damage) { t.Errorf("damaged log: %v", damage) })
+	state, damage, err := image.LoadSkippingDamage(log, image.End)
+	if len(damage) > 0 {
+		t.Errorf("damaged log: %v", damage)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
