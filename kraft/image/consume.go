@@ -52,7 +52,7 @@ func (b *Builder) Consume(r *metalog.Record, value []byte) bool {
 }
 
 // ConsumeObserved is like [Builder.Consume], but also passes the effect of the record to
-// [Options.OnTransition]. That call may be delayed until the next call of [Builder.Image].
+// [Options.OnTransition], which must be set. That call may be delayed until [Builder.Image].
 func (b *Builder) ConsumeObserved(r *metalog.Record, value []byte) bool {
 	const isObserved = true
 	return b.consume(r, value, isObserved)

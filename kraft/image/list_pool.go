@@ -23,7 +23,7 @@ type listPool struct {
 	ids  listTable[int32]         // lists of broker IDs
 	dirs listTable[metadata.UUID] // lists of directory IDs
 
-	// rare holds each distinct combination of [rareLists]. An entry has the numbers that
+	// rare holds each distinct combination of the rare lists. An entry has the numbers that
 	// the four lists have in ids.
 	rare listTable[uint32]
 
@@ -31,11 +31,8 @@ type listPool struct {
 	arena []partition
 }
 
-// rareLists holds the four lists of broker IDs that are empty in most partitions: two for
-// a reassignment, and two for the eligible leader replicas (ELR).
-type rareLists [rareListCount][]int32
-
-// The indexes into [rareLists] and into an entry of listPool.rare.
+// The rare lists are the four lists of broker IDs that are empty in most partitions: two for a
+// reassignment, and two for the eligible leader replicas (ELR). These are their indexes.
 const (
 	removing = iota
 	adding
@@ -149,11 +146,11 @@ func (l *listPool) fromRecord(r *metadata.PartitionRecord) partition {
 	if !slices.Equal(r.Isr, r.Replicas) {
 		isr = l.ids.intern(r.Isr)
 	}
-	rare := rareLists{
-		removing:     r.RemovingReplicas,
-		adding:       r.AddingReplicas,
-		elr:          r.EligibleLeaderReplicas,
-		lastKnownELR: r.LastKnownElr,
+	rare := [rareListCount]uint32{
+		removing:     l.ids.intern(r.RemovingReplicas),
+		adding:       l.ids.intern(r.AddingReplicas),
+		elr:          l.ids.intern(r.EligibleLeaderReplicas),
+		lastKnownELR: l.ids.intern(r.LastKnownElr),
 	}
 	return partition{
 		leader:      r.Leader,
@@ -163,7 +160,7 @@ func (l *listPool) fromRecord(r *metadata.PartitionRecord) partition {
 		replicas:    replicas,
 		isr:         isr,
 		dirs:        l.internDirectories(r.Directories),
-		rare:        l.internRare(&rare),
+		rare:        l.internRare(rare),
 	}
 }
 
@@ -180,17 +177,8 @@ func allUnassigned(ids []metadata.UUID) bool {
 	return !slices.ContainsFunc(ids, func(id metadata.UUID) bool { return id != metadata.UUID{} })
 }
 
-// internRare returns the number of the entry of l.rare that holds lists.
-func (l *listPool) internRare(lists *rareLists) uint32 {
-	var numbers [rareListCount]uint32
-	for i, list := range lists {
-		numbers[i] = l.ids.intern(list)
-	}
-	return l.internRareNumbers(numbers)
-}
-
-// internRareNumbers is like internRare, for lists that are given by their numbers in l.ids.
-func (l *listPool) internRareNumbers(numbers [rareListCount]uint32) uint32 {
+// internRare returns the number of the entry of l.rare for four lists, given their numbers in l.ids.
+func (l *listPool) internRare(numbers [rareListCount]uint32) uint32 {
 	if numbers == [rareListCount]uint32{} {
 		return emptyList
 	}

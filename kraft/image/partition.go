@@ -103,8 +103,8 @@ func (p *Partition) IsCandidate(broker int32) bool {
 
 // Elect returns the leader after a clean election among the running brokers, or
 // [NoLeader]. As in org.apache.kafka.controller.PartitionChangeBuilder, the current
-// leader stays while it is in the ISR. Otherwise the first running replica in the ISR
-// wins. The ELR takes the place of an empty ISR.
+// leader stays while it is in the ISR, whether or not it is running. Otherwise the first
+// running replica in the ISR wins. The ELR takes the place of an empty ISR.
 func (p *Partition) Elect(isRunning func(broker int32) bool) int32 {
 	electable := p.ISR
 	if len(electable) == 0 {

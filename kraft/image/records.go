@@ -228,10 +228,7 @@ func (p *Partition) Record(topic metadata.UUID) (r metadata.PartitionRecord, ver
 
 	// Kafka rejects a record unless it has no directories or one for each replica. It reads
 	// a record without directories as if all of them were zero.
-	hasDirectories := slices.ContainsFunc(p.Directories, func(id metadata.UUID) bool {
-		return id != metadata.UUID{}
-	})
-	if hasDirectories && len(p.Directories) == len(p.Replicas) {
+	if p.HasDirectories() && len(p.Directories) == len(p.Replicas) {
 		r.Directories = p.Directories
 		version = partitionVersionWithDirectories
 	}

@@ -21,8 +21,8 @@ type Options struct {
 	// node has registered support for it. It applies only if Release is the newest known release.
 	TrustRegistrations bool
 
-	// IsPartial is for the replay of [metalog.EarlyRecords]. The deletion of a topic whose name is unknown
-	// cannot remove its configuration, so the next topic with that name does.
+	// IsPartial makes a new topic discard any configuration under its name. Set it to replay
+	// [metalog.EarlyRecords], which can delete a topic whose name is unknown.
 	IsPartial bool
 
 	// IgnoreLeaders omits [LeaderNotReplica], the only problem whose detection slows a replay down.
@@ -37,7 +37,7 @@ type Options struct {
 	OnTopicDeleted func(*Topic, *metalog.Record)
 
 	// OnTransition is called, in log order, for the records that [Builder.ConsumeObserved] has
-	// consumed. It must not retain its argument or pass records to the builder.
+	// consumed, which requires it. It must not retain its argument or pass records to the builder.
 	OnTransition func(*Transition)
 }
 

@@ -138,5 +138,5 @@ func (l *listPool) mergeRare(old uint32, updates [rareListCount]uint32) uint32 {
 			rare[i] = list
 		}
 	}
-	return l.internRareNumbers(rare)
+	return l.internRare(rare)
 }

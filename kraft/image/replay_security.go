@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -47,7 +47,7 @@ func (b *Builder) putToken(r *metadata.DelegationTokenRecord) {
 		ID:        strings.Clone(r.TokenId),
 		Owner:     b.intern(r.Owner),
 		Requester: b.intern(r.Requester),
-		Renewers:  text.FormatEach(r.Renewers, b.intern),
+		Renewers:  sliceutil.Map(r.Renewers, b.intern),
 		Issued:    Timestamp(r.IssueTimestamp),
 		Max:       Timestamp(r.MaxTimestamp),
 		Expires:   Timestamp(r.ExpirationTimestamp),

@@ -104,7 +104,7 @@ func (b *Builder) clearELR(r *metadata.ClearElrRecord) {
 
 	topic := b.img.Topics.byName[r.TopicName]
 	if topic == nil {
-		b.reportSkipped(UnknownTopic, "/topics/byName/"+strings.Clone(r.TopicName),
+		b.reportSkipped(UnknownTopic, "/topics/byName/"+r.TopicName,
 			"tried to clear the eligible leader replicas of topic %q, which does not exist", r.TopicName)
 		return
 	}

@@ -22,7 +22,7 @@ func (t Timestamp) String() string { return text.FormatTime(int64(t)) }
 // MarshalText returns the time as RFC 3339 text.
 func (t Timestamp) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// UnmarshalText reads RFC 3339 text.
+// UnmarshalText reads RFC 3339 text. It rejects the empty text that -1 is encoded as.
 func (t *Timestamp) UnmarshalText(text []byte) error {
 	at, err := time.Parse(time.RFC3339, string(text))
 	*t = Timestamp(at.UnixMilli())

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// Topics holds the topics of an image, indexed by ID and by name.
+// Topics holds the topics of an image, indexed by ID and by name. The zero value is empty and read-only.
 type Topics struct {
 	byID   map[metadata.UUID]*Topic
 	byName map[string]*Topic
@@ -125,26 +125,15 @@ func (t *Topics) add(id metadata.UUID, name string) {
 	t.byName[name] = topic
 }
 
-// Put adds a topic to an image that is not being built from records. No other topic may
-// have the same ID.
+// Put adds a topic to an image from [New] that is not being built from records. No other
+// topic may have the same ID. It copies the lists of the partitions.
 func (t *Topics) Put(id metadata.UUID, name string, partitions []Partition) {
 	t.add(id, name)
 	topic := t.byID[id]
 	for _, p := range partitions {
-		stored := topic.put(p.ID)
-		*stored = t.lists.fromRecord(&metadata.PartitionRecord{
-			Leader:                 p.Leader,
-			LeaderEpoch:            p.LeaderEpoch,
-			PartitionEpoch:         p.Epoch,
-			LeaderRecoveryState:    p.Recovery,
-			Replicas:               p.Replicas,
-			Isr:                    p.ISR,
-			RemovingReplicas:       p.Removing,
-			AddingReplicas:         p.Adding,
-			EligibleLeaderReplicas: p.ELR,
-			LastKnownElr:           p.LastKnownELR,
-			Directories:            p.Directories,
-		})
+		r, _ := p.Record(id)
+		r.Directories = p.Directories // Record omits them unless each replica has one
+		*topic.put(p.ID) = t.lists.fromRecord(&r)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 // Unsettled is like [Topics.All], but yields only the partitions that have no leader,
 // have a replica outside the ISR, or are being reassigned.
 func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
-	return t.filter(func(p *partition) bool { return t.lists.isUnsettled(p) })
+	return t.filter(t.lists.isUnsettled)
 }
 
 // Offline is like [Topics.All], but yields only the partitions that have no leader.
@@ -21,7 +21,7 @@ func (t *Topics) Offline() iter.Seq2[*Topic, Partition] {
 
 // Reassigning is like [Topics.All], but yields only the partitions that are being reassigned.
 func (t *Topics) Reassigning() iter.Seq2[*Topic, Partition] {
-	return t.filter(func(p *partition) bool { return t.lists.isReassigning(p) })
+	return t.filter(t.lists.isReassigning)
 }
 
 // WithReplicaOn is like [Topics.All], but yields only the partitions that have a replica on a
@@ -75,8 +75,12 @@ func (t *Topics) WithPlacement(matches func(placement *Partition) bool) iter.Seq
 
 // HasReplicaOn reports whether any partition has a replica on a broker.
 func (t *Topics) HasReplicaOn(broker int32) bool {
-	for range t.WithPlacement(func(placement *Partition) bool { return slices.Contains(placement.Replicas, broker) }) {
-		return true
+	for _, topic := range t.byName {
+		for _, p := range topic.stored {
+			if slices.Contains(t.lists.ids.list(p.replicas), broker) {
+				return true
+			}
+		}
 	}
 	return false
 }

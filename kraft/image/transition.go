@@ -46,16 +46,10 @@ func (b *Builder) reportNoEffect(at recordPosition) {
 	b.opts.OnTransition(b.transitionAt(at, nil))
 }
 
-// startTransition sets the fields that all transitions of a partition have.
-func (b *Builder) startTransition(at recordPosition, topic *Topic, number int32, after *partition) *Transition {
-	t := b.transitionAt(at, topic)
-	topic.lists.viewWithoutDirectories(&t.After, number, after)
-	return t
-}
-
 // reportCreation passes the partition that the current record has created to the observer.
 func (b *Builder) reportCreation(topic *Topic, number int32, p *partition) {
-	t := b.startTransition(positionOf(b.current), topic, number, p)
+	t := b.transitionAt(positionOf(b.current), topic)
+	topic.lists.viewWithoutDirectories(&t.After, number, p)
 	t.IsNew = true
 	t.ChangesReplicas = true
 	b.opts.OnTransition(t)
@@ -64,9 +58,10 @@ func (b *Builder) reportCreation(topic *Topic, number int32, p *partition) {
 // reportChange passes a change that has been applied to the observer.
 func (b *Builder) reportChange(c *pendingChange, before *partition) {
 	lists := c.lists
-	t := b.startTransition(c.position, c.topic, c.number, c.target)
+	t := b.transitionAt(c.position, c.topic)
 	t.IsNew = false
 	lists.viewWithoutDirectories(&t.Before, c.number, before)
+	lists.viewWithoutDirectories(&t.After, c.number, c.target)
 
 	changesDirectories := c.change.dirs != noListChange
 	if changesDirectories {
