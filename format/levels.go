@@ -204,7 +204,8 @@ func (r *Request) checkFeatureLevel(name string, level int16, version release.Me
 	}
 
 	feature, _ := r.Release.Feature(name) // The caller passes only supported features.
-	definition, isSupported := feature.Level(r.Release, level, r.Node.UnstableFeatureVersions)
+	definition, isKnown := feature.Level(r.Release, level)
+	isSupported := isKnown && (definition.Stable(r.Release) || r.Node.UnstableFeatureVersions)
 	if !isSupported {
 		return unknownLevelError(r.Release, name, level)
 	}

@@ -123,8 +123,7 @@ func Dependencies(r release.Release, argument string) (*Dependency, error) {
 	}
 
 	// Level 0 disables a feature, and is valid even without a definition.
-	const includeUnstable = true
-	definition, ok := feature.Level(r, level, includeUnstable)
+	definition, ok := feature.Level(r, level)
 	if !ok && level != 0 {
 		return nil, unknownLevelError(r, name, level)
 	}

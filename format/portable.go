@@ -63,8 +63,7 @@ func supportsFeatureLevel(version release.Release, name string, level int16) boo
 	if level == 0 {
 		return true // No record is written for a disabled feature.
 	}
-	const allowUnstable = false
 	feature, _ := version.Feature(name) // An unknown feature has no levels.
-	_, isSupported := feature.Level(version, level, allowUnstable)
-	return isSupported
+	definition, isKnown := feature.Level(version, level)
+	return isKnown && definition.Stable(version)
 }

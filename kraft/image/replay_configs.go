@@ -111,12 +111,8 @@ func supportsLevel(kafka release.Release, name string, level int16) bool {
 		return true
 	}
 
-	feature, ok := kafka.Feature(name)
-	if !ok {
-		return false
-	}
-	const includeUnstable = true
-	_, ok = feature.Level(kafka, level, includeUnstable)
+	feature, _ := kafka.Feature(name) // an unknown feature has no levels
+	_, ok := feature.Level(kafka, level)
 	return ok
 }
 

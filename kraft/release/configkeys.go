@@ -94,7 +94,8 @@ type ConfigKey struct {
 	Topic    string     // the topic configs that default to this key, separated by spaces
 }
 
-// LookupConfigKey returns the definition of a key in r, and whether r defines the key.
+// LookupConfigKey returns the definition of a key in r, and whether r defines the key. The
+// definition is shared and must not be modified.
 func LookupConfigKey(r Release, name string) (*ConfigKey, bool) {
 	rows := configKeyRows(name)
 	for i := range rows {
@@ -148,17 +149,22 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 	best := ""
 	allowedEdits := min(maxEdits, len(normalized)/bytesPerEdit)
 	for _, candidate := range candidates {
-		// The difference in length is a cheap lower bound of the distance.
-		lengthDiff := len(candidate) - len(normalized)
-		if lengthDiff > allowedEdits || lengthDiff < -allowedEdits {
-			continue
-		}
-		if distance := text.Distance(normalized, NormalizeName(candidate)); distance <= allowedEdits {
+		if distance, isClose := editsTo(candidate, normalized, allowedEdits); isClose {
 			best = candidate
 			allowedEdits = distance - 1 // a later candidate must be strictly closer
 		}
 	}
 	return best, best != ""
+}
+
+// editsTo returns the edit distance between a key and a normalized name, if it is at most limit.
+func editsTo(key, normalized string, limit int) (distance int, isClose bool) {
+	// The difference in length is a cheap lower bound of the distance.
+	if lengthDiff := len(key) - len(normalized); lengthDiff > limit || lengthDiff < -limit {
+		return 0, false
+	}
+	distance = text.Distance(normalized, NormalizeName(key))
+	return distance, distance <= limit
 }
 
 // IsUnknownConfigKey reports whether no known release reads a key, not even through a built-in plugin.
@@ -180,6 +186,7 @@ func configKeyRows(name string) []ConfigKey {
 }
 
 // ConfigKeys returns the keys of r in the order in which KafkaConfig defines and reads them.
+// The definitions are shared and must not be modified.
 //
 // It returns nil for a new release whose keys have not been generated yet. The generator
 // itself runs in that state; see docs/contributing/new-release.md.

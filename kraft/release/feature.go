@@ -62,22 +62,25 @@ func (f Feature) knownTo(r Release) bool {
 	return slices.ContainsFunc(f.levels, func(l FeatureLevel) bool { return l.known.Contains(r) })
 }
 
-// Feature returns the feature with the given name, and whether r supports it.
+// Feature returns the feature with the given name, and whether r supports it. If not,
+// the result has no levels.
 func (r Release) Feature(name string) (Feature, bool) {
-	for _, f := range r.Features() {
-		if f.Name == name {
+	for _, f := range features {
+		if f.Name == name && f.knownTo(r) {
 			return f, true
 		}
 	}
 	return Feature{}, false
 }
 
-// Level looks up a nonzero level in release r. Levels that are not ready for production
-// are found only if allowUnstable is true.
-func (f Feature) Level(r Release, level int16, allowUnstable bool) (FeatureLevel, bool) {
+// Stable reports whether release r accepts the level without unstable.feature.versions.enable.
+func (l FeatureLevel) Stable(r Release) bool { return l.production.Contains(r) }
+
+// Level returns a nonzero level of the feature, and whether release r recognizes it. The
+// level may be unstable; see [FeatureLevel.Stable].
+func (f Feature) Level(r Release, level int16) (FeatureLevel, bool) {
 	for _, l := range f.levels {
-		isAllowed := allowUnstable || l.production.Contains(r)
-		if l.Level == level && l.known.Contains(r) && isAllowed {
+		if l.Level == level && l.known.Contains(r) {
 			return l, true
 		}
 	}

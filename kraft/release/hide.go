@@ -12,7 +12,7 @@ import (
 // This file is the only detector of secrets in free text, such as a log line, an error
 // message or the value of a setting whose name is not sensitive.
 
-// ProviderReference matches a reference to a config provider (KIP-297), such as
+// ProviderReference returns the pattern of a reference to a config provider (KIP-297), such as
 // ${provider:path:key}. A reference shows only where a secret is stored, so it is kept.
 // A shell default such as ${PASSWORD:-hunter2} contains the secret, and does not match.
 var ProviderReference = text.LazyRegexp(`\$\{[A-Za-z][\w.-]*:[^-}][^}]*\}`)

@@ -133,11 +133,10 @@ func (r Release) MetadataVersionAt(level int16) (MetadataVersion, bool) {
 	return MetadataVersion{}, false
 }
 
-// MetadataVersionName returns the name of a metadata.version level in the newest release
-// that has it, or "" if the level is unknown.
+// MetadataVersionName returns the name of a metadata.version level, or "" if no release has it.
 func MetadataVersionName(level int16) string {
-	for _, r := range slices.Backward(All()) {
-		if v, ok := r.MetadataVersionAt(level); ok {
+	for _, v := range metadataVersions {
+		if v.Level == level {
 			return v.Name
 		}
 	}

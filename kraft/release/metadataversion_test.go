@@ -134,11 +134,13 @@ func checkDefaultLevels(t *testing.T, r release.Release, feature release.Feature
 			continue // the feature is disabled
 		}
 
-		allowUnstable := !version.Stable(r)
-		definition, ok := feature.Level(r, level, allowUnstable)
+		definition, ok := feature.Level(r, level)
 		if !ok {
 			t.Errorf("%s: the default level %d is not defined", version.Name, level)
 			continue
+		}
+		if version.Stable(r) && !definition.Stable(r) {
+			t.Errorf("%s: the default level %d is unstable; want a stable one", version.Name, level)
 		}
 		if required := max(base.Level, definition.Needs); version.Level < required {
 			t.Errorf("%s: the default level %d requires metadata.version level %d; want at most %d",

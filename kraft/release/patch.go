@@ -36,19 +36,16 @@ func PatchOf(version string) Patch {
 }
 
 // PatchDefect is a bug in the first patch releases of a line that a later patch fixed.
+// TestPatchDefects in package conformance confirms the last affected version and the first fixed one.
 type PatchDefect struct {
 	Issue   string  // the ID in Kafka's issue tracker
 	line    Release // the affected release line
 	fixedIn int     // the first patch number without the defect
 }
 
-// The known differences between patch releases. TestPatchDefects in package conformance
-// confirms each with the last affected version and the first fixed one.
-var (
-	// AdvertisesWildcardController means that a controller listener that binds to 0.0.0.0
-	// and is missing from advertised.listeners is advertised as 0.0.0.0, which Kafka rejects.
-	AdvertisesWildcardController = PatchDefect{Issue: "KAFKA-18281", line: V3_9, fixedIn: 1}
-)
+// AdvertisesWildcardController means that a controller listener that binds to 0.0.0.0 and is
+// missing from advertised.listeners is advertised as 0.0.0.0, which Kafka rejects.
+var AdvertisesWildcardController = PatchDefect{Issue: "KAFKA-18281", line: V3_9, fixedIn: 1}
 
 // Affects reports whether a version has the defect.
 func (d PatchDefect) Affects(r Release, p Patch) bool {

@@ -5,6 +5,8 @@
 // apply to a [Range] of releases, and callers look up the row for their release. The
 // table of configuration keys is generated from the released jars. See
 // docs/contributing/new-release.md for how to add a release.
+//
+// [Sensitive] uses the same tables to recognize secret settings, and [HideSecrets] redacts text.
 package release
 
 import (

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Redacted is printed in place of a secret. Kafka's RecordRedactor uses the same text.
@@ -136,14 +134,10 @@ func isTypoOf(name string, matches func(ConfigType) bool) bool {
 	normalized := NormalizeName(trimListenerPrefix(name))
 	for i := range configKeys {
 		key := &configKeys[i]
-
-		// The difference in length is a cheap lower bound of the distance.
-		lengthDiff := len(key.Name) - len(normalized)
-		hasSimilarLength := -maxEdits <= lengthDiff && lengthDiff <= maxEdits
-		if !hasSimilarLength || !matches(key.Type) {
+		if !matches(key.Type) {
 			continue
 		}
-		if text.Distance(normalized, NormalizeName(key.Name)) <= maxEdits {
+		if _, isClose := editsTo(key.Name, normalized, maxEdits); isClose {
 			return true
 		}
 	}

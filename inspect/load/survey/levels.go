@@ -48,8 +48,8 @@ func SupportedLevels(r release.Release, feature string, allowUnstable bool) imag
 	// The definition of an unknown feature is empty, so it has no level above 0.
 	definition, _ := r.Feature(feature)
 	hasLevel := func(level int16) bool {
-		_, ok := definition.Level(r, level, allowUnstable)
-		return ok
+		found, ok := definition.Level(r, level)
+		return ok && (allowUnstable || found.Stable(r))
 	}
 	var highest int16
 	for hasLevel(highest + 1) {

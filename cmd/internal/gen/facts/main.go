@@ -103,12 +103,12 @@ func recordedFacts(r release.Release) []string {
 
 	for _, feature := range r.Features() {
 		for level := int16(1); ; level++ {
-			if _, exists := feature.Level(r, level, true /* unstable */); !exists {
+			definition, exists := feature.Level(r, level)
+			if !exists {
 				break
 			}
-			_, isStable := feature.Level(r, level, false /* unstable */)
 			line := fmt.Sprintf("feature %s %d", feature.Name, level)
-			lines = append(lines, markIfUnstable(line, isStable))
+			lines = append(lines, markIfUnstable(line, definition.Stable(r)))
 		}
 	}
 
