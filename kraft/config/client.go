@@ -15,6 +15,7 @@ type UnresolvedError struct {
 	Reference string // the reference as written
 }
 
+// Error returns the file, the key and the reference.
 func (e *UnresolvedError) Error() string {
 	return fmt.Sprintf("%s: %s: cannot resolve %s in this environment", e.File, e.Key, e.Reference)
 }
@@ -24,7 +25,7 @@ func (e *UnresolvedError) Error() string {
 // [*UnresolvedError], because its text would be mistaken for a password or a path. If a
 // provider fails, the error wraps a [*Problem].
 //
-// resolved is like [Verdict.Resolved].
+// resolved is like [Verdict.Resolved]. Both maps can contain secrets.
 func ParseClientProperties(text []byte, opts Options) (settings, resolved map[string]string, err error) {
 	props, err := java.ParseProperties(text)
 	if err != nil {
@@ -43,7 +44,7 @@ func ParseClientProperties(text []byte, opts Options) (settings, resolved map[st
 		if ref := c.unresolvedRefs[entry.Key]; ref != "" && isSecuritySetting(entry.Key) {
 			return nil, nil, &UnresolvedError{File: opts.File, Key: entry.Key, Reference: ref}
 		}
-		settings[entry.Key] = java.Trim(c.originals[entry.Key])
+		settings[entry.Key] = c.original(entry.Key)
 	}
 	return settings, c.resolved, nil
 }
@@ -56,7 +57,8 @@ func isSecuritySetting(key string) bool {
 // ClientProperties returns the settings with which the node itself connects to a listener,
 // under the keys that a client.properties file uses. sourceKeys has the key in the node's
 // configuration from which each setting comes. If a setting that the listener's protocol needs
-// has an unresolved reference, the maps are returned with an [*UnresolvedError].
+// has an unresolved reference, the maps are returned with an [*UnresolvedError], so that callers
+// can still read the protocol and the mechanism. The settings can contain secrets.
 //
 // Source: ChannelBuilders.clientChannelBuilder and JaasContext.loadServerContext.
 func (n *Node) ClientProperties(listener string) (settings, sourceKeys map[string]string, err error) {

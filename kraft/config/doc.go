@@ -16,6 +16,7 @@
 // once. Even for an invalid file, the Node contains every value that could be read.
 //
 // Some settings pass these phases and fail later during start-up; see [Node.LateFailures].
+// [Resolve] overlays a file with the dynamic configs in the cluster's metadata.
 //
 // Config providers see only the files and environment variables that [Options] supplies.
 package config

@@ -31,7 +31,7 @@ func splitListenerKey(key string) (listener, baseKey string) {
 }
 
 // Definition returns the definition of a key, which may have a listener prefix. It returns
-// nil if the Kafka version does not define the key.
+// nil if the Kafka version does not define the key, or if the prefix includes a SASL mechanism.
 func Definition(version release.Release, key string) *release.ConfigKey {
 	_, baseKey := splitListenerKey(key)
 	definition, _ := release.LookupConfigKey(version, baseKey)

@@ -110,18 +110,14 @@ func (n *Node) canUseDefault(def *release.ConfigKey) bool {
 
 // rangeHint explains how to fix a number that is out of range.
 func rangeHint(def *release.ConfigKey) string {
-	return "set " + def.Name + " to " + rangeText(def)
-}
-
-// rangeText describes the valid range of a numeric key, such as "1 or more".
-func rangeText(def *release.ConfigKey) string {
+	set := "set " + def.Name + " to "
 	switch {
 	case def.Max == "":
-		return def.Min + " or more"
+		return set + def.Min + " or more"
 	case def.Min == "":
-		return def.Max + " or less"
+		return set + def.Max + " or less"
 	}
-	return def.Min + " to " + def.Max
+	return set + def.Min + " to " + def.Max
 }
 
 // choiceHint explains how to fix a value that is not one of the valid values of def.

@@ -114,7 +114,8 @@ func parseLoginOption(tokens *java.Tokenizer) (key, value string, ok bool) {
 	return key, tokens.Text, true
 }
 
-// Format returns the login as a value of sasl.jaas.config, with every name and value quoted:
+// Format returns the login as a value of sasl.jaas.config, with every name and value quoted.
+// The control flag is always "required", and secrets are not masked:
 //
 //	"a.Module" required "password"="x" "username"="admin";
 func (l *Login) Format() string {

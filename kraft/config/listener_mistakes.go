@@ -67,7 +67,7 @@ func (c *checker) blame(problem *Problem, mistake *listenerMistake) {
 	problem.Headline = mistake.headline
 	problem.Key = mistake.key
 	problem.Pos = c.valuePos(mistake.key)
-	for _, item := range splitOnCommas(java.Trim(c.original(mistake.key))) {
+	for _, item := range splitOnCommas(c.original(mistake.key)) {
 		if name, _, _ := strings.Cut(item.text, ":"); strings.EqualFold(name, mistake.entry) {
 			problem.Pos = c.valuePosAt(mistake.key, item.offset)
 		}
@@ -142,8 +142,13 @@ func renameListener(wrong spelling, right string) *listenerMistake {
 func (c *checker) renameLessUsed(bound, other, key string) *listenerMistake {
 	support := func(name string) int {
 		isAdvertised := key != advertisedKey && c.hasAdvertised && c.advertises(name)
-		uses := []bool{c.ProtocolMap[name] != "", name == c.InterBrokerListenerName, isAdvertised}
-		return len(sliceutil.Filter(uses, func(isUsed bool) bool { return isUsed }))
+		count := 0
+		for _, isUsed := range []bool{c.ProtocolMap[name] != "", name == c.InterBrokerListenerName, isAdvertised} {
+			if isUsed {
+				count++
+			}
+		}
+		return count
 	}
 	if support(other) > support(bound) {
 		return renameListener(spelling{name: bound, keys: []string{listenersKey}}, other)

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
@@ -80,7 +79,7 @@ func (c *checker) advertisedToClients() []Endpoint {
 	if c.hasAdvertised && c.until(release.V3_8) {
 		return c.Advertised
 	}
-	return slices.DeleteFunc(slices.Clone(c.Advertised), c.isControllerEndpoint)
+	return sliceutil.Reject(c.Advertised, c.isControllerEndpoint)
 }
 
 // resolveControllerEndpoints returns the endpoint that Kafka 3.9 and later advertise for

@@ -14,15 +14,15 @@ import (
 
 // addressKeys are the settings for which [IsAddressKey] is true.
 var addressKeys = []string{
-	"node.id", "broker.id", "log.dir", "log.dirs", "metadata.log.dir",
+	"node.id", "broker.id", logDirKey, logDirsKey, metadataDirKey,
 	listenersKey, advertisedKey, votersKey, bootstrapKey,
 }
 
 // IsAddressKey reports whether a setting identifies the node, or locates it or its directories.
 func IsAddressKey(key string) bool { return slices.Contains(addressKeys, key) }
 
-// Confidential is like Resolved, but omits the valid values that only serve as the node's ID,
-// directories and addresses. Those values cannot be masked, because the commands that
+// Confidential is like [Verdict.Resolved], but omits the valid values that only serve as the
+// node's ID, directories and addresses. Those values cannot be masked, because the commands that
 // kraftctl prints must work when they are pasted.
 func (v *Verdict) Confidential() map[string]string {
 	confidential := map[string]string{}
@@ -46,8 +46,8 @@ func (v *Verdict) Confidential() map[string]string {
 // ResolvedValues returns the same map as [Verdict.Resolved].
 func (n *Node) ResolvedValues() map[string]string { return n.resolved }
 
-// AsWritten returns the value of a key with its references, if a config provider has
-// supplied a part of the value.
+// AsWritten returns the value of a key with its references, and whether a config provider
+// has supplied a part of the value.
 func (n *Node) AsWritten(key string) (value string, isResolved bool) {
 	written, isSet := n.Props.Get(key)
 	return written, isSet && HasReference(written) && written != n.originals[key]

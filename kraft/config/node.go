@@ -46,7 +46,7 @@ type Node struct {
 	Disk FS
 
 	Roles  Roles
-	NodeID int32 // node.id or broker.id; -1 if neither is set
+	NodeID int32 // node.id or broker.id; -1 if missing or invalid
 
 	LogDirs        []string // log.dirs, or else log.dir, in the order written
 	MetadataLogDir string   // metadata.log.dir, or else the first log directory

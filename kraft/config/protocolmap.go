@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -109,10 +110,7 @@ func (c *checker) addImplicitProtocols() *Problem {
 	}
 
 	duplicateProblem := c.mapControllerListenersToPlaintext()
-	if nameProblem != nil {
-		return nameProblem
-	}
-	return duplicateProblem
+	return cmp.Or(nameProblem, duplicateProblem)
 }
 
 // findSecureListener reports whether an entry of listeners is named after an SSL or SASL

@@ -117,8 +117,8 @@ func (c *checker) resolveValue(entry java.Entry, classes map[string]string) stri
 // Lookup is what a config provider returned for a reference: a value, or an error that
 // makes Kafka reject the configuration.
 type Lookup struct {
-	Value string
-	Error string
+	Value string // may be a secret
+	Error string // Kafka's message; empty if the provider returned Value
 	Hint  string // how to fix Error
 }
 

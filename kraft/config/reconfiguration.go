@@ -29,10 +29,10 @@ func currentSettings(version release.Release, values map[string]string, source S
 	var ignored []Setting
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		setting := Setting{Key: key, Value: values[key], Source: source}
-		if !isIgnored(version, setting) {
-			set.settings[key] = setting
-		} else {
+		if isIgnored(version, setting) {
 			ignored = append(ignored, setting)
+		} else {
+			set.settings[key] = setting
 		}
 	}
 	return set, ignored

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -16,7 +15,7 @@ import (
 // logs, and gives it the actual cause. Kafka's errors ask for the KRaft settings, but a broker
 // that gets them without a migration marks all of its replicas as stray.
 func (c *checker) blameZooKeeperMode() {
-	if len(c.problems) == 0 || !c.since(release.V4_0) || !c.isZooKeeperBroker() {
+	if len(c.problems) == 0 || !c.since(release.V4_0) || !c.isMeantForZooKeeper() {
 		return
 	}
 
@@ -27,15 +26,13 @@ func (c *checker) blameZooKeeperMode() {
 	problem.Hint = "this broker uses ZooKeeper, so migrate the cluster to KRaft on Kafka 3.9 before you upgrade"
 }
 
-// isZooKeeperBroker reports whether the file is meant for a broker in ZooKeeper mode. Outside a
+// isMeantForZooKeeper reports whether the file is meant for a broker in ZooKeeper mode. Outside a
 // migration, a file that names controllers is rather a KRaft node that lacks its roles.
-func (c *checker) isZooKeeperBroker() bool {
+func (c *checker) isMeantForZooKeeper() bool {
 	// Kafka 4 does not define the ZooKeeper keys, so only their text is available.
-	textOf := func(key string) string { return java.Trim(c.originals[key]) }
-
-	namesControllers := textOf(votersKey) != "" || textOf(bootstrapKey) != ""
-	isMigrating := strings.EqualFold(textOf(migrationKey), "true")
-	return textOf(zookeeperKey) != "" && textOf(rolesKey) == "" && (isMigrating || !namesControllers)
+	namesControllers := c.original(votersKey) != "" || c.original(bootstrapKey) != ""
+	isMigrating := strings.EqualFold(c.original(migrationKey), "true")
+	return c.original(zookeeperKey) != "" && c.original(rolesKey) == "" && (isMigrating || !namesControllers)
 }
 
 // checkZooKeeperMode checks zookeeper.connect and the range of broker.id.

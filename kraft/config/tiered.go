@@ -144,7 +144,7 @@ func (n *Node) localRetentionProblems() []*Problem {
 		local, hasLocal := n.Int(localKey)
 		configured, hasTotal := n.Int(limit.totalKey)
 		total := configured * limit.unit
-		isTotalKnown := hasTotal && !n.unparsable[limit.totalKey] && !HasReference(n.original(limit.totalKey))
+		isTotalKnown := hasTotal && !HasReference(n.original(limit.totalKey))
 		if !hasLocal || !isTotalKnown || total < 0 {
 			continue
 		}

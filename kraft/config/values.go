@@ -40,7 +40,7 @@ func (n *Node) Int(key string) (int64, bool) {
 	return parseInteger(value, integerBits[def.Type])
 }
 
-// Bool returns the value of a BOOLEAN key, or false if the key has no value.
+// Bool returns the value of a BOOLEAN key, or false if the key has no valid value.
 func (n *Node) Bool(key string) bool { return strings.EqualFold(n.value(key), "true") }
 
 // List returns the items of a LIST key. If the key is a STRING in the node's Kafka
