@@ -2,7 +2,6 @@ package config
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
@@ -110,10 +109,9 @@ func SameValue(version release.Release, key, a, b string) bool {
 		y, isValidB := parseInteger(b, 64)
 		return isValidA && isValidB && x == y
 	case release.TypeDouble:
-		const javaSuffixes = "dDfF" // as in 0.5d
-		x, errA := strconv.ParseFloat(strings.TrimRight(a, javaSuffixes), 64)
-		y, errB := strconv.ParseFloat(strings.TrimRight(b, javaSuffixes), 64)
-		return errA == nil && errB == nil && x == y
+		x, isValidA := parseDouble(a)
+		y, isValidB := parseDouble(b)
+		return isValidA && isValidB && x == y
 	case release.TypeList, release.TypeString: // some keys are lists only in later versions
 		return slices.Equal(distinctItems(a), distinctItems(b))
 	default:

@@ -54,6 +54,24 @@ num.partitions=many
 	}
 }
 
+// TestDoubleWithTypeSuffix has the results of ConfigDef.parseType in Kafka 3.3.2 and 4.3.1.
+func TestDoubleWithTypeSuffix(t *testing.T) {
+	const key = "log.cleaner.min.cleanable.ratio"
+	isValid := map[string]bool{
+		"0.5f": true, "0.5D": true, ".5d": true, "1e-1f": true,
+		"0.5ff": false, "0.5 f": false, "f": false, "NaNd": false,
+	}
+	for value, want := range isValid {
+		problem := Check([]byte(key+"="+value), Options{Release: release.V4_3}).ProblemOf(key)
+		if got := problem == nil; got != want {
+			t.Errorf("%s=%s has the problem %v, want valid: %t", key, value, problem, want)
+		}
+	}
+	if !SameValue(release.V4_3, key, "0.5d", "0.50") {
+		t.Error(`SameValue("0.5d", "0.50") = false, want true`)
+	}
+}
+
 func TestOverrides(t *testing.T) {
 	overrides := []Property{
 		{Key: "node.id", Value: "7"},

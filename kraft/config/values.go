@@ -82,9 +82,14 @@ func parseInteger(s string, bits int) (int64, bool) {
 	return n, err == nil
 }
 
-// parseDouble parses a decimal number as Java's Double.parseDouble does. It rejects the
-// underscores and hexadecimal forms that Go accepts.
+// parseDouble parses a decimal number as Java's Double.parseDouble does, which allows a type
+// suffix as in 0.5f. It rejects the underscores and hexadecimal forms that Go accepts.
 func parseDouble(s string) (float64, bool) {
-	value, err := strconv.ParseFloat(java.Trim(s), 64)
+	s = java.Trim(s)
+	number := strings.TrimRight(s, "dDfF")
+	if hasOneSuffix := len(number) == len(s)-1; hasOneSuffix && strings.ContainsAny(number, "0123456789") {
+		s = number
+	}
+	value, err := strconv.ParseFloat(s, 64)
 	return value, err == nil && !strings.ContainsAny(s, "_xX")
 }
