@@ -39,9 +39,9 @@ func NewBroker(id int32) *Broker {
 // ID returns the ID of the broker.
 func (b *Broker) ID() int32 { return b.id }
 
-// NamesBroker reports whether any of lists has the broker with the given ID.
-func NamesBroker(id int32, lists ...[]int32) bool {
-	return slices.ContainsFunc(lists, func(list []int32) bool { return slices.Contains(list, id) })
+// isIn reports whether any of lists has the broker.
+func (b *Broker) isIn(lists ...[]int32) bool {
+	return slices.ContainsFunc(lists, func(list []int32) bool { return slices.Contains(list, b.id) })
 }
 
 // MatchesConfig reports whether the configuration of resource can apply to the broker.
@@ -69,11 +69,11 @@ func (b *Broker) IsNamedBy(rec metadata.Record) bool {
 	case *metadata.ConfigRecord:
 		return b.MatchesConfig(image.Resource{Type: r.ResourceType, Name: r.ResourceName})
 	case *metadata.PartitionRecord:
-		return r.Leader == b.id || NamesBroker(b.id,
-			r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
+		return r.Leader == b.id ||
+			b.isIn(r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
 	case *metadata.PartitionChangeRecord:
-		return r.Leader == b.id || NamesBroker(b.id,
-			r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
+		return r.Leader == b.id ||
+			b.isIn(r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
 	}
 	return false
 }

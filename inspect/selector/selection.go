@@ -55,7 +55,7 @@ func (s *Selection) MatchesPartition(topic *image.Topic, p *image.Partition) boo
 	if s.Partition != nil && p.ID != *s.Partition {
 		return false
 	}
-	if s.Broker != nil && !NamesBroker(s.Broker.id, p.Replicas) {
+	if s.Broker != nil && !s.Broker.isIn(p.Replicas) {
 		return false
 	}
 	return s.AllowsTopic(topic.Name, topic.ID)

@@ -35,6 +35,12 @@ func QuotaCoversUser(entity []image.QuotaEntity, pattern string) bool {
 	})
 }
 
+// TokenConcernsUser reports whether a user that matches pattern owns, has requested or can renew token.
+func TokenConcernsUser(token *image.Token, pattern string) bool {
+	r := metadata.DelegationTokenRecord{Owner: token.Owner, Requester: token.Requester, Renewers: token.Renewers}
+	return ConcernsUser(&r, pattern)
+}
+
 // ConcernsUser reports whether rec is a credential, token, ACL or quota of a user that matches pattern.
 // A quota of the default user, whose name is null, concerns every user.
 func ConcernsUser(rec metadata.Record, pattern string) bool {
