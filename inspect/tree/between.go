@@ -8,11 +8,10 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // clusterDefaults is the path of the configuration that applies to all brokers and topics.
-const clusterDefaults = configs + "/broker/" + defaultName
+const clusterDefaults = configs + "/broker/" + DefaultName
 
 // Between returns the differences between two states at or below path and its [RelatedPaths].
 func Between(from, to *image.Image, path string) iter.Seq[Change] {
@@ -108,8 +107,7 @@ func pathsOfUser(state *image.Image, pattern string) []string {
 		}
 	}
 	for id, token := range state.Tokens {
-		r := metadata.DelegationTokenRecord{Owner: token.Owner, Requester: token.Requester, Renewers: token.Renewers}
-		if selector.ConcernsUser(&r, pattern) {
+		if selector.TokenConcernsUser(token, pattern) {
 			paths = append(paths, "/tokens/"+id)
 		}
 	}

@@ -127,8 +127,8 @@ func Alternatives(path string) []string {
 	}
 
 	var paths []string
-	if topic, partition, ok := selector.SplitTopicPartition(subpath); ok {
-		paths = append(paths, fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition))
+	if partition := partitionSubpath(subpath); partition != subpath {
+		paths = append(paths, topicsByName+"/"+partition)
 	}
 	name, _, _ := strings.Cut(subpath, "/")
 	if _, err := clusterid.Parse(name); err == nil {

@@ -58,11 +58,7 @@ func (f Field) Line(separator string, showSecrets bool) string {
 // JSON has no such numbers.
 func (f Field) jsonValue(showSecrets bool) any {
 	value := f.DisplayValue(showSecrets)
-	n, isFloat := value.(float64)
-	if !isFloat {
-		return value
-	}
-	if math.IsInf(n, 0) || math.IsNaN(n) {
+	if n, isFloat := value.(float64); isFloat && (math.IsInf(n, 0) || math.IsNaN(n)) {
 		return fmt.Sprint(n)
 	}
 	return value
@@ -75,14 +71,9 @@ func Masked(changes []Change, showSecrets bool) []Change {
 	for i, c := range changes {
 		fields := make([]FieldChange, len(c.Fields))
 		for j, f := range c.Fields {
-			fields[j] = FieldChange{
-				Name:   f.Name,
-				Old:    Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets),
-				New:    Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets),
-				Secret: f.Secret,
-
-				IsOldUnknown: f.IsOldUnknown,
-			}
+			f.Old = Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets)
+			f.New = Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets)
+			fields[j] = f
 		}
 		masked[i] = Change{Path: c.Path, Operation: c.Operation, Fields: fields}
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// defaultName stands for the default entity or resource in paths.
-const defaultName = "<default>"
+// DefaultName stands for the default entity or resource, which has no name, in paths and lists.
+const DefaultName = "<default>"
 
 // AffectedPaths returns the paths that a metadata record or control record affects. The image
 // must be the state before the record, because it supplies the topic names. Transaction
@@ -87,10 +87,10 @@ func fixedPaths(rec any) []string {
 	return nil
 }
 
-// resourceNameInPath returns the path element for the name of a [image.Resource].
+// resourceNameInPath returns the path element for the name of an [image.Resource].
 func resourceNameInPath(name string) string {
 	if name == "" {
-		return defaultName
+		return DefaultName
 	}
 	return name
 }

@@ -155,7 +155,7 @@ func resourcesNode(img *image.Image, resourceType int8) *Node {
 
 	child := func(name string) *Node {
 		resource := image.Resource{Type: resourceType}
-		if name != defaultName {
+		if name != DefaultName {
 			resource.Name = name
 		}
 		settings, ok := img.Configs[resource]
