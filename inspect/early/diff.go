@@ -72,16 +72,22 @@ func (c *Change) Diff(record metadata.Record, path string, shown []tree.Change) 
 // withUnknownValues marks the old values of change as unknown, except for those of c.ReplacedBroker.
 func (c *Change) withUnknownValues(change tree.Change) tree.Change {
 	broker := c.ReplacedBroker
-	fields := sliceutil.Map(change.Fields, func(field tree.FieldChange) tree.FieldChange {
-		named, isNamed := sliceutil.Find(namedFields, func(f namedField) bool { return f.name == field.Name })
+	fields := []tree.FieldChange{}
+	for _, field := range change.Fields {
 		field.Old = nil
-		field.IsOldUnknown = !isNamed || broker == nil || !broker.Known.Has(named.field)
+		field.IsOldUnknown = broker == nil || broker.Known&fieldNamed(field.Name) == 0
 		if !field.IsOldUnknown {
 			field.Old = fieldValue(tree.BrokerFields(&broker.Broker), field.Name)
 		}
-		return field
-	})
+		fields = append(fields, field)
+	}
 	return tree.Change{Path: change.Path, Operation: tree.Changed, Fields: slices.DeleteFunc(fields, keepsValue)}
+}
+
+// fieldNamed returns the field that package tree lists under name, or 0 if a record cannot set it alone.
+func fieldNamed(name string) Fields {
+	named, _ := sliceutil.Find(namedFields, func(f namedField) bool { return f.name == name })
+	return named.field
 }
 
 // fieldValue returns the value of the named field, or nil if the field is absent.

@@ -131,22 +131,26 @@ func answer(isTrue bool) Answer {
 // completion drops the replicas that were being removed, and a cancellation those that were being added.
 func (c *PartitionChange) CompletesReassignment() Answer {
 	before := &c.Before
-	isReplica := func(id int32) bool { return slices.Contains(c.After.Replicas, id) }
-	isDropped := func(id int32) bool { return !isReplica(id) }
 	dropsReplicas := c.Set.Has(Replicas)
 
 	switch {
 	case !dropsReplicas:
 		return answer(!c.Set.Has(Removing))
 	case len(before.Adding)+len(before.Removing) > 0:
-		lacksNewReplica := slices.ContainsFunc(before.Adding, isDropped)
-		keepsOldReplica := slices.ContainsFunc(before.Removing, isReplica)
-		return answer(!lacksNewReplica && !keepsOldReplica)
+		return answer(ReachesTarget(&before.Partition, &c.After.Partition))
 	case !c.Set.Has(Adding | Removing):
 		return answer(c.Set.Has(Removing))
 	default:
 		return Unknown
 	}
+}
+
+// ReachesTarget reports whether after has the replicas that the reassignment in before has asked for.
+// The record that ends a reassignment does not state the outcome.
+func ReachesTarget(before, after *image.Partition) bool {
+	isReplica := func(id int32) bool { return slices.Contains(after.Replicas, id) }
+	isDropped := func(id int32) bool { return !isReplica(id) }
+	return !slices.ContainsFunc(before.Adding, isDropped) && !slices.ContainsFunc(before.Removing, isReplica)
 }
 
 // IsCleanElection tells whether the broker that c makes the leader had all committed records.
