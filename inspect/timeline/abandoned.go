@@ -23,8 +23,6 @@ const maxRegistrationDelayMillis = 60_000
 
 // An abandonmentFinder compares the moves of replicas with their brokers' registrations. A broker
 // can report a recreated replica before it registers (seen on 4.3.1) or afterwards (seen on 3.9.2).
-//
-// The methods of a nil finder do nothing.
 type abandonmentFinder struct {
 	found   []AbandonedReplica
 	pending map[int32][]pendingMove // by broker, until its next registration
@@ -40,12 +38,8 @@ func newAbandonmentFinder() *abandonmentFinder {
 	return &abandonmentFinder{pending: map[int32][]pendingMove{}, owners: map[metadata.UUID]int32{}}
 }
 
-// observeReplaced records the directories of a registration that is being replaced or changed. old
-// may be nil.
+// observeReplaced records the directories of a registration that is being replaced or changed.
 func (f *abandonmentFinder) observeReplaced(old *image.Broker) {
-	if f == nil || old == nil {
-		return
-	}
 	for _, id := range old.Directories {
 		f.owners[id] = old.ID
 	}
@@ -53,7 +47,7 @@ func (f *abandonmentFinder) observeReplaced(old *image.Broker) {
 
 // observeMove records that a replica has left its directory. broker may be nil.
 func (f *abandonmentFinder) observeMove(replica AbandonedReplica, before *image.Partition, broker *image.Broker) {
-	if f == nil || broker == nil || !slices.Equal(before.Candidates(), []int32{broker.ID}) {
+	if broker == nil || !slices.Equal(before.Candidates(), []int32{broker.ID}) {
 		return
 	}
 	if lacksDirectory(broker, replica.Directory) {
@@ -67,10 +61,11 @@ func (f *abandonmentFinder) observeMove(replica AbandonedReplica, before *image.
 	f.pending[broker.ID] = append(f.pending[broker.ID], pendingMove{replica, broker.Fenced})
 }
 
-// observeRegistration settles the pending moves of a broker. now is in Unix milliseconds.
-func (f *abandonmentFinder) observeRegistration(broker *image.Broker, now int64) {
-	if f == nil {
-		return
+// observeRegistration settles the pending moves of a broker. old is the previous registration, or nil.
+// now is in Unix milliseconds.
+func (f *abandonmentFinder) observeRegistration(old, broker *image.Broker, now int64) {
+	if old != nil {
+		f.observeReplaced(old)
 	}
 	for _, move := range f.pending[broker.ID] {
 		// After a crash, the new process can start before the old one is fenced.
@@ -84,8 +79,9 @@ func (f *abandonmentFinder) observeRegistration(broker *image.Broker, now int64)
 
 // observeChange discards the pending moves of a broker whose registered process is still running,
 // because that process had both directories.
-func (f *abandonmentFinder) observeChange(broker *image.Broker) {
-	if f != nil && !broker.Fenced {
+func (f *abandonmentFinder) observeChange(old, broker *image.Broker) {
+	f.observeReplaced(old)
+	if !broker.Fenced {
 		delete(f.pending, broker.ID)
 	}
 }

@@ -26,10 +26,11 @@ func TestAbandonmentFinder(t *testing.T) {
 		var now int64
 
 		for step := range strings.FieldsSeq(history) {
+			old := *broker
 			switch step {
 			case "fence", "heartbeat":
 				broker.Fenced = step == "fence"
-				finder.observeChange(broker)
+				finder.observeChange(&old, broker)
 			case "move":
 				finder.observeMove(AbandonedReplica{Directory: removed}, partition, broker)
 			case "wait":
@@ -39,11 +40,10 @@ func TestAbandonmentFinder(t *testing.T) {
 			case "move-back":
 				finder.observeMove(AbandonedReplica{Directory: metadata.UUID{9}}, partition, broker)
 			case "drop":
-				finder.observeReplaced(broker)
 				broker.Directories = broker.Directories[1:]
-				finder.observeRegistration(broker, now)
+				finder.observeRegistration(&old, broker, now)
 			case "register":
-				finder.observeRegistration(broker, now)
+				finder.observeRegistration(&old, broker, now)
 			}
 		}
 		if got := len(finder.found); got != want {

@@ -19,8 +19,9 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	o.apply()
 	broker := o.state().Brokers[r.BrokerId]
 	o.trackFencing(broker.ID, broker.Fenced)
-	o.opts.abandonments.observeReplaced(old)
-	o.opts.abandonments.observeRegistration(broker, o.step.Timestamp)
+	if o.recent != nil {
+		o.recent.abandonments.observeRegistration(old, broker, o.step.Timestamp)
+	}
 
 	// A new process can register as soon as the old session has expired, even before the fencing.
 	var how departure
@@ -113,8 +114,9 @@ func (o *observer) observeBrokerChange(id int32) {
 	old := *broker // apply modifies the broker in place
 	o.apply()
 	o.trackFencing(id, broker.Fenced)
-	o.opts.abandonments.observeReplaced(&old)
-	o.opts.abandonments.observeChange(broker)
+	if o.recent != nil {
+		o.recent.abandonments.observeChange(&old, broker)
+	}
 
 	o.reportFencing(&old, broker)
 	o.reportDirectoryChanges(old.Directories, broker)
@@ -157,13 +159,9 @@ const (
 
 // trackDeposed notes that the current record takes the leadership of a partition from broker.
 func (o *observer) trackDeposed(broker int32) {
-	if !o.opts.findsDepartures {
-		return
+	if o.recent != nil {
+		o.deposedAt[broker] = o.step.Timestamp
 	}
-	if o.deposedAt == nil {
-		o.deposedAt = map[int32]int64{}
-	}
-	o.deposedAt[broker] = o.step.Timestamp
 }
 
 // departureOf classifies the end of the unfenced registration old. wasActive is true if a clean

@@ -16,11 +16,8 @@ type doubtFinder struct {
 }
 
 // observe notes an early record with a time in Unix milliseconds. change is nil unless the record
-// changes a partition whose state is unknown. A nil finder does nothing.
+// changes a partition whose state is unknown.
 func (f *doubtFinder) observe(millis int64, change *early.PartitionChange) {
-	if f == nil {
-		return
-	}
 	f.record = image.Timestamp(millis)
 	if change == nil {
 		return

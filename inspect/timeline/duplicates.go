@@ -33,10 +33,10 @@ type duplicateFinder struct {
 
 // observeTakeover notes that the current record has replaced the registration of a node.
 func (o *observer) observeTakeover(node int32, old, current process) {
-	f := o.opts.duplicates
-	if f == nil || old.incarnation == current.incarnation || isRecoveryEpoch(o.step.Epoch) {
+	if o.recent == nil || old.incarnation == current.incarnation || isRecoveryEpoch(o.step.Epoch) {
 		return
 	}
+	f := &o.recent.duplicates
 	f.superseded[old.incarnation] = true
 	if !f.superseded[current.incarnation] {
 		return

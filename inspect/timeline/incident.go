@@ -57,17 +57,18 @@ type Block struct {
 // findIncident returns the index of the row with which the latest incident began, or -1 if there
 // are no rows. If nothing is alarming, it returns the last row.
 func findIncident(rows []*pageRow, health []Health) int {
-	candidates := []func(*pageRow) bool{
-		func(row *pageRow) bool { return slices.Contains(unreliableLogKinds, row.kind) },
+	for i, row := range rows {
+		if slices.Contains(unreliableLogKinds, row.kind) {
+			return i
+		}
 	}
 
 	// Partitions that were already unhealthy before the first event do not point to any event.
 	if since, ok := unhealthySince(health); ok && len(rows) > 0 && since >= rows[0].time {
-		candidates = append(candidates, func(row *pageRow) bool { return row.lastTime >= since && row.isAlarming() })
-	}
-	for _, isBeginning := range candidates {
-		if index := slices.IndexFunc(rows, isBeginning); index >= 0 {
-			return index
+		for i, row := range rows {
+			if row.lastTime >= since && row.isAlarming() {
+				return i
+			}
 		}
 	}
 

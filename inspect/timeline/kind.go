@@ -45,7 +45,7 @@ var (
 	SnapshotTaken          = newKind("snapshot-taken", Info)
 	TransactionAborted     = newKind("transaction-aborted", Warn)
 	HistoryDiverged        = newKind("history-diverged", Bad) // two logs differ at one offset
-	TwoLeaders             = newKind("two-leaders", Bad)      // two controllers led one epoch
+	TwoLeaders             = newKind("two-leaders", Bad)      // two controllers led at the same time
 	Damage                 = newKind("damage", Bad)           // a corrupt or missing part of a log
 )
 

@@ -19,10 +19,10 @@ func TestRecentMarksOnlyUnplannedElectionsOfLastKnownLeader(t *testing.T) {
 		q := queue{subjects: map[foldKey]*subject{}}
 		isMarked := q.subjectFor(foldKey{kind: LeaderUnclean, format: test.format}).electsLastKnownLeader
 
-		summary := recentSummary{interruptions: newInterruptionFinder()}
+		summary := newRecentSummary(0)
 		summary.add(&Event{Kind: PartitionOffline, Epoch: test.outageEpoch})
 		summary.add(&Event{Kind: LeaderUnclean, Epoch: test.electionEpoch, electsLastKnownLeader: isMarked})
-		if got := summary.changes.list()[0].ElectsLastKnownLeader; got != test.want {
+		if got := summary.result().Changes[0].ElectsLastKnownLeader; got != test.want {
 			t.Errorf("%s: ElectsLastKnownLeader = %t, want %t", test.name, got, test.want)
 		}
 	}

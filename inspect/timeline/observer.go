@@ -20,7 +20,8 @@ type observer struct {
 	queue
 	builder *image.Builder
 	opts    *Options
-	history int // the index of the history that is being read
+	recent  *recentSummary // nil except in [ReadRecent]
+	history int            // the index of the history that is being read
 
 	// early is nil unless the state lacks everything that precedes the first record.
 	early *early.State
@@ -40,7 +41,8 @@ type observer struct {
 	terms      []Term  // the periods of the leaders so far
 	scratchIDs []int32 // reused to avoid an allocation for each ISR change
 
-	// deposedAt has the time at which each broker last lost the leadership of a partition.
+	// deposedAt has the time at which each broker last lost the leadership of a partition. Only
+	// [ReadRecent] needs it, to tell abrupt departures from unclear ones.
 	deposedAt map[int32]int64
 
 	// setupOffset is the offset at which the configuration of the newest topic continues, or 0.
@@ -207,8 +209,7 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 	case *metadata.RemoveTopicRecord:
 		o.reportTopicDeletion(r)
 	case *metadata.UnregisterBrokerRecord:
-		const isFenced = false // an unregistered broker no longer counts as fenced
-		o.trackFencing(r.BrokerId, isFenced)
+		o.trackFencing(r.BrokerId, false) // an unregistered broker no longer counts as fenced
 		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d was unregistered", r.BrokerId)
 	case *metadata.AbortTransactionRecord:
 		o.reportAbortedTransaction(r)

@@ -234,20 +234,12 @@ func formatGap(d time.Duration) string {
 
 // latestEvents is a ring buffer with the last events. Most of its entries are overwritten, so an
 // event is described only when it is taken out.
-type latestEvents struct {
-	limit int
-	ring  []Event
-	added int // the number of events so far, including the dropped ones
-}
+type latestEvents struct{ ring[Event] }
 
 // add stores a copy of e, which may lack its description, in place of the oldest event. The copy
 // takes over e.partitions and e.changes, and e gets empty slices instead.
 func (l *latestEvents) add(e *Event) {
-	if len(l.ring) < l.limit {
-		l.ring = append(l.ring, Event{})
-	}
-	entry := &l.ring[l.added%l.limit]
-	l.added++
+	entry := l.next()
 
 	// An event can have a million partitions or topics, which take more memory than its
 	// description. Such events are rare, because each consists of many records.
@@ -273,13 +265,12 @@ func (l *latestEvents) add(e *Event) {
 	e.changes = nil
 }
 
-// all yields the stored events with their descriptions, oldest first. It never yields an error.
-func (l *latestEvents) all(yield func(*Event, error) bool) {
+// described yields the stored events with their descriptions, oldest first. It never yields an error.
+func (l *latestEvents) described(yield func(*Event, error) bool) {
 	var line []byte
-	for i := range l.ring {
-		e := &l.ring[(l.added+i)%len(l.ring)]
+	for e := range l.all {
 		line = e.describe(line)
-		if !yield(e, nil) {
+		if !yield(&e, nil) {
 			return
 		}
 	}

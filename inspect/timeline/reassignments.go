@@ -3,6 +3,7 @@ package timeline
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -43,13 +44,8 @@ func (o *observer) reportReassignmentStart(topic *image.Topic, after *image.Part
 
 // reportReassignmentEnd reports a reassignment that has completed or was canceled.
 func (o *observer) reportReassignmentEnd(topic *image.Topic, before, after *image.Partition) {
-	// The record does not state the outcome, so compare the replicas with the target.
-	isReplica := func(id int32) bool { return slices.Contains(after.Replicas, id) }
-	lacksNewReplica := len(without(before.Adding, after.Replicas)) > 0
-	keepsOldReplica := slices.ContainsFunc(before.Removing, isReplica)
-
 	key := foldKey{kind: ReassignmentEnded, format: reassignmentCompletedFormat}
-	if lacksNewReplica || keepsOldReplica {
+	if !early.ReachesTarget(before, after) {
 		key = foldKey{kind: ReassignmentCancelled, format: reassignmentCanceledFormat}
 	}
 	detail := "with replicas " + text.IDList(after.Replicas)
@@ -92,7 +88,7 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 		o.fold(topic, after.ID, key, "to log directory "+to.String(), []int32{broker})
 
 		// Early records may not show which other replicas of an older topic were in sync.
-		if o.isOlderTopic(topic) {
+		if o.recent == nil || o.isOlderTopic(topic) {
 			continue
 		}
 		replica := AbandonedReplica{
@@ -102,6 +98,6 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 			TopicID:   topic.ID,
 			Partition: after.ID,
 		}
-		o.opts.abandonments.observeMove(replica, before, o.state().Brokers[broker])
+		o.recent.abandonments.observeMove(replica, before, o.state().Brokers[broker])
 	}
 }

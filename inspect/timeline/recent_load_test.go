@@ -90,12 +90,12 @@ func TestRecentDoesNotValidateTheSnapshot(t *testing.T) {
 
 func TestRecentKeepsTheNewestEvents(t *testing.T) {
 	const dropped = 7
-	var changes newestChanges
+	summary := newRecentSummary(0)
 	for i := range int64(maxRecentEvents + dropped) {
-		changes.add(&Event{Time: i})
+		summary.add(&Event{Kind: TopicDeleted, Time: i})
 	}
 
-	got := changes.list()
+	got := summary.result().Changes
 	if len(got) != maxRecentEvents {
 		t.Fatalf("got %d changes, want %d", len(got), maxRecentEvents)
 	}

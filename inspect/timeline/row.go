@@ -72,8 +72,7 @@ func (r *pageRow) absorb(other *pageRow) {
 	r.lastOffset = max(r.lastOffset, other.lastOffset)
 	r.lastTime = max(r.lastTime, other.lastTime)
 
-	const noLimit = math.MaxInt
-	r.nodes = appendMissing(r.nodes, other.nodes, noLimit)
+	r.nodes = appendMissing(r.nodes, other.nodes, math.MaxInt)
 	r.topics = r.topics[:min(len(r.topics), maxGroupTopics)]
 	r.topics = appendMissing(r.topics, other.topics, maxGroupTopics)
 	r.ranges = "" // a group does not list partition IDs

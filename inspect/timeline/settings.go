@@ -79,7 +79,7 @@ func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	}
 	resourceType := tree.NameOrNumber(tree.ConfigTypes, r.ResourceType)
 	setting := resourceType + " " + resourceName + ": " + r.Name
-	if wasSet && r.Value.Valid && r.Value.String == oldValue {
+	if wasSet && o.keepsConfig(r) {
 		return setting + " was set again to " + after
 	}
 	return setting + " changed from " + before + " to " + after

@@ -19,23 +19,21 @@ type Shutdown struct {
 	IsUpperBound bool `json:"upperBound,omitempty"`
 }
 
-// A shutdownList has the last shutdown of each broker, sorted by broker.
-type shutdownList []Shutdown
-
-// observe processes the next event. It does not retain the event.
-func (l *shutdownList) observe(event *Event) {
+// observeShutdown adds event to r.Shutdowns if it begins a shutdown. It does not retain the event.
+func (r *Recent) observeShutdown(event *Event) {
 	if event.Kind != BrokerShutdown {
 		return
 	}
 	for _, node := range event.Nodes {
-		l.put(Shutdown{Node: node, Offset: event.Offset, Time: image.Timestamp(event.Time)})
+		r.putShutdown(Shutdown{Node: node, Offset: event.Offset, Time: image.Timestamp(event.Time)})
 	}
 }
 
-func (l *shutdownList) put(shutdown Shutdown) {
-	*l = slices.DeleteFunc(*l, func(old Shutdown) bool { return old.Node == shutdown.Node })
-	*l = append(*l, shutdown)
-	slices.SortFunc(*l, func(a, b Shutdown) int { return cmp.Compare(a.Node, b.Node) })
+// putShutdown makes shutdown the last one of its broker.
+func (r *Recent) putShutdown(shutdown Shutdown) {
+	r.Shutdowns = slices.DeleteFunc(r.Shutdowns, func(old Shutdown) bool { return old.Node == shutdown.Node })
+	r.Shutdowns = append(r.Shutdowns, shutdown)
+	slices.SortFunc(r.Shutdowns, func(a, b Shutdown) int { return cmp.Compare(a.Node, b.Node) })
 }
 
 // ShutdownOf returns the controlled shutdown of the process that has a registration, or false if
@@ -77,12 +75,11 @@ func (r *Recent) AddOlderShutdowns(log *metalog.Log, state *image.Image) error {
 	if err != nil {
 		return err
 	}
-	shutdowns := (*shutdownList)(&r.Shutdowns)
 	for event, err := range timeline.undescribedEvents() {
 		if err != nil {
 			return err
 		}
-		shutdowns.observe(event)
+		r.observeShutdown(event)
 	}
 
 	// In a damaged log, the record may be among those that could not be read.
@@ -98,7 +95,7 @@ func (r *Recent) AddOlderShutdowns(log *metalog.Log, state *image.Image) error {
 			return err
 		}
 		if isKnown {
-			shutdowns.put(bound)
+			r.putShutdown(bound)
 		}
 	}
 	return nil

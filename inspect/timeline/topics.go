@@ -136,9 +136,6 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 		return
 	}
 
-	if o.deletedNames == nil {
-		o.deletedNames = map[string]bool{}
-	}
 	o.deletedNames[topic.Name] = true
 
 	e := o.startEvent(TopicDeleted)

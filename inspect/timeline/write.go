@@ -56,7 +56,7 @@ type TextOptions struct {
 // the overview is complete.
 func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err error) {
 	counts := overview{byKind: map[Kind]*kindTotal{}, outages: map[int32]*outageTotal{}}
-	latest := latestEvents{limit: opts.Limit}
+	latest := latestEvents{ring[Event]{limit: opts.Limit}}
 	for e, err := range t.undescribedEvents() {
 		if err != nil {
 			return 0, err
@@ -81,11 +81,11 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 
 	events := t.rawEvents()
 	if opts.Limit > 0 {
-		events = latest.all
-		omitted = counts.total - len(latest.ring)
+		events = latest.described
+		omitted = counts.total - len(latest.slots)
 	}
 	if omitted > 0 {
-		fmt.Fprintf(out, "# Showing the latest %d of %d events\n", len(latest.ring), counts.total)
+		fmt.Fprintf(out, "# Showing the latest %d of %d events\n", len(latest.slots), counts.total)
 	}
 	err = t.writeEvents(out, events, opts)
 	if err == nil && opts.EndsWithSummary {
