@@ -6,9 +6,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/selector"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // A Filter selects the rows of a view. Create it with [NewFilter]. A view ignores the fields that do not
@@ -30,12 +29,6 @@ type Filter struct {
 	RevealsSecrets bool // the cells have secrets instead of masks
 
 	resourceType string // in the list of configurations; empty for all types
-
-	namedPartitions []metadata.TopicPartition // the names of the form TOPIC-PARTITION
-
-	namedRows []rowTest // for each name, the result of [View.rowsApplyingTo]
-
-	userCells []int // the indexes of the cells that have users
 }
 
 // NewFilter returns the filter that selects all rows.
@@ -142,51 +135,33 @@ func (f *Filter) matchesPartition(topic string, p *image.Partition) bool {
 	return true
 }
 
-// resolveNames replaces topic IDs in f.Topic and the names with topic names, and
-// sets f.namedPartitions, f.namedRows and f.userCells.
-func (f *Filter) resolveNames(img *image.Image, v *View) {
-	f.Topic = resolveTopicID(img, f.Topic)
-	for i, name := range f.Names {
-		name = resolveTopicID(img, name)
-		f.Names[i] = name
-		if v.rowsApplyingTo != nil {
-			f.namedRows = append(f.namedRows, v.rowsApplyingTo(img, f, name))
-		}
-
-		// A name such as orders-0 means a partition only if no topic has that name.
-		topic, partition, ok := selector.SplitTopicPartition(name)
-		if ok && v.ListsPartitions && img.Topics.ByName(name) == nil {
-			f.namedPartitions = append(f.namedPartitions, metadata.TopicPartition{Topic: topic, Partition: partition})
-		}
-	}
-	for i, column := range v.Columns {
-		if column.hasUsers {
-			f.userCells = append(f.userCells, i)
-		}
-	}
-}
-
-// UnmatchedNames returns the names that select no row. It ignores the other filters,
-// because the name of a healthy topic is not a mistake in a search for offline partitions.
-func (s *Selection) UnmatchedNames() []string {
-	var pending []*Filter
-	for _, name := range s.filter.Names {
-		single := &Filter{Names: []string{name}, resourceType: s.filter.resourceType}
-		single.resolveNames(s.img, s.view)
-		pending = append(pending, single)
-	}
-
-	unfiltered := NewFilter()
-	unfiltered.RevealsSecrets = s.filter.RevealsSecrets
-	unfiltered.IsUnderMinISR = s.filter.IsUnderMinISR
-	s.view.Rows(s.img, &unfiltered, func(row ...any) {
-		pending = slices.DeleteFunc(pending, func(single *Filter) bool { return single.matchesRow(row) })
-	})
-	return sliceutil.Map(pending, func(single *Filter) string { return single.Names[0] })
-}
-
 // A rowTest reports whether a row is selected.
 type rowTest func(row []any) bool
+
+// rowsNamed selects the rows of v that have name in a cell, or that apply to name.
+func (v *View) rowsNamed(img *image.Image, f *Filter, name string) rowTest {
+	var applies rowTest
+	if v.rowsApplyingTo != nil {
+		applies = v.rowsApplyingTo(img, f, name)
+	}
+
+	// A name such as orders-0 means a partition only if no topic has that name.
+	topic, partition, isPartition := selector.SplitTopicPartition(name)
+	isPartition = isPartition && v.ListsPartitions && img.Topics.ByName(name) == nil
+
+	return func(row []any) bool {
+		switch {
+		case applies != nil && applies(row):
+			return true
+		case f.resourceType != "" && row[0] != f.resourceType:
+			return false
+		case isPartition && row[0] == topic && row[1] == partition:
+			return true
+		default:
+			return rowHasName(row, name) || v.rowHasUser(row, name)
+		}
+	}
+}
 
 // aclsApplyingTo selects the ACLs that apply to name, including prefixes and wildcards.
 func aclsApplyingTo(img *image.Image, _ *Filter, name string) rowTest {
@@ -207,7 +182,7 @@ func configsApplyingTo(img *image.Image, f *Filter, name string) rowTest {
 	isTopic := f.resourceType != "broker" && len(selector.NewTopic(name).In(img)) > 0
 	isBroker := f.resourceType != "topic" && selector.IsKnownBroker(img, name)
 	return func(row []any) bool {
-		isDefault := row[0] == "broker" && row[1] == defaultName
+		isDefault := row[0] == "broker" && row[1] == tree.DefaultName
 		return isDefault && (isTopic || isBroker || selector.MatchName("log."+name, fmt.Sprint(row[2])))
 	}
 }
@@ -217,44 +192,25 @@ func quotasApplyingTo(img *image.Image, _ *Filter, name string) rowTest {
 	types := selector.QuotaDefaultsFor(img, name)
 	cells := map[string]int{"user": 0, "client-id": 1, "ip": 2}
 	return func(row []any) bool {
-		return slices.ContainsFunc(types, func(entityType string) bool { return row[cells[entityType]] == defaultName })
+		isDefault := func(entityType string) bool { return row[cells[entityType]] == tree.DefaultName }
+		return slices.ContainsFunc(types, isDefault)
 	}
-}
-
-// matchesRow reports whether there are no names, or row has one of them or applies to one of them.
-func (f *Filter) matchesRow(row []any) bool {
-	if len(f.Names) == 0 || slices.ContainsFunc(f.namedRows, func(applies rowTest) bool { return applies(row) }) {
-		return true
-	}
-	if f.resourceType != "" && row[0] != f.resourceType {
-		return false
-	}
-
-	// There are named partitions only if the rows start with a topic and a partition number.
-	const topicCell, partitionCell = 0, 1
-	for _, named := range f.namedPartitions {
-		if row[topicCell] == named.Topic && row[partitionCell] == named.Partition {
-			return true
-		}
-	}
-
-	return slices.ContainsFunc(f.Names, func(name string) bool {
-		return rowHasName(row, name) || f.rowHasUser(row, name)
-	})
 }
 
 // rowHasUser reports whether row has a user that matches pattern, as a name or as a principal.
-func (f *Filter) rowHasUser(row []any, pattern string) bool {
+func (v *View) rowHasUser(row []any, pattern string) bool {
 	matches := func(user string) bool { return selector.MatchUser(pattern, user) }
-	return slices.ContainsFunc(f.userCells, func(i int) bool {
-		switch cell := row[i].(type) {
-		case string:
-			return matches(cell)
-		case []string:
-			return slices.ContainsFunc(cell, matches)
+	for i := range v.Columns {
+		if !v.Columns[i].hasUsers {
+			continue
 		}
-		return false
-	})
+		user, isSingle := row[i].(string)
+		users, _ := row[i].([]string)
+		if (isSingle && matches(user)) || slices.ContainsFunc(users, matches) {
+			return true
+		}
+	}
+	return false
 }
 
 // rowHasName reports whether the glob pattern matches the first cell or any string cell of
@@ -273,17 +229,8 @@ func rowHasName(row []any, pattern string) bool {
 
 // resolveTopicID returns the name of the topic whose ID is s, or s if there is no such topic.
 func resolveTopicID(img *image.Image, s string) string {
-	if topic := topicWithID(img, s); topic != nil {
-		return topic.Name
+	if id, err := clusterid.Parse(s); err == nil && img.Topics.ByID(id) != nil {
+		return img.Topics.ByID(id).Name
 	}
 	return s
-}
-
-// topicWithID returns the topic whose ID is s, or nil.
-func topicWithID(img *image.Image, s string) *image.Topic {
-	id, err := clusterid.Parse(s)
-	if err != nil {
-		return nil
-	}
-	return img.Topics.ByID(id)
 }

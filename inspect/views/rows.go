@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/selector"
@@ -13,15 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // This file has the row functions of the views of nodes, configurations and security. Each
 // function passes the cells of a row to add in the order of the view's columns in
 // table.go. A nil cell is empty.
-
-// defaultName is the cell of a default resource or entity, which has no name.
-const defaultName = "<default>"
 
 // cellIf returns value if isPresent is true, and an empty cell otherwise.
 func cellIf[T any](value T, isPresent bool) any {
@@ -115,7 +110,7 @@ func quotaRows(img *image.Image, f *Filter, add func(...any)) {
 		cells := map[string]any{} // the name for each type of entity
 		for _, e := range q.Entity {
 			if e.Default {
-				cells[e.Type] = defaultName
+				cells[e.Type] = tree.DefaultName
 			} else {
 				cells[e.Type] = *e.Name
 			}
@@ -128,10 +123,9 @@ func quotaRows(img *image.Image, f *Filter, add func(...any)) {
 
 // userRows adds a row for each SCRAM credential, sorted by user name and mechanism.
 func userRows(img *image.Image, f *Filter, add func(...any)) {
-	// The NUL separator makes a name sort before longer names that start with it.
-	sortKey := func(u image.User) string { return u.Name + "\x00" + image.Mechanisms[u.Mechanism] }
 	users := slices.SortedFunc(maps.Keys(img.Users), func(a, b image.User) int {
-		return strings.Compare(sortKey(a), sortKey(b))
+		return cmp.Or(cmp.Compare(a.Name, b.Name),
+			cmp.Compare(image.Mechanisms[a.Mechanism], image.Mechanisms[b.Mechanism]))
 	})
 
 	secret := func(key []byte) string { return tree.Field{Value: key, Secret: true}.Text(f.RevealsSecrets) }
@@ -219,8 +213,7 @@ func commonLevels(nodes []map[string]image.Range, name string) any {
 func tokenRows(img *image.Image, f *Filter, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Tokens) {
 		t := img.Tokens[id]
-		principals := &metadata.DelegationTokenRecord{Owner: t.Owner, Requester: t.Requester, Renewers: t.Renewers}
-		if f.User != "" && !selector.ConcernsUser(principals, f.User) {
+		if f.User != "" && !selector.TokenConcernsUser(t, f.User) {
 			continue
 		}
 		add(t.ID, t.Owner, t.Requester, t.Renewers, t.Issued.String(), t.Expires.String(), t.Max.String())

@@ -64,19 +64,25 @@ type Selection struct {
 	view    *View
 	img     *image.Image
 	filter  *Filter
+	named   []rowTest // one for each of filter.Names
 	hasRows bool
 }
 
 // Select returns the rows of v that pass f. It replaces the topic IDs in f with topic names.
 func (v *View) Select(img *image.Image, f *Filter) *Selection {
-	f.resolveNames(img, v)
-	return &Selection{view: v, img: img, filter: f}
+	s := &Selection{view: v, img: img, filter: f}
+	f.Topic = resolveTopicID(img, f.Topic)
+	for i, name := range f.Names {
+		f.Names[i] = resolveTopicID(img, name)
+		s.named = append(s.named, v.rowsNamed(img, f, f.Names[i]))
+	}
+	return s
 }
 
 // Rows is a [RowSource].
 func (s *Selection) Rows(visit func(row []any)) {
 	s.view.Rows(s.img, s.filter, func(row ...any) {
-		if s.filter.matchesRow(row) {
+		if len(s.named) == 0 || slices.ContainsFunc(s.named, func(matches rowTest) bool { return matches(row) }) {
 			s.hasRows = true
 			visit(row)
 		}
@@ -85,6 +91,24 @@ func (s *Selection) Rows(visit func(row []any)) {
 
 // HasRows reports whether an earlier call of [Selection.Rows] has found a row.
 func (s *Selection) HasRows() bool { return s.hasRows }
+
+// UnmatchedNames returns the names that select no row. It ignores the other filters,
+// because the name of a healthy topic is not a mistake in a search for offline partitions.
+func (s *Selection) UnmatchedNames() []string {
+	unfiltered := NewFilter()
+	unfiltered.RevealsSecrets = s.filter.RevealsSecrets
+	unfiltered.IsUnderMinISR = s.filter.IsUnderMinISR
+
+	isMatched := map[string]bool{}
+	s.view.Rows(s.img, &unfiltered, func(row ...any) {
+		for i, name := range s.filter.Names {
+			if !isMatched[name] && s.named[i](row) {
+				isMatched[name] = true
+			}
+		}
+	})
+	return sliceutil.Reject(s.filter.Names, func(name string) bool { return isMatched[name] })
+}
 
 // HasUserFilter reports whether [Filter.User] applies to v.
 func (v *View) HasUserFilter() bool {

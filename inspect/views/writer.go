@@ -75,8 +75,7 @@ func appendCell(line []byte, cell any) []byte {
 	case []string:
 		shown = strings.Join(v, ",")
 	default:
-		const showSecrets = true // the row functions have already masked any secrets
-		shown = tree.Field{Value: cell}.Text(showSecrets)
+		shown = tree.Field{Value: cell}.Text(false) // the row functions have already masked any secrets
 	}
 	if shown == "" {
 		return append(line, '-')
