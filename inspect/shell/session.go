@@ -9,6 +9,7 @@ package shell
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -106,11 +107,7 @@ func (s *Session) Run(w io.Writer, words ...string) error {
 	// Output that precedes a failure is still printed.
 	s.out = bufio.NewWriter(w)
 	runErr := cmd.run(s, args)
-	flushErr := s.out.Flush()
-	if runErr != nil {
-		return runErr
-	}
-	return flushErr
+	return cmp.Or(runErr, s.out.Flush())
 }
 
 // childNames returns the names in a directory, in the order in which the session prints them.

@@ -31,18 +31,14 @@ func joinTimes(words []string) []string {
 
 // at switches to the given point in the log, or to the end of the log.
 func (s *Session) at(args []string) error {
-	if err := s.Open(optionalArgument(args)); err != nil {
+	point := ""
+	if len(args) > 0 {
+		point = args[0]
+	}
+	if err := s.Open(point); err != nil {
 		return err
 	}
 	last := s.current.Provenance
 	fmt.Fprintf(s.out, "offset %d, epoch %d, %s\n", last.Offset, last.Epoch, text.FormatTime(last.Timestamp))
 	return nil
-}
-
-// optionalArgument returns the first argument, or "" if there is none.
-func optionalArgument(args []string) string {
-	if len(args) == 0 {
-		return ""
-	}
-	return args[0]
 }
