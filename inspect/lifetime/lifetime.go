@@ -217,12 +217,12 @@ type Absence struct {
 	Successor *Lifetime
 }
 
-// Explain returns why selector matches nothing in the state that includes offset. The selector is
+// Explain returns why pattern matches nothing in the state that includes offset. The pattern is
 // a topic name, a topic ID, a glob or TOPIC-PARTITION. The result is nil if an intact log has such a
-// topic at that offset, or if the selector matches nowhere in the log.
-func (l Lifetimes) Explain(selector string, offset int64) *Absence {
+// topic at that offset, or if the pattern matches nowhere in the log.
+func (l Lifetimes) Explain(pattern string, offset int64) *Absence {
 	var deleted, future *Lifetime
-	matches := l.Select(selector)
+	matches := l.Select(pattern)
 	for _, topic := range matches {
 		switch {
 		case topic.MayHaveVanished(offset):
