@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -28,22 +29,11 @@ func Follow(ctx context.Context, log *metalog.Log, opts Options, interval time.D
 		return err
 	}
 
-	followErr := d.followSegments(ctx, log, interval)
-	return d.finish(followErr)
-}
-
-// followSegments prints the last segment of log and each segment that the node creates after
-// it, until ctx is done or the limit is reached.
-func (d *dumper) followSegments(ctx context.Context, log *metalog.Log, interval time.Duration) error {
-	listing := log
-	for listing != nil && !d.reachedLimit() {
-		next, err := d.followSegment(ctx, listing, interval)
-		if err != nil {
-			return err
-		}
-		listing = next
+	var err error
+	for log != nil && err == nil && !d.reachedLimit() {
+		log, err = d.followSegment(ctx, log, interval)
 	}
-	return nil
+	return cmp.Or(err, d.flushNoOps()) // the pending records are printed even after an error
 }
 
 // printInactiveFiles prints the selected files of log that precede its last segment.
@@ -117,12 +107,19 @@ func (d *dumper) pollSegment(
 	// pass prints the backlog, which is the records that the segment already contains.
 	const backlogPass = 2
 	for pass := 1; ; pass++ {
-		isBacklog := pass == backlogPass
-		if err := d.printAvailable(chunks, isBacklog); err != nil {
+		if err := metalog.Work(d.preparePrinters(), chunks.Next); err != nil {
 			return nil, err
 		}
-		if d.reachedLimit() {
-			return nil, nil
+
+		// Show where the existing records end, but hold back later no-op records until another
+		// record ends their run. An idle controller writes two every second.
+		if pass == backlogPass {
+			if err := d.flushNoOps(); err != nil {
+				return nil, err
+			}
+		}
+		if err := d.Flush(); err != nil || d.reachedLimit() {
+			return nil, err
 		}
 
 		// Look for a new segment before looking for new records. Nothing is appended to a
@@ -147,23 +144,6 @@ func (d *dumper) pollSegment(
 			return nil, nil
 		}
 	}
-}
-
-// printAvailable prints the remaining chunks and flushes the output. isBacklog indicates
-// that the chunks hold the records that existed when the segment was opened.
-func (d *dumper) printAvailable(chunks *metalog.ChunkReader, isBacklog bool) error {
-	if err := metalog.Work(d.preparePrinters(), chunks.Next); err != nil {
-		return err
-	}
-
-	// Show where the existing records end, but hold back later no-op records until another
-	// record ends their run. An idle controller writes two every second.
-	if isBacklog {
-		if err := d.flushNoOps(); err != nil {
-			return err
-		}
-	}
-	return d.Flush()
 }
 
 // lastSegment returns the last segment of log, or false if log has no segments.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
@@ -37,17 +38,13 @@ func (b *syncBuffer) String() string {
 	return b.text.String()
 }
 
-// waitFor fails the test unless the buffer comes to contain want within 10 seconds.
+// waitFor lets Follow poll several times, and fails the test unless the buffer then contains want.
 func (b *syncBuffer) waitFor(t *testing.T, want string) {
 	t.Helper()
-	deadline := time.Now().Add(10 * time.Second)
-	for time.Now().Before(deadline) {
-		if strings.Contains(b.String(), want) {
-			return
-		}
-		time.Sleep(time.Millisecond)
+	time.Sleep(severalPolls)
+	if !strings.Contains(b.String(), want) {
+		t.Fatalf("missing %q in:\n%s", want, b)
 	}
-	t.Fatalf("timed out waiting for %q in:\n%s", want, b)
 }
 
 // noOpBatch returns a batch with one NoOpRecord at offset.
@@ -88,7 +85,7 @@ type follower struct {
 }
 
 // startFollower creates a log with a record at offset 0, starts to follow the log, and waits
-// until that record is printed.
+// until that record is printed. It must run in a synctest bubble.
 func startFollower(t *testing.T) *follower {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -129,39 +126,45 @@ func (f *follower) stop(t *testing.T) {
 }
 
 func TestFollowWaitsForIncompleteBatch(t *testing.T) {
-	f := startFollower(t)
-	defer f.stop(t)
+	synctest.Test(t, func(t *testing.T) {
+		f := startFollower(t)
+		defer f.stop(t)
 
-	batch := noOpBatch(1)
-	appendToFile(t, f.segmentPath(0), batch[:partialSize])
-	time.Sleep(severalPolls)
-	appendToFile(t, f.segmentPath(0), batch[partialSize:])
-	f.out.waitFor(t, "| offset: 1 ")
+		batch := noOpBatch(1)
+		appendToFile(t, f.segmentPath(0), batch[:partialSize])
+		time.Sleep(severalPolls)
+		appendToFile(t, f.segmentPath(0), batch[partialSize:])
+		f.out.waitFor(t, "| offset: 1 ")
+	})
 }
 
 func TestFollowLosesNoRecordWhenLogRolls(t *testing.T) {
-	f := startFollower(t)
-	defer f.stop(t)
+	synctest.Test(t, func(t *testing.T) {
+		f := startFollower(t)
+		defer f.stop(t)
 
-	newSegment := f.segmentPath(2)
-	appendToFile(t, f.segmentPath(0), noOpBatch(1))
-	appendToFile(t, newSegment, noOpBatch(2))
-	f.out.waitFor(t, "| offset: 2 ")
+		newSegment := f.segmentPath(2)
+		appendToFile(t, f.segmentPath(0), noOpBatch(1))
+		appendToFile(t, newSegment, noOpBatch(2))
+		f.out.waitFor(t, "| offset: 2 ")
 
-	got := f.out.String()
-	for _, want := range []string{"| offset: 1 ", "Dumping " + filepath.ToSlash(newSegment)} {
-		if !strings.Contains(got, want) {
-			t.Errorf("missing %q in:\n%s", want, got)
+		got := f.out.String()
+		for _, want := range []string{"| offset: 1 ", "Dumping " + filepath.ToSlash(newSegment)} {
+			if !strings.Contains(got, want) {
+				t.Errorf("missing %q in:\n%s", want, got)
+			}
 		}
-	}
+	})
 }
 
 func TestFollowReturnsDespiteIncompleteBatch(t *testing.T) {
-	f := startFollower(t)
+	synctest.Test(t, func(t *testing.T) {
+		f := startFollower(t)
 
-	appendToFile(t, f.segmentPath(0), noOpBatch(1)[:partialSize])
-	time.Sleep(severalPolls)
-	f.stop(t)
+		appendToFile(t, f.segmentPath(0), noOpBatch(1)[:partialSize])
+		time.Sleep(severalPolls)
+		f.stop(t)
+	})
 }
 
 // TestMissingSegment verifies that each way to read a log reports a gap between segments.

@@ -1,7 +1,7 @@
+package dump
+
 // This file reads transaction markers, the control records that end a transaction in a
 // coordinator's topic such as __consumer_offsets.
-
-package dump
 
 import "encoding/binary"
 

@@ -7,9 +7,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// configTopic is the resource type of topics in a ConfigRecord, from Kafka's ConfigResource.Type.
-const configTopic = 2
-
 // These limits bound the memory of TopicNames.
 const (
 	maxTopicNames      = 250_000

@@ -84,29 +84,20 @@ func (f *Filter) startPosition(file *metalog.File) (int64, error) {
 // of the file. An end time does not limit that position, because timestamps go backward when
 // a clock is set back or another controller takes over.
 func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
-	pos, hasUpperBound, err := f.seekUpperBound(file)
+	var nearEnd int64
+	var err error
+	switch {
+	case f.Range != nil && f.Range.To < metalog.End:
+		nearEnd, err = file.SeekOffset(f.Range.To)
+	case f.Epoch != nil:
+		nearEnd, err = file.SeekEpoch(*f.Epoch + 1)
+	default:
+		return size, nil // there is no upper bound
+	}
 	if err != nil {
 		return 0, err
 	}
-	if !hasUpperBound {
-		return size, nil
-	}
-	return f.scanForEnd(file, pos, size)
-}
-
-// seekUpperBound returns a byte position near the upper bound of f. It prefers the offset
-// to the epoch.
-func (f *Filter) seekUpperBound(file *metalog.File) (pos int64, hasUpperBound bool, err error) {
-	// A range without an upper bound has the maximum offset.
-	switch {
-	case f.Range != nil && f.Range.To < metalog.End:
-		pos, err = file.SeekOffset(f.Range.To)
-	case f.Epoch != nil:
-		pos, err = file.SeekEpoch(*f.Epoch + 1)
-	default:
-		return 0, false, nil
-	}
-	return pos, true, err
+	return f.scanForEnd(file, nearEnd, size)
 }
 
 // scanForEnd returns the byte position, at or after pos, at which the selection appears to
