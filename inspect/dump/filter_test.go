@@ -255,6 +255,19 @@ func TestNewQueryRejectsInvalidSyntax(t *testing.T) {
 	}
 }
 
+func TestQueryErrorInsideBatchEndsTheDump(t *testing.T) {
+	f := openFile(t, corpus.Load(t, corpusDir, "combined-1node"), logFile)
+
+	// Each query fails only for a record that is not the last of its batch in that direction.
+	for recordType, isReverse := range map[string]bool{"TOPIC_RECORD": false, "PARTITION_RECORD": true} {
+		query := mustCompileQuery(t, `select(.type == "`+recordType+`") | .offset | keys`)
+		opts := dump.Options{Filter: dump.Filter{Query: query}, Reverse: isReverse}
+		if err := dump.Run(sequenceOf(f), opts, io.Discard, nil); err == nil {
+			t.Errorf("Run with Reverse=%t succeeded, want an error from jq for a %s", isReverse, recordType)
+		}
+	}
+}
+
 func TestQueryErrorNamesTheOffset(t *testing.T) {
 	f := openFile(t, corpus.Load(t, corpusDir, "combined-1node"), logFile)
 	filter := dump.Filter{Query: mustCompileQuery(t, `.offset | keys`)} // a number has no keys
