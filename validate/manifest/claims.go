@@ -87,7 +87,10 @@ func (p pod) provisioningOf(claim *node) provisioning {
 
 // bindsToDirectory reports whether the files define a hostPath or NFS volume for a claim.
 func (p pod) bindsToDirectory(claim *node) bool {
-	volumes := p.findResources("PersistentVolume", claim.text("spec", "volumeName"))
+	name := claim.text("spec", "volumeName")
+	volumes := p.nearest(func(pv resource) bool {
+		return p.mayReferTo("PersistentVolume", pv) && (name == "" || pv.name() == name)
+	})
 	return slices.ContainsFunc(volumes, func(pv resource) bool {
 		isDirectory := pv.get("spec", "hostPath") != nil || pv.get("spec", "nfs") != nil
 		return isDirectory && pv.text("spec", "storageClassName") == claim.text("spec", "storageClassName")
@@ -118,10 +121,7 @@ func isKraftctl(container *node) bool { return parseImage(container.text("image"
 
 // initContainersOf returns the init containers that mount a volume.
 func (p pod) initContainersOf(volume string) []*node {
-	mountsVolume := func(m *node) bool { return m.text("name") == volume }
-	return sliceutil.Filter(p.spec.list("initContainers"), func(container *node) bool {
-		return slices.ContainsFunc(container.list("volumeMounts"), mountsVolume)
-	})
+	return sliceutil.Filter(p.spec.list("initContainers"), func(spec *node) bool { return mountsVolume(spec, volume) })
 }
 
 // mayCleanUp reports whether an unknown program can change a volume before Kafka starts.
@@ -134,47 +134,51 @@ func (c *container) mayCleanUp(m mount) bool {
 	return slices.ContainsFunc(c.pod.initContainersOf(m.name), func(spec *node) bool { return !isKraftctl(spec) })
 }
 
+// unprivilegedUser returns the ID of Kafka's user in a pod. It returns false if that user is
+// unknown, or if Kafka or an init container may be able to change the owner of the mount.
+func (c *container) unprivilegedUser(dataMount mount) (user int, ok bool) {
+	p := c.pod
+	if p.mayRunAsRoot(c.spec) || slices.ContainsFunc(p.initContainersOf(dataMount.name), p.mayRunAsRoot) {
+		return 0, false
+	}
+	if user, isSet := p.runAsUser(c.spec); isSet {
+		return user, true
+	}
+	return c.family.user, c.hasKnownImage
+}
+
 // claimOwnerFault describes a claim to which Kafka's user cannot write without an fsGroup, or
 // returns nil.
 func (c *container) claimOwnerFault(dataMount mount) *finding.Finding {
-	p := c.pod
-	if p.spec.get("securityContext", "fsGroup") != nil || p.mayRunAsRoot(c.spec) {
+	user, ok := c.unprivilegedUser(dataMount)
+	if !ok || c.pod.spec.get("securityContext", "fsGroup") != nil {
 		return nil
-	}
-	if slices.ContainsFunc(p.initContainersOf(dataMount.name), p.mayRunAsRoot) {
-		return nil // the init container may change the owner
 	}
 
 	likelihood := dataMount.claim.ownedByRoot
-	user, isUserSet := p.runAsUser(c.spec)
-	if !isUserSet {
-		if !c.hasKnownImage {
-			return nil // the user of the image is unknown too
-		}
+	if _, isUserSet := c.pod.runAsUser(c.spec); !isUserSet {
 		// OpenShift adds an fsGroup to the pods for which it chooses the user.
-		user = c.family.user
 		likelihood = min(likelihood, Likely)
 	}
-
-	return new(ownedByRootFault(dataMount, user, likelihood))
+	verb := "may be"
+	if likelihood == Proven {
+		verb = "will be"
+	}
+	return &finding.Finding{
+		Severity: likelihood.Severity(),
+		Place:    dataMount.place,
+		Message:  fmt.Sprintf("a new volume for log.dirs %s owned by root, but Kafka runs as user %d", verb, user),
+		Fix:      finding.Fixf("Set securityContext.fsGroup: %d in the pod's spec to make the volume writable.", user),
+	}
 }
 
 // hostPathOwnerFault describes a host directory that the kubelet creates as root, or returns nil.
 // The fault is a warning, because the directory may already exist with another owner.
 func (c *container) hostPathOwnerFault(dataMount mount, key string) *finding.Finding {
-	p := c.pod
-	if p.mayRunAsRoot(c.spec) || slices.ContainsFunc(p.initContainersOf(dataMount.name), p.mayRunAsRoot) {
+	user, ok := c.unprivilegedUser(dataMount)
+	if !ok {
 		return nil
 	}
-
-	user, isUserSet := p.runAsUser(c.spec)
-	if !isUserSet {
-		if !c.hasKnownImage {
-			return nil
-		}
-		user = c.family.user
-	}
-
 	return &finding.Finding{
 		Severity: finding.Warning,
 		Place:    dataMount.place,
@@ -183,21 +187,5 @@ func (c *container) hostPathOwnerFault(dataMount mount, key string) *finding.Fin
 		Fix: finding.Fixf("Add an init container that has runAsUser: 0 and the same mount of volume %s, "+
 			"and runs this command.", dataMount.name).
 			Run(finding.NewCommand("chown", fmt.Sprint(user), dataMount.target)),
-	}
-}
-
-// ownedByRootFault describes a data volume to which the given user ID cannot write.
-func ownedByRootFault(dataMount mount, user int, likelihood Likelihood) finding.Finding {
-	verb := "may be"
-	if likelihood == Proven {
-		verb = "will be"
-	}
-	return finding.Finding{
-		Rule:     BindMountOwner,
-		Severity: likelihood.Severity(),
-		Key:      "log.dirs",
-		Place:    dataMount.place,
-		Message:  fmt.Sprintf("a new volume for log.dirs %s owned by root, but Kafka runs as user %d", verb, user),
-		Fix:      finding.Fixf("Set securityContext.fsGroup: %d in the pod's spec to make the volume writable.", user),
 	}
 }

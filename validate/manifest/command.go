@@ -48,19 +48,19 @@ type command struct {
 // interpret follows the container's command until it starts the program that isTarget selects.
 func (c *container) interpret(r *Result, isTarget func(args []string) bool) *command {
 	cmd := &command{result: r, unknowns: map[string]setting{}}
-	c.run(r, cmd, isTarget)
+	c.run(cmd, isTarget)
 	return cmd
 }
 
 // run interprets the container's command and stores the outcome in cmd. It also returns the
 // interpreter's result, which has the files that the command writes.
-func (c *container) run(r *Result, cmd *command, isTarget func(args []string) bool) shell.Result {
+func (c *container) run(cmd *command, isTarget func(args []string) bool) shell.Result {
 	cmd.env = map[string]string{}
 	words := c.words()
 	if len(words) == 0 {
 		return shell.Result{}
 	}
-	if r.scriptWork > maxScriptWork {
+	if cmd.result.scriptWork > maxScriptWork {
 		cmd.err = shell.ErrTooComplex
 		return shell.Result{}
 	}
@@ -73,7 +73,7 @@ func (c *container) run(r *Result, cmd *command, isTarget func(args []string) bo
 		HasMoreEnv: c.whyEnvIncomplete != "",
 		Hostname:   cmd.encode(c.hostnameVariable()),
 		IsTarget:   isTarget,
-		ReadFile:   func(name string) (string, bool) { return c.readFile(r, cmd, name) },
+		ReadFile:   func(name string) (string, bool) { return c.readFile(cmd, name) },
 	}
 
 	// Kubernetes expands $(NAME) before the command runs.
@@ -85,9 +85,9 @@ func (c *container) run(r *Result, cmd *command, isTarget func(args []string) bo
 	}
 
 	result, err := shell.Interpret(words, environment)
-	r.scriptWork += result.Work
+	cmd.result.scriptWork += result.Work
 	if errors.Is(err, shell.ErrTooComplex) {
-		r.scriptWork += tooComplexPenalty
+		cmd.result.scriptWork += tooComplexPenalty
 	}
 	cmd.starts = result.Starts
 	cmd.effects = result.Effects

@@ -16,11 +16,9 @@ import (
 // project is a Compose file together with its override file.
 type project struct {
 	*workspace
-	result  *Result
-	docs    []*node           // the files, with the override last
-	layers  []*node           // the services section of each file, with the override last
-	dotenv  map[string]string // the variables of the .env file in the same directory
-	configs *node             // the top-level configs section
+	result *Result
+	docs   []*node           // the files, with the override last
+	dotenv map[string]string // the variables of the .env file in the same directory
 }
 
 // composeName matches the files that Compose reads by default, such as compose.yaml and
@@ -74,7 +72,7 @@ func (w *workspace) readComposeFiles(results []Result) {
 				continue
 			}
 
-			p := w.newProject(r, doc)
+			p := &project{workspace: w, result: r, docs: []*node{doc}, dotenv: map[string]string{}}
 			if r == base && override != nil {
 				p.addOverride(override)
 			}
@@ -83,24 +81,11 @@ func (w *workspace) readComposeFiles(results []Result) {
 	}
 }
 
-// newProject returns the project of a Compose document in the file of r.
-func (w *workspace) newProject(r *Result, doc *node) *project {
-	return &project{
-		workspace: w,
-		result:    r,
-		docs:      []*node{doc},
-		layers:    []*node{doc.get("services")},
-		dotenv:    map[string]string{},
-		configs:   doc.get("configs"),
-	}
-}
-
 // addOverride makes an override file a part of the project, unless the file is empty.
 func (p *project) addOverride(override *Result) {
 	if docs := override.parsed.docs; len(docs) > 0 {
 		override.Merged = true
 		p.docs = append(p.docs, docs[0])
-		p.layers = append(p.layers, docs[0].get("services"))
 	}
 }
 

@@ -34,12 +34,12 @@ func (s *service) title() string {
 	return strings.TrimPrefix(s.Name, "service ")
 }
 
-// mergeServices returns the services of all layers in the order of their first definition.
+// mergeServices returns the services of all files in the order of their first definition.
 func (p *project) mergeServices() []service {
 	var services []service
 	seen := map[string]bool{}
-	for _, layer := range p.layers {
-		for _, f := range layer.pairs() {
+	for _, doc := range p.docs {
+		for _, f := range doc.pairs("services") {
 			name := f.key.value
 			if !seen[name] {
 				seen[name] = true
@@ -54,8 +54,8 @@ func (p *project) mergeServices() []service {
 func (p *project) mergeService(name string) service {
 	var s service
 	s.Name = "service " + name
-	for _, layer := range p.layers {
-		p.applyDefinition(layer, name, &s, 0)
+	for _, doc := range p.docs {
+		p.applyDefinition(doc.get("services"), name, &s, 0)
 	}
 
 	// The environment section takes precedence over env files.
@@ -252,12 +252,17 @@ func cutVolumeField(spec string) (field, rest string, found bool) {
 func (p *project) createsVolume(source string) bool {
 	for _, doc := range p.docs {
 		definition := doc.get("volumes", source)
-		isExternal := definition.get("external") != nil && definition.text("external") != "false"
-		if isExternal || definition.get("driver_opts") != nil || cmp.Or(definition.text("driver"), "local") != "local" {
+		hasOtherDriver := cmp.Or(definition.text("driver"), "local") != "local"
+		if isExternal(definition) || hasOtherDriver || definition.get("driver_opts") != nil {
 			return false
 		}
 	}
 	return source == "" || isVolumeName(source)
+}
+
+// isExternal reports whether a top-level volume or network exists outside of the project.
+func isExternal(definition *node) bool {
+	return definition.get("external") != nil && definition.text("external") != "false"
 }
 
 // isVolumeName reports whether the source of a Docker mount is the name of a volume. That

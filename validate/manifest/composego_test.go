@@ -202,7 +202,7 @@ func compareProject(t *testing.T, contents map[string]string) {
 	}
 }
 
-// loadProject returns the project whose layers are the given files.
+// loadProject returns the project that consists of the given files.
 func loadProject(t *testing.T, files []types.ConfigFile) *project {
 	t.Helper()
 	p := &project{
@@ -219,7 +219,7 @@ func loadProject(t *testing.T, files []types.ConfigFile) *project {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.layers = append(p.layers, parsed.docs[0].get("services"))
+		p.docs = append(p.docs, parsed.docs[0])
 	}
 	p.loadDotenv()
 	return p

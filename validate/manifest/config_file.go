@@ -66,7 +66,7 @@ func (c *container) runsImageCommand() bool {
 
 // findConfigFile returns the file that is mounted for the container's image, or nil if the
 // files do not contain one. An error means that too little is known about its content.
-func (w *workspace) findConfigFile(r *Result, c *container, cmd *command) (*configFile, error) {
+func (w *workspace) findConfigFile(c *container, cmd *command) (*configFile, error) {
 	if c.family.fileUse == ignoresFile {
 		return nil, nil
 	}
@@ -76,7 +76,7 @@ func (w *workspace) findConfigFile(r *Result, c *container, cmd *command) (*conf
 	if !c.hasKnownImage {
 		return nil, nil // the ConfigMap is checked by itself
 	}
-	if file, err := w.preparedConfigFile(r, c, cmd); file != nil || err != nil {
+	if file, err := w.preparedConfigFile(c, cmd); file != nil || err != nil {
 		return file, err
 	}
 	return c.configMapConfigFile(), nil

@@ -137,10 +137,12 @@ func (n *node) isServerProperties() bool {
 	return found
 }
 
+func hasNodeID(props settings) bool { return props.has("node.id") || props.has("broker.id") }
+
 // whyIncomplete returns why Kafka would not be started with exactly these properties, or "" if
 // they may be complete.
 func whyIncomplete(props settings) string {
-	if !props.has("node.id") && !props.has("broker.id") {
+	if !hasNodeID(props) {
 		return "the file has no node.id, so a script probably completes it"
 	}
 	for _, property := range props {

@@ -24,6 +24,26 @@
 //
 // A [Launcher] applies step 4 to the actual environment of a container.
 //
+// # Files
+//
+//   - Entry point and results: read.go, node.go, assumption.go, redact.go and budget.go.
+//   - YAML and positions: yaml*.go, scalars.go, duplicates.go, places.go and filetype.go.
+//   - Compose: compose*.go, environment.go, dotenv.go, interpolate.go and start_order.go.
+//     inspect.go reads the output of "docker inspect".
+//   - Kubernetes: kubernetes.go, pod*.go, configmap.go, placeholders.go, kustomize*.go,
+//     bitnami_chart.go and strimzi*.go.
+//   - From a container to a node: container.go chooses between server*.go, for a command
+//     that runs kafka-server-start, and variables.go and config_file.go, for an image's
+//     start script. unchecked.go and mounted_doubt.go account for all other containers.
+//   - Commands: command.go, start.go, effects.go, files.go and init_containers.go.
+//   - Images: images*.go, local.go, requirements.go, variable_names.go and runtime.go.
+//   - Storage: storage*.go, location.go, claims.go, hidden_mounts.go and writable.go.
+//   - Addresses: site.go and clients.go; network.go and ports.go for Compose; routes.go
+//     and services.go for Kubernetes.
+//   - Other faults: container_checks.go, health.go, probes.go, jvm.go, cluster_id.go and
+//     ensure.go.
+//   - Values that may be unknown: settings.go and substitutions.go.
+//
 // # Sources
 //
 // The behavior of the images follows their start scripts: KafkaDockerWrapper of

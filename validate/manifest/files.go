@@ -14,7 +14,7 @@ import (
 
 // readFile returns the content that a file has before the container's command runs. A
 // mounted file is also added to cmd.sources.
-func (c *container) readFile(r *Result, cmd *command, name string) (content string, found bool) {
+func (c *container) readFile(cmd *command, name string) (content string, found bool) {
 	if file := c.mountedFile(name); file != nil {
 		if !slices.Contains(cmd.sources, file) {
 			cmd.sources = append(cmd.sources, file)
@@ -28,7 +28,7 @@ func (c *container) readFile(r *Result, cmd *command, name string) (content stri
 		return "", false
 	}
 	if cmd.prepared == nil {
-		c.runInitContainers(r, cmd)
+		c.runInitContainers(cmd)
 	}
 	content, found = cmd.prepared[inVolume]
 	return content, found
@@ -71,7 +71,7 @@ func (p *project) serviceFile(s service, name string) *node {
 		if path.Join("/", target) != name {
 			continue
 		}
-		definition := p.configs.get(source)
+		definition := p.docs[0].get("configs", source)
 		if content := definition.get("content"); content != nil {
 			interpolated := *content
 			interpolated.value = p.interpolateScript(content.value)

@@ -20,16 +20,15 @@ func IsYAML(name string) bool {
 // kafkaMarkers are strings that occur only in files about Kafka nodes or clients.
 var kafkaMarkers = []string{"KAFKA_", "kafka.strimzi.io", "process.roles"}
 
-// IsAboutKafka reports whether data is certainly about Kafka, so that a syntax error in it is
-// worth reporting.
-func IsAboutKafka(data []byte) bool {
+// isAboutKafka reports whether data is certainly about Kafka.
+func isAboutKafka(data []byte) bool {
 	return slices.ContainsFunc(kafkaMarkers, func(marker string) bool { return bytes.Contains(data, []byte(marker)) })
 }
 
 // MentionsKafka reports whether data may define a Kafka node. It is a fast test that avoids
 // parsing most files.
 func MentionsKafka(data []byte) bool {
-	return bytes.Contains(data, []byte("kafka")) || bytes.Contains(data, []byte(confluentLocal)) || IsAboutKafka(data)
+	return bytes.Contains(data, []byte("kafka")) || bytes.Contains(data, []byte(confluentLocal)) || isAboutKafka(data)
 }
 
 // manifestStart matches the start of a JSON document, or a line that only manifests have.

@@ -4,8 +4,8 @@ import "testing"
 
 func TestIsAboutKafkaIgnoresMereMention(t *testing.T) {
 	const input = "- use kafka: [\n"
-	if IsAboutKafka([]byte(input)) {
-		t.Errorf("IsAboutKafka(%q) = true, want false", input)
+	if isAboutKafka([]byte(input)) {
+		t.Errorf("isAboutKafka(%q) = true, want false", input)
 	}
 }
 

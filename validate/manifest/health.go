@@ -20,7 +20,7 @@ const HealthCheckFails = "health-check-fails"
 type healthCheck struct {
 	script  string // the command line; empty if there is no health check
 	place   finding.Place
-	awaited bool // another service or a CI job starts only after the check succeeds
+	awaited bool // another service starts only after the check succeeds
 }
 
 // setHealthCheck sets the health check to a command, which may start with CMD or CMD-SHELL.

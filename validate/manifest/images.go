@@ -190,21 +190,10 @@ func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
 
 	parsed, err := release.Parse(fmt.Sprintf("%d.%d", major, minor))
 	if err != nil {
-		return nil, precedesOldestRelease(major, minor)
+		const oldestMajor, oldestMinor = 3, 3
+		return nil, major < oldestMajor || major == oldestMajor && minor < oldestMinor
 	}
 	return &parsed, false
-}
-
-// precedesOldestRelease reports whether a Kafka version is older than 3.3.
-func precedesOldestRelease(major, minor int) bool {
-	const (
-		oldestMajor = 3
-		oldestMinor = 3
-	)
-	if major != oldestMajor {
-		return major < oldestMajor
-	}
-	return minor < oldestMinor
 }
 
 // shippedFiles holds the default configurations of the images.

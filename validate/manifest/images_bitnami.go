@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // bitnamiKey returns the property that Bitnami's image derives from a KAFKA_CFG_ variable.
@@ -60,9 +61,9 @@ func bitnamiProperties(env settings, at finding.Place) settings {
 	for _, property := range aliases {
 		props.set(property)
 	}
-	for name, key := range bitnamiCommands {
+	for _, name := range sliceutil.SortedKeys(bitnamiCommands) {
 		if command := env.get(name); command.value != "" {
-			props.set(setting{name: key, place: command.place, whyUnknown: computedInContainer})
+			props.set(setting{name: bitnamiCommands[name], place: command.place, whyUnknown: computedInContainer})
 		}
 	}
 	if len(props) == 0 {

@@ -29,7 +29,7 @@ func (c *container) volumeFileAt(name string) volumeFile {
 // If the pod has more than maxInitContainers, none is interpreted and nothing is reported:
 // cmd.prepared is empty, as if they wrote no files. Interpreting only the first ones could
 // yield files that a later one changes.
-func (c *container) runInitContainers(r *Result, cmd *command) {
+func (c *container) runInitContainers(cmd *command) {
 	cmd.prepared = map[volumeFile]string{}
 	specs := c.pod.spec.list("initContainers")
 	if len(specs) > maxInitContainers {
@@ -43,16 +43,16 @@ func (c *container) runInitContainers(r *Result, cmd *command) {
 			continue // kraftctl does not change the configuration
 		}
 		initContainer := c.pod.newContainer(spec, c.Name)
-		cmd.applyInitContainer(r, &initContainer)
+		cmd.applyInitContainer(&initContainer)
 	}
 }
 
 // applyInitContainer updates cmd.prepared with what one init container does to the volumes.
-func (cmd *command) applyInitContainer(r *Result, initContainer *container) {
+func (cmd *command) applyInitContainer(initContainer *container) {
 	// The files may contain placeholders, so all commands share one table of them.
-	initCmd := &command{result: r, unknowns: cmd.unknowns, prepared: cmd.prepared}
+	initCmd := &command{result: cmd.result, unknowns: cmd.unknowns, prepared: cmd.prepared}
 	noTarget := func([]string) bool { return false } // follow the command to its end
-	result := initContainer.run(r, initCmd, noTarget)
+	result := initContainer.run(initCmd, noTarget)
 
 	// An unknown command may have changed any file in the volumes that the container mounts.
 	usesImageCommand := len(initContainer.words()) == 0
@@ -74,8 +74,8 @@ func (cmd *command) applyInitContainer(r *Result, initContainer *container) {
 
 // preparedConfigFile returns the server.properties that an init container has written for the
 // container's image, or nil if there is none. An error means that too little of it is known.
-func (w *workspace) preparedConfigFile(r *Result, c *container, cmd *command) (*configFile, error) {
-	content, found := c.readPreparedConfig(r, cmd)
+func (w *workspace) preparedConfigFile(c *container, cmd *command) (*configFile, error) {
+	content, found := c.readPreparedConfig(cmd)
 
 	// If an init container loads an unknown script with "source", that script may have added
 	// settings that are missing from content. readPreparedConfig has set cmd.initEffects.
@@ -102,8 +102,8 @@ func (w *workspace) preparedConfigFile(r *Result, c *container, cmd *command) (*
 //
 // Reading the file can run [container.runInitContainers], which sets cmd.prepared and adds to
 // cmd.sources and cmd.initEffects. Those changes remain even if found is false.
-func (c *container) readPreparedConfig(r *Result, cmd *command) (content string, found bool) {
-	// These cases are rejected before the file is read, so they leave r and cmd unchanged.
+func (c *container) readPreparedConfig(cmd *command) (content string, found bool) {
+	// These cases are rejected before the file is read, so they leave cmd unchanged.
 	configMount := c.configMount()
 	_, isBitnamiChart := c.pod.bitnamiFirstNodeID() // configMapConfigFile handles that chart
 	hasOwnCommand := len(c.words()) > 0
@@ -115,7 +115,7 @@ func (c *container) readPreparedConfig(r *Result, cmd *command) (content string,
 	if path.Ext(name) != ".properties" {
 		name = path.Join(name, "server.properties")
 	}
-	content, _ = c.readFile(r, cmd, name) // a missing file is empty, and has no roles
+	content, _ = c.readFile(cmd, name) // a missing file is empty, and has no roles
 
 	// cmd.prepared is nil until a read needs the init containers, which is not the case if a
 	// ConfigMap provides the file. It can therefore be tested only after readFile.

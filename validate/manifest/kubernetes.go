@@ -55,33 +55,31 @@ func (w *workspace) collectResources(r *Result) {
 func (res resource) name() string      { return res.text("metadata", "name") }
 func (res resource) namespace() string { return res.text("metadata", "namespace") }
 
-// is reports whether the resource has the given kind, name and namespace. An empty name
-// matches any name, and an empty namespace on either side matches any namespace.
-func (res resource) is(kind, name, namespace string) bool {
-	if res.text("kind") != kind {
-		return false
-	}
-	if name != "" && res.name() != name {
-		return false
-	}
-	ownNamespace := res.namespace()
-	return ownNamespace == namespace || ownNamespace == "" || namespace == ""
+// mayBeIn reports whether the resource may be in a namespace. If either namespace is empty,
+// the deployment chooses it.
+func (res resource) mayBeIn(namespace string) bool {
+	own := res.namespace()
+	return own == namespace || own == "" || namespace == ""
+}
+
+// mayReferTo reports whether other has the given kind and may be in the namespace of res.
+func (res resource) mayReferTo(kind string, other resource) bool {
+	return other.text("kind") == kind && other.mayBeIn(res.namespace())
 }
 
 // findResources returns the candidates for a reference from res to a kind and name.
 func (res resource) findResources(kind, name string) []resource {
-	candidates := res.resources
-	if name != "" {
-		candidates = res.byName[name]
+	if name == "" {
+		return nil
 	}
-	return res.nearestAmong(candidates, func(other resource) bool { return other.is(kind, name, res.namespace()) })
+	return res.nearestAmong(res.byName[name], func(other resource) bool { return res.mayReferTo(kind, other) })
 }
 
 // findResource resolves a reference from res to a kind and name. If there is no unique
 // target, it returns the zero resource and a relative clause that explains the problem.
 func (res resource) findResource(kind, name string) (found resource, problem string) {
 	candidates := res.findResources(kind, name)
-	if name == "" || len(candidates) == 0 {
+	if len(candidates) == 0 {
 		return resource{}, "which is not defined in the given files"
 	}
 	if len(candidates) > 1 && candidates[0].File != candidates[1].File {
@@ -146,10 +144,6 @@ var operatorKind = text.LazyRegexp(`^(Kafka|KafkaCluster|KRaftController)$`)
 
 // read adds the Kafka nodes that the resource defines to the result of its file.
 func (res resource) read() {
-	if res.result.Err != nil {
-		return
-	}
-
 	kind := res.text("kind")
 	group, _, _ := strings.Cut(res.text("apiVersion"), "/")
 	podPath, isWorkload := podPaths[kind]

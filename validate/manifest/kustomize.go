@@ -201,7 +201,7 @@ func (o *overlays) include(b *build, name string, outer Overlay) {
 
 // leaveOutPatch lists the file of r, which is a patch, as not checked if it concerns Kafka.
 func (r *Result) leaveOutPatch() {
-	if !IsAboutKafka(r.Data) {
+	if !isAboutKafka(r.Data) {
 		return
 	}
 	skipped := finding.Skipped{
@@ -251,32 +251,26 @@ func assumeUnpatched(n *Node, r *Result, builds []build) (Assumption, bool) {
 		return Assumption{}, false
 	}
 
-	var changes []change
+	var affected []string
+	affectsAll := false
 	for _, b := range deployingBuilds {
-		relevant := sliceutil.Filter(b.changes, func(c change) bool {
-			return c.affectsFindings() && c.mayApplyTo(n, r.Data)
-		})
-		if len(relevant) == 0 {
+		isChanged := false
+		for _, c := range b.changes {
+			if c.affectsFindings() && c.mayApplyTo(n, r.Data) {
+				isChanged = true
+				affectsAll = affectsAll || c.affectsAll
+				affected = append(affected, c.affected...)
+			}
+		}
+		if !isChanged {
 			return Assumption{}, false
 		}
-		changes = append(changes, relevant...)
 	}
-	return Assumption{
-		Text: "the overlay " + deployingBuilds[0].file + " does not fix the problem; " +
-			"to check the overlay, pipe the output of 'kustomize build' to kraftctl",
-		Only: affectedNames(changes),
-	}, true
-}
 
-// affectedNames returns the keys, variables and rules that the changes affect. It returns
-// nil if the changes affect everything, as [Assumption.Only] expects.
-func affectedNames(changes []change) []string {
-	var names []string
-	for _, c := range changes {
-		if c.affectsAll {
-			return nil
-		}
-		names = append(names, c.affected...)
+	assumption := Assumption{Text: "the overlay " + deployingBuilds[0].file + " does not fix the problem; " +
+		"to check the overlay, pipe the output of 'kustomize build' to kraftctl"}
+	if !affectsAll {
+		assumption.Only = affected
 	}
-	return names
+	return assumption, true
 }

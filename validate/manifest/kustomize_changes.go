@@ -20,6 +20,8 @@ type change struct {
 	affected []string
 	// affectsAll is true if the change may fix any finding, regardless of affected.
 	affectsAll bool
+	// addresses is how the change affects the names under which pods are reached.
+	addresses overlayEffect
 }
 
 // affectsFindings reports whether the change may fix some finding.
@@ -59,10 +61,13 @@ func changesOfBuiltins(parsed packaging.Kustomization) []change {
 		}
 	}
 	if parsed.Namespace != "" {
-		changes = append(changes, change{affected: []string{"voter-address-has-no-controller"}})
+		changes = append(changes, change{
+			affected:  []string{"voter-address-has-no-controller"},
+			addresses: overlayEffect{changesNamespace: true},
+		})
 	}
 	if parsed.Renames {
-		changes = append(changes, change{affected: serviceDependent})
+		changes = append(changes, change{affected: serviceDependent, addresses: overlayEffect{changesServices: true}})
 	}
 	if parsed.Transforms {
 		changes = append(changes, change{affectsAll: true})
@@ -95,6 +100,7 @@ func changesOfPatch(docs []*node, target *packaging.Target) []change {
 		if c.kind == "Service" {
 			c.affected = serviceDependent
 			c.affectsAll = false
+			c.addresses.changesServices = true
 		}
 		changes = append(changes, c)
 	}

@@ -27,14 +27,9 @@ func (res resource) doubtConfigMaps(workload string, podSpec *node) {
 
 // projectedFiles returns the values that a configMap volume source may provide.
 func (res resource) projectedFiles(source *node) []*node {
-	name := source.text("name")
-	if name == "" {
-		return nil
-	}
-
 	var files []*node
 	items := source.list("items")
-	for _, configMap := range res.findResources("ConfigMap", name) {
+	for _, configMap := range res.findResources("ConfigMap", source.text("name")) {
 		for _, f := range configMap.pairs("data") {
 			selectsFile := func(item *node) bool { return item.text("key") == f.key.value }
 			if len(items) == 0 || slices.ContainsFunc(items, selectsFile) {

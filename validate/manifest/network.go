@@ -146,12 +146,13 @@ func (n *composeNetwork) findClients() []*Client {
 
 // seesOtherProjects reports whether the service can resolve names that other files define.
 func (s *serviceSite) seesOtherProjects() bool {
-	return s.hasOwnDNS || slices.ContainsFunc(s.network.docs, func(doc *node) bool {
-		isExternal := func(name string) bool {
-			return doc.get("networks", name, "external") != nil && doc.text("networks", name, "external") != "false"
+	for _, doc := range s.network.docs {
+		isExternalNetwork := func(name string) bool { return isExternal(doc.get("networks", name)) }
+		if doc.get("include") != nil || slices.ContainsFunc(s.joinedNetworks(), isExternalNetwork) {
+			return true
 		}
-		return doc.get("include") != nil || slices.ContainsFunc(s.joinedNetworks(), isExternal)
-	})
+	}
+	return s.hasOwnDNS
 }
 
 // replicaSuffix matches the end of a container's default name, PROJECT-SERVICE-1.

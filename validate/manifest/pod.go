@@ -100,7 +100,7 @@ func (p pod) serviceLinks() settings {
 	for _, service := range p.services {
 		name := service.name()
 		isInSameDirectory := path.Dir(service.File) == path.Dir(p.File)
-		if !isInSameDirectory || !service.is("Service", name, p.namespace()) {
+		if !isInSameDirectory || !service.mayBeIn(p.namespace()) {
 			continue
 		}
 		hasClusterIP := service.text("spec", "clusterIP") != "None" && service.text("spec", "type") != "ExternalName"

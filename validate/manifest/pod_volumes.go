@@ -87,12 +87,16 @@ func (p pod) privateSource(volume string) string {
 	return p.name + "/" + volume
 }
 
+// mountsVolume reports whether the specification of a container mounts the named volume.
+func mountsVolume(spec *node, volume string) bool {
+	return slices.ContainsFunc(spec.list("volumeMounts"), func(m *node) bool { return m.text("name") == volume })
+}
+
 // countContainersMounting returns how many containers of the pod mount the named volume.
 func (p pod) countContainersMounting(volume string) int {
-	isVolume := func(entry *node) bool { return entry.text("name") == volume }
 	count := 0
 	for _, spec := range p.containers() {
-		if slices.ContainsFunc(spec.list("volumeMounts"), isVolume) {
+		if mountsVolume(spec, volume) {
 			count++
 		}
 	}

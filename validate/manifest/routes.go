@@ -83,7 +83,7 @@ func (p pod) looksLikeService(label string) bool {
 // An empty namespace matches any.
 func (p pod) lookUp(kind, name, namespace string) []resource {
 	matches := func(res resource) bool {
-		return res.text("kind") == kind && (res.is(kind, name, namespace) || res.effectiveNamespace() == "")
+		return res.text("kind") == kind && (res.mayBeIn(namespace) || res.effectiveNamespace() == "")
 	}
 
 	// A repository may repeat a name in many environments, so avoid ranking all of them.

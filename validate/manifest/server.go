@@ -94,7 +94,10 @@ func (w *workspace) tryAddServer(r *Result, c container, cmd *command) bool {
 		r.leaveOutBecause(c.Name, c.whyServerUnchecked(err, effects))
 		return true
 	}
-	w.recordConfigSources(r, &c, cmd, unknownProps)
+	for _, property := range unknownProps {
+		c.markUnknown(property, r)
+	}
+	w.markUsed(cmd.sources)
 	c.applyServerStart(r, cmd, call.start)
 	c.checkLiteralVariables()
 	w.addNode(r, &c)
@@ -136,7 +139,8 @@ func (w *workspace) configureFromCall(c *container, cmd *command, call serverCal
 		return nil, err
 	}
 	mayBeEdited := runsUnknownProgram(call.start) || len(cmd.initEffects) > 0
-	if mayBeEdited && !hasNodeID(c.Text) {
+	written := configFile{text: c.Text}
+	if mayBeEdited && !hasNodeID(written.properties()) {
 		return nil, errors.New("the properties file has no node.id, " +
 			"so a program in the container probably adds more settings")
 	}

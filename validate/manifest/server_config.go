@@ -160,26 +160,9 @@ func (c *container) checkLiteralVariables() {
 	}
 }
 
-// recordConfigSources marks the unknown properties of c. It also marks the files that cmd
-// has read as used, so that they are not checked again as separate nodes.
-func (w *workspace) recordConfigSources(r *Result, c *container, cmd *command, unknownProps settings) {
-	for _, property := range unknownProps {
-		c.markUnknown(property, r)
-	}
-	w.markUsed(cmd.sources)
-}
-
 // markUsed keeps the files that a container reads from being checked again as separate nodes.
 func (w *workspace) markUsed(sources []*node) {
 	for _, source := range sources {
 		w.used[source] = true
 	}
-}
-
-// hasNodeID reports whether a properties text sets node.id or broker.id.
-func hasNodeID(text []byte) bool {
-	props, _ := java.ParseProperties(text) // the linter reports malformed escapes
-	return slices.ContainsFunc(props.Entries(), func(e java.Entry) bool {
-		return e.Key == "node.id" || e.Key == "broker.id"
-	})
 }

@@ -91,7 +91,7 @@ func (p pod) isSelectedBy(service resource) bool {
 			return false
 		}
 	}
-	return service.is("Service", "", p.effectiveNamespace()) || service.effectiveNamespace() == ""
+	return service.mayBeIn(p.effectiveNamespace()) || service.effectiveNamespace() == ""
 }
 
 // findOwnServices returns the Services that select the pod. Of those with the same name, only the
@@ -164,11 +164,13 @@ func (p *podSite) Receives(route Route, port int) (arrivesAt int, ok bool) {
 
 // Published implements [Site].
 func (p *podSite) Published() (mappings []PortMapping, isComplete bool) {
-	hasHostPort := slices.ContainsFunc(p.containers(), func(spec *node) bool {
-		return slices.ContainsFunc(spec.list("ports"), func(port *node) bool { return port.get("hostPort") != nil })
-	})
-	if hasHostPort || p.spec.text("hostNetwork") == "true" {
+	if p.spec.text("hostNetwork") == "true" {
 		return nil, false
+	}
+	for _, spec := range p.containers() {
+		if slices.ContainsFunc(spec.list("ports"), func(port *node) bool { return port.get("hostPort") != nil }) {
+			return nil, false
+		}
 	}
 
 	for _, service := range p.ownServices() {
@@ -196,17 +198,14 @@ func (o *overlays) effectsOnAddresses() map[string]overlayEffect {
 	effects := map[string]overlayEffect{}
 	for _, b := range o.builds() {
 		for _, c := range b.changes {
-			if !slices.Contains(c.affected, "voter-address-has-no-controller") {
+			if c.addresses == (overlayEffect{}) {
 				continue
 			}
 			for file := range b.paths {
-				effect := effects[file]
-				if slices.Equal(c.affected, serviceDependent) {
-					effect.changesServices = true
-				} else {
-					effect.changesNamespace = true
+				effects[file] = overlayEffect{
+					changesNamespace: effects[file].changesNamespace || c.addresses.changesNamespace,
+					changesServices:  effects[file].changesServices || c.addresses.changesServices,
 				}
-				effects[file] = effect
 			}
 		}
 	}

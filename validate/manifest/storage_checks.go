@@ -1,6 +1,6 @@
 package manifest
 
-// This file reports volumes that Kafka does not use.
+// This file reports volumes that Kafka does not use, and volumes that block an update.
 
 import (
 	"cmp"

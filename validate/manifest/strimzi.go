@@ -87,7 +87,7 @@ func (res resource) mayHaveRoleElsewhere(pools []resource, role string) bool {
 		return false
 	}
 	return slices.ContainsFunc(res.resources, func(pool resource) bool {
-		return pool.is("KafkaNodePool", "", res.namespace()) && !res.owns(pool) &&
+		return res.mayReferTo("KafkaNodePool", pool) && !res.owns(pool) &&
 			pool.text("metadata", "labels", "strimzi.io/cluster") == res.name() &&
 			slices.Contains(pool.texts("spec", "roles"), role)
 	})
@@ -122,7 +122,7 @@ func strimziPods(cluster string, pools []resource) []strimziPod {
 // nearest files. If those lack controllers or brokers, it adds the nearest pools that have
 // the missing role.
 func (res resource) strimziPools() []resource {
-	isPool := func(pool resource) bool { return pool.is("KafkaNodePool", "", res.namespace()) && res.owns(pool) }
+	isPool := func(pool resource) bool { return res.mayReferTo("KafkaNodePool", pool) && res.owns(pool) }
 	pools := res.nearest(isPool)
 
 	for _, role := range []string{"controller", "broker"} {
@@ -159,7 +159,7 @@ const StrimziConfigKey = "server.config"
 // Kafka resource. The files have them if they were read from a running cluster.
 func (res resource) generatedConfigMaps() []resource {
 	return res.nearest(func(configMap resource) bool {
-		return configMap.is("ConfigMap", "", res.namespace()) && res.owns(configMap) &&
+		return res.mayReferTo("ConfigMap", configMap) && res.owns(configMap) &&
 			configMap.get("data", StrimziConfigKey).isServerProperties()
 	})
 }

@@ -167,10 +167,8 @@ func metadataVersionProblem(value string, kafka *release.Release) string {
 
 	// A number that is too high even for a future release counts as newer than all releases.
 	isTooHigh := metadataRelease == nil
-	if kafka != nil {
-		if isTooHigh || *metadataRelease > *kafka {
-			return "must not be newer than Kafka " + kafka.String()
-		}
+	if kafka != nil && (isTooHigh || *metadataRelease > *kafka) {
+		return "must not be newer than Kafka " + kafka.String()
 	}
 	if isTooHigh || metadataRelease.IsFuture() {
 		return "" // its metadata versions are unknown

@@ -44,7 +44,7 @@ func (res resource) strimziVoters(pods []strimziPod) setting {
 			at = replicas.Place
 		}
 	}
-	return setting{name: "controller.quorum.voters", value: strings.Join(voters, ","), place: at}
+	return setting{name: votersKey, value: strings.Join(voters, ","), place: at}
 }
 
 // strimziProperties returns the configuration that the operator writes for a pod, limited

@@ -22,7 +22,7 @@ func (w *workspace) addFromImage(r *Result, c *container, cmd *command) {
 	w.markSubstitutedVariables(c)
 	c.applyLocalDefaults()
 
-	file, err := w.findConfigFile(r, c, cmd)
+	file, err := w.findConfigFile(c, cmd)
 	if err != nil {
 		r.leaveOutBecause(c.Name, needsGeneratedFile("%s", err))
 		return
@@ -106,7 +106,7 @@ func (w *workspace) addWithFile(r *Result, c *container, config imageConfig) {
 		r.leaveOut(c.Name, "process.roles is unknown because %s", roles.whyUnknown)
 		return
 	}
-	if file.isPrepared && !props.has("node.id") && !props.has("broker.id") {
+	if file.isPrepared && !hasNodeID(props) {
 		r.leaveOut(c.Name, "a server.properties may be mounted at %s", c.configMount().target)
 		return
 	}
@@ -158,9 +158,7 @@ func (c *container) describeOldImage() string {
 func (c *container) whyConfigUnknown(props settings, commandChange string) obstacle {
 	configMount := c.configMount()
 	roles := props.get("process.roles")
-	unsetKey,
-		hasUnsetKey := sliceutil.Find(c.family.generatedKeys,
-		func(key string) bool { return !props.has(key) })
+	unsetKey, hasUnsetKey := sliceutil.Find(c.family.generatedKeys, func(key string) bool { return !props.has(key) })
 
 	switch {
 	case c.PrecedesOldestRelease && props.has("process.roles"):
