@@ -10,10 +10,12 @@ import (
 
 // duplicateKeyFault describes a key of a YAML mapping that repeats the key first.
 func duplicateKeyFault(key, first *node) finding.Finding {
+	at := key.Place
+	at.Excerpt = "" // the value may be a secret of any service or resource
 	return finding.Finding{
 		Rule:    YAMLKeyRepeated,
 		Key:     key.value,
-		Place:   key.Place,
+		Place:   at,
 		Message: fmt.Sprintf("duplicate YAML key %q (first defined on line %d)", key.value, first.Line),
 	}
 }

@@ -59,6 +59,9 @@ func (n *Node) redactSecrets() {
 	for i := range n.Lines {
 		redact(&n.Lines[i])
 	}
+	for i := range n.Misprefixed {
+		redact(&n.Misprefixed[i].Place)
+	}
 	for i := range n.Faults {
 		redact(&n.Faults[i].Place)
 	}

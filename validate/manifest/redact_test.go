@@ -23,10 +23,26 @@ func TestExcerptsHideSecrets(t *testing.T) {
 			compose: "services: {k: {image: apache/kafka, " +
 				"environment: {KAFKA_NODE_ID: 1, KAFKA_SSL_KEY_PASSWORD: hunter2}}}",
 		},
+		{name: "wrong prefix", compose: composeWithSecrets + "      KAFKA_CFG_SSL_KEYSTORE_PASSWORD: hunter2$$\n"},
+		{
+			name: "wrong prefix on a shared line",
+			compose: "services: {k: {image: apache/kafka, " +
+				"environment: {KAFKA_CFG_NODE_ID: 1, KAFKA_SSL_KEY_PASSWORD: hunter2}}}",
+		},
+		{name: "duplicate key", compose: composeWithSecrets + "      KAFKA_SSL_KEY_PASSWORD: hunter2\n"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			for _, at := range onlyNode(t, mustRead(t, test.compose)).Lines {
+			n := onlyNode(t, mustRead(t, test.compose))
+			places := n.Lines
+			for _, variable := range n.Misprefixed {
+				places = append(places, variable.Place)
+			}
+			for _, fault := range n.Faults {
+				places = append(places, fault.Place)
+			}
+
+			for _, at := range places {
 				if strings.Contains(at.Excerpt, "hunter2") {
 					t.Errorf("the excerpt of line %d contains the password: %q", at.Line, at.Excerpt)
 				}

@@ -92,9 +92,15 @@ func (c *container) findMisprefixed(props settings) []MisprefixedVariable {
 		key := bitnamiKey(suffix)
 		_, isKafkaKey := release.LookupConfigKey(c.effectiveRelease(), key)
 		isInEffect := props.has(key) && props.value(key) == variable.value
-		if isKafkaKey && !isInEffect {
-			found = append(found, MisprefixedVariable{Name: variable.name, Key: key, Place: variable.place})
+		if !isKafkaKey || isInEffect {
+			continue
 		}
+
+		at := variable.place
+		if release.SensitiveValue(key, variable.value) {
+			at.Excerpt = "" // the value is not part of the node, so it would not be masked
+		}
+		found = append(found, MisprefixedVariable{Name: variable.name, Key: key, Place: at})
 	}
 	return found
 }
