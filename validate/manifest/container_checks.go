@@ -48,8 +48,8 @@ func (c *container) checkKnownImage(config imageConfig) {
 	}
 
 	c.checkProbePortConflict()
-	c.checkHeap()
-	if !c.image.is("apache/kafka-native") { // the native image has no JVM
+	if !c.image.is("apache/kafka-native") { // the native image has no JVM, and ignores KAFKA_HEAP_OPTS
+		c.checkHeap()
 		c.checkJavaOptions()
 	}
 	c.checkConfluentClasses(config.generated)

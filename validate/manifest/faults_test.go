@@ -132,6 +132,7 @@ func TestComposeFaults(t *testing.T) {
 			env:    broker + heapOf2GiB,
 			want:   "heap-too-large KAFKA_HEAP_OPTS",
 		},
+		{name: "native image", image: "apache/kafka-native:4.1.0", option: "mem_limit: 512m", env: broker},
 		{name: "heap fits", image: apache, option: "mem_limit: 2.5g", env: broker + heapOf2GiB},
 
 		// Requirements of the start scripts.
