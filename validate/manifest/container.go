@@ -66,7 +66,7 @@ type container struct {
 	image            image
 	family           *family // nil if the container is not configured like a known image
 	hasKnownImage    bool    // the image belongs to family; otherwise the family is a guess
-	isReleaseCertain bool    // the tag is a supported version, "latest" or absent
+	isReleaseCertain bool    // the tag is a supported version, or the image is the latest one
 }
 
 // readContainer adds the Kafka node of a container to r, or the reason why the node cannot
@@ -117,7 +117,10 @@ func (c *container) identifyImage() {
 	}
 	c.Release, c.PrecedesOldestRelease = c.family.releaseOf(c.image.tag)
 	c.Patch = release.PatchOf(c.image.tag)
-	c.isReleaseCertain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
+
+	// A digest pins whichever version was the latest at some time.
+	isLatest := (c.image.tag == "latest" || c.image.tag == "") && !c.image.hasDigest
+	c.isReleaseCertain = c.Release != nil || isLatest
 }
 
 // addOutdated records a node that is too old to be checked, because it may be the base of an upgrade.

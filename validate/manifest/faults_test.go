@@ -182,6 +182,8 @@ func TestComposeFaults(t *testing.T) {
 			want:  "zookeeper-mode-unsupported zookeeper.connect",
 		},
 		{name: "ZooKeeper with cp-kafka 7.9", image: confluent, env: zooKeeperBroker},
+		{name: "ZooKeeper with a digest", image: "confluentinc/cp-kafka@sha256:00", env: zooKeeperBroker},
+		{name: "ZooKeeper with pinned latest", image: "confluentinc/cp-kafka:latest@sha256:00", env: zooKeeperBroker},
 		{name: "ZooKeeper with an unknown tag", image: "confluentinc/cp-kafka:${TAG}", env: zooKeeperBroker},
 		{name: "KRaft with an unknown tag", image: "confluentinc/cp-kafka:${TAG}", env: broker + advertised},
 		{

@@ -119,19 +119,22 @@ func alsoRequires(added ...requirement) func(*family) {
 }
 
 // image is a parsed image reference. The name includes the registry.
-type image struct{ name, tag string }
+type image struct {
+	name, tag string
+	hasDigest bool
+}
 
 // parseImage parses [registry/]name[:tag][@digest].
 func parseImage(reference string) image {
-	reference, _, _ = strings.Cut(reference, "@")
+	reference, _, hasDigest := strings.Cut(reference, "@")
 
 	// A colon before the last slash separates the registry's port.
 	slash := strings.LastIndexByte(reference, '/')
 	colon := strings.LastIndexByte(reference, ':')
 	if colon > slash {
-		return image{name: reference[:colon], tag: reference[colon+1:]}
+		return image{name: reference[:colon], tag: reference[colon+1:], hasDigest: hasDigest}
 	}
-	return image{name: reference}
+	return image{name: reference, hasDigest: hasDigest}
 }
 
 // is reports whether the image has one of the names, in any registry or mirror.
