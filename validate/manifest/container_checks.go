@@ -102,8 +102,10 @@ func (c *container) checkClusterIDFormat() {
 }
 
 var (
-	// kafkaTool matches the name of one of Kafka's command-line tools.
-	kafkaTool = text.LazyRegexp(`kafka-[a-z][a-z-]*(\.sh)?(\s|$)`)
+	// toolCall captures the name of one of Kafka's command-line tools. The option distinguishes
+	// a tool from a host such as kafka-broker.
+	toolCall = text.LazyRegexp(
+		`(kafka-[a-z][a-z-]*(?:\.sh)?)\s[^;&|]*--(?:bootstrap-|broker-list|zookeeper|version)`)
 	// metricsPortOption matches a JVM option that opens a port for metrics, such as
 	// -javaagent:exporter.jar=7071 or -Dcom.sun.management.jmxremote.port=9999.
 	metricsPortOption = text.LazyRegexp(`-javaagent:\S*=\S*\d|jmxremote\.port=\d`)
@@ -114,10 +116,11 @@ var (
 // Kafka already has it.
 func (c *container) checkProbePortConflict() {
 	command := strings.Join(c.probe, " ")
-	tool := strings.TrimSpace(kafkaTool().FindString(command))
-	if tool == "" {
+	match := toolCall().FindStringSubmatch(command)
+	if match == nil {
 		return
 	}
+	tool := match[1]
 
 	for _, name := range []string{"JMX_PORT", "KAFKA_OPTS", "KAFKA_JMX_OPTS"} {
 		variable := c.env.get(name)

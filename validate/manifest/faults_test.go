@@ -105,6 +105,7 @@ func TestComposeFaults(t *testing.T) {
 		advertised      = ", KAFKA_ADVERTISED_LISTENERS: 'X://k:1'"
 		confluentBroker = broker + advertised + ", CLUSTER_ID: x"
 		zooKeeperBroker = "KAFKA_ZOOKEEPER_CONNECT: 'zk:2181'" + advertised
+		listTopics      = "/opt/kafka/bin/kafka-topics.sh --list --bootstrap-server localhost:"
 		heapOf2GiB      = ", KAFKA_HEAP_OPTS: -Xmx256m -Xmx2g"
 		reporter        = ", KAFKA_METRIC_REPORTERS: io.confluent.metrics.reporter.ConfluentMetricsReporter"
 	)
@@ -264,6 +265,40 @@ func TestComposeFaults(t *testing.T) {
 			option: "volumes: ['data:/var/lib/kafka']",
 			env:    confluentBroker,
 			want:   "data-not-on-volume log.dirs",
+		},
+
+		// Health checks.
+		{
+			name:   "tool inherits JMX_PORT",
+			image:  apache,
+			option: "healthcheck: {test: " + listTopics + "9092}",
+			env:    broker + ", JMX_PORT: 9999",
+			want:   "pods-never-ready JMX_PORT",
+		},
+		{
+			name:   "host is named like a tool",
+			image:  apache,
+			option: "healthcheck: {test: nc -z kafka-broker 9092}",
+			env:    broker + ", JMX_PORT: 9999",
+		},
+		{
+			name:   "port without a listener",
+			image:  apache,
+			option: "healthcheck: {test: " + listTopics + "29092 || exit 1}",
+			env:    broker,
+			want:   "pods-never-ready listeners",
+		},
+		{
+			name:   "alternative to a port without a listener",
+			image:  apache,
+			option: "healthcheck: {test: " + listTopics + "29092 || nc -z localhost 9092}",
+			env:    broker,
+		},
+		{
+			name:   "port of unknown listeners",
+			image:  apache,
+			option: "healthcheck: {test: " + listTopics + "29092}",
+			env:    broker + ", KAFKA_LISTENERS: '${LISTENERS}'",
 		},
 
 		// YAML.

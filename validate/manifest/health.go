@@ -55,9 +55,12 @@ func inlineScript(words []string) (script string, ok bool) {
 	return words[2], true
 }
 
+// orFailPattern matches "|| exit 1", after which a failed check still fails.
+const orFailPattern = `\s*\|\|\s*(exit -?[1-9]\d*|false)`
+
 var (
-	// failureSuffix matches a trailing "|| exit 1", after which a failed check still fails.
-	failureSuffix = text.LazyRegexp(`\s*\|\|\s*(exit -?[1-9]\d*|false)\s*;?$`)
+	orFail        = text.LazyRegexp(orFailPattern)
+	failureSuffix = text.LazyRegexp(orFailPattern + `\s*;?$`)
 	// localAddress captures a loopback host and its port, as in "localhost:9092",
 	// "nc -z localhost 9092" or "/dev/tcp/127.0.0.1/9092".
 	localAddress = text.LazyRegexp(`(?:^|[\s=/'"])(localhost|127\.0\.0\.1)[: /](\d{2,5})(?:$|[\s'"])`)

@@ -69,8 +69,10 @@ var localBootstrapPort = text.LazyRegexp(`--bootstrap-server[ =](?:localhost|127
 // checkProbeBootstrapPort reports a probe or health check that runs a Kafka tool against a
 // local port on which the node does not listen.
 func (c *container) checkProbeBootstrapPort(node *config.Node) {
-	match := localBootstrapPort().FindStringSubmatch(strings.Join(c.probe, " "))
-	if match == nil {
+	command := strings.Join(c.probe, " ")
+	match := localBootstrapPort().FindStringSubmatch(command)
+	hasAlternative := strings.Contains(orFail().ReplaceAllString(command, ""), "||")
+	if match == nil || hasAlternative || slices.Contains(c.Unknown, "listeners") {
 		return
 	}
 	port, _ := strconv.Atoi(match[1]) // the pattern matches only digits
@@ -132,7 +134,7 @@ func probeTool(words []string) (tool string, bootstrap config.HostPort, ok bool)
 func (c *container) findBlockedProbe(node *config.Node) *BlockedProbe {
 	for _, kind := range readinessProbes {
 		tool, bootstrap, ok := probeTool(c.spec.texts(kind, "exec", "command"))
-		if !ok || !kafkaTool().MatchString(tool) {
+		if !ok || !strings.HasPrefix(tool, "kafka-") {
 			continue
 		}
 
