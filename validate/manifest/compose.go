@@ -85,8 +85,23 @@ func (w *workspace) readComposeFiles(results []Result) {
 func (p *project) addOverride(override *Result) {
 	if docs := override.parsed.docs; len(docs) > 0 {
 		override.Merged = true
-		p.docs = append(p.docs, docs[0])
+		p.docs = []*node{withoutReplaced(p.docs[0], docs[0]), docs[0]}
 	}
+}
+
+// withoutReplaced returns base without the entries that override tags with !reset or !override.
+func withoutReplaced(base, override *node) *node {
+	if override == nil || base.kind != yaml.MappingNode {
+		return base
+	}
+	kept := *base
+	kept.fields = nil
+	for _, f := range base.fields {
+		if !slices.Contains(override.replacedKeys, f.key.value) {
+			kept.fields = append(kept.fields, field{f.key, withoutReplaced(f.value, override.get(f.key.value))})
+		}
+	}
+	return &kept
 }
 
 // read adds the Kafka nodes of the project to its result.

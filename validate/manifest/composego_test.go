@@ -131,6 +131,28 @@ func TestMergedServicesMatchComposeGo(t *testing.T) {
 	compareProject(t, layeredProject)
 }
 
+func TestMergeTagsMatchComposeGo(t *testing.T) {
+	compareProject(t, map[string]string{
+		"compose.yaml": `services:
+  k: &base
+    image: apache/kafka
+    volumes: ['./a:/a']
+    environment: {KAFKA_A: 1, KAFKA_B: 1}
+  l: *base
+  m: *base
+`,
+		"compose.override.yaml": `services:
+  k:
+    volumes: !override ['./b:/b']
+    environment:
+      KAFKA_A: !reset null
+  l:
+    volumes: !reset []
+    environment: !override {KAFKA_C: 2}
+`,
+	})
+}
+
 // volumeSamples covers the syntax of the entries in a service's volumes.
 var volumeSamples = []string{
 	`/anonymous`,
@@ -202,7 +224,7 @@ func compareProject(t *testing.T, contents map[string]string) {
 	}
 }
 
-// loadProject returns the project that consists of the given files.
+// loadProject returns the project that consists of a Compose file and its override.
 func loadProject(t *testing.T, files []types.ConfigFile) *project {
 	t.Helper()
 	p := &project{
@@ -214,13 +236,16 @@ func loadProject(t *testing.T, files []types.ConfigFile) *project {
 		result: &Result{File: files[0].Filename, budget: &Budget{}},
 		dotenv: map[string]string{},
 	}
+	var results []*Result
 	for _, file := range files {
 		parsed, err := parse(file.Filename, file.Content)
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.docs = append(p.docs, parsed.docs[0])
+		results = append(results, &Result{parsed: parsed})
 	}
+	p.docs = results[0].parsed.docs
+	p.addOverride(results[1])
 	p.loadDotenv()
 	return p
 }

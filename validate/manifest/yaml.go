@@ -47,6 +47,9 @@ type node struct {
 	fields  []field // the entries of a mapping
 	size    int     // the number of nodes in the subtree
 	bytes   int     // the total length of the scalars in the subtree
+
+	// replacedKeys are the keys of a mapping whose values have Compose's tag !reset or !override.
+	replacedKeys []string
 }
 
 // field is an entry of a mapping.
@@ -250,7 +253,7 @@ func (d *document) convert(from *yaml.Node) (*node, error) {
 	if n.kind == yaml.SequenceNode {
 		n.items = children
 	} else {
-		n.fields = d.mappingFields(from, children)
+		n.fields, n.replacedKeys = d.mappingFields(from, children)
 	}
 
 	d.converted[from] = n
@@ -279,9 +282,8 @@ func (d *document) convertAlias(alias *yaml.Node) (*node, error) {
 // mappingFields returns the fields of a mapping in their order, followed by the fields that
 // it merges (<<). The children alternate between keys and values. The last value of a
 // duplicate key wins, as it does in kubectl. Duplicate keys and template actions are
-// recorded in d.
-func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
-	var fields []field
+// recorded in d. A key with the tag !reset is only among replacedKeys.
+func (d *document) mappingFields(from *yaml.Node, children []*node) (fields []field, replacedKeys []string) {
 	var merges []*node              // the mappings that are merged
 	firstKeys := map[string]*node{} // the first occurrence of each key
 	indexes := map[string]int{}     // the index of each key in fields
@@ -289,7 +291,13 @@ func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 		key := children[i]
 		value := children[i+1]
 		first := firstKeys[key.value]
+		tag := from.Content[i+1].Tag
+		if tag == "!reset" || tag == "!override" {
+			replacedKeys = append(replacedKeys, key.value)
+		}
 		switch {
+		case tag == "!reset":
+			// The value only stands in for the tag.
 		case from.Content[i].Tag == "!!merge":
 			merges = append(merges, value.list()...)
 		case key.kind == yaml.MappingNode:
@@ -315,5 +323,5 @@ func (d *document) mappingFields(from *yaml.Node, children []*node) []field {
 			}
 		}
 	}
-	return fields
+	return fields, replacedKeys
 }
