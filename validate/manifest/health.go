@@ -41,18 +41,10 @@ func healthScript(words []string) string {
 	if words[0] == "CMD" || words[0] == "CMD-SHELL" {
 		words = words[1:]
 	}
-	if script, ok := inlineScript(words); ok {
-		return strings.TrimSpace(script)
+	if len(words) == 3 && shellName().MatchString(words[0]) && words[1] == "-c" {
+		words = words[2:]
 	}
 	return strings.TrimSpace(strings.Join(words, " "))
-}
-
-// inlineScript returns SCRIPT for a command of the form "sh -c SCRIPT".
-func inlineScript(words []string) (script string, ok bool) {
-	if len(words) != 3 || !shellName().MatchString(words[0]) || words[1] != "-c" {
-		return "", false
-	}
-	return words[2], true
 }
 
 // orFailPattern matches "|| exit 1", after which a failed check still fails.

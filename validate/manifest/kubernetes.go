@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -97,15 +98,17 @@ func (res resource) nearest(matches func(resource) bool) []resource {
 
 // nearestAmong is like nearest for some of the resources.
 func (res resource) nearestAmong(candidates []resource, matches func(resource) bool) []resource {
-	var found []resource
+	return nearestTo(res.File, sliceutil.Filter(candidates, matches), func(other resource) string { return other.File })
+}
+
+// nearestTo returns the candidates from a file or, if there are none, from the closest directories.
+func nearestTo[T any](file string, candidates []T, fileOf func(T) string) []T {
+	var found []T
 	best := -1
 	for _, other := range candidates {
-		if !matches(other) {
-			continue
-		}
 		closeness := math.MaxInt // the same file is closer than any directory
-		if other.File != res.File {
-			closeness = commonPathDepth(path.Dir(other.File), path.Dir(res.File))
+		if fileOf(other) != file {
+			closeness = commonPathDepth(path.Dir(fileOf(other)), path.Dir(file))
 		}
 
 		if closeness > best {

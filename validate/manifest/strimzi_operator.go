@@ -124,18 +124,5 @@ func (res resource) nearestOperators() []StrimziOperator {
 	if own := strimziOperatorsIn(res.result.parsed.docs...); len(own) > 0 {
 		return own
 	}
-
-	var nearest []StrimziOperator
-	best := -1
-	for _, operator := range res.around.StrimziOperators() {
-		closeness := commonPathDepth(path.Dir(operator.file), path.Dir(res.File))
-		if closeness > best {
-			best = closeness
-			nearest = nil
-		}
-		if closeness == best {
-			nearest = append(nearest, operator)
-		}
-	}
-	return nearest
+	return nearestTo(res.File, res.around.StrimziOperators(), func(o StrimziOperator) string { return o.file })
 }
