@@ -123,7 +123,7 @@ func (in *interpreter) source(args []string) status {
 // hasKnownCommands reports whether only the values of assignments are unknown in a script.
 func hasKnownCommands(script string) bool {
 	for line := range strings.Lines(script) {
-		if !hasKnownKey(line) {
+		if name, _, _ := strings.Cut(line, "="); !IsKnown(name) {
 			return false
 		}
 	}

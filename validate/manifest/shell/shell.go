@@ -46,12 +46,6 @@ func IsKnown(text string) bool { return !strings.ContainsFunc(text, isPlaceholde
 
 func isPlaceholder(r rune) bool { return r >= firstPlaceholder }
 
-// hasKnownKey reports whether a line is known up to its first equals sign, or entirely.
-func hasKnownKey(line string) bool {
-	key, _, _ := strings.Cut(line, "=")
-	return IsKnown(key)
-}
-
 // ReplacePlaceholders replaces each placeholder in text with the result of replace.
 func ReplacePlaceholders(text string, replace func(placeholder string) string) string {
 	if IsKnown(text) {
