@@ -43,7 +43,7 @@ func (f *finder) readReferenced(name string) ([]byte, error) {
 	if err := f.budget.Err(); err != nil {
 		return nil, err
 	}
-	text, fileAuthority, err := readFile(f.fsys, nil, name)
+	text, fileAuthority, err := readFile(f.fsys, name)
 	if err != nil {
 		return nil, err
 	}

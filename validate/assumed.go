@@ -47,10 +47,7 @@ func softenAssumed(f *finding.Finding, nodes []*node) {
 // particular node, such as one that counts brokers, depends on all of them.
 func (f *draft) involvedNodes() []*node {
 	involved := append([]*node{f.node}, f.compared...)
-
-	rule, exists := Lookup(f.Rule)
-	isClusterRule := exists && rule.cluster != nil
-	if isClusterRule && len(f.compared) == 0 {
+	if f.rule.cluster != nil && len(f.compared) == 0 {
 		involved = append(involved, f.node.peers...)
 	}
 	return involved
@@ -61,17 +58,18 @@ func (f *draft) involvedNodes() []*node {
 // is nil if the file looks complete.
 func assumeComplete(content []byte) []manifest.Assumption {
 	assumption := manifest.Assumption{Text: "the file is the complete configuration of a Kafka node"}
+	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
 
 	// A complete file shows whether the node uses KRaft or ZooKeeper, and has the node's ID
 	// or the address of its quorum. Without both, every finding is in doubt.
-	selectsKRaftOrZooKeeper := hasAnyKey(content, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey)
-	hasIDOrQuorum := hasAnyKey(content, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey)
+	selectsKRaftOrZooKeeper := hasAnyKey(props, rolesKey, votersKey, bootstrapKey, controllerKey, zookeeperKey)
+	hasIDOrQuorum := hasAnyKey(props, nodeIDKey, brokerIDKey, votersKey, bootstrapKey, zookeeperKey)
 	if !selectsKRaftOrZooKeeper || !hasIDOrQuorum {
 		return []manifest.Assumption{assumption}
 	}
 
 	// Start scripts often append just the listeners, so only their absence is in doubt.
-	if !hasAnyKey(content, listenersKey, advertisedKey) {
+	if !hasAnyKey(props, listenersKey, advertisedKey) {
 		assumption.Only = []string{string(config.ControllerListenerMissing), string(config.InterBrokerListenerMissing)}
 		return []manifest.Assumption{assumption}
 	}
@@ -79,8 +77,7 @@ func assumeComplete(content []byte) []manifest.Assumption {
 }
 
 // hasAnyKey reports whether a properties file sets at least one of keys.
-func hasAnyKey(content []byte, keys ...string) bool {
-	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
+func hasAnyKey(props *java.Properties, keys ...string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool {
 		_, ok := props.Get(key)
 		return ok

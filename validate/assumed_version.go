@@ -32,16 +32,10 @@ func (f *Found) AssumeZooKeeperVersion() {
 
 // needsZooKeeper reports whether a file configures a ZooKeeper broker or a node that migrates.
 func needsZooKeeper(content []byte) bool {
-	if !hasAnyKey(content, zookeeperKey) {
-		return false
-	}
-
 	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
 	migration, _ := props.Get(migrationKey)
-	if strings.EqualFold(java.Trim(migration), "true") {
-		return true
-	}
-	return !hasAnyKey(content, rolesKey, votersKey, bootstrapKey)
+	migrates := strings.EqualFold(java.Trim(migration), "true")
+	return hasAnyKey(props, zookeeperKey) && (migrates || !hasAnyKey(props, rolesKey, votersKey, bootstrapKey))
 }
 
 // softenVersionDependent turns an error into a warning if the Kafka version of its node is a
@@ -55,21 +49,23 @@ func softenVersionDependent(nodes []*node, clusters []*cluster, opts Options) {
 	// Each cluster is rechecked separately, so that one error in a large repository does not
 	// cause the nodes of all other clusters to be rechecked too.
 	for _, c := range clusters {
-		softenInGroup(c.nodes, func(version release.Release) []*node { return c.recheck(version, opts) })
+		softenInGroup(c.nodes, opts, func(copies []*node) { c.checkCopy(copies, opts) })
 	}
 
 	for _, n := range nodes {
 		if n.isInNoCluster() {
-			alone := []*node{n}
-			softenInGroup(alone, func(version release.Release) []*node { return recheckNodes(alone, version, opts) })
+			softenInGroup([]*node{n}, opts, func(copies []*node) {
+				copies[0].isIgnored = n.isIgnored
+				copies[0].check(opts.Profile)
+			})
 		}
 	}
 }
 
 // softenInGroup tries each Kafka version, newest first, until the nodes with an assumed
-// version have no errors left. recheck must return copies of nodes, in the same order, that
-// were checked against the given version.
-func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
+// version have no errors left. The nodes must be in the order of their paths. check applies
+// the rules to the copies of the nodes that use another version.
+func softenInGroup(nodes []*node, opts Options, check func(copies []*node)) {
 	isInDoubt := func(n *node) bool { return n.hasAssumedVersion() && len(n.errors()) > 0 }
 
 	// Softening changes the result of n.errors, so record the errors before it starts.
@@ -83,7 +79,8 @@ func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 			return
 		}
 
-		alternatives := recheck(version)
+		alternatives := readNodes(sourcesWithVersion(nodes, version), opts)
+		check(alternatives)
 		for i, n := range nodes {
 			if isInDoubt(n) {
 				n.softenErrorsAbsentFrom(alternatives[i], originalErrors[i])
@@ -92,18 +89,8 @@ func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 	}
 }
 
-// recheck applies all rules to copies of the cluster's nodes, with version in place of each
-// assumed version.
-func (c *cluster) recheck(version release.Release, opts Options) []*node {
-	alternative := &cluster{name: c.name, neighbours: c.neighbours, nodes: recheckNodes(c.nodes, version, opts)}
-	alternative.survey(opts)
-	alternative.check()
-	return alternative.nodes
-}
-
-// recheckNodes is like [cluster.recheck], but omits the rules that compare nodes. The nodes
-// must be in the order of their paths.
-func recheckNodes(nodes []*node, version release.Release, opts Options) []*node {
+// sourcesWithVersion returns the sources of nodes, with version in place of each assumed version.
+func sourcesWithVersion(nodes []*node, version release.Release) []Source {
 	sources := make([]Source, len(nodes))
 	for i, n := range nodes {
 		sources[i] = *n.src
@@ -111,13 +98,7 @@ func recheckNodes(nodes []*node, version release.Release, opts Options) []*node 
 			sources[i].Release = &version
 		}
 	}
-
-	alternatives := readNodes(sources, opts)
-	runParallel(len(alternatives), func(i int) {
-		alternatives[i].isIgnored = nodes[i].isIgnored
-		alternatives[i].check(opts.Profile)
-	})
-	return alternatives
+	return sources
 }
 
 // hasAssumedVersion reports whether the node's Kafka version is a guess: either

@@ -63,7 +63,7 @@ func (b *Base) PreviousDir(dir string) string {
 // version of properties files. Both files are optional.
 func (b *Base) ReadSettings(fsys fsx.Reader, name string) {
 	read := func(name string) settingsFile {
-		text, _, _ := readFile(fsys, nil, name)
+		text, _, _ := readFile(fsys, name)
 		return settingsFile{name: name, text: text}
 	}
 	if dir := b.PreviousDir(filepath.Dir(name)); dir != "" {
@@ -273,7 +273,7 @@ func (n *node) locationOf(dir string) manifest.Location {
 		return n.qualify(volume.Location)
 	}
 
-	if slices.ContainsFunc(volatileDirs, func(volatile string) bool { return fsx.Within(dir, volatile) }) {
+	if isVolatile(dir) {
 		return manifest.Location{}
 	}
 	return manifest.Location{Kind: manifest.HostDirectory, Name: dir}

@@ -147,8 +147,5 @@ func isReplacement(before, after *node) bool {
 
 // mayShareHost reports whether a host name of a may be a host name of b.
 func mayShareHost(a, b *node) bool {
-	others := b.hosts()
-	return slices.ContainsFunc(a.hosts(), func(host string) bool {
-		return slices.ContainsFunc(others, func(other string) bool { return !hostsDiffer(host, other) })
-	})
+	return len(b.hosts()) > 0 && slices.ContainsFunc(a.hosts(), b.mayRunOn)
 }

@@ -392,15 +392,11 @@ func (c *comparison) checkRoles(p nodePair) {
 		return
 	}
 
-	oldRoles := p.before.roleNames()
+	oldRoles := strings.Join(p.before.roles().Names(), ",")
 	c.add(unsafeChange, p.after, rolesKey, oldRoles,
-		"%s changes from %s to %s", rolesKey, oldRoles, p.after.roleNames()).
+		"%s changes from %s to %s", rolesKey, oldRoles, strings.Join(p.after.roles().Names(), ",")).
 		explain(why, fix).
 		isPerNode = true
-}
-
-func (n *node) roleNames() string {
-	return strings.Join(config.Roles{Broker: n.broker, Controller: n.controller}.Names(), ",")
 }
 
 // checkMigration reports a ZooKeeper broker that switches to KRaft without having taken part in a

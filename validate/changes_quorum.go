@@ -61,7 +61,7 @@ func (c *comparison) checkQuorum() {
 		return afterLast(n.src.Path, '#')
 	})
 	p := deciding[0]
-	ch := c.add(unsafeChange, p.after, p.after.firstSetKey(votersKey, bootstrapKey), strings.Join(names, ","),
+	ch := c.add(unsafeChange, p.after, quorumKey(p.after), strings.Join(names, ","),
 		"the change removes %s [%s]", text.Count(len(removed), "controller"), strings.Join(names, ",")).
 		explain("A deleted controller remains a voter. Without a majority of the voters, the quorum has no leader.",
 			finding.Advice("Keep each controller until it is no longer a voter.").See(p.quorumTopic()))

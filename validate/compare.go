@@ -18,6 +18,8 @@ type trait func(*node) string
 // none is the value of a trait for a setting that is absent.
 const none = "(none)"
 
+const otherNodeLabel = "one of the other nodes, for comparison"
+
 // valueTrait returns the value of key as a [trait].
 func (n *node) valueTrait(key string) string {
 	if n.isUnknown(key) {
@@ -38,9 +40,8 @@ func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(sli
 // groupByTrait groups nodes by the value of a trait, in order of first appearance. It
 // omits nodes whose value is unknown.
 func groupByTrait(nodes []*node, valueOf trait) [][]*node {
-	return sliceutil.Filter(sliceutil.GroupBy(nodes, valueOf), func(group []*node) bool {
-		return valueOf(group[0]) != ""
-	})
+	groups := sliceutil.GroupBy(nodes, valueOf)
+	return slices.DeleteFunc(groups, func(group []*node) bool { return valueOf(group[0]) == "" })
 }
 
 // majorityNode returns the first node that has the most common value of a trait, or nil if
@@ -81,7 +82,7 @@ func forEachDeviating(nodes, peers []*node, valueOf trait, isPreferred func(*nod
 // reportDifference reports message at key for each node that disagrees with the majority.
 func (r *Rule) reportDifference(c *cluster, valueOf trait, key, message string) {
 	forEachDeviating(c.nodes, c.nodes, valueOf, nil, func(n, ref *node) {
-		r.at(n, key, "%s", message).compareWith(ref, key, "one of the other nodes, for comparison")
+		r.at(n, key, "%s", message).compareWith(ref, key, otherNodeLabel)
 	})
 }
 
@@ -104,6 +105,6 @@ func (r *Rule) reportOptionalDifference(c *cluster, valueOf trait, keyOf func(*n
 		}
 
 		key := keyOf(n)
-		r.at(n, key, format, key).compareWith(ref, keyOf(ref), "one of the other nodes, for comparison")
+		r.at(n, key, format, key).compareWith(ref, keyOf(ref), otherNodeLabel)
 	})
 }

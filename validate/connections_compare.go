@@ -122,12 +122,14 @@ func (ch channel) compareProtocols() []mismatch {
 	usual := slices.MaxFunc(groups, func(a, b []*server) int { return cmp.Compare(len(a), len(b)) })[0]
 
 	var mismatches []mismatch
-	ends := slices.Concat(
-		sliceutil.Map(ch.clients, func(c *client) *end { return &c.end }),
-		sliceutil.Map(known, func(s *server) *end { return &s.end }))
-	for _, e := range ends {
-		if e.protocol != "" && e.protocol != usual.protocol {
-			mismatches = append(mismatches, ch.protocolMismatch(e, usual))
+	for _, c := range ch.clients {
+		if c.protocol != "" && c.protocol != usual.protocol {
+			mismatches = append(mismatches, ch.protocolMismatch(&c.end, usual))
+		}
+	}
+	for _, s := range known {
+		if s.protocol != usual.protocol {
+			mismatches = append(mismatches, ch.protocolMismatch(&s.end, usual))
 		}
 	}
 	return mismatches

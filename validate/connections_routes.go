@@ -6,13 +6,12 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file compares the voter lists of a static quorum. The IDs define the quorum, so they must
 // agree. An address is only the route from one node to one of a controller's listeners.
-
-const otherNodeLabel = "one of the other nodes, for comparison"
 
 // A route is the entry for one voter in the voter list of one client.
 type route struct {
@@ -36,16 +35,12 @@ func (r route) differs(ref *node, format string, args ...any) mismatch {
 	}
 }
 
-// voterIDs returns the IDs in controller.quorum.voters as a [trait].
-func voterIDs(n *node) string {
-	return asSet(sliceutil.Map(n.voters, func(v config.Voter) string { return fmt.Sprint(v.ID) }))
-}
-
 // compareRoutes finds the voter lists whose IDs differ from those of most nodes, and the
 // addresses that differ without an explanation.
 func (t *topology) compareRoutes() []mismatch {
 	clients := sliceutil.Filter(t.clients, func(c *client) bool { return len(c.voters) > 0 })
-	ref := majorityNode(sliceutil.Map(clients, func(c *client) *node { return c.node }), voterIDs, isController)
+	nodes := sliceutil.Map(clients, func(c *client) *node { return c.node })
+	ref := majorityNode(nodes, func(n *node) string { return text.IDList(n.voterIDs()) }, isController)
 
 	var mismatches []mismatch
 	var routes []route

@@ -109,7 +109,9 @@ func (c *cluster) tryCorrection(d deviation, findings []*draft, opts Options) []
 	})
 
 	before := faultIDs(c.nodes)
-	after := faultIDs(c.checkCopy(readNodes(sources, opts), opts))
+	copies := readNodes(sources, opts)
+	c.checkCopy(copies, opts)
+	after := faultIDs(copies)
 	for id := range after {
 		if !before[id] {
 			return nil
@@ -119,16 +121,15 @@ func (c *cluster) tryCorrection(d deviation, findings []*draft, opts Options) []
 }
 
 // checkCopy applies all rules to nodes, which are unchecked copies of the cluster's nodes.
-func (c *cluster) checkCopy(nodes []*node, opts Options) []*node {
-	for _, n := range nodes {
-		n.cluster = c.nodes[0].cluster
-		n.check(opts.Profile)
-	}
+func (c *cluster) checkCopy(nodes []*node, opts Options) {
+	runParallel(len(nodes), func(i int) {
+		nodes[i].cluster = c.nodes[0].cluster
+		nodes[i].check(opts.Profile)
+	})
 
 	alternative := &cluster{name: c.name, neighbours: c.neighbours, separated: c.separated, nodes: nodes}
 	alternative.survey(opts)
 	alternative.check()
-	return nodes
 }
 
 // merge replaces the consequences of a cause with one finding for each of its nodes.
@@ -181,11 +182,14 @@ func (c *cluster) mirror(d deviation, findings []*draft, opts Options) []*draft 
 	last := sliceutil.Filter(nodes, isDeviating)
 	c.checkCopy(slices.Concat(sliceutil.Reject(nodes, isDeviating), last), opts)
 
-	return sliceutil.Filter(faultsOf(last), func(f *draft) bool {
-		return f.Key == d.key && slices.ContainsFunc(findings, func(other *draft) bool {
-			return other.Rule == f.Rule && other.Severity == f.Severity
-		})
-	})
+	var mirrored []*draft
+	for _, f := range faultsOf(last) {
+		isMirroredBy := func(other *draft) bool { return other.Rule == f.Rule && other.Severity == f.Severity }
+		if f.Key == d.key && slices.ContainsFunc(findings, isMirroredBy) {
+			mirrored = append(mirrored, f)
+		}
+	}
+	return mirrored
 }
 
 // mainFinding returns the one of findings that best describes the value on n. It is always among
@@ -205,7 +209,13 @@ func (d deviation) mainFinding(n *node, findings []*draft) *draft {
 }
 
 func countTrue(conditions ...bool) int {
-	return len(sliceutil.Filter(conditions, func(isTrue bool) bool { return isTrue }))
+	count := 0
+	for _, isTrue := range conditions {
+		if isTrue {
+			count++
+		}
+	}
+	return count
 }
 
 // canRemain reports whether f need not move to a key of n: it is in the same file, and either it

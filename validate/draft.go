@@ -107,7 +107,7 @@ func (f *draft) warnOfDeletion(key string) *draft {
 		f.Fix = f.Fix.Then(finding.Advice("If the node has already run, check the value first, because a change " +
 			"can make Kafka permanently delete records."))
 	}
-	if key == logDirsKey || key == logDirKey || key == metadataDirKey {
+	if isDataDirKey(key) {
 		f.Fix = f.Fix.Then(finding.Advice(cautions["log directories"]))
 	}
 	return f

@@ -201,21 +201,20 @@ func (f *Found) addNodes(result manifest.Result) {
 	hasUncheckedNodes := len(result.LeftOut) > 0 || len(result.Mounted) > 0
 	isIncomplete := hasUncheckedNodes || slices.ContainsFunc(result.Nodes, hasProfile)
 
-	paths := sourcePaths(result)
+	paths := sourcePaths(result.File, result.Nodes)
 	deployments := map[string]*Deployment{}
 	for i, n := range result.Nodes {
 		// The files do not show which Compose profiles run together, so each profile counts as
 		// a deployment of its own.
-		key := n.Profile
-		if deployments[key] == nil {
-			deployments[key] = &Deployment{
+		if deployments[n.Profile] == nil {
+			deployments[n.Profile] = &Deployment{
 				File:      result.File,
 				LeftOut:   isIncomplete,
 				Scattered: result.Scattered,
 			}
 		}
 		f.Sources = append(f.Sources,
-			Source{Path: paths[i], Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[key]})
+			Source{Path: paths[i], Text: n.Text, Container: n, Release: n.Release, Deployment: deployments[n.Profile]})
 
 		// Represent the cluster ID with which the container formats its storage as a
 		// meta.properties file, so that the rules compare it like the ID on a disk.
@@ -226,7 +225,7 @@ func (f *Found) addNodes(result manifest.Result) {
 		}
 	}
 
-	outdatedPaths := sourcePaths(manifest.Result{File: result.File, Nodes: result.Outdated})
+	outdatedPaths := sourcePaths(result.File, result.Outdated)
 	outdated := &Deployment{File: result.File}
 	for i, n := range result.Outdated {
 		f.outdated = append(f.outdated,
@@ -238,14 +237,14 @@ func (f *Found) addNodes(result manifest.Result) {
 
 // sourcePaths returns a unique path for each node of a manifest, such as "compose.yaml#kafka"
 // for the node "service kafka". A second node with that name gets "compose.yaml#kafka~2".
-func sourcePaths(result manifest.Result) []string {
+func sourcePaths(file string, nodes []manifest.Node) []string {
 	// A slash in the name would be mistaken for a directory.
 	sanitizer := strings.NewReplacer("/", ".", " ", ".")
 
 	var paths []string
 	uses := map[string]int{}
-	for _, n := range result.Nodes {
-		path := result.File + "#" + sanitizer.Replace(strings.TrimPrefix(n.Name, "service "))
+	for _, n := range nodes {
+		path := file + "#" + sanitizer.Replace(strings.TrimPrefix(n.Name, "service "))
 		uses[path]++
 		if uses[path] > 1 {
 			path = fmt.Sprintf("%s~%d", path, uses[path])

@@ -149,10 +149,7 @@ func joinDeployment(clusters []*cluster, deployed *cluster) []*cluster {
 // list the same quorum.
 func completeEachOther(deployed, existing []*node) bool {
 	// The nodes of a group are all of one kind, so the first node stands for the group.
-	if existing[0].isPropertiesFile() || deployed[0].isPropertiesFile() {
-		return false
-	}
-	if !lacksNodes(deployed) || !lacksNodes(existing) {
+	if existing[0].isPropertiesFile() || !lacksNodes(deployed) || !lacksNodes(existing) {
 		return false
 	}
 

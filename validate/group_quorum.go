@@ -13,10 +13,6 @@ import (
 // is a cluster of its own if it includes all the controllers that it lists, or if its disks
 // have their own cluster ID. Every other node joins the cluster whose files are nearest.
 func splitByQuorum(nodes []*node) [][]*node {
-	if len(nodes) == 0 {
-		return nil
-	}
-
 	// Groups with the same cluster ID are already merged, so formatted groups have different IDs.
 	groups := groupByQuorum(nodes)
 	isFormatted := func(group []*node) bool { return clusterIDOf(group) != "" }
@@ -112,7 +108,7 @@ func groupByQuorum(nodes []*node) [][]*node {
 	slices.SortStableFunc(identical, func(a, b []*node) int {
 		return cmp.Or(
 			cmp.Compare(len(b), len(a)),
-			cmp.Compare(countTrue(a[0].controller), countTrue(b[0].controller)),
+			sliceutil.CompareTrueFirst(!a[0].controller, !b[0].controller),
 			cmp.Compare(len(a[0].knownControllers()), len(b[0].knownControllers())))
 	})
 	groups := mergeOverlapping(identical)

@@ -68,7 +68,7 @@ func ReadMetasOnDisk(
 	for _, dir := range sliceutil.SortedKeys(nodesByDir) {
 		name := metaprops.FileIn(dir)
 		info, _ := fsys.Stat(name)
-		text, _, err := readFile(fsys, nil, name)
+		text, _, err := readFile(fsys, name)
 		if err != nil {
 			continue // the directory is not formatted on this machine
 		}

@@ -209,6 +209,9 @@ func (n *node) parseIdentity() {
 	n.hasID = ok && n.IsSet(n.idKey())
 }
 
+// roles returns the valid entries of process.roles, even if Kafka rejects the node.
+func (n *node) roles() config.Roles { return config.Roles{Broker: n.broker, Controller: n.controller} }
+
 func isController(n *node) bool { return n.controller }
 
 func isMigrating(n *node) bool { return n.migrating }

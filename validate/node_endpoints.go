@@ -102,7 +102,7 @@ func findEndpoint(endpoints []config.Endpoint, name string) (config.Endpoint, bo
 // listenerSetting returns the effective key and value of a setting for one listener.
 // listener.name.NAME.KEY takes precedence over KEY.
 func (n *node) listenerSetting(listener, key string) (effectiveKey, value string) {
-	prefixedKey := listenerPrefix + strings.ToLower(listener) + "." + key
+	prefixedKey := config.ListenerPrefix(listener) + key
 	effectiveKey = n.firstSetKey(prefixedKey, key)
 
 	if explicit, ok := n.ExplicitValue(effectiveKey); ok {
@@ -131,9 +131,13 @@ func (n *node) controllerEndpointOf(listener string) (key string, endpoint confi
 
 // hosts returns the hosts in the node's own listeners, except loopback and wildcard addresses.
 func (n *node) hosts() []string {
-	endpoints := slices.Concat(n.listeners, n.advertised)
-	hosts := sliceutil.Map(endpoints, func(e config.Endpoint) string { return e.Host })
-	return sortedSet(sliceutil.Filter(hosts, isNamed))
+	var hosts []string
+	for _, e := range slices.Concat(n.listeners, n.advertised) {
+		if isNamed(e.Host) {
+			hosts = append(hosts, e.Host)
+		}
+	}
+	return sortedSet(hosts)
 }
 
 // forEachQuorumAddress calls visit for each voter and bootstrap server, with the key that lists it.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -21,20 +20,18 @@ var (
 	errEmpty   = errors.New("the input is empty; if a command produced it, check whether that command failed")
 )
 
-// readFile reads a text file, and returns errNotText for a binary one. If name is [Stdin]
-// and stdin is not nil, the text comes from stdin. authority identifies the users who can
-// write to the file; it is the zero value on a file system without owners.
-func readFile(fsys fsx.Reader, stdin io.Reader, name string) (text []byte, authority fsx.Authority, err error) {
-	disk, hasOwners := fsys.(configReader)
-	switch {
-	case name == Stdin && stdin != nil:
-		text, authority, err = fsx.ReadConfigInput(stdin, name)
-	case hasOwners:
-		text, authority, err = disk.ReadConfig(name)
-	default:
-		text, err = fsys.ReadFile(name)
+// readFile reads a text file, and returns errNotText for a binary one. The authority identifies
+// the users who can write to the file; it is the zero value on a file system without owners.
+func readFile(fsys fsx.Reader, name string) ([]byte, fsx.Authority, error) {
+	if disk, hasOwners := fsys.(configReader); hasOwners {
+		return requireText(disk.ReadConfig(name))
 	}
+	text, err := fsys.ReadFile(name)
+	return requireText(text, fsx.Authority{}, err)
+}
 
+// requireText returns the results of a read, or an error if Kafka could not use the content as text.
+func requireText(text []byte, authority fsx.Authority, err error) ([]byte, fsx.Authority, error) {
 	if err == nil && java.IsUTF16(text) {
 		return nil, authority, errUTF16
 	}
@@ -107,6 +104,6 @@ func readIfRegular(fsys fsx.Reader, name string) []byte {
 	if info, err := fsys.Stat(name); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
-	data, _, _ := readFile(fsys, nil, name)
+	data, _, _ := readFile(fsys, name)
 	return data
 }

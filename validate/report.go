@@ -120,7 +120,7 @@ func (n *node) describe() File {
 	file := File{
 		Path:         n.src.Path,
 		KafkaVersion: n.Release.String(),
-		Roles:        config.Roles{Broker: n.broker, Controller: n.controller}.Names(),
+		Roles:        n.roles().Names(),
 		Cluster:      n.cluster,
 		Kafka:        &Verdict{Accepted: true},
 	}

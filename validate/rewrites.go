@@ -142,13 +142,15 @@ func mentionsFile(line string, names []string) bool {
 	}
 
 	// A variable in a file name, as in server-$ID.properties, may have any value.
-	patterns := scriptWord().FindAllString(variableUse().ReplaceAllString(line, "*"), -1)
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		return strings.Contains(pattern, ".properties") && slices.ContainsFunc(names, func(name string) bool {
+	for _, pattern := range scriptWord().FindAllString(variableUse().ReplaceAllString(line, "*"), -1) {
+		for _, name := range names {
 			isMatch, _ := path.Match(pattern, name) // scriptWord matches no invalid pattern
-			return isMatch
-		})
-	})
+			if isMatch && strings.Contains(pattern, ".properties") {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // isKafkaKey reports whether some Kafka version defines word as a key.

@@ -82,14 +82,3 @@ func checkAdvertisedMissing(c *cluster, r *Rule) {
 		}
 	}
 }
-
-// addressOwners records the first node that uses each address.
-type addressOwners map[config.HostPort]*node
-
-// claim makes n the owner of address if the address is free, and returns the owner.
-func (o addressOwners) claim(address config.HostPort, n *node) *node {
-	if o[address] == nil {
-		o[address] = n
-	}
-	return o[address]
-}

@@ -105,15 +105,12 @@ func (k credentialKind) isNeededBy(n *node, key string) bool {
 func checkSecuritySettingMissing(c *cluster, r *Rule) {
 	const minNodes = 3 // of two nodes, neither is the exception
 
-	isComplete := func(n *node) bool {
-		return n.kraft && !n.src.Container.IsFragment && !n.src.Container.ExitsBeforeKafka
-	}
-	for _, n := range sliceutil.Filter(c.nodes, isComplete) {
+	nodes := sliceutil.Filter(c.nodes, func(n *node) bool { return n.kraft })
+	for _, n := range nodes {
 		reportMissingJAAS(n, r)
 	}
 
-	roles := func(n *node) config.Roles { return config.Roles{Broker: n.broker, Controller: n.controller} }
-	for _, peers := range sliceutil.GroupBy(sliceutil.Filter(c.nodes, isComplete), roles) {
+	for _, peers := range sliceutil.GroupBy(nodes, (*node).roles) {
 		if len(peers) >= minNodes {
 			reportMissingCredentials(r, peers, jaasSettings)
 			reportMissingCredentials(r, peers, keystoreSettings)
@@ -193,7 +190,7 @@ func reportMissingCredentials(r *Rule, peers []*node, kind credentialKind) {
 				r.at(n, key, "%s is not set on this node", key).
 					evidence("the %d other nodes with the same roles set it", users[key]).
 					advise("Set %s, with the credentials of this node.", key).
-					compareWith(peer, key, "one of the other nodes, for comparison")
+					compareWith(peer, key, otherNodeLabel)
 				break
 			}
 		}

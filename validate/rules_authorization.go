@@ -128,10 +128,9 @@ func SuperUsersFix(denied []string) string {
 			"User:ANONYMOUS to super.users would give every unauthenticated client full access."
 	}
 
-	principals := slices.Compact(slices.Sorted(slices.Values(denied)))
 	return fmt.Sprintf("Add %s to super.users on every node.\nAlso add any other principal that a node uses on the "+
 		"controller listener or the inter-broker listener. If that principal is User:ANONYMOUS, first enable "+
-		"authentication.", strings.Join(principals, ";"))
+		"authentication.", strings.Join(sortedSet(denied), ";"))
 }
 
 // checkNotAuthorized reports controllers whose authorizer denies the nodes of a new cluster,

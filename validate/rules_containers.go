@@ -40,8 +40,9 @@ func checkPodsNeverReady(c *cluster, r *Rule) {
 // blamesService reports whether a finding of the rule already asks for a change to the Service.
 func (c *cluster) blamesService(r *Rule, service *manifest.Service) bool {
 	isService := func(related finding.Related) bool { return related.Place == service.Place }
-	blames := func(f *draft) bool { return f.rule == r && slices.ContainsFunc(f.Related, isService) }
-	return slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.ContainsFunc(n.findings, blames) })
+	return slices.ContainsFunc(faultsOf(c.nodes), func(f *draft) bool {
+		return f.rule == r && slices.ContainsFunc(f.Related, isService)
+	})
 }
 
 // reportBlockedProbe reports a probe that waits for the readiness of its own pod. In a cluster
@@ -77,7 +78,7 @@ func reportQuorumDeadlocks(c *cluster, r *Rule) {
 			_, isVoter := c.voterSource.voter(n.id)
 			return isVoter
 		})
-		if reported := reportDependencyDeadlock(r, voters, quorumSize); reported {
+		if reportDependencyDeadlock(r, voters, quorumSize) {
 			return
 		}
 	}
@@ -189,11 +190,14 @@ func (c *cluster) reportUnpublishedPods(r *Rule, pods []*node, quorumSize int) {
 	// Without an advertised host, a controller uses its fully qualified name, which is in its hosts file.
 	canReachItself := func(a podAddress) bool { return a.route.InOwnHostsFile || a.key == bootstrapKey }
 
-	unpublished := sliceutil.Filter(sliceutil.Map(pods, c.addressOfPod), func(a podAddress) bool {
+	var unpublished []podAddress
+	for _, pod := range pods {
+		a := c.addressOfPod(pod)
 		needsOnlyItself := quorumSize == 1 && canReachItself(a)
-		return a.route.Service != nil && !a.route.Service.PublishesNotReady && !needsOnlyItself
-	})
-
+		if a.route.Service != nil && !a.route.Service.PublishesNotReady && !needsOnlyItself {
+			unpublished = append(unpublished, a)
+		}
+	}
 	if len(unpublished) == 0 {
 		return
 	}

@@ -54,7 +54,7 @@ func checkClusterIDDiffers(c *cluster, r *Rule) {
 	// If a container contradicts its own disk, stop there. The comparison below would only
 	// report the same mistake again.
 	for _, n := range c.nodes {
-		if reported := reportDiskOfOtherCluster(n, r); reported {
+		if reportDiskOfOtherCluster(n, r) {
 			return
 		}
 	}

@@ -341,7 +341,7 @@ func (n *node) listenerPrefixes() []string {
 
 	var prefixes []string
 	for _, listener := range listeners {
-		prefix := listenerPrefix + strings.ToLower(listener) + "."
+		prefix := config.ListenerPrefix(listener)
 		prefixes = append(prefixes, prefix)
 		for _, mechanism := range mechanisms {
 			prefixes = append(prefixes, prefix+strings.ToLower(mechanism)+".")

@@ -234,7 +234,7 @@ func (c *cluster) machineOf(n *node, e config.Endpoint) string {
 
 // checkPortConflict reports nodes that listen on the same port of the same machine.
 func checkPortConflict(c *cluster, r *Rule) {
-	owners := addressOwners{}
+	owners := map[config.HostPort]*node{}
 	for _, n := range c.nodes {
 		reportSharedHostPorts(n, r)
 		if !n.servesClients() && !n.IsSet(listenersKey) {
@@ -246,8 +246,9 @@ func checkPortConflict(c *cluster, r *Rule) {
 				continue
 			}
 
-			owner := owners.claim(address, n)
-			if owner != n {
+			if owner := owners[address]; owner == nil {
+				owners[address] = n
+			} else if owner != n {
 				r.at(n, listenersKey, "port %d on %s is also used by %s", e.Port, address.Host, owner.src.Path).
 					pointAt(listenerEntry(e.Name)).
 					compareWith(owner, listenersKey, "the other node that listens on this port")

@@ -1,8 +1,6 @@
 package validate
 
-import (
-	"github.com/kraftctl/kraftctl/kraft/config"
-)
+import "github.com/kraftctl/kraftctl/kraft/config"
 
 // This file has best-practice rules of the production profile.
 
@@ -73,14 +71,13 @@ func checkUncleanLeaderElection(n *node, r *Rule) {
 
 // checkAutoCreateTopics reports brokers that create topics on first use, explicitly or by default.
 func checkAutoCreateTopics(n *node, r *Rule) {
-	const key = autoCreateKey
-	if !n.servesClients() || !n.Bool(key) {
+	if !n.servesClients() || !n.Bool(autoCreateKey) {
 		return
 	}
 
-	if n.IsSet(key) {
-		r.at(n, key, "%s is true", key)
+	if n.IsSet(autoCreateKey) {
+		r.at(n, autoCreateKey, "%s is true", autoCreateKey)
 	} else {
-		r.at(n, key, "%s defaults to true", key).advise("Add %s=false.", key)
+		r.at(n, autoCreateKey, "%s defaults to true", autoCreateKey).advise("Add %s=false.", autoCreateKey)
 	}
 }

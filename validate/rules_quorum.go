@@ -21,21 +21,14 @@ func (c *cluster) quorumSize() (size int, known bool) {
 		return 0, false
 	}
 
-	ids := map[int32]bool{}
 	if c.voterSource != nil {
-		for _, v := range c.voterSource.voters {
-			ids[v.ID] = true
-		}
-		return len(ids), true
+		return len(c.voterSource.voterIDs()), true
 	}
 
-	for _, n := range c.controllers {
-		if !n.hasID || len(n.bootstrap) == 0 {
-			return 0, false
-		}
-		ids[n.id] = true
+	if slices.ContainsFunc(c.controllers, func(n *node) bool { return !n.hasID || len(n.bootstrap) == 0 }) {
+		return 0, false
 	}
-	return len(ids), !c.partial
+	return len(countIDs(c.controllers)), !c.partial
 }
 
 // quorumKey returns the key with which the node finds the quorum.
@@ -45,7 +38,7 @@ func quorumKey(n *node) string { return n.firstSetKey(votersKey, bootstrapKey) }
 // one voter fewer.
 func checkEvenQuorum(c *cluster, r *Rule) {
 	size, ok := c.quorumSize()
-	if !ok || size == 0 || size%2 != 0 {
+	if !ok || size%2 != 0 {
 		return
 	}
 
@@ -133,7 +126,7 @@ func checkMixedQuorumConfig(c *cluster, r *Rule) {
 
 	forEachDeviating(c.nodes, c.nodes, quorumScheme, isController, func(n, ref *node) {
 		r.at(n, quorumKey(n), "this node uses %s, but other nodes use %s", quorumScheme(n), quorumScheme(ref)).
-			compareWith(ref, quorumKey(ref), "one of the other nodes, for comparison")
+			compareWith(ref, quorumKey(ref), otherNodeLabel)
 	})
 }
 

@@ -16,6 +16,11 @@ import (
 
 // This file has the rules about log directories and disks.
 
+// isDataDirKey reports whether key sets the log directories or the metadata directory.
+func isDataDirKey(key string) bool {
+	return key == logDirsKey || key == logDirKey || key == metadataDirKey
+}
+
 // dataDirsKey returns the key that sets the log directories, or log.dirs if none does.
 func (n *node) dataDirsKey() string {
 	if !n.IsSet(logDirsKey) && n.IsSet(logDirKey) {
@@ -44,7 +49,7 @@ func (n *node) forEachDataDir(visit func(key, dir string)) {
 // the rule to versions without JBOD support.
 func checkJBODUnsupported(n *node, r *Rule) {
 	if n.broker && len(n.LogDirs) > 1 {
-		r.at(n, n.firstSetKey(logDirsKey, logDirKey),
+		r.at(n, n.dataDirsKey(),
 			"Kafka %s does not support JBOD in KRaft mode, but this broker has %d log directories", n.Release,
 			len(n.LogDirs))
 	}
@@ -115,10 +120,12 @@ func reportNestedDir(n *node, r *Rule, key, dir string, logDirs map[string]strin
 	}
 }
 
-// volatileDirs are the directories that the operating system may empty.
-var volatileDirs = []string{"/tmp", "/var/tmp", "/dev/shm"}
+// isVolatile reports whether the operating system may empty dir.
+func isVolatile(dir string) bool {
+	return fsx.Within(dir, "/tmp") || fsx.Within(dir, "/var/tmp") || fsx.Within(dir, "/dev/shm")
+}
 
-// checkLogDirInTmp reports data directories below one of [volatileDirs].
+// checkLogDirInTmp reports data directories that the operating system may empty.
 func checkLogDirInTmp(n *node, r *Rule) {
 	if n.src.Deployment != nil {
 		return // in a container, /tmp lasts as long as any other directory outside a volume
@@ -128,7 +135,7 @@ func checkLogDirInTmp(n *node, r *Rule) {
 	}
 
 	n.forEachDataDir(func(key, dir string) {
-		if !slices.ContainsFunc(volatileDirs, func(volatile string) bool { return fsx.Within(dir, volatile) }) {
+		if !isVolatile(dir) {
 			return
 		}
 		if n.IsSet(key) {

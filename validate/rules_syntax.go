@@ -64,17 +64,11 @@ func describeJoinedText(following []java.Line) (description string, isMistake bo
 		return "the following comment", true
 	}
 	if match := settingLine().FindSubmatch(next); match != nil {
-		if key := string(match[1]); isSetting(key) {
+		if key := string(match[1]); isKafkaKey(key) || release.IsReadOutsideConfigDef(key) {
 			return "the " + key + " line", true
 		}
 	}
 	return "", false
-}
-
-// isSetting reports whether any Kafka version or known plugin reads key.
-func isSetting(key string) bool {
-	_, isKafkaKey := release.ConfigKeyReleases(key)
-	return isKafkaKey || release.IsReadOutsideConfigDef(key)
 }
 
 // checkByteOrderMark reports a byte order mark, which Java reads as part of the first key.
@@ -128,8 +122,7 @@ func checkWindowsPath(n *node, r *Rule) {
 		}
 
 		// Other values have legitimate escapes, so only a drive letter shows that they are paths.
-		isDirectory := line.Key == logDirsKey || line.Key == logDirKey || line.Key == metadataDirKey
-		losesBackslash := drivePath().Match(line.Text) || (isDirectory && singleBackslash().Match(line.Text))
+		losesBackslash := drivePath().Match(line.Text) || (isDataDirKey(line.Key) && singleBackslash().Match(line.Text))
 
 		// The message quotes the value, so secrets are skipped.
 		if losesBackslash && !release.LooksSecret(line.Key) {

@@ -91,16 +91,13 @@ func checkRefusedAtStart(n *node, r *Rule) {
 	// A container whose image tag names no version may run one that still accepts the value.
 	isVersionGuessed := n.src.Deployment != nil && n.src.Release == nil
 	for _, late := range n.LateFailures() {
+		f := r.at(n, late.Key, "%s", late.Headline).
+			evidence("Kafka's error: %s", late.Message).
+			advise("%s", text.Sentence(late.Hint))
 		if late.Stops {
-			r.at(n, late.Key, "%s", late.Headline).
-				evidence("Kafka's error: %s", late.Message).
-				severityIf(late.WorkedBefore && isVersionGuessed, finding.Warning).
-				advise("%s", text.Sentence(late.Hint))
+			f.severityIf(late.WorkedBefore && isVersionGuessed, finding.Warning)
 		} else {
-			r.at(n, late.Key, "%s", late.Headline).
-				evidence("Kafka's error: %s", late.Message).
-				because("The node will start, but clients will not be able to use this listener.").
-				advise("%s", text.Sentence(late.Hint))
+			f.because("The node will start, but clients will not be able to use this listener.")
 		}
 	}
 

@@ -134,7 +134,7 @@ func (s *scanner) scan(name string) *inputFile {
 	if fileFormat != noReader {
 		// Read the file again, because its text and its authority must come from the same
 		// open file.
-		file.text, file.authority, file.err = readFile(s.fsys, nil, name)
+		file.text, file.authority, file.err = readFile(s.fsys, name)
 	}
 	return file
 }
@@ -223,7 +223,11 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 		return
 	}
 
-	file.text, file.authority, file.err = readFile(fsys, stdin, file.name)
+	if file.name == Stdin && stdin != nil {
+		file.text, file.authority, file.err = requireText(fsx.ReadConfigInput(stdin, file.name))
+	} else {
+		file.text, file.authority, file.err = readFile(fsys, file.name)
+	}
 	file.kind = new(filekind.Classifier).Classify(file.name, file.text)
 	file.script = editingScript(file.name, file.text)
 

@@ -129,13 +129,13 @@ func (n *node) variant() string {
 // they define the same node: the same ID with the same roles.
 func splitByVariant(nodes []*node) [][]*node {
 	type identity struct {
-		id                 int32
-		broker, controller bool
+		id    int32
+		roles config.Roles
 	}
 
 	variantOf := map[identity]string{}
 	for _, n := range sliceutil.Filter(nodes, func(n *node) bool { return n.hasID }) {
-		key := identity{id: n.id, broker: n.broker, controller: n.controller}
+		key := identity{id: n.id, roles: n.roles()}
 		variant := n.variant()
 		if other, isTaken := variantOf[key]; isTaken && other != variant {
 			return sliceutil.GroupBy(nodes, (*node).variant)

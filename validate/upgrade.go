@@ -32,7 +32,7 @@ func reportChangedDefaults(nodes []*node, from, to release.Release) {
 	f := defaultChanged.at(n, first.key, "the upgrade from Kafka %s to %s changes %s",
 		from, to, text.Count(len(changes), "default value"))
 	for _, c := range changes {
-		f.evidence("%s changes from %s to %s", c.key, cmp.Or(c.from, "(none)"), cmp.Or(c.to, "(none)"))
+		f.evidence("%s changes from %s to %s", c.key, cmp.Or(c.from, none), cmp.Or(c.to, none))
 	}
 }
 

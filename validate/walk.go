@@ -26,7 +26,7 @@ func (f *finder) addPath(arg string) error {
 	case arg == "":
 		return errors.New("PATH must not be empty")
 	case statErr == nil && info.IsDir():
-		f.walk(strings.TrimSuffix(arg, "/"), visibleDir)
+		f.walk(strings.TrimSuffix(arg, "/"), f.addNamed) // an unreadable directory fails the run
 	case statErr == nil:
 		f.addNamed(arg, nil)
 	case strings.ContainsAny(arg, globChars):
@@ -109,26 +109,13 @@ func literalDir(fsys fsx.Reader, name string) string {
 	return dir
 }
 
-// visibility tells whether a directory is hidden, by its own name or by that of a parent.
-type visibility int
-
-const (
-	visibleDir visibility = iota
-	hiddenDir
-)
-
 // walk adds the files below a directory. Like grep -r, it follows symbolic links to files,
-// but not to directories, which could form a cycle.
-func (f *finder) walk(dir string, dirVisibility visibility) {
+// but not to directories, which could form a cycle. It calls onError for each directory that
+// cannot be read, except for hidden ones and those below them.
+func (f *finder) walk(dir string, onError func(dir string, err error)) {
 	entries, err := f.fsys.ReadDir(dir)
-	if err != nil && dirVisibility == hiddenDir {
-		// Private directories such as .ssh are common, and must not fail the run.
-		f.unchecked = append(f.unchecked, uncheckedFile(dir, filekind.Unreadable, withoutPath(err).Error()))
-		return
-	}
-
 	if err != nil {
-		f.addNamed(dir, err) // an unreadable named path fails the run
+		onError(dir, err)
 		return
 	}
 
@@ -138,9 +125,12 @@ func (f *finder) walk(dir string, dirVisibility visibility) {
 		case entry.IsDir() && holdsCopies(entry.Name()):
 			continue
 		case entry.IsDir() && strings.HasPrefix(entry.Name(), "."):
-			f.walk(name, hiddenDir)
+			// Private directories such as .ssh are common, and must not fail the run.
+			f.walk(name, func(dir string, err error) {
+				f.unchecked = append(f.unchecked, uncheckedFile(dir, filekind.Unreadable, withoutPath(err).Error()))
+			})
 		case entry.IsDir():
-			f.walk(name, dirVisibility)
+			f.walk(name, onError)
 		case filekind.ByName(name) != nil:
 			f.candidates = append(f.candidates, name)
 		}
