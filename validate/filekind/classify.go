@@ -182,7 +182,7 @@ func classifyYAML(name string, lower []byte) *Kind {
 	}
 
 	isTemplate := contains(lower, "{{") || contains(lower, "{%")
-	if contains(lower, "kind:") && definesOperatorResource(lower) {
+	if definesOperatorResource(lower) {
 		if isTemplate {
 			return Template
 		}
@@ -249,8 +249,10 @@ func hasSpecKey(lines [][]byte, depth int) bool {
 		case len(key) == 0 || key[0] == '#' || key[0] == '{': // a template's directive has any depth
 		case ownDepth < depth:
 			return false
-		case ownDepth == depth && (bytes.HasPrefix(key, []byte("spec:")) || bytes.HasPrefix(key, []byte("kind:"))):
-			return key[0] == 's' // another kind belongs to the next item of a list
+		case ownDepth == depth && bytes.HasPrefix(key, []byte("kind:")):
+			return false // another kind belongs to the next item of a list
+		case ownDepth == depth && bytes.HasPrefix(key, []byte("spec:")):
+			return true
 		}
 	}
 	return false
