@@ -68,35 +68,31 @@ func ParseKustomization(data []byte) (Kustomization, error) {
 		if value == nil || isEmptyList {
 			continue
 		}
-		k.addChanges(foldCase(field), value)
+
+		field = foldCase(field)
+		k.addChanges(field, value)
 		k.addReferences(field, value)
-		if changesResources(foldCase(field)) {
+		if changesResources(field) {
 			k.changesResources = true
 		}
 	}
 	return k, nil
 }
 
-// changesResources reports whether a field does more than describe the kustomization, or
-// list and label resources. The name of the field must be case-folded.
+// changesResources reports whether a case-folded field does more than list and label resources,
+// or set metadata and output options.
 func changesResources(field string) bool {
-	return !isDescriptive(field) && !slices.Contains([]string{"kind", "resources", "bases"}, field)
-}
-
-// isDescriptive reports whether a case-folded field only sets metadata or output options.
-func isDescriptive(field string) bool {
 	switch field {
-	case "apiversion", "metadata", "namespace", "labels", "commonlabels", "commonannotations", "sortoptions",
-		"buildmetadata", "generatoroptions":
-		return true
+	case "kind", "resources", "bases", "apiversion", "metadata", "namespace", "labels", "commonlabels",
+		"commonannotations", "sortoptions", "buildmetadata", "generatoroptions":
+		return false
 	}
-	return false
+	return true
 }
 
-// addReferences records the files, directories and charts that a field refers to. The
-// name of the field is as written in the file.
+// addReferences records the files, directories and charts that a case-folded field refers to.
 func (k *Kustomization) addReferences(field string, value any) {
-	switch foldCase(field) {
+	switch field {
 	case "kind":
 		k.isComponent = value == "Component"
 	case "resources", "bases":
