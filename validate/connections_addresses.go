@@ -200,7 +200,8 @@ func (t *topology) findLoopbackAddresses(ch channel) []mismatch {
 			// A listener for local tools binds to loopback. This one probably expects a forwarded port.
 			first := ch.servers[0]
 			isShared := s.name() != first.name() && s.advertised == first.advertised && isPort(s.advertised.Port)
-			if isShared && !t.isLocal && !isLoopback(s.bound.Host) && s.node.isPropertiesFile() {
+			isInPropertiesFile := s.node != nil && s.node.isPropertiesFile()
+			if isShared && !t.isLocal && !isLoopback(s.bound.Host) && isInPropertiesFile {
 				isSuspect = true
 				m.why = "Several brokers advertise this address, so a client can reach at most one of them."
 				m.fix = "Give each broker a unique address in advertised.listeners."

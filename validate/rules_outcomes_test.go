@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -134,5 +135,19 @@ func TestFileThatScriptEdits(t *testing.T) {
 			test.name:             test.script,
 		}
 		mustHaveSeverity(t, files, "controller-not-a-voter", test.want)
+	}
+}
+
+// TestRegisteredLocalListener covers brokers that each have a listener for the tools on their host.
+func TestRegisteredLocalListener(t *testing.T) {
+	metadata := &image.Image{Brokers: map[int32]*image.Broker{}}
+	for id, host := range map[int32]string{1: "b1", 2: "b2"} {
+		metadata.Brokers[id] = &image.Broker{ID: id, Endpoints: []image.Endpoint{
+			{Name: "INTERNAL", Host: host, Port: 9092},
+			{Name: "LOCAL", Host: "localhost", Port: 9094},
+		}}
+	}
+	if faults := validate.CompareEndpoints(metadata, "INTERNAL"); len(faults) > 0 {
+		t.Errorf("CompareEndpoints = %v, want no faults", faults)
 	}
 }
