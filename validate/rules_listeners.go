@@ -246,6 +246,11 @@ func checkPortConflict(c *cluster, r *Rule) {
 				continue
 			}
 
+			// A local cluster can give each node its own loopback address, with the same ports.
+			if isIP(e.Host) && isLoopback(e.Host) && e.Host != "127.0.0.1" {
+				address.Host = e.Host
+			}
+
 			if owner := owners[address]; owner == nil {
 				owners[address] = n
 			} else if owner != n {

@@ -151,3 +151,18 @@ func TestRegisteredLocalListener(t *testing.T) {
 		t.Errorf("CompareEndpoints = %v, want no faults", faults)
 	}
 }
+
+func TestPortConflictOnLoopback(t *testing.T) {
+	const local = broker + "controller.quorum.voters=1@127.0.0.1:9093\nlisteners=PLAINTEXT://"
+	tests := map[[2]string]string{
+		{"127.0.0.1", "127.0.0.2"}: "",
+		{"127.0.0.2", "127.0.0.2"}: "error",
+		{"127.0.0.1", "localhost"}: "error",
+	}
+	for hosts, want := range tests {
+		mustHaveSeverity(t, memoryFS{
+			"a.properties": local + hosts[0] + ":9092\n",
+			"b.properties": local + hosts[1] + ":9092\nnode.id=12\n",
+		}, "port-conflict", want)
+	}
+}
