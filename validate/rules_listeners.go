@@ -55,8 +55,10 @@ func checkIPv6Unbracketed(n *node, r *Rule) {
 				address = withoutID
 			}
 
+			// A mistyped separator also leaves several colons, as in PLAINTEXT:host:9092.
 			hostPort := afterLast(address, '/') // without NAME://
-			isIPv6 := strings.Count(hostPort, ":") > 1
+			parsed, _ := parseHostPort(hostPort)
+			isIPv6 := strings.Count(hostPort, ":") > 1 && (isIP(parsed.Host) || isIP(hostPort))
 			if isIPv6 && !strings.HasPrefix(hostPort, "[") {
 				r.at(n, key, "IPv6 address %s in %s has no brackets", address, key).
 					advise("Write the address in %s as [address]:port.", key).

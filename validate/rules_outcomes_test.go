@@ -166,3 +166,16 @@ func TestPortConflictOnLoopback(t *testing.T) {
 		}, "port-conflict", want)
 	}
 }
+
+func TestUnbracketedIPv6(t *testing.T) {
+	tests := map[string]string{
+		"listeners=PLAINTEXT://fd00::1:9092":           "warning",
+		"listeners=PLAINTEXT://fd00::1":                "warning",
+		"listeners=PLAINTEXT://[fd00::1]:9092":         "",
+		"listeners=PLAINTEXT:0.0.0.0:9092":             "",
+		"controller.quorum.voters=1@c1:9093;2@c2:9093": "",
+	}
+	for line, want := range tests {
+		mustHaveSeverity(t, memoryFS{"server.properties": broker + line}, "ipv6-unbracketed", want)
+	}
+}
