@@ -179,3 +179,10 @@ func TestUnbracketedIPv6(t *testing.T) {
 		mustHaveSeverity(t, memoryFS{"server.properties": broker + line}, "ipv6-unbracketed", want)
 	}
 }
+
+func TestOverlapWithEitherLogDirKey(t *testing.T) {
+	for _, key := range []string{"log.dirs", "log.dir"} {
+		text := strings.Replace(combined, "log.dirs", key, 1) + "metadata.log.dir=/data/metadata\n"
+		mustHaveSeverity(t, memoryFS{"server.properties": text}, "log-dir-overlap", "error")
+	}
+}

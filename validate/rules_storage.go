@@ -58,18 +58,19 @@ func checkJBODUnsupported(n *node, r *Rule) {
 // checkLogDirOverlap reports log directories that are listed twice or nested in each other.
 func checkLogDirOverlap(n *node, r *Rule) {
 	reportImageDirs(n, r)
-	if !n.IsSet(logDirsKey) {
+	key := n.dataDirsKey()
+	if !n.IsSet(key) {
 		return
 	}
 
-	dirs := n.list(logDirsKey)
+	dirs := n.list(key)
 	asWritten := map[string]string{} // by cleaned path
 	for _, dir := range dirs {
 		clean := path.Clean(dir)
 		if earlier, isDuplicate := asWritten[clean]; isDuplicate {
 			// Kafka 4.2 and later tolerate entries that are spelled identically.
 			isTolerated := earlier == dir && n.Release >= release.V4_2
-			r.at(n, logDirsKey, "log.dirs lists the same directory twice (%s and %s)", earlier, dir).
+			r.at(n, key, "%s lists the same directory twice (%s and %s)", key, earlier, dir).
 				pointAt(exactEntry(dir)).
 				severityIf(isTolerated, finding.Warning)
 		}
@@ -77,7 +78,7 @@ func checkLogDirOverlap(n *node, r *Rule) {
 	}
 
 	for _, dir := range dirs {
-		reportNestedDir(n, r, logDirsKey, dir, asWritten)
+		reportNestedDir(n, r, key, dir, asWritten)
 	}
 
 	if !n.onlyController() {
