@@ -140,6 +140,12 @@ func (n *node) hosts() []string {
 	return sortedSet(hosts)
 }
 
+// listsSeveralControllers reports whether the voters or the bootstrap servers have several
+// entries. A node may list the same controller in both.
+func (n *node) listsSeveralControllers() bool {
+	return len(n.Voters) > 1 || len(n.BootstrapServers) > 1
+}
+
 // forEachQuorumAddress calls visit for each voter and bootstrap server, with the key that lists it.
 func (n *node) forEachQuorumAddress(visit func(key string, address config.HostPort)) {
 	for _, v := range n.voters {

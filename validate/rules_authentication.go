@@ -278,8 +278,7 @@ func (n *node) enablesMechanism(listener, mechanism string) bool {
 func checkSCRAMBetweenControllers(n *node, r *Rule) {
 	mechanism := n.text(controllerMechanismKey)
 	usesSCRAM := n.usesSASL(n.controllerName()) && strings.HasPrefix(mechanism, "SCRAM-")
-	hasOtherControllers := len(n.Voters)+len(n.BootstrapServers) > 1
-	if n.controller && hasOtherControllers && usesSCRAM {
+	if n.controller && n.listsSeveralControllers() && usesSCRAM {
 		r.at(n, controllerMechanismKey,
 			"no leader can be elected because the controllers authenticate to each other with %s",
 			mechanism)

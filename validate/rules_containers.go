@@ -280,7 +280,7 @@ func checkDataInPod(c *cluster, r *Rule) {
 func isDataNotOnVolume(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
 
 // reportEphemeralDir records and returns the finding for a directory that is deleted with its
-// pod or container. The finding is informational unless the node lists several voters.
+// pod or container. The finding is informational unless the node lists several controllers.
 func reportEphemeralDir(n *node, r *Rule, key, dir string) *draft {
 	place := n.src.Container.Storage[dir].Place
 	message := key + " directory " + dir + " is on an emptyDir, which is deleted with the pod"
@@ -293,7 +293,7 @@ func reportEphemeralDir(n *node, r *Rule, key, dir string) *draft {
 	if n.controller {
 		why += " If that happens to a majority of the controllers, the cluster metadata can be lost."
 	}
-	return r.add(n, key, place, message).severityIf(len(n.voters) < 2, finding.Info).because(why)
+	return r.add(n, key, place, message).severityIf(!n.listsSeveralControllers(), finding.Info).because(why)
 }
 
 // isEphemeral reports whether dir is known to be deleted with the node's container or pod.

@@ -186,3 +186,22 @@ func TestOverlapWithEitherLogDirKey(t *testing.T) {
 		mustHaveSeverity(t, memoryFS{"server.properties": text}, "log-dir-overlap", "error")
 	}
 }
+
+func TestSCRAMNeedsSeveralControllers(t *testing.T) {
+	const scram = combined + "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT\n" +
+		"sasl.mechanism.controller.protocol=SCRAM-SHA-256\n" +
+		"controller.quorum.bootstrap.servers="
+	for servers, want := range map[string]string{"c1:9093": "", "c1:9093,c2:9093": "error"} {
+		mustHaveSeverity(t, memoryFS{"server.properties": scram + servers}, "scram-between-controllers", want)
+	}
+}
+
+func TestDataInPodWithEitherQuorum(t *testing.T) {
+	rule, _ := validate.Lookup("data-in-pod")
+	static := filesOf(rule.Bad)[0].Text
+	dynamic := strings.NewReplacer("QUORUM_VOTERS", "QUORUM_BOOTSTRAP_SERVERS", "0@", "", "1@", "", "2@", "").
+		Replace(static)
+	for _, text := range []string{static, dynamic} {
+		mustHaveSeverity(t, memoryFS{"kafka.yaml": text}, rule.Slug, "warning")
+	}
+}
