@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -34,13 +33,10 @@ func checkMigrationInconsistent(c *cluster, r *Rule) {
 
 // migrationEnsemble returns the ZooKeeper servers and chroot of a migrating node as a [trait].
 func migrationEnsemble(n *node) string {
-	connect := n.text(zookeeperKey)
-	if !n.migrating || connect == "" {
+	if !n.migrating {
 		return ""
 	}
-
-	servers, chroot, _ := strings.Cut(connect, "/")
-	return asSet(java.List(strings.ToLower(servers), ",")) + "/" + strings.Trim(chroot, "/")
+	return asSet(n.ensemble())
 }
 
 // checkMigrationZooKeeperDiffers reports migrating nodes that connect to another ZooKeeper

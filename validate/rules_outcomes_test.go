@@ -205,3 +205,18 @@ func TestDataInPodWithEitherQuorum(t *testing.T) {
 		mustHaveSeverity(t, memoryFS{"kafka.yaml": text}, rule.Slug, "warning")
 	}
 }
+
+func TestSpellingsOfZooKeeperConnect(t *testing.T) {
+	const migrating = "zookeeper.metadata.migration.enable=true\nzookeeper.connect="
+	tests := map[string]bool{"ZK2, zk1/kafka/": false, "zk1,zk2": true, "zk1:2182,zk2/kafka": true}
+	for connect, want := range tests {
+		files := []exampleFile{
+			{Name: "a.properties", Text: controller + migrating + "zk1:2181,zk2:2181/kafka"},
+			{Name: "b.properties", Text: controller + "node.id=2\n" + migrating + connect},
+		}
+		report := checkFiles(t, files, validate.Options{Release: release.V3_9, OneCluster: true})
+		if got := hasFinding(report, "migration-zookeeper-differs"); got != want {
+			t.Errorf("zookeeper.connect=%s is reported = %t, want %t", connect, got, want)
+		}
+	}
+}

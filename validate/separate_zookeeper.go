@@ -17,24 +17,32 @@ import (
 
 const defaultZooKeeperPort = 2181
 
-// ensemble returns the ZooKeeper servers of a node, each followed by the chroot, as in
-// "zk1:2181/kafka". It returns nil if zookeeper.connect is not set or not known.
+// ensemble returns the [ZooKeeperServers] of a node, or nil if zookeeper.connect is not set or
+// not known.
 func (n *node) ensemble() []string {
 	connect, _ := n.ExplicitValue(zookeeperKey)
 	if connect == "" || n.isUnknown(zookeeperKey) {
 		return nil
 	}
+	return ZooKeeperServers(intendedValue(connect))
+}
 
-	servers, chroot, _ := strings.Cut(intendedValue(connect), "/")
+// ZooKeeperServers returns the distinct servers in a value of zookeeper.connect, sorted and in a
+// comparable form. Each has its port and the chroot, as in "zk1:2181/kafka".
+func ZooKeeperServers(connect string) []string {
+	servers, chroot, _ := strings.Cut(connect, "/")
 	var addresses []string
 	for server := range strings.SplitSeq(servers, ",") {
+		if strings.TrimSpace(server) == "" {
+			continue
+		}
 		address, hasPort := parseHostPort(server)
 		if !hasPort {
 			address = config.HostPort{Host: canonicalHost(strings.TrimSpace(server)), Port: defaultZooKeeperPort}
 		}
 		addresses = append(addresses, address.String()+"/"+strings.Trim(chroot, "/ "))
 	}
-	return addresses
+	return sortedSet(addresses)
 }
 
 // splitByEnsemble makes a cluster of the ZooKeeper brokers of each ensemble and chroot. A broker

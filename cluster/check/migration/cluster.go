@@ -2,7 +2,6 @@ package migration
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
@@ -184,10 +183,10 @@ func checkZooKeeperConnect(p *check.Pass, s *zkmigration.State) {
 	}
 
 	first := configs[0]
-	expected := normalizeConnect(first.Value(zkmigration.ConnectKey))
+	expected := validate.ZooKeeperServers(first.Value(zkmigration.ConnectKey))
 
 	for _, c := range configs[1:] {
-		if normalizeConnect(c.Value(zkmigration.ConnectKey)) != expected {
+		if !slices.Equal(validate.ZooKeeperServers(c.Value(zkmigration.ConnectKey)), expected) {
 			f := validate.MigrationZooKeeperDiffers.Finding(c.PlaceOf(zkmigration.ConnectKey),
 				"zookeeper.connect differs from the value in %s", first.PlaceOf(zkmigration.ConnectKey))
 			f.Fix = finding.Advice(
@@ -195,15 +194,6 @@ func checkZooKeeperConnect(p *check.Pass, s *zkmigration.State) {
 			reportForNode(p, c.ID, f)
 		}
 	}
-}
-
-// normalizeConnect sorts and deduplicates the servers in a value of zookeeper.connect.
-// For example, "b:2181, a:2181/kafka" becomes "a:2181,b:2181/kafka".
-func normalizeConnect(connect string) string {
-	serverList, chroot, _ := strings.Cut(connect, "/")
-	servers := sliceutil.Map(strings.Split(serverList, ","), strings.TrimSpace)
-	slices.Sort(servers)
-	return strings.Join(slices.Compact(servers), ",") + "/" + chroot
 }
 
 // checkUnfinishedTransfer reports a metadata copy whose transaction is still open.
