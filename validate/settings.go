@@ -63,14 +63,15 @@ type Ignore struct {
 // matches reports whether i applies to file. The pattern may match the whole path, or any
 // suffix that starts after a slash.
 func (i Ignore) matches(file string) bool {
-	if i.Path == "" {
+	pattern := strings.TrimPrefix(i.Path, "./")
+	if pattern == "" {
 		return true
 	}
 
-	dirPrefix := strings.TrimSuffix(i.Path, "/") + "/"
+	dirPrefix := strings.TrimSuffix(pattern, "/") + "/"
 	suffix := file
 	for suffix != "" {
-		matched, _ := path.Match(i.Path, suffix) // a malformed pattern matches nothing
+		matched, _ := path.Match(pattern, suffix) // a malformed pattern matches nothing
 		if matched || strings.HasPrefix(suffix, dirPrefix) {
 			return true
 		}

@@ -151,6 +151,7 @@ func TestIgnoredPaths(t *testing.T) {
 	wantIgnored := map[string]bool{
 		"":                 true,
 		"dev/*":            true,
+		"./dev/*":          true,
 		"dev":              true,
 		"dev/":             true,
 		"a.properties":     true,
