@@ -5,6 +5,7 @@ package validate_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -140,5 +141,26 @@ func TestReadMetasOnDiskSkipsFoundFiles(t *testing.T) {
 	maxStats := 2 * len(nodes) // one for each found file, and one for each log directory
 	if disk.stats > maxStats {
 		t.Errorf("ReadMetasOnDisk called Stat %d times, want at most %d", disk.stats, maxStats)
+	}
+}
+
+// emptyDirs records the directories that are listed, and finds nothing in them.
+type emptyDirs struct {
+	fsx.OS
+	listed []string
+}
+
+func (e *emptyDirs) ReadDir(name string) ([]os.DirEntry, error) {
+	e.listed = append(e.listed, name)
+	return nil, nil
+}
+
+func TestFindInRootDirectory(t *testing.T) {
+	fsys := &emptyDirs{}
+	if _, err := validate.Find(fsys, nil, nil, []string{"/"}); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(fsys.listed, []string{"/"}) {
+		t.Errorf("Find(/) listed %q, want only /", fsys.listed)
 	}
 }

@@ -26,7 +26,7 @@ func (f *finder) addPath(arg string) error {
 	case arg == "":
 		return errors.New("PATH must not be empty")
 	case statErr == nil && info.IsDir():
-		f.walk(strings.TrimSuffix(arg, "/"), f.addNamed) // an unreadable directory fails the run
+		f.walk(arg, f.addNamed) // an unreadable directory fails the run
 	case statErr == nil:
 		f.addNamed(arg, nil)
 	case strings.ContainsAny(arg, globChars):
