@@ -32,7 +32,7 @@ func (a *Assessment) ExplainStart() []string {
 	var paragraphs []string
 	byVoter := a.voterCopies()
 	for _, id := range a.Start {
-		if c := byVoter[id]; c != nil && c.SnapshotFault == nil && c.newestCorruptSnapshot().Offset > 0 {
+		if c := byVoter[id]; c.SnapshotFault == nil && c.newestCorruptSnapshot().Offset > 0 {
 			paragraphs = append(paragraphs, fmt.Sprintf(
 				"Kafka will fail to start on %s, because snapshot %s is corrupt.",
 				c.Title(), c.Log.Path(c.newestCorruptSnapshot().Base)))
@@ -148,20 +148,15 @@ func (a *Assessment) CorruptSnapshotAdvice() []finding.Fix {
 	var fixes []finding.Fix
 	byVoter := a.voterCopies()
 	for _, id := range a.Start {
-		switch c := byVoter[id]; {
-		case c == nil:
-		case c.SnapshotFault != nil && c.SnapshotFault.IsRedundant:
-			fixes = append(fixes, c.moveSnapshotsFix("contradictory", c.SnapshotFault.Snapshots, true))
+		c := byVoter[id]
+		switch fault := c.SnapshotFault; {
+		case fault != nil && fault.IsRedundant:
+			fixes = append(fixes, c.moveSnapshotsFix("contradictory", fault.Snapshots, fault.IsRedundant))
 		case c.newestCorruptSnapshot().Offset > 0:
-			fixes = append(fixes, c.moveCorruptSnapshotsFix())
+			fixes = append(fixes, c.moveSnapshotsFix("corrupt", c.corruptSnapshotNames(), c.coversCorruptSnapshots()))
 		}
 	}
 	return fixes
-}
-
-// moveCorruptSnapshotsFix returns the advice to move c.corruptSnapshots, which must not be empty.
-func (c *Copy) moveCorruptSnapshotsFix() finding.Fix {
-	return c.moveSnapshotsFix("corrupt", c.corruptSnapshotNames(), c.coversCorruptSnapshots())
 }
 
 // RedundantSnapshots returns the file names of the corrupt snapshots that a node would try to load,

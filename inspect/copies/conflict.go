@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -40,7 +39,7 @@ func (a *Assessment) findConflict() *Conflict {
 		return nil
 	}
 
-	proofs := slices.Concat(sliceutil.Map(rollbacks, asSentence), a.describeContradictions(rivals))
+	proofs := slices.Concat(sliceutil.Map(rollbacks, text.Sentence), a.describeContradictions(rivals))
 	if len(proofs) == 0 {
 		return nil // logs also diverge harmlessly, if a former leader has uncommitted records
 	}
@@ -68,11 +67,6 @@ func (a *Assessment) rivalHistories(wasRolledBack bool) []*Copy {
 		// counts as a rival even without a proven divergence.
 		return c == best || wasRolledBack || a.agree(best, c).Diverged
 	})
-}
-
-// asSentence capitalizes message, which must start with an ASCII letter, and adds a period.
-func asSentence(message string) string {
-	return strings.ToUpper(message[:1]) + message[1:] + "."
 }
 
 // describeContradictions returns a sentence for each pair of rivals that cannot come from

@@ -187,9 +187,5 @@ func newProgressProof(rec metadata.Record, offset int64, epoch int32) (progressP
 
 // voterIDs returns the IDs of voters in ascending order.
 func voterIDs(voters []metadata.LeaderChangeVoter) []int32 {
-	var ids []int32
-	for _, v := range voters {
-		ids = append(ids, v.VoterId)
-	}
-	return sortedSet(ids)
+	return sortedSet(sliceutil.Map(voters, func(v metadata.LeaderChangeVoter) int32 { return v.VoterId }))
 }

@@ -141,17 +141,11 @@ func (a *Assessment) StartDependsOnUnread() bool {
 // known to be equally recent. Whichever of them wins then has every committed record,
 // regardless of which other nodes vote.
 func (a *Assessment) StartLogsAreEqual() bool {
-	if len(a.Start) == 0 {
-		return false
-	}
-
 	byVoter := a.voterCopies()
-	first := byVoter[a.Start[0]]
 	for _, id := range a.Start {
-		c := byVoter[id]
-		if c == nil || CompareRecency(c, first) != 0 {
+		if CompareRecency(byVoter[id], byVoter[a.Start[0]]) != 0 {
 			return false
 		}
 	}
-	return true
+	return len(a.Start) > 0
 }

@@ -206,51 +206,33 @@ func (a *Assessment) describeEpochWithoutRecords() string {
 	}
 
 	// Prefer the node that knows most about the epoch.
-	witnesses := a.witnessesOf(epoch)
-	switch {
-	case witnesses.knowsLeader != nil:
-		c := witnesses.knowsLeader
-		return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
-			"records from that epoch. %s", c.Title(), epoch, c.Quorum.LeaderID, consequence)
-	case witnesses.candidate != nil:
-		return fmt.Sprintf("No provided log contains records from epoch %d, in which %s was a candidate "+
-			"for leader. An epoch without records does not by itself indicate data loss. Before Kafka 4.0, a node "+
-			"that cannot win an election starts a new epoch about once per second.",
-			epoch, witnesses.candidate.Title())
-	case witnesses.bystander != nil:
-		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
-			"the leader was. %s", epoch, witnesses.bystander.Title(), consequence)
-	default:
-		return ""
-	}
-}
-
-// epochWitnesses holds one copy for each role that a quorum-state file can show in an
-// epoch. A field is nil if no node had that role.
-type epochWitnesses struct {
-	knowsLeader *Copy // the node learned who the leader was
-	candidate   *Copy // the node voted for itself
-	bystander   *Copy // the node only reached the epoch
-}
-
-// witnessesOf classifies the copies whose quorum-state file is in the given epoch. It stops
-// at the first node that knows the leader, because the other roles add nothing then.
-func (a *Assessment) witnessesOf(epoch int32) epochWitnesses {
-	var witnesses epochWitnesses
+	var candidate, bystander *Copy
 	for _, c := range a.Ranked {
 		if c.Quorum == nil || c.Quorum.LeaderEpoch != epoch {
 			continue
 		}
 		switch {
 		case c.Quorum.LeaderID >= 0:
-			return epochWitnesses{knowsLeader: c}
+			return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
+				"records from that epoch. %s", c.Title(), epoch, c.Quorum.LeaderID, consequence)
 		case c.hasNodeID() && c.Quorum.VotedID == c.NodeID:
-			witnesses.candidate = c
-		case witnesses.bystander == nil:
-			witnesses.bystander = c
+			candidate = c
+		case bystander == nil:
+			bystander = c
 		}
 	}
-	return witnesses
+
+	switch {
+	case candidate != nil:
+		return fmt.Sprintf("No provided log contains records from epoch %d, in which %s was a candidate "+
+			"for leader. An epoch without records does not by itself indicate data loss. Before Kafka 4.0, a node "+
+			"that cannot win an election starts a new epoch about once per second.", epoch, candidate.Title())
+	case bystander != nil:
+		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
+			"the leader was. %s", epoch, bystander.Title(), consequence)
+	default:
+		return ""
+	}
 }
 
 // FormatOffsets formats the offsets from start up to end (exclusive), for example as "0-41".

@@ -197,11 +197,11 @@ func (h topicHistory) addFile(log *metalog.Log, name metalog.Name) (err error) {
 	defer func() { err = errors.Join(err, file.Close()) }()
 
 	for r, readErr := range file.Records(0) {
-		if err := ignoreDamage(readErr); err != nil {
-			return err
+		if isDamageOrUnknown(readErr) {
+			continue
 		}
 		if readErr != nil {
-			continue
+			return readErr
 		}
 		switch r := r.Record.(type) {
 		case *metadata.TopicRecord:

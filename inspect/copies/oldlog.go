@@ -1,8 +1,8 @@
-package copies
-
 // This file names the metadata logs that are kept after they have been replaced. An old log
 // may be the last copy, so it stays in its log directory, where a rename is atomic and the
 // storage is persistent.
+
+package copies
 
 import (
 	"path/filepath"

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -26,7 +27,7 @@ type Recency struct {
 // Compare returns a positive number if r is more recent than other, a negative number if it
 // is older, and zero otherwise.
 func (r Recency) Compare(other Recency) int {
-	return cmp.Or(compareBools(r.IsUsable, other.IsUsable), r.End.Compare(other.End))
+	return cmp.Or(sliceutil.CompareTrueFirst(other.IsUsable, r.IsUsable), r.End.Compare(other.End))
 }
 
 func (c *Copy) recency() Recency {
@@ -43,10 +44,10 @@ func (a *Assessment) rank() {
 	slices.SortFunc(a.Ranked, func(x, y *Copy) int {
 		return cmp.Or(
 			CompareRecency(y, x),
-			compareBools(x.isDamagedOrTruncated(), y.isDamagedOrTruncated()),
-			compareBools(x.SnapshotFault != nil, y.SnapshotFault != nil),
-			compareBools(!a.isVoter(x.NodeID), !a.isVoter(y.NodeID)),
-			compareBools(a.isDead(x.NodeID), a.isDead(y.NodeID)),
+			sliceutil.CompareTrueFirst(!x.isDamagedOrTruncated(), !y.isDamagedOrTruncated()),
+			sliceutil.CompareTrueFirst(x.SnapshotFault == nil, y.SnapshotFault == nil),
+			sliceutil.CompareTrueFirst(a.isVoter(x.NodeID), a.isVoter(y.NodeID)),
+			sliceutil.CompareTrueFirst(!a.isDead(x.NodeID), !a.isDead(y.NodeID)),
 			cmp.Compare(x.NodeID, y.NodeID),
 			cmp.Compare(x.Name, y.Name),
 		)
@@ -58,21 +59,10 @@ func (a *Assessment) rank() {
 // the records that exist only in a demoted copy were not committed then.
 func (a *Assessment) demoteUnconfirmed() {
 	// The intact log of a dead voter proves nothing, but is a better choice than a corrupt one.
-	if a.canCommitAlone(slices.DeleteFunc(slices.Clone(a.Missing), a.HasIntactCopyOf), a.Voters) {
+	if a.canCommitAlone(sliceutil.Reject(a.Missing, a.HasIntactCopyOf), a.Voters) {
 		return
 	}
 	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int {
-		return compareBools(x.hasFinding(Unconfirmed), y.hasFinding(Unconfirmed))
+		return sliceutil.CompareTrueFirst(!x.hasFinding(Unconfirmed), !y.hasFinding(Unconfirmed))
 	})
-}
-
-// compareBools orders false before true.
-func compareBools(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
 }

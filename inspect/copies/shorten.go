@@ -51,10 +51,7 @@ func (c *Copy) SinceSnapshot() (*Copy, error) {
 		if ignoreDamage(err) != nil {
 			return nil, err
 		}
-		isInPiece := func(p Piece) bool {
-			return p.Segment == batch.File.Name && p.From <= batch.Position && batch.Position < p.To
-		}
-		if err == nil && slices.ContainsFunc(c.Pieces, isInPiece) {
+		if err == nil && c.isInValidPart(&batch) {
 			shorter.appendPiece(&batch)
 		}
 	}

@@ -13,16 +13,13 @@ import (
 // selectVoters sets Voters, HasDynamicQuorum, Majority and Surviving from the best copy
 // that lists any voters. It prefers copies whose epochs are confirmed.
 func (a *Assessment) selectVoters() {
-	listsVoters := func(c *Copy) bool { return len(c.Voters) > 0 }
-	source, found := sliceutil.Find(a.Ranked, func(c *Copy) bool {
-		return listsVoters(c) && !c.hasFinding(Unconfirmed)
-	})
-	if !found {
-		source, found = sliceutil.Find(a.Ranked, listsVoters)
-	}
-
+	listing := sliceutil.Filter(a.Ranked, func(c *Copy) bool { return len(c.Voters) > 0 })
 	a.Voters = []int32{}
-	if found {
+	if len(listing) > 0 {
+		source, found := sliceutil.Find(listing, func(c *Copy) bool { return !c.hasFinding(Unconfirmed) })
+		if !found {
+			source = listing[0]
+		}
 		a.Voters = sortedSet(source.Voters)
 		a.HasDynamicQuorum = source.HasDynamicQuorum
 	}
