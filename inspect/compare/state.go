@@ -29,9 +29,6 @@ type StateDifference struct {
 	Changed int `json:"changedCount"`
 	// Changes lists the first changes that lead from the reference to the copy.
 	Changes []tree.Change `json:"changes"`
-
-	// unknown lists the records that either state lacks. If there are any, nothing was compared.
-	unknown metalog.Extensions
 }
 
 // maxChanges limits the length of [StateDifference.Changes].
@@ -92,23 +89,36 @@ func (r *Report) copiesWithDifferentEnd(all []*copies.Copy, ref *copies.Copy) []
 }
 
 // compareStatesAt returns an entry for each of others whose state before offset differs
-// from that of ref. It adds the records that prevent a comparison to r.Skipped.
+// from that of ref. It adds the records that prevent a comparison to r.Skipped, and omits
+// the states that are unknown because a log begins later.
 func (r *Report) compareStatesAt(
 	offset int64, others []*copies.Copy, ref *copies.Copy, showSecrets bool,
 ) (map[*copies.Copy]StateDifference, error) {
 	differences := map[*copies.Copy]StateDifference{}
 	refState := lazyState(ref, offset)
 	for _, c := range others {
-		difference, err := compareState(c, refState, offset, showSecrets)
+		state, err := loadState(c, offset)
 		if err != nil {
 			return nil, err
 		}
-		if difference == nil {
+		if state == nil {
 			continue
 		}
-		r.Skipped.Include(difference.unknown)
+		expected, err := refState()
+		if err != nil || expected == nil {
+			return nil, err
+		}
+		if expected.IsIncomplete() || state.IsIncomplete() {
+			r.Skipped.Include(slices.Concat(expected.Extensions.Records(), state.Extensions.Records()))
+			continue
+		}
+
+		difference := StateDifference{Copy: c.Name, SameOffset: offset != image.End, Offset: min(offset, c.End)}
+		for change := range tree.Changes(expected, state) {
+			difference.add(change, showSecrets)
+		}
 		if len(difference.Changes) > 0 {
-			differences[c] = *difference
+			differences[c] = difference
 		}
 	}
 	return differences, nil
@@ -120,7 +130,8 @@ func (r *Report) compareStatesAt(
 func copiesWithSuspectSnapshot(all []*copies.Copy, ref *copies.Copy, commonEnd int64) ([]*copies.Copy, error) {
 	var snapshotEnd int64
 	for _, c := range all {
-		snapshotEnd = max(snapshotEnd, startingSnapshot(c.Log, commonEnd).Offset)
+		snapshot, _ := c.Log.SnapshotBefore(commonEnd) // the offset is 0 if there is no snapshot
+		snapshotEnd = max(snapshotEnd, snapshot.Offset)
 	}
 
 	var suspects []*copies.Copy
@@ -143,13 +154,19 @@ func copiesWithSuspectSnapshot(all []*copies.Copy, ref *copies.Copy, commonEnd i
 // haveSameState reports whether c and ref certainly have the same state before offset.
 // refState must load the state of ref before offset.
 func haveSameState(c, ref *copies.Copy, refState stateLoader, offset int64) (bool, error) {
-	if haveSameSnapshot(c, ref, offset) {
+	// Comparing the hashes of the snapshots is much cheaper than loading them.
+	own, _ := c.Log.SnapshotBefore(offset)
+	other, _ := ref.Log.SnapshotBefore(offset)
+	hasSameID := own.Offset == other.Offset && own.Epoch == other.Epoch
+	hasSameHash := c.SnapshotHash(own) != 0 && c.SnapshotHash(own) == ref.SnapshotHash(other)
+	replaysFromStart := own.Offset == 0
+	if hasSameID && (replaysFromStart || hasSameHash) {
 		return true, nil
 	}
 
 	// Only one state is loaded, and it is compared with the other copy's log. Prefer to load
 	// that of ref, which is shared, unless c has no snapshot at offset to compare it with.
-	if startingSnapshot(c.Log, offset).Offset < offset {
+	if own.Offset < offset {
 		return stateMatchesLog(lazyState(c, offset), ref.Log, offset)
 	}
 	return stateMatchesLog(refState, c.Log, offset)
@@ -186,34 +203,6 @@ func stateMatchesLog(load stateLoader, log *metalog.Log, offset int64) (bool, er
 	return true, nil
 }
 
-// compareState compares the state of c before offset with the reference's. It returns nil
-// if either state is unknown because its log begins later.
-func compareState(c *copies.Copy, refState stateLoader, offset int64, showSecrets bool) (*StateDifference, error) {
-	copyImage, err := loadState(c, offset)
-	if err != nil || copyImage == nil {
-		return nil, err
-	}
-	refImage, err := refState()
-	if err != nil || refImage == nil {
-		return nil, err
-	}
-
-	d := &StateDifference{
-		Copy:       c.Name,
-		SameOffset: offset != image.End,
-		Offset:     min(offset, c.End),
-		Changes:    []tree.Change{},
-	}
-	if refImage.IsIncomplete() || copyImage.IsIncomplete() {
-		d.unknown = slices.Concat(refImage.Extensions.Records(), copyImage.Extensions.Records())
-		return d, nil
-	}
-	for change := range tree.Changes(refImage, copyImage) {
-		d.add(change, showSecrets)
-	}
-	return d, nil
-}
-
 // add counts change, and lists it unless d already lists maxChanges changes.
 func (d *StateDifference) add(change tree.Change, showSecrets bool) {
 	switch change.Operation {
@@ -230,6 +219,7 @@ func (d *StateDifference) add(change tree.Change, showSecrets bool) {
 }
 
 // loadState returns the state of c before offset, or nil if the log does not determine it.
+// It skips damage, which the report lists for each copy, to show what the damage has removed.
 func loadState(c *copies.Copy, offset int64) (*image.Image, error) {
 	img, _, err := image.LoadSkippingDamage(c.Log, offset)
 	if errors.As(err, new(*metalog.UnknownError)) {

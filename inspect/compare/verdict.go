@@ -61,11 +61,14 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 // findUnexplainedState returns a difference between two states at the same offset, unless a snapshot of
 // one of the two copies is already known to be wrong.
 func (r *Report) findUnexplainedState(all []*copies.Copy) (StateDifference, bool) {
-	return sliceutil.Find(r.States, func(s StateDifference) bool {
-		explains := func(c *copies.Copy) bool {
-			return (c.SnapshotFault != nil || c.Damages > 0) && (c.Name == s.Copy || c.Name == r.Reference)
+	isExplained := map[string]bool{}
+	for _, c := range all {
+		if c.SnapshotFault != nil || c.Damages > 0 {
+			isExplained[c.Name] = true
 		}
-		return s.SameOffset && !slices.ContainsFunc(all, explains)
+	}
+	return sliceutil.Find(r.States, func(s StateDifference) bool {
+		return s.SameOffset && !isExplained[s.Copy] && !isExplained[r.Reference]
 	})
 }
 
