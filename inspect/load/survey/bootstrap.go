@@ -10,9 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// checkpointPath returns the path of bootstrap.checkpoint for messages.
-func (c *surveyor) checkpointPath() string { return c.dir + "/" + metalog.BootstrapName }
-
 // logIsEmpty reports whether the release would find no metadata record in the log. The
 // result is valid once the log has been scanned.
 func (c *surveyor) logIsEmpty() bool { return c.result.Reads.Records == 0 }
@@ -50,8 +47,10 @@ func (c *surveyor) checkBootstrap() error {
 		c.loaded.levels[release.MetadataVersionFeature] = defaultLevel(c.rel)
 	}
 
-	initial, err := c.scanInitialRecords(file)
-	if err != nil {
+	initial := newScanner(c.rel, c.node)
+	initial.isBootstrapFile = true
+	initial.initializesLog = c.initializesLog()
+	if err := c.readFile(file, initial.Record); err != nil {
 		return err
 	}
 	if initial.initializesLog {
@@ -85,21 +84,10 @@ func (c *surveyor) initialRecordsSource(file metalog.Name) string {
 	}
 }
 
-// scanInitialRecords checks the records of file, and returns the scanner with the results.
-func (c *surveyor) scanInitialRecords(file metalog.Name) (*scanner, error) {
-	s := newScanner(c.rel, c.node)
-	s.isBootstrapFile = true
-	s.initializesLog = c.initializesLog()
-	if err := c.readFile(file, s.Record); err != nil {
-		return nil, err
-	}
-	return s, nil
-}
-
 // corruptCheckpointObstacle describes a bootstrap.checkpoint without a metadata.version,
 // which a power failure can leave behind.
 func (c *surveyor) corruptCheckpointObstacle() Obstacle {
-	path := c.checkpointPath()
+	path := c.dir + "/" + metalog.BootstrapName
 	o := BootstrapCorrupt.in(path)
 	o.Log = []string{"No FeatureLevelRecord for metadata.version was found in the bootstrap metadata " +
 		"from the binary bootstrap metadata file: " + path}

@@ -36,7 +36,7 @@ func (c *surveyor) tolerateFutureMetadata(isTarget bool) {
 
 // isTooNew reports whether o is about a level or a format that a later release may support.
 func (o Obstacle) isTooNew() bool {
-	if o.Kind == FeatureLevel || o.Kind == BootstrapLevel {
+	if o.isAboutLevel() {
 		return *o.Level > o.Highest
 	}
 	return slices.Contains([]Kind{RecordType, RecordVersion, QuorumVersion}, o.Kind)

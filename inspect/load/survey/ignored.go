@@ -21,15 +21,14 @@ import (
 const maxShownChanges = 12
 
 // checkSnapshotOnlyRecords reports metadata that exists only in the bootstrap snapshot, if
-// the release ignores that metadata or never replicates it. visible is the log without the
-// snapshots that the release skips.
-func (c *surveyor) checkSnapshotOnlyRecords(visible *metalog.Log) error {
+// the release ignores that metadata or never replicates it.
+func (c *surveyor) checkSnapshotOnlyRecords() error {
 	hasNewerSnapshot := len(c.log.Snapshots) > 1
 	if c.bootstrapSnapshotRecords == 0 || hasNewerSnapshot {
 		return nil
 	}
 
-	loadsSnapshot := len(visible.Snapshots) > 0
+	loadsSnapshot := len(c.prediction.Visible.Snapshots) > 0
 	if loadsSnapshot {
 		return c.checkUnreplicatedRecords()
 	}
@@ -46,23 +45,16 @@ func (c *surveyor) checkIgnoredRecords() error {
 	}
 
 	changes, err := c.ignoredMetadata()
-	if err != nil {
+	if err != nil || len(changes) == 0 {
 		return err
 	}
-	if len(changes) > 0 {
-		c.addObstacles(c.ignoredRecordsObstacle(changes))
-	}
-	return nil
-}
 
-// ignoredRecordsObstacle describes the metadata in the bootstrap snapshot that the node
-// would start without.
-func (c *surveyor) ignoredRecordsObstacle(changes []tree.Change) Obstacle {
 	o := RecordsIgnored.in(c.log.Path(c.bootstrapSnapshot.Base))
 	o.Count = c.bootstrapSnapshotRecords
 	o.Details = describeChanges(changes)
 	o.batchOffset = inSnapshot
-	return o
+	c.addObstacles(o)
+	return nil
 }
 
 // lacksMetadataVersion reports whether the release loads records, but none that sets

@@ -20,14 +20,17 @@ func (c *surveyor) checkMetadataLog() error {
 		return err
 	}
 
-	count, err := c.countMetadataRecords(c.bootstrapSnapshot)
+	err := c.readFile(c.bootstrapSnapshot, func(r *metalog.Record) {
+		if r.Record != nil {
+			c.bootstrapSnapshotRecords++
+		}
+	})
 	if err != nil {
 		return err
 	}
-	c.bootstrapSnapshotRecords = count
 
-	visible := c.prediction.Visible
-	c.result.Reads = summarizeReads(visible, c.loaded)
+	snapshot, _ := c.prediction.Visible.SnapshotBefore(metalog.End) // the offset is 0 if there is none
+	c.result.Reads = Reads{Records: c.loaded.records, EndOffset: max(c.loaded.endOffset, snapshot.Offset)}
 	c.addObstacles(c.loaded.obstacles...)
 
 	// The remaining checks depend on whether the scan found any metadata records.
@@ -37,27 +40,7 @@ func (c *surveyor) checkMetadataLog() error {
 	if c.lacksMetadataVersion() {
 		c.addObstacles(c.missingVersionObstacle())
 	}
-	return c.checkSnapshotOnlyRecords(visible)
-}
-
-// countMetadataRecords returns the number of readable metadata records in a file.
-func (c *surveyor) countMetadataRecords(name metalog.Name) (int64, error) {
-	var count int64
-	err := c.readFile(name, func(r *metalog.Record) {
-		if r.Record != nil {
-			count++
-		}
-	})
-	return count, err
-}
-
-// summarizeReads describes the records of the visible log, given the scanner that read them.
-func summarizeReads(visible *metalog.Log, loaded *scanner) Reads {
-	reads := Reads{Records: loaded.records, EndOffset: loaded.endOffset}
-	if snapshot, ok := visible.SnapshotBefore(metalog.End); ok {
-		reads.EndOffset = max(loaded.endOffset, snapshot.Offset)
-	}
-	return reads
+	return c.checkSnapshotOnlyRecords()
 }
 
 // readFile calls visit for each readable record of a file. It does nothing if name is zero.
@@ -80,16 +63,9 @@ func visitRecords(records iter.Seq2[*metalog.Record, error], visit func(*metalog
 	for r, err := range records {
 		if err == nil {
 			visit(r)
-		} else if !isDamage(err) {
+		} else if _, isDamage := errors.AsType[*metalog.Damage](err); !isDamage {
 			return err
 		}
 	}
 	return nil
-}
-
-// isDamage reports whether err describes corrupt or missing records, rather than a failure
-// to read a file.
-func isDamage(err error) bool {
-	_, ok := errors.AsType[*metalog.Damage](err)
-	return ok
 }

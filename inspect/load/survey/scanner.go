@@ -122,10 +122,9 @@ func (s *scanner) Record(r *metalog.Record) {
 	}
 
 	s.records += 1 + r.SkippedNoOps
-	if isDecodable := s.checkDecodable(r); !isDecodable {
-		return
+	if s.checkDecodable(r) {
+		s.applyRecord(r)
 	}
-	s.applyRecord(r)
 }
 
 // applyRecord updates the results for a metadata record that the release can decode.
