@@ -1,6 +1,6 @@
-package load
-
 // This file recognizes the file names that Kafka fails to parse when it loads a log.
+
+package load
 
 import (
 	"path"

@@ -14,8 +14,8 @@ var (
 	// ReplaysFromZero releases ignore snapshots if the log begins at offset 0.
 	ReplaysFromZero = release.Until(release.V3_5)
 
-	// SkipsBootstrapSnapshot releases load only the voters from the bootstrap snapshot.
-	SkipsBootstrapSnapshot = release.Since(release.V4_3)
+	// skipsBootstrapSnapshot releases load only the voters from the bootstrap snapshot.
+	skipsBootstrapSnapshot = release.Since(release.V4_3)
 )
 
 // IsBootstrapSnapshot reports whether the snapshot called name is the bootstrap snapshot.
@@ -27,7 +27,7 @@ func visibleLog(log *metalog.Log, rel release.Release) *metalog.Log {
 	switch {
 	case ReplaysFromZero.Contains(rel) && startsAtOffsetZero(log):
 		visible.Snapshots = nil
-	case SkipsBootstrapSnapshot.Contains(rel):
+	case skipsBootstrapSnapshot.Contains(rel):
 		visible.Snapshots = sliceutil.Reject(visible.Snapshots, IsBootstrapSnapshot)
 	}
 	return &visible

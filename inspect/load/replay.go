@@ -257,22 +257,16 @@ func (r *replay) fileOf(offset int64) metalog.Name {
 	return r.snapshot
 }
 
-// StopsController reports whether a controller exits on an inconsistency of the given kind.
-func StopsController(kind image.ProblemKind) bool { return fatalReplayProblems[kind] }
-
-// fatalReplayProblems are the inconsistencies on which Kafka's QuorumController, or one of
-// the managers to which it replays records, fails.
-var fatalReplayProblems = map[image.ProblemKind]bool{
-	image.DuplicateTopicID:   true,
-	image.DuplicateTopicName: true,
-	image.UnknownTopic:       true,
-	image.UnknownPartition:   true,
-	image.BadDirectories:     true,
-	image.BadRecoveryState:   true,
-	image.UnknownBroker:      true,
-	image.WrongBrokerEpoch:   true,
-	image.UnknownACL:         true,
-	image.BadTransaction:     true,
+// StopsController reports whether a controller exits on an inconsistency of the given kind, because
+// Kafka's QuorumController, or one of the managers to which it replays records, fails on it.
+func StopsController(kind image.ProblemKind) bool {
+	switch kind {
+	case image.DuplicateTopicID, image.DuplicateTopicName, image.UnknownTopic, image.UnknownPartition,
+		image.BadDirectories, image.BadRecoveryState, image.UnknownBroker, image.WrongBrokerEpoch,
+		image.UnknownACL, image.BadTransaction:
+		return true
+	}
+	return false
 }
 
 // isFatalToRead reports whether Kafka fails when it reads the damaged region. Kafka does

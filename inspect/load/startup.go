@@ -37,15 +37,6 @@ func simulate(log *metalog.Log, rel release.Release, verified *verify.Report) (*
 	return s, readErr
 }
 
-// lostRecords returns the number of records that the log had from the offset on at which the
-// node continues. It is 0 if the node fails to start.
-func (s *startup) lostRecords() int64 {
-	if s.failure != nil {
-		return 0
-	}
-	return max(0, s.lastOffset+1-s.end)
-}
-
 // describeStart describes a successful start in a phrase that follows the word "Kafka".
 func (s *startup) describeStart() string {
 	switch {

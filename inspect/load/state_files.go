@@ -42,11 +42,3 @@ func readStateFiles(log *metalog.Log) stateFiles {
 	}
 	return files
 }
-
-// lastEpochStart returns the offset at which the last epoch begins, or 0 if there is none.
-func (f stateFiles) lastEpochStart() int64 {
-	if f.lastEpoch == nil {
-		return 0
-	}
-	return f.lastEpoch.Offset
-}
