@@ -34,6 +34,7 @@ func (r *Report) Replay(log *metalog.Log) error {
 	state, snapshots, err := CheckSnapshots(log, image.Options{
 		Release:            release.Newest(),
 		TrustRegistrations: true,
+		Damaged:            func(*metalog.Damage) {}, // the files of the report already list it
 		OnProblem:          func(p image.Problem) { result.Problems = append(result.Problems, p) },
 	})
 	if noBase, ok := errors.AsType[*metalog.NoBaseError](err); ok {

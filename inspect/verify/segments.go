@@ -13,17 +13,9 @@ import (
 // votersRecord is the name of the control record that sets the voters of a dynamic quorum.
 const votersRecord = "KRAFT_VOTERS"
 
-// checkSegments verifies the segments in log order.
-func (v *verifier) checkSegments() {
-	for i, name := range v.log.Segments {
-		isFirst := i == 0
-		v.checkSegment(name, isFirst)
-	}
-}
-
 // checkSegment verifies a segment and its indexes, and that its offsets and epochs continue
 // those of the previous segment. It advances v.endOffset to the end of the segment.
-func (v *verifier) checkSegment(name metalog.Name, isFirst bool) {
+func (v *verifier) checkSegment(name metalog.Name) {
 	stem := strings.TrimSuffix(name.Base, ".log")
 	indexes := v.openIndexes(stem+".index", stem+".timeindex")
 	segment := v.openAndCheck(name, indexes)
@@ -41,6 +33,7 @@ func (v *verifier) checkSegment(name metalog.Name, isFirst bool) {
 		return
 	}
 
+	isFirst := name == v.log.Segments[0]
 	if isFirst {
 		v.startOffset = name.Offset
 	}

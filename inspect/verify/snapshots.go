@@ -22,7 +22,8 @@ type CheckedSnapshot struct {
 // CheckSnapshots replays the whole log and compares each snapshot with the replayed state
 // at the same offset. It returns the final image and one result per snapshot. Each
 // difference is also reported as [SnapshotDiffers] to opts.OnProblem, which must not be
-// nil. The error is a [*metalog.NoBaseError] or an I/O error.
+// nil. The error is a [*metalog.Damage] (see [image.Options.Damaged]), a [*metalog.NoBaseError]
+// or an I/O error.
 func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []CheckedSnapshot, error) {
 	checked := make([]CheckedSnapshot, len(log.Snapshots))
 	covered := make([]metalog.Range, len(log.Snapshots))
@@ -32,22 +33,21 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 		covered[i].To = snapshot.Offset - 1
 	}
 
-	if opts.Damaged == nil {
-		opts.Damaged = func(*metalog.Damage) {} // damage is skipped
-	}
 	b := image.NewBuilder(opts)
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
 	span := metalog.Since(0)
 	span.NeedsBase = true
 	for r, readErr := range log.Records(span, metalog.SkipNoOps(covered...)) {
-		if readErr != nil {
-			damage, isDamage := errors.AsType[*metalog.Damage](readErr)
-			if !isDamage {
-				return nil, nil, readErr
-			}
+		damage, isDamage := errors.AsType[*metalog.Damage](readErr)
+		switch {
+		case isDamage && opts.Damaged != nil:
 			opts.Damaged(damage)
 			continue
+		case isDamage && damage.Tail:
+			continue
+		case readErr != nil:
+			return nil, nil, readErr
 		}
 
 		// If the beginning of the log was deleted, the replay starts from a snapshot.
