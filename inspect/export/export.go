@@ -3,6 +3,7 @@ package export
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"io"
 	"slices"
 	"strconv"
@@ -84,59 +85,35 @@ func WriteJSON(out io.Writer, img *image.Image, opts Options) error {
 	return format.write(out, img, &opts)
 }
 
-// An encodeFunc writes one document, followed by a newline.
-type encodeFunc func(out io.Writer, document any) error
-
 // documentFormat describes how a sequence of documents is encoded and delimited.
 type documentFormat struct {
-	encode    encodeFunc
-	prefix    string // before the first document
-	separator string // between documents
-	suffix    string // after the last document
+	encode    func(out io.Writer, document any) error // writes one document and a newline
+	prefix    string                                  // before the first document
+	separator string                                  // between documents
+	suffix    string                                  // after the last document
 }
 
-// write writes the document that describes the source, and then the selected objects.
+// write writes the document that describes the source, and then the selected objects. It
+// returns the first encoding error, or else the first write error.
 func (f documentFormat) write(out io.Writer, img *image.Image, opts *Options) error {
-	w := &documentWriter{out: bufio.NewWriterSize(out, outputBufferSize), encode: f.encode}
+	w := bufio.NewWriterSize(out, outputBufferSize) // keeps the first write error for Flush
+	var encoded bytes.Buffer
+	var encodeErr error
+	writeDocument := func(delimiter string, document any) {
+		encoded.Reset()
+		encodeErr = cmp.Or(encodeErr, f.encode(&encoded, document))
+		_, _ = w.WriteString(delimiter)
+		_, _ = w.Write(bytes.TrimSuffix(encoded.Bytes(), []byte("\n")))
+	}
 
-	w.writeDocument(f.prefix, newOrigin(img, opts))
+	writeDocument(f.prefix, newOrigin(img, opts))
 	for _, section := range sections {
 		if slices.Contains(opts.Kinds, section.kind) {
-			section.visit(img, opts, func(obj object) { w.writeDocument(f.separator, obj) })
+			section.visit(img, opts, func(obj object) { writeDocument(f.separator, obj) })
 		}
 	}
-	return w.finish(f.suffix)
-}
-
-// A documentWriter writes encoded documents. It defers all errors until finish.
-type documentWriter struct {
-	out       *bufio.Writer // keeps the first write error for Flush
-	encode    encodeFunc
-	encoded   bytes.Buffer // the current document
-	encodeErr error        // the first error of encode
-}
-
-// writeDocument writes delimiter and then document, without the trailing newline.
-func (w *documentWriter) writeDocument(delimiter string, document any) {
-	w.encoded.Reset()
-	err := w.encode(&w.encoded, document)
-	if w.encodeErr == nil {
-		w.encodeErr = err
-	}
-
-	_, _ = w.out.WriteString(delimiter)
-	_, _ = w.out.Write(bytes.TrimSuffix(w.encoded.Bytes(), []byte("\n")))
-}
-
-// finish writes suffix and flushes the output. It returns the first encoding error, or else
-// the first write error.
-func (w *documentWriter) finish(suffix string) error {
-	_, _ = w.out.WriteString(suffix)
-	flushErr := w.out.Flush()
-	if w.encodeErr != nil {
-		return w.encodeErr
-	}
-	return flushErr
+	_, _ = w.WriteString(f.suffix)
+	return cmp.Or(encodeErr, w.Flush())
 }
 
 // incompleteComment returns the warning at the top of a YAML file or script whose metadata

@@ -4,19 +4,11 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // This file builds the documents for topics.
-
-// internalTopics are the topics that brokers create automatically
-// (org.apache.kafka.common.internals.Topic, TopicBasedRemoteLogMetadataManager).
-var internalTopics = map[string]bool{
-	"__consumer_offsets":    true,
-	"__transaction_state":   true,
-	"__share_group_state":   true,
-	"__remote_log_metadata": true,
-}
 
 // topic is the document for a topic, including its configuration and replica assignment.
 type topic struct {
@@ -104,5 +96,14 @@ func commonReplicationFactor(t *image.Topic) int {
 	return mostCommon
 }
 
-// IsInternalTopic reports whether a script creates the topic only if [Options.IncludeInternal] is set.
-func IsInternalTopic(name string) bool { return internalTopics[name] }
+// IsInternalTopic reports whether brokers create the topic automatically
+// (org.apache.kafka.common.internals.Topic, TopicBasedRemoteLogMetadataManager). A script creates
+// such a topic only if [Options.IncludeInternal] is set.
+func IsInternalTopic(name string) bool {
+	switch name {
+	case coordinator.OffsetsTopic, coordinator.TransactionsTopic, coordinator.ShareStateTopic,
+		coordinator.RemoteLogTopic:
+		return true
+	}
+	return false
+}
