@@ -130,9 +130,10 @@ func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 	span := metalog.Since(0)
 	span.NeedsBase = true
 	for r, err := range log.Records(span, metalog.SkipNoOps()) {
-		var damage *metalog.Damage
-		if errors.As(err, &damage) {
-			h.recordDamage(damage)
+		if damage, isDamaged := errors.AsType[*metalog.Damage](err); isDamaged {
+			if !damage.Tail { // an incomplete last batch may be a write in progress
+				h.Problems = append(h.Problems, damage.Describe())
+			}
 			continue
 		}
 		if err != nil {
@@ -152,14 +153,6 @@ func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 	h.Transfer = transfers.lastTransfer()
 	h.Aborted = transfers.aborted
 	return h, nil
-}
-
-// recordDamage records corruption. It ignores an incomplete last batch, which may just be
-// a write in progress.
-func (h *History) recordDamage(damage *metalog.Damage) {
-	if !damage.Tail {
-		h.Problems = append(h.Problems, damage.Describe())
-	}
 }
 
 // recordProblem records a problem from the replay. It ignores the kinds of problem that

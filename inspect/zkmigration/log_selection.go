@@ -35,14 +35,8 @@ func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error)
 	return logCopies[latest].Log, report, nil
 }
 
-// compatibleRelations are the relations that do not indicate a conflict with the most
-// recent log. Damaged is among them because the most recent log can itself be damaged,
-// which checkLogDamage reports. The other logs are checked for corruption separately.
-var compatibleRelations = []compare.Relation{
-	compare.Reference, compare.Same, compare.Behind, compare.Empty, compare.NoOverlap, compare.Damaged,
-}
-
 // classifyCopies returns all compared logs, and those that conflict with the most recent.
+// Damage in the most recent log is not a conflict, and is listed in [History.Problems].
 func classifyCopies(comparison *compare.Report) (all, conflicting []CopyRead) {
 	all = []CopyRead{} // never null in JSON
 	for _, c := range comparison.Copies {
@@ -53,7 +47,7 @@ func classifyCopies(comparison *compare.Report) (all, conflicting []CopyRead) {
 		}
 
 		all = append(all, entry)
-		if isCorrupt || !slices.Contains(compatibleRelations, c.Relation) {
+		if isCorrupt || c.Relation == compare.Diverged {
 			conflicting = append(conflicting, entry)
 		}
 	}

@@ -102,7 +102,9 @@ func (s *State) nodesWithID() nodeSet {
 	}
 	for _, dir := range s.Directories {
 		if !dir.Properties.NoNodeID {
-			nodes.getOrAdd(dir.Properties.NodeID).addDirectory(dir)
+			node := nodes.getOrAdd(dir.Properties.NodeID)
+			node.MetaVersion = new(dir.Properties.Version)
+			node.Broker = node.Broker || dir.Properties.IsFromZooKeeper()
 		}
 	}
 	return nodes
@@ -114,12 +116,6 @@ func (n *Node) addConfig(c *Config) {
 	n.Config = c.File
 	n.Broker = n.Broker || c.Broker
 	n.Controller = n.Controller || c.Controller
-}
-
-// addDirectory adds what the meta.properties file in one of the node's directories shows.
-func (n *Node) addDirectory(dir metaprops.Directory) {
-	n.MetaVersion = new(dir.Properties.Version)
-	n.Broker = n.Broker || IsZooKeeperDirectory(dir)
 }
 
 // nodesInLog returns the nodes that are registered at the end of the metadata log.
@@ -170,16 +166,10 @@ func (h *History) IsRegistered(id int32) bool {
 	return h.Image.Brokers[id] != nil
 }
 
-// IsZooKeeperDirectory reports whether dir was created by a broker in ZooKeeper mode.
-// Such brokers write version 0 of meta.properties, and KRaft nodes write version 1.
-func IsZooKeeperDirectory(dir metaprops.Directory) bool {
-	return dir.Properties.IsFromZooKeeper()
-}
-
 // unknownNodeID is the ID of a node whose meta.properties has none.
 const unknownNodeID = -1
 
-// NodeIDOf returns the node ID in the meta.properties of dir, or NoNode if it has none.
+// NodeIDOf returns the node ID in the meta.properties of dir, or -1 if it has none.
 func NodeIDOf(dir metaprops.Directory) int32 {
 	if dir.Properties.NoNodeID {
 		return unknownNodeID

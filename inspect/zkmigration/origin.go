@@ -3,8 +3,6 @@
 
 package zkmigration
 
-import "slices"
-
 // Origin is the mode in which a cluster was created.
 type Origin string
 
@@ -15,7 +13,7 @@ const (
 	FromUnknown   Origin = "unknown" // the input does not show how the cluster was created
 )
 
-// explainStage returns the origin of the cluster and a sentence that explains s.stage.
+// explainStage returns the origin of the cluster and a sentence that explains s.Stage.
 func (s *State) explainStage() (Origin, string) {
 	switch {
 	case s.Stage == PreMigration && s.Transfer.IsOpenTransaction():
@@ -40,8 +38,10 @@ func (s *State) explainStage() (Origin, string) {
 func (s *State) explainUnmigrated() (Origin, string) {
 	hasStateRecord := s.Image.Migration != nil
 	isLogDamaged := len(s.Problems) > 0
-	usesZooKeeper := len(s.ConfigsUsingZooKeeper()) > 0 || slices.ContainsFunc(s.Directories, IsZooKeeperDirectory) ||
-		len(s.Input.Brokers) > 0
+	usesZooKeeper := len(s.ConfigsUsingZooKeeper()) > 0 || len(s.Input.Brokers) > 0
+	for _, dir := range s.Directories {
+		usesZooKeeper = usesZooKeeper || dir.Properties.IsFromZooKeeper()
+	}
 
 	switch {
 	case hasStateRecord:

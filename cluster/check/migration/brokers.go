@@ -231,7 +231,7 @@ func expectedBrokers(s *zkmigration.State) []expectedBroker {
 		zkmigration.MigrationKey, zkmigration.VotersKey, zkmigration.ListenerNamesKey).Thenf("Restart the broker.")
 	for _, dir := range s.Input.Directories {
 		id := zkmigration.NodeIDOf(dir)
-		if zkmigration.IsZooKeeperDirectory(dir) && s.BrokerConfig(id) == nil {
+		if dir.Properties.IsFromZooKeeper() && s.BrokerConfig(id) == nil {
 			brokers = append(brokers, expectedBroker{id: id, place: finding.Place{File: dir.Path}, fix: addSettings})
 		}
 	}

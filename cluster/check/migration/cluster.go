@@ -163,11 +163,11 @@ func locateZooKeeperBrokers(s *zkmigration.State) []brokerLocation {
 	for _, id := range s.ZooKeeperBrokers() {
 		locations = append(locations, brokerLocation{id: id, place: s.BrokerRegistrations[id].Place()})
 	}
-	for _, dir := range sliceutil.Filter(s.Input.Directories, zkmigration.IsZooKeeperDirectory) {
-		locations = append(locations, brokerLocation{
-			id:    zkmigration.NodeIDOf(dir),
-			place: finding.Place{File: dir.Path},
-		})
+	for _, dir := range s.Input.Directories {
+		if dir.Properties.IsFromZooKeeper() {
+			place := finding.Place{File: dir.Path}
+			locations = append(locations, brokerLocation{id: zkmigration.NodeIDOf(dir), place: place})
+		}
 	}
 	return locations
 }
