@@ -100,7 +100,7 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 		LeaderOnlyTopics: leaderTopics.unknownTo(nodeTopics),
 	}
 	result.Snapshot, err = ReadLeaderSnapshot(leader.Log)
-	if _, isUnknown := errors.AsType[*metalog.UnknownError](err); err != nil && !isUnknown {
+	if ignoreDamage(err) != nil {
 		return Inclusion{}, err
 	}
 

@@ -32,7 +32,8 @@ type LeaderSnapshot struct {
 }
 
 // ReadLeaderSnapshot compares the newest snapshot of the leader's log with the end of that log.
-// The error is a [*metalog.UnknownError] or an I/O error.
+// It fails at damage, which could hide a newer replica. The error is a [*metalog.Damage], a
+// [*metalog.UnknownError] or an I/O error.
 func ReadLeaderSnapshot(log *metalog.Log) (*LeaderSnapshot, error) {
 	result := &LeaderSnapshot{NewerReplicas: map[int32][]string{}}
 	if len(log.Segments) > 0 {
@@ -47,7 +48,6 @@ func ReadLeaderSnapshot(log *metalog.Log) (*LeaderSnapshot, error) {
 	result.EndOffset = newest.Offset
 
 	states := image.States{Log: log}
-	states.Damaged = func(*metalog.Damage) {} // damage is skipped
 	snapshot, err := states.Before(newest.Offset)
 	if err != nil {
 		return nil, err
