@@ -125,6 +125,8 @@ func damageObstacle(path string, problem *verify.Problem) Obstacle {
 	} else if problem.Lost != "" && !isSnapshot {
 		o.Details = append(o.Details, "lost from the metadata log: "+problem.Lost)
 	}
-	o.Details = append(o.Details, "at startup, Kafka "+problem.Kafka)
+	if problem.Kafka != "" {
+		o.Details = append(o.Details, "at startup, Kafka "+problem.Kafka)
+	}
 	return o
 }
