@@ -1,8 +1,6 @@
 package facts
 
 import (
-	"slices"
-
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -40,11 +38,6 @@ type BrokerProbe struct {
 
 	// ReplicaEnds is the broker's part of [Cluster.ReplicaEnds].
 	ReplicaEnds map[metadata.TopicPartition]metalog.OffsetAndEpoch `json:"-"`
-}
-
-// HasOfflineLogDir reports whether the broker has reported a failed log directory.
-func (p *BrokerProbe) HasOfflineLogDir() bool {
-	return slices.ContainsFunc(p.LogDirs.Value, func(dir remote.LogDir) bool { return dir.IsOffline })
 }
 
 // IsNearlyFull reports whether at least 95% of the disk of a log directory is in use.
