@@ -162,9 +162,6 @@ var VoterRules = []*finding.Rule{
 	OtherDisk, ruleNeverVotes, VoterBehind, ruleLoading, ruleStalled, ruleNoSpare, ruleUnreachable,
 }
 
-// IsAboutLaggingVoter reports whether f describes a voter that is not caught up.
-func IsAboutLaggingVoter(f Finding) bool { return f.Rule == VoterBehind.Slug }
-
 // FollowsFromStoppedVoter reports whether f is to be expected while any voter is stopped.
 func FollowsFromStoppedVoter(f Finding) bool {
 	return f.Rule == ruleNoSpare.Slug || f.Rule == ruleUnreachable.Slug

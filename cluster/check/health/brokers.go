@@ -122,8 +122,8 @@ func partitionsAtRisk(p *check.Pass) []impact.Partition {
 		// The metadata log lacks the values in the brokers' files.
 		model.BrokerValues = map[int32]map[string]string{}
 		for id, running := range runningConfigs(p) {
-			if value := running.Value[impact.MinISR].File; value != nil {
-				model.BrokerValues[id] = map[string]string{impact.MinISR: *value}
+			if value := running.Value[facts.MinISR].File; value != nil {
+				model.BrokerValues[id] = map[string]string{facts.MinISR: *value}
 			}
 		}
 		if view := p.Cluster.BrokerView; view != nil {

@@ -48,7 +48,7 @@ func conditionCheck(subject string, examine func(*check.Pass)) *check.Check {
 
 // ConditionKeys returns the settings of a running broker that [Conditions] reads.
 func ConditionKeys() []string {
-	return []string{offsetsTopic.factorKey, impact.MinISR}
+	return []string{offsetsTopic.factorKey, facts.MinISR}
 }
 
 // Conditions runs only the checks that decide the verdict, and returns their evidence.
@@ -283,7 +283,7 @@ func examinePartitions(p *check.Pass) {
 	})
 	refute(verdict.Outage, counts.Offline, "offline")
 	refute(verdict.Outage, countWithDownLeader(metadata, nodeStates(p)), "led by a broker that is down")
-	refute(verdict.RejectsWrites, len(refusing), "below "+impact.MinISR)
+	refute(verdict.RejectsWrites, len(refusing), "below "+facts.MinISR)
 	refute(verdict.Degradation, counts.UnderReplicated, "under-replicated")
 
 	requireMinISR(p, metadata, &c)
@@ -301,7 +301,7 @@ func examinePartitions(p *check.Pass) {
 // requireMinISR adds a gap to c if a partition of a running cluster is down to one in-sync replica, and its
 // min.insync.replicas could not be read. The usual value is 2, so the partition may reject writes.
 func requireMinISR(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
-	hasValue := func(resource image.Resource) bool { return metadata.Configs[resource][impact.MinISR] != "" }
+	hasValue := func(resource image.Resource) bool { return metadata.Configs[resource][facts.MinISR] != "" }
 
 	// A topic's settings from a broker include the inherited values. The metadata log lacks those in files.
 	var isKnown bool
@@ -318,7 +318,7 @@ func requireMinISR(p *check.Pass, metadata *image.Image, c *verdict.Condition) {
 		isLastReplica := partition.UnderReplicated() && len(partition.ISR) == 1
 		if isLastReplica && !hasValue(image.Resource{Type: image.TopicConfig, Name: topic.Name}) {
 			c.Doubt("whether all partitions accept writes", facts.Reason{
-				Message: "a partition has only 1 in-sync replica, and " + impact.MinISR + " could not be read",
+				Message: "a partition has only 1 in-sync replica, and " + facts.MinISR + " could not be read",
 				Hint:    "query a broker as a user with the DescribeConfigs permission on the cluster and the topics",
 			})
 			return

@@ -396,7 +396,7 @@ func checkQuorumHealth(p *check.Pass) {
 
 	hasDownVoter := slices.ContainsFunc(status.VoterIDs(), func(id int32) bool { return isDownVoter(p, id) })
 	for _, f := range assessment.Findings {
-		isAboutDownVoter := quorum.IsAboutLaggingVoter(f) && isDownVoter(p, *f.NodeID)
+		isAboutDownVoter := check.HasRule(f, quorum.VoterBehind) && isDownVoter(p, *f.NodeID)
 		if isAboutDownVoter || hasDownVoter && quorum.FollowsFromStoppedVoter(f) {
 			continue
 		}

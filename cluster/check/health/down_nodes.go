@@ -244,7 +244,7 @@ func newDownNode(p *check.Pass, node nodestate.Node, noun string, f finding.Find
 		case quorum.FollowsFromStoppedVoter(consequence):
 			down.finding = down.finding.WithEvidence(consequence.MessageWithEvidence())
 			down.advice = down.advice.Then(finding.Fix{Forbids: consequence.Forbids})
-		case quorum.IsAboutLaggingVoter(consequence) && *consequence.NodeID == node.ID:
+		case check.HasRule(consequence, quorum.VoterBehind) && *consequence.NodeID == node.ID:
 			down.finding = down.finding.WithEvidence(consequence.Evidence...) // its headline would repeat the state
 		}
 	}
@@ -257,7 +257,7 @@ func newDownNode(p *check.Pass, node nodestate.Node, noun string, f finding.Find
 // isDownVoter reports whether checkDownNodes reports a node as a voter that is down or hangs. A voter that a
 // scale-down has removed is a problem of the quorum, and so is one whose process is running on this machine.
 func isDownVoter(p *check.Pass, id int32) bool {
-	isBehind := func(f finding.Finding) bool { return quorum.IsAboutLaggingVoter(f) && *f.NodeID == id }
+	isBehind := func(f finding.Finding) bool { return check.HasRule(f, quorum.VoterBehind) && *f.NodeID == id }
 	if !slices.ContainsFunc(assessQuorum(p).Findings, isBehind) ||
 		slices.Contains(p.Cluster.LeaderQuery().Origin.ScaledDown, id) {
 		return false

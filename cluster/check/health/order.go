@@ -36,7 +36,7 @@ func rankOf(f finding.Finding) rank {
 	case !f.IsFault():
 		return rankAdvice
 
-	case isAboutMissingLeader(f), quorum.IsAboutLaggingVoter(f),
+	case isAboutMissingLeader(f), check.HasRule(f, quorum.VoterBehind),
 		check.HasRule(f, nodeDown, brokerDown, brokerUnregistered, brokerBehind, notReady, podNotReady),
 		check.HasRule(f, advertisedHostUnknown): // only a possible cause
 		return rankNodes

@@ -5,7 +5,7 @@ package health
 import (
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 )
 
 // decidesRetention reports whether a change of a topic or broker config can make Kafka delete records.
@@ -16,5 +16,5 @@ func decidesRetention(key string) bool {
 		strings.HasSuffix(key, "compaction.lag.ms") ||
 		key == "remote.storage.enable" ||
 		key == "remote.log.delete.on.disable" ||
-		key == impact.Unclean
+		key == facts.Unclean
 }

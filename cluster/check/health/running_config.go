@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
@@ -42,7 +41,7 @@ func checkRunningConfig(p *check.Pass, n *check.Node) {
 // overriddenConfigFix returns the advice for dynamic configs that override a broker's file.
 func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Difference) finding.Fix {
 	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
-	others := sliceutil.Reject(keys, func(key string) bool { return key == impact.MinISR })
+	others := sliceutil.Reject(keys, func(key string) bool { return key == facts.MinISR })
 	switch {
 	case len(others) == len(keys):
 		return copyOrDeleteFix(p, n, keys)
@@ -56,12 +55,12 @@ func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Diffe
 // overriddenMinISRFix returns the steps that set the dynamic min.insync.replicas to the value in the file.
 // While eligible leader replicas are enabled, Kafka refuses to delete the cluster-wide value (KIP-966).
 func overriddenMinISRFix(p *check.Pass, n *check.Node) finding.Fix {
-	inFile, isValid := n.Int(impact.MinISR)
+	inFile, isValid := n.Int(facts.MinISR)
 	if !isValid {
-		return finding.Fixf("Correct %s in the configuration file.", impact.MinISR)
+		return finding.Fixf("Correct %s in the configuration file.", facts.MinISR)
 	}
 
-	running := n.Facts.RunningConfig.Value[impact.MinISR]
+	running := n.Facts.RunningConfig.Value[facts.MinISR]
 	source := config.FromDefault
 	if running.First != nil {
 		source = running.First.Source
@@ -71,16 +70,16 @@ func overriddenMinISRFix(p *check.Pass, n *check.Node) finding.Fix {
 		metadata = live.Value.Image
 	}
 
-	setting := fmt.Sprintf("%s=%d", impact.MinISR, inFile)
+	setting := fmt.Sprintf("%s=%d", facts.MinISR, inFile)
 	command := start.AlterThroughBroker(metadata, n.NodeID, source).With(kafkatool.AddConfig(setting)...)
 
 	// A higher dynamic value was probably set on purpose, and protects more copies of each record.
 	if dynamic, _ := numberOf(running.Value); dynamic > float64(inFile) {
 		return finding.Casef("To keep the higher minimum").
-			Thenf("Set %s=%s in the configuration file.", impact.MinISR, *running.Value).
+			Thenf("Set %s=%s in the configuration file.", facts.MinISR, *running.Value).
 			Casef("To lower the minimum").Thenf("Set the dynamic config to the file's value.").Run(command)
 	}
-	return finding.Fixf("When all replicas are in sync, set the dynamic %s to the file's value.", impact.MinISR).
+	return finding.Fixf("When all replicas are in sync, set the dynamic %s to the file's value.", facts.MinISR).
 		Run(command)
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -74,7 +73,7 @@ func checkUncleanElections(p *check.Pass) {
 	})
 	if len(automatic) > 0 {
 		f := uncleanElection.At(source, "an out-of-sync replica of topic %s was elected leader", automatic[0])
-		f.Key = impact.Unclean
+		f.Key = facts.Unclean
 		p.Report(withOtherTopics(withRepetition(f, elections[automatic[0]]), automatic))
 	}
 }
@@ -132,10 +131,10 @@ func allowsUncleanElection(p *check.Pass, metadata *image.Image, topic string) b
 	if !p.Cluster.LiveMetadata.Known() {
 		return false
 	}
-	if value, isSet := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][impact.Unclean]; isSet {
+	if value, isSet := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][facts.Unclean]; isSet {
 		return strings.EqualFold(value, "true")
 	}
-	return slices.Contains(runningValues(p, impact.Unclean), "true")
+	return slices.Contains(runningValues(p, facts.Unclean), "true")
 }
 
 // withoutDeletedTopics returns a copy of changes, which must be in log order, in which only a deletion

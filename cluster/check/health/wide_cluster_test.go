@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cluster/check/health"
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -37,7 +36,7 @@ func allocationsOfDiagnosis(t *testing.T, brokers, topics int32) float64 {
 		var topicID metadata.UUID
 		binary.BigEndian.PutUint32(topicID[12:], uint32(i))
 		state.Topics.Put(topicID, name, []image.Partition{partition})
-		state.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = map[string]string{impact.MinISR: "2"}
+		state.Configs[image.Resource{Type: image.TopicConfig, Name: name}] = map[string]string{facts.MinISR: "2"}
 	}
 
 	cluster := &facts.Cluster{Version: facts.Observe(release.Newest())}

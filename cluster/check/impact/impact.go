@@ -71,14 +71,8 @@ func (c *Cluster) countEvaluation() {
 	}
 }
 
-// The configs that determine the effect on a partition.
-const (
-	MinISR  = facts.MinISR
-	Unclean = facts.Unclean
-)
-
-// assumedMinISR is the entry of [Report.Assumed] for Kafka's default of [MinISR].
-const assumedMinISR = MinISR + "=" + facts.DefaultMinISR
+// assumedMinISR is the entry of [Report.Assumed] for Kafka's default of [facts.MinISR].
+const assumedMinISR = facts.MinISR + "=" + facts.DefaultMinISR
 
 // A Partition is the predicted state of a partition during an outage.
 type Partition struct {
@@ -132,7 +126,7 @@ type Report struct {
 // Loss reports whether the outage affects availability or can lose records.
 func (r *Report) Loss() bool { return !r.losses().isZero() }
 
-// AssumesMinISR reports whether the prediction rests on Kafka's default for [MinISR].
+// AssumesMinISR reports whether the prediction rests on Kafka's default for [facts.MinISR].
 func (r *Report) AssumesMinISR() bool { return slices.Contains(r.Assumed, assumedMinISR) }
 
 // PredictOutage predicts the outage of the nodes in down.

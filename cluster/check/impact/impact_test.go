@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -69,9 +70,9 @@ func newInSyncCluster(replicas ...int32) *impact.Cluster {
 
 // The conformance test TestImpact checks the same situations against real brokers.
 func TestEffectOfOutageOnPartition(t *testing.T) {
-	minISR2 := map[string]string{impact.MinISR: "2"}
-	minISR3 := map[string]string{impact.MinISR: "3"}
-	unclean := map[string]string{impact.Unclean: "true"}
+	minISR2 := map[string]string{facts.MinISR: "2"}
+	minISR3 := map[string]string{facts.MinISR: "3"}
+	unclean := map[string]string{facts.Unclean: "true"}
 
 	tests := []struct {
 		name          string
@@ -429,7 +430,7 @@ func newLargeCluster(brokers, partitions int32) *impact.Cluster {
 		builder.Apply(&metalog.Record{Record: partition})
 	}
 	cluster := &impact.Cluster{State: builder.Image()}
-	cluster.AddDefaults(map[string]string{impact.MinISR: "2"})
+	cluster.AddDefaults(map[string]string{facts.MinISR: "2"})
 	return cluster
 }
 

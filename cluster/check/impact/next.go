@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -72,7 +73,7 @@ func (n *Next) StopOnImpact() *Next {
 		verb = "could" // the voters are unknown, so the quorum may lose its majority
 	case n.Report.AssumesMinISR():
 		reason := fmt.Sprintf("restarting %s could block writes, because the brokers' %s is unknown",
-			text.Nodes("node", n.Nodes), MinISR)
+			text.Nodes("node", n.Nodes), facts.MinISR)
 		return stop(reason, n.Report)
 	default:
 		return n

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/online"
 	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -111,7 +112,7 @@ func drawImage(t *rapid.T, brokers []int32) *image.Image {
 
 	topicID := metadata.UUID{15: 1}
 	records = append(records, &metadata.TopicRecord{Name: "t", TopicId: topicID})
-	for _, key := range []string{MinISR, Unclean} {
+	for _, key := range []string{facts.MinISR, facts.Unclean} {
 		// Each key also gets values that are invalid for it. "" leaves the key unset.
 		value := rapid.SampledFrom([]string{"", "1", "2", "true"}).Draw(t, key)
 		if value == "" {
@@ -178,7 +179,7 @@ func wideCluster(brokers, partitions int32, isDegraded bool) *Cluster {
 	}
 	state.Topics.Put(metadata.UUID{15: 1}, "t", all)
 	cluster := &Cluster{State: state, evaluations: new(int)}
-	cluster.AddDefaults(map[string]string{MinISR: "3"})
+	cluster.AddDefaults(map[string]string{facts.MinISR: "3"})
 	return cluster
 }
 

@@ -178,7 +178,7 @@ func (s *scenario) electUncleanly(topic string, p *image.Partition) (leader int3
 		if s.serves(id, p) {
 			isAllowed, isAssumed := s.configs.AllowsUncleanElection(topic)
 			if isAssumed {
-				s.assumed[Unclean+"="+facts.DefaultUnclean] = true
+				s.assumed[facts.Unclean+"="+facts.DefaultUnclean] = true
 			}
 			return id, isAllowed
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -44,7 +45,7 @@ func TestStopOnImpact(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			c := newCluster(newPartition(brokers, brokers), map[string]string{impact.MinISR: test.minISR})
+			c := newCluster(newPartition(brokers, brokers), map[string]string{facts.MinISR: test.minISR})
 			c.Voters = test.voters
 			next := c.Next(test.restarted, singleNodes).StopOnImpact()
 
@@ -78,7 +79,7 @@ func TestNextWaitsForReassignment(t *testing.T) {
 
 func TestStopUsesMinISROfBrokers(t *testing.T) {
 	brokers := []int32{11, 12, 13}
-	minISR := func(value string) map[string]string { return map[string]string{impact.MinISR: value} }
+	minISR := func(value string) map[string]string { return map[string]string{facts.MinISR: value} }
 	tests := []struct {
 		name   string
 		values map[int32]map[string]string

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -16,7 +17,7 @@ const maxShownPartitions = 10
 var effectPhrases = [...]string{
 	LastCopy:      "will have only 1 in-sync replica",
 	RefusesWrites: "will reject writes with acks=all",
-	LosesRecords:  "may lose records because an out-of-sync replica will become leader (" + Unclean + ")",
+	LosesRecords:  "may lose records because an out-of-sync replica will become leader (" + facts.Unclean + ")",
 	Offline:       "will go offline",
 }
 
@@ -125,7 +126,7 @@ func (p *Partition) describe(down []int32) string {
 		return line
 	case RefusesWrites:
 		return fmt.Sprintf("%s: only %s (%s); %s is %d",
-			name, text.Count(len(p.InSync), "in-sync replica"), text.Nodes("broker", p.InSync), MinISR, p.MinISR)
+			name, text.Count(len(p.InSync), "in-sync replica"), text.Nodes("broker", p.InSync), facts.MinISR, p.MinISR)
 	default:
 		return fmt.Sprintf("%s: broker %d will be the leader", name, p.Leader)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -42,8 +42,8 @@ func (s *Set) checkStrimzi(plan *recovery.Plan) *recovery.Obstacle {
 		return newObstacle("on Strimzi, kraftctl can recover only a static quorum that has a metadata log", seeLimits)
 	case cluster.Strimzi.Kafka == nil:
 		return newObstacle("the Kafka resource "+cluster.Strimzi.Name+" does not exist", seeLimits)
-	case strings.EqualFold(strings.TrimSpace(cluster.StrimziSetting(impact.Unclean)), "true"):
-		return newObstacle(uncleanProblem, "Set "+impact.Unclean+" to false in spec.kafka.config.")
+	case strings.EqualFold(strings.TrimSpace(cluster.StrimziSetting(facts.Unclean)), "true"):
+		return newObstacle(uncleanProblem, "Set "+facts.Unclean+" to false in spec.kafka.config.")
 	}
 
 	for _, node := range s.Nodes {
@@ -80,8 +80,8 @@ func (s *Set) checkStatefulSets(plan *recovery.Plan, mustStop []int32) *recovery
 		return &recovery.Obstacle{Problem: "Kafka is running in pod " + running[0].Name(), Fix: steps}
 	}
 
-	if slices.ContainsFunc(s.Nodes, func(n *Node) bool { return n.isController && n.Config.Bool(impact.Unclean) }) {
-		return newObstacle(uncleanProblem, "Set "+impact.Unclean+"=false in the controllers' configuration.")
+	if slices.ContainsFunc(s.Nodes, func(n *Node) bool { return n.isController && n.Config.Bool(facts.Unclean) }) {
+		return newObstacle(uncleanProblem, "Set "+facts.Unclean+"=false in the controllers' configuration.")
 	}
 	return nil
 }

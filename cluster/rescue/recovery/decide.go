@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -231,7 +231,7 @@ func (p Rollout) ExplainRefusal(node *NodeState, reason Reason) error {
 			node.MetadataLogDir, node.DirectoryID, p.Seed.DirectoryID, node.ID)
 	case UncleanElection:
 		return conflictError(fmt.Sprintf("set %s=false in %s until the recovery is complete",
-			impact.Unclean, node.ConfigFile),
+			facts.Unclean, node.ConfigFile),
 			"controller %d enables unclean leader election, so a replica on an empty disk could become leader", node.ID)
 	case SeedAlreadyUsed:
 		if node.Disk == PreRecovery {

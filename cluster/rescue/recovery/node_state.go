@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check/disks"
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -117,7 +116,7 @@ func (p Rollout) describeMachine(machine *Machine) NodeState {
 		IsController:    node.IsController(),
 		ConfigFile:      node.File,
 		StaticVoters:    node.VoterIDs(),
-		AllowsUnclean:   node.File != "" && node.Bool(impact.Unclean),
+		AllowsUnclean:   node.File != "" && node.Bool(facts.Unclean),
 		MetadataLogDir:  node.MetadataLogDir,
 		Disk:            machine.Disk,
 		LogEnd:          machine.LogEnd,

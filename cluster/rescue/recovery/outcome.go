@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -183,7 +183,7 @@ func (p Rollout) startSteps(s *Situation, ids []int32, pods Pods) finding.Fix {
 	var steps finding.Fix
 	if len(unchecked) > 0 {
 		steps = finding.Fixf("Make sure that %s is not true in the configuration of %s, which was not checked.",
-			impact.Unclean, text.Nodes("controller", unchecked))
+			facts.Unclean, text.Nodes("controller", unchecked))
 	}
 	order := ""
 	if len(ids) > 1 {

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/scram"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -126,8 +126,8 @@ func lostACLWarnings(nodes nodeSettings) Sentences {
 func minISRWarning(nodes nodeSettings, hasUnknownBrokers bool) string {
 	var values []int64
 	for _, id := range nodes.selectIDs((*config.Node).IsBroker) {
-		value, isValid := new(nodes[id]).Int(impact.MinISR)
-		if !isValid || new(nodes[id]).Unresolved(impact.MinISR) {
+		value, isValid := new(nodes[id]).Int(facts.MinISR)
+		if !isValid || new(nodes[id]).Unresolved(facts.MinISR) {
 			hasUnknownBrokers = true
 			continue
 		}
@@ -135,7 +135,7 @@ func minISRWarning(nodes nodeSettings, hasUnknownBrokers bool) string {
 	}
 
 	const consequence = " With 1, Kafka acknowledges an acks=all write that only one replica has."
-	const subject = "The " + impact.MinISR + " of your topics falls back to "
+	const subject = "The " + facts.MinISR + " of your topics falls back to "
 	switch {
 	case slices.Contains(values, 1):
 		return subject + "1." + consequence
@@ -149,13 +149,13 @@ func minISRWarning(nodes nodeSettings, hasUnknownBrokers bool) string {
 // uncleanElectionWarning names the value to which unclean.leader.election.enable falls back. The
 // active controller applies its own value.
 func uncleanElectionWarning(nodes nodeSettings) string {
-	const subject = impact.Unclean + " falls back to "
+	const subject = facts.Unclean + " falls back to "
 	controllers := nodes.selectIDs((*config.Node).IsController)
-	enabling := nodes.selectIDs(func(n *config.Node) bool { return n.IsController() && n.Bool(impact.Unclean) })
+	enabling := nodes.selectIDs(func(n *config.Node) bool { return n.IsController() && n.Bool(facts.Unclean) })
 	isUnresolved := func(id int32) bool {
 		// A backup keeps the text of an unresolved reference, but not its config provider.
-		value, _ := new(nodes[id]).ExplicitValue(impact.Unclean)
-		return new(nodes[id]).Unresolved(impact.Unclean) || strings.Contains(value, "${")
+		value, _ := new(nodes[id]).ExplicitValue(facts.Unclean)
+		return new(nodes[id]).Unresolved(facts.Unclean) || strings.Contains(value, "${")
 	}
 
 	switch {

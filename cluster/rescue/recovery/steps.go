@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -280,11 +280,11 @@ func configurationSteps(plan *Plan, opts *Options) finding.Fix {
 	var steps finding.Fix
 	unclean := selectNodes(plan.Nodes, func(node *Node) bool {
 		settings := opts.Configs[node.ID]
-		return settings.File != "" && settings.IsController() && settings.Bool(impact.Unclean)
+		return settings.File != "" && settings.IsController() && settings.Bool(facts.Unclean)
 	})
 	if len(unclean) > 0 && opts.Pods == nil {
 		steps = steps.Thenf("Set %s=false on %s, so that a replica on an empty disk cannot become leader.",
-			impact.Unclean, text.Nodes("controller", unclean))
+			facts.Unclean, text.Nodes("controller", unclean))
 	}
 
 	if plan.Mode != Static && len(opts.Endpoints) > 0 {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
@@ -25,7 +25,7 @@ func disableUncleanElections(
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
 	})
 	for _, resource := range resources {
-		isEnabled := strings.EqualFold(state.Configs[resource][impact.Unclean], "true")
+		isEnabled := strings.EqualFold(state.Configs[resource][facts.Unclean], "true")
 		if !isEnabled || isReplacedTopic(resource, adoptions) {
 			continue
 		}
@@ -33,7 +33,7 @@ func disableUncleanElections(
 		change := &metadata.ConfigRecord{
 			ResourceType: resource.Type,
 			ResourceName: resource.Name,
-			Name:         impact.Unclean,
+			Name:         facts.Unclean,
 			Value:        metadata.Str("false"),
 		}
 		records = append(records, metadata.AppendFramed(nil, change, 0))
@@ -74,14 +74,14 @@ func EnableUncleanCommand(connection kafkatool.Connection, entities []string) fi
 		if topic, isTopic := strings.CutPrefix(entity, "--topic "); isTopic {
 			topics = append(topics, topic)
 		} else {
-			commands = append(commands, connection.EnableConfig(strings.SplitN(entity, " ", 2), impact.Unclean))
+			commands = append(commands, connection.EnableConfig(strings.SplitN(entity, " ", 2), facts.Unclean))
 		}
 	}
 
 	// The loop comes last, because it would repeat any command that followed it.
 	if len(topics) > 0 {
 		commands = append(commands, kafkatool.ForEachTopic(topics, func(topic string) finding.Command {
-			return connection.EnableConfig(kafkatool.Topic(topic), impact.Unclean)
+			return connection.EnableConfig(kafkatool.Topic(topic), facts.Unclean)
 		}))
 	}
 	return finding.Sequence(commands...)

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check/disks"
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
@@ -217,7 +217,7 @@ func (v *verifier) addTopicWork(work *remainingWork) {
 func (v *verifier) uncleanElectionWork() finding.Fix {
 	isDisabled := map[string]bool{}
 	for resource, configs := range v.Cluster.State.Configs {
-		if configs[impact.Unclean] == "false" {
+		if configs[facts.Unclean] == "false" {
 			isDisabled[recovery.EntityFlag(resource)] = true
 		}
 	}
