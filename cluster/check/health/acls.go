@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/validate"
@@ -167,4 +169,40 @@ func denyRules(metadata *image.Image) []*image.ACL {
 	acls = slices.DeleteFunc(acls, func(acl *image.ACL) bool { return acl.Permission != "DENY" })
 	slices.SortFunc(acls, func(a, b *image.ACL) int { return slices.Compare(a.ID[:], b.ID[:]) })
 	return acls
+}
+
+// toolACL returns acl as the input of kafka-acls.sh.
+func toolACL(acl *image.ACL) kafkatool.ACL {
+	return kafkatool.ACL{
+		ResourceType: acl.ResourceType,
+		ResourceName: acl.ResourceName,
+		PatternType:  acl.PatternType,
+		Principal:    acl.Principal,
+		Host:         acl.Host,
+		Operation:    acl.Operation,
+		Permission:   acl.Permission,
+	}
+}
+
+// controllerConnection returns how a Kafka tool connects to the active
+// controller. Before Kafka 3.7, controllers do not register, and a broker is used instead.
+func controllerConnection(metadata *image.Image) kafkatool.Connection {
+	const plaintext = 0 // SecurityProtocol.PLAINTEXT
+
+	controller := metadata.Controllers[metadata.Leader.ID]
+	if controller == nil && len(metadata.Controllers) > 0 {
+		lowestID := slices.Min(slices.Collect(maps.Keys(metadata.Controllers)))
+		controller = metadata.Controllers[lowestID]
+	}
+	if controller == nil || len(controller.Endpoints) == 0 {
+		return disks.BrokerConnection(metadata)
+	}
+
+	endpoint := controller.Endpoints[0]
+	address := text.AddressOrPlaceholder(endpoint.Address(), "CONTROLLER:PORT")
+	connection := kafkatool.Connection{Address: address, IsController: true}
+	if endpoint.Protocol != plaintext {
+		connection.ConfigFile = kafkatool.ClientFile
+	}
+	return connection
 }

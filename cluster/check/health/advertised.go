@@ -49,11 +49,10 @@ func isWrongAddress(p *check.Pass, broker *facts.AdvertisedBroker) bool {
 	return cause == facts.UnknownHost || cause == facts.NoAnswer && p.LocalNode(broker.NodeID) != nil
 }
 
-// advertisedPlace returns the broker's advertised.listeners setting if its file is known,
+// advertisedPlace returns a broker's advertised.listeners setting if its file is known,
 // and otherwise its address.
-func advertisedPlace(p *check.Pass, broker *facts.AdvertisedBroker) finding.Place {
-	address := finding.Place{File: remote.Scheme + broker.Address}
-	return p.PlaceOfNode(broker.NodeID, address, "advertised.listeners", "listeners")
+func advertisedPlace(p *check.Pass, id int32, address string) finding.Place {
+	return p.PlaceOfNode(id, finding.Place{File: remote.Scheme + address}, "advertised.listeners", "listeners")
 }
 
 // explainsFailure reports whether checkNodeStates covers a failed connection to a broker.
@@ -141,7 +140,7 @@ func checkAdvertisedAddresses(p *check.Pass) {
 		case rejectedLogin:
 			rejecting = append(rejecting, broker)
 		case wrongAddress:
-			p.Report(wrongAddressFinding(broker, advertisedPlace(p, broker)))
+			p.Report(wrongAddressFinding(broker, advertisedPlace(p, broker.NodeID, broker.Address)))
 		case unexplainedFailure:
 			if !explainsFailure(nodeStates(p), broker.NodeID) {
 				p.SkipUnknown(fmt.Sprintf("the advertised address of broker %d", broker.NodeID), *broker.Failure)
@@ -176,7 +175,7 @@ func reportSharedAddress(p *check.Pass, first, second *facts.AdvertisedBroker) {
 		other = second
 	}
 
-	f := validate.AdvertisedCollision.Finding(advertisedPlace(p, suspect),
+	f := validate.AdvertisedCollision.Finding(advertisedPlace(p, suspect.NodeID, suspect.Address),
 		"brokers %d and %d both advertise %s", other.NodeID, suspect.NodeID, suspect.Address)
 	f.Fix = finding.Fixf("Correct advertised.listeners on the broker that does not listen at %s.", suspect.Address).
 		Thenf("Restart that broker.").Does(finding.Restart(first.NodeID, second.NodeID))
@@ -199,7 +198,7 @@ func reportRejectedLogins(p *check.Pass, rejecting []*facts.AdvertisedBroker) {
 	var f finding.Finding
 	switch {
 	case clientID == nil:
-		f = start.BrokerLoginRefused.At(advertisedPlace(p, first),
+		f = start.BrokerLoginRefused.At(advertisedPlace(p, first.NodeID, first.Address),
 			"authentication failed on %s with credentials that another broker accepts", text.Nodes("broker", ids))
 		f.Fix = finding.Advice("Configure the same users on all brokers.", "Restart the brokers that you changed.").
 			Does(finding.Restart(ids...))
@@ -211,7 +210,7 @@ func reportRejectedLogins(p *check.Pass, rejecting []*facts.AdvertisedBroker) {
 			Then(restartFix("node", client.NodeID))
 	default:
 		client := p.LocalNode(*clientID)
-		f = start.BrokerLoginRefused.At(advertisedPlace(p, first),
+		f = start.BrokerLoginRefused.At(advertisedPlace(p, first.NodeID, first.Address),
 			"%s cannot authenticate to broker %d", client.Title(), first.NodeID)
 		f.Fix = finding.Fixf("Set the same users and passwords in sasl.jaas.config on %s and broker %d.",
 			client.Title(), first.NodeID).Then(restartFix("broker", first.NodeID))

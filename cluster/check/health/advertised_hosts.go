@@ -62,7 +62,7 @@ func checkHostsResolve(p *check.Pass) {
 		}
 
 		resolving, _ := splitByLookup(p.Cluster.AdvertisedHosts, host.Listener)
-		place := advertisedPlace(p, &facts.AdvertisedBroker{NodeID: host.NodeID, Address: address})
+		place := advertisedPlace(p, host.NodeID, address)
 		f := advertisedHostUnknown.At(place,
 			"possible cause: the advertised host name %s of broker %d does not resolve", host.Host, host.NodeID)
 		f.NodeID = &host.NodeID

@@ -27,16 +27,10 @@ var brokerBehind = finding.Register(finding.Rule{
 // isSilent continues a headline such as "broker 1".
 const isSilent = "accepts connections but does not respond"
 
-// nodeStates returns the table of node states. The check must declare [nodestate.Kinds].
-func nodeStates(p *check.Pass) nodestate.Table {
-	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
-}
-
 // reportBrokerStates reports each broker that is neither up nor down.
 func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 	if noContact := health.states.NoContact; noContact != nil {
-		skipped := noContact.Skipped()
-		p.SkipWithFix(skipped.What, skipped.Because, skipped.Fix)
+		p.SkipItem(noContact.Skipped())
 	}
 	for _, listener := range health.states.SilentListeners {
 		p.SkipWithFix("listener "+listener.Name+", on which no broker is reachable from here", listener.Error,
@@ -80,7 +74,7 @@ func hasAddressFinding(p *check.Pass, node nodestate.Node) bool {
 }
 
 func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Finding {
-	place := advertisedPlace(p, &facts.AdvertisedBroker{NodeID: node.ID, Address: node.Address})
+	place := advertisedPlace(p, node.ID, node.Address)
 	f := advertisedAddress.At(place, "broker %d is %s at its advertised address %s",
 		node.ID, node.State.Phrase(), node.Address)
 	f.NodeID = &node.ID

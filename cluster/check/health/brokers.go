@@ -2,7 +2,6 @@ package health
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
@@ -93,21 +92,6 @@ type brokerHealth struct {
 	// listed records the affected partitions that a finding has named, so that
 	// reportUnavailablePartitions does not repeat them.
 	listed map[metadata.TopicPartition]bool
-
-	// unavailableReplicas are the partitions of each broker that is fenced or not registered.
-	unavailableReplicas map[int32][]string
-
-	// throttled caches [brokerHealth.hasThrottledReplica]. It is nil until it is needed.
-	throttled map[int32]bool
-}
-
-// latestMetadata returns [check.Pass.ObservedMetadata], or the metadata of the second look if there was one.
-func latestMetadata(p *check.Pass) *image.Image {
-	metadata, _ := p.ObservedMetadata()
-	if metadata == nil || p.Cluster.SecondLook == nil {
-		return metadata
-	}
-	return p.SettledMetadata(metadata)
 }
 
 // riskList is the type under which the result of partitionsAtRisk is cached.
@@ -151,15 +135,14 @@ func examineBrokers(p *check.Pass) *brokerHealth {
 		state = p.SettledMetadata(state)
 	}
 	return &brokerHealth{
-		metadata:            state,
-		source:              source,
-		advice:              p.AdviceBasis(state, !p.Cluster.StoredMetadata.Known()),
-		view:                p.Cluster.BrokerView,
-		states:              nodeStates(p),
-		lacksLeader:         p.Cluster.LeaderQuery() == nil && hasLeaderlessQuery(p.Cluster),
-		affected:            partitionsAtRisk(p),
-		listed:              map[metadata.TopicPartition]bool{},
-		unavailableReplicas: partitionsOnUnavailableBrokers(state),
+		metadata:    state,
+		source:      source,
+		advice:      p.AdviceBasis(state, !p.Cluster.StoredMetadata.Known()),
+		view:        p.Cluster.BrokerView,
+		states:      nodeStates(p),
+		lacksLeader: p.Cluster.LeaderQuery() == nil && hasLeaderlessQuery(p.Cluster),
+		affected:    partitionsAtRisk(p),
+		listed:      map[metadata.TopicPartition]bool{},
 	}
 }
 
@@ -243,12 +226,6 @@ func (h *brokerHealth) isDown(id int32) bool {
 
 // checkBrokers reports the brokers that run but do not serve or lag, and the affected partitions.
 func checkBrokers(p *check.Pass) {
-	if metadata, _ := p.ObservedMetadata(); metadata == nil {
-		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != facts.NotCollected {
-			p.SkipUnknown(string(check.AreaPartitions), reason)
-		}
-		return
-	}
 	health := examineBrokers(p)
 	if health == nil {
 		return
@@ -287,7 +264,7 @@ func isUnsettled(metadata *image.Image) bool {
 // reportFailedDisks reports running brokers whose failed disk has the last replica of a
 // partition.
 func reportFailedDisks(p *check.Pass, health *brokerHealth) {
-	for _, id := range slices.Sorted(maps.Keys(disks.BrokersWithFailedDisk(health.metadata))) {
+	for _, id := range sliceutil.SortedKeys(disks.BrokersWithFailedDisk(health.metadata)) {
 		if health.isDown(id) {
 			continue
 		}

@@ -173,12 +173,12 @@ func examineNodes(p *check.Pass) {
 
 	if hasMetadata && !p.Cluster.StoredMetadata.Known() {
 		switch noContact := nodeStates(p).NoContact; {
-		case noContact.PreventsVerdict():
-			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: noContact.Skipped()})
-		case noContact != nil:
+		case noContact == nil:
+			requireAnswers(p, &c)
+		case noContact.IsExpected:
 			c.Caveats = []string{"no broker could be checked at its advertised address"}
 		default:
-			requireAnswers(p, &c, unfencedBrokers(p))
+			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: noContact.Skipped()})
 		}
 	}
 	p.Conclude(c)
@@ -194,10 +194,10 @@ func unfencedBrokers(p *check.Pass) []nodestate.Node {
 
 // requireAnswers adds a gap to c for each of the unfenced brokers that should have answered, and has not.
 // A failed handshake is a problem instead, because the broker itself has caused it.
-func requireAnswers(p *check.Pass, c *verdict.Condition, brokers []nodestate.Node) {
+func requireAnswers(p *check.Pass, c *verdict.Condition) {
 	faults := addressFaults(p)
 	var uncontacted []int32
-	for _, node := range brokers {
+	for _, node := range unfencedBrokers(p) {
 		contact := p.Cluster.Contact(node.ID)
 		gap := verdict.Gap{}
 		gap.What = fmt.Sprintf("whether clients can use broker %d", node.ID)

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -357,17 +358,11 @@ func queryToAssess(cluster *facts.Cluster) *facts.QuorumQuery {
 	return leader
 }
 
-// assessQuorum returns the problems that the leader of [queryToAssess] shows, such as lagging voters.
-func assessQuorum(p *check.Pass) quorum.Report {
-	leader := queryToAssess(p.Cluster)
-	if leader == nil {
-		return quorum.Report{}
-	}
-	return check.Cached(p, func() quorum.Report {
-		usedNodeSettings := len(leader.ConfigFiles) > 0
-		return quorum.Assess(leader.Status.Value, withNonVoters(p, leader), leader.Progress, leader.Origin,
-			placeOfQuery(p, leader), usedNodeSettings, nodeStates(p).VoterState)
-	})
+// assessQuorum returns the problems that the result of [queryToAssess] shows, such as lagging voters.
+func assessQuorum(p *check.Pass, leader *facts.QuorumQuery) quorum.Report {
+	usedNodeSettings := len(leader.ConfigFiles) > 0
+	return quorum.Assess(leader.Status.Value, withNonVoters(p, leader), leader.Progress, leader.Origin,
+		placeOfQuery(p, leader), usedNodeSettings, nodeStates(p).VoterState)
 }
 
 // checkQuorumHealth reports the problems of [assessQuorum], except what checkDownNodes reports.
@@ -378,7 +373,7 @@ func checkQuorumHealth(p *check.Pass) {
 	}
 	p.MarkChecked(check.AreaControllers)
 	status := leader.Status.Value
-	assessment := assessQuorum(p)
+	assessment := assessQuorum(p, leader)
 
 	lacksRegistrations := !p.Cluster.LiveMetadata.Known() || p.Cluster.BrokerView != nil
 	hasNoRole := func(node nodestate.Node) bool { return len(node.Roles) == 0 }
@@ -475,4 +470,28 @@ func checkLeaderMetadata(p *check.Pass) {
 			p.SkipItem(skipped)
 		}
 	}
+}
+
+// listViewGaps lists the checks that have run without their facts, because a broker cannot supply them.
+func listViewGaps(p *check.Pass, view *facts.BrokerView) {
+	for _, gap := range view.Gaps() {
+		p.SkipUnknown(gap.What, gap.Reason)
+	}
+
+	skipped := finding.Skipped{
+		What:    "the recent changes, ACLs and other listeners",
+		Because: "kraftctl used the metadata of the broker at " + view.Server + "; " + remote.LogRequirement,
+	}
+	for _, query := range p.Cluster.Quorums {
+		if failure := query.MetadataFailure; failure != nil {
+			cause := failure.Message
+			if len(failure.Details) > 0 {
+				cause = failure.Details[0]
+			}
+			skipped.Because += " (" + cause + ")"
+			skipped.IsFailure = query.HasReachedController && failure.IsFailure()
+			break
+		}
+	}
+	p.SkipItem(skipped)
 }

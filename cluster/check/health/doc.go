@@ -7,14 +7,19 @@
 // # Where to start reading
 //
 // Read [Diagnose] in diagnose.go, list.go for the list of checks, and readiness.go as an example
-// of a check. Three files then turn the findings into a diagnosis: causes.go groups and sorts
-// them as their rules declare, shared_symptoms.go groups those of several nodes, and conclusion.go
-// chooses what the report emphasizes.
+// of a check. Four files then turn the findings into a diagnosis: order.go sorts them, causes.go
+// groups them as their rules declare, shared_symptoms.go groups those of several nodes, and
+// conclusion.go chooses what the report emphasizes. conditions.go decides the verdict.
 //
-// Most other files have the checks of one subject. The larger subjects start here:
+// lookups.go and steps.go have what several checks share. Most other files have the checks of one
+// subject. The larger subjects start here:
 //
-//   - Nodes and the quorum: down_nodes.go, readiness.go, controllers.go and brokers.go.
+//   - Nodes and the quorum: down_nodes.go, readiness.go, controllers.go and lost_majority.go.
+//   - Brokers and partitions: brokers.go, and replicas.go for their disks.
+//   - Addresses and TLS: advertised.go, rejections.go and served_certificates.go.
 //   - Recent metadata changes: interruptions.go and unclean_elections.go.
 //   - The settings of running brokers: running_config.go.
+//   - Server logs: server_log.go.
 //   - Kubernetes: pods.go and strimzi.go.
+//   - The guards: crashed_brokers.go and postponed_repairs.go.
 package health

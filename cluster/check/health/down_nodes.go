@@ -239,7 +239,8 @@ func newDownNode(p *check.Pass, node nodestate.Node, noun string, f finding.Find
 			down.finding = down.finding.WithEvidence(text.CountWithVerb("partition", count) + " under-replicated")
 		}
 	}
-	for _, consequence := range assessQuorum(p).Findings {
+	leader := p.Cluster.LeaderQuery()
+	for _, consequence := range assessQuorum(p, leader).Findings {
 		switch {
 		case quorum.FollowsFromStoppedVoter(consequence):
 			down.finding = down.finding.WithEvidence(consequence.MessageWithEvidence())
@@ -248,7 +249,7 @@ func newDownNode(p *check.Pass, node nodestate.Node, noun string, f finding.Find
 			down.finding = down.finding.WithEvidence(consequence.Evidence...) // its headline would repeat the state
 		}
 	}
-	if leader := p.Cluster.LeaderQuery(); !isHung {
+	if !isHung {
 		down.advice = appendOptions(down.advice, leader.Origin.AdviceIfRemoved(leader.Status.Value, node.ID))
 	}
 	return down
@@ -257,10 +258,12 @@ func newDownNode(p *check.Pass, node nodestate.Node, noun string, f finding.Find
 // isDownVoter reports whether checkDownNodes reports a node as a voter that is down or hangs. A voter that a
 // scale-down has removed is a problem of the quorum, and so is one whose process is running on this machine.
 func isDownVoter(p *check.Pass, id int32) bool {
-	isBehind := func(f finding.Finding) bool { return check.HasRule(f, quorum.VoterBehind) && *f.NodeID == id }
-	if !slices.ContainsFunc(assessQuorum(p).Findings, isBehind) ||
-		slices.Contains(p.Cluster.LeaderQuery().Origin.ScaledDown, id) {
+	leader := queryToAssess(p.Cluster)
+	if leader == nil || hasTwoLeaders(p) || slices.Contains(leader.Origin.ScaledDown, id) {
 		return false
+	}
+	if status := leader.Status.Value; status.Voter(id) == nil || status.Follower(id) != nil {
+		return false // the node is no voter, or is caught up, if only with a replaced disk
 	}
 
 	node := nodeStates(p).Node(id)

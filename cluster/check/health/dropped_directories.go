@@ -25,11 +25,8 @@ var droppedDirectoriesCheck = &check.Check{
 
 // checkDroppedDirectories reports a broker that runs without some of its log directories.
 func checkDroppedDirectories(p *check.Pass, n *check.Node) {
-	if !n.Facts.Ready || !p.Cluster.LiveMetadata.Known() {
-		return
-	}
 	broker := p.Cluster.LiveMetadata.Value.Brokers[n.NodeID]
-	if broker == nil || !hasDroppedDirectories(broker, n) {
+	if !n.Facts.Ready || broker == nil || !hasDroppedDirectories(broker, n) {
 		return
 	}
 
@@ -74,10 +71,8 @@ func checkDroppedDirectories(p *check.Pass, n *check.Node) {
 
 // reportedOfflineDirs returns the log directories that a broker has described as offline.
 func reportedOfflineDirs(p *check.Pass, broker int32) []remote.LogDir {
-	for _, probe := range p.Cluster.BrokerProbes {
-		if probe.NodeID == broker {
-			return sliceutil.Filter(probe.LogDirs.Value, func(dir remote.LogDir) bool { return dir.IsOffline })
-		}
+	if probe := findProbe(p.Cluster.BrokerProbes, broker); probe != nil {
+		return sliceutil.Filter(probe.LogDirs.Value, func(dir remote.LogDir) bool { return dir.IsOffline })
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ var duplicateProcessesCheck = &check.Check{
 // checkDuplicateProcesses reports the node IDs for which an earlier incarnation has registered again.
 func checkDuplicateProcesses(p *check.Pass) {
 	state, place := lastKnownMetadata(p)
-	if !p.Cluster.Recent.Known() || state == nil {
+	if state == nil {
 		return
 	}
 

@@ -92,19 +92,14 @@ func registersControllers(state *image.Image) bool {
 
 // workingVoters returns the voters that have had the opportunity to register.
 func workingVoters(p *check.Pass) []int32 {
-	var ids []int32
 	if leader := p.Cluster.LeaderQuery(); leader != nil {
-		for _, voter := range leader.Status.Value.Voters {
-			if voter.IsCaughtUp() {
-				ids = append(ids, voter.ID)
-			}
-		}
-		return ids
+		return leader.Status.Value.CaughtUpVoterIDs()
 	}
 
 	// A disk must show that other controllers could register, and that a leader has been active
 	// for a while. An idle leader writes this many records in 30 seconds.
 	const minRecords = 60
+	var ids []int32
 	for _, n := range p.AllNodes {
 		own := n.Log.State
 		isSettled := own.Leader.Offset >= 0 && n.Log.EndOffset-own.Leader.Offset >= minRecords
@@ -119,7 +114,7 @@ func workingVoters(p *check.Pass) []int32 {
 // directory, unless that directory is back or the topic was deleted.
 func checkAbandonedReplicas(p *check.Pass) {
 	state, place := lastKnownMetadata(p)
-	if !p.Cluster.Recent.Known() || state == nil {
+	if state == nil {
 		return
 	}
 

@@ -55,26 +55,21 @@ var transactionsTopic = internalTopic{
 	isOptional: true,
 }
 
-var internalTopics = []internalTopic{offsetsTopic, transactionsTopic}
-
 func checkInternalTopics(p *check.Pass) {
-	for _, topic := range internalTopics {
-		if f := findUncreatableTopic(p, topic); f != nil {
-			p.Report(*f)
-		}
-	}
+	reportUncreatableTopic(p, offsetsTopic)
+	reportUncreatableTopic(p, transactionsTopic)
 }
 
-// findUncreatableTopic returns a finding if an internal topic does not exist yet and cannot be
-// created, because its replication factor exceeds the number of brokers. Otherwise, it returns nil.
-func findUncreatableTopic(p *check.Pass, topic internalTopic) *finding.Finding {
+// reportUncreatableTopic reports an internal topic that does not exist yet and cannot be
+// created, because its replication factor exceeds the number of brokers.
+func reportUncreatableTopic(p *check.Pass, topic internalTopic) {
 	factors := settingsInFiles(p, topic.factorKey)
 	if !topic.isOptional {
 		factors = append(factors, reportedSettings(p, topic.factorKey)...)
 	}
 	factor, isTooHigh := findExcessiveFactor(p, topic, factors)
 	if !isTooHigh {
-		return nil
+		return
 	}
 
 	metadata, _ := p.ObservedMetadata()
@@ -85,7 +80,7 @@ func findUncreatableTopic(p *check.Pass, topic internalTopic) *finding.Finding {
 	f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
 	f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
 		topic.factorKey, len(metadata.Brokers)).Does(finding.Restart())
-	return &f
+	p.Report(f)
 }
 
 // findExcessiveFactor returns the first of the replication factors with which Kafka cannot create

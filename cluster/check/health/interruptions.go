@@ -109,7 +109,7 @@ func (s series) byNode() ([]int32, map[int32]series) {
 // checkInterruptions reports the interruptions that keep recurring.
 func checkInterruptions(p *check.Pass) {
 	metadata, source := lastKnownMetadata(p)
-	if !p.Cluster.Recent.Known() || metadata == nil {
+	if metadata == nil {
 		return
 	}
 
@@ -133,16 +133,6 @@ func checkInterruptions(p *check.Pass) {
 	if f, found := brokersFinding(repeatedISRChanges, "left the ISR", recent(timeline.ISRShrunk), now, source); found {
 		p.Report(withTimeouts(p, f, "replica.lag.time.max.ms", "replica.fetch.wait.max.ms"))
 	}
-}
-
-// presentTime returns the time from which the ages of recent events are measured. Files may be a
-// copy from long ago. In a running cluster, the log ends long ago if metadata.max.idle.interval.ms
-// disables the no-op records.
-func presentTime(p *check.Pass) image.Timestamp {
-	if p.Cluster.LiveMetadata.Known() {
-		return image.Timestamp(clusterTime(p).UnixMilli())
-	}
-	return p.Cluster.Recent.Value.End
 }
 
 // electionsFinding returns the finding for elections that keep recurring, or false.
@@ -223,8 +213,4 @@ func withTimeouts(p *check.Pass, f finding.Finding, keys ...string) finding.Find
 		}
 	}
 	return f
-}
-
-func timeBetween(earlier, later image.Timestamp) time.Duration {
-	return time.Duration(later-earlier) * time.Millisecond
 }

@@ -4,11 +4,11 @@
 package health
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -21,23 +21,30 @@ const throttleKey = "follower.replication.throttled.rate"
 // reportLaggingReplicas reports running brokers whose replicas do not catch up.
 func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 	lagging := findLaggingReplicas(health.metadata, health.isDown)
-	brokers := slices.Sorted(maps.Keys(lagging))
+	if len(lagging) == 0 {
+		return
+	}
+	brokers := sliceutil.SortedKeys(lagging)
 	reportUnreachableLeader(p, health, brokers)
 
 	removeThrottle := leftoverThrottleCommand(health.metadata)
 	if view := health.view; view != nil && (view.ReassignmentsFailure != nil || view.Filtered != nil) {
 		removeThrottle = finding.Command{} // a reassignment that was not seen may need the throttle
 	}
-	isBlocked := len(brokers) > 0 && isReplicationBlocked(p)
+	var mayBeThrottled map[int32]bool
+	if !removeThrottle.IsZero() {
+		mayBeThrottled = findThrottledBrokers(health.metadata)
+	}
+
+	isBlocked := isReplicationBlocked(p)
 	for _, id := range brokers {
 		f := laggingBrokerFinding(id, p.PlaceOfNode(id, health.source), lagging[id], health)
 
 		// Name the most likely cause, or else show the errors in the broker's server log.
-		mayBeThrottled := !removeThrottle.IsZero() && health.hasThrottledReplica(id)
 		local := p.LocalNode(id)
 		switch {
 		case isBlocked: // another check reports the cause
-		case mayBeThrottled:
+		case mayBeThrottled[id]:
 			f.Message += ", possibly due to a leftover throttle"
 			f.Why = "A replication throttle is still set, although no reassignment is in progress."
 			f.Key = throttleKey
@@ -119,21 +126,12 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 	return lagging
 }
 
-// hasThrottledReplica reports whether a broker is out of sync for a topic that lists throttled
-// replicas. A throttle rate has no effect on other topics.
-func (h *brokerHealth) hasThrottledReplica(id int32) bool {
-	if h.throttled == nil {
-		h.throttled = findThrottledBrokers(h.metadata)
-	}
-	return h.throttled[id]
-}
-
 // findThrottledBrokers returns the brokers that are out of sync for a topic with throttled
-// replicas.
+// replicas. A throttle rate has no effect on other topics.
 func findThrottledBrokers(metadata *image.Image) map[int32]bool {
 	throttled := map[int32]bool{}
 	for topic, partition := range metadata.Topics.Unsettled() {
-		configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
+		configs := facts.TopicConfigs(metadata, topic.Name)
 		hasThrottle := configs["leader.replication.throttled.replicas"] != "" ||
 			configs["follower.replication.throttled.replicas"] != ""
 		if !hasThrottle {
@@ -152,8 +150,7 @@ func findThrottledBrokers(metadata *image.Image) map[int32]bool {
 // returns no command if there are none, or if a reassignment still needs them.
 func leftoverThrottleCommand(metadata *image.Image) finding.Command {
 	anyEntity := func(string) bool { return true }
-	command := deleteBrokerConfigsCommand(metadata, anyEntity,
-		"leader.replication.throttled.rate", throttleKey)
+	command := deleteBrokerConfigsCommand(metadata, anyEntity, "leader.replication.throttled.rate", throttleKey)
 	if command.IsZero() {
 		return finding.Command{}
 	}

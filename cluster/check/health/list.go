@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // checks lists the checks of this package. They are independent, so their order has no effect.
@@ -77,6 +78,6 @@ func simulatedStart() check.Suite {
 // simulation, because no disk can be compared with them. The linter reports those files.
 func excludeUnidentifiedNodes(p *check.Pass) {
 	isUnidentified := func(n *check.Node) bool { return n.NodeID < 0 && n.Facts.HasConfigFile() }
-	p.Nodes = slices.DeleteFunc(slices.Clone(p.Nodes), isUnidentified)
-	p.AllNodes = slices.DeleteFunc(slices.Clone(p.AllNodes), isUnidentified)
+	p.Nodes = sliceutil.Reject(p.Nodes, isUnidentified)
+	p.AllNodes = sliceutil.Reject(p.AllNodes, isUnidentified)
 }

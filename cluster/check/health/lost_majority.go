@@ -74,11 +74,7 @@ func mayBeQuorumOf(cluster *facts.Cluster, nodes []*facts.Node, unseenVoters []i
 // majority is running. Otherwise, it returns nil.
 func votersWithLeader(p *check.Pass) []int32 {
 	if leader := p.Cluster.LeaderQuery(); leader != nil {
-		var ids []int32
-		for _, voter := range leader.Status.Value.Voters {
-			ids = append(ids, voter.ID)
-		}
-		return ids
+		return leader.Status.Value.VoterIDs()
 	}
 
 	if census := takeCensus(p); !census.IsQueried && !census.LacksLeader || p.Cluster.LiveMetadata.Known() {

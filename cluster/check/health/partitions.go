@@ -42,25 +42,6 @@ var partitionUnavailable = finding.Register(finding.Rule{
 	Fix:  "Start or repair the brokers that have the partition's other replicas.",
 })
 
-// partitionsOnUnavailableBrokers returns, for each broker that is fenced or not registered,
-// the names of the partitions that have a replica on it.
-func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
-	isUnavailable := func(id int32) bool {
-		broker := metadata.Brokers[id]
-		return broker == nil || broker.Fenced
-	}
-
-	names := map[int32][]string{}
-	for topic, partition := range metadata.Topics.WithReplicaOn(isUnavailable) {
-		for _, id := range partition.Replicas {
-			if isUnavailable(id) {
-				names[id] = append(names[id], check.PartitionName(topic, &partition))
-			}
-		}
-	}
-	return names
-}
-
 // countUnderReplicated returns the number of under-replicated partitions that have a replica on a broker.
 func countUnderReplicated(metadata *image.Image, broker int32) int {
 	count := 0
@@ -86,16 +67,21 @@ func isBrokerRunning(p *check.Pass, id int32) bool {
 
 // reportUnregisteredBrokers reports the brokers that have replicas, but no registration.
 func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
-	for _, id := range sliceutil.SortedKeys(health.unavailableReplicas) {
-		if health.metadata.Brokers[id] != nil {
-			continue
+	isUnregistered := func(id int32) bool { return health.metadata.Brokers[id] == nil }
+	assigned := map[int32][]string{} // the names of the partitions, by broker
+	for topic, partition := range health.metadata.Topics.WithReplicaOn(isUnregistered) {
+		for _, id := range partition.Replicas {
+			if isUnregistered(id) {
+				assigned[id] = append(assigned[id], check.PartitionName(topic, &partition))
+			}
 		}
+	}
 
+	for _, id := range sliceutil.SortedKeys(assigned) {
 		f := unregisteredBrokerFinding(p, health, id)
 		f.NodeID = &id
-		names := health.unavailableReplicas[id]
 		f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
-			id, text.Count(len(names), "partition"), text.JoinFirstTen(names)))
+			id, text.Count(len(assigned[id]), "partition"), text.JoinFirstTen(assigned[id])))
 		p.Report(health.withListedPartitions(f, health.affectedBy(id)))
 	}
 }

@@ -5,7 +5,6 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
@@ -82,16 +81,6 @@ type podProblem struct {
 	fix      finding.Fix
 }
 
-// podGroup is a set of pods that have the same problem.
-type podGroup struct {
-	// podProblem is that of the first pod. The evidence of the others differs only in node
-	// IDs and times.
-	podProblem
-	first   *facts.Pod
-	names   []string
-	nodeIDs []int32
-}
-
 // checkPods returns one finding for each group of pods that have the same problem.
 func checkPods(pods []*facts.Pod) []finding.Finding {
 	var findings []finding.Finding
@@ -101,52 +90,48 @@ func checkPods(pods []*facts.Pod) []finding.Finding {
 		findings = append(findings, serviceMissing.At(place, "Service %s does not exist", pod.MissingService))
 	}
 
-	for _, group := range groupUnreadyPods(pods) {
-		subject := "pod " + group.first.Name
-		if len(group.names) > 1 {
-			subject = "pods " + text.JoinFirstTen(group.names)
-		}
-		f := group.rule.At(finding.Place{File: group.first.Address}, "%s: %s", subject, group.summary)
-		f.Why = cmp.Or(group.why, f.Why)
-		f.Fix = group.fix
-		if loggedClusterIDs(group.first) != nil {
-			f.Key = clusterIDKey
-		}
-		if group.rule != podNotReady {
-			// A repaired pod starts by itself, so every step toward the repair counts as a start.
-			f.Fix = f.Fix.MapSteps(func(step finding.Step) finding.Step {
-				step.Action = finding.Start(group.nodeIDs...)
-				return step
-			})
-		}
-		f = f.WithEvidence(group.evidence...)
-		findings = append(findings, f)
+	unready := sliceutil.Reject(pods, func(pod *facts.Pod) bool { return pod.State == podstatus.Ready })
+	problemOf := func(pod *facts.Pod) [2]string {
+		problem := explainPod(pod)
+		return [2]string{problem.summary, problem.why}
+	}
+	for _, group := range sliceutil.GroupBy(unready, problemOf) {
+		findings = append(findings, unreadyPodsFinding(group))
 	}
 	return findings
 }
 
-// groupUnreadyPods groups the pods that are not ready by their problem.
-func groupUnreadyPods(pods []*facts.Pod) []*podGroup {
-	var groups []*podGroup
+// unreadyPodsFinding describes pods that have the same problem. It quotes the evidence of the first pod,
+// from which that of the others differs only in node IDs and times.
+func unreadyPodsFinding(pods []*facts.Pod) finding.Finding {
+	var names []string
+	var nodeIDs []int32
 	for _, pod := range pods {
-		if pod.State == podstatus.Ready {
-			continue
-		}
-
-		problem := explainPod(pod)
-		group, found := sliceutil.Find(groups, func(g *podGroup) bool {
-			return g.summary == problem.summary && g.why == problem.why
-		})
-		if !found {
-			group = &podGroup{podProblem: problem, first: pod}
-			groups = append(groups, group)
-		}
-		group.names = append(group.names, pod.Name)
+		names = append(names, pod.Name)
 		if pod.NodeID != nil {
-			group.nodeIDs = append(group.nodeIDs, *pod.NodeID)
+			nodeIDs = append(nodeIDs, *pod.NodeID)
 		}
 	}
-	return groups
+	subject := "pod " + names[0]
+	if len(names) > 1 {
+		subject = "pods " + text.JoinFirstTen(names)
+	}
+
+	problem := explainPod(pods[0])
+	f := problem.rule.At(finding.Place{File: pods[0].Address}, "%s: %s", subject, problem.summary)
+	f.Why = cmp.Or(problem.why, f.Why)
+	f.Fix = problem.fix
+	if loggedClusterIDs(pods[0]) != nil {
+		f.Key = clusterIDKey
+	}
+	if problem.rule != podNotReady {
+		// A repaired pod starts by itself, so every step toward the repair counts as a start.
+		f.Fix = f.Fix.MapSteps(func(step finding.Step) finding.Step {
+			step.Action = finding.Start(nodeIDs...)
+			return step
+		})
+	}
+	return f.WithEvidence(problem.evidence...)
 }
 
 // explainPod describes why a pod is not ready.
@@ -221,7 +206,7 @@ func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
 	voters := newest.Settings().VoterIDs()
 	if len(voters) == 0 {
 		// A dynamic quorum records its voters in the metadata log.
-		voters = slices.Sorted(maps.Keys(newest.MetadataLog.Value.State.Voters))
+		voters = sliceutil.SortedKeys(newest.MetadataLog.Value.State.Voters)
 	}
 
 	var lost []int32

@@ -51,11 +51,7 @@ func reportUnreachableLeader(p *check.Pass, health *brokerHealth, followers []in
 		return
 	}
 	hasStopped := health.isDown(leader) && !health.states.Node(leader).Fetches
-	if hasStopped {
-		return
-	}
-
-	if isReplicationBlocked(p) {
+	if hasStopped || isReplicationBlocked(p) {
 		return
 	}
 
@@ -63,11 +59,14 @@ func reportUnreachableLeader(p *check.Pass, health *brokerHealth, followers []in
 	// followers lag and none of them has a problem of its own.
 	failure := connectionErrorOf(p, leader)
 	if failure == "" {
-		mayBeAtFault := func(id int32) bool {
-			return !isInSyncFollower(metadata, id, leader) || health.hasThrottledReplica(id)
-		}
-		if len(followers) < 2 || slices.ContainsFunc(followers, mayBeAtFault) {
+		if len(followers) < 2 {
 			return
+		}
+		isThrottled := findThrottledBrokers(metadata)
+		for _, id := range followers {
+			if isThrottled[id] || !isInSyncFollower(metadata, id, leader) {
+				return
+			}
 		}
 	}
 	p.Report(unreachableLeaderFinding(p, health, leader, followers, failure))
@@ -81,8 +80,7 @@ func unreachableLeaderFinding(
 	place := p.PlaceOfNode(leader, health.source, "advertised.listeners", "listeners")
 	listener := "the inter-broker listener"
 	if endpoint, found := interBrokerEndpoint(p, health.metadata.Brokers[leader]); found {
-		address := endpoint.Address()
-		listener = fmt.Sprintf("inter-broker listener %s (%s)", endpoint.Name, address)
+		listener = fmt.Sprintf("inter-broker listener %s (%s)", endpoint.Name, endpoint.Address())
 	}
 
 	f := leaderUnreachable.At(place, "other brokers may be unable to replicate from broker %d", leader)

@@ -66,16 +66,16 @@ func checkReportedSettings(p *check.Pass) {
 
 	// The files and the registrations of the brokers give more precise findings.
 	registered := endpointFaults(p)
-	confirmed := sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
-		rule, _ := validate.Lookup(f.Rule)
-		isRegistered := slices.ContainsFunc(registered, func(fault validate.EndpointFault) bool {
-			return !fault.IsController && fault.Finding.Rule == f.Rule
-		})
-		return showsEffect(p, f, idByPath[f.File]) && !p.Predicts(&rule.Rule) && !isRegistered
-	})
-	for _, linted := range confirmed {
+	for _, linted := range report.Findings {
 		id := idByPath[linted.File]
 		rule, _ := validate.Lookup(linted.Rule)
+		isRegistered := slices.ContainsFunc(registered, func(fault validate.EndpointFault) bool {
+			return !fault.IsController && fault.Finding.Rule == linted.Rule
+		})
+		if !showsEffect(p, linted, id) || p.Predicts(&rule.Rule) || isRegistered {
+			continue
+		}
+
 		f := rule.Finding(place, "broker %d: %s", id, linted.Message) // without the lines of the generated file
 		f.Severity = linted.Severity
 		f.NodeID = &id

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
@@ -113,16 +115,34 @@ func deleteBrokerConfigsCommand(
 		if resource.Type != image.BrokerConfig || !include(resource.Name) {
 			continue
 		}
-		setKeys := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		setKeys := sliceutil.Filter(keys, func(key string) bool {
 			_, isSet := values[key]
-			return !isSet
+			return isSet
 		})
 		if len(setKeys) == 0 {
 			continue
 		}
 
-		alter := alterBrokerConfigs(metadata, resource.Name)
+		entity := kafkatool.NamedEntity("brokers", resource.Name)
+		if resource.Name == "" {
+			entity = kafkatool.DefaultEntity("brokers")
+		}
+		alter := disks.BrokerConnection(metadata).AlterConfigs(entity)
 		commands = append(commands, alter.With(kafkatool.DeleteConfig(setKeys...)...))
 	}
-	return sortedSequence(commands)
+
+	// The order of a map is not reproducible.
+	slices.SortFunc(commands, func(a, b finding.Command) int { return slices.Compare(a.Args, b.Args) })
+	return finding.Sequence(commands...)
+}
+
+// decidesRetention reports whether a change of a topic or broker config can make Kafka delete records.
+func decidesRetention(key string) bool {
+	return strings.HasSuffix(key, "retention.ms") ||
+		strings.HasSuffix(key, "retention.bytes") ||
+		strings.HasSuffix(key, "cleanup.policy") ||
+		strings.HasSuffix(key, "compaction.lag.ms") ||
+		key == "remote.storage.enable" ||
+		key == "remote.log.delete.on.disable" ||
+		key == facts.Unclean
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
@@ -266,4 +267,13 @@ func (b runningBroker) received(key string) (string, bool) {
 		return synonym.Value, true
 	}
 	return b.value(key)
+}
+
+// numberOf parses an optional configuration value, and reports whether it is a number.
+func numberOf(value *string) (float64, bool) {
+	if value == nil {
+		return 0, false
+	}
+	number, err := strconv.ParseFloat(strings.TrimSpace(*value), 64)
+	return number, err == nil
 }

@@ -3,7 +3,6 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -36,7 +36,7 @@ type brokerSkips map[int32]*facts.Reason
 // record lists the brokers as a single skipped check with the reason of the first broker,
 // because a large cluster often has the same problem on every broker.
 func (s brokerSkips) record(p *check.Pass, subject string) {
-	ids := slices.Sorted(maps.Keys(s))
+	ids := sliceutil.SortedKeys(s)
 	if len(ids) == 0 {
 		return
 	}

@@ -189,7 +189,7 @@ func reloadKeystoreCommand(p *check.Pass, listener *facts.TLSListener) (path str
 		return "", finding.Command{}
 	}
 
-	alter := alterBrokerConfigs(p.Cluster.LiveMetadata.Value.Image, fmt.Sprint(listener.NodeID))
+	alter := start.AlterThroughBroker(p.Cluster.LiveMetadata.Value.Image, listener.NodeID, config.FromBroker)
 	return path, alter.With(kafkatool.AddConfig(kafkatool.Setting(key, path))...)
 }
 

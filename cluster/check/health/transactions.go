@@ -213,7 +213,7 @@ func expiryOf(state *remote.Transaction) time.Time {
 }
 
 // doubtAboutCoordinators returns why the coordinators' lists of transactions may be
-// incomplete, or "" if they are complete.
+// incomplete, or nil if they are complete.
 func doubtAboutCoordinators(probes []*facts.BrokerProbe, metadata *image.Image) *facts.Reason {
 	topic := metadata.Topics.ByName("__transaction_state")
 	if topic == nil {

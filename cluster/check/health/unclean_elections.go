@@ -41,10 +41,7 @@ var uncleanElectionsCheck = &check.Check{
 // checkUncleanElections reports the unclean elections of the last hour that no operator has requested.
 func checkUncleanElections(p *check.Pass) {
 	metadata, source := lastKnownMetadata(p)
-	if !p.Cluster.Recent.Known() || metadata == nil {
-		if reason := p.Cluster.Recent.Reason; !p.Cluster.Recent.Known() && reason.Cause != facts.NotCollected {
-			p.SkipUnknown("the recent changes", reason)
-		}
+	if metadata == nil {
 		return
 	}
 	now := presentTime(p)
@@ -131,7 +128,7 @@ func allowsUncleanElection(p *check.Pass, metadata *image.Image, topic string) b
 	if !p.Cluster.LiveMetadata.Known() {
 		return false
 	}
-	if value, isSet := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][facts.Unclean]; isSet {
+	if value, isSet := facts.TopicConfigs(metadata, topic)[facts.Unclean]; isSet {
 		return strings.EqualFold(value, "true")
 	}
 	return slices.Contains(runningValues(p, facts.Unclean), "true")

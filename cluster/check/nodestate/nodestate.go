@@ -148,9 +148,6 @@ type NoContact struct {
 	IsExpected bool
 }
 
-// PreventsVerdict reports whether the cluster must not be called healthy. n may be nil.
-func (n *NoContact) PreventsVerdict() bool { return n != nil && !n.IsExpected }
-
 // Skipped returns the entry for the list of what was not checked.
 func (n *NoContact) Skipped() finding.Skipped {
 	skipped := finding.Skipped{What: "the brokers at their advertised addresses", Because: n.Error}

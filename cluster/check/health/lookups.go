@@ -1,0 +1,62 @@
+// This file has the lookups that several checks share: node states, metadata and times.
+
+package health
+
+import (
+	"time"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// nodeStates returns the table of node states. The check must declare [nodestate.Kinds].
+func nodeStates(p *check.Pass) nodestate.Table {
+	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
+}
+
+// latestMetadata returns [check.Pass.ObservedMetadata], or the metadata of the second look if there was one.
+func latestMetadata(p *check.Pass) *image.Image {
+	metadata, _ := p.ObservedMetadata()
+	if metadata == nil || p.Cluster.SecondLook == nil {
+		return metadata
+	}
+	return p.SettledMetadata(metadata)
+}
+
+// lastKnownMetadata returns the observed metadata, or else the most up-to-date copy on a
+// node's disk. It is nil if there is neither.
+func lastKnownMetadata(p *check.Pass) (*image.Image, finding.Place) {
+	if metadata, place := p.ObservedMetadata(); metadata != nil {
+		return metadata, place
+	}
+	if n := p.Cluster.NodeWithNewestLog(); n != nil {
+		return n.MetadataLog.Value.State.Image, finding.Place{File: n.Settings().MetadataLogDir}
+	}
+	return nil, finding.Place{}
+}
+
+// clusterTime returns the current time by the active controller's clock. It returns this machine's
+// time if no active controller has answered.
+func clusterTime(p *check.Pass) time.Time {
+	leader := p.Cluster.LeaderQuery()
+	if leader == nil {
+		return p.Cluster.Time
+	}
+	return p.Cluster.Time.Add(time.Duration(leader.ClockOffsetMillis) * time.Millisecond)
+}
+
+// presentTime returns the time from which the ages of recent events are measured. Files may be a
+// copy from long ago. In a running cluster, the log ends long ago if metadata.max.idle.interval.ms
+// disables the no-op records.
+func presentTime(p *check.Pass) image.Timestamp {
+	if p.Cluster.LiveMetadata.Known() {
+		return image.Timestamp(clusterTime(p).UnixMilli())
+	}
+	return p.Cluster.Recent.Value.End
+}
+
+func timeBetween(earlier, later image.Timestamp) time.Duration {
+	return time.Duration(later-earlier) * time.Millisecond
+}
