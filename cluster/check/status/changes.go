@@ -2,9 +2,9 @@ package status
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // Changes describes how a later summary differs from an earlier one, in lowercase clauses. It
@@ -62,9 +62,5 @@ func nodeChanges(before, after *Summary) []string {
 }
 
 func (s *Summary) node(id int32) (nodestate.Node, bool) {
-	index := slices.IndexFunc(s.Nodes, func(n nodestate.Node) bool { return n.ID == id })
-	if index < 0 {
-		return nodestate.Node{}, false
-	}
-	return s.Nodes[index], true
+	return sliceutil.Find(s.Nodes, func(n nodestate.Node) bool { return n.ID == id })
 }

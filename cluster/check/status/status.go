@@ -92,12 +92,10 @@ func Summarize(clusters []*facts.Cluster) *Summary {
 	viewed, hasView := sliceutil.Find(clusters, func(c *facts.Cluster) bool { return c.BrokerView != nil })
 	stored, hasStored := newestStored(clusters)
 	switch {
-	case hasLeader && running.BrokerView != nil:
-		s.addBrokerView(running)
 	case hasLeader:
 		s.addRunning(running)
 	case hasView:
-		s.addBrokerView(viewed)
+		s.addRunning(viewed)
 	case hasStored:
 		s.addStored(stored)
 	}
@@ -190,32 +188,23 @@ func newestStored(clusters []*facts.Cluster) (stored *facts.Cluster, found bool)
 	return withState[facts.NewestLog(ends)], true
 }
 
-// addRunning adds what the active controller of cluster has reported.
+// addRunning adds what the active controller or a broker of cluster has reported.
 func (s *Summary) addRunning(cluster *facts.Cluster) {
-	leader := cluster.LeaderQuery().Status.Value
 	s.Time = cluster.Time.UTC().Truncate(time.Millisecond)
-	s.ClusterID = leader.ClusterID
-	s.LeaderID = leader.LeaderID
-	s.LeaderEpoch = leader.LeaderEpoch
-
-	if live := cluster.LiveMetadata; live.Known() && live.Value.Provenance.Offset >= 0 {
-		s.addMetadata(live.Value.Image)
-	}
-	s.addNodes(nodestate.Of(cluster))
-}
-
-// addBrokerView adds what a broker has reported.
-func (s *Summary) addBrokerView(cluster *facts.Cluster) {
-	view := cluster.BrokerView
-	metadata := cluster.LiveMetadata.Value.Image
-	s.Time = cluster.Time.UTC().Truncate(time.Millisecond)
-	s.Broker = view.Server
-	s.ClusterID = view.ClusterID
-	s.addMetadata(metadata)
-
 	if query := cluster.LeaderQuery(); query != nil {
-		s.LeaderID = query.Status.Value.LeaderID
-		s.LeaderEpoch = query.Status.Value.LeaderEpoch
+		leader := query.Status.Value
+		s.ClusterID = leader.ClusterID
+		s.LeaderID = leader.LeaderID
+		s.LeaderEpoch = leader.LeaderEpoch
+	}
+
+	switch live := cluster.LiveMetadata; {
+	case cluster.BrokerView != nil:
+		s.Broker = cluster.BrokerView.Server
+		s.ClusterID = cluster.BrokerView.ClusterID
+		s.addMetadata(live.Value.Image)
+	case live.Known() && live.Value.Provenance.Offset >= 0:
+		s.addMetadata(live.Value.Image)
 	}
 	s.addNodes(nodestate.Of(cluster))
 }
@@ -238,6 +227,26 @@ func (s *Summary) addStored(cluster *facts.Cluster) {
 		s.LeaderEpoch = file.LeaderEpoch
 	}
 	s.addNodes(nodestate.Of(cluster))
+}
+
+// addNodes adds the table of nodes, and what it shows apart from problems.
+func (s *Summary) addNodes(table nodestate.Table) {
+	s.Nodes = table.Nodes
+	s.NeedsSecondLook = table.IsInTransition && s.Directory == ""
+	if noContact := table.NoContact; noContact != nil && noContact.IsExpected {
+		s.Notes = append(s.Notes, "the verdict rests on the metadata, because no broker could be queried at its "+
+			"advertised address ("+noContact.Error+")")
+	}
+
+	var unused []int32
+	for _, node := range table.Nodes {
+		if node.IsBroker() && !node.IsNeeded {
+			unused = append(unused, node.ID)
+		}
+	}
+	if len(unused) > 0 {
+		s.Notes = append(s.Notes, "no partition has a replica on the stopped "+text.Nodes("broker", unused))
+	}
 }
 
 // addMetadata adds the metadata version and the counts of partitions.
