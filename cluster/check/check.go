@@ -21,7 +21,7 @@ const (
 	ObservedMetadata
 )
 
-// Check detects one kind of problem. Exactly one of EachNode and cluster is set.
+// Check detects one kind of problem. Exactly one of EachNode and Cluster is set.
 type Check struct {
 	// Subject is a noun phrase for the list of checks that could not run, such as
 	// "the certificates". For EachNode, the framework appends "of node 1".

@@ -24,10 +24,6 @@ func (p *Pass) Predicts(rule *finding.Rule) bool {
 	return slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool { return HasRule(f, rule) })
 }
 
-// Findings returns the findings of all earlier checks. Only [Suite.Guards] may call it, because the
-// health checks are independent of each other.
-func (p *Pass) Findings() []finding.Finding { return p.allFindings() }
-
 // Withdraw removes the matching findings of earlier checks. Only [Suite.Guards] may call it.
 func (p *Pass) Withdraw(matches func(finding.Finding) bool) {
 	p.predictions = sliceutil.Reject(p.predictions, matches)
@@ -62,9 +58,10 @@ func (p *Pass) keepReported() {
 	}
 }
 
-// allFindings returns the predictions in Kafka's order, followed by the observations. An observation
+// Findings returns the predictions in Kafka's order, followed by the observations. An observation
 // replaces the prediction of the same fault. The order of the health checks has no effect.
-func (p *Pass) allFindings() []finding.Finding {
+// Of the checks, only [Suite.Guards] may call it, because the health checks are independent of each other.
+func (p *Pass) Findings() []finding.Finding {
 	// A check reports its own findings in a meaningful order, such as that of a log.
 	byCheck := slices.SortedFunc(slices.Values(p.observations), func(a, b []finding.Finding) int {
 		return slices.CompareFunc(a, b, compareContents)

@@ -303,7 +303,7 @@ func (p *Pass) buildReport() *Report {
 		Version:          1,
 		KafkaVersion:     p.Version,
 		Nodes:            []NodeOutcome{},
-		Report:           finding.NewReport(p.allFindings(), p.listNotChecked()),
+		Report:           finding.NewReport(p.Findings(), p.listNotChecked()),
 		Conditions:       p.conditions,
 		Hazards:          p.Hazards,
 		Preconditions:    p.preconditions,
