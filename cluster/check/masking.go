@@ -30,6 +30,11 @@ func (r *Report) maskResolvedValues(cluster *facts.Cluster) {
 		f.Message = mask(f.Message)
 		f.Why = mask(f.Why)
 		f.Evidence = text.FormatEach(f.Evidence, mask)
+		f.Related = slices.Clone(f.Related)
+		for i, related := range f.Related {
+			f.Related[i].Message = mask(related.Message)
+			f.Related[i].Headline = mask(related.Headline)
+		}
 
 		// The fix for any other finding has such a value only by coincidence. The user name
 		// "kafka" must not corrupt a command that has a path in /var/lib/kafka.

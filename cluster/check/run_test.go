@@ -10,6 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/testkit/scenario"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // TestFrameworkHandlesUncertainty checks what becomes of a hazard if the facts that its
@@ -143,6 +145,32 @@ func TestSkippedItemsRecordRules(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestRelatedLinesAreMasked covers a finding about several nodes, whose related lines quote the
+// evidence about each node.
+func TestRelatedLinesAreMasked(t *testing.T) {
+	const (
+		secret = "from-the-provider"
+		file   = "process.roles=broker\nnode.id=1\nconfig.providers=env\n" +
+			"config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n" +
+			"broker.rack=${env:RACK}\n"
+	)
+	options := config.Options{Release: release.Newest(), Env: func(string) (string, bool) { return secret, true }}
+	node := &facts.Node{}
+	node.Config = facts.Observe(facts.ParseConfig([]byte(file), options))
+
+	related := []finding.Related{{Message: secret, Headline: secret}}
+	quote := &check.Check{Cluster: func(p *check.Pass) { p.Report(finding.Finding{Related: related}) }}
+	report := check.Run(&facts.Cluster{Nodes: []*facts.Node{node}}, check.Suite{Health: check.List{quote}})
+
+	const want = "${env:RACK}"
+	if got := report.Findings[0].Related[0]; got.Message != want || got.Headline != want {
+		t.Errorf("the related line has the message %q and the headline %q, want %q", got.Message, got.Headline, want)
+	}
+	if related[0].Message != secret {
+		t.Errorf("Run changed the check's own line to %q, but that line may belong to the facts", related[0].Message)
 	}
 }
 
