@@ -38,13 +38,7 @@ func (o *Opener) AccessFlags() []string {
 	if o.SSH.Command != "" {
 		flags = append(flags, "--remote-command", o.SSH.Command)
 	}
-	if file := o.Kafka.ClientFile; file != "" {
-		flags = append(flags, commonConfigFlag, PrintableFlagValue(commonConfigFlag, file))
-	}
-	for _, mapping := range o.Kafka.Resolve {
-		flags = append(flags, "--resolve", mapping)
-	}
-	return flags
+	return append(flags, o.Kafka.flags()...)
 }
 
 // OriginOf returns how the quorum at address was reached and, for a k8s:// address, which of

@@ -45,7 +45,7 @@ type targetResolver struct {
 	isResolved bool
 }
 
-// registerFlags adds the flags that stand for an address.
+// registerFlags adds the flags that stand for an address, and those for the client file of each role.
 func (r *targetResolver) registerFlags() {
 	flags := r.cmd.Flags()
 	flags.StringVarP(&r.namespace, "namespace", "n", "",
@@ -53,6 +53,12 @@ func (r *targetResolver) registerFlags() {
 	if r.needs().Config == source.ConfigLocatesLogs && flags.Lookup("config") == nil {
 		flags.StringArrayVarP(&r.configs, "config", "c", nil, "node configuration `file` (same as an argument)")
 		flags.Lookup("config").Hidden = true
+	}
+
+	// Saved clusters and suggested commands can have a client file for each role, so every
+	// command must accept these flags.
+	if r.cmd.Flag("broker-command-config") == nil {
+		r.app.RegisterRoleConfigs(flags)
 	}
 	if r.needs().OnlyDisks {
 		return
@@ -63,11 +69,6 @@ func (r *targetResolver) registerFlags() {
 	flags.StringP("bootstrap-server", "b", "",
 		"connect to a running cluster through the broker at `HOST:PORT` (same as the argument kafka://HOST:PORT)")
 	r.cmd.MarkFlagsMutuallyExclusive("bootstrap-controller", "bootstrap-server")
-
-	// A saved cluster with a client file for each role must work in every command.
-	if r.cmd.Flag("broker-command-config") == nil {
-		r.app.RegisterRoleConfigs(flags)
-	}
 }
 
 // newResolver returns the resolver for the flags as they have been parsed.

@@ -30,7 +30,6 @@ func (f *clusterFlags) Register(app *cli.App, cmd *cobra.Command) {
 	cli.RegisterKafkaVersion(cmd, &f.kafkaVersion)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
-	app.RegisterRoleConfigs(cmd.Flags())
 	app.RegisterHosts(cmd.Flags())
 
 	// Without a target, [source.Open] finds every node of this machine, even a stopped or unreadable one.

@@ -68,7 +68,6 @@ Exit codes:
 		"server.properties `file` of a node on this machine, same as a NODE argument (repeatable)")
 	f.DurationVar(&o.wait, "wait", 0, "how long to wait for the checks that are pending (default: check once)")
 	app.RegisterRemote(f)
-	app.RegisterRoleConfigs(f)
 	app.RegisterHosts(f)
 	app.RegisterOutput(cmd)
 	app.Declare(cmd, source.Needs{OnlyDisks: true})
