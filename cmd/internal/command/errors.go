@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -77,7 +76,7 @@ func argumentCountError(args []string, isAccepted func(candidate []string) bool)
 	for missing := 1; missing <= maxMissing; missing++ {
 		padded = append(padded, placeholder)
 		if isAccepted(padded) {
-			return fmt.Errorf("missing %s", formatRequiredArguments(missing))
+			return fmt.Errorf("missing %s", text.Count(missing, "required positional argument"))
 		}
 	}
 
@@ -88,13 +87,6 @@ func argumentCountError(args []string, isAccepted func(candidate []string) bool)
 		}
 	}
 	return nil
-}
-
-func formatRequiredArguments(n int) string {
-	if n == 1 {
-		return "1 required positional argument"
-	}
-	return strconv.Itoa(n) + " required positional arguments"
 }
 
 // printError writes err to standard error. err must contain a [cli.ExitError], as
