@@ -134,7 +134,7 @@ func (r *targetResolver) resolve(args []string) ([]string, error) {
 	}
 	r.args = args
 	r.isResolved = true
-	r.app.ConnectionArguments = cli.ConnectionArguments(r.cmd)
+	r.app.ConnectionArguments = cli.SelectedFlags(r.cmd, cli.ConnectionFlags...)
 	return args, nil
 }
 

@@ -69,7 +69,7 @@ type App struct {
 	hasNotedFutureVersion bool // some commands detect the Kafka version more than once
 
 	// rawErr is standard error without the writers that [App.PrintSafely] adds. Those
-	// writers are not safe for concurrent use, and they hold back incomplete lines.
+	// writers are not safe for concurrent use.
 	rawErr io.Writer
 }
 

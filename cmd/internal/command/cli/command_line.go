@@ -37,11 +37,11 @@ func Arguments(cmd *cobra.Command, args []string, without ...string) []string {
 	return words
 }
 
-// ConnectionArguments returns the words of [Arguments] that set one of the [ConnectionFlags].
-func ConnectionArguments(cmd *cobra.Command) []string {
+// SelectedFlags returns the words of [Arguments] that set one of the named flags.
+func SelectedFlags(cmd *cobra.Command, names ...string) []string {
 	var others []string
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(ConnectionFlags, f.Name) {
+		if !slices.Contains(names, f.Name) {
 			others = append(others, f.Name)
 		}
 	})
@@ -56,13 +56,18 @@ func (app *App) Suggest(name, target string, args ...string) finding.Command {
 		With(app.ConnectionArguments...)
 }
 
+// flagValues returns the elements of a list flag, or the only value of any other flag.
+func flagValues(f *pflag.Flag) []string {
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		return list.GetSlice()
+	}
+	return []string{f.Value.String()}
+}
+
 // flagWords returns the command-line words that set f to its current value.
 func flagWords(f *pflag.Flag) []string {
 	name := "--" + f.Name
-	values := []string{f.Value.String()}
-	if list, ok := f.Value.(pflag.SliceValue); ok {
-		values = list.GetSlice()
-	}
+	values := flagValues(f)
 
 	switch {
 	case f.Value.Type() == "bool":

@@ -101,8 +101,8 @@ var equivalents = map[string][]equivalent{
 	"kraftctl inspect shell": {
 		{words: "--snapshot -s --directory", hint: "remove the flag; " + shellHint},
 	},
-	"kraftctl inspect topics":     partitionFilters,
-	"kraftctl inspect partitions": partitionFilters,
+	"kraftctl inspect topics":     {{words: "--describe", hint: describeTopicHint}},
+	"kraftctl inspect partitions": {{words: "--describe", hint: describeTopicHint}},
 	"kraftctl inspect configs": {
 		{
 			words: "--entity-type --entity-name --entity-default",
@@ -110,11 +110,6 @@ var equivalents = map[string][]equivalent{
 				"for users and clients, run 'kraftctl inspect quotas DIR'",
 		},
 	},
-}
-
-// partitionFilters has the hints for the filters of kafka-topics.sh.
-var partitionFilters = []equivalent{
-	{words: "--describe", hint: describeTopicHint},
 }
 
 // The hints for the flags of kafka-topics.sh.

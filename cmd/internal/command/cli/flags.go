@@ -101,12 +101,12 @@ func RegisterDigest(cmd *cobra.Command, into *string) {
 	})
 }
 
-// noNodeID is the value of a node ID flag that was not passed.
-const noNodeID = -1
+// NoNodeID is the value of a node ID flag that was not passed.
+const NoNodeID = -1
 
-// RegisterNodeID adds a flag for a node ID. If the flag is absent, *id is -1.
+// RegisterNodeID adds a flag for a node ID. If the flag is absent, *id is [NoNodeID].
 func RegisterNodeID(flags *pflag.FlagSet, id *int32, name, usage string) {
-	flags.Int32Var(id, name, noNodeID, usage)
+	flags.Int32Var(id, name, NoNodeID, usage)
 	flags.Lookup(name).DefValue = "0" // pflag omits a zero default from the help
 }
 

@@ -79,15 +79,15 @@ func (f *HTMLFile) Check() error {
 	return nil
 }
 
-// Write creates or replaces the file atomically with the page that write produces. If hasSecrets
-// is true, only the owner can read a new file. A replaced file keeps its permissions, so a command
-// must not accept --overwrite for a page with secrets.
-func (f *HTMLFile) Write(app *App, hasSecrets bool, write func(io.Writer) error) error {
+// Write creates or replaces the file atomically with the page that write produces. mode applies
+// only to a new file. A replaced file keeps its permissions, so a command must not accept
+// --overwrite for a page with secrets.
+func (f *HTMLFile) Write(app *App, mode fs.FileMode, write func(io.Writer) error) error {
 	switch {
 	case f.IsStdout():
 		return write(app.Out)
 	case f.previous == nil:
-		return NewFile(f.path, hasSecrets, write)
+		return NewFile(f.path, mode, write)
 	}
 
 	var page bytes.Buffer

@@ -26,7 +26,7 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 // kraftctl settings file in the working directory. Even with an error, it returns the version
 // from the usable sources.
 func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
-	settings, settingsErr := LoadSettings(fsx.OS{}, "")
+	settings, settingsErr := DefaultSettings(fsx.OS{})
 	sources.LookupEnv = app.LookupEnv
 	sources.Manifests = cmp.Or(sources.Manifests, source.ImageVersion(sources.Paths...))
 	if settings != nil {

@@ -3,13 +3,13 @@ package cli
 import (
 	"cmp"
 	"io"
+	"io/fs"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/encode"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -115,18 +115,13 @@ func Lines(lines []string) func(io.Writer) error {
 }
 
 // NewFile atomically creates a file at path with the content that write produces. It fails
-// if the file exists. If hasSecrets is true, only the owner can read the file.
+// if the file exists.
 //
 // Ctrl-C takes effect only when write produces output, so any slow work must precede the call.
-func NewFile(path string, hasSecrets bool, write func(io.Writer) error) error {
+func NewFile(path string, mode fs.FileMode, write func(io.Writer) error) error {
 	ctx, stop := Interruptible()
 	defer stop()
-
-	file := stage.Result{Path: path, Mode: stage.Shared, Write: write}
-	if hasSecrets {
-		file.Mode = stage.Secret
-	}
-	return stage.NewFile(ctx, fsx.OS{}, file)
+	return stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: path, Mode: mode, Write: write})
 }
 
 // Renderer returns the renderer for findings that are printed on standard output.
@@ -140,9 +135,4 @@ func (app *App) VerboseRenderer() output.Renderer {
 	renderer := app.Renderer()
 	renderer.Verbose = true
 	return renderer
-}
-
-// FormatPosition formats a position as FILE:LINE, or as FILE if line is 0.
-func FormatPosition(file string, line int) string {
-	return finding.Place{File: file, Line: line}.String()
 }

@@ -10,25 +10,26 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// LoadSettings reads the kraftctl settings file called name, which must exist. If name is
-// empty, it reads the file in the working directory, and returns nil if there is none.
-func LoadSettings(fsys fsx.Reader, name string) (*validate.Settings, error) {
-	isOptional := name == ""
-	if isOptional {
-		name = validate.SettingsName
-	}
-
+// DefaultSettings reads the kraftctl settings file in the working directory. It returns nil if
+// there is none.
+func DefaultSettings(fsys fsx.Reader) (*validate.Settings, error) {
 	// After sudo -u kafka, the working directory is often one that the user cannot search
 	// or list.
-	_, err := os.Lstat(name) //nolint:forbidigo // the settings file, not a node
-	if isOptional && (errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)) {
+	_, err := os.Lstat(validate.SettingsName) //nolint:forbidigo // the settings file, not a node
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 
-	text, err := fsys.ReadFile(name)
-	if isOptional && errors.Is(err, fs.ErrNotExist) {
+	settings, err := ReadSettings(fsys, validate.SettingsName)
+	if errors.Is(err, fs.ErrNotExist) { // a dangling link
 		return nil, nil
 	}
+	return settings, err
+}
+
+// ReadSettings reads the kraftctl settings file called name, which must exist.
+func ReadSettings(fsys fsx.Reader, name string) (*validate.Settings, error) {
+	text, err := fsys.ReadFile(name)
 	if err != nil {
 		return nil, UsageError(fmt.Errorf("cannot read the kraftctl settings file: %w", err), "")
 	}

@@ -23,7 +23,7 @@ func RunGroup(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 || args[0] == "help" {
 		return cmd.Help()
 	}
-	return UnknownCommand(cmd, args[0], args)
+	return unknownCommand(cmd, args[0], args)
 }
 
 // RunGroupOr is like [RunGroup], but returns the error of onPath if a path or an address stands in
@@ -123,7 +123,7 @@ func CheckSubcommand(root *cobra.Command, args []string) error {
 	if takesArguments && !isGuess {
 		return nil
 	}
-	return UnknownCommand(cmd, word, rest)
+	return unknownCommand(cmd, word, rest)
 }
 
 // firstWord returns the first of args that is neither a flag nor a flag's value, or "". Like
@@ -142,9 +142,9 @@ func firstWord(cmd *cobra.Command, args []string) string {
 	return ""
 }
 
-// UnknownCommand returns the usage error for word, an unknown subcommand of cmd. args are the
+// unknownCommand returns the usage error for word, an unknown subcommand of cmd. args are the
 // arguments of cmd, including word.
-func UnknownCommand(cmd *cobra.Command, word string, args []string) error {
+func unknownCommand(cmd *cobra.Command, word string, args []string) error {
 	return UsageError(fmt.Errorf("unknown command %q", word), hintForCommand(cmd, word, args))
 }
 
@@ -152,15 +152,11 @@ func UnknownCommand(cmd *cobra.Command, word string, args []string) error {
 // subcommand of cmd nor one of topics.
 func UnknownHelpSubject(cmd *cobra.Command, args, topics []string) error {
 	if cmd.HasParent() {
-		return UnknownCommand(cmd, args[0], args)
+		return unknownCommand(cmd, args[0], args)
 	}
 
 	name := strings.ToLower(strings.Join(args, "-"))
-	words := strings.Split(name, "-")
-	similar := sliceutil.Filter(topics, func(topic string) bool {
-		isMissing := func(word string) bool { return len(word) < minSimilarLength || !strings.Contains(topic, word) }
-		return hasTypo(name, topic) || !slices.ContainsFunc(words, isMissing)
-	})
+	similar := sliceutil.Filter(topics, func(topic string) bool { return resemblesTopic(name, topic) })
 
 	var hints []string
 	if len(similar) > 0 {
@@ -173,6 +169,16 @@ func UnknownHelpSubject(cmd *cobra.Command, args, topics []string) error {
 		hints = []string{"run 'kraftctl --help' for the commands, or 'kraftctl help topics' for the runbooks"}
 	}
 	return UsageError(fmt.Errorf("unknown command or help topic %q", args[0]), strings.Join(hints, "; "))
+}
+
+// resemblesTopic reports whether name is a help topic with a typo, or has only words of that topic.
+func resemblesTopic(name, topic string) bool {
+	for word := range strings.SplitSeq(name, "-") {
+		if len(word) < minSimilarLength || !strings.Contains(topic, word) {
+			return hasTypo(name, topic)
+		}
+	}
+	return true
 }
 
 // listingVerbs are the verbs that other tools put before a resource, as in "get topics".

@@ -17,8 +17,8 @@ import (
 
 // This file converts the errors of cobra and pflag to usage errors with hints.
 
-// SeeHelp returns a hint that refers to the flags in the help of cmd.
-func SeeHelp(cmd *cobra.Command) string {
+// seeHelp returns a hint that refers to the flags in the help of cmd.
+func seeHelp(cmd *cobra.Command) string {
 	return fmt.Sprintf("run '%s --help' for the available flags", cmd.CommandPath())
 }
 
@@ -41,7 +41,7 @@ func ExplainFlagError(cmd *cobra.Command, err error) error {
 		return unknownFlagError(cmd, unknown)
 	}
 	if noValue, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return UsageError(fmt.Errorf("--%s %w", noValue.GetFlag().Name, ErrMissingValue), SeeHelp(cmd))
+		return UsageError(fmt.Errorf("--%s %w", noValue.GetFlag().Name, ErrMissingValue), seeHelp(cmd))
 	}
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return invalidValueError(cmd, invalid)
@@ -56,7 +56,7 @@ func ExplainFlagError(cmd *cobra.Command, err error) error {
 		constraint := match[2]
 		return flagGroupError(cmd, names, constraint)
 	}
-	return UsageError(err, SeeHelp(cmd))
+	return UsageError(err, seeHelp(cmd))
 }
 
 // missingFlagsError returns the usage error for required flags that were not passed.
@@ -65,14 +65,14 @@ func missingFlagsError(cmd *cobra.Command, missing []string) error {
 	if len(missing) == 1 {
 		verb = "is"
 	}
-	return UsageError(fmt.Errorf("%s %s required", text.And(missing), verb), SeeHelp(cmd))
+	return UsageError(fmt.Errorf("%s %s required", text.And(missing), verb), seeHelp(cmd))
 }
 
 // flagGroupError returns the usage error for a group of flags that violates a constraint:
 // "is required" if none of the flags was passed, or "were all set" if they are exclusive.
 func flagGroupError(cmd *cobra.Command, names []string, constraint string) error {
 	if constraint == "is required" {
-		return UsageError(fmt.Errorf("--%s is required", strings.Join(names, " or --")), SeeHelp(cmd))
+		return UsageError(fmt.Errorf("--%s is required", strings.Join(names, " or --")), seeHelp(cmd))
 	}
 	return UsageError(fmt.Errorf("--%s cannot be used together", strings.Join(names, " and --")),
 		"specify only one of these flags")
@@ -104,7 +104,7 @@ func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
 // maxListedFlags is the largest number of flags that a hint lists.
 const maxListedFlags = 10
 
-// listFlags returns [SeeHelp], followed by the names of the flags if cmd has only a few of its own.
+// listFlags returns [seeHelp], followed by the names of the flags if cmd has only a few of its own.
 func listFlags(cmd *cobra.Command) string {
 	var names []string
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
@@ -116,9 +116,9 @@ func listFlags(cmd *cobra.Command) string {
 	})
 
 	if len(names) == 0 || len(names) > maxListedFlags {
-		return SeeHelp(cmd)
+		return seeHelp(cmd)
 	}
-	return SeeHelp(cmd) + ", which include " + text.And(names)
+	return seeHelp(cmd) + ", which include " + text.And(names)
 }
 
 // ErrMissingValue is wrapped by the errors for a flag without a value. Its text follows the flag's name.
@@ -135,11 +135,7 @@ func ExplainMissingValue(cmd *cobra.Command, err error) error {
 
 	explained := err
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		values := []string{f.Value.String()}
-		if list, ok := f.Value.(pflag.SliceValue); ok {
-			values = list.GetSlice()
-		}
-		for _, value := range values {
+		for _, value := range flagValues(f) {
 			if IsFlag(cmd, value) && strings.Contains(err.Error(), value) {
 				explained = missingValueError(cmd, f, value)
 			}

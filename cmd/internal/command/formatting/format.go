@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -244,7 +245,7 @@ func (o *Options) ReadScramFiles(app *cli.App, req *format.Request) error {
 				continue
 			}
 			index := len(req.Scram)
-			req.ScramSources[index] = cli.FormatPosition(name, i+1) + ": "
+			req.ScramSources[index] = finding.Place{File: name, Line: i + 1}.String() + ": "
 			req.Scram = append(req.Scram, line)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -371,11 +372,19 @@ func (f *exportFlags) writeScript(app *cli.App, img *image.Image, options export
 func (f *exportFlags) writeOutput(app *cli.App, write func(io.Writer) error) error {
 	switch {
 	case f.out != "":
-		return cli.NewFile(f.out, f.ShowSecrets, write)
+		return cli.NewFile(f.out, outputMode(f.ShowSecrets), write)
 	case f.format == formatCommands:
 		// app.Out escapes control characters, and a shell would not undo that.
 		return write(app.RawOut())
 	default:
 		return write(app.Out)
 	}
+}
+
+// outputMode returns the permissions of a new output file. Only the owner may read secrets.
+func outputMode(hasSecrets bool) fs.FileMode {
+	if hasSecrets {
+		return stage.Secret
+	}
+	return stage.Shared
 }

@@ -11,9 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// noNodeID stands for a node ID that is unknown, or that the user has not specified.
-const noNodeID = -1
-
 // NewInspect returns the inspect command and its subcommands. The caller supplies the subcommand
 // impact, which is one of the cluster commands.
 func NewInspect(app *cli.App, impact *cobra.Command) *cobra.Command {

@@ -51,7 +51,7 @@ func (f *resourceFlags) pathOr(passed string) (string, error) {
 		path = "topic/" + topic
 	case f.user != "":
 		path = "user/" + f.user
-	case f.broker != noNodeID:
+	case f.broker != cli.NoNodeID:
 		path = fmt.Sprintf("broker/%d", f.broker)
 	default:
 		return passed, nil

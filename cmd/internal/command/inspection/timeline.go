@@ -290,7 +290,7 @@ func writePage(app *cli.App, events *timeline.Timeline, flags *timelineFlags) er
 	if err != nil {
 		return err
 	}
-	return flags.html.Write(app, flags.ShowSecrets, page.WriteHTML)
+	return flags.html.Write(app, outputMode(flags.ShowSecrets), page.WriteHTML)
 }
 
 // printEvents prints the timeline in the format that --output selects. limit is the

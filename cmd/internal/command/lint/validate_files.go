@@ -4,6 +4,7 @@ package lint
 // runs in CI on a pull request, whose author must not gain access to anything else.
 
 import (
+	"cmp"
 	"errors"
 	"path/filepath"
 
@@ -57,20 +58,19 @@ func settingsInPaths(files fileSystem, paths []string) string {
 }
 
 // loadSettings reads the file that --settings names, or the one in the working directory. It
-// ignores the latter if it is a link to another place, and adds a note to found.
+// ignores the latter if it is a link to another place, and returns a note about that.
 func (o *validateOptions) loadSettings() (settings *validate.Settings, notes []string, err error) {
-	isNamed := o.settingsFile != ""
-	path := "."
-	if isNamed {
-		path = o.settingsFile
-	}
-	files, err := o.filesUnder([]string{path})
+	files, err := o.filesUnder([]string{cmp.Or(o.settingsFile, ".")})
 	if err != nil {
 		return nil, nil, err
 	}
+	if o.settingsFile != "" {
+		settings, err = cli.ReadSettings(files, o.settingsFile)
+		return settings, nil, err
+	}
 
-	settings, err = cli.LoadSettings(files, o.settingsFile)
-	if !isNamed && errors.Is(err, fsx.ErrOutside) {
+	settings, err = cli.DefaultSettings(files)
+	if errors.Is(err, fsx.ErrOutside) {
 		notes = append(notes, validate.SettingsName+" was ignored, because it is a symbolic link that "+
 			"leads out of the working directory; to use the file, pass its target with --settings")
 		return nil, notes, nil

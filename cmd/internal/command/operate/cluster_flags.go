@@ -54,8 +54,7 @@ func (f *clusterFlags) Needs(app *cli.App, set *source.Set, kinds facts.Kinds) (
 		return collect.Needs{}, err
 	}
 
-	const defaultSettingsFile = "" // .kraftctl.yaml, if it exists
-	settings, err := cli.LoadSettings(fsx.OS{}, defaultSettingsFile)
+	settings, err := cli.DefaultSettings(fsx.OS{})
 	if err != nil {
 		return collect.Needs{}, err
 	}

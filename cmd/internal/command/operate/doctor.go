@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
 // helperStartTimeout limits the wait for the helper container in which kraftctl reads a
@@ -196,8 +197,7 @@ func (o *doctorOptions) report(app *cli.App, facts *collect.Result, diagnosis *h
 		if err != nil {
 			return err
 		}
-		const hasSecrets = false
-		if err := o.html.Write(app, hasSecrets, page.WriteHTML); err != nil {
+		if err := o.html.Write(app, stage.Shared, page.WriteHTML); err != nil {
 			return err
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cluster/rescue/install"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
@@ -155,15 +154,7 @@ func installEnv(app *cli.App) install.Env {
 
 // accessFlags returns the flags of cmd with which another command can reach the same nodes.
 func accessFlags(app *cli.App, cmd *cobra.Command) []string {
-	kept := []string{
-		"command-config", "controller-command-config", "broker-command-config", "resolve", "remote-command",
-	}
-	var others []string
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(kept, f.Name) {
-			others = append(others, f.Name)
-		}
-	})
-	return slices.Concat(
-		cli.Arguments(cmd, nil, others...), app.Opener.SSH.InheritedFlags(), app.Opener.Kubernetes.VolumeFlags())
+	passed := cli.SelectedFlags(cmd,
+		"command-config", "controller-command-config", "broker-command-config", "resolve", "remote-command")
+	return slices.Concat(passed, app.Opener.SSH.InheritedFlags(), app.Opener.Kubernetes.VolumeFlags())
 }

@@ -16,15 +16,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// noNodeID stands for a node ID that was not passed or is not known.
-const noNodeID = -1
-
 // prepare fills in o.Options from the flags and the configuration files. It must be called
 // before any metadata log is opened.
 func (o *recoverOptions) prepare(app *cli.App) error {
 	app.Collections.SpillReplicas() // keeps the replica lists of large clusters out of memory
 
-	if o.Node < 0 && o.Node != noNodeID {
+	if o.Node < 0 && o.Node != cli.NoNodeID {
 		err := fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node)
 		return cli.UsageError(err, "")
 	}
