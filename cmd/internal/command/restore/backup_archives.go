@@ -12,7 +12,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/rescue/backup"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -145,7 +144,7 @@ func writeListedBackups(out io.Writer, backups []listedBackup, width int) error 
 			{Heading: "SHA-256", HideOrder: 1},
 		}}
 		for _, f := range listed.Files {
-			files.Add(f.Name, f.Mode, f.Modified, inspection.ByteSize(f.Size), f.SHA256)
+			files.Add(f.Name, f.Mode, f.Modified, text.ByteSize(f.Size), f.SHA256)
 		}
 		if _, err := io.WriteString(out, files.Fit(width)); err != nil {
 			return err

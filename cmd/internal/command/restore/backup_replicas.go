@@ -10,9 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/table"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -124,7 +124,7 @@ func (s storedReplicas) writeTable(out io.Writer, width int) error {
 	}}
 	return replicas.Stream(out, width, func(add func(...any)) error {
 		return s.forEach(func(r listedReplica) {
-			add(r.Directory, r.Name, r.TopicID, r.EndOffset, r.HighWatermark, inspection.ByteSize(r.Bytes))
+			add(r.Directory, r.Name, r.TopicID, r.EndOffset, r.HighWatermark, text.ByteSize(r.Bytes))
 		})
 	})
 }

@@ -177,7 +177,7 @@ func openLogOnly(app *cli.App, path string, checkDirs func(...string) error) (*b
 			path, len(logs), text.JoinFirstTen(dirs))
 		return nil, cli.UsageError(err, "pass one of these log directories")
 	}
-	if err := checkDirs(cli.LogDirsOf(logs)...); err != nil {
+	if err := checkDirs(filepath.FromSlash(logs[0].LogDir().Path)); err != nil {
 		return nil, err
 	}
 

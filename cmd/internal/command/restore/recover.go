@@ -67,7 +67,7 @@ const recoveryGCPercent = 100
 // plan in the same way. The first prints it, and the second creates the seed, which is a log
 // directory with the recovered metadata log.
 type recoverOptions struct {
-	paths cli.OutputPaths
+	paths outputPaths
 	planning.Request
 
 	// These flag values are parsed into Options by prepare.
@@ -260,7 +260,7 @@ func (o *recoverOptions) withPlan(
 		Now:          app.Now,
 		Warn:         app.Warn,
 		BeginStep:    app.Progress.Begin,
-		CheckOutside: o.paths.CheckOutside,
+		CheckOutside: o.paths.checkOutside,
 	}
 	o.KeepLocks = o.hash != ""
 	plan, unlock, err := planning.Open(env, o.Request, logArgs)

@@ -1,4 +1,4 @@
-package cli
+package restore
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -17,48 +18,43 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// OutputPaths locates the file or directory that a command creates, and its reports.
-type OutputPaths struct {
+// outputPaths locates the file or directory that a command creates, and its reports.
+type outputPaths struct {
 	Out    string // the value of --out
 	Report string // the value of --report; empty for the default
 }
 
-// ReportPrefix returns the path of the reports without their ".report.*" suffix.
-func (p *OutputPaths) ReportPrefix() string {
+// reportPrefix returns the path of the reports without their ".report.*" suffix.
+func (p *outputPaths) reportPrefix() string {
 	if p.Report != "" {
 		return p.Report
 	}
 	return stage.ReportPrefix(p.Out)
 }
 
-// CheckOutside returns a usage error if the output or a report would be written inside
+// checkOutside returns a usage error if the output or a report would be written inside
 // one of sourceDirs, which are the log directories that the command reads.
-func (p *OutputPaths) CheckOutside(sourceDirs ...string) error {
+func (p *outputPaths) checkOutside(sourceDirs ...string) error {
 	protected := protectedDirs(sourceDirs)
-	files := append([]string{p.Out}, stage.ReportPaths(p.ReportPrefix())...)
+	files := append([]string{p.Out}, stage.ReportPaths(p.reportPrefix())...)
 
 	for _, file := range files {
 		ancestor, err := filepath.Abs(file)
 		if err != nil {
-			return UsageError(err, "")
+			return cli.UsageError(err, "")
 		}
 
 		// Walk up to the root directory.
 		for ancestor != filepath.Dir(ancestor) {
 			ancestor = filepath.Dir(ancestor)
-			if dir, found := findSameDir(protected, ancestor); found {
-				return UsageError(fmt.Errorf("cannot write %s inside the source directory %s", file, dir),
+			isAncestor := func(dir string) bool { return fsx.Same(fsx.OS{}, dir, ancestor) }
+			if dir, found := sliceutil.Find(protected, isAncestor); found {
+				return cli.UsageError(fmt.Errorf("cannot write %s inside the source directory %s", file, dir),
 					"choose a path outside the source directory, preferably on another disk")
 			}
 		}
 	}
 	return nil
-}
-
-// LogDirsOf returns the log directory of each log. If an argument is a configuration file, these
-// directories are known only after it has been opened.
-func LogDirsOf(logs []*metalog.Log) []string {
-	return sliceutil.Map(logs, func(log *metalog.Log) string { return filepath.FromSlash(log.LogDir().Path) })
 }
 
 // protectedDirs returns the directories in which nothing may be written. A source can be a
@@ -78,51 +74,33 @@ func protectedDirs(sourceDirs []string) []string {
 	return dirs
 }
 
-// findSameDir returns the first of dirs that refers to the same local directory as dir.
-func findSameDir(dirs []string, dir string) (string, bool) {
-	return sliceutil.Find(dirs, func(other string) bool { return fsx.Same(fsx.OS{}, other, dir) })
-}
-
-// CheckArchive returns an error if an archive cannot be created at the output path, so
+// checkArchive returns an error if an archive cannot be created at the output path, so
 // that a command can fail before it reads sourceDirs.
-func (p *OutputPaths) CheckArchive(sourceDirs ...string) error {
-	if p.Out == inputfs.Stdin {
-		return UsageError(
-			errors.New("cannot write a backup to standard output because it must be read back for verification"),
-			"pass a file name, for example --out controller1.tar.zst")
-	}
-	if err := p.CheckOutside(sourceDirs...); err != nil {
+func (p *outputPaths) checkArchive(sourceDirs ...string) error {
+	if err := p.checkOutside(sourceDirs...); err != nil {
 		return err
 	}
 
-	err := stage.CheckFile(fsx.OS{}, p.Out, stage.ReportPaths(p.ReportPrefix())...)
+	err := stage.CheckFile(fsx.OS{}, p.Out, stage.ReportPaths(p.reportPrefix())...)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ENAMETOOLONG) {
-		return UsageError(err, "pass a file name in an existing directory to --out")
+		return cli.UsageError(err, "pass a file name in an existing directory to --out")
 	}
 	return err
 }
 
-// An ArchiveReport describes an archive as text; the value itself is its JSON form.
-type ArchiveReport interface {
-	Text() string
-}
-
-// WriteArchive creates the archive with write, and saves report next to it. Before the
+// writeArchive creates the archive with write, and saves report next to it. Before the
 // archive gets its final name, it is read back, verified and passed to check. The report
 // is rendered afterward, so check may add to it.
-func (p *OutputPaths) WriteArchive(
-	mode fs.FileMode,
-	report ArchiveReport,
-	write func(io.Writer) (archive.Manifest, error),
-	check func(*archive.Archive) error,
+func (p *outputPaths) writeArchive(
+	report *backupReport, write func(io.Writer) (archive.Manifest, error), check func(*archive.Archive) error,
 ) error {
-	ctx, stop := Interruptible()
+	ctx, stop := cli.Interruptible()
 	defer stop()
 
 	var written archive.Manifest
 	return stage.NewFile(ctx, fsx.OS{}, stage.Result{
 		Path: p.Out,
-		Mode: mode,
+		Mode: stage.Secret,
 		Write: func(w io.Writer) (err error) {
 			written, err = write(w)
 			return err
@@ -131,14 +109,14 @@ func (p *OutputPaths) WriteArchive(
 			return p.verifyArchive(r, written.Digest, check)
 		},
 		Reports: func() []stage.File {
-			return stage.Reports(p.ReportPrefix(), report.Text(), report)
+			return stage.Reports(p.reportPrefix(), report.Text(), report)
 		},
 	})
 }
 
 // verifyArchive reads an archive from r, calls check, and compares the archive's digest
 // with the digest that was computed while writing it.
-func (p *OutputPaths) verifyArchive(r io.Reader, digest string, check func(*archive.Archive) error) error {
+func (p *outputPaths) verifyArchive(r io.Reader, digest string, check func(*archive.Archive) error) error {
 	readBack, err := archive.Read(r, p.Out, inputfs.Options{TempDir: filepath.Dir(p.Out)})
 	if err != nil {
 		return err
