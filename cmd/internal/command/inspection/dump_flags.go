@@ -90,10 +90,12 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	}
 
 	// --partition may also set the topic, so it is parsed first.
-	if flags.Changed("partition") {
-		if err := f.parsePartition(); err != nil {
-			return err
-		}
+	if flags.Changed("partition") && f.partition == "" {
+		return invalidPartitionError(f.partition)
+	}
+	var err error
+	if f.topic, f.Filter.Partition, err = parsePartition(f.topic, f.partition); err != nil {
+		return err
 	}
 	if f.topic != "" {
 		f.Filter.Topic = selector.NewTopic(f.topic)
@@ -175,13 +177,4 @@ var uncommittedRequirement = source.Requirement{
 	Message: "--uncommitted requires a running cluster, but {argument} is not a cluster address",
 	Hint: "to see which records on disk are committed, run 'kraftctl inspect compare' on the " +
 		"controllers' directories",
-}
-
-// parsePartition applies --partition, which is a number or TOPIC-PARTITION.
-func (f *dumpFlags) parsePartition() (err error) {
-	if f.partition == "" {
-		return invalidPartitionError(f.partition)
-	}
-	f.topic, f.Filter.Partition, err = parsePartition(f.topic, f.partition)
-	return err
 }

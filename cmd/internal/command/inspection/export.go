@@ -178,7 +178,7 @@ func (f *exportFlags) check(objectType string) error {
 		return cli.UsageError(fmt.Errorf("unknown object type %q", objectType),
 			"specify one of "+strings.Join(exportObjectTypes, ", "))
 	}
-	includesTopics := objectType == "topics" || objectType == "all"
+	includesTopics := slices.Contains(exportKinds[objectType], export.KindTopic)
 	if len(f.topics) > 0 && !includesTopics {
 		return cli.UsageError(fmt.Errorf("cannot export %s for specific topics", objectType),
 			fmt.Sprintf("remove the topics, or replace %q with \"topics\"", objectType))
@@ -301,14 +301,12 @@ func incompleteExportError(app *cli.App, path string) error {
 // counts the parts of the metadata that are corrupt or missing.
 func loadExportImage(loader *replay.Loader, at string) (*image.Image, error) {
 	img, err := loader.At(at)
-	if err != nil {
-		// Exit code 1 would mean that an incomplete export was written, but nothing was.
-		if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
-			exit.Code = cli.ExitUsage
-		}
-		return nil, err
+
+	// Exit code 1 would mean that an incomplete export was written, but nothing was.
+	if exit, ok := errors.AsType[*cli.ExitError](err); ok && exit.Code == cli.ExitFindings {
+		exit.Code = cli.ExitUsage
 	}
-	return img, nil
+	return img, err
 }
 
 // selectObjects returns the kinds of objects to export and the sorted names of the topics.

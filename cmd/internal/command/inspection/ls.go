@@ -141,7 +141,7 @@ func formatList(files []*listing.Summary, allTypes bool, width int) string {
 		tables[len(tables)-1].Add(path.Base(f.Path), f.State,
 			formatRange(f.FirstOffset, f.NextOffset-1), formatEpochs(f.Epochs),
 			formatTime(f.FirstTime), formatTime(f.LastTime),
-			f.Batches, f.Records, ByteSize(f.Size), formatTypeCounts(f.Types, allTypes))
+			f.Batches, f.Records, text.ByteSize(f.Size), formatTypeCounts(f.Types, allTypes))
 	}
 	return strings.Join(sliceutil.Map(tables, func(t *table.Table) string { return t.Fit(width) }), "\n")
 }
@@ -171,23 +171,6 @@ func formatTime(ms int64) string {
 		return "-"
 	}
 	return text.FormatTime(ms)
-}
-
-// ByteSize formats n bytes in the largest binary unit that fits, up to TiB: "19.5 KiB".
-func ByteSize(n int64) string {
-	const unit = 1024
-	if n < unit {
-		return fmt.Sprintf("%d B", n)
-	}
-
-	const prefixes = "KMGT"
-	value := float64(n) / unit
-	prefix := 0
-	for value >= unit && prefix < len(prefixes)-1 {
-		value /= unit
-		prefix++
-	}
-	return fmt.Sprintf("%.1f %ciB", value, prefixes[prefix])
 }
 
 // defaultTypeCount is the number of record types that are listed without --all-types.

@@ -46,7 +46,6 @@ standard input. On a terminal, press Tab to complete commands and paths.`,
 		},
 	}
 	flags.register(cmd)
-	cmd.Flags().SetInterspersed(true) // flags may follow DIR
 	app.Declare(cmd, source.NeedsLogAndNames.WithNames(source.CommandWords))
 	return cmd
 }

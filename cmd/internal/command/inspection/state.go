@@ -63,10 +63,7 @@ command reports them on standard error.`,
 			if err != nil {
 				return err
 			}
-			if path != "" {
-				args = []string{args[0], path}
-			}
-			return runState(app, args, &flags)
+			return runState(app, args[0], path, &flags)
 		},
 	}
 	flags.register(cmd)
@@ -76,19 +73,19 @@ command reports them on standard error.`,
 	return cmd
 }
 
-// runState prints the subtree that the arguments DIR [PATH] select.
-func runState(app *cli.App, args []string, flags *StateFlags) error {
+// runState prints the subtree of the metadata in dir that the user has selected, if any.
+func runState(app *cli.App, dir, selected string, flags *StateFlags) error {
 	// The whole tree can have millions of entries, so it is printed only on request.
 	path := "/provenance"
-	if len(args) > 1 {
-		path = tree.ExpandPath(args[1])
+	if selected != "" {
+		path = tree.ExpandPath(selected)
 	}
 
 	// Loading the partitions is expensive, so they are skipped if path cannot contain any.
 	overlapsTopics := tree.IsAtOrBelow("/topics", path) || tree.IsAtOrBelow(path, "/topics")
 	flags.SkipPartitions = !overlapsTopics
-	return WithState(app, args[0], flags, func(loader *replay.Loader, img *image.Image) error {
-		if len(args) == 1 && app.Output == cli.OutputText {
+	return WithState(app, dir, flags, func(loader *replay.Loader, img *image.Image) error {
+		if selected == "" && app.Output == cli.OutputText {
 			app.Notes().Note("to see more, pass a path such as /brokers or /")
 		}
 		node, nodePath, err := findNode(img, path)
