@@ -269,15 +269,9 @@ func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []st
 		return nil, err
 	}
 
-	// Without --resolve-references, the linter has no access to the environment.
-	lookupEnv := app.LookupEnv
-	if !o.resolve {
-		lookupEnv = nil
-	}
-
 	endStep := app.BeginReadingFiles("Searching for configurations")
 	defer endStep()
-	found, err := validate.FindWithSettings(files, lookupEnv, app.In, paths, o.Settings)
+	found, err := validate.FindWithSettings(files, o.environment(app), app.In, paths, o.Settings)
 	if errors.Is(err, manifest.ErrOverBudget) {
 		return nil, cli.UsageError(err, "check fewer files or directories in each run")
 	}
@@ -297,12 +291,7 @@ func (o *validateOptions) findBase(app *cli.App, current fileSystem, paths []str
 		return nil, err
 	}
 
-	lookupEnv := app.LookupEnv
-	if !o.resolve {
-		lookupEnv = nil
-	}
-
-	base, err := validate.FindBase(files, current, lookupEnv, o.base, paths)
+	base, err := validate.FindBase(files, current, o.environment(app), o.base, paths)
 	if err != nil {
 		return nil, err
 	}

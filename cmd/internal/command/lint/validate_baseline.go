@@ -4,10 +4,8 @@ package lint
 // is a file that lists accepted findings.
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 
@@ -89,10 +87,7 @@ func writeBaseline(app *cli.App, o *validateOptions, report *validate.Report) er
 		return err
 	}
 
-	ctx, stop := cli.Interruptible()
-	defer stop()
-
-	err = saveBaseline(ctx, files, name, report.Baseline(namesInBaseline(name)))
+	err = saveBaseline(files, name, report.Baseline(namesInBaseline(name)))
 	if errors.Is(err, errNotBaseline) {
 		return fault.New(fault.Conflict,
 			"set --baseline to a new file name, or to a file that --write-baseline created",
@@ -112,11 +107,11 @@ var errNotBaseline = errors.New("not a baseline")
 
 // saveBaseline writes content to the named file. It replaces an existing file only if that
 // file is a baseline, so that a mistyped name cannot destroy other data.
-func saveBaseline(ctx context.Context, files fileSystem, name string, content []byte) error {
+func saveBaseline(files fileSystem, name string, content []byte) error {
 	path, existing, err := readResolved(files, name)
 	_, dirErr := files.Stat(filepath.Dir(name))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(dirErr, fs.ErrNotExist) {
-		return createFile(ctx, name, content)
+		return cli.NewFile(name, stage.Shared, cli.Text(string(content)))
 	}
 	if err != nil {
 		return err
@@ -125,6 +120,10 @@ func saveBaseline(ctx context.Context, files fileSystem, name string, content []
 	if _, err := validate.ParseBaseline(existing); err != nil {
 		return errNotBaseline
 	}
+
+	// A signal would leave the temporary file behind.
+	_, stop := cli.Interruptible()
+	defer stop()
 	return stage.Replace(fsx.OS{}, path, existing, content)
 }
 
@@ -136,13 +135,4 @@ func readResolved(files fileSystem, name string) (path string, content []byte, e
 	}
 	content, err = files.ReadFile(path)
 	return path, content, err
-}
-
-// createFile atomically creates a file that must not exist yet.
-func createFile(ctx context.Context, name string, content []byte) error {
-	write := func(w io.Writer) error {
-		_, err := w.Write(content)
-		return err
-	}
-	return stage.NewFile(ctx, fsx.OS{}, stage.Result{Path: name, Mode: stage.Shared, Write: write})
 }

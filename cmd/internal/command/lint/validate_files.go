@@ -43,6 +43,14 @@ func (o *validateOptions) filesUnder(paths []string, alsoReadable ...string) (fi
 	return confined, nil
 }
 
+// environment returns the linter's access to the variables, which is nil without --resolve-references.
+func (o *validateOptions) environment(app *cli.App) func(string) (string, bool) {
+	if !o.resolve {
+		return nil
+	}
+	return app.LookupEnv
+}
+
 // settingsInPaths returns the settings file in the directory of the paths. It returns "" if there
 // is none, or if the working directory has one, which takes precedence.
 func settingsInPaths(files fileSystem, paths []string) string {
