@@ -77,9 +77,10 @@ type Request struct {
 	TLSDir string
 	// Racks, if any, are assigned to the brokers round-robin.
 	Racks []string
-	// Local lists free ports, PortsPerNode for each node. If it is not nil, all nodes
-	// listen on those ports of localhost, and HostPattern and Racks are ignored.
-	Local []int
+	// Local makes all nodes listen on localhost. HostPattern and Racks are then ignored.
+	Local bool
+	// Ports lists the free ports for Local, PortsPerNode for each node.
+	Ports []int
 
 	// The remaining fields are needed only for the commands that [Next] returns.
 
@@ -175,7 +176,7 @@ var flagHints = map[string]string{
 func (r *Request) lint(files []File) error {
 	options := validate.Options{Release: r.Release, Profile: validate.Production}
 	failLevel := finding.Info
-	if r.Local != nil {
+	if r.Local {
 		options.Profile = validate.DefaultProfile
 		failLevel = finding.Error
 	}
@@ -263,8 +264,8 @@ func (r *Request) layOutNodes() ([]Node, error) {
 		nodes[i].Name = nodes[i].Fill("{role}-{n}")
 	}
 
-	if r.Local != nil {
-		assignLocalPorts(nodes, r.Local)
+	if r.Local {
+		assignLocalPorts(nodes, r.Ports)
 		return nodes, nil
 	}
 	if err := assignHosts(nodes, r.HostPattern); err != nil {

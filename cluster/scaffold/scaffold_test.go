@@ -54,6 +54,7 @@ func drawRequest(t *rapid.T) scaffold.Request {
 
 // makeLocal changes a request as "kraftctl init --local" does.
 func makeLocal(r *scaffold.Request) {
+	r.Local = true
 	r.Combined = true
 	r.TLS = false
 	r.SASL = scaffold.NoSASL
@@ -64,7 +65,7 @@ func makeLocal(r *scaffold.Request) {
 
 	const firstPort = 9092
 	for i := range scaffold.PortsPerNode * (r.Controllers + r.Brokers) {
-		r.Local = append(r.Local, firstPort+i)
+		r.Ports = append(r.Ports, firstPort+i)
 	}
 }
 
@@ -83,7 +84,7 @@ func TestGeneratedFilesPassValidation(t *testing.T) {
 			sources = append(sources, validate.Source{Path: f.Name, Text: []byte(f.Text)})
 		}
 		profile := validate.Production
-		if r.Local != nil {
+		if r.Local {
 			profile = validate.DefaultProfile
 		}
 		report := validate.Check(sources, validate.Options{Release: r.Release, Profile: profile})
@@ -137,7 +138,8 @@ func TestNext(t *testing.T) {
 				LogDir:       "/d/{n}/data",
 				MetadataDir:  "/d/{n}/meta",
 				TLSDir:       "/d/tls",
-				Local:        test.localPorts,
+				Local:        test.localPorts != nil,
+				Ports:        test.localPorts,
 				Dir:          "my cluster",
 				ClusterID:    ids[0],
 				DirectoryIDs: ids,
@@ -311,7 +313,7 @@ func TestPlanRaisesMetadataRetention(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		want := r.Local == nil && r.Release > release.V3_3 // Kafka 3.3 has no limit to raise
+		want := !r.Local && r.Release > release.V3_3 // Kafka 3.3 has no limit to raise
 		for _, file := range files {
 			if got := strings.Contains(file.Text, "\nmetadata.max.retention.bytes=2147483648\n"); got != want {
 				t.Errorf("%s raises the retention limit: %t, want %t\n%s", file.Name, got, want, file.Text)

@@ -43,7 +43,7 @@ func Next(r Request, files []File) string {
 	}
 
 	name := "next.tmpl"
-	if r.Local != nil {
+	if r.Local {
 		name = "local.tmpl"
 	}
 	var steps strings.Builder
@@ -74,7 +74,7 @@ func (d templateData) Voters() []Node {
 
 // Bind returns the host to which the listeners bind, or "" for all interfaces.
 func (d templateData) Bind() string {
-	if d.Local != nil {
+	if d.Local {
 		return d.Host
 	}
 	return ""
@@ -122,7 +122,7 @@ func (d templateData) BrokersHaveDefaults() bool {
 // of 100 MiB, a large cluster keeps only hours of snapshots. Kafka 3.3 has no limit by default,
 // and a local test cluster needs no history.
 func (d templateData) RaisesMetadataRetention() bool {
-	return d.Release >= release.V3_4 && d.Local == nil
+	return d.Release >= release.V3_4 && !d.Local
 }
 
 // ShareGroups reports whether the release has an internal topic for share groups.

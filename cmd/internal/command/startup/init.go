@@ -21,7 +21,6 @@ type initOptions struct {
 	kafkaVersion string
 	kafkaHome    string
 	dryRun       bool
-	local        bool
 }
 
 // NewInit returns the "kraftctl init" command.
@@ -90,7 +89,7 @@ func (o *initOptions) register(cmd *cobra.Command) {
 	flags.StringVar(&o.TLSDir, "tls-dir", "/etc/kafka/tls",
 		"`directory` that contains node.pem and ca.pem on each node")
 	flags.StringSliceVar(&o.Racks, "racks", nil, "rack or zone `names`, assigned to the brokers round-robin")
-	flags.BoolVar(&o.local, "local", false, "generate a test cluster for this machine, with combined nodes and no TLS")
+	flags.BoolVar(&o.Local, "local", false, "generate a test cluster for this machine, with combined nodes and no TLS")
 	flags.StringVar(&o.kafkaHome, "kafka-home", "",
 		"Kafka installation `directory` for --local (default: $KAFKA_HOME, then the PATH)")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the files instead of writing them")
@@ -98,7 +97,7 @@ func (o *initOptions) register(cmd *cobra.Command) {
 
 // checkFlags rejects flags that contradict each other.
 func (o *initOptions) checkFlags(cmd *cobra.Command) error {
-	if !o.local {
+	if !o.Local {
 		if o.kafkaHome != "" {
 			return cli.UsageError(errors.New("--kafka-home requires --local"), "")
 		}
@@ -167,7 +166,7 @@ func (o *initOptions) completeRequest(app *cli.App) error {
 	if o.SASL == "scram" { // shorthand for the default SCRAM mechanism
 		o.SASL = scaffold.Scram512
 	}
-	if o.local {
+	if o.Local {
 		if err := o.configureLocalCluster(app); err != nil {
 			return err
 		}

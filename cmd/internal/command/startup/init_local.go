@@ -29,7 +29,7 @@ func (o *initOptions) configureLocalCluster(app *cli.App) error {
 	o.TLS = false
 
 	portCount := scaffold.PortsPerNode * (o.Controllers + o.Brokers)
-	o.Local, err = findFreePorts(portCount)
+	o.Ports, err = findFreePorts(portCount)
 	if err != nil {
 		return err
 	}
@@ -57,9 +57,7 @@ func findFreePorts(count int) ([]int, error) {
 		lastPort  = 65535
 	)
 
-	// The result must not be nil, because package scaffold recognizes a local cluster by
-	// its list of ports. count can be negative, because the flags are validated later.
-	ports := make([]int, 0, max(0, count))
+	var ports []int
 	for port := firstPort; len(ports) < count; port++ {
 		if port > lastPort {
 			return nil, fmt.Errorf("cannot find %d free ports at or above %d", count, firstPort)

@@ -127,19 +127,19 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		// Only the linter knows the nodes in a Compose file.
 		checks.Health = check.List{health.LintCheck}
 	}
-	facts, needs, err := o.collectFacts(ctx, app, set, checks, overrides)
+	collected, needs, err := o.collectFacts(ctx, app, set, checks, overrides)
 	if err != nil {
 		return err
 	}
-	if err := requireArguments(facts.Clusters, args); err != nil {
+	if err := requireArguments(collected.Clusters, args); err != nil {
 		return err
 	}
-	if err := requireLogs(set, facts); err != nil {
+	if err := requireLogs(set, collected); err != nil {
 		return err
 	}
 
-	report := &preflightReport{Report: checkStarts(facts, checks)}
-	for _, cluster := range facts.Clusters {
+	report := &preflightReport{Report: checkStarts(collected, checks)}
+	for _, cluster := range collected.Clusters {
 		check.NameVariables(report.Findings, cluster.Nodes)
 	}
 	for _, file := range set.CopiedConfigs {
@@ -150,7 +150,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	}
 	report.NotChecked = append(report.NotChecked, uncheckedContainers(set)...)
 	if needs.IsVersionTarget {
-		report.Findings = append(report.Findings, upgradeFindings(facts)...)
+		report.Findings = append(report.Findings, upgradeFindings(collected)...)
 	}
 
 	check.CompleteCommands(report.Findings, set.ConfigNames(), overrides)

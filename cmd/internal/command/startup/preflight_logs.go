@@ -83,16 +83,16 @@ func reportOnLeaderLog(surveyed *survey.Result) *check.Report {
 //
 // The result depends only on the logs. Other findings must not suppress it, because a configuration
 // file enables more checks than a directory, and both must give the same answer about the log.
-func upgradeFindings(facts *collect.Result) []finding.Finding {
+func upgradeFindings(collected *collect.Result) []finding.Finding {
 	var surveys []*survey.Result
-	for _, cluster := range facts.Clusters {
+	for _, cluster := range collected.Clusters {
 		for _, node := range cluster.Nodes {
 			if node.MetadataLog.Known() {
 				surveys = append(surveys, &node.MetadataLog.Value.Survey)
 			}
 		}
 	}
-	for _, log := range facts.LeaderLogs {
+	for _, log := range collected.LeaderLogs {
 		surveys = append(surveys, log.Value)
 	}
 
