@@ -17,14 +17,14 @@ import (
 
 // clusterFlags holds the flags with which doctor and status select and read a cluster.
 type clusterFlags struct {
-	Configs      []string // the values of --config
+	configs      []string // the values of --config
 	kafkaVersion string
 	overrides    cli.Overrides
 }
 
-// Register adds the flags to cmd.
-func (f *clusterFlags) Register(app *cli.App, cmd *cobra.Command) {
-	cmd.Flags().StringArrayVarP(&f.Configs, "config", "c", nil,
+// register adds the flags to cmd.
+func (f *clusterFlags) register(app *cli.App, cmd *cobra.Command) {
+	cmd.Flags().StringArrayVarP(&f.configs, "config", "c", nil,
 		"server.properties `file` of a node on this machine, same as the FILE argument (repeatable)")
 	f.overrides.Register(cmd)
 	cli.RegisterKafkaVersion(cmd, &f.kafkaVersion)
@@ -36,19 +36,19 @@ func (f *clusterFlags) Register(app *cli.App, cmd *cobra.Command) {
 	app.Declare(cmd, source.Needs{Default: source.FromEnvironment, OnlyReads: true, Config: source.ConfigIsTarget})
 }
 
-// Open calls [source.Open] with args and the values of --config and --set.
-func (f *clusterFlags) Open(ctx context.Context, app *cli.App, args source.Args) (*source.Set, error) {
-	overrides, err := f.overrides.Properties(app, f.kafkaVersion, slices.Concat(args.Names, f.Configs)...)
+// open calls [source.Open] with args and the values of --config and --set.
+func (f *clusterFlags) open(ctx context.Context, app *cli.App, args source.Args) (*source.Set, error) {
+	overrides, err := f.overrides.Properties(app, f.kafkaVersion, slices.Concat(args.Names, f.configs)...)
 	if err != nil {
 		return nil, err
 	}
-	args.Configs = f.Configs
+	args.Configs = f.configs
 	args.Overrides = overrides
 	return source.Open(ctx, args, app.Opener)
 }
 
-// Needs describes what to collect about set, and detects the Kafka version for it.
-func (f *clusterFlags) Needs(app *cli.App, set *source.Set, kinds facts.Kinds) (collect.Needs, error) {
+// needs describes what to collect about set, and detects the Kafka version for it.
+func (f *clusterFlags) needs(app *cli.App, set *source.Set, kinds facts.Kinds) (collect.Needs, error) {
 	overrides, err := f.overrides.Properties(app, f.kafkaVersion, set.InstallationPaths...)
 	if err != nil {
 		return collect.Needs{}, err

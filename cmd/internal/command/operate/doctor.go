@@ -101,7 +101,7 @@ Exit codes:
 			return o.run(cmd.Context(), app, args)
 		},
 	}
-	o.Register(app, cmd)
+	o.register(app, cmd)
 	o.html.Register(cmd, "an incident report")
 	return cmd
 }
@@ -113,11 +113,11 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 	}
 
 	app.Opener.Kubernetes.StartTimeout = helperStartTimeout
-	set, err := o.Open(ctx, app, source.Args{Names: args})
+	set, err := o.open(ctx, app, source.Args{Names: args})
 	if err != nil {
 		return err
 	}
-	needs, err := o.Needs(app, set, health.Checks().Needs())
+	needs, err := o.needs(app, set, health.Checks().Needs())
 	if err != nil {
 		return err
 	}
@@ -141,21 +141,10 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 	facts, diagnosis := diagnose(ctx, app, set, needs)
 	check.CompleteCommands(diagnosis.Findings, set.ConfigNames(), needs.Overrides)
 	if !diagnosis.Timeline.IsZero() {
-		diagnosis.Timeline = diagnosis.Timeline.With(connectionFlags(app)...)
+		diagnosis.Timeline = diagnosis.Timeline.With(app.ConnectionArguments...).
+			With(app.Opener.SSH.InheritedFlags()...)
 	}
 	return o.report(app, facts, diagnosis)
-}
-
-// connectionFlags returns the connection flags that the user has passed, followed by flags for the
-// settings that came from elsewhere, such as a saved cluster.
-func connectionFlags(app *cli.App) []string {
-	flags := slices.Clone(app.ConnectionArguments)
-	for nameAndValue := range slices.Chunk(app.Opener.AccessFlags(), 2) {
-		if !slices.Contains(app.ConnectionArguments, nameAndValue[0]) {
-			flags = append(flags, nameAndValue...)
-		}
-	}
-	return flags
 }
 
 // diagnose collects the facts about set, and runs the checks on them.

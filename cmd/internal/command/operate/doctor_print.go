@@ -12,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -94,9 +93,12 @@ func formatNotChecked(renderer output.Renderer, diagnosis *health.Diagnosis) str
 	}
 
 	decisive := diagnosis.DecisiveSkips()
-	others := sliceutil.Reject(diagnosis.NotChecked, func(skipped finding.Skipped) bool {
-		return slices.ContainsFunc(decisive, skipped.Duplicates)
-	})
+	var others []finding.Skipped
+	for _, skipped := range diagnosis.NotChecked {
+		if !slices.ContainsFunc(decisive, skipped.Duplicates) {
+			others = append(others, skipped)
+		}
+	}
 	decisive = mergeByReason(decisive)
 	return renderer.NotChecked(slices.Concat(decisive, others), decisive...)
 }
@@ -159,6 +161,5 @@ func formatChecked(diagnosis *health.Diagnosis) string {
 	if len(diagnosis.Checked) == 0 {
 		return ""
 	}
-	checked := sliceutil.Map(diagnosis.Checked, func(area finding.Area) string { return string(area) })
-	return fmt.Sprintf(" (checked: %s)", strings.Join(checked, ", "))
+	return fmt.Sprintf(" (checked: %s)", strings.Join(text.Strings(diagnosis.Checked), ", "))
 }

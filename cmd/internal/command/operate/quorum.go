@@ -18,6 +18,6 @@ Adding and removing voters requires a dynamic quorum (kraft.version 1). To conve
 use 'kraftctl quorum make-dynamic'.`,
 		RunE: cli.RunGroup,
 	}
-	cmd.AddCommand(newStatus(app), newAddController(app), newRemoveController(app), newMakeDynamic(app))
+	cmd.AddCommand(newQuorumStatus(app), newAddController(app), newRemoveController(app), newMakeDynamic(app))
 	return cmd
 }

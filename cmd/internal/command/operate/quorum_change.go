@@ -15,8 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// changeFlags holds the flags of all commands that change the quorum: join, leave and
-// make-dynamic.
+// changeFlags holds the flags of all commands that change the quorum: add-controller,
+// remove-controller and make-dynamic.
 type changeFlags struct {
 	target
 	wait   time.Duration

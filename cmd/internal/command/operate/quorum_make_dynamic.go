@@ -8,13 +8,13 @@ import (
 	"os"
 	"strings"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -106,7 +106,7 @@ func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *rem
 // unless standard input is a terminal and the answer is "yes".
 func confirm(app *cli.App, warning string) error {
 	in, ok := app.In.(*os.File)
-	if !ok || !isatty.IsTerminal(in.Fd()) {
+	if !ok || !output.IsTerminal(in) {
 		return cli.UsageError(fmt.Errorf("confirmation is required. %s", warning),
 			"pass --yes to confirm, or --dry-run to preview the change")
 	}

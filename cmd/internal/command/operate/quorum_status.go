@@ -32,8 +32,8 @@ import (
 // outputOpenMetrics is the --output format for Prometheus.
 const outputOpenMetrics = "openmetrics"
 
-// statusJSON is the report of quorum status. It is also the data of metrics.tmpl.
-type statusJSON struct {
+// quorumStatusJSON is the report of quorum status. It is also the data of metrics.tmpl.
+type quorumStatusJSON struct {
 	Version int `json:"version"`
 	*quorum.Status
 
@@ -48,8 +48,8 @@ type statusJSON struct {
 	finding.Report
 }
 
-// newStatus returns the quorum status command.
-func newStatus(app *cli.App) *cobra.Command {
+// newQuorumStatus returns the quorum status command.
+func newQuorumStatus(app *cli.App) *cobra.Command {
 	t := &target{isUsable: namesControllers}
 	cmd := &cobra.Command{
 		Use:     "status -c FILE | kafka://HOST:PORT[,HOST:PORT] | k8s://NAMESPACE/NAME",
@@ -83,7 +83,7 @@ Exit codes:
   kraftctl quorum status kafka://broker1:9092 --command-config client.properties
   kraftctl quorum status k8s://prod/kafka
   kraftctl quorum status kafka://broker1:9092 --output openmetrics`,
-		RunE: func(*cobra.Command, []string) error { return runStatus(app, t) },
+		RunE: func(*cobra.Command, []string) error { return runQuorumStatus(app, t) },
 	}
 	t.register(app, cmd, outputOpenMetrics)
 	app.Declare(cmd, source.Needs{Default: source.FromLocalNode, OnlyReads: true, Config: source.ConfigIsTarget})
@@ -95,8 +95,8 @@ func namesControllers(node *config.Node) bool {
 	return len(quorum.ControllerOptions(node).Servers) > 0
 }
 
-// runStatus queries the quorum, checks it for problems, and prints the report.
-func runStatus(app *cli.App, t *target) error {
+// runQuorumStatus queries the quorum, checks it for problems, and prints the report.
+func runQuorumStatus(app *cli.App, t *target) error {
 	node, options, err := t.quorumOptions(app)
 	if err != nil {
 		if app.Opener.HasLocalLogs(t.File) {
@@ -119,7 +119,7 @@ func runStatus(app *cli.App, t *target) error {
 		// as an error with the exit code for findings.
 		hasNoLeader := cli.ExitCode(err) == int(cli.ExitFindings)
 		if hasNoLeader && app.Output == outputOpenMetrics {
-			_ = writeMetrics(app.Out, statusJSON{}) // err matters more than a failed write
+			_ = writeMetrics(app.Out, quorumStatusJSON{}) // err matters more than a failed write
 		}
 		return err
 	}
@@ -147,7 +147,7 @@ func runStatus(app *cli.App, t *target) error {
 	collected.Quorums = []*facts.QuorumQuery{{Status: facts.Observe(status), Progress: progress}}
 	states := nodestate.Of(collected)
 
-	report := statusJSON{
+	report := quorumStatusJSON{
 		Version:        1,
 		Status:         status,
 		FaultTolerance: max(0, status.SpareVoters()),
@@ -160,7 +160,7 @@ func runStatus(app *cli.App, t *target) error {
 	if app.Output == outputOpenMetrics {
 		err = writeMetrics(app.Out, report)
 	} else {
-		err = app.Print(report, cli.Text(formatStatus(report, app.VerboseRenderer(), app.TableWidth())))
+		err = app.Print(report, cli.Text(formatQuorumStatus(report, app.VerboseRenderer(), app.TableWidth())))
 	}
 	return cli.Verdict(err, len(report.Findings) == 0)
 }
@@ -169,18 +169,17 @@ func runStatus(app *cli.App, t *target) error {
 func (t *target) collectState(
 	ctx context.Context, app *cli.App, opener *source.Opener, node *config.Node,
 ) *facts.Cluster {
-	facts := &facts.Cluster{}
-
 	// The metrics have no states, and a scrape must not download the metadata.
-	if app.Output != outputOpenMetrics {
-		cluster := t.cluster
-		if node != nil {
-			cluster = &source.Cluster{Address: t.File, Options: quorum.ControllerOptions(node)}
-		}
-		needs := collect.Needs{Now: app.Now, Opener: opener}
-		facts = collect.State(ctx, &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
+	if app.Output == outputOpenMetrics {
+		return &facts.Cluster{}
 	}
-	return facts
+
+	cluster := t.cluster
+	if node != nil {
+		cluster = &source.Cluster{Address: t.File, Options: quorum.ControllerOptions(node)}
+	}
+	needs := collect.Needs{Now: app.Now, Opener: opener}
+	return collect.State(ctx, &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
 }
 
 // findingPlace returns the location that the findings name: the argument if it is a k8s://
@@ -192,8 +191,8 @@ func (t *target) findingPlace(cluster *remote.Cluster) finding.Place {
 	return finding.Place{File: remote.Scheme + cluster.Servers()[0]}
 }
 
-// formatStatus returns the text form of a report, with a table that is fitted to width.
-func formatStatus(report statusJSON, renderer output.Renderer, width int) string {
+// formatQuorumStatus returns the text form of a report, with a table that is fitted to width.
+func formatQuorumStatus(report quorumStatusJSON, renderer output.Renderer, width int) string {
 	out := new(strings.Builder)
 	report.Status = text.Escaped(report.Status)
 	fmt.Fprintf(out, "Cluster  %s\n", cmp.Or(report.ClusterID, "(ID unknown)"))
@@ -256,7 +255,7 @@ var metricsTemplate string
 
 // writeMetrics writes a report in the OpenMetrics text format. For the zero report, it writes
 // only that the quorum has no leader.
-func writeMetrics(out io.Writer, r statusJSON) error {
+func writeMetrics(out io.Writer, r quorumStatusJSON) error {
 	toSeconds := func(millis int64) float64 { return float64(millis) / 1000 }
 	page := template.New("").Funcs(template.FuncMap{"seconds": toSeconds})
 	return template.Must(page.Parse(metricsTemplate)).Execute(out, r)

@@ -12,13 +12,13 @@ import (
 func TestStatusPrintsReportLikeOtherCommands(t *testing.T) {
 	f := quorum.SecondCluster.At(finding.Place{File: "kafka://c1:9093"}, "c2:9093 belongs to a second cluster")
 	skipped := finding.Skipped{What: "the controllers at c3:9093", Because: "timeout"}
-	report := statusJSON{
+	report := quorumStatusJSON{
 		Status: &quorum.Status{},
 		Report: finding.NewReport([]finding.Finding{f}, []finding.Skipped{skipped}),
 	}
 
-	got := formatStatus(report, output.Renderer{}, 0)
+	got := formatQuorumStatus(report, output.Renderer{}, 0)
 	if want := (output.Renderer{}).Report(report.Report); !strings.HasSuffix(got, "\n\n"+want) {
-		t.Errorf("formatStatus() returned:\n%s\nwant it to end with:\n%s", got, want)
+		t.Errorf("formatQuorumStatus() returned:\n%s\nwant it to end with:\n%s", got, want)
 	}
 }

@@ -18,7 +18,7 @@ import (
 type target struct {
 	cli.ConfigOptions
 
-	// cluster is set by open, and stays nil for a configuration file.
+	// cluster is set by read, and stays nil for a configuration file.
 	cluster *source.Cluster
 
 	// usesStoredNodeID makes the node ID in meta.properties overrule the configuration file.
@@ -39,16 +39,12 @@ func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 	app.RegisterOutput(cmd, outputs...)
 }
 
-// open sets t.cluster. For a k8s:// address, the first call opens the port-forwards.
-func (t *target) open(app *cli.App) (err error) {
-	t.cluster, err = app.Opener.OpenCluster(t.File)
-	return err
-}
-
 // read returns the node's configuration if the target is a file. For an address, it returns
-// a nil node and the options for connecting to that address.
+// a nil node and the options for connecting to that address. For a k8s:// address, the
+// first call opens the port-forwards.
 func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
-	if err := t.open(app); err != nil {
+	var err error
+	if t.cluster, err = app.Opener.OpenCluster(t.File); err != nil {
 		return nil, remote.Options{}, err
 	}
 	if t.cluster != nil {

@@ -18,9 +18,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// pollInterval is the pause between two polls of the cluster.
-const pollInterval = impact.RestartPollInterval
-
 // rollingRestart is one run of "restart-order --next". It polls the cluster until it can select a
 // node, and remembers what earlier polls have observed.
 type rollingRestart struct {
@@ -80,7 +77,7 @@ func (r *rollingRestart) run() error {
 			fmt.Fprintf(r.app.Err, "kraftctl: still waiting: %s\n", text.Escape(r.scaleDownAdvice))
 			r.shownAdvice = r.scaleDownAdvice
 		}
-		time.Sleep(pollInterval)
+		time.Sleep(impact.RestartPollInterval)
 	}
 }
 
@@ -116,7 +113,7 @@ func (r *rollingRestart) pollUntilConfirmed() (*impact.Next, error) {
 		if r.progress.Confirm(next.Nodes, r.refusesConnections) {
 			return next, nil
 		}
-		time.Sleep(pollInterval)
+		time.Sleep(impact.RestartPollInterval)
 	}
 }
 
@@ -134,7 +131,7 @@ func (r *rollingRestart) refusesConnections(id int32) bool {
 		return false
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), pollInterval)
+	ctx, cancel := context.WithTimeout(context.Background(), impact.RestartPollInterval)
 	defer cancel()
 	endpoint := broker.Endpoints[0]
 	_, err = conn.Versions(ctx, endpoint.Address())
@@ -228,7 +225,7 @@ func (r *rollingRestart) resolveStartTime() error {
 // checkStartTime rejects a --from time in the future, because no node would count as restarted
 // until then. clusterNow is the controllers' clock, in milliseconds since the Unix epoch.
 func (r *rollingRestart) checkStartTime(clusterNow int64) error {
-	latestStart := clusterNow + pollInterval.Milliseconds() // tolerates a small clock skew
+	latestStart := clusterNow + impact.RestartPollInterval.Milliseconds() // tolerates a small clock skew
 	if r.startTime.UnixMilli() <= latestStart {
 		return nil
 	}

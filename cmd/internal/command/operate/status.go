@@ -93,7 +93,7 @@ Exit codes:
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "keep running, and print changes as they happen")
 	cmd.Flags().DurationVar(&o.wait, "wait", 0,
 		"how long to wait for the cluster to become healthy (default: check once)")
-	o.Register(app, cmd)
+	o.register(app, cmd)
 	return cmd
 }
 
@@ -173,7 +173,7 @@ func (o *statusOptions) summarize(
 		}
 	}
 	sources := source.Args{Names: args, OnlyNodes: true, SkipVolumes: true, Quiet: isRepeated}
-	set, err := o.Open(ctx, scope, sources)
+	set, err := o.open(ctx, scope, sources)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func (o *statusOptions) summarize(
 	}
 
 	const noKinds = 0 // collect.State selects the facts
-	needs, err := o.Needs(scope, set, noKinds)
+	needs, err := o.needs(scope, set, noKinds)
 	if err != nil {
 		return nil, err
 	}
