@@ -3,9 +3,9 @@
 // image.
 //
 // [Compare] lists every replica that does not match the metadata, whether or not the
-// mismatch is harmful. Recovery and restore plans include that list. The checks in package
-// check build on the same functions, and report only the mismatches that cause harm.
+// mismatch is harmful. Recovery and restore plans include that list. The checks in packages
+// start and health build on the same functions, and report only the mismatches that cause harm.
 //
 // The package also writes the Kafka commands that keep a partition's records when its last
-// in-sync replica is lost; see [Cluster.PredictErasure].
+// in-sync replica is lost; see [Cluster.ErasedPartitions] and [Cluster.ElectPeerFix].
 package disks

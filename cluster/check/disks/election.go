@@ -191,8 +191,9 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 			"replicas lack.", excluded)
 	}
 
+	connection := BrokerConnection(c.Metadata)
 	if len(plan.reordered) == 0 {
-		fix = fix.Thenf("%s", instruction).Run(BrokerConnection(c.Metadata).ElectUnclean(plan.elections))
+		fix = fix.Thenf("%s", instruction).Run(connection.ElectUnclean(plan.elections))
 		if len(plan.mustStart)+len(plan.mustStop) > 0 {
 			fix = fix.Thenf("Run this command again for the remaining partitions.")
 		}
@@ -201,8 +202,7 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 
 	// The election must not run if the reassignment has failed.
 	fix = fix.Thenf("Move the most up-to-date replicas to the front of their assignments, and elect them.").
-		Run(finding.Sequence(BrokerConnection(c.Metadata).ReassignAdditional(plan.reordered),
-			BrokerConnection(c.Metadata).ElectUnclean(plan.elections)))
+		Run(finding.Sequence(connection.ReassignAdditional(plan.reordered), connection.ElectUnclean(plan.elections)))
 	if len(plan.removed) > 0 {
 		fix = fix.Thenf("Save the next command, because the reassignment has removed %s from %s.",
 			text.Nodes("broker", plan.removed), text.Count(len(plan.reordered), "partition")).
@@ -211,7 +211,7 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 	}
 
 	// Without --additional, the tool refuses to run until the first reassignment is complete.
-	fix = fix.Thenf("Restore the original assignments.").Run(BrokerConnection(c.Metadata).Reassign(plan.original))
+	fix = fix.Thenf("Restore the original assignments.").Run(connection.Reassign(plan.original))
 	if len(plan.removed) > 0 {
 		fix = fix.Thenf("A removed broker can keep its old replicas as *-stray directories. To reclaim the space, " +
 			"read 'kraftctl help stray-replicas'.")

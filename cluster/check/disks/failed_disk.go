@@ -28,19 +28,18 @@ func BrokersWithFailedDisk(metadata *image.Image) map[int32]bool {
 // failed disk of a running broker. It returns nil if there are none.
 func (c Cluster) FindLastReplicasOnFailedDisk(broker *image.Broker) *finding.Finding {
 	isOnFailedDisk := func(partition *image.Partition, _ string) bool { return !broker.HasOnlineReplica(partition) }
-	const isUnsettled = false // the broker is running, so no fencing is pending
-	erasure := c.PredictErasure(broker.ID, isUnsettled, isOnFailedDisk)
-	if erasure == nil {
+	erased := c.ErasedPartitions(broker.ID, isOnFailedDisk)
+	if len(erased) == 0 {
 		return nil
 	}
 
 	f := LastReplica.At(finding.Place{}, "broker %d has the last in-sync replica of %s on a failed disk",
-		broker.ID, text.Count(len(erasure.Partitions), "partition"))
-	f = f.WithEvidence("partitions: " + text.JoinFirstTen(erasure.Partitions))
+		broker.ID, text.Count(len(erased), "partition"))
+	f = f.WithEvidence("partitions: " + text.JoinFirstTen(text.Strings(erased)))
 	f.Why = "With a new, empty disk, the broker would become leader with an empty log, and the other replicas " +
 		"would delete their records."
 	f.Fix = finding.Forbidf(finding.Start(broker.ID), "Do not start broker %d with an empty disk yet.", broker.ID).
 		Casef("If the disk is usable again").Thenf("Restart broker %d.", broker.ID).Does(finding.Restart(broker.ID)).
-		Casef("Otherwise, before you replace the disk").Then(erasure.Fix)
+		Casef("Otherwise, before you replace the disk").Then(c.ElectPeerFix(broker.ID, erased))
 	return &f
 }

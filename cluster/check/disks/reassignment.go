@@ -26,7 +26,7 @@ func (c Cluster) FindEndlessReassignments() *finding.Finding {
 
 	count := text.Count(len(moves), "partition")
 	f := endlessMove.At(finding.Place{}, "the reassignment of %s will never complete", count)
-	f = f.WithEvidence("partitions: " + text.JoinFirstTen(text.Strings(moves)))
+	f = f.WithEvidence("partitions: " + listPartitions(moves))
 	f.Fix = finding.Advice("Cancel the reassignment.").Run(BrokerConnection(c.Metadata).CancelReassignment(moves)).
 		Risky(risky.CancelReassignment, c.cancellationFacts(moves))
 	return &f

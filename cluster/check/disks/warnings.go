@@ -33,6 +33,7 @@ func (c *Comparison) Warnings() []string {
 
 // Mismatch describes the replicas in a directory that share a [Danger].
 type Mismatch struct {
+	Danger     Danger
 	Partitions []string // in the form TOPIC-PARTITION
 	Problem    string   // completes "Broker 1 has 2 partitions ..."
 	Effect     string   // what the broker will do, in sentences
@@ -47,14 +48,10 @@ func (c *Comparison) Mismatches() []Mismatch {
 	}
 
 	var mismatches []Mismatch
-	for _, description := range dangerDescriptions {
-		if names := partitionsByDanger[description.danger]; len(names) > 0 {
-			mismatches = append(mismatches, Mismatch{
-				Partitions: names,
-				Problem:    description.problem,
-				Effect:     description.effect,
-				Advice:     description.advice,
-			})
+	for _, mismatch := range dangerDescriptions {
+		mismatch.Partitions = partitionsByDanger[mismatch.Danger]
+		if len(mismatch.Partitions) > 0 {
+			mismatches = append(mismatches, mismatch)
 		}
 	}
 	return mismatches
@@ -68,44 +65,39 @@ const strayEffect = "At its next start, the broker will rename each directory to
 const strayAdvice = "Back up the directories before you start the broker."
 
 // dangerDescriptions has the text for each danger, in the order of the warnings.
-var dangerDescriptions = []struct {
-	danger  Danger
-	problem string // completes "Broker 1 has 2 partitions ..."
-	effect  string
-	advice  string
-}{
+var dangerDescriptions = []Mismatch{
 	{
-		danger:  UnknownTopic,
-		problem: "whose topic is not in the metadata",
-		effect:  strayEffect,
-		advice:  strayAdvice,
+		Danger:  UnknownTopic,
+		Problem: "whose topic is not in the metadata",
+		Effect:  strayEffect,
+		Advice:  strayAdvice,
 	},
 	{
-		danger:  NotReplica,
-		problem: "that the metadata does not assign to this broker",
-		effect:  strayEffect,
-		advice:  strayAdvice,
+		Danger:  NotReplica,
+		Problem: "that the metadata does not assign to this broker",
+		Effect:  strayEffect,
+		Advice:  strayAdvice,
 	},
 	{
-		danger:  OtherTopicID,
-		problem: "whose topic ID differs from the metadata",
-		effect: "The topic was deleted and recreated, so an empty replica will replace each one. " + strayEffect +
+		Danger:  OtherTopicID,
+		Problem: "whose topic ID differs from the metadata",
+		Effect: "The topic was deleted and recreated, so an empty replica will replace each one. " + strayEffect +
 			" Some Kafka versions may take the whole log directory offline instead (not observed with 3.6.2, " +
 			"3.9.2 or 4.3.1).",
-		advice: strayAdvice,
+		Advice: strayAdvice,
 	},
 	{
-		danger:  InTwoDirectories,
-		problem: "duplicated in another log directory",
-		effect:  "The broker will fail to start.",
-		advice: "Run 'kraftctl preflight' on the broker's configuration file to see " +
+		Danger:  InTwoDirectories,
+		Problem: "duplicated in another log directory",
+		Effect:  "The broker will fail to start.",
+		Advice: "Run 'kraftctl preflight' on the broker's configuration file to see " +
 			"which of the two partition directories to keep.",
 	},
 	{
-		danger:  LaterLeaderEpoch,
-		problem: "with a newer leader epoch than the metadata",
-		effect: "The newer epoch proves that committed metadata records are missing. Followers cannot replicate " +
+		Danger:  LaterLeaderEpoch,
+		Problem: "with a newer leader epoch than the metadata",
+		Effect: "The newer epoch proves that committed metadata records are missing. Followers cannot replicate " +
 			"the topic records from that epoch.",
-		advice: "For the fix, run 'kraftctl explain leader-epoch-ahead'.",
+		Advice: "For the fix, run 'kraftctl explain leader-epoch-ahead'.",
 	},
 }

@@ -36,8 +36,10 @@ var certificatesCheck = &check.Check{
 }
 
 const (
+	// KeystoreKey is the setting that names the keystore.
 	KeystoreKey = "ssl.keystore.location"
 
+	// The consequences of a faulty certificate, for [finding.Finding.Why].
 	HandshakeFailsWhy = "Connections that verify the certificate will fail with \"SSL handshake failed\"."
 	ExpiresSoonWhy    = "After that date, connections that verify the certificate will fail."
 	failsToStartWhy   = "The node will fail to start."
@@ -122,9 +124,8 @@ func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact fac
 		f.Severity = finding.Warning
 		f.Why = "After a restart, the broker will discard its dynamic configs and use the keystore that is set in " +
 			"its configuration file."
-		f.Fix = finding.Advice("Restore the file that cannot be loaded, or correct the listener's dynamic TLS " +
-			"configs on " +
-			n.Title() + ".")
+		f.Fix = finding.Fixf("Restore the file that cannot be loaded, or correct the listener's dynamic TLS "+
+			"configs on %s.", n.Title())
 		p.Report(f.WithEvidence(failure.Message))
 		return
 	}
@@ -221,6 +222,7 @@ func checkValidityPeriod(p *check.Pass, n *check.Node, listener string, stores *
 // CertificateValidity is the position of the present time in a certificate's lifetime.
 type CertificateValidity int
 
+// The results of [ValidityAt].
 const (
 	CertificateValid CertificateValidity = iota
 	CertificateNotYetValid

@@ -28,7 +28,7 @@ var ownPLAINLoginCheck = &check.Check{
 	EachNode: checkOwnPLAINLogin,
 }
 
-var scramuserCheck = &check.Check{
+var scramUserCheck = &check.Check{
 	Subject:     "the SASL credentials",
 	Needs:       facts.KindConfig,
 	Metadata:    check.CurrentMetadata,

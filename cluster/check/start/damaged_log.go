@@ -29,7 +29,7 @@ func withLogRepair(p *check.Pass, n *check.Node, f finding.Finding) finding.Find
 	case isReplaced(p, n) || hasVoterAdvice(n) || losesOnlyCopy(n) || divergesFromLeader(n):
 		f.Fix = f.Fix.Thenf("Follow the fix of the other finding about the metadata log of %s.", n.Title())
 	case slices.Contains(redundant, filepath.Base(f.File)):
-		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, redundant, true))
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, redundant))
 	case len(redundant) > 0:
 		f.Fix = f.Fix.Thenf("Repair the corrupt snapshot first, and run this command again.")
 	case !n.Log.NeedsOtherCopy():

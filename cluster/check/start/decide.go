@@ -168,8 +168,9 @@ func futileFormattingHazard(n *facts.Node, report *check.Report) (hazard check.H
 		return check.Hazard{}, false
 	}
 
+	exitRules := sliceutil.Map(report.Nodes, func(o check.NodeOutcome) string { return o.ExitRule })
 	cause, found := sliceutil.Find(report.Findings, func(f finding.Finding) bool {
-		return slices.ContainsFunc(report.Nodes, func(o check.NodeOutcome) bool { return o.ExitRule == f.Rule })
+		return slices.Contains(exitRules, f.Rule)
 	})
 	if !found || slices.ContainsFunc(report.Hazards, func(h check.Hazard) bool { return h.Duplicates(cause) }) {
 		return check.Hazard{}, false
@@ -180,8 +181,13 @@ func futileFormattingHazard(n *facts.Node, report *check.Report) (hazard check.H
 
 // plannedDirectories returns the paths of the directories that ensure is about to format.
 func plannedDirectories(n *facts.Node) []string {
-	planned := sliceutil.Filter(n.Directories, func(dir *facts.Directory) bool { return dir.WillBeFormatted })
-	return sliceutil.Map(planned, func(dir *facts.Directory) string { return dir.Path })
+	var paths []string
+	for _, dir := range n.Directories {
+		if dir.WillBeFormatted {
+			paths = append(paths, dir.Path)
+		}
+	}
+	return paths
 }
 
 // showsEarlierRun reports whether one of a node's directories shows an earlier start of Kafka.
@@ -237,15 +243,14 @@ func isAcceptedLoss(hazard check.Hazard, policy Policy) bool {
 	case StrayReplica.Slug:
 		accepted = policy.AcceptedStrays
 	}
-	if len(hazard.Affected) == 0 {
-		return false
-	}
 
 	sorted := slices.Sorted(slices.Values(accepted))
-	return !slices.ContainsFunc(hazard.Affected, func(partition string) bool {
-		_, isAccepted := slices.BinarySearch(sorted, partition)
-		return !isAccepted
-	})
+	for _, partition := range hazard.Affected {
+		if _, isAccepted := slices.BinarySearch(sorted, partition); !isAccepted {
+			return false
+		}
+	}
+	return len(hazard.Affected) > 0
 }
 
 // isOverridden reports whether the operator has passed a token that was issued for the

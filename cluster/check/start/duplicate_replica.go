@@ -127,10 +127,6 @@ func isPrefixOf(shorter, longer *facts.Replica) bool {
 	return lastEpoch >= 0 && lastEpoch == epochBefore(longer, shorter.EndOffset)
 }
 
-func replicaPath(r check.StoredReplica) string {
-	return filepath.Join(r.Dir.Path, r.Name)
-}
-
 // setReplicasAside returns a command that gives partition directories a name or a place in which
 // Kafka ignores them.
 func setReplicasAside(p *check.Pass, replicas []check.StoredReplica, label string) finding.Command {

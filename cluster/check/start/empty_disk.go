@@ -199,11 +199,9 @@ func mayHaveLostDisk(n *check.Node) bool {
 // records. They may all be in a directory that was removed from log.dirs, or a cleanup job may have
 // deleted every *.log file.
 func hasOnlyIdleDisks(n *check.Node) bool {
-	for _, dir := range n.LoadedDirectories() {
-		for r := range dir.Contents.Value.Replicas.All() {
-			if r.EndOffset > 0 {
-				return false
-			}
+	for r := range replicasIn(n.LoadedDirectories()) {
+		if r.EndOffset > 0 {
+			return false
 		}
 	}
 	hasEmptiedLog := n.Facts.MetadataLog.Known() && n.Log.EarlierRecords != ""
@@ -265,7 +263,7 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Ha
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Fix = finding.Advice(cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again."))
 	default:
-		f.Fix = waitForClusterFix(p, n, reason, lostLog != "")
+		f.Fix = waitForClusterFix(p, n, reason)
 		if dir := n.MetadataDirectory(); lostLog != "" && dir.WillBeFormatted && !dir.HasData {
 			f.Fix = finding.Fixf("Check that the disk for %s is mounted.", dir.Path).Then(f.Fix)
 		}
@@ -278,9 +276,9 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Ha
 	return hazard
 }
 
-// waitForClusterFix returns the advice for a node that waits for a quorum leader. hasRunBefore
-// is true if the node's own disk shows that the cluster exists.
-func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason, hasRunBefore bool) finding.Fix {
+// waitForClusterFix returns the advice for a node that waits for a quorum leader.
+func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) finding.Fix {
+	hasRunBefore := evidenceOfLostLog(n) != ""
 	mayBeNew := reason.Cause == facts.Unreachable && !hasRunBefore
 	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero() && !p.Cluster.IsDeployed()
 

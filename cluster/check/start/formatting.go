@@ -198,18 +198,19 @@ func unformattedFinding(p *check.Pass, n *check.Node, dir *facts.Directory) find
 // ownNestedLogDirs returns the names of the subdirectories of dir that are formatted for the node,
 // but are neither in its configuration nor copies of its log directories.
 func ownNestedLogDirs(n *check.Node, dir *facts.Directory) []string {
-	return sliceutil.Filter(sliceutil.SortedKeys(dir.NestedLogDirs), func(name string) bool {
+	var names []string
+	for _, name := range sliceutil.SortedKeys(dir.NestedLogDirs) {
 		meta := dir.NestedLogDirs[name]
-		isCopy := slices.ContainsFunc(n.Facts.Directories, func(own *facts.Directory) bool {
-			id := own.Meta.Value.DirectoryID
-			return id != nil && meta.DirectoryID != nil && *id == *meta.DirectoryID
-		})
+		isCopy := meta.DirectoryID != nil && n.DirectoryWithID(*meta.DirectoryID) != nil
 		isConfigured := n.Facts.Directory(filepath.Join(dir.Path, name)) != nil
 		clusterID := n.Facts.ClusterID()
 		isOwn := meta.NodeID != nil && *meta.NodeID == n.NodeID &&
 			(clusterID == "" || identity.SameCluster(clusterID, meta.ClusterID))
-		return isOwn && !isCopy && !isConfigured
-	})
+		if isOwn && !isCopy && !isConfigured {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // correctLogDirFix returns the fix for a configuration that has the parent of the node's log directory.

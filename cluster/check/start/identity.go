@@ -184,9 +184,8 @@ func checkClusterMembership(p *check.Pass, n *check.Node) {
 
 // hasForeignDisk reports whether an earlier check has found that a disk of n belongs to another cluster.
 func hasForeignDisk(p *check.Pass, n *check.Node) bool {
-	return slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
-		return check.HasRule(f, &validate.ClusterIDDiffers.Rule) && f.NodeID != nil && *f.NodeID == n.NodeID
-	})
+	_, found := earlierFinding(p, n, &validate.ClusterIDDiffers.Rule)
+	return found
 }
 
 // checkDiskOwners compares the cluster IDs of the log directories that were passed

@@ -1,10 +1,9 @@
-// This file gathers what each source states about a node's IDs. The checks in identity.go and
-// voter_directory_id.go turn the disagreements into findings.
+// This file gathers what each source states about a node's IDs. The checks in identity.go
+// turn the disagreements into findings.
 
 package start
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
@@ -12,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // storedClaims returns an ID according to each log directory for which idOf returns true.
@@ -72,9 +70,8 @@ func peerClusterIDs(p *check.Pass, n *check.Node) identity.Claims[string] {
 	isShared := func(server string) bool { return slices.Contains(servers, server) }
 
 	// The controllers come first, so that they win a tie.
-	controllers := sliceutil.Filter(p.AllNodes, (*check.Node).IsController)
 	var all identity.Claims[string]
-	for _, peer := range slices.Concat(controllers, sliceutil.Reject(p.AllNodes, (*check.Node).IsController)) {
+	for _, peer := range slices.Concat(controllersOf(p), sliceutil.Reject(p.AllNodes, (*check.Node).IsController)) {
 		stored := storedClusterIDs(peer.Facts)
 		if len(stored) == 0 || !slices.ContainsFunc(controllerServers(peer), isShared) {
 			continue
@@ -97,16 +94,4 @@ func controllerServers(n *check.Node) []string {
 		return nil // the addresses in a layout are placeholders
 	}
 	return quorum.ControllerServers(n.Node)
-}
-
-// recordedVoter returns a node's entry in the newest known voter set of its cluster, or nil. The
-// node's own log may end before its disk was replaced, or before the replacement was completed.
-func recordedVoter(p *check.Pass, n *check.Node) *image.Voter {
-	if live := p.Cluster.LiveMetadata; live.Known() {
-		return live.Value.Voters[n.NodeID]
-	}
-	newest := mostUpToDate(p.AllNodes, func(other *check.Node) bool {
-		return other.HasMetadataRecords() && identity.SameCluster(other.Facts.ClusterID(), n.Facts.ClusterID())
-	})
-	return cmp.Or(newest, n).Log.State.Voters[n.NodeID]
 }

@@ -109,8 +109,12 @@ func needsComparison(p *check.Pass, n *check.Node) bool {
 }
 
 // isPassed reports whether the node with the given ID is among those that are being checked.
-func isPassed(p *check.Pass, id int32) bool {
-	return slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+func isPassed(p *check.Pass, id int32) bool { return passedNode(p, id) != nil }
+
+// passedNode returns the first of the nodes that are being checked that has the given ID, or nil.
+func passedNode(p *check.Pass, id int32) *check.Node {
+	n, _ := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+	return n
 }
 
 // isBehindRunningPeer reports whether a running broker is known to have records that n lacks.

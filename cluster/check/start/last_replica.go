@@ -161,14 +161,9 @@ func mayBeCopyWithoutTopicData(p *check.Pass, n *check.Node) bool {
 	if !mayBeCopy || !isOffline || n.ReplicaCount() == 0 {
 		return false
 	}
-	for _, dir := range n.Facts.Directories {
-		if !dir.Contents.Known() {
-			continue
-		}
-		for r := range dir.Contents.Value.Replicas.All() {
-			if !r.HasNoSegment || !r.HasNoIndex {
-				return false
-			}
+	for r := range replicasIn(n.Facts.Directories) {
+		if !r.HasNoSegment || !r.HasNoIndex {
+			return false
 		}
 	}
 	return true
@@ -239,12 +234,13 @@ func hasRunningCandidate(p *check.Pass, n *check.Node, partition *image.Partitio
 	if p.MetadataSource != check.FromLiveCluster {
 		return false
 	}
-	return slices.ContainsFunc(partition.Candidates(), func(id int32) bool {
+	for _, id := range partition.Candidates() {
 		isStarting := slices.ContainsFunc(p.Nodes, func(other *check.Node) bool { return other.NodeID == id })
-		broker := p.Metadata.Brokers[id]
-		isUnfenced := broker != nil && !broker.Fenced
-		return id != n.NodeID && !isStarting && isUnfenced
-	})
+		if broker := p.Metadata.Brokers[id]; id != n.NodeID && !isStarting && broker != nil && !broker.Fenced {
+			return true
+		}
+	}
+	return false
 }
 
 // reportLeadershipRisk reports the partitions that share a risk. The risks that destroy
@@ -300,11 +296,10 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		p.Report(noteRemoteData(p, f.WithEvidence(evidence), partitions))
 
 	case notFencedYet:
-		erasure := predictErasure(p, n, partitions, risk)
 		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
 		f.Why = "The controllers have not fenced the broker yet. If it starts now, " +
 			"it could become leader with an incomplete log, and the other replicas would delete their records."
-		f.Fix = keepRecordsFix(n, erasure)
+		f.Fix = keepRecordsFix(n, startPeersFix(basisOf(p).PeersAtRisk(n.NodeID, isAmong(partitions))))
 
 		// A running node is recognized by the lock in its directories, so a wrong path hides it.
 		if dir, found := sliceutil.Find(n.Facts.Directories, func(d *facts.Directory) bool { return d.Absent }); found {
@@ -324,7 +319,7 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		f = f.WithEvidence(evidence)
 		if p.MetadataSource == check.FromLiveCluster {
 			f = f.WithEvidence(describeLongerReplicas(p, n, partitions)...)
-			f.Fix = keepRecordsFix(n, &disks.Erasure{Fix: electPeerFix(p, n, partitions)})
+			f.Fix = keepRecordsFix(n, electPeerFix(p, n, partitions))
 		} else {
 			f.Fix = stoppedClusterFix(p, n, partitions)
 		}
@@ -332,29 +327,37 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 	}
 }
 
-// predictErasure predicts which records the other replicas delete if n leads the partitions.
-// It returns nil if there is no such prediction.
-func predictErasure(p *check.Pass, n *check.Node, partitions []string, risk leadershipRisk) *disks.Erasure {
+// isAmong returns the filter for a broker that has lost the named partitions.
+func isAmong(partitions []string) disks.LossFilter {
 	missing := map[string]bool{}
 	for _, name := range partitions {
 		missing[name] = true
 	}
-	isLost := func(_ *image.Partition, name string) bool { return missing[name] }
-
-	// Another replica can be elected only in a running cluster that has fenced this broker.
-	isLive := p.MetadataSource == check.FromLiveCluster
-	mustStartOthers := risk == notFencedYet || !isLive
-	return p.AdviceBasis(p.Metadata, isLive).PredictErasure(n.NodeID, mustStartOthers, isLost)
+	return func(_ *image.Partition, name string) bool { return missing[name] }
 }
 
-// keepRecordsFix returns advice on how to prevent an erasure, which may be nil.
-func keepRecordsFix(n *check.Node, erasure *disks.Erasure) finding.Fix {
+// startPeersFix returns the step for a broker that must not start before its peers. Another replica can
+// be elected only in a running cluster that has fenced that broker. The fix is empty if there are no peers.
+func startPeersFix(peers []int32) finding.Fix {
+	if len(peers) == 0 {
+		return finding.Fix{}
+	}
+	verb := "are"
+	if len(peers) == 1 {
+		verb = "is"
+	}
+	return finding.Fixf("Make sure that %s %s running, then run this command again.",
+		text.Nodes("broker", peers), verb).Does(finding.Start(peers...))
+}
+
+// keepRecordsFix prohibits the start of n, and adds the steps that keep the records, if there are any.
+func keepRecordsFix(n *check.Node, steps finding.Fix) finding.Fix {
 	fix := n.ForbidStart()
 	if n.IsUnformatted {
 		fix = fix.Then(finding.Forbidf(finding.Format(n.NodeID), "Do not format %s yet.", n.Title()))
 	}
-	if erasure != nil {
-		fix = fix.Casef("To keep the records").Then(erasure.Fix)
+	if !steps.IsEmpty() {
+		fix = fix.Casef("To keep the records").Then(steps)
 	}
 	return fix
 }

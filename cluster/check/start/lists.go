@@ -70,7 +70,7 @@ var electionChecks = check.List{
 var joinChecks = check.List{
 	brokerKnowsVotersCheck,
 	ownPLAINLoginCheck,
-	scramuserCheck,
+	scramUserCheck,
 	joinCheck,
 	quorumListsCheck,
 	acceptedLoginCheck,

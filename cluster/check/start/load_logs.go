@@ -228,12 +228,6 @@ func describeFile(file facts.BadFile) string {
 	return "the " + name + " of " + filepath.Base(filepath.Dir(file.Path))
 }
 
-// exitOnForeignFile reports a file in the metadata log's directory whose name Kafka cannot parse.
-func exitOnForeignFile(p *check.Pass, n *check.Node, path string) {
-	f, kafkaMessage := loading.DescribeForeignFile(path)
-	p.Exit(n, f, kafkaMessage)
-}
-
 // offlineFinding reports that the file or directory at path takes a log directory offline.
 func offlineFinding(path, message string, fix finding.Fix) finding.Finding {
 	f := LogDirectoryOffline.At(finding.Place{File: path}, "%s", message)

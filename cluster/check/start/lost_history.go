@@ -125,14 +125,9 @@ func hasVoterAdvice(n *check.Node) bool {
 // can end with uncommitted records, but a broker creates a replica only after the commit.
 func hasReplicaOfLostTopic(n *check.Node) bool {
 	lost := n.Facts.LeaderComparison.Value.NodeOnlyTopics
-	for _, dir := range n.Facts.Directories {
-		if !dir.Contents.Known() {
-			continue
-		}
-		for r := range dir.Contents.Value.Replicas.All() {
-			if slices.Contains(lost, r.Topic) {
-				return true
-			}
+	for r := range replicasIn(n.Facts.Directories) {
+		if slices.Contains(lost, r.Topic) {
+			return true
 		}
 	}
 	return false
@@ -170,9 +165,8 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 // which must have been compared with the leader.
 func restoreHistoryFix(p *check.Pass, holders []*check.Node) finding.Fix {
 	voters := holders[0].Facts.LeaderComparison.Value.Leader.VoterIDs()
-	lost := sliceutil.Reject(voters, func(id int32) bool {
-		return slices.ContainsFunc(holders, func(n *check.Node) bool { return n.NodeID == id })
-	})
+	holderIDs := sortedNodeIDs(holders)
+	lost := sliceutil.Reject(voters, func(id int32) bool { return slices.Contains(holderIDs, id) })
 	recovery := NewQuorumRecovery(p.Cluster, voters, lost)
 	recovery.Nodes = sliceutil.Map(holders, func(n *check.Node) *facts.Node { return n.Facts })
 

@@ -69,20 +69,27 @@ func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
 // observersOf returns the controllers of a dynamic quorum that have a metadata log, and that no node
 // lists as voters.
 func observersOf(p *check.Pass) []*check.Node {
+	voters := knownVoters(p)
 	return sliceutil.Filter(controllersOf(p), func(n *check.Node) bool {
-		listsAsVoter := func(other *check.Node) bool { return slices.Contains(other.KnownVoterIDs(), n.NodeID) }
 		hasCompleteLog := n.HasDynamicQuorum() && !hasLostLog(n)
-		return hasCompleteLog && !slices.ContainsFunc(p.AllNodes, listsAsVoter)
+		return hasCompleteLog && !slices.Contains(voters, n.NodeID)
 	})
+}
+
+// knownVoters returns the IDs that any node lists as voters, with repetitions.
+func knownVoters(p *check.Pass) []int32 {
+	var ids []int32
+	for _, n := range p.AllNodes {
+		ids = append(ids, n.KnownVoterIDs()...)
+	}
+	return ids
 }
 
 // withOnlyVoterOption extends a fix that waits for a leader, if n may have been the only voter. Its
 // bootstrap servers do not rule that out, because they can be observers.
 func withOnlyVoterOption(p *check.Pass, n *check.Node, fix finding.Fix) finding.Fix {
-	listsOtherVoter := func(other *check.Node) bool {
-		return slices.ContainsFunc(other.KnownVoterIDs(), func(id int32) bool { return id != n.NodeID })
-	}
-	if !n.IsController() || p.Cluster.LiveMetadata.Known() || slices.ContainsFunc(p.AllNodes, listsOtherVoter) {
+	isOther := func(id int32) bool { return id != n.NodeID }
+	if !n.IsController() || p.Cluster.LiveMetadata.Known() || slices.ContainsFunc(knownVoters(p), isOther) {
 		return fix
 	}
 	return fix.Casef("If %s was the only voter, and the other controllers are observers", n.Title()).
@@ -100,12 +107,11 @@ func HasEmptyLog(n *check.Node) bool {
 
 // mayHaveUnseenController reports whether any node refers to a controller that was not passed.
 func mayHaveUnseenController(p *check.Pass) bool {
-	ids := sortedNodeIDs(controllersOf(p))
+	controllers := controllersOf(p)
+	ids := sortedNodeIDs(controllers)
 	isUnseen := func(id int32) bool { return !slices.Contains(ids, id) }
-	return slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool {
-		return slices.ContainsFunc(n.KnownVoterIDs(), isUnseen) ||
-			n.IsController() && listsOtherController(p.AllNodes, n)
-	})
+	listsUnseen := func(n *check.Node) bool { return listsOtherController(p.AllNodes, n) }
+	return slices.ContainsFunc(knownVoters(p), isUnseen) || slices.ContainsFunc(controllers, listsUnseen)
 }
 
 // listsOtherController reports whether the configuration of n has the address of a controller that

@@ -98,7 +98,8 @@ func listsAllObstacles(p *check.Pass) bool {
 // node's metadata log.
 func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 	for _, path := range n.Log.ForeignFiles {
-		exitOnForeignFile(p, n, path)
+		f, kafkaMessage := loading.DescribeForeignFile(path)
+		p.Exit(n, f, kafkaMessage)
 	}
 	isFatal := false
 	for obstacle, f := range loading.Findings(&n.Log.Survey) {

@@ -87,7 +87,7 @@ func checkLeaderExists(p *check.Pass) {
 		case len(voters) == 0:
 			f := NoVoters.At(n.QuorumPlace(),
 				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
-			f.Key = "controller.quorum.voters"
+			f.Key = VotersKey
 			f.Fix = finding.Advice(setVotersFix(p.Nodes))
 			if !slices.ContainsFunc(controllersOf(p), (*check.Node).HasMetadataRecords) {
 				f.Fix = OnlyIfClusterIsNew(f.Fix)
@@ -191,8 +191,8 @@ func replacedDisksFinding(p *check.Pass, replaced []*check.Node, reference *chec
 	switch {
 	case len(missingIDFixes) > 0:
 		f = NoLeader.At(place, "no leader can be elected: the directory ID is missing or wrong on %s", controllers)
-		f.Fix = missingIDFixes[0]
-		for _, fix := range slices.CompactFunc(missingIDFixes, finding.Fix.Equal)[1:] {
+		f.Fix = finding.Fix{}
+		for _, fix := range slices.CompactFunc(missingIDFixes, finding.Fix.Equal) {
 			f.Fix = f.Fix.Then(fix)
 		}
 	case reference.HasMetadataRecords():

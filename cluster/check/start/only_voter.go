@@ -93,11 +93,9 @@ func replicasWithoutOnlyLog(p *check.Pass, n *check.Node) []string {
 
 	// A snapshot is usable without the later segments, unless topic records are newer than the snapshot.
 	var names []string
-	for _, dir := range n.LoadedDirectories() {
-		for r := range dir.Contents.Value.Replicas.All() {
-			if isEmpty || r.HasRecords && !isInOwnLog(n, r) {
-				names = append(names, r.Name)
-			}
+	for r := range replicasIn(n.LoadedDirectories()) {
+		if isEmpty || r.HasRecords && !isInOwnLog(n, r.Replica) {
+			names = append(names, r.Name)
 		}
 	}
 	slices.Sort(names)
@@ -247,10 +245,8 @@ func replaceTopicIDsFix(n *check.Node) finding.Fix {
 	}
 
 	surviving := map[string]clusterid.ID{}
-	for _, dir := range n.LoadedDirectories() {
-		for r := range dir.Contents.Value.Replicas.All() {
-			surviving[r.Topic] = cmp.Or(surviving[r.Topic], r.TopicID)
-		}
+	for r := range replicasIn(n.LoadedDirectories()) {
+		surviving[r.Topic] = cmp.Or(surviving[r.Topic], r.TopicID)
 	}
 
 	var rows [][]string

@@ -37,11 +37,10 @@ func checkQuorumLists(p *check.Pass, n *check.Node) {
 
 		f := fault.Finding
 		f.Place = n.Place(f.Key)
-		state := n.Log.QuorumState
 		switch {
 		case !fault.LeadsNowhere:
 			p.Report(f)
-		case state != nil && state.LeaderID >= 0:
+		case remembersLeader(n.Log.QuorumState):
 			f.Severity = finding.Error
 			f.Why = "The node can reach only the leader that it last followed, and will not find any other leader."
 			p.Report(f)
@@ -57,9 +56,8 @@ type quorumListFaults []validate.QuorumListFault
 // findQuorumListFaults compares the configurations of all nodes, including the running ones.
 func findQuorumListFaults(p *check.Pass) quorumListFaults {
 	var configs []*config.Node
-	var voters, controllers []int32
+	var controllers []int32
 	for _, n := range p.AllNodes {
-		voters = append(voters, n.KnownVoterIDs()...)
 		if !n.Facts.Config.Known() || !takesPart(p, n) {
 			continue
 		}
@@ -70,6 +68,7 @@ func findQuorumListFaults(p *check.Pass) quorumListFaults {
 		}
 	}
 
+	voters := knownVoters(p)
 	isUnseen := func(id int32) bool { return !slices.Contains(controllers, id) }
 	mayLackControllers := len(voters) == 0 || slices.ContainsFunc(voters, isUnseen)
 	return validate.CheckQuorumLists(configs, validate.Options{Partial: mayLackControllers})

@@ -183,16 +183,15 @@ func checkpoint(n *check.Node, partition string) facts.Checkpoint {
 
 // isDeleting reports whether the broker has scheduled its replica of a partition for deletion.
 func isDeleting(n *check.Node, partition string) bool {
-	return slices.ContainsFunc(n.LoadedDirectories(), func(dir *facts.Directory) bool {
-		return slices.ContainsFunc(dir.Contents.Value.Inactive, func(r facts.InactiveReplica) bool {
-			return r.Partition == partition && r.Suffix == "delete"
-		})
-	})
+	for _, dir := range n.LoadedDirectories() {
+		for _, r := range dir.Contents.Value.Inactive {
+			if r.Partition == partition && r.Suffix == "delete" {
+				return true
+			}
+		}
+	}
+	return false
 }
-
-// lostDirectoryID marks a replica whose log directory has failed. It is Kafka's
-// DirectoryId.LOST, a UUID whose last byte is 2.
-var lostDirectoryID = clusterid.ID{15: 2}
 
 // lostDirectoryOf reports whether the log directory that held the broker's replica of a
 // partition is no longer configured, or has been replaced by an empty one.
@@ -201,7 +200,7 @@ func lostDirectoryOf(n *check.Node, partition *image.Partition, metadata *image.
 	index := slices.Index(partition.Replicas, n.NodeID)
 	if index >= 0 && index < len(partition.Directories) {
 		id := partition.Directories[index]
-		if id == lostDirectoryID {
+		if id == clusterid.Lost {
 			return true
 		}
 		if !id.ReservedDirectory() {

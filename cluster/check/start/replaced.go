@@ -372,19 +372,20 @@ func mayAdvertise(n *check.Node, registered []image.Endpoint) bool {
 	}
 	earlier := registeredEndpoints(n, n.Log.State.Image)
 
-	return slices.ContainsFunc(registered, func(endpoint image.Endpoint) bool {
+	for _, endpoint := range registered {
 		// Without a configured host, Kafka advertises the name of the machine, which only the log shows.
 		mayBeOwnHost := len(earlier) == 0 || slices.Contains(earlier, endpoint)
-		if len(own) == 0 {
-			return mayBeOwnHost
-		}
-		return slices.ContainsFunc(own, func(listener config.Endpoint) bool {
+		matches := func(listener config.Endpoint) bool {
 			if listener.Host == "" || config.IsWildcard(listener.Host) {
 				return mayBeOwnHost
 			}
 			return strings.EqualFold(listener.Host, endpoint.Host) && listener.Port == int(endpoint.Port)
-		})
-	})
+		}
+		if len(own) == 0 && mayBeOwnHost || slices.ContainsFunc(own, matches) {
+			return true
+		}
+	}
+	return false
 }
 
 // earlierFinding returns the first finding about the node that has one of the rules.

@@ -67,8 +67,10 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 
 	keepRecords := finding.Advice("Mount the newest copy of the disk, because no other broker has these partitions.",
 		"If there is no newer copy, the partitions can continue only without the later records.")
-	if erasure := predictErasure(p, n, partitions, erasesOthers); erasure != nil {
-		keepRecords = erasure.Fix.Or(keepRecords)
+	if p.MetadataSource != check.FromLiveCluster {
+		keepRecords = startPeersFix(basisOf(p).PeersAtRisk(n.NodeID, isAmong(partitions))).Or(keepRecords)
+	} else if erased := basisOf(p).ErasedPartitions(n.NodeID, isAmong(partitions)); len(erased) > 0 {
+		keepRecords = basisOf(p).ElectPeerFix(n.NodeID, erased)
 	}
 	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s yet if its disk was restored.", n.Title()).
 		Casef("If the disk was restored").Then(keepRecords).

@@ -130,10 +130,9 @@ func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.Snaps
 	comparison := n.Facts.LeaderComparison
 	switch {
 	case fault.IsRedundant && hasReturned(p, n):
-		f.Fix = prepareRejoinFix(p, n).Then(renameSnapshotsFix(n, fault.Snapshots, fault.IsRedundant)).
-			Thenf("Start %s.", n.Title()).Does(finding.Start(n.NodeID))
+		f.Fix = prepareRejoinFix(p, n).Then(renameSnapshotsFix(n, fault.Snapshots)).Then(startFix(n))
 	case fault.IsRedundant:
-		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault.Snapshots, fault.IsRedundant))
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault.Snapshots))
 	case comparison.Known() && comparison.Value.Coverage != copies.OtherHistory:
 		f.Fix = adoptLeaderHistoryFix(p, n)
 	case slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID}):
@@ -286,14 +285,9 @@ func prepareRejoinFix(p *check.Pass, n *check.Node) finding.Fix {
 // metadata, so that ensure would refuse the node a second time.
 func unassignedReplicas(n *check.Node, state *image.Image) []string {
 	var paths []string
-	for _, dir := range n.Facts.Directories {
-		if !dir.Contents.Known() {
-			continue
-		}
-		for r := range dir.Contents.Value.Replicas.All() {
-			if r.TopicID != clusterid.Zero && !copies.IsAssigned(state, r.TopicID, r.Partition, n.NodeID) {
-				paths = append(paths, filepath.Join(dir.Path, r.Name))
-			}
+	for r := range replicasIn(n.Facts.Directories) {
+		if r.TopicID != clusterid.Zero && !copies.IsAssigned(state, r.TopicID, r.Partition, n.NodeID) {
+			paths = append(paths, replicaPath(r))
 		}
 	}
 	slices.Sort(paths)
@@ -301,8 +295,8 @@ func unassignedReplicas(n *check.Node, state *image.Image) []string {
 }
 
 // renameSnapshotsFix returns the steps that make a stopped node load its state from its other files.
-// names are the file names of the snapshots. The steps are withheld unless those are redundant.
-func renameSnapshotsFix(n *check.Node, names []string, areRedundant bool) finding.Fix {
+// names are the file names of the snapshots, which must be redundant.
+func renameSnapshotsFix(n *check.Node, names []string) finding.Fix {
 	commands := sliceutil.Map(names, func(name string) finding.Command {
 		return finding.MoveAside(snapshotPath(n, name))
 	})
@@ -312,7 +306,7 @@ func renameSnapshotsFix(n *check.Node, names []string, areRedundant bool) findin
 	}
 	return finding.Fixf("While %s is stopped, rename %s. The log has all of the metadata.", n.Title(), what).
 		Run(finding.Sequence(commands...)).
-		Risky(risky.MoveCorruptSnapshot, risky.Observed{risky.SegmentsCoverSnapshot: areRedundant})
+		Risky(risky.MoveCorruptSnapshot, risky.Observed{risky.SegmentsCoverSnapshot: true})
 }
 
 // wrongVotersFinding describes a snapshot with the wrong voters. It is no hazard, because the general
@@ -326,7 +320,7 @@ func wrongVotersFinding(n *check.Node, fault *metalog.SnapshotFault) finding.Fin
 	f = f.WithEvidence(fault.Evidence)
 
 	if fault.IsRedundant {
-		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault.Snapshots, fault.IsRedundant))
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault.Snapshots))
 		return f
 	}
 

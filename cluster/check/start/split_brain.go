@@ -58,9 +58,16 @@ func checkSeparateQuorums(p *check.Pass) {
 // mergeQuorumsFix returns the steps that make one of two separate leaders follow the other. The
 // fix is withheld unless one of the two can give up its metadata log without losing a topic.
 func mergeQuorumsFix(p *check.Pass, kept, discarded *check.Node) finding.Fix {
-	losesTopics := func() bool { return len(discarded.Log.State.TopicsMissingFrom(kept.Log.State)) > 0 }
-	if losesTopics() {
+	hasOwnTopics := func(n, other *check.Node) bool { return len(n.Log.State.TopicsMissingFrom(other.Log.State)) > 0 }
+	if hasOwnTopics(discarded, kept) {
 		kept, discarded = discarded, kept
+	}
+	hold := finding.Forbidf(finding.Start(kept.NodeID, discarded.NodeID), "Keep both controllers stopped for now.")
+
+	// A controller with static voters would elect itself again.
+	areDynamic := kept.HasDynamicQuorum() && discarded.HasDynamicQuorum()
+	if !areDynamic || hasOwnTopics(discarded, kept) {
+		return hold.Then(finding.Lines(risky.DivergedTopicsAreKnown.HowToFindOut))
 	}
 
 	// A broker that keeps the discarded log would mix the records of both quorums, because their
@@ -74,7 +81,6 @@ func mergeQuorumsFix(p *check.Pass, kept, discarded *check.Node) finding.Fix {
 
 	join := finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", discarded.ConfigArgument())
 	nodes := text.Nodes("node", ids)
-	hold := finding.Forbidf(finding.Start(kept.NodeID, discarded.NodeID), "Keep both controllers stopped for now.")
 	fix := hold.
 		Casef("If you do not need the users, ACLs and configs of %s, which has no topic that %s lacks",
 			discarded.Title(), kept.Title()).
@@ -85,15 +91,9 @@ func mergeQuorumsFix(p *check.Pass, kept, discarded *check.Node) finding.Fix {
 	if slices.ContainsFunc(ids, func(id int32) bool { return kept.Log.State.Brokers[id] != nil }) {
 		fix = fix.Thenf(checkBrokersFirst)
 	}
-	fix = fix.Thenf("Start %s.", nodes).Does(finding.Start(ids...)).
-		Thenf("Add %s as a voter.", discarded.Title()).Run(join)
-
-	// A controller with static voters would elect itself again.
-	areDynamic := kept.HasDynamicQuorum() && discarded.HasDynamicQuorum()
-	if !areDynamic || losesTopics() {
-		return hold.Then(finding.Lines(risky.DivergedTopicsAreKnown.HowToFindOut))
-	}
-	return fix.Risky(risky.DiscardDivergedLog, risky.Observed{risky.DivergedTopicsAreKnown: true}).
+	return fix.Thenf("Start %s.", nodes).Does(finding.Start(ids...)).
+		Thenf("Add %s as a voter.", discarded.Title()).Run(join).
+		Risky(risky.DiscardDivergedLog, risky.Observed{risky.DivergedTopicsAreKnown: true}).
 		Risky(risky.AddVoter, risky.Observed{risky.QuorumIsDynamic: areDynamic})
 }
 

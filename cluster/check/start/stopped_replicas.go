@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -24,8 +23,7 @@ func longerPeer(p *check.Pass, n *check.Node, topic *image.Topic, partition *ima
 	if best == nil || !best.IsAheadOf(own) {
 		return nil
 	}
-	peer, _ := sliceutil.Find(p.AllNodes, func(other *check.Node) bool { return other.NodeID == best.Broker })
-	return peer
+	return passedNode(p, best.Broker)
 }
 
 // isBehindStoppedPeer reports whether n has crashed, and the disk of another broker has records that n
@@ -53,14 +51,15 @@ func isNeededForQuorum(p *check.Pass, n *check.Node) bool {
 	if p.MetadataSource != check.FromElectedLeader || !slices.Contains(voters, n.NodeID) {
 		return false
 	}
-	held := sliceutil.Filter(p.Nodes, func(other *check.Node) bool {
-		if !other.IsBroker() || !slices.Contains(voters, other.NodeID) {
-			return false
+	mayStart := len(voters)
+	for _, other := range p.Nodes {
+		if other.IsBroker() && slices.Contains(voters, other.NodeID) {
+			if risks := partitionsByRisk(p, other); len(risks[erasesOthers])+len(risks[behindStoppedPeer]) > 0 {
+				mayStart--
+			}
 		}
-		risks := partitionsByRisk(p, other)
-		return len(risks[erasesOthers])+len(risks[behindStoppedPeer]) > 0
-	})
-	return !majority.Reached(len(voters)-len(held), len(voters))
+	}
+	return !majority.Reached(mayStart, len(voters))
 }
 
 // stoppedClusterFix returns the steps that keep the records of partitions while no quorum is running.
@@ -68,15 +67,15 @@ func stoppedClusterFix(p *check.Pass, n *check.Node, names []string) finding.Fix
 	// An election requires a quorum, and a combined node cannot vote without starting its broker.
 	if !n.IsUnformatted && isNeededForQuorum(p, n) {
 		if fix := copyReplicasFix(p, n, names); !fix.IsEmpty() {
-			return keepRecordsFix(n, &disks.Erasure{Fix: fix})
+			return keepRecordsFix(n, fix)
 		}
 	}
 
 	// preflight does not query the nodes whose disks it reads, so it would repeat this advice forever.
-	erasure := predictErasure(p, n, names, erasesOthers)
-	if erasure != nil && len(p.Cluster.Nodes) > 1 && len(p.Cluster.Quorums) == 0 && n.Facts.HasConfigFile() {
-		erasure.Fix = finding.Fixf("Start %s.", text.Nodes("broker", erasure.Peers)).
-			Does(finding.Start(erasure.Peers...)).Then(askLeaderFix(p, n))
+	peers := basisOf(p).PeersAtRisk(n.NodeID, isAmong(names))
+	if len(peers) > 0 && len(p.Cluster.Nodes) > 1 && len(p.Cluster.Quorums) == 0 && n.Facts.HasConfigFile() {
+		startPeers := finding.Fixf("Start %s.", text.Nodes("broker", peers)).Does(finding.Start(peers...))
+		return keepRecordsFix(n, startPeers.Then(askLeaderFix(p, n)))
 	}
-	return keepRecordsFix(n, erasure)
+	return keepRecordsFix(n, startPeersFix(peers))
 }

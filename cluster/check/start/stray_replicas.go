@@ -3,7 +3,6 @@ package start
 import (
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -105,7 +104,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				continue
 			}
 			n.MarkReplicasReported(r.Name)
-			if n.Exits() && hasEmptyTopicIDFile(stray.StoredReplica) {
+			if n.Exits() && hasBadFile(stray.StoredReplica, facts.TopicIDFile, facts.EmptyTopicIDFile) {
 				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
 			}
 			if mayBeLastCopy(p, n, stray) {
@@ -203,13 +202,6 @@ func deletedTopicsOption(p *check.Pass, n *check.Node, replicas ...check.StoredR
 func moveReplicasFix(instruction string, paths []string) finding.Fix {
 	return finding.Fixf("%s Replace SAVE_DIR with an empty directory outside the log directories.", instruction).
 		Run(finding.NewCommand("mv", "-n").With(paths...).With("SAVE_DIR/."))
-}
-
-// hasEmptyTopicIDFile reports whether a replica's partition.metadata exists but is empty.
-func hasEmptyTopicIDFile(r check.StoredReplica) bool {
-	return slices.ContainsFunc(r.Dir.Contents.Value.BadFiles, func(file facts.BadFile) bool {
-		return file.Fault == facts.EmptyTopicIDFile && filepath.Base(filepath.Dir(file.Path)) == r.Name
-	})
 }
 
 // recoverableStraysFinding returns a warning about strays that are unlikely to be the last

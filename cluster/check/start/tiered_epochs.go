@@ -123,17 +123,11 @@ func staysOn(p *check.Pass, n *check.Node, r check.StoredReplica) bool {
 	return exists && slices.Contains(partition.Replicas, n.NodeID)
 }
 
-func replicaNames(replicas []check.StoredReplica) []string {
-	return sliceutil.Map(replicas, func(r check.StoredReplica) string { return r.Name })
-}
-
 // describeEpochLoss returns a finding with the repair of some replicas.
 func describeEpochLoss(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Finding {
 	f := tieredEpochsMissing.At(finding.Place{File: n.File},
 		"%s is missing the leader epochs of %s", n.Title(), text.Count(len(replicas), "tiered partition"))
-
-	const isCorrupt = false
-	f.Fix = restoreEpochsFix(p, n, replicas, isCorrupt)
+	f.Fix = restoreEpochsFix(p, n, replicas)
 	return f.WithEvidence("partitions: " + listReplicaNames(replicas))
 }
 
@@ -173,15 +167,13 @@ func corruptCheckpointsFix(p *check.Pass, n *check.Node, dir *facts.Directory, f
 	if len(files) > 1 {
 		needed = "the leader epochs of a tiered partition"
 	}
-	const isCorrupt = true
 	return finding.Forbidf(finding.Start(n.NodeID),
 		"Do not start the broker without %s, or Kafka will delete the partition's records in remote storage.", needed).
-		Then(fix).Then(restoreEpochsFix(p, n, tiered, isCorrupt))
+		Then(fix).Then(restoreEpochsFix(p, n, tiered))
 }
 
 // restoreEpochsFix returns the best ways to give tiered replicas their leader epochs again.
-// isCorrupt is true if Kafka cannot parse the existing files.
-func restoreEpochsFix(p *check.Pass, n *check.Node, replicas []check.StoredReplica, isCorrupt bool) finding.Fix {
+func restoreEpochsFix(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Fix {
 	// The command contains the entries, because the other replica can be on another machine.
 	const maxEpochsInCommand = 200
 
@@ -207,24 +199,17 @@ func restoreEpochsFix(p *check.Pass, n *check.Node, replicas []check.StoredRepli
 		}
 	}
 
-	moveAside := func(replicas []check.StoredReplica) finding.Command {
-		if !isCorrupt {
-			return finding.Command{}
-		}
-		return finding.MoveAllAside(sliceutil.Map(replicas, epochFileOf))
-	}
-
 	var fix finding.Fix
 	if len(copied) > 0 {
 		fix = fix.Thenf("Copy the leader epochs of %s from %s, where the end offset is the same.",
 			listReplicaNames(copied), text.Nodes("node", sliceutil.SortedKeys(peers))).
-			Run(finding.Sequence(moveAside(copied), writeEpochsCommand(copied, contents))).
+			Run(finding.Sequence(moveCorruptEpochFiles(copied), writeEpochsCommand(copied, contents))).
 			Risky(risky.CopyLeaderEpochs, risky.Observed{risky.PeerHasSameLog: true})
 	}
 	if len(refetched) > 0 {
 		fix = fix.Thenf("Set %s aside, so that %s copies the records from the leader.",
 			listReplicaNames(refetched), n.Title()).
-			Run(finding.Sequence(moveAside(refetched), setReplicasAside(p, refetched, "epochs"))).
+			Run(finding.Sequence(moveCorruptEpochFiles(refetched), setReplicasAside(p, refetched, "epochs"))).
 			Risky(risky.RefetchReplica,
 				risky.Observed{risky.OtherReplicaCanLead: true, risky.BrokerCannotBeElected: true})
 	}
@@ -244,6 +229,21 @@ func restoreEpochsFix(p *check.Pass, n *check.Node, replicas []check.StoredRepli
 	return fix
 }
 
+// moveCorruptEpochFiles renames the leader-epoch-checkpoint files of replicas that Kafka cannot parse.
+// It returns the zero Command if there are none.
+func moveCorruptEpochFiles(replicas []check.StoredReplica) finding.Command {
+	var files []string
+	for _, r := range replicas {
+		if hasBadFile(r, facts.LeaderEpochFile, facts.CorruptCheckpoint, facts.NonNumericLeaderEpoch) {
+			files = append(files, epochFileOf(r))
+		}
+	}
+	if len(files) == 0 {
+		return finding.Command{}
+	}
+	return finding.MoveAllAside(files)
+}
+
 // writeEpochsCommand writes contents[i], a format for printf, to the leader-epoch-checkpoint of replicas[i].
 func writeEpochsCommand(replicas []check.StoredReplica, contents []string) finding.Command {
 	if len(replicas) == 1 {
@@ -258,10 +258,6 @@ func writeEpochsCommand(replicas []check.StoredReplica, contents []string) findi
 
 func epochFileOf(r check.StoredReplica) string {
 	return filepath.Join(replicaPath(r), facts.LeaderEpochFile)
-}
-
-func listReplicaNames(replicas []check.StoredReplica) string {
-	return text.JoinFirstTen(replicaNames(replicas))
 }
 
 // findEqualReplica returns another stopped broker that has the same log as r and intact leader

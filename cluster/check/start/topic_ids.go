@@ -86,11 +86,9 @@ func writeTopicIDsStep(rows [][]string) finding.Fix {
 // replicasWithoutTopicID returns the node's replicas that lack a topic ID, if any of them has records.
 func replicasWithoutTopicID(n *check.Node) []check.StoredReplica {
 	var replicas []check.StoredReplica
-	for _, dir := range n.LoadedDirectories() {
-		for r := range dir.Contents.Value.Replicas.All() {
-			if r.TopicID == clusterid.Zero {
-				replicas = append(replicas, check.StoredReplica{Replica: r, Dir: dir})
-			}
+	for r := range replicasIn(n.LoadedDirectories()) {
+		if r.TopicID == clusterid.Zero {
+			replicas = append(replicas, r)
 		}
 	}
 	if !slices.ContainsFunc(replicas, func(r check.StoredReplica) bool { return r.HasRecords }) {

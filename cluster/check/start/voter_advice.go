@@ -138,7 +138,7 @@ func voterChangeOf(p *check.Pass, n *check.Node) voterChange {
 func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Finding {
 	change := voterChangeOf(p, n)
 	comparison := change.comparison.Value
-	leader := fmt.Sprintf("node %d", comparison.Leader.LeaderID)
+	leader := leaderTitle(comparison)
 	if change.comparison.Known() {
 		f = f.WithEvidence(
 			fmt.Sprintf("%s is the quorum leader, with voters %s", leader, text.IDList(comparison.Leader.VoterIDs())),
@@ -238,7 +238,7 @@ func fixForUnknownChange(p *check.Pass, n *check.Node, change voterChange) findi
 		Then(restoreOldVotersFix(n, change)).
 		Casef("Otherwise").
 		Thenf("Start %s, but no broker.", others).Does(finding.Start(ids...)).
-		Thenf("When they have a leader, run:").Run(doctorCommand(p, n))
+		Thenf("When they have a leader, run:").Run(n.DoctorCommand().With(p.VersionFlag()...))
 }
 
 // restoreOldVotersFix returns the steps that undo a change. If n is the only old voter and remains
@@ -266,7 +266,7 @@ func rejoinOf(p *check.Pass, id int32, comparison facts.LeaderComparison) copies
 	rejoin := copies.Rejoin{
 		NodeID:          id,
 		Node:            fmt.Sprintf("node %d", id),
-		Leader:          fmt.Sprintf("node %d", comparison.Leader.LeaderID),
+		Leader:          leaderTitle(comparison),
 		MetadataVersion: metadataVersion(p),
 		Snapshot:        comparison.Snapshot,
 	}
@@ -329,11 +329,6 @@ func metadataVersion(p *check.Pass) int16 {
 	return level
 }
 
-// doctorCommand returns the command that diagnoses n.
-func doctorCommand(p *check.Pass, n *check.Node) finding.Command {
-	return n.DoctorCommand().With(p.VersionFlag()...)
-}
-
 // WithSplitBrainAdvice returns f, a finding about two leaders, with the result of comparing
 // their logs and the fix that follows from it.
 func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
@@ -344,7 +339,7 @@ func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
 	}
 
 	split := p.Cluster.SplitBrain.Value
-	leader := fmt.Sprintf("node %d", split.Leader.LeaderID)
+	leader := leaderTitle(split.LeaderComparison)
 	rival := fmt.Sprintf("node %d", split.Rival.LeaderID)
 	f = f.WithEvidence(split.Describe(leader, rival))
 	if len(split.LeaderOnlyTopics) > 0 {

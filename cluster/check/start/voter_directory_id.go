@@ -41,8 +41,11 @@ var voterDirectoryIDCheck = &check.Check{
 // checkVoterDirectoryID compares the ID of a controller's metadata log directory with the voter set.
 // The other voters may still be a majority. If they are not, checkLeaderExists reports an error.
 func checkVoterDirectoryID(p *check.Pass, n *check.Node) {
+	// The node's own log may end before its disk was replaced, or before the replacement was completed.
+	state, _ := newestState(p, n)
+	voter := state.Voters[n.NodeID]
+
 	// The leader's view of the quorum already has a finding about an observer.
-	voter := recordedVoter(p, n)
 	if !n.IsController() || n.Version < release.V3_9 || voter == nil || n.Facts.IsObserver || isReplaced(p, n) {
 		return
 	}

@@ -40,7 +40,7 @@ var leaderHasHistoryCheck = &check.Check{
 // reports. Later versions do not compare them.
 func checkStaticVoters(p *check.Pass, n *check.Node) {
 	if hasOtherVoters(p, n) {
-		reportChangedVoters(p, n, changedVotersFinding(p, n))
+		reportChangedVoters(p, n)
 	}
 }
 
@@ -60,7 +60,7 @@ func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
 		reportSecondQuorum(p, n, changedVotersFinding(p, n))
 	case !comparison.Known():
 		if comparison.Reason.Cause != facts.NotCollected {
-			p.SkipUnknown("whether the quorum leader has the metadata of "+n.Title(), comparison.Reason)
+			p.SkipUnknown(leaderHasMetadataSubject(n), comparison.Reason)
 		}
 	case comparison.Value.LacksHistory():
 		f := changedVotersFinding(p, n)
@@ -132,8 +132,9 @@ func reportSecondQuorum(p *check.Pass, n *check.Node, f finding.Finding) {
 	p.Hazard(check.Hazard{Finding: f, Affected: text.Strings(n.VoterIDs())})
 }
 
-// reportChangedVoters reports f with the worst consequence of the change of the voters.
-func reportChangedVoters(p *check.Pass, n *check.Node, f finding.Finding) {
+// reportChangedVoters reports the worst consequence of the change of the voters.
+func reportChangedVoters(p *check.Pass, n *check.Node) {
+	f := changedVotersFinding(p, n)
 	configured := n.VoterIDs()
 
 	// The node reports its former leader to other nodes, even if that is no longer a voter.

@@ -62,8 +62,8 @@ func isQuorumStopped(p *check.Pass) bool {
 	}
 	voters := newest.EffectiveVoterIDs()
 	mayRun := sliceutil.Filter(voters, func(id int32) bool {
-		n, isPassed := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
-		return !isPassed || HasProcess(n.Facts)
+		n := passedNode(p, id)
+		return n == nil || HasProcess(n.Facts)
 	})
 	return len(voters) > 0 && !majority.Reached(len(mayRun), len(voters))
 }
@@ -145,23 +145,26 @@ func nodesToStop(p *check.Pass) []*check.Node {
 		return nil
 	}
 	findings := p.Findings()
-	return sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
-		reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n.NodeID) })
-		mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
-			return f.Prohibits(finding.Stop(n.NodeID))
-		})
-		switch {
-		case len(reasons) == 0 || mustRun || hasStarted(n.Facts):
-			return false
-		case slices.ContainsFunc(reasons, isAboutLostRecords):
-			return IsWaiting(n.Facts) || HasProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
-		default:
-			// With a quorum, any other harm has already been done.
-			isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0
-			hasNothingToLose := (n.HasMetadataRecords() || isNewDisk) && !n.Log.Survey.FailsToLoad()
-			return IsWaiting(n.Facts) && p.Cluster.LeaderQuery() == nil && hasNothingToLose
-		}
+	return sliceutil.Filter(p.AllNodes, func(n *check.Node) bool { return mustStop(p, n, findings) })
+}
+
+// mustStop decides [nodesToStop] for one node.
+func mustStop(p *check.Pass, n *check.Node, findings []finding.Finding) bool {
+	reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n.NodeID) })
+	mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
+		return f.Prohibits(finding.Stop(n.NodeID))
 	})
+	switch {
+	case len(reasons) == 0 || mustRun || hasStarted(n.Facts):
+		return false
+	case slices.ContainsFunc(reasons, isAboutLostRecords):
+		return IsWaiting(n.Facts) || HasProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
+	default:
+		// With a quorum, any other harm has already been done.
+		isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0
+		hasNothingToLose := (n.HasMetadataRecords() || isNewDisk) && !n.Log.Survey.FailsToLoad()
+		return IsWaiting(n.Facts) && p.Cluster.LeaderQuery() == nil && hasNothingToLose
+	}
 }
 
 // prohibitsStartOf ignores a prohibition of all starts, which asks to leave the cluster as it is.

@@ -106,14 +106,12 @@ func showsMigration(p *check.Pass, n *check.Node) bool {
 	if n.Log.State.Topics.Len() > 0 {
 		return true
 	}
-	for _, dir := range n.Facts.Directories {
-		if p.Metadata == nil || !dir.Contents.Known() {
-			continue
-		}
-		for r := range dir.Contents.Value.Replicas.All() {
-			if p.Metadata.Topics.ByID(r.TopicID) != nil {
-				return true
-			}
+	if p.Metadata == nil {
+		return false
+	}
+	for r := range replicasIn(n.Facts.Directories) {
+		if p.Metadata.Topics.ByID(r.TopicID) != nil {
+			return true
 		}
 	}
 	return false
