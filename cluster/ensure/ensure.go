@@ -146,11 +146,12 @@ func (r *Request) applyDecision(
 	ctx context.Context, cluster *facts.Cluster, formatting plannedFormatting,
 	decision start.Decision, notChecked []finding.Skipped,
 ) (Result, error) {
+	settings := cluster.Nodes[0].Settings()
 	result := newResult(cluster, decision, notChecked)
 	r.Env.Notes.Diagnose(result.Report)
 
 	if decision.Action == start.Wait || decision.Action == start.Refuse {
-		result.Refusal = blockedError(cluster.Nodes[0].Settings().Title(), decision, r.Strict)
+		result.Refusal = blockedError(settings.Title(), decision, r.Strict)
 		return result, nil
 	}
 
@@ -161,13 +162,13 @@ func (r *Request) applyDecision(
 			return Result{}, err
 		}
 	} else {
-		r.warnOfIneffectiveFlags(cluster.Nodes[0].Settings())
+		r.warnOfIneffectiveFlags(settings)
 	}
 
 	// The decision covers only the findings. All other warnings have been reported by now.
 	if count := r.Env.Notes.WarningCount(); r.Strict && count > 0 {
 		result.Decision.Action = start.Refuse
-		result.Refusal = strictError(cluster.Nodes[0].Settings().Title(), count)
+		result.Refusal = strictError(settings.Title(), count)
 		return result, nil
 	}
 

@@ -2,7 +2,6 @@ package ensure
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -46,35 +45,26 @@ func (r *Request) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
 
 	switch {
 	case r.AutoQuorum && !hasFirstVoter:
-		return usageError(errors.New("--quorum auto requires --first-voter"),
+		return fault.New(fault.Usage,
 			"pass --first-voter with the node ID of the controller that bootstraps the cluster; use the "+
-				"same ID on every node")
+				"same ID on every node",
+			"--quorum auto requires --first-voter")
 	case r.AutoQuorum && len(node.Voters) > 0:
-		return usageError(
-			errors.New("--quorum auto requires a dynamic quorum, "+
-				"but controller.quorum.voters configures a static quorum"),
-			"remove --quorum auto")
+		return fault.New(fault.Usage, "remove --quorum auto",
+			"--quorum auto requires a dynamic quorum, but controller.quorum.voters configures a static quorum")
 	case !r.AutoQuorum && needsQuorumMode:
-		return usageError(
-			errors.New("--cluster-id auto requires --first-voter on the controllers of a dynamic quorum"),
+		return fault.New(fault.Usage,
 			"add --first-voter, which implies --quorum auto, or add --no-initial-controllers to join an "+
-				"existing cluster")
+				"existing cluster",
+			"--cluster-id auto requires --first-voter on the controllers of a dynamic quorum")
 	case r.FirstVoter == node.NodeID && !node.IsController():
-		return usageError(
-			fmt.Errorf("invalid --first-voter: node %d does not have the controller role in process.roles",
-				r.FirstVoter),
-			"set --first-voter to the node ID of a controller")
+		return fault.New(fault.Usage, "set --first-voter to the node ID of a controller",
+			"invalid --first-voter: node %d does not have the controller role in process.roles", r.FirstVoter)
 	case hasFirstVoter && len(node.Voters) > 1:
-		return usageError(
-			errors.New("--cluster-id auto cannot bootstrap a static quorum that has more than one voter"),
-			format.ClusterIDHint)
+		return fault.New(fault.Usage, format.ClusterIDHint,
+			"--cluster-id auto cannot bootstrap a static quorum that has more than one voter")
 	}
 	return nil
-}
-
-// usageError returns the error for flags that do not fit together.
-func usageError(err error, hint string) error {
-	return &fault.Error{Code: fault.Usage, Err: err, Hint: hint}
 }
 
 // resolveAuto replaces "auto" in a request: it sets the cluster ID, and whether the node

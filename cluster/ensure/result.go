@@ -60,11 +60,6 @@ func newResult(cluster *facts.Cluster, decision start.Decision, notChecked []fin
 	return result
 }
 
-// blockerFindings returns the findings that keep the node from starting.
-func blockerFindings(decision start.Decision) []finding.Finding {
-	return sliceutil.Map(decision.Blockers, func(blocker start.Blocker) finding.Finding { return blocker.Finding })
-}
-
 // OverrideTokens returns the --allow tokens of the blockers that can be overridden. The
 // result is never nil.
 func OverrideTokens(decision start.Decision) []string {
@@ -145,7 +140,8 @@ func strictError(nodeName string, count int) error {
 
 // blockedHeadline returns the first line of a [blockedError], which names the greatest danger.
 func blockedHeadline(nodeName string, decision start.Decision) error {
-	danger, _ := finding.Report{Findings: blockerFindings(decision)}.GreatestDanger()
+	blockers := sliceutil.Map(decision.Blockers, func(blocker start.Blocker) finding.Finding { return blocker.Finding })
+	danger, _ := finding.Report{Findings: blockers}.GreatestDanger()
 	if waitingMayHelp(decision) {
 		return fmt.Errorf("%s must wait for other nodes (nothing was changed): %s", nodeName, danger.Message)
 	}

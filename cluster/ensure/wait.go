@@ -16,13 +16,15 @@ import (
 // awaitDecision runs the checks, and queries the controllers if the checks need them. While
 // the decision is to wait, it repeats the query until --wait has elapsed.
 func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*check.Report, start.Decision) {
+	node := cluster.Nodes[0]
+
 	// The skipped replicas are inferred from the metadata log, which a recovery has replaced.
 	marker := r.readRecoveryMarker()
 	if marker.isInEffect(cluster) {
-		ondisk.ReadSkippedReplicas(cluster.Nodes[0])
+		ondisk.ReadSkippedReplicas(node)
 	}
 
-	online.CompareSnapshotWithLeader(cluster.Nodes[0], r.Env.Connector)
+	online.CompareSnapshotWithLeader(node, r.Env.Connector)
 	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
 		return report, start.DecideStart(cluster, report, r.policy(cluster, marker))
@@ -30,14 +32,14 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 
 	// A routine restart skips unchanged replicas, but the comparison with the controllers'
 	// metadata needs all of them.
-	ondisk.ReadSkippedReplicas(cluster.Nodes[0])
+	ondisk.ReadSkippedReplicas(node)
 
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
-		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
-		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(cluster.Nodes[0].Settings()))
+		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
+		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
 		online.CompareWithLeader(cluster, r.Env.Connector)
-		online.CompareSnapshotWithLeader(cluster.Nodes[0], r.Env.Connector)
+		online.CompareSnapshotWithLeader(node, r.Env.Connector)
 		report = check.Run(cluster, start.NodeChecks())
 		return start.DecideStart(cluster, report, r.policy(cluster, marker))
 	})
