@@ -119,8 +119,7 @@ func (t tree) Open(name string) (fs.File, error) {
 	return n.openFile(name)
 }
 
-// openFile opens n, which is a regular file with the path name. If only [Content.Grow]
-// fails, it returns the open file as well as the error.
+// openFile opens n, which is a regular file with the path name.
 func (n *node) openFile(name string) (fs.File, error) {
 	f := &treeFile{node: *n}
 	if n.open != nil {
@@ -132,8 +131,10 @@ func (n *node) openFile(name string) (fs.File, error) {
 		f.node.content.Size = opened.Size
 	}
 	f.SectionReader = f.node.content.Reader()
-	err := f.grow()
-	return f, err
+	if err := f.grow(); err != nil {
+		return nil, err
+	}
+	return f, nil
 }
 
 // Stat describes a file without opening it, which could unpack or fetch its content.
@@ -174,8 +175,10 @@ func (f *treeFile) Close() error { return nil }
 
 // Stat describes the file, after updating its size if the content can grow.
 func (f *treeFile) Stat() (fs.FileInfo, error) {
-	err := f.grow()
-	return &f.node, err
+	if err := f.grow(); err != nil {
+		return nil, err
+	}
+	return &f.node, nil
 }
 
 // grow calls [Content.Grow], if it is set, and extends the reader to the new size.
@@ -186,11 +189,14 @@ func (f *treeFile) grow() error {
 	}
 
 	size, err := content.Grow()
-	content.Size = size
-	if size != f.Size() {
+	if err != nil {
+		return err
+	}
+	if size != content.Size {
+		content.Size = size
 		f.SectionReader = content.Reader()
 	}
-	return err
+	return nil
 }
 
 // treeDir is an open directory of a tree.
