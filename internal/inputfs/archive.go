@@ -84,36 +84,24 @@ func (s *Source) openTar(archive Content) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
-		entry := tarEntry{header: header, number: number, start: start}
-		if err := s.addTarEntry(files, archive, entry); err != nil {
+		content := Content{
+			R:        io.NewSectionReader(archive.R, start, header.Size),
+			Size:     header.Size,
+			Modified: header.ModTime,
+		}
+
+		// Nothing may keep the header in memory, because its PAX records can have a megabyte.
+		name := strings.Clone(header.Name)
+		if isSparse(header) {
+			unpack := sync.OnceValues(func() (Content, error) { return s.unpackTarEntry(archive, number) })
+			err = files.addLazy(name, content, unpack)
+		} else {
+			err = files.add(name, content)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 	}
-}
-
-// tarEntry locates a file in a tar archive.
-type tarEntry struct {
-	header *tar.Header
-	number int   // counted from 1
-	start  int64 // the position of the file's data in the archive
-}
-
-// addTarEntry adds a file of archive to files.
-func (s *Source) addTarEntry(files tree, archive Content, entry tarEntry) error {
-	content := Content{
-		R:        io.NewSectionReader(archive.R, entry.start, entry.header.Size),
-		Size:     entry.header.Size,
-		Modified: entry.header.ModTime,
-	}
-
-	// Nothing may keep the header in memory, because its PAX records can have a megabyte.
-	name := strings.Clone(entry.header.Name)
-	number := entry.number
-	if !isSparse(entry.header) {
-		return files.add(name, content)
-	}
-	unpack := sync.OnceValues(func() (Content, error) { return s.unpackTarEntry(archive, number) })
-	return files.addLazy(name, content, unpack)
 }
 
 // unpackTarEntry copies the entry with the given number, counted from 1, into a spool.

@@ -31,6 +31,9 @@ const (
 // isCompressed reports whether f is a compressed stream, as opposed to a file or an archive.
 func (f format) isCompressed() bool { return f == formatGzip || f == formatZstd }
 
+// extensions has the file name extension of each compressed format.
+var extensions = map[format]string{formatGzip: ".gz", formatZstd: ".zst"}
+
 // The magic bytes that identify each format. All but tarMagic are at the start of the file.
 const (
 	gzipMagic = "\x1f\x8b\x08"
@@ -86,7 +89,7 @@ func (s *Source) openDetected(detected format, content Content, name string) err
 		return s.openUncompressed(detected, content, name)
 	}
 
-	inner, extension, err := s.decompress(detected, content)
+	inner, err := s.decompress(detected, content)
 	if err != nil {
 		return err
 	}
@@ -96,9 +99,9 @@ func (s *Source) openDetected(detected format, content Content, name string) err
 		return err
 	}
 	if innerFormat.isCompressed() {
-		return s.compressedTwiceError(innerFormat, inner)
+		return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.DisplayPath)
 	}
-	return s.openUncompressed(innerFormat, inner, strings.TrimSuffix(name, extension))
+	return s.openUncompressed(innerFormat, inner, strings.TrimSuffix(name, extensions[detected]))
 }
 
 // openUncompressed opens a zip archive, a tar archive or a plain file.
@@ -113,47 +116,33 @@ func (s *Source) openUncompressed(f format, content Content, name string) error 
 	}
 }
 
-// decompress unpacks gzip or zstd content into a spool. It also returns the file name
-// extension of the format.
-func (s *Source) decompress(f format, content Content) (inner Content, extension string, err error) {
-	r, extension, err := newDecompressor(f, content)
+// decompress unpacks gzip or zstd content into a spool.
+func (s *Source) decompress(f format, content Content) (Content, error) {
+	r, err := newDecompressor(f, content)
 	if err != nil {
-		return Content{}, "", fmt.Errorf("%s: %w", s.DisplayPath, err)
+		return Content{}, fmt.Errorf("%s: %w", s.DisplayPath, err)
 	}
-	inner, err = s.copyToSpool(r)
+	inner, err := s.copyToSpool(r)
 	_ = r.Close() // Read errors were already returned by the copy.
 	if err != nil {
-		return Content{}, "", err
+		return Content{}, err
 	}
 	inner.Modified = content.Modified
-	return inner, extension, nil
+	return inner, nil
 }
 
-// compressedTwiceError returns the error for content that is still compressed after it was
-// decompressed once. If its header is invalid, that error is returned instead.
-func (s *Source) compressedTwiceError(f format, content Content) error {
-	r, _, err := newDecompressor(f, content)
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.DisplayPath, err)
-	}
-	_ = r.Close() // Only the header was needed.
-	return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.DisplayPath)
-}
-
-// newDecompressor returns a reader for gzip or zstd content, and the file name extension of
-// that format.
-func newDecompressor(f format, content Content) (r io.ReadCloser, extension string, err error) {
+// newDecompressor returns a reader for gzip or zstd content.
+func newDecompressor(f format, content Content) (io.ReadCloser, error) {
 	if f == formatGzip {
-		r, err = gzip.NewReader(content.Reader())
-		return r, ".gz", err
+		return gzip.NewReader(content.Reader())
 	}
 
 	decoder, err := zstd.NewReader(content.Reader(),
 		zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
-	return decoder.IOReadCloser(), ".zst", nil
+	return decoder.IOReadCloser(), nil
 }
 
 // openPlain makes the source a single file with the given name.
