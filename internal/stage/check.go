@@ -28,7 +28,9 @@ func (t *dirTxn) check() error {
 	}
 
 	for _, report := range t.Reports {
-		if err := checkFree(t.fsys, report.Path, t.resumed); err != nil {
+		err := checkFree(t.fsys, report.Path)
+		isLeftover := t.resumed && errors.Is(err, ErrExists)
+		if err != nil && !isLeftover {
 			return err
 		}
 		if err := checkCreatable(t.fsys, fsx.Parent(report.Path)); err != nil {
@@ -66,8 +68,8 @@ func (t *dirTxn) lockAndExamine() error {
 	if len(t.locks) > 0 {
 		return nil
 	}
-	if err := t.fsys.Writable(t.Dir); err != nil {
-		return WrapError("write to the directory", err)
+	if err := checkWritable(t.fsys, t.Dir); err != nil {
+		return err
 	}
 
 	if err := t.locks.acquire(t.fsys, t.Dir); err != nil {

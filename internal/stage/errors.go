@@ -32,9 +32,9 @@ func checkInterrupted(ctx context.Context, path string) error {
 		"interrupted before %s was written: %w", path, context.Cause(ctx))
 }
 
-// NothingWritten returns err with a detail line that tells the user that no file was
+// nothingWritten returns err with a detail line that tells the user that no file was
 // created. The kind and the hint of err are preserved.
-func NothingWritten(err error) error {
+func nothingWritten(err error) error {
 	result := &fault.Error{Code: fault.Failure, Err: err}
 	if classified, ok := errors.AsType[*fault.Error](err); ok {
 		result.Code = classified.Code

@@ -3,6 +3,7 @@ package stage
 import (
 	"bufio"
 	"context"
+	"errors"
 	"io"
 	"io/fs"
 	"math"
@@ -27,28 +28,24 @@ type Result struct {
 // writing anything. It returns [ErrExists], or an error for a missing or read-only
 // directory.
 func CheckFile(fsys fsx.FS, path string, reports ...string) error {
-	if err := checkDestination(fsys, path, noOverwrite); err != nil {
+	if err := checkFree(fsys, path); err != nil {
+		return err
+	}
+	if err := checkWritable(fsys, fsx.Parent(path)); err != nil {
 		return err
 	}
 
-	isResumed := hasPartFile(fsys, path)
 	for _, report := range reports {
-		if err := checkDestination(fsys, report, isResumed); err != nil {
+		err := checkFree(fsys, report)
+		isLeftover := errors.Is(err, ErrExists) && hasPartFile(fsys, path)
+		if err != nil && !isLeftover {
+			return err
+		}
+		if err := checkWritable(fsys, fsx.Parent(report)); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// noOverwrite names the overwrite argument of checkFree and checkDestination.
-const noOverwrite = false
-
-// checkDestination returns an error if path is not free or its directory is not writable.
-func checkDestination(fsys fsx.FS, path string, overwrite bool) error {
-	if err := checkFree(fsys, path, overwrite); err != nil {
-		return err
-	}
-	return WrapError("write to the directory", fsys.Writable(fsx.Parent(path)))
 }
 
 // hasPartFile reports whether an interrupted run left a temporary file for path. Existing
@@ -69,7 +66,7 @@ func hasPartFile(fsys fsx.FS, path string) bool {
 // returns [ErrExists] if PATH or a report exists, or if the temporary file is a link or
 // belongs to another user.
 func NewFile(ctx context.Context, fsys fsx.FS, r Result) error {
-	if err := checkDestination(fsys, r.Path, noOverwrite); err != nil {
+	if err := CheckFile(fsys, r.Path); err != nil {
 		return err
 	}
 
@@ -102,12 +99,12 @@ func (r *Result) writeAndRename(
 	ctx context.Context, fsys fsx.FS, draft fsx.Draft, overwriteReports bool,
 ) (reportPaths []string, err error) {
 	// Another run may have finished before the lock was acquired.
-	if err := checkFree(fsys, r.Path, noOverwrite); err != nil {
+	if err := checkFree(fsys, r.Path); err != nil {
 		return nil, err
 	}
 	part := r.Path + partSuffix
 	if err := r.writeDraft(ctx, fsys, part, draft); err != nil {
-		return nil, NothingWritten(err)
+		return nil, nothingWritten(err)
 	}
 
 	reportPaths, err = r.writeReports(ctx, fsys, overwriteReports)

@@ -22,9 +22,8 @@ func RemoveIfExists(fsys fsx.FS, path string) error {
 	return nil
 }
 
-// checkFree returns an error if path is inaccessible, or if it exists and overwrite is not
-// set.
-func checkFree(fsys fsx.FS, path string, overwrite bool) error {
+// checkFree returns an error if path exists or is inaccessible.
+func checkFree(fsys fsx.FS, path string) error {
 	_, err := fsys.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -32,10 +31,12 @@ func checkFree(fsys fsx.FS, path string, overwrite bool) error {
 	if err != nil {
 		return WrapError("access", err)
 	}
-	if !overwrite {
-		return existsError(path)
-	}
-	return nil
+	return existsError(path)
+}
+
+// checkWritable returns an error if no file can be created in dir.
+func checkWritable(fsys fsx.FS, dir string) error {
+	return WrapError("write to the directory", fsys.Writable(dir))
 }
 
 // checkCreatable returns an error if dir, or its nearest existing parent, is not writable.

@@ -25,44 +25,16 @@ func InstallProgram(
 	ctx context.Context, fsys fsx.FS, path string, open func() (io.ReadCloser, error),
 ) (changed bool, err error) {
 	installed, err := isInstalled(fsys, path, open)
-	if err != nil {
-		return false, err
-	}
-	if installed {
-		return false, nil
-	}
-
-	part := path + partSuffix
-	draft, err := openDraft(fsys, part, programMode)
-	if err != nil {
-		return false, err
-	}
-	defer func() { _ = draft.Close() }() // the content was synced
-
-	if err := copyAndRename(ctx, fsys, draft, path, open); err != nil {
-		_ = RemoveIfExists(fsys, part) // the next run replaces a leftover file
+	if err != nil || installed {
 		return false, err
 	}
 
-	checkErr := checkSameFile(draft, path)
-	syncErr := syncDirs(fsys, fsx.Parent(path))
-	return true, errors.Join(checkErr, syncErr)
-}
-
-// copyAndRename writes the content that open returns to draft, which is the temporary file
-// for path, and renames draft to path.
-func copyAndRename(
-	ctx context.Context, fsys fsx.FS, draft fsx.Draft, path string, open func() (io.ReadCloser, error),
-) error {
-	part := path + partSuffix
-	err := writeAndSync(ctx, part, draft, func(out io.Writer) error {
-		_, _, err := Copy(out, open)
-		return err
+	return replaceWithDraft(fsys, path, programMode, func(draft fsx.Draft) error {
+		return writeAndSync(ctx, path+partSuffix, draft, func(out io.Writer) error {
+			_, _, err := Copy(out, open)
+			return err
+		})
 	})
-	if err != nil {
-		return err
-	}
-	return rename(fsys.Rename, part, path)
 }
 
 // isInstalled reports whether path is an executable file with the content that open returns.

@@ -2,10 +2,9 @@ package stage
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
@@ -19,51 +18,60 @@ func Replace(fsys fsx.FS, path string, before, after []byte) error {
 		return WrapError("access", err)
 	}
 	if !info.Mode().IsRegular() {
-		return operationError("replace", path, errors.New("not a regular file"))
+		return operationError("replace", path, fsx.ErrNotRegular)
 	}
 
-	// The new content goes to a locked temporary file, the draft, which stays private until
-	// it receives the permissions of the original.
+	// The draft stays private until it receives the permissions of the original.
+	_, err = replaceWithDraft(fsys, path, Secret, func(draft fsx.Draft) error {
+		// Compare while holding the draft's lock, which excludes other kraftctl processes.
+		current, err := fsys.ReadFile(path)
+		if err != nil {
+			return WrapError("read", err)
+		}
+		if !bytes.Equal(current, before) {
+			return fmt.Errorf("file %s has changed since it was read; run the command again", path)
+		}
+
+		if _, err := draft.Write(after); err != nil {
+			return WrapError("write", err)
+		}
+		if err := draft.Sync(); err != nil {
+			return WrapError("sync", err)
+		}
+		if err := draft.Own(info); err != nil {
+			return fmt.Errorf("cannot preserve the owner and permissions of %s: %w", path, WrapError("change", err))
+		}
+		return nil
+	})
+	return err
+}
+
+// replaceWithDraft creates a draft, which fill must write and sync, and renames it to path.
+// replaced can be true with an error, if a step after the rename has failed.
+func replaceWithDraft(
+	fsys fsx.FS, path string, mode fs.FileMode, fill func(fsx.Draft) error,
+) (replaced bool, err error) {
 	part := path + partSuffix
-	draft, err := openDraft(fsys, part, Secret)
+	draft, err := openDraft(fsys, part, mode)
 	if err != nil {
-		return err
+		return false, err
 	}
-	isRenamed := false
 	defer func() {
 		// After the rename, the temporary name may belong to another process.
-		if !isRenamed {
+		if !replaced {
 			_ = RemoveIfExists(fsys, part) // The next run replaces a leftover file.
 		}
-		_ = draft.Close() // The content was already synced.
+		_ = draft.Close() // The content is either synced or removed.
 	}()
 
-	// Compare while holding the draft's lock, which excludes other kraftctl processes.
-	current, err := fsys.ReadFile(path)
-	if err != nil {
-		return WrapError("read", err)
+	if err := fill(draft); err != nil {
+		return false, err
 	}
-	if !bytes.Equal(current, before) {
-		return fmt.Errorf("file %s has changed since it was read; run the command again", path)
-	}
-
-	err = writeAndSync(context.Background(), part, draft, func(out io.Writer) error {
-		_, err := out.Write(after)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := draft.Own(info); err != nil {
-		return fmt.Errorf("cannot preserve the owner and permissions of %s: %w", path, WrapError("change", err))
-	}
-
 	if err := rename(fsys.Rename, part, path); err != nil {
-		return err
+		return false, err
 	}
-	isRenamed = true
 
 	checkErr := checkSameFile(draft, path)
 	syncErr := syncDirs(fsys, fsx.Parent(path))
-	return errors.Join(checkErr, syncErr)
+	return true, errors.Join(checkErr, syncErr)
 }
