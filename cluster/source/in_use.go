@@ -71,9 +71,8 @@ func findProcessUsing(disk fsx.FS, dir string) (pid int, found bool) {
 	for procDir, args := range commandLines(ProcDir) {
 		// Any user can start a process that names the directory, and must not be able to block a
 		// recovery that way.
-		const forWriting = true
 		process := readProcess(procDir, args)
-		isConfigured := process != nil && process.User.CanAccess(info, forWriting) && process.isConfiguredWith(info)
+		isConfigured := process != nil && process.User.CanModify(info) && process.isConfiguredWith(info)
 
 		// An argument file or another main class hides that a JVM runs Kafka.
 		isJVM, _ := runsJava(procDir) // if the program is hidden, so are its open files

@@ -79,9 +79,8 @@ func findProcessOf(configFile, dir string) *Process {
 		return nil
 	}
 
-	const forWriting = true
 	for _, process := range findProcesses(ProcDir) {
-		if process.User.CanAccess(info, forWriting) && process.uses(configFile) {
+		if process.User.CanModify(info) && process.uses(configFile) {
 			return process
 		}
 	}

@@ -159,7 +159,6 @@ func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
 	}
 
 	// Root owns the file, so the authority depends on who else can write it.
-	const otherWrite = 0o002
 	switch {
 	case info.Mode()&sharedWrite == 0:
 		return Authority{}

@@ -11,11 +11,8 @@ import (
 // first, even on error.
 func MkdirAll(fsys FS, name string, perm fs.FileMode) ([]string, error) {
 	exists, err := dirExists(fsys, name)
-	if err != nil {
+	if err != nil || exists {
 		return nil, err
-	}
-	if exists {
-		return nil, nil
 	}
 
 	created, err := MkdirAll(fsys, Parent(name), fs.ModePerm)

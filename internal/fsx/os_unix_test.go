@@ -64,7 +64,7 @@ func TestRenameOntoDirectory(t *testing.T) {
 	}
 }
 
-func TestUserCanAccess(t *testing.T) {
+func TestUserPermissions(t *testing.T) {
 	name := t.TempDir() + "/file"
 	must(t, os.WriteFile(name, nil, 0o600))
 
@@ -106,15 +106,11 @@ func TestUserCanAccess(t *testing.T) {
 			info, err := os.Stat(name)
 			must(t, err)
 
-			const (
-				readOnly  = false
-				readWrite = true
-			)
-			if got := test.user.CanAccess(info, readOnly); got != test.wantRead {
-				t.Errorf("CanAccess(%v, readOnly) = %t; want %t", test.mode, got, test.wantRead)
+			if got := test.user.CanRead(info); got != test.wantRead {
+				t.Errorf("CanRead(%v) = %t; want %t", test.mode, got, test.wantRead)
 			}
-			if got := test.user.CanAccess(info, readWrite); got != test.wantReadWrite {
-				t.Errorf("CanAccess(%v, readWrite) = %t; want %t", test.mode, got, test.wantReadWrite)
+			if got := test.user.CanModify(info); got != test.wantReadWrite {
+				t.Errorf("CanModify(%v) = %t; want %t", test.mode, got, test.wantReadWrite)
 			}
 		})
 	}

@@ -84,12 +84,21 @@ func (u User) String() string {
 	return fmt.Sprintf("user %d", u.UID)
 }
 
-// CanAccess reports whether the permission bits of a file allow u to read it and, if write is true,
-// also to write it. Access control lists are ignored.
-func (u User) CanAccess(info fs.FileInfo, write bool) bool {
+// The permission bits for other users.
+const (
+	otherRead  fs.FileMode = 0o4
+	otherWrite fs.FileMode = 0o2
+)
+
+// CanRead reports whether the permission bits of a file allow u to read it. Access control lists
+// are ignored.
+func (u User) CanRead(info fs.FileInfo) bool { return u.hasPermissions(info, otherRead) }
+
+// CanModify is like [User.CanRead], but requires the permission to write as well.
+func (u User) CanModify(info fs.FileInfo) bool { return u.hasPermissions(info, otherRead|otherWrite) }
+
+func (u User) hasPermissions(info fs.FileInfo, needed fs.FileMode) bool {
 	const (
-		readBit    = 0o4
-		writeBit   = 0o2
 		ownerShift = 6
 		groupShift = 3
 	)
@@ -107,11 +116,6 @@ func (u User) CanAccess(info fs.FileInfo, write bool) bool {
 		granted >>= ownerShift
 	case group == u.GID || slices.Contains(u.Groups, group):
 		granted >>= groupShift
-	}
-
-	needed := fs.FileMode(readBit)
-	if write {
-		needed |= writeBit
 	}
 	return granted&needed == needed
 }

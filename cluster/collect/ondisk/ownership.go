@@ -87,7 +87,10 @@ func (s *ownershipScan) kafkaCanUse(info fs.FileInfo) bool {
 	if owner, ok := fsx.OwnerOf(info); ok && owner == s.user.UID {
 		return true
 	}
-	return s.user.CanAccess(info, isWrittenInPlace(info))
+	if isWrittenInPlace(info) {
+		return s.user.CanModify(info)
+	}
+	return s.user.CanRead(info)
 }
 
 // skip keeps finish from listing a subdirectory.
