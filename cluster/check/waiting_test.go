@@ -55,7 +55,7 @@ func TestWaitingNodeIsStoppedFirst(t *testing.T) {
 
 				kills := false
 				for _, f := range health.Diagnose([]*facts.Cluster{cluster}).Findings {
-					kills = kills || f.HasCommand(fmt.Sprintf("fuser -k -KILL /data/%d/.lock", i+1))
+					kills = kills || strings.Contains(f.Fix.Text, fmt.Sprintf("fuser -k -KILL /data/%d/.lock", i+1))
 					needsStop := f.Prohibits(finding.Start(int32(i+1))) || strings.Contains(f.Fix.Text, "Start ")
 					if want && needsStop && f.Steps()[0].Action.Verb != finding.VerbStop {
 						t.Errorf("%s, %s of node %d: the fix does not begin with a stop: %s", name, sign, i+1, f.Fix)
@@ -102,7 +102,7 @@ func TestOnlyWaitingBrokerIsKilled(t *testing.T) {
 
 		kills := false
 		for _, f := range health.Diagnose([]*facts.Cluster{cluster}).Findings {
-			kills = kills || f.HasCommand("fuser -k -KILL /data/1/.lock")
+			kills = kills || strings.Contains(f.Fix.Text, "fuser -k -KILL /data/1/.lock")
 		}
 		if kills != test.wantKill {
 			t.Errorf("%s: kills = %t, want %t", test.name, kills, test.wantKill)

@@ -154,7 +154,7 @@ func TestMaskHidesSecretsInQuotedArguments(t *testing.T) {
 	fix := finding.Fixf("Replace %s.", secret).Run(command).Mask(strings.NewReplacer(secret, "${env:P}").Replace)
 
 	const wantCommand = "echo '${env:P}' | grep '${env:P}' > '${env:P}'"
-	if want := "Replace ${env:P}: " + wantCommand; fix.Text != want || !fix.HasCommand(wantCommand) {
+	if want := "Replace ${env:P}: " + wantCommand; fix.Text != want || fix.Commands()[0].String() != wantCommand {
 		t.Errorf("Mask() = %q with the commands %s, want %q", fix, fix.Commands(), want)
 	}
 }

@@ -95,7 +95,7 @@ type Subject struct {
 
 // AddTopics adds to the affected topics. names may be in any order, and may repeat a topic.
 func (s *Subject) AddTopics(names ...string) {
-	s.Topics = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Topics, names))))
+	s.Topics = union(s.Topics, names)
 }
 
 // MayBeSameNode reports whether two subjects have the same node, or one of them has none.

@@ -317,20 +317,6 @@ func (f Fix) Commands() []Command {
 	return commands
 }
 
-// HasCommand reports whether the fix includes a command line, alone or in a [Sequence].
-func (f Fix) HasCommand(line string) bool {
-	for _, command := range f.Commands() {
-		for part := &command; part != nil; part = part.OnSuccess {
-			alone := *part
-			alone.OnSuccess = nil
-			if alone.String() == line {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // MapSteps returns a copy of f in which change was applied to each step, in order.
 func (f Fix) MapSteps(change func(Step) Step) Fix {
 	f.Options = slices.Clone(f.Options)

@@ -219,9 +219,12 @@ func isDeadlocked(cuts []cutFix, i int) bool {
 func partialStartFix(f Finding, findings []Finding) Fix {
 	first := f.Options[0]
 	action := first.Steps[0].Action
-	allowed := slices.DeleteFunc(slices.Clone(action.NodeIDs), func(id int32) bool {
-		return slices.ContainsFunc(findings, func(other Finding) bool { return other.Prohibits(Start(id)) })
-	})
+	var allowed []int32
+	for _, id := range action.NodeIDs {
+		if !slices.ContainsFunc(findings, func(other Finding) bool { return other.Prohibits(Start(id)) }) {
+			allowed = append(allowed, id)
+		}
+	}
 	if action.Verb != VerbStart || len(allowed) == 0 {
 		return Fix{}
 	}

@@ -95,12 +95,12 @@ func Rules() []*Rule {
 // Lookup finds a rule by a slug that comes from a user, a file or a finding. Code that
 // needs a particular rule should refer to its variable instead.
 func Lookup(slug string) (*Rule, bool) {
-	all := Rules()
-	i, ok := slices.BinarySearchFunc(all, slug, func(r *Rule, target string) int {
-		return cmp.Compare(r.Slug, target)
-	})
-	if !ok {
-		return nil, false
+	for _, rules := range catalogue {
+		for _, rule := range rules() {
+			if rule.Slug == slug {
+				return rule, true
+			}
+		}
 	}
-	return all[i], true
+	return nil, false
 }
