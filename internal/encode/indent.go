@@ -32,7 +32,7 @@ func (r *indentReader) Read(p []byte) (int, error) {
 func (r *indentReader) indentToken() {
 	switch r.in[0] {
 	case '"':
-		r.move(stringLength(r.in))
+		r.move(quotedLength(r.in))
 	case '{', '[':
 		isEmpty := r.in[1] == '}' || r.in[1] == ']'
 		if isEmpty {
@@ -68,17 +68,5 @@ func (r *indentReader) newLine() {
 	r.out.WriteByte('\n')
 	for range r.depth {
 		r.out.WriteString("  ")
-	}
-}
-
-// stringLength returns the length, including quotes, of the JSON string at the start of in.
-func stringLength(in []byte) int {
-	for i := 1; ; i++ {
-		switch in[i] {
-		case '\\':
-			i++ // skip the escaped character, which may be a quote
-		case '"':
-			return i + 1
-		}
 	}
 }

@@ -111,17 +111,16 @@ func (s *limitScanner) member(object *container) container {
 	}
 
 	name := s.lastString[1 : len(s.lastString)-1]
-	if object.path != "" {
-		return s.placeOf(object.usage, object.path+"."+string(name), name)
+	var path string
+	if object.path == "" {
+		path = string(name)
+	} else {
+		path = object.path + "." + string(name)
 	}
-	return s.placeOf(object.usage, string(name), name)
-}
 
-// placeOf returns the place of the value with the given path and name in a part.
-func (s *limitScanner) placeOf(part *usage, path string, name []byte) container {
-	limit := part.limit.Parts[path]
+	limit := object.limit.Parts[path]
 	if limit == nil {
-		return container{usage: part, path: path}
+		return container{usage: object.usage, path: path}
 	}
 	if s.usages[limit] == nil {
 		s.usages[limit] = &usage{limit: limit, name: string(name)}

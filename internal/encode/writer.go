@@ -132,7 +132,7 @@ func (w *writer) writeOptionalNumber(n *int32) {
 		w.writeNull()
 		return
 	}
-	w.buf = strconv.AppendInt(w.buf, int64(*n), 10)
+	w.writeNumber(int64(*n))
 }
 
 func (w *writer) writeOptionalString(s *string) {
