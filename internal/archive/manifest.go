@@ -99,13 +99,13 @@ func (m Manifest) computeDigest() string {
 // and its digest. Error messages refer to the archive as displayName.
 func readManifest(fsys fs.FS, displayName string) (*Manifest, error) {
 	manifest, err := decodeManifest(fsys)
-	if err != nil && !errors.Is(err, errNoManifest) {
-		return nil, fault.New(fault.Usage, "do not use this archive; kraftctl does not create such archives",
-			"%s: the archive has an invalid %s: %w", displayName, ManifestName, err)
-	}
-	if err != nil {
+	if errors.Is(err, errNoManifest) {
 		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup'",
 			"%q is not a kraftctl archive (%s is missing or invalid)", displayName, ManifestName)
+	}
+	if err != nil {
+		return nil, fault.New(fault.Usage, "do not use this archive; kraftctl does not create such archives",
+			"%s: the archive has an invalid %s: %w", displayName, ManifestName, err)
 	}
 
 	if manifest.Format > Format {
