@@ -51,8 +51,10 @@ func (c Claims[T]) Prevailing() T { return c.byValue()[0][0].Value }
 
 // Evidence returns a line such as "node ID 1: /a and /b" for each value, with the odd one out last.
 func (c Claims[T]) Evidence(label string) []string {
-	return sliceutil.Map(c.byValue(), func(group []Claim[T]) string {
+	var lines []string
+	for _, group := range c.byValue() {
 		origins := sliceutil.Map(group, func(one Claim[T]) string { return one.Origin })
-		return fmt.Sprintf("%s %v: %s", label, group[0].Value, text.And(origins))
-	})
+		lines = append(lines, fmt.Sprintf("%s %v: %s", label, group[0].Value, text.And(origins)))
+	}
+	return lines
 }

@@ -75,7 +75,7 @@ func ClustersDiffer(a, b string) bool { return Compare(Cluster(a), Cluster(b)).I
 
 // SameCluster is [Compare] for two cluster IDs that are taken literally: "" matches only "". It is
 // therefore not the opposite of [ClustersDiffer].
-func SameCluster(a, b string) bool { return !Compare(Of(&a, nil), Of(&b, nil)).IsOtherCluster }
+func SameCluster(a, b string) bool { return a == b }
 
 // Duplicates yields each node that has the ID of an earlier node, together with the first such
 // node. Nodes of different clusters may have the same ID.
