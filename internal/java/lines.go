@@ -131,10 +131,10 @@ type logicalLine []Line
 
 // text joins the contents of the lines.
 func (lines logicalLine) text() []byte {
-	text := lines[0].content()
+	// Clip makes the first append copy, so that it cannot overwrite the file's data.
+	text := slices.Clip(lines[0].content())
 	for _, line := range lines[1:] {
-		// Clip makes append copy, so that it cannot overwrite the file's data.
-		text = append(slices.Clip(text), line.content()...)
+		text = append(text, line.content()...)
 	}
 	return text
 }
