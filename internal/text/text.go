@@ -1,5 +1,5 @@
 // Package text formats text for messages and terminals. It provides counts and lists for
-// sentences, aligned tables, shell quoting, spelling suggestions, and the escaping of
+// sentences, sizes and times, shell quoting, spelling suggestions, and the escaping of
 // untrusted text.
 package text
 
