@@ -69,7 +69,7 @@ func ConfigureFromProperties(entity Entity, properties string) Call {
 
 // EnableConfig returns the command that sets key to true.
 func (c Connection) EnableConfig(entity Entity, key string) finding.Command {
-	return c.AlterConfigs(nil).With(AddConfig(Setting(key, "true"))...).With(entity...)
+	return c.command(configsTool, "--alter").With(AddConfig(Setting(key, "true"))...).With(entity...)
 }
 
 // ForEachTopic returns the command that build returns for the only topic, or a shell loop that runs
