@@ -5,25 +5,34 @@ package output
 import (
 	"bytes"
 	"io"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// These are the words with which reports describe a problem.
-var (
-	errorWords   = []string{"damaged", "offline", "under-min-isr", "down", "unhealthy", "DAMAGED"}
-	warningWords = []string{"degraded", "under-replicated", "fenced", "behind", "unformatted"}
-)
+// problemWords maps the words with which reports describe a problem to its severity.
+var problemWords = map[string]finding.Severity{
+	"damaged":          finding.Error,
+	"DAMAGED":          finding.Error,
+	"down":             finding.Error,
+	"offline":          finding.Error,
+	"under-min-isr":    finding.Error,
+	"unhealthy":        finding.Error,
+	"behind":           finding.Warning,
+	"degraded":         finding.Warning,
+	"fenced":           finding.Warning,
+	"under-replicated": finding.Warning,
+	"unformatted":      finding.Warning,
+}
 
-// problemWord matches one of errorWords or warningWords. Its first alternatives consume
+// problemWord matches one of problemWords. Its first alternatives consume
 // phrases such as "0 offline" and "shut down", so that the word in them is not highlighted.
 var problemWord = text.LazyRegexp(`\b0 [a-z-]+|\b(?i:shut|scal|slow)\w* down|` +
-	`\b(?:` + strings.Join(slices.Concat(errorWords, warningWords), "|") + `)\b`)
+	`\b(?:` + strings.Join(sliceutil.SortedKeys(problemWords), "|") + `)\b`)
 
 // Highlighted returns a writer that colors words such as "offline" if [Colored]
 // allows it.
@@ -49,7 +58,7 @@ func (h highlighter) Write(b []byte) (int, error) {
 		start := match[0]
 		end := match[1]
 		word := string(b[start:end])
-		severity, isProblem := severityOfWord(word)
+		severity, isProblem := problemWords[word]
 		if !isProblem || isPartOfName(b, start, end) {
 			continue
 		}
@@ -61,19 +70,6 @@ func (h highlighter) Write(b []byte) (int, error) {
 
 	_, err := h.out.Write(marked)
 	return len(b), err
-}
-
-// severityOfWord returns the severity of a match of problemWord. isProblem is false for a
-// phrase that it only consumes.
-func severityOfWord(word string) (severity finding.Severity, isProblem bool) {
-	switch {
-	case slices.Contains(errorWords, word):
-		return finding.Error, true
-	case slices.Contains(warningWords, word):
-		return finding.Warning, true
-	default:
-		return finding.Info, false
-	}
 }
 
 // isPartOfName reports whether the word line[from:to] belongs to a longer name, such as the

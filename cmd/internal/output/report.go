@@ -1,6 +1,10 @@
-// Package output formats the reports of the linter: as text for a terminal, as JSON for
-// scripts, and in the formats of code hosting and CI systems. It also provides the writers
-// that escape, color and wrap the terminal output of all commands.
+// Package output formats what the commands print:
+//
+//   - [Renderer] turns the findings of any command into text.
+//   - [Reporters] write the report of the linter as text for a terminal, as JSON for scripts,
+//     and in the formats of code hosting and CI systems.
+//   - [Explanation] and [Topic] print the documentation that is part of the binary.
+//   - [SafeWriter], [Highlighted] and [Wrapped] escape, color and wrap terminal output.
 //
 // A reporter writes only to the io.Writer that it is given and does not inspect the
 // process's environment; the caller decides whether to use colors (see [Colored]). The same

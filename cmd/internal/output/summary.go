@@ -175,17 +175,17 @@ func describeRelease(report *validate.Report) string {
 
 // describeFindings returns a phrase such as "2 errors and 1 warning".
 func describeFindings(report *validate.Report) string {
-	total := newSummary(report)
+	errors, warnings, infos := report.Count()
 
 	var phrases []string
-	if total.Errors > 0 {
-		phrases = append(phrases, text.Count(total.Errors, "error"))
+	if errors > 0 {
+		phrases = append(phrases, text.Count(errors, "error"))
 	}
-	if total.Warnings > 0 {
-		phrases = append(phrases, text.Count(total.Warnings, "warning"))
+	if warnings > 0 {
+		phrases = append(phrases, text.Count(warnings, "warning"))
 	}
-	if total.Infos > 0 {
-		phrases = append(phrases, text.Count(total.Infos, "suggestion"))
+	if infos > 0 {
+		phrases = append(phrases, text.Count(infos, "suggestion"))
 	}
 	if len(phrases) == 0 {
 		return "no problems"

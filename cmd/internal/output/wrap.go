@@ -28,8 +28,8 @@ func WrapWidth(out io.Writer) int {
 // LineWrapper returns a function that wraps a line as [Wrapped] would, or nil if output to
 // out is not wrapped.
 func LineWrapper(out io.Writer) func(line string) string {
-	if w, ok := Wrapped(out).(wrappingWriter); ok {
-		return func(line string) string { return Wrap(line, w.Width) }
+	if width := WrapWidth(out); width > 0 {
+		return func(line string) string { return Wrap(line, width) }
 	}
 	return nil
 }
