@@ -258,8 +258,7 @@ func (q *quorumTool) removeVoter(cluster *remote.Cluster, status *quorum.Status,
 		}
 		return err
 	}
-	_, err := fmt.Fprintln(q.Out, compat.RemoveControllerLine(q.release, compat.Applied, r.id, r.directoryID))
-	return err
+	return q.printLines(compat.RemoveControllerLine(q.release, compat.Applied, r.id, r.directoryID))
 }
 
 // unregisterTimeout leaves time for the election that follows the removal of the leader.
@@ -275,19 +274,14 @@ func (q *quorumTool) unregisterController(cluster *remote.Cluster, id int32) err
 		return fmt.Errorf("controller %d was removed from the voters but could not be unregistered: %w\n"+
 			"To retry, run: %s", id, err, q.unregisterCommandLine(id))
 	}
-	_, err := fmt.Fprintln(q.Out, compat.UnregisterControllerLine(compat.Applied, id))
-	return err
+	return q.printLines(compat.UnregisterControllerLine(compat.Applied, id))
 }
 
 // unregisterCommandLine returns the Kafka command that only unregisters a controller,
 // with the connection flags of this run.
 func (q *quorumTool) unregisterCommandLine(id int32) string {
-	servers := q.controllers
-	if q.brokers != nil {
-		servers = q.brokers
-	}
 	connection := kafkatool.Connection{
-		Address:      strings.Join(servers, ","),
+		Address:      strings.Join(slices.Concat(q.brokers, q.controllers), ","),
 		IsController: q.brokers == nil,
 		ConfigFile:   source.PrintableFlagValue(remote.ClientFileFlag, q.configPath),
 	}

@@ -141,8 +141,7 @@ func (inv *invocation) randomUUIDCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(inv.Out, id)
-			return err
+			return inv.printLines(id.String())
 		},
 	}
 }

@@ -69,19 +69,14 @@ var (
 	partitionStates = []string{"DELETE_PARTITION_MARKED", "DELETE_PARTITION_STARTED", "DELETE_PARTITION_FINISHED"}
 )
 
-// appendRemoteMetadata appends the text of rec to dst. After an error, dst is unchanged.
+// appendRemoteMetadata appends the result of the toString method of rec to dst. After an error,
+// such as for an unknown state, dst is unchanged.
 func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
-	var value remoteMetadata
-	if err := json.Unmarshal(rec.Value, &value); err != nil {
+	var m remoteMetadata
+	if err := json.Unmarshal(rec.Value, &m); err != nil {
 		return dst, err
 	}
-	return value.appendAs(dst, rec.Type.Name)
-}
-
-// appendAs appends the result of the toString method of the given record type to dst. It
-// returns dst unchanged and an error if m has an unknown state.
-func (m *remoteMetadata) appendAs(dst []byte, recordType string) ([]byte, error) {
-	state, err := m.stateName(recordType)
+	state, err := m.stateName(rec.Type.Name)
 	if err != nil {
 		return dst, err
 	}
@@ -90,7 +85,7 @@ func (m *remoteMetadata) appendAs(dst []byte, recordType string) ([]byte, error)
 		custom = fmt.Sprintf("Optional[CustomMetadata{%d bytes}]", len(m.CustomMetadata))
 	}
 
-	switch recordType {
+	switch rec.Type.Name {
 	case remoteSegmentType:
 		dst = fmt.Appendf(dst, "RemoteLogSegmentMetadata{remoteLogSegmentId=%s, startOffset=%d, endOffset=%d, "+
 			"brokerId=%d, maxTimestampMs=%d, eventTimestampMs=%d, segmentLeaderEpochs={%s}, "+

@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // This file formats the content of the files in the tree of kafka-metadata-shell, for which
@@ -29,7 +28,7 @@ func partitionText(p *image.Partition) string {
 
 // idList formats ids like a Java list.
 func idList(ids []clusterid.ID) string {
-	return "[" + strings.Join(sliceutil.Map(ids, metadata.UUID.String), ", ") + "]"
+	return "[" + strings.Join(sliceutil.Map(ids, clusterid.ID.String), ", ") + "]"
 }
 
 // brokerText matches org.apache.kafka.metadata.BrokerRegistration.toString.
