@@ -70,7 +70,7 @@ func (d *DumpLog) Run(files []string) (damaged bool, err error) {
 		}
 	}
 
-	fmt.Fprint(d.Err, d.gaps.String())
+	d.printStderr(d.gaps.String())
 	return d.damaged, d.out.Flush()
 }
 
@@ -93,7 +93,7 @@ func (d *DumpLog) printFile(filePath string) error {
 	case ".txnindex":
 		printContents = d.printTransactionIndex
 	default:
-		fmt.Fprintf(d.Err, "Ignoring unknown file %s\n", filePath)
+		d.printStderr("Ignoring unknown file " + filePath + "\n")
 		return nil
 	}
 
@@ -134,5 +134,12 @@ func (d *DumpLog) printSegmentHeader(filePath string) error {
 // reportDamage prints corruption that does not end the run.
 func (d *DumpLog) reportDamage(err error) {
 	d.damaged = true
-	fmt.Fprintln(d.Err, err)
+	d.printStderr(err.Error() + "\n")
+}
+
+// printStderr writes message to d.Err after all earlier output, because both streams often go
+// to the same terminal or file.
+func (d *DumpLog) printStderr(message string) {
+	_ = d.out.Flush() // The writer keeps the error, and Run returns it.
+	fmt.Fprint(d.Err, message)
 }

@@ -179,3 +179,30 @@ func FuzzRun(f *testing.F) {
 		}
 	})
 }
+
+func TestMergedStreamsKeepTheirOrder(t *testing.T) {
+	const laterSegment = "00000000000000000100.log"
+	files := fstest.MapFS{laterSegment: {Data: repeatRealSegment(t, 1)}}
+
+	for _, name := range []string{laterSegment, "unknown.txt"} {
+		tool := metadataDecoder(1)
+		tool.MaxBytes = 1000 // so that the output fits into the buffer
+		separate := dumpFiles(tool, files, "", []string{name})
+		if separate.stderr == "" {
+			t.Fatalf("dumping %s printed nothing on standard error", name)
+		}
+
+		var merged strings.Builder
+		tool.FS = func(name string) (fs.FS, string) { return files, name }
+		tool.Dir = "/work"
+		tool.Out = &merged
+		tool.Err = &merged
+		if _, err := tool.Run([]string{name}); err != nil {
+			t.Fatal(err)
+		}
+		if want := separate.stdout + separate.stderr; merged.String() != want {
+			t.Errorf("dumping %s printed %q at byte %d, want it at the end, at byte %d",
+				name, separate.stderr, strings.Index(merged.String(), separate.stderr), len(separate.stdout))
+		}
+	}
+}
