@@ -3,8 +3,10 @@ package inputfs_test
 import (
 	"archive/zip"
 	"bytes"
+	"io"
 	"io/fs"
 	"path/filepath"
+	"sync"
 	"testing"
 	"testing/fstest"
 
@@ -177,5 +179,34 @@ func TestZipKeepsEmptyDirectories(t *testing.T) {
 	entries, err := fs.ReadDir(s.FS, "data")
 	if err != nil || len(entries) != 2 || entries[0].Name() != "lost+found" || !entries[0].IsDir() {
 		t.Errorf("ReadDir(data) = %v, %v; want the directory lost+found and meta.properties", entries, err)
+	}
+}
+
+// The race detector notices a missing lock in every run; without it, this test does only sometimes.
+func TestCloseReleasesEntriesThatWereOpenedConcurrently(t *testing.T) {
+	s := openSource(t, writeTempFile(t, "a.zip", zipped(t, zip.Deflate)), inputfs.Options{})
+
+	opened := make(chan fs.File, len(archiveFiles))
+	var readers sync.WaitGroup
+	for name := range archiveFiles {
+		readers.Go(func() {
+			file, err := s.FS.Open(name)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			opened <- file
+		})
+	}
+	readers.Wait()
+	close(opened)
+
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	for file := range opened {
+		if data, err := io.ReadAll(file); len(data) > 0 {
+			t.Errorf("read %q (error: %v) after Close, want nothing", data, err)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
@@ -53,10 +54,12 @@ type Source struct {
 	DisplayPath string // name of the source in messages
 	Root        fs.FS  // the entire archive, or nil if the source is not in an archive
 
+	opts      Options
+	pathBytes int // the total length of the paths that an archive has listed so far
+
+	unpacking    *sync.Mutex // held by copyToSpool, because files may be opened concurrently
 	closers      []io.Closer
-	opts         Options
 	unpackBudget int64 // number of bytes that may still be unpacked
-	pathBytes    int   // the total length of the paths that an archive has listed so far
 }
 
 // Path converts name, a path in s.FS, to the path that messages show. The result is based
@@ -136,7 +139,13 @@ func newSource(displayPath string, opts Options, open func(*Source) error) (*Sou
 	if opts.MaxEntries == 0 {
 		opts.MaxEntries = defaultMaxEntries
 	}
-	s := &Source{Dir: ".", DisplayPath: displayPath, opts: opts, unpackBudget: opts.MaxUnpacked}
+	s := &Source{
+		Dir:          ".",
+		DisplayPath:  displayPath,
+		opts:         opts,
+		unpacking:    new(sync.Mutex),
+		unpackBudget: opts.MaxUnpacked,
+	}
 	if err := open(s); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

@@ -10,6 +10,9 @@ import (
 
 // copyToSpool copies a stream into a spool that is released when the source is closed.
 func (s *Source) copyToSpool(r io.Reader) (Content, error) {
+	s.unpacking.Lock()
+	defer s.unpacking.Unlock()
+
 	spool := NewSpool(s.opts.TempDir)
 	s.closers = append(s.closers, spool)
 
