@@ -36,10 +36,15 @@ func (n *Node) Arguments() []string {
 		return n.CollectedFrom
 	case n.HasConfigFile() && n.Config.Value.locatesDirectories():
 		return []string{n.Settings().File}
-	default:
-		exists := func(dir *Directory) bool { return !dir.Absent }
-		return sliceutil.Map(sliceutil.Filter(n.Directories, exists), func(dir *Directory) string { return dir.Path })
 	}
+
+	var paths []string
+	for _, dir := range n.Directories {
+		if !dir.Absent {
+			paths = append(paths, dir.Path)
+		}
+	}
+	return paths
 }
 
 // PresentArguments is like [Node.Arguments], but selects the complete metadata log even if the node

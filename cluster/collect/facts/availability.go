@@ -65,13 +65,8 @@ func (c *StaticConfigs) UseBrokerValues(values map[int32]map[string]string) {
 // LacksMinISR reports whether [MinISR] may come from a broker's server.properties, because the
 // cluster has topics and no cluster-wide dynamic value.
 func LacksMinISR(state *image.Image) bool {
-	if _, isSet := state.Configs[image.Resource{Type: image.BrokerConfig}][MinISR]; isSet {
-		return false
-	}
-	for range state.Topics.IDs() {
-		return true
-	}
-	return false
+	_, isSet := state.Configs[image.Resource{Type: image.BrokerConfig}][MinISR]
+	return !isSet && state.Topics.Len() > 0
 }
 
 // A ConfigResolver finds the effective configs of topics.

@@ -32,9 +32,9 @@ type BrokerProbe struct {
 	// ReplicaEndsFailure is set if the broker's part of [Cluster.ReplicaEnds] may be incomplete.
 	ReplicaEndsFailure *Reason `json:"replicaEndsFailure,omitempty"`
 
-	// Config is the configuration that the broker reports. It is nil for a local node, and
-	// for a broker that has not answered.
-	Config *Fact[map[string]remote.BrokerConfig] `json:"-"`
+	// Config is the configuration that the broker reports. It is not requested from a local
+	// node, or from a broker that has not answered.
+	Config Fact[map[string]remote.BrokerConfig] `json:"-"`
 
 	// ReplicaEnds is the broker's part of [Cluster.ReplicaEnds].
 	ReplicaEnds map[metadata.TopicPartition]metalog.OffsetAndEpoch `json:"-"`

@@ -52,6 +52,11 @@ func (f Fact[T]) Known() bool {
 	return f.Certainty != Unknown
 }
 
+// WasRequested reports whether the fact is known, or an attempt to determine it has failed.
+func (f Fact[T]) WasRequested() bool {
+	return f.Known() || f.Reason.Cause != NotCollected
+}
+
 // Reason explains why a fact is unknown.
 type Reason struct {
 	// Subject names everything that cannot be checked, so that a report lists it once instead of

@@ -157,6 +157,7 @@ func (c *Cluster) whyNoLeaderAnswered() Reason {
 	return Reason{Cause: c.Quorums[0].Status.Reason.Cause, Subject: subject, Message: NoControllerQueried}
 }
 
+// NoControllerQueried is the message for a fact that only the active controller could have provided.
 const NoControllerQueried = "no active controller could be queried"
 
 // Each returns the kinds in the set one by one.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -113,7 +112,8 @@ func (c *Cluster) InferRoles(overrides []config.Property) {
 		// A metadata log without a single partition next to it is a backup, a copy without the
 		// topic data, or a separate metadata.log.dir. Unlike an empty disk, it does not show that
 		// any replica is lost.
-		if roles.Broker && node.HasMetadataLog() && node.lacksPartitions() && node.isAssignedReplicas(metadata) {
+		hasOnlyMetadata := roles.Broker && node.HasMetadataLog() && node.lacksPartitions()
+		if hasOnlyMetadata && metadata != nil && metadata.Topics.HasReplicaOn(node.StoredNodeID()) {
 			node.ForgetReplicas(Reason{
 				Cause:   NotProvided,
 				Subject: fmt.Sprintf("the replicas of broker %d", node.StoredNodeID()),
@@ -129,18 +129,6 @@ func (n *Node) lacksPartitions() bool {
 	return !slices.ContainsFunc(n.Directories, func(dir *Directory) bool {
 		return !dir.Contents.Known() || dir.Contents.Value.Replicas.Len()+len(dir.Contents.Value.Inactive) > 0
 	})
-}
-
-// isAssignedReplicas reports whether metadata, which may be nil, assigns a replica to the node.
-func (n *Node) isAssignedReplicas(metadata *image.Image) bool {
-	if metadata == nil {
-		return false
-	}
-	id := n.StoredNodeID()
-	for range metadata.Topics.WithPlacement(func(p *image.Partition) bool { return slices.Contains(p.Replicas, id) }) {
-		return true
-	}
-	return false
 }
 
 // lastVoters returns the voters with which the node last ran, in ascending order. isStatic is

@@ -30,7 +30,7 @@ func HasRemoteStorageEnabled(metadata *image.Image, topic string) bool {
 	if metadata == nil {
 		return false
 	}
-	value := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][RemoteStorageKey]
+	value := TopicConfigs(metadata, topic)[RemoteStorageKey]
 	return strings.EqualFold(strings.TrimSpace(value), "true")
 }
 
@@ -108,8 +108,10 @@ func (s *RemoteStorage) addCheckpoint(start checkpointedStart) {
 // addCatalogs adds the replicas of __remote_log_metadata, keyed by partition number.
 func (s *RemoteStorage) addCatalogs(catalogs map[int32][]SegmentCatalog) {
 	partitionCount := 0
-	if topic := s.topicByName(coordinator.RemoteLogTopic); topic != nil {
-		partitionCount = topic.Len()
+	if s.metadata != nil {
+		if topic := s.metadata.Topics.ByName(coordinator.RemoteLogTopic); topic != nil {
+			partitionCount = topic.Len()
+		}
 	}
 
 	completeCount := 0
@@ -142,14 +144,6 @@ func (s *RemoteStorage) addCatalogs(catalogs map[int32][]SegmentCatalog) {
 
 	s.isInUse = s.isInUse || partitionCount > 0
 	s.hasAllCatalogs = partitionCount > 0 && completeCount == partitionCount
-}
-
-// topicByName returns a topic in the metadata, or nil.
-func (s *RemoteStorage) topicByName(name string) *image.Topic {
-	if s.metadata == nil {
-		return nil
-	}
-	return s.metadata.Topics.ByName(name)
 }
 
 // HasData returns whether a partition has records in remote storage. A partition of a tiered

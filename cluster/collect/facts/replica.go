@@ -73,11 +73,10 @@ func (r *Replica) HasStandardName() bool {
 	return number == "0" || (number != "" && number[0] != '0' && number[0] != '+')
 }
 
-// LeaderEpochFile is the name of the file in which a replica stores [Replica.Epochs].
-const LeaderEpochFile = "leader-epoch-checkpoint"
-
+// The files in a replica's directory.
 const (
-	TopicIDFile      = "partition.metadata"
+	LeaderEpochFile  = "leader-epoch-checkpoint" // has [Replica.Epochs]
+	TopicIDFile      = "partition.metadata"      // has [Replica.TopicID]
 	SegmentExtension = ".log"
 )
 

@@ -42,7 +42,7 @@ type ReplicaSummary struct {
 	HighestEpoch int32
 	// HasUntrimmedSegment is true if any replica has an UntrimmedSegment.
 	HasUntrimmedSegment bool
-	// HasNoSegment is true if that field is for any replica.
+	// HasNoSegment is true if any replica has [Replica.HasNoSegment].
 	HasNoSegment bool
 	// HasNoEpochs is true if any replica has LacksEpochFile or HasEmptyEpochFile.
 	HasNoEpochs bool

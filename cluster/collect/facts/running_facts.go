@@ -53,8 +53,7 @@ func (c *Cluster) RunningConfigOf(id int32) Fact[map[string]remote.BrokerConfig]
 		return config
 	}
 	for _, node := range c.Nodes {
-		isQueried := node.RunningConfig.Known() || node.RunningConfig.Reason.Cause != NotCollected
-		if isQueried && node.Settings().NodeID == id {
+		if node.RunningConfig.WasRequested() && node.Settings().NodeID == id {
 			return node.RunningConfig
 		}
 	}

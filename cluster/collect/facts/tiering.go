@@ -74,10 +74,9 @@ func (c *Contents) lacksTiering() bool {
 		return false
 	}
 	for name := range c.Replicas.Names() {
-		if number, hasPrefix := strings.CutPrefix(name, coordinator.RemoteLogTopic+"-"); hasPrefix {
-			if !strings.Contains(number, "-") {
-				return true
-			}
+		number, hasPrefix := strings.CutPrefix(name, coordinator.RemoteLogTopic+"-")
+		if hasPrefix && !strings.Contains(number, "-") {
+			return true
 		}
 	}
 	return false

@@ -53,11 +53,17 @@ func (n *Node) CheckInventory() error {
 // delete these files, so they must be where the finding says that they are. The names of the
 // replicas are checked when they are decoded.
 func (c *Contents) findOutsidePath(logDir string) (outside string, exists bool) {
-	names := slices.Concat(c.ForeignDirectories,
-		sliceutil.Map(c.Inactive, func(replica InactiveReplica) string { return replica.Directory }),
-		sliceutil.Map(c.Tiering.Catalogs, func(catalog SegmentCatalog) string { return catalog.Directory }))
-	if name, found := sliceutil.Find(names, func(name string) bool { return !isEntryName(name) }); found {
-		return name, true
+	names := slices.Clone(c.ForeignDirectories)
+	for _, replica := range c.Inactive {
+		names = append(names, replica.Directory)
+	}
+	for _, catalog := range c.Tiering.Catalogs {
+		names = append(names, catalog.Directory)
+	}
+	for _, name := range names {
+		if !isEntryName(name) {
+			return name, true
+		}
 	}
 
 	for _, file := range c.BadFiles {

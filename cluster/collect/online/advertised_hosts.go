@@ -105,22 +105,18 @@ func isInterfaceAddress(address net.IPAddr) bool {
 // verifyOtherListeners marks an address as unreachable if another broker answers there, as after swapped
 // port mappings. It covers the listeners that need no login, unless the user has chosen a listener.
 func (c *Cluster) verifyOtherListeners(connector Connector, hosts []*facts.AdvertisedHost, contacts []*facts.Contact) {
-	if len(contacts) < 2 ||
-		slices.ContainsFunc(contacts, func(other *facts.Contact) bool { return other.IsForClients }) {
+	isForClients := func(contact *facts.Contact) bool { return contact.IsForClients }
+	if len(contacts) < 2 || slices.ContainsFunc(contacts, isForClients) {
 		return
 	}
 
 	forEachProbe(hosts, func(host *facts.AdvertisedHost) {
-		contact, found := sliceutil.Find(
-			contacts,
-			func(other *facts.Contact) bool { return other.NodeID == host.NodeID },
-		)
-		isPlaintext := slices.ContainsFunc(
-			c.Metadata.Value.Brokers[host.NodeID].Endpoints,
-			func(e image.Endpoint) bool {
-				return e.Name == host.Listener && e.Protocol == remote.ProtocolPlaintext
-			},
-		)
+		isOfHost := func(contact *facts.Contact) bool { return contact.NodeID == host.NodeID }
+		contact, found := sliceutil.Find(contacts, isOfHost)
+		endpoints := c.Metadata.Value.Brokers[host.NodeID].Endpoints
+		isPlaintext := slices.ContainsFunc(endpoints, func(e image.Endpoint) bool {
+			return e.Name == host.Listener && e.Protocol == remote.ProtocolPlaintext
+		})
 		if !found || !contact.HasAnswered() || !isPlaintext || !host.AcceptsConnections {
 			return
 		}

@@ -83,8 +83,8 @@ func QueryBrokerValues(connector Connector, query BrokerQuery, keys ...string) (
 // controller has answered.
 //
 // The result has no Resolve mapping, which redirects connections to a local node.
-func (q *Querier) findBrokerAccess(cluster *Cluster, connector Connector) brokerAccess {
-	if bootstrap, found := cluster.findBootstrapBroker(connector); found {
+func (c *Cluster) findBrokerAccess(connector Connector) brokerAccess {
+	if bootstrap, found := c.findBootstrapBroker(connector); found {
 		access := brokerAccess{options: bootstrap.options, addresses: map[int32]string{}}
 		// After an error, connectToBroker falls back to the registered listeners.
 		brokers, _ := listBrokers(connector, bootstrap.options)
@@ -95,7 +95,7 @@ func (q *Querier) findBrokerAccess(cluster *Cluster, connector Connector) broker
 		return access
 	}
 
-	leader := cluster.metadataRoute()
+	leader := c.metadataRoute()
 	access := brokerAccess{options: leader.Options, addresses: leader.forwardedBrokers}
 	access.options.Resolve = nil
 	access.options.Role = remote.Broker

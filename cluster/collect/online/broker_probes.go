@@ -47,7 +47,8 @@ func (r *Route) brokerLimit() int {
 
 // probeBrokers queries the unfenced brokers that isSelected accepts. The cluster metadata
 // must be known.
-func (q *Querier) probeBrokers(cluster *Cluster, connector Connector, isSelected brokerFilter) []*facts.BrokerProbe {
+func (q *Querier) probeBrokers(cluster *Cluster, isSelected brokerFilter) []*facts.BrokerProbe {
+	state := cluster.Metadata.Value.Image
 	candidates := cluster.brokerTargets(isSelected)
 	probes := make([]*facts.BrokerProbe, len(candidates))
 	for i, candidate := range candidates {
@@ -61,23 +62,22 @@ func (q *Querier) probeBrokers(cluster *Cluster, connector Connector, isSelected
 	}
 
 	// Finding the settings for remote brokers takes requests, so it is done only on demand.
-	access := once.Value(func() brokerAccess { return q.findBrokerAccess(cluster, connector) })
+	access := once.Value(func() brokerAccess { return cluster.findBrokerAccess(q.Connector) })
 	forEachProbe(targets, func(target *brokerTarget) {
-		if err := cluster.connectToBroker(connector, target, access); err != nil {
+		if err := cluster.connectToBroker(q.Connector, target, access); err != nil {
 			target.Failure = new(facts.ReasonOf(classifyConnectionError(err), err))
 			return
 		}
 		if cluster.localNode(target.NodeID) == nil {
-			target.Config = new(queryBrokerConfig(target.conn, target.Address, target.NodeID))
+			target.Config = queryBrokerConfig(target.conn, target.Address, target.NodeID)
 		}
 		queryTogether(
-			func() { target.queryLogDirs(cluster.Metadata.Value.Image) },
+			func() { target.queryLogDirs(state) },
 			func() { target.queryOpenTransactions(maxProbedPartitions/len(targets), q.Now()) },
 		)
 	})
 
 	// Any broker can coordinate a transaction, so this round needs all brokers.
-	state := cluster.Metadata.Value.Image
 	queryTogether(
 		func() { queryReplicaEnds(targets, replicatedPartitionsByBroker(state, (*image.Partition).Offline)) },
 		func() { queryCoordinators(targets) },
@@ -127,32 +127,26 @@ func limitReason(limit int, pluralNoun string) *facts.Reason {
 // their IDs. Local brokers that do not respond are omitted, because they have a finding of
 // their own.
 func (c *Cluster) brokerTargets(isSelected brokerFilter) []*brokerTarget {
-	metadata := c.Metadata.Value.Image
+	state := c.Metadata.Value.Image
 	var targets []*brokerTarget
 	byID := map[int32]*brokerTarget{}
-	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
+	for _, id := range slices.Sorted(maps.Keys(state.Brokers)) {
 		node := c.localNode(id)
 		isSilent := node != nil && node.Readiness.Known() && !node.isRespondingBroker()
-		if metadata.Brokers[id].Fenced || isSilent || !isSelected(id) {
+		if state.Brokers[id].Fenced || isSilent || !isSelected(id) {
 			continue
 		}
-		byID[id] = &brokerTarget{BrokerProbe: &facts.BrokerProbe{NodeID: id}, broker: metadata.Brokers[id]}
+		byID[id] = &brokerTarget{BrokerProbe: &facts.BrokerProbe{NodeID: id}, broker: state.Brokers[id]}
 		targets = append(targets, byID[id])
 	}
 
-	assignPartitions(byID, metadata)
-	return targets
-}
-
-// assignPartitions sets the partitions that the targets lead. byID has the targets by broker ID.
-func assignPartitions(byID map[int32]*brokerTarget, state *image.Image) {
 	for topic, partition := range state.Topics.All() {
-		name := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
 		if leader := byID[partition.Leader]; leader != nil {
-			leader.led = append(leader.led, name)
+			leader.led = append(leader.led, metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID})
 			leader.coordinatesGroups = leader.coordinatesGroups || topic.Name == coordinator.OffsetsTopic
 		}
 	}
+	return targets
 }
 
 // probeBrokersAgain repeats the queries to the brokers that answered the first time. It
@@ -167,5 +161,5 @@ func (q *Querier) probeBrokersAgain(cluster *Cluster) []*facts.BrokerProbe {
 	for _, probe := range cluster.Facts.BrokerProbes {
 		answered[probe.NodeID] = probe.Failure == nil
 	}
-	return q.probeBrokers(cluster, q.Connector, func(id int32) bool { return answered[id] })
+	return q.probeBrokers(cluster, func(id int32) bool { return answered[id] })
 }

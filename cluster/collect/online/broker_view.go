@@ -33,11 +33,13 @@ func QueryBroker(
 	connector Connector, options remote.Options, failure *remote.BrokerOnlyError, now time.Time,
 ) (*BrokerState, error) {
 	options.Servers = []string{failure.Server}
+	var status facts.Fact[*quorum.Status]
 	if failure.QuorumErr != nil { // a second attempt could wait for another timeout
-		return readBrokerState(connector, options, facts.NotKnown[*quorum.Status](quorumErrorReason(failure.QuorumErr)),
-			nil, withConfigs, now)
+		status.Reason = quorumErrorReason(failure.QuorumErr)
+	} else {
+		status = describeQuorum(connector, options)
 	}
-	return readBrokerState(connector, options, describeQuorum(connector, options), nil, withConfigs, now)
+	return readBrokerState(connector, options, status, nil, withConfigs, now)
 }
 
 // viewDetail selects how much of the state is requested in addition to the partitions.
@@ -143,8 +145,8 @@ func (q *Querier) AddBrokerViews(clusters []*Cluster) []*Cluster {
 		r.Status = state.Quorum
 		r.broker = state.Server
 		r.isUnanswered = false // the broker answers other requests, so its silence is about the quorum
-		r.Options.Servers = slices.Insert(
-			sliceutil.Reject(r.Options.Servers, func(s string) bool { return s == state.Server }), 0, state.Server)
+		others := sliceutil.Reject(r.Options.Servers, func(server string) bool { return server == state.Server })
+		r.Options.Servers = append([]string{state.Server}, others...)
 
 		// The checks of disks would mistake a hidden topic for a deleted one. A view therefore
 		// never shares a Cluster with the files of a node.
@@ -197,9 +199,8 @@ func (q *Querier) readViewAgain(cluster *Cluster) facts.Fact[*facts.Metadata] {
 		return facts.NotKnown[*facts.Metadata](QueryErrorReason(err))
 	}
 	if len(state.Gaps()) > len(cluster.View.Gaps()) {
-		return facts.NotKnown[*facts.Metadata](
-			facts.Reason{Cause: facts.NoAnswer, Message: "the broker's second answer was incomplete"},
-		)
+		reason := facts.Reason{Cause: facts.NoAnswer, Message: "the broker's second answer was incomplete"}
+		return facts.NotKnown[*facts.Metadata](reason)
 	}
 	return state.metadata()
 }

@@ -24,9 +24,6 @@ const (
 	maxFullyDescribedTopics = 2000
 )
 
-// availabilityKeys are the topic configs that decide whether clients can write.
-var availabilityKeys = []string{"min.insync.replicas", "unclean.leader.election.enable"}
-
 // readImage fills s.Image with the answers of s.Server, except for the topic configs. It records the
 // requests that have failed.
 func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detail viewDetail) error {
@@ -196,11 +193,11 @@ func (s *BrokerState) readTopicConfigs(ctx context.Context, conn *remote.Cluster
 	}
 
 	topics := s.Image.Topics.Names()
-	keys := availabilityKeys
+	keys := []string{facts.MinISR, facts.Unclean} // these decide whether clients can write
 	switch {
 	case detail == withMinISR:
 		topics = s.shrunkTopics
-		keys = []string{"min.insync.replicas"}
+		keys = []string{facts.MinISR}
 	case len(topics) > maxFullyDescribedTopics:
 		s.TopicConfigsFailure = &facts.Reason{
 			Cause: facts.NotAvailable,

@@ -21,13 +21,13 @@ type Cluster struct {
 	Nodes    []*Node                     // the nodes whose configuration files are on this machine
 	Disks    []*ondisk.Disks             // the other nodes
 	Routes   []*Route                    // the ways to reach the controllers
-	Metadata facts.Fact[*facts.Metadata] // from the active controller; set by querier.contact
+	Metadata facts.Fact[*facts.Metadata] // from the active controller; set by [Querier.ContactClusters]
 
-	// These fields are set if metadata comes from a broker instead; see querier.addBrokerViews.
+	// These fields are set if Metadata comes from a broker instead; see [Querier.AddBrokerViews].
 	View      *facts.BrokerView
 	viewRoute *Route
 
-	// These fields are set by collector.readFiles.
+	// These fields are set by the readFiles function of [Querier.Survey].
 	Facts *facts.Cluster
 	Logs  map[*facts.Node]*metalog.Log // the metadata logs that could be opened
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/once"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // contactNodes returns [facts.ClusterSurvey.Contacts] and [facts.ClusterSurvey.AdvertisedHosts]. The cluster
@@ -25,7 +24,7 @@ func (q *Querier) contactNodes(cluster *Cluster) (contacts []*facts.Contact, hos
 	var group sync.WaitGroup
 	group.Go(func() { hosts = cluster.lookUpAdvertisedHosts(q.Connector) })
 	group.Go(func() { voters = cluster.contactSilentVoters(q.Connector) })
-	contacts = q.contactBrokers(cluster, q.Connector)
+	contacts = q.contactBrokers(cluster)
 	q.addEntry(cluster, contacts)
 	group.Wait()
 	cluster.verifyOtherListeners(q.Connector, hosts, contacts)
@@ -39,13 +38,15 @@ func (q *Querier) greetBrokers(cluster *Cluster, r *Route) {
 	if r.broker == "" || r.Address == "" || r.IsForwarded || r.Status.Value.Answered != r.broker {
 		return
 	}
-	access := q.findBrokerAccess(cluster, q.Connector)
+	access := cluster.findBrokerAccess(q.Connector)
 	ids, _ := splitAtLimit(sliceutil.SortedKeys(access.addresses), maxProbedBrokers)
-	identity := &Cluster{Routes: []*Route{{QuorumQuery: &facts.QuorumQuery{Status: r.Status}}}}
+
+	// The goroutines outlive this call, so they must not read the cluster, which is still being filled.
+	snapshot := &Cluster{Routes: []*Route{{QuorumQuery: &facts.QuorumQuery{Status: r.Status}}}}
 
 	go ForEachQuery(ids, func(id int32) {
 		target := &brokerTarget{BrokerProbe: &facts.BrokerProbe{NodeID: id}}
-		if identity.tryServers(q.Connector, target, access.options, []string{access.addresses[id]}) != nil {
+		if snapshot.tryServers(q.Connector, target, access.options, []string{access.addresses[id]}) != nil {
 			return // the later queries get the same error, or try again
 		}
 		defer target.conn.Close()
@@ -56,12 +57,17 @@ func (q *Querier) greetBrokers(cluster *Cluster, r *Route) {
 }
 
 // contactBrokers queries all brokers at once, so that silent ones cost only one timeout.
-func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts.Contact {
+func (q *Querier) contactBrokers(cluster *Cluster) []*facts.Contact {
 	r := cluster.metadataRoute()
 	metadata := cluster.Metadata.Value.Image
-	ids := sliceutil.Filter(sliceutil.SortedKeys(metadata.Brokers), func(id int32) bool {
-		return isWorthContacting(metadata, id)
-	})
+	var ids []int32
+	for _, id := range sliceutil.SortedKeys(metadata.Brokers) {
+		// The host of a decommissioned broker is often gone, and must not cost every call a timeout.
+		broker := metadata.Brokers[id]
+		if len(broker.Endpoints) > 0 && (!broker.Fenced || metadata.Topics.HasReplicaOn(id)) {
+			ids = append(ids, id)
+		}
+	}
 	ids, _ = splitAtLimit(ids, r.brokerLimit())
 	if len(ids) == 0 {
 		return nil
@@ -72,7 +78,7 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 		committed = max(committed, r.Status.Value.HighWatermark-1)
 	}
 
-	access := q.findBrokerAccess(cluster, connector)
+	access := cluster.findBrokerAccess(q.Connector)
 	contacts := sliceutil.Map(ids, func(id int32) *facts.Contact {
 		broker := metadata.Brokers[id]
 		contact := &facts.Contact{NodeID: id, IsForwarded: r.IsForwarded, WasFenced: broker.Fenced}
@@ -86,7 +92,7 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 	ForEachQuery(contacts, func(contact *facts.Contact) {
 		target := &brokerTarget{BrokerProbe: &facts.BrokerProbe{NodeID: contact.NodeID}}
 		target.broker = metadata.Brokers[contact.NodeID]
-		err := cluster.connectToBroker(connector, target, func() brokerAccess { return access })
+		err := cluster.connectToBroker(q.Connector, target, func() brokerAccess { return access })
 		if err == nil {
 			defer target.conn.Close()
 			contact.Address = target.Address
@@ -100,16 +106,6 @@ func (q *Querier) contactBrokers(cluster *Cluster, connector Connector) []*facts
 		}
 	})
 	return contacts
-}
-
-// isWorthContacting reports whether the answer of a broker can matter. The host of a decommissioned
-// broker is often gone, and must not cost every call a timeout.
-func isWorthContacting(metadata *image.Image, id int32) bool {
-	broker := metadata.Brokers[id]
-	if len(broker.Endpoints) == 0 {
-		return false
-	}
-	return !broker.Fenced || metadata.Topics.HasReplicaOn(id)
 }
 
 // watchProgress sets Progress and AppliedOffset. committed is an offset that every working broker
@@ -243,7 +239,7 @@ func (q *Querier) findStoppedBrokers(cluster *Cluster, status *quorum.Status) []
 		}
 	}
 
-	access := once.Value(func() brokerAccess { return q.findBrokerAccess(cluster, q.Connector) })
+	access := once.Value(func() brokerAccess { return cluster.findBrokerAccess(q.Connector) })
 	forEachProbe(targets, func(target *brokerTarget) {
 		err := cluster.connectToBroker(q.Connector, target, access)
 		if err == nil {
@@ -253,6 +249,11 @@ func (q *Querier) findStoppedBrokers(cluster *Cluster, status *quorum.Status) []
 		}
 	})
 
-	stopped := sliceutil.Filter(targets, func(target *brokerTarget) bool { return target.Failure != nil })
-	return sliceutil.Map(stopped, func(target *brokerTarget) int32 { return target.NodeID })
+	var stopped []int32
+	for _, target := range targets {
+		if target.Failure != nil {
+			stopped = append(stopped, target.NodeID)
+		}
+	}
+	return stopped
 }

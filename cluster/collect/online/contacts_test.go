@@ -29,7 +29,7 @@ func TestContactBrokersThroughPortForwards(t *testing.T) {
 	}
 	cluster := &Cluster{Routes: []*Route{route}, Metadata: facts.Observe(&facts.Metadata{Image: state})}
 
-	contacts := new(Querier).contactBrokers(cluster, testConnector{})
+	contacts := (&Querier{Connector: testConnector{}}).contactBrokers(cluster)
 	if len(contacts) != source.MaxForwardedServers {
 		t.Errorf("contacted %d of %d brokers, want %d", len(contacts), len(state.Brokers), source.MaxForwardedServers)
 	}

@@ -58,7 +58,7 @@ func compareOtherLogsWithLeader(
 	logs map[*facts.Node]*metalog.Log,
 ) {
 	nodes := sliceutil.Filter(c.Nodes, func(node *facts.Node) bool {
-		isCompared := node.LeaderComparison.Known() || node.LeaderComparison.Reason.Cause != facts.NotCollected
+		isCompared := node.LeaderComparison.WasRequested()
 		return !isCompared && logs[node] != nil && mayHaveOtherHistory(node, connector, options, c.LiveMetadata.Value)
 	})
 	if len(nodes) == 0 {

@@ -11,7 +11,7 @@ import (
 // The first answer decides which quorum a route describes, so the other answers would go unnoticed.
 func (q *Querier) CompareAddresses(ctx context.Context, clusters []*Cluster) {
 	led := sliceutil.Filter(clusters, func(cluster *Cluster) bool { return cluster.LeaderRoute() != nil })
-	if q.IsStateOnly { // otherwise, route.probe has done this
+	if q.IsStateOnly { // otherwise, Route.probe has done this
 		ForEachQuery(led, func(cluster *Cluster) { cluster.probeListed(ctx, q.Connector) })
 	}
 

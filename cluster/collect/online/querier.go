@@ -21,7 +21,7 @@ type Querier struct {
 
 	// IsStateOnly omits the readiness of the nodes, and every detail that only a diagnosis needs.
 	IsStateOnly bool
-	// BrokerKeys are the settings to request from each broker. needsAllConfigs requests all of them.
+	// BrokerKeys are the settings to request from each broker. NeedsAllConfigs requests all of them.
 	BrokerKeys      []string
 	NeedsAllConfigs bool
 }
@@ -82,10 +82,9 @@ func (n *Node) brokerOptions() remote.Options {
 	return n.listeners[0].Options
 }
 
-// Survey queries all servers of a cluster, and adds their answers to cluster.facts. In the meantime, it
-// calls readFiles, which must set cluster.facts and cluster.logs.
+// Survey queries all servers of a cluster, and adds their answers to cluster.Facts. In the meantime, it
+// calls readFiles, which must set cluster.Facts and cluster.Logs.
 func (q *Querier) Survey(cluster *Cluster, readFiles func()) {
-	connector := q.Connector
 	var (
 		advertised      facts.Fact[facts.Advertised]
 		advertisedHosts []*facts.AdvertisedHost
@@ -96,27 +95,27 @@ func (q *Querier) Survey(cluster *Cluster, readFiles func()) {
 
 	var group sync.WaitGroup
 	group.Go(func() {
-		ForEachQuery(cluster.Routes, func(r *Route) { r.probe(connector, cluster) })
+		ForEachQuery(cluster.Routes, func(r *Route) { r.probe(q.Connector, cluster) })
 	})
 	group.Go(func() { ForEachQuery(cluster.Nodes, q.addRunningConfig) })
 	if cluster.Metadata.Known() {
-		group.Go(func() { advertised = cluster.probeAdvertised(connector) })
+		group.Go(func() { advertised = cluster.probeAdvertised(q.Connector) })
 		group.Go(func() { contacts, advertisedHosts = q.contactNodes(cluster) })
-		group.Go(func() { brokerProbes = q.probeBrokers(cluster, q.Connector, allBrokers) })
+		group.Go(func() { brokerProbes = q.probeBrokers(cluster, allBrokers) })
 	}
 	group.Go(func() { tlsListeners = cluster.probeCertificates(q.Connector) })
 
 	readFiles()
 	cluster.Facts.Recent = q.readRecentChanges(cluster)
-	CompareWithLeader(cluster.Facts, connector)
+	CompareWithLeader(cluster.Facts, q.Connector)
 	if cluster.Metadata.Known() && cluster.View == nil {
-		FetchLeaderSnapshot(cluster.Facts, connector, cluster.LeaderRoute().Options)
-		compareOtherLogsWithLeader(cluster.Facts, connector, cluster.LeaderRoute().Options, cluster.Logs)
+		FetchLeaderSnapshot(cluster.Facts, q.Connector, cluster.LeaderRoute().Options)
+		compareOtherLogsWithLeader(cluster.Facts, q.Connector, cluster.LeaderRoute().Options, cluster.Logs)
 	}
 	group.Wait()
 
 	cluster.addProgress(q.Connector)
-	cluster.Facts.SplitBrain = cluster.compareLeaders(connector)
+	cluster.Facts.SplitBrain = cluster.compareLeaders(q.Connector)
 	cluster.Facts.Advertised = advertised
 	cluster.Facts.AdvertisedHosts = advertisedHosts
 	cluster.Facts.Contacts = contacts
@@ -137,12 +136,11 @@ func (q *Querier) Survey(cluster *Cluster, readFiles func()) {
 	}
 }
 
-// CompleteFromFiles sets the facts that follow from the files and from [Querier.contact].
+// CompleteFromFiles sets the facts that follow from the files and from [Querier.ContactClusters].
 func (c *Cluster) CompleteFromFiles() {
-	facts := c.Facts
-	facts.Partial = !c.Metadata.Known() && !facts.HasAllControllers()
+	c.Facts.Partial = !c.Metadata.Known() && !c.Facts.HasAllControllers()
 	for _, r := range c.Routes {
-		facts.Quorums = append(facts.Quorums, r.QuorumQuery)
+		c.Facts.Quorums = append(c.Facts.Quorums, r.QuorumQuery)
 	}
 
 	// A log on disk may be stale, so it stands in for the running cluster only if the user has
@@ -150,7 +148,7 @@ func (c *Cluster) CompleteFromFiles() {
 	isPassedAsDirectory := func(node *Node) bool { return node.IsPassedAsDirectory }
 	hasPassedDisks := len(c.Disks) > 0 || slices.ContainsFunc(c.Nodes, isPassedAsDirectory)
 	if hasPassedDisks && !c.Metadata.Known() {
-		facts.StoredMetadata = facts.NewestStoredMetadata()
+		c.Facts.StoredMetadata = c.Facts.NewestStoredMetadata()
 	}
 }
 
@@ -234,7 +232,7 @@ func (q *Querier) addStartedBrokers(cluster *Cluster, latest facts.Fact[*facts.M
 	later.Metadata = latest
 	collected := cluster.Facts
 	collected.Contacts, collected.AdvertisedHosts = q.contactNodes(&later)
-	collected.BrokerProbes = append(collected.BrokerProbes, q.probeBrokers(&later, q.Connector, hasStarted)...)
+	collected.BrokerProbes = append(collected.BrokerProbes, q.probeBrokers(&later, hasStarted)...)
 	collected.RemoteConfigs = remoteConfigsOf(collected.BrokerProbes, collected.Contacts)
 }
 

@@ -25,7 +25,7 @@ type Route struct {
 	forwardedBrokers map[int32]string
 
 	// These fields are set together with Status.
-	broker       string // a server in options that has answered as a KRaft broker, or ""
+	broker       string // a server in Options that has answered as a KRaft broker, or ""
 	isOutOfReach bool   // no server has answered, or the leader cannot be reached from here
 	isUnanswered bool   // see [quorum.IsUnanswered]
 

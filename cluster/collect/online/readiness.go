@@ -57,7 +57,7 @@ func isNotReady(check quorum.Check) bool {
 	return check.State == quorum.NotReady
 }
 
-// queryReadiness sets the node's listeners, Readiness and ready. A node that accepts
+// queryReadiness sets the node's listeners, Readiness and Ready. A node that accepts
 // connections may have just started, so it gets some time to become ready.
 func (n *Node) queryReadiness(ctx context.Context, connector Connector, now func() time.Time) {
 	var err error

@@ -47,9 +47,8 @@ func QueryReplicaEnds(c *facts.Cluster, connector Connector) {
 	defer brokers.Close()
 
 	queryReplicaEnds(brokers.targets, partitions)
-	c.ReplicaEnds = replicaEndsOf(sliceutil.Map(brokers.targets, func(t *brokerTarget) *facts.BrokerProbe {
-		return t.BrokerProbe
-	}))
+	probes := sliceutil.Map(brokers.targets, func(t *brokerTarget) *facts.BrokerProbe { return t.BrokerProbe })
+	c.ReplicaEnds = replicaEndsOf(probes)
 }
 
 // replicatedPartitionsByBroker lists the selected partitions under each broker that has one of their
@@ -73,7 +72,7 @@ func replicatedPartitionsByBroker(
 	return byBroker
 }
 
-// queryReplicaEnds sets the replicaEnds of the connected targets.
+// queryReplicaEnds sets the ReplicaEnds of the connected targets.
 func queryReplicaEnds(targets []*brokerTarget, partitions map[int32][]remote.ReplicaQuery) {
 	forEachProbe(targets, func(t *brokerTarget) {
 		if t.conn == nil {

@@ -11,13 +11,13 @@ import (
 func remoteConfigsOf(probes []*facts.BrokerProbe, contacts []*facts.Contact) facts.BrokerConfigs {
 	configs := facts.BrokerConfigs{}
 	for _, contact := range contacts {
-		if contact.Config.Known() || contact.Config.Reason.Cause != facts.NotCollected {
+		if contact.Config.WasRequested() {
 			configs[contact.NodeID] = contact.Config
 		}
 	}
 	for _, probe := range probes {
-		if probe.Config != nil {
-			configs[probe.NodeID] = *probe.Config
+		if probe.Config.WasRequested() {
+			configs[probe.NodeID] = probe.Config
 		}
 	}
 	return configs
@@ -25,16 +25,15 @@ func remoteConfigsOf(probes []*facts.BrokerProbe, contacts []*facts.Contact) fac
 
 // queryAllConfigs queries both the responding local brokers and the remote brokers.
 func (q *Querier) queryAllConfigs(cluster *Cluster) facts.BrokerConfigs {
-	connector := q.Connector
 	configs := facts.BrokerConfigs{}
 	if len(cluster.Facts.RemoteConfigs) > 0 {
 		isRemote := func(id int32) bool { return cluster.localNode(id) == nil }
-		configs = remoteConfigsOf(q.probeBrokers(cluster, connector, isRemote), nil)
+		configs = remoteConfigsOf(q.probeBrokers(cluster, isRemote), nil)
 	}
 
 	for _, node := range cluster.Nodes {
 		if node.isRespondingBroker() {
-			configs[node.Member.ID] = node.queryRunningConfig(connector)
+			configs[node.Member.ID] = node.queryRunningConfig(q.Connector)
 		}
 	}
 	return configs

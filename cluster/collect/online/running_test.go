@@ -1,11 +1,10 @@
 package online
 
 import (
-	"encoding/binary"
 	"io"
-	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,6 +24,7 @@ type testConnector struct {
 	Connector
 	session *remote.Session
 	resolve map[string]string // replacement addresses, as with --resolve
+	network remote.DialFunc   // nil for TCP
 	onRead  func()            // called instead of reading the metadata log
 }
 
@@ -39,45 +39,40 @@ func (c testConnector) Connect(options remote.Options) (*remote.Cluster, error) 
 	options.Session = c.session
 	options.Timeout = testTimeout
 	options.Resolve = c.resolve
+	options.Network = c.network
 	return remote.Connect(options)
-}
-
-// answerAsBroker answers the ApiVersions request with which each connection begins.
-func answerAsBroker(listener net.Listener) {
-	versions := kmsg.ApiVersionsResponse{
-		Version: 3,
-		ApiKeys: []kmsg.ApiVersionsResponseApiKey{{ApiKey: int16(kmsg.Metadata)}},
-	}
-	const firstCorrelationID = 0
-	body := versions.AppendTo(binary.BigEndian.AppendUint32(nil, firstCorrelationID))
-	response := append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
-
-	for {
-		conn, err := listener.Accept()
-		if err != nil {
-			return
-		}
-		go func() {
-			_, _ = conn.Write(response)
-			_, _ = io.Copy(io.Discard, conn)
-			_ = conn.Close()
-		}()
-	}
 }
 
 // TestSilentServerDoesNotDelayOthers checks that a server that never answers keeps neither
 // a healthy server from being probed, nor the metadata log from being read in time.
 func TestSilentServerDoesNotDelayOthers(t *testing.T) {
-	silent := simulate.ListenSilently(t).Addr().String()
-	listener := simulate.ListenSilently(t)
-	go answerAsBroker(listener)
-	healthy := listener.Addr().String()
+	synctest.Test(t, testSilentServerDoesNotDelayOthers)
+}
+
+func testSilentServerDoesNotDelayOthers(t *testing.T) {
+	const (
+		silent  = "silent:9092"
+		healthy = "healthy:9092"
+	)
+	broker := simulate.Server{int16(kmsg.ApiVersions): func(kmsg.Request) kmsg.Response {
+		return &kmsg.ApiVersionsResponse{ApiKeys: []kmsg.ApiVersionsResponseApiKey{{ApiKey: int16(kmsg.Metadata)}}}
+	}}
+	network := &simulate.Network{Servers: map[string]simulate.Server{silent: broker, healthy: broker}}
+	network.FateOf = func(address string, key kmsg.Key) simulate.Fate {
+		if address == silent && key != simulate.Connect {
+			return simulate.TimesOut
+		}
+		return simulate.Answered
+	}
+	defer time.Sleep(time.Hour) // the abandoned requests end
+	defer network.Close()
 
 	var readAt time.Time
 	session := remote.NewSession(testTimeout, time.Now)
 	defer session.Close()
 	firstTimeout := time.Now().Add(testTimeout)
-	q := &Querier{Connector: testConnector{session: session, onRead: func() { readAt = time.Now() }}}
+	onRead := func() { readAt = time.Now() }
+	q := &Querier{Connector: testConnector{session: session, network: network.Dial, onRead: onRead}}
 	query := &facts.QuorumQuery{
 		ConfigFiles: []string{"a.properties"},
 		Status:      facts.Observe(&quorum.Status{Answered: healthy}),

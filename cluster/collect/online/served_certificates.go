@@ -79,11 +79,9 @@ func (c *Cluster) localTLSListeners() []*facts.TLSListener {
 			if config.IsWildcard(endpoint.Host) {
 				endpoint.Host = "localhost"
 			}
-			address := endpoint.HostPort.String()
-			listeners = append(
-				listeners,
-				&facts.TLSListener{NodeID: node.Member.ID, Name: endpoint.Name, Address: address},
-			)
+			listener := &facts.TLSListener{NodeID: node.Member.ID, Name: endpoint.Name}
+			listener.Address = endpoint.HostPort.String()
+			listeners = append(listeners, listener)
 		}
 	}
 	return listeners

@@ -1,4 +1,4 @@
-// This file decides, without reading much, whether a node's snapshot needs a closer look.
+// This file decides, without reading much, whether a node's metadata log needs a closer look.
 
 package online
 
@@ -86,6 +86,20 @@ func probeSnapshot(
 		return facts.NotKnown[remote.SnapshotProbe](QueryErrorReason(err))
 	}
 	return facts.Observe(probe)
+}
+
+// probeOtherProcess queries the leader for [facts.Node.IsBehindFollower], and waits at most [promptTimeout].
+func probeOtherProcess(n *facts.Node, connector Connector, options remote.Options) bool {
+	cluster, err := connector.Connect(options)
+	if err != nil {
+		return false
+	}
+	defer cluster.Close()
+
+	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
+	defer cancel()
+	status, err := quorum.Describe(ctx, cluster, cluster.Servers()...)
+	return err == nil && n.IsBehindFollower(status)
 }
 
 // hasSuspectSnapshot reports whether the newest snapshot of a running node contradicts its own log, or

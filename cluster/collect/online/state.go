@@ -5,8 +5,8 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 )
 
-// QueryState returns the results of [Querier.contact] and, if no controller has provided the
-// metadata, the state in the newest log that the user passed.
+// QueryState returns the results of [Querier.ContactClusters] and, if no controller has provided
+// the metadata, the state in the newest log that the user passed.
 func (q *Querier) QueryState(cluster *Cluster) *facts.Cluster {
 	collected := &facts.Cluster{Time: q.Now(), Partial: true, LiveMetadata: cluster.Metadata}
 	collected.BrokerView = cluster.View

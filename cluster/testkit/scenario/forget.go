@@ -181,7 +181,7 @@ func (f *Forgetter) bareConfig(original *facts.Config, keepsVoters bool) *facts.
 
 // forget makes a fact unknown if its kind is omitted. A fact that was never collected stays so.
 func forget[T any](o omission, kind facts.Kinds, fact *facts.Fact[T]) {
-	wasCollected := fact.Known() || fact.Reason.Cause != facts.NotCollected
+	wasCollected := fact.WasRequested()
 	if o.kinds.Has(kind) && wasCollected {
 		*fact = facts.NotKnown[T](o.reason)
 	}
