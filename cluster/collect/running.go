@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/online"
 )
 
-// examine collects the facts about a cluster that [online.Querier.contact] has not, and sets cluster.facts.
+// examine collects the facts about a cluster that findClusters has not, and sets cluster.Facts.
 func (c *collector) examine(cluster *online.Cluster) {
 	// The queries may wait for a silent server until the timeout expires, so the files are read
 	// without waiting for them.
@@ -74,10 +74,7 @@ func (c *collector) readReadyBrokers(cluster *online.Cluster, look *facts.Second
 			continue
 		}
 		for _, path := range node.Settings().LogDirs {
-			look.Directories = append(
-				look.Directories,
-				ondisk.ReadDirectory(node.Settings().Disk, path, ondisk.WithReplicas),
-			)
+			look.Directories = append(look.Directories, ondisk.ReadDirectory(node.Settings().Disk, path))
 		}
 		if node.Log != nil {
 			node.ServerLog.Errors = c.findErrors(node.Log)

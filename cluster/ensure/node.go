@@ -95,8 +95,7 @@ func inferFromDisk(settings *config.Node) []config.Property {
 
 	var inferred []config.Property
 	for _, path := range settings.Directories() {
-		const withReplicas = false
-		dir := ondisk.ReadDirectory(settings.Disk, path, withReplicas)
+		dir := ondisk.ReadDirectoryWithoutReplicas(settings.Disk, path)
 		if id := dir.Meta.Value.NodeID; lacksID && id != nil {
 			inferred = append(inferred, config.Property{Key: "node.id", Value: strconv.Itoa(int(*id))})
 			lacksID = false

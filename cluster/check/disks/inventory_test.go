@@ -32,8 +32,7 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	const withReplicas = true
-	dir := ondisk.ReadDirectory(fsx.OS{}, root, withReplicas)
+	dir := ondisk.ReadDirectory(fsx.OS{}, root)
 	inventory := disks.TakeInventories([]*facts.Directory{dir}, image.New())[0]
 	want := []disks.Orphan{
 		{Name: "orders-0.b60ebbf9-stray", Partition: "orders-0", Kind: "stray", Bytes: logBytes},

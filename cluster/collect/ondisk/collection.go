@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// The limits on the content of the facts. They are above what fits into maxFactsSize for a
+// The limits on the content of the facts. They are above what fits into an entry for a
 // real node, and keep a crafted file from using much more memory than a real one.
 var (
 	factsLimit = &encode.Limit{Items: 20_000, Bytes: facts.Mebibyte, Parts: map[string]*encode.Limit{

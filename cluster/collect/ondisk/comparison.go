@@ -23,9 +23,13 @@ func CompareMetadataLogs(c *facts.Cluster, logs map[*facts.Node]*metalog.Log) {
 		return
 	}
 
-	// Both steps read the logs, so both run inside gather, which recovers from a panic.
+	// Both steps read the logs, so both run inside Gather, which recovers from a panic.
 	c.LogComparison = facts.Gather(func() (*facts.LogComparison, error) {
-		setEarlierTopics(nodes, logs)
+		for _, node := range nodes {
+			if node.Settings().IsController() {
+				node.MetadataLog.Value.EarlierTopics = findEarlierTopics(node, logs[node], nodes)
+			}
+		}
 		return assessNodeLogs(nodes, logs)
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// forEachRead calls read with each index below count, in up to maxReaders goroutines.
+// forEachRead calls read with each index below count, in up to [MaxReaders] goroutines.
 func forEachRead(count int, read func(i int)) {
 	usefulReaders := max(1, count/partitionsPerReader)
 	ReadInPool(count, min(usefulReaders, MaxReaders), read)
@@ -18,8 +18,8 @@ func readTogether(reads ...func()) {
 	ReadInPool(len(reads), len(reads), func(i int) { reads[i]() })
 }
 
-// ReadInPool calls read with each index below count, in readerCount goroutines. If a call
-// panics, readInPool panics in the calling goroutine, so that [facts.Gather] can recover.
+// ReadInPool calls read with each index below count, in up to readerCount goroutines. If a call
+// panics, ReadInPool panics in the calling goroutine, so that [facts.Gather] can recover.
 func ReadInPool(count, readerCount int, read func(i int)) {
 	panics := make([]any, count)
 	readProtected := func(i int) {
@@ -30,7 +30,7 @@ func ReadInPool(count, readerCount int, read func(i int)) {
 	// Each reader claims the next unread index until none is left.
 	var claimed atomic.Int64
 	var readers sync.WaitGroup
-	for range readerCount {
+	for range min(count, readerCount) {
 		readers.Go(func() {
 			for {
 				i := int(claimed.Add(1)) - 1

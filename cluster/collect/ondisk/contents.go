@@ -124,10 +124,7 @@ func (r *contentsReader) addPartitions(partitions []facts.PartitionDirectory) er
 	results := r.readActiveReplicas(partitions)
 	for i, parsed := range partitions {
 		if !parsed.IsActive() {
-			if err := r.checkInactiveFileNames(parsed.Name, parsed.Topic); err != nil {
-				return err
-			}
-			r.contents.Inactive = append(r.contents.Inactive, r.readInactiveReplica(parsed))
+			r.addInactiveReplica(parsed)
 			continue
 		}
 
@@ -144,37 +141,28 @@ func (r *contentsReader) addPartitions(partitions []facts.PartitionDirectory) er
 	return nil
 }
 
-// readInactiveReplica measures a deleted, stray or future replica, and passes its files to the
-// ownership scan.
-func (r *contentsReader) readInactiveReplica(parsed facts.PartitionDirectory) facts.InactiveReplica {
-	replica := facts.InactiveReplica{Directory: parsed.Name, Partition: parsed.Partition, Suffix: parsed.Suffix}
-
-	// Errors are ignored, because a running broker may be deleting the directory.
-	entries, _ := fs.ReadDir(r.files, parsed.Name)
+// addInactiveReplica adds a deleted, stray or future replica, and passes its files to the ownership
+// scan. It checks the file names, because Kafka loads such a replica like any other.
+func (r *contentsReader) addInactiveReplica(parsed facts.PartitionDirectory) {
+	entries, err := fs.ReadDir(r.files, parsed.Name)
+	if err == nil {
+		r.reportInvalidNames(parsed.Name, parsed.Topic, listInvalidNames(entries))
+	} else {
+		// These records are not served, so they must not make the other replicas unknown.
+		_ = r.handleReadError(parsed.Name, err)
+	}
 	r.owners.examine(parsed.Name, entries)
-	replica.Bytes = sizeOfSegments(entries)
 
+	replica := facts.InactiveReplica{Directory: parsed.Name, Partition: parsed.Partition, Suffix: parsed.Suffix}
+	replica.Bytes = sizeOfSegments(entries)
 	if parsed.Suffix == "stray" {
-		data, _ := fs.ReadFile(r.files, filepath.ToSlash(filepath.Join(parsed.Name, facts.TopicIDFile)))
+		// A running broker may be deleting the directory.
+		data, _ := fs.ReadFile(r.files, parsed.Name+"/"+facts.TopicIDFile)
 		if id, err := metalog.ParsePartitionMetadata(data); err == nil {
 			replica.TopicID = id
 		}
 	}
-	return replica
-}
-
-// checkInactiveFileNames checks the file names of a deleted, stray or future replica, which Kafka
-// loads like any other replica.
-func (r *contentsReader) checkInactiveFileNames(directory, topic string) error {
-	entries, err := fs.ReadDir(r.files, directory)
-	if isOwnLimitation(err) {
-		return nil // these records are not served, so they must not make the other replicas unknown
-	}
-	if err != nil {
-		return r.handleReadError(directory, err)
-	}
-	r.reportInvalidNames(directory, topic, listInvalidNames(entries))
-	return nil
+	r.contents.Inactive = append(r.contents.Inactive, replica)
 }
 
 // listInvalidNames returns the files in a partition's directory whose names Kafka cannot parse.

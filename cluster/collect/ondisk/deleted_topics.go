@@ -10,12 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// addDeletedTopics sets DeletedTopics for the replicas in dirs.
-func addDeletedTopics(l *facts.MetadataLog, log *metalog.Log, dirs []*facts.Directory) (err error) {
-	l.DeletedTopics, err = FindDeletedTopics(log, unknownTopicIDs(dirs, l.State.Image))
-	return err
-}
-
 // unknownTopicIDs returns the IDs of the topics that have a replica in one of the
 // directories but do not exist in state.
 func unknownTopicIDs(dirs []*facts.Directory, state *image.Image) map[clusterid.ID]bool {

@@ -18,16 +18,14 @@ import (
 // (org.apache.kafka.storage.internals.checkpoint.CleanShutdownFileHandler).
 const cleanShutdownFile = ".kafka_cleanshutdown"
 
-// Values for the last argument of [ReadDirectory].
-const (
-	WithReplicas    = true
-	withoutReplicas = false
-)
+// ReadDirectory returns the facts about a log directory and its replicas.
+func ReadDirectory(disk fsx.FS, path string) *facts.Directory {
+	return readDirectory(disk, path, true, withoutSkipping)
+}
 
-// ReadDirectory returns the facts about a log directory. It sets [facts.Directory.Contents] only
-// if readReplicas is true.
-func ReadDirectory(disk fsx.FS, path string, readReplicas bool) *facts.Directory {
-	return readDirectory(disk, path, readReplicas, withoutSkipping)
+// ReadDirectoryWithoutReplicas is like [ReadDirectory], but leaves [facts.Directory.Contents] unknown.
+func ReadDirectoryWithoutReplicas(disk fsx.FS, path string) *facts.Directory {
+	return readDirectory(disk, path, false, withoutSkipping)
 }
 
 // readDirectory implements [ReadDirectory]. The replicas that have not changed since a clean
@@ -61,12 +59,10 @@ func readDirectory(disk fsx.FS, path string, readReplicas bool, loadMetadata met
 			reader := contentsReader{files: files, dir: dir, owners: owners}
 
 			// After a crash, every replica is read, so there is no need to wait for the metadata.
-			if !dir.CleanShutdown {
-				return reader.read(entries)
-			}
-			metadata := loadMetadata()
-			if metadata != nil && metadata.isUnchangedSinceShutdown(files, entries) {
-				reader.inferFrom = metadata
+			if dir.CleanShutdown {
+				if metadata := loadMetadata(); metadata != nil && metadata.isUnchangedSinceShutdown(files, entries) {
+					reader.inferFrom = metadata
+				}
 			}
 			return reader.read(entries)
 		})

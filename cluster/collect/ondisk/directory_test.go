@@ -114,12 +114,12 @@ func brokerFiles() map[string]string {
 
 func TestMountPointWithCheckpoints(t *testing.T) {
 	files := map[string]string{highWatermarkFile: "0\n1\norders 0 2\n"}
-	if ReadDirectory(newTestDisk(files), "/data", WithReplicas).UsedByBroker {
+	if ReadDirectory(newTestDisk(files), "/data").UsedByBroker {
 		t.Error("UsedByBroker = true without meta.properties, want false")
 	}
 
 	files["meta.properties"] = brokerFiles()["meta.properties"]
-	if !ReadDirectory(newTestDisk(files), "/data", WithReplicas).UsedByBroker {
+	if !ReadDirectory(newTestDisk(files), "/data").UsedByBroker {
 		t.Error("UsedByBroker = false with meta.properties, want true")
 	}
 }
@@ -130,7 +130,7 @@ func TestReadDirectory(t *testing.T) {
 	files["old-0.0123-delete/x"] = ""
 	disk := newTestDisk(files)
 
-	dir := ReadDirectory(disk, "/data", WithReplicas)
+	dir := ReadDirectory(disk, "/data")
 	if dir.NeedsFormatting() {
 		t.Error("NeedsFormatting() = true, want false")
 	}
@@ -175,7 +175,7 @@ func TestReadDirectory(t *testing.T) {
 }
 
 func TestReadAbsentDirectory(t *testing.T) {
-	dir := ReadDirectory(newTestDisk(nil), "/data", WithReplicas)
+	dir := ReadDirectory(newTestDisk(nil), "/data")
 	if !dir.Absent {
 		t.Error("Absent = false, want true")
 	}
@@ -228,7 +228,7 @@ func TestReadDirectoryReportsBadFiles(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			files := brokerFiles()
 			files[test.file] = test.content
-			got := ReadDirectory(newTestDisk(files), "/data", WithReplicas).Contents.Value.BadFiles
+			got := ReadDirectory(newTestDisk(files), "/data").Contents.Value.BadFiles
 			if len(got) != 1 {
 				t.Fatalf("BadFiles = %+v, want 1 file", got)
 			}
@@ -246,7 +246,7 @@ func TestReadDirectoryReportsBadFiles(t *testing.T) {
 func contentsWithFailure(err error) facts.Fact[*facts.Contents] {
 	disk := newTestDisk(brokerFiles())
 	disk.failures["/data/orders-0/"+facts.TopicIDFile] = err
-	return ReadDirectory(disk, "/data", WithReplicas).Contents
+	return ReadDirectory(disk, "/data").Contents
 }
 
 func TestIOErrorIsObservedDiskFailure(t *testing.T) {
@@ -320,7 +320,7 @@ func TestEndOfReplica(t *testing.T) {
 			files := brokerFiles()
 			files["orders-0/"+test.file] = test.content
 
-			got, _ := ReadDirectory(newTestDisk(files), "/data", WithReplicas).Contents.Value.Replicas.Find("orders-0")
+			got, _ := ReadDirectory(newTestDisk(files), "/data").Contents.Value.Replicas.Find("orders-0")
 			if got.EndOffset != test.wantEnd {
 				t.Errorf("EndOffset = %d, want %d", got.EndOffset, test.wantEnd)
 			}

@@ -25,13 +25,13 @@ type Disks struct {
 	// mergedNames are the arguments of the other collections that were merged into this one.
 	mergedNames []string
 
-	// Exactly one of dirs and collection is set.
+	// Exactly one of dirs and Collection is set.
 	dirs       []source.Dir // not read yet
 	Collection *Collection  // read on the node's own machine
 
 	copiedConfig *source.ConfigFile // see [source.Node.CopiedConfig]
 
-	// The node's identity. They are "" and unknownNodeID if no meta.properties has them.
+	// The node's identity. They are "" and [facts.UnknownNodeID] if no meta.properties has them.
 	ClusterID string
 	NodeID    int32
 
@@ -140,7 +140,6 @@ func (d *Disks) Read(version release.Release, opts Options) (*facts.Node, *metal
 	}
 
 	if d.copiedConfig != nil {
-		opts.copiedConfig = d.copiedConfig
 		settings := d.copiedConfig.Check(version, opts.Overrides...).Node
 		node.CopiedControllers = quorum.ControllerOptions(settings).Servers
 		node.CopiedVoters = settings.VoterIDs()
@@ -171,7 +170,7 @@ func (d *Disks) Read(version release.Release, opts Options) (*facts.Node, *metal
 		node.UnrecordedTopics = findUnrecordedTopics(log.Value, node.Directories)
 	}
 	node.MetadataLog = facts.Gather(func() (*facts.MetadataLog, error) {
-		return ReadMetadataLog(node, log.Value, &opts)
+		return readMetadataLog(node, log.Value, d.copiedConfig, opts)
 	})
 	return node, log.Value
 }
@@ -206,13 +205,11 @@ func (d *Disks) readDirectories(version release.Release, opts Options) *facts.No
 			dir.Meta = facts.NotKnown[facts.Meta](facts.FileErrorReason(d.identityErr))
 		}
 	}
-	node.Running = slices.ContainsFunc(d.dirs, func(dir source.Dir) bool {
-		if !dir.IsLocal {
-			return false
+	for _, dir := range d.dirs {
+		if dir.IsLocal && !node.Running {
+			node.Running, _ = source.IsInUse(fsx.OS{}, dir.Path) // a node counts as running only with evidence
 		}
-		isInUse, _ := source.IsInUse(fsx.OS{}, dir.Path) // a node counts as running only with evidence
-		return isInUse
-	})
+	}
 	return node
 }
 
@@ -222,7 +219,7 @@ func readBareDirectory(from source.Dir, readReplicas bool) *facts.Directory {
 	if !from.IsLocal {
 		disk = unpackedDisk{root: from.Path, files: from.Files}
 	}
-	dir := ReadDirectory(disk, from.Path, readReplicas)
+	dir := readDirectory(disk, from.Path, readReplicas, withoutSkipping)
 	dir.IsInArchive = !from.IsLocal
 	if !isFlatCopy(from) {
 		return dir
@@ -240,7 +237,7 @@ func readBareDirectory(from source.Dir, readReplicas bool) *facts.Directory {
 	return dir
 }
 
-// collectedNode returns the node in d.collection, with its settings as version interprets them.
+// collectedNode returns the node in d.Collection, with its settings as version interprets them.
 func (d *Disks) collectedNode(version release.Release, overrides []config.Property) *facts.Node {
 	stored := d.Collection.Node
 

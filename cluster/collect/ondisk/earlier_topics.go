@@ -9,20 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// setEarlierTopics sets [facts.MetadataLog.EarlierTopics] for the controllers among nodes.
-// Every node must have a known MetadataLog and an entry in logs.
-func setEarlierTopics(nodes []*facts.Node, logs map[*facts.Node]*metalog.Log) {
-	for _, node := range nodes {
-		var earlier map[int64][]clusterid.ID
-		if node.Settings().IsController() {
-			earlier = findEarlierTopics(node, logs[node], nodes)
-		}
-		node.MetadataLog.Value.EarlierTopics = earlier
-	}
-}
-
 // findEarlierTopics returns the topics that existed in a controller's log at the offsets
-// where the shorter logs of its peers end, keyed by offset.
+// where the shorter logs of its peers end, keyed by offset. Every node must have a
+// known MetadataLog.
 //
 // If a shorter log has a topic that the controller lacks, the controller has either
 // deleted the topic since, or never had it. The earlier state tells the two apart.
@@ -32,10 +21,7 @@ func findEarlierTopics(controller *facts.Node, log *metalog.Log, peers []*facts.
 	for _, peer := range peers {
 		peerLog := peer.MetadataLog.Value
 		offset := peerLog.EndOffset
-		if _, isLoaded := topicsByOffset[offset]; isLoaded {
-			continue
-		}
-		if offset >= controllerLog.EndOffset {
+		if _, isLoaded := topicsByOffset[offset]; isLoaded || offset >= controllerLog.EndOffset {
 			continue
 		}
 		hasExtraTopics := len(peerLog.State.TopicsMissingFrom(controllerLog.State)) > 0
@@ -43,6 +29,8 @@ func findEarlierTopics(controller *facts.Node, log *metalog.Log, peers []*facts.
 			continue
 		}
 
+		// Damage can hide a topic, which then counts as one that the controller never had. That is
+		// the safe mistake: without an entry, every missing topic would count as deleted.
 		state, _, err := image.LoadSkippingDamage(log, offset)
 		if err != nil {
 			continue // the log no longer reaches back to the offset

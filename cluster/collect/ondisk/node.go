@@ -29,8 +29,6 @@ type Options struct {
 	VerifyAllSegments     bool
 	KeepRunningReplicas   bool
 	SkipUnchangedReplicas bool
-
-	copiedConfig *source.ConfigFile // set by [Disks.Read]; see [source.Node.CopiedConfig]
 }
 
 // ReadConfigured adds the facts from the files that a node's configuration names, which are read with the
@@ -93,8 +91,7 @@ func collectSkippingUnchanged(node *facts.Node, opts Options) *metalog.Log {
 	// Some facts depend on the directories, which are known only now.
 	loaded := node.MetadataLog.Value
 	node.MetadataLog = facts.Gather(func() (*facts.MetadataLog, error) {
-		err := addHistoryOfDirectories(loaded, log, node)
-		return loaded, err
+		return loaded, addHistoryOfDirectories(loaded, log, node)
 	})
 	return log
 }
@@ -130,7 +127,7 @@ func collectMetadataLog(node *facts.Node, opts Options) *metalog.Log {
 			return nil, err
 		}
 		log = opened
-		return ReadMetadataLog(node, log, &opts)
+		return readMetadataLog(node, log, nil, opts)
 	})
 	return log
 }

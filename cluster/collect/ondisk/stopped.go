@@ -51,7 +51,6 @@ func ExamineStopped(d *facts.Directory, disk fsx.FS) {
 			contents.OpenTransactions = append(contents.OpenTransactions, strings.Clone(replicas[i].Name))
 		}
 	}
-	slices.Sort(contents.OpenTransactions)
 	contents.CoordinatorLogs = readCoordinatorLogs(files, replicas)
 	contents.Replicas = facts.NewReplicaList(replicas...)
 	contents.HighestProducerID = slices.Max(append(producerIDs, contents.HighestProducerID))

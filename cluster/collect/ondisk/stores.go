@@ -72,20 +72,21 @@ func openStores(configuration facts.Fact[*facts.Config]) map[string]facts.Fact[f
 // able to open stores that kraftctl cannot.
 func openListenerStores(configuration facts.Fact[*facts.Config], listener string) facts.Fact[facts.Stores] {
 	settings := configuration.Value.Node
+	unavailable := func(message string) facts.Fact[facts.Stores] {
+		return facts.NotKnown[facts.Stores](facts.Reason{Cause: facts.NotAvailable, Message: message})
+	}
 
 	// These settings name Java classes that can change how the stores are loaded.
 	tlsPluginKeys := []string{"ssl.engine.factory.class", "security.providers"}
 	for _, key := range tlsPluginKeys {
 		if settings.IsSet(key) {
-			return facts.NotKnown[facts.Stores](
-				facts.Reason{Cause: facts.NotAvailable, Message: "kraftctl cannot run the plugin in " + key},
-			)
+			return unavailable("kraftctl cannot run the plugin in " + key)
 		}
 	}
 
 	properties, _, err := settings.ClientProperties(listener)
 	if err != nil {
-		return facts.NotKnown[facts.Stores](facts.Reason{Cause: facts.NotAvailable, Message: err.Error()})
+		return unavailable(err.Error())
 	}
 
 	opened, err := remote.OpenStores(properties, settings.ReadFile)
@@ -98,7 +99,7 @@ func openListenerStores(configuration facts.Fact[*facts.Config], listener string
 	isForbidden := errors.Is(err, fsx.ErrSharedConfig) || isOwnLimitation(err)
 	mayBeMountedElsewhere := errors.Is(err, fs.ErrNotExist) && configuration.Certainty == facts.Assumed
 	if isUnsupported || isForbidden || mayBeMountedElsewhere {
-		return facts.NotKnown[facts.Stores](facts.Reason{Cause: facts.NotAvailable, Message: err.Error()})
+		return unavailable(err.Error())
 	}
 	return facts.Observe(facts.Stores{Failure: new(facts.ReasonOf(facts.LocalError, err))})
 }

@@ -49,7 +49,7 @@ func (r *contentsReader) noteTiering(replica *facts.Replica) {
 
 // ReadSegmentCatalogs reads the directory's replicas of __remote_log_metadata, if it has any.
 // [ReadDirectory] only lists them, because that topic is never truncated and can be large.
-// Call this method if the cluster metadata may be missing or outdated.
+// Call it if the cluster metadata may be missing or outdated.
 func ReadSegmentCatalogs(d *facts.Directory, disk fsx.FS) {
 	if !d.Contents.Known() {
 		return

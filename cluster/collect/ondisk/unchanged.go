@@ -227,7 +227,7 @@ func (m *brokerMetadata) inferReplica(
 func ReadSkippedReplicas(n *facts.Node) {
 	for i, dir := range n.Directories {
 		if dir.Contents.Known() && dir.Contents.Value.HasInferredReplicas {
-			n.Directories[i] = ReadDirectory(n.Settings().Disk, dir.Path, WithReplicas)
+			n.Directories[i] = ReadDirectory(n.Settings().Disk, dir.Path)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 //
 // [ReadDirectory] reads only the end of each log. After an unclean shutdown, however, Kafka
 // validates the segment that contains the recovery point and all later segments, and truncates
-// the log at the first invalid batch (LogLoader.recoverLog). This method reads the same
+// the log at the first invalid batch (LogLoader.recoverLog). This function reads the same
 // segments, one batch at a time, so it can take as long as the broker's own log recovery.
 func ValidateUnflushed(d *facts.Directory, disk fsx.FS, isSelected func(*facts.Replica) bool) {
 	validateUnflushed(d, disk, isSelected)

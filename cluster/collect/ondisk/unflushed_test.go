@@ -112,7 +112,7 @@ func TestValidateUnflushed(t *testing.T) {
 			}
 
 			disk := newTestDisk(files)
-			dir := ReadDirectory(disk, "/data", WithReplicas)
+			dir := ReadDirectory(disk, "/data")
 			ExamineStopped(dir, disk)
 
 			got, _ := dir.Contents.Value.Replicas.Find("orders-0")

@@ -137,8 +137,7 @@ func readUnconfiguredNode(request Request) (*facts.Node, error) {
 // readFormattedDirectory reads a log directory and its replicas. It returns a usage error
 // unless the directory is readable and formatted for a node.
 func readFormattedDirectory(disk fsx.FS, name string) (*facts.Directory, error) {
-	const withReplicas = true
-	dir := ondisk.ReadDirectory(disk, name, withReplicas)
+	dir := ondisk.ReadDirectory(disk, name)
 	if err := checkReadable(dir); err != nil {
 		return nil, err
 	}

@@ -117,8 +117,7 @@ func compareBrokerIDs(a, b reconcile.Inventory) int {
 func (c configuredDirs) readBrokerDirectory(path string, isRunning bool) *facts.Directory {
 	dir, isCollected := c[filepath.ToSlash(path)]
 	if !isCollected {
-		const withReplicas = true
-		dir = ondisk.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), withReplicas)
+		dir = ondisk.ReadDirectory(fsx.OS{}, filepath.ToSlash(path))
 	}
 	if !isRunning {
 		ondisk.ExamineStopped(dir, fsx.OS{})

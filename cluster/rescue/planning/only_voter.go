@@ -26,8 +26,7 @@ func hasLostIdentity(dir *facts.Directory) bool {
 // hasUnidentifiedReplicas reports whether a log directory of node on this machine has lost its identity.
 func hasUnidentifiedReplicas(node *config.Node) bool {
 	return slices.ContainsFunc(node.LogDirs, func(dir string) bool {
-		const withReplicas = false
-		return hasLostIdentity(ondisk.ReadDirectory(node.Disk, dir, withReplicas))
+		return hasLostIdentity(ondisk.ReadDirectoryWithoutReplicas(node.Disk, dir))
 	})
 }
 

@@ -144,8 +144,11 @@ func (r *Request) isEmptyReplacement(node *facts.Node) bool {
 func (r *Request) isBrokerDirectory(path string) bool {
 	// A directory that cannot be listed is reported when it is opened as a metadata log.
 	partitions, _ := datadir.Partitions(fsx.Dir(fsx.OS{}, path))
-	needsCheckpoints := len(partitions) == 0
-	dir := ondisk.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), needsCheckpoints)
+	read := ondisk.ReadDirectoryWithoutReplicas
+	if len(partitions) == 0 {
+		read = ondisk.ReadDirectory // for the checkpoints
+	}
+	dir := read(fsx.OS{}, filepath.ToSlash(path))
 	id := dir.Meta.Value.NodeID
 
 	switch {
@@ -232,7 +235,7 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 		// its predecessor is in --dead, the plan asks for the missing directory.
 		meta := ondisk.ReadMeta(node.Disk, dir)
 		isUnformatted := meta.Known() && meta.Value.State == facts.Unformatted
-		if isUnformatted && !ondisk.ReadDirectory(node.Disk, dir, false).UsedByBroker {
+		if isUnformatted && !ondisk.ReadDirectoryWithoutReplicas(node.Disk, dir).UsedByBroker {
 			sources.emptyDirs = append(sources.emptyDirs, dir)
 			continue
 		}

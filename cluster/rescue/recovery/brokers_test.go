@@ -26,8 +26,7 @@ func collectDirectory(t *testing.T, path string, files fstest.MapFS) *facts.Dire
 		t.Fatal(err)
 	}
 
-	const withReplicas = true
-	dir := ondisk.ReadDirectory(fsx.OS{}, root, withReplicas)
+	dir := ondisk.ReadDirectory(fsx.OS{}, root)
 	ondisk.ExamineStopped(dir, fsx.OS{})
 	dir.Path = path
 	return dir

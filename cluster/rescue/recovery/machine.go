@@ -264,8 +264,7 @@ func (p Rollout) readLogDirs(machine *Machine) ([]*facts.Directory, error) {
 			}
 		}
 
-		const withReplicas = true
-		dir := ondisk.ReadDirectory(view, name, withReplicas)
+		dir := ondisk.ReadDirectory(view, name)
 		ondisk.ValidateUnflushed(dir, view, seemsLonger)
 		if !dir.Contents.Known() {
 			return nil, fault.New(fault.Failure, "run this command as the user that runs Kafka, or as root",

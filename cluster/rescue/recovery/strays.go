@@ -202,8 +202,7 @@ func readAsRestored(dirs []*facts.Directory, strays []string) ([]*facts.Director
 			return nil, err
 		}
 
-		const withReplicas = true
-		read := ondisk.ReadDirectory(disk, dir.Path, withReplicas)
+		read := ondisk.ReadDirectory(disk, dir.Path)
 		ondisk.ExamineStopped(read, disk)
 		ondisk.ReadSegmentCatalogs(read, disk)
 		read.Meta = dir.Meta // the plan may have assumed it
