@@ -234,7 +234,7 @@ func newCollector(set *source.Set, needs Needs) *collector {
 	return c
 }
 
-// hosts returns the resolver for host names.
+// hosts returns the resolver for host names. The nil resolver is that of this machine.
 func (c *collector) hosts() remote.HostResolver {
 	if c.Connector == nil {
 		return nil
@@ -336,8 +336,8 @@ func (c *collector) examineClusters() {
 	}
 }
 
-// readFiles sets cluster.facts to the facts from the files of its nodes, together with the
-// results of [online.Querier.contact]. The configured nodes come first, in the order of cluster.nodes.
+// readFiles sets cluster.Facts to the facts from the files of its nodes, together with the
+// results of findClusters. The configured nodes come first, in the order of cluster.Nodes.
 func (c *collector) readFiles(cluster *online.Cluster) {
 	collected := &facts.Cluster{Time: c.needs.now(), Version: c.versionOf(cluster), LiveMetadata: c.needs.LiveMetadata}
 	collected.Name = cluster.Name
@@ -348,8 +348,7 @@ func (c *collector) readFiles(cluster *online.Cluster) {
 	}
 	cluster.Facts = collected
 
-	needs := c.needs.readOptions()
-
+	options := c.needs.readOptions()
 	cluster.Logs = map[*facts.Node]*metalog.Log{}
 	add := func(node *facts.Node, log *metalog.Log) {
 		node.ForgetReplicasOfOtherDistribution()
@@ -359,14 +358,14 @@ func (c *collector) readFiles(cluster *online.Cluster) {
 		}
 	}
 	for _, node := range cluster.Nodes {
-		nodeNeeds := needs
+		nodeOptions := options
 		if !cluster.NeedsLogOf(node) {
-			nodeNeeds.Kinds &^= facts.KindMetadataLog
+			nodeOptions.Kinds &^= facts.KindMetadataLog
 		}
-		add(c.readNode(node, nodeNeeds))
+		add(c.readNode(node, nodeOptions))
 	}
 	for _, disks := range cluster.Disks {
-		add(disks.Read(collected.Version.Value, needs))
+		add(disks.Read(collected.Version.Value, options))
 	}
 	collected.InferRoles(c.needs.Overrides)
 

@@ -3,7 +3,6 @@ package collect
 import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/collect/online"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -38,11 +37,14 @@ func (c *collector) findDisks() []*ondisk.Disks {
 // the others.
 func (c *collector) claimDirectories(dirs []source.Dir) (unclaimed []source.Dir) {
 	for _, dir := range dirs {
-		owners := sliceutil.Filter(c.nodes, func(n *online.Node) bool { return dir.IsOneOf(n.Settings()) })
-		for _, owner := range owners {
-			owner.IsPassedAsDirectory = true
+		isClaimed := false
+		for _, node := range c.nodes {
+			if dir.IsOneOf(node.Settings()) {
+				node.IsPassedAsDirectory = true
+				isClaimed = true
+			}
 		}
-		if len(owners) == 0 {
+		if !isClaimed {
 			unclaimed = append(unclaimed, dir)
 		}
 	}

@@ -1,6 +1,7 @@
 package collect
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -8,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
@@ -27,10 +27,9 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.
 
 	optionsByPath := map[string]config.Options{}
 	for _, file := range c.set.Configs() {
-		path := file.Name
 		options := c.optionsOf(file)
-		options.Overrides = slices.Concat(options.Overrides, dynamicByFile[path])
-		optionsByPath[path] = options
+		options.Overrides = slices.Concat(options.Overrides, dynamicByFile[file.Name])
+		optionsByPath[file.Name] = options
 	}
 	optionsFor := func(path string) config.Options {
 		if options, isLocalNode := optionsByPath[path]; isLocalNode {
@@ -107,6 +106,18 @@ func (d linterDisk) ReadConfig(name string) ([]byte, fsx.Authority, error) {
 	return d.OS.ReadConfig(name)
 }
 
+// clusterOwning returns the first cluster with a node to which path belongs, or nil.
+func clusterOwning(path string, clusters []*facts.Cluster) *facts.Cluster {
+	for _, cluster := range clusters {
+		for _, node := range cluster.Nodes {
+			if node.Owns(path) {
+				return cluster
+			}
+		}
+	}
+	return nil
+}
+
 // distributeLint gives each finding to the cluster of the node that it concerns, and
 // everything else to unattributed.
 func distributeLint(lint facts.Fact[*validate.Report], clusters []*facts.Cluster, unattributed *facts.Cluster) {
@@ -117,12 +128,7 @@ func distributeLint(lint facts.Fact[*validate.Report], clusters []*facts.Cluster
 
 	// lintOf returns the result to which a path belongs, and marks that result as observed.
 	lintOf := func(path string) *facts.Lint {
-		owner, found := sliceutil.Find(clusters, func(cluster *facts.Cluster) bool {
-			return slices.ContainsFunc(cluster.Nodes, func(node *facts.Node) bool { return node.Owns(path) })
-		})
-		if !found {
-			owner = unattributed
-		}
+		owner := cmp.Or(clusterOwning(path, clusters), unattributed)
 		owner.Lint.Certainty = facts.Observed
 		return &owner.Lint.Value
 	}

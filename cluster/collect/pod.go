@@ -46,14 +46,10 @@ func (c *collector) addPods(disks []*ondisk.Disks) {
 	}
 
 	pods := make([]*facts.Pod, len(c.set.Pods))
-	ondisk.ReadInPool(len(pods), min(len(pods), ondisk.MaxReaders), func(i int) { pods[i] = c.newPod(c.set.Pods[i]) })
+	ondisk.ReadInPool(len(pods), ondisk.MaxReaders, func(i int) { pods[i] = c.newPod(c.set.Pods[i]) })
 	for _, pod := range pods {
-		if slices.ContainsFunc(
-			disks,
-			func(d *ondisk.Disks) bool { return d.Name == pod.Address && d.IsEmptyVolume() },
-		) {
-			pod.HasEmptyVolume = true
-		}
+		isEmptyVolume := func(d *ondisk.Disks) bool { return d.Name == pod.Address && d.IsEmptyVolume() }
+		pod.HasEmptyVolume = pod.HasEmptyVolume || slices.ContainsFunc(disks, isEmptyVolume)
 
 		// In a pod, the image or an init container formats an empty volume. The node is not
 		// among the cluster's nodes, but may start with them.

@@ -27,15 +27,13 @@ const nodeIDGroup = 1
 // authorOf returns the ID of the node that wrote a log. It returns false if the log has no
 // node ID, or combines the output of several nodes.
 func authorOf(log *source.ServerLog) (string, bool) {
-	const allMatches = -1
-
 	tail, _ := log.Tail() // a read error is reported with the errors of the log
-	matches := loggedNodeID().FindAllStringSubmatch(tail, allMatches)
+	matches := loggedNodeID().FindAllStringSubmatch(tail, -1)
 
 	// A node that repeats an error in a loop can fill the tail with lines that have no ID.
 	if len(matches) == 0 {
 		head, _ := log.Head() // without it, the log merely stays unattributed
-		matches = loggedNodeID().FindAllStringSubmatch(head, allMatches)
+		matches = loggedNodeID().FindAllStringSubmatch(head, -1)
 	}
 
 	id := ""
@@ -137,7 +135,10 @@ func (c *collector) findRecurring(log *source.ServerLog, idle time.Duration) fac
 
 		var recurring []facts.LogError
 		for _, recurrence := range explain.ReadRecurrences(tail, idle, remote.ClientID) {
-			recurring = append(recurring, newRecurringError(recurrence, c.allSettings()))
+			entry := newLogError(recurrence.Blame, c.allSettings())
+			entry.Count = recurrence.Count
+			entry.Seconds = int(recurrence.Period.Seconds())
+			recurring = append(recurring, entry)
 		}
 		for _, fault := range explain.ReadLastingFaults(tail, idle, remote.ClientID) {
 			entry := newLogError(fault, c.allSettings())
@@ -185,13 +186,6 @@ func findNeighborErrors(log *source.ServerLog, nodes []*config.Node) map[string]
 		}
 	}
 	return lastErrors
-}
-
-func newRecurringError(recurrence explain.Recurrence, nodes []*config.Node) facts.LogError {
-	entry := newLogError(recurrence.Blame, nodes)
-	entry.Count = recurrence.Count
-	entry.Seconds = int(recurrence.Period.Seconds())
-	return entry
 }
 
 // allSettings returns the configurations of all configured nodes and pods.

@@ -1,11 +1,12 @@
 package collect
 
 import (
-	"io"
+	"context"
 	"net"
+	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,64 +17,37 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
-// countingListener counts the connections on which a client has sent data.
-type countingListener struct {
-	net.Listener
-	used atomic.Int32
-}
-
-func (l *countingListener) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	return &countedConn{Conn: conn, count: sync.OnceFunc(func() { l.used.Add(1) })}, err
-}
-
+// countedConn calls count when the client sends data.
 type countedConn struct {
 	net.Conn
 	count func()
 }
 
-func (c *countedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if n > 0 {
-		c.count()
-	}
-	return n, err
-}
-
-// ignoreRequests reads from each connection, and never answers.
-func (l *countingListener) ignoreRequests() {
-	for {
-		conn, err := l.Accept()
-		if err != nil {
-			return
-		}
-		go func() {
-			_, _ = io.Copy(io.Discard, conn)
-			_ = conn.Close()
-		}()
-	}
+func (c countedConn) Write(p []byte) (int, error) {
+	c.count()
+	return c.Conn.Write(p)
 }
 
 // fakeCluster has brokers without topics, whose controllers have no known address.
 type fakeCluster struct {
-	listeners []*countingListener // by broker ID
+	addresses []string // by broker ID
 	server    simulate.Server
+	network   simulate.Network
 
 	// These fields are guarded by [simulate.Do].
 	offset       int64
-	descriptions int // the number of DescribeCluster requests
+	descriptions int            // the number of DescribeCluster requests
+	connections  map[string]int // by address; only those on which the client has sent data
 }
 
-// newFakeCluster starts brokers, of which only the first few answer.
-func newFakeCluster(t *testing.T, brokers, answering int) *fakeCluster {
-	t.Helper()
-	c := &fakeCluster{}
+// newFakeCluster returns brokers, of which only the first few answer.
+func newFakeCluster(brokers, answering int) *fakeCluster {
+	c := &fakeCluster{connections: map[string]int{}}
 	var described []kmsg.DescribeClusterResponseBroker
 	var listed []kmsg.MetadataResponseBroker
 	for id := range int32(brokers) {
-		listener := &countingListener{Listener: simulate.ListenSilently(t)}
-		port := int32(listener.Addr().(*net.TCPAddr).Port)
-		c.listeners = append(c.listeners, listener)
+		port := 19092 + id
+		c.addresses = append(c.addresses, remote.Server("127.0.0.1", port))
 		described = append(described, kmsg.DescribeClusterResponseBroker{NodeID: id, Host: "127.0.0.1", Port: port})
 		listed = append(listed, kmsg.MetadataResponseBroker{NodeID: id, Host: "127.0.0.1", Port: port})
 	}
@@ -102,33 +76,51 @@ func newFakeCluster(t *testing.T, brokers, answering int) *fakeCluster {
 			return resp
 		},
 	}
-	for id, listener := range c.listeners {
-		if id < answering {
-			go c.server.Serve(listener)
-		} else {
-			go listener.ignoreRequests()
+	c.network.Servers = map[string]simulate.Server{}
+	for _, address := range c.addresses {
+		c.network.Servers[address] = c.server
+	}
+	c.network.FateOf = func(address string, key kmsg.Key) simulate.Fate {
+		if key == simulate.Connect || slices.Contains(c.addresses[:answering], address) {
+			return simulate.Answered
 		}
+		return simulate.TimesOut
 	}
 	return c
 }
 
-// collect returns the facts that are found through broker 0. Without kinds, it gathers only the state.
-func (c *fakeCluster) collect(t *testing.T, needs Needs) *facts.Cluster {
-	t.Helper()
-	noVariables := func(string) (string, bool) { return "", false }
-	opener, end := source.NewOpener(source.Env{Now: time.Now, LookupEnv: noVariables})
-	defer end()
-	opener.Timeouts.Connect = 2 * time.Second
-	needs.Opener = opener
-	needs.Now = time.Now
-
-	server := c.listeners[0].Addr().String()
-	cluster := &source.Cluster{Address: remote.Scheme + server, Options: remote.Options{Servers: []string{server}}}
-	set := &source.Set{Clusters: []*source.Cluster{cluster}}
-	if needs.Kinds == 0 {
-		return State(t.Context(), set, needs).Clusters[0]
+func (c *fakeCluster) dial(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := c.network.Dial(ctx, address)
+	if err != nil {
+		return nil, err
 	}
-	return Collect(t.Context(), set, needs).Clusters[0]
+	count := func() { simulate.Do(func() { c.connections[address]++ }) }
+	return countedConn{Conn: conn, count: sync.OnceFunc(count)}, nil
+}
+
+// collect returns the facts that are found through broker 0, on a fake clock. Without kinds, it gathers
+// only the state.
+func (c *fakeCluster) collect(t *testing.T, needs Needs) (collected *facts.Cluster) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Hour) // the abandoned requests end
+		defer c.network.Close()
+
+		noVariables := func(string) (string, bool) { return "", false }
+		opener, end := source.NewOpener(source.Env{Now: time.Now, LookupEnv: noVariables, Network: c.dial})
+		defer end()
+		needs.Opener = opener
+		needs.Now = time.Now
+
+		options := remote.Options{Servers: []string{c.addresses[0]}}
+		set := &source.Set{Clusters: []*source.Cluster{{Address: remote.Scheme + c.addresses[0], Options: options}}}
+		if needs.Kinds == 0 {
+			collected = State(t.Context(), set, needs).Clusters[0]
+		} else {
+			collected = Collect(t.Context(), set, needs).Clusters[0]
+		}
+	})
+	return collected
 }
 
 // A silent broker with only one connection has cost only one timeout.
@@ -140,23 +132,21 @@ func TestCollectConnectsOnceToEachBroker(t *testing.T) {
 	for name, needs := range map[string]Needs{"status": {}, "doctor": {Kinds: facts.RunningKinds}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster := newFakeCluster(t, brokers, answering)
+			cluster := newFakeCluster(brokers, answering)
 			collected := cluster.collect(t, needs)
 
-			for id, listener := range cluster.listeners {
-				limit := int32(1)
+			for id, address := range cluster.addresses {
+				limit := 1
 				if id == 0 {
 					limit = 2 // for the requests that it forwards
 				}
-				if used := listener.used.Load(); used > limit {
+				if used := cluster.connections[address]; used > limit {
 					t.Errorf("broker %d got %d connections, want at most %d", id, used, limit)
 				}
 			}
-			simulate.Do(func() {
-				if cluster.descriptions != answering {
-					t.Errorf("got %d DescribeCluster requests, want %d", cluster.descriptions, answering)
-				}
-			})
+			if cluster.descriptions != answering {
+				t.Errorf("got %d DescribeCluster requests, want %d", cluster.descriptions, answering)
+			}
 
 			if len(collected.Contacts) != brokers {
 				t.Fatalf("got %d contacts, want %d", len(collected.Contacts), brokers)
@@ -172,7 +162,7 @@ func TestCollectConnectsOnceToEachBroker(t *testing.T) {
 }
 
 func TestBrokenTestForHiddenTopicsIsReported(t *testing.T) {
-	cluster := newFakeCluster(t, 1, 1)
+	cluster := newFakeCluster(1, 1)
 	simulate.Do(func() {
 		cluster.server[int16(kmsg.DescribeACLs)] = func(kmsg.Request) kmsg.Response { return nil }
 		cluster.server[int16(kmsg.DescribeLogDirs)] = func(kmsg.Request) kmsg.Response {
