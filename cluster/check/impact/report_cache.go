@@ -1,8 +1,6 @@
 package impact
 
-import (
-	"slices"
-)
+import "slices"
 
 // A reportCache holds the reports for the candidate steps of a rolling restart. It requires a cluster in
 // which no replica is missing, so that every step begins with the same state and a report stays valid.

@@ -2,7 +2,6 @@ package impact
 
 import (
 	"slices"
-	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -136,17 +135,6 @@ func (c *Cluster) Nodes() []Step {
 // registered: fenced brokers without replicas, and controllers that are neither voters
 // nor fetching from the active controller.
 func (c *Cluster) nodesInService() []Step {
-	// This visits all partitions, which most clusters do not need.
-	nodesWithReplicas := sync.OnceValue(func() map[int32]bool {
-		nodes := map[int32]bool{}
-		for _, p := range c.State.Topics.All() {
-			for _, id := range p.Replicas {
-				nodes[id] = true
-			}
-		}
-		return nodes
-	})
-
 	voters := c.voters()
 	isDecommissioned := func(s Step) bool {
 		broker := c.State.Brokers[s.Node]
@@ -156,7 +144,7 @@ func (c *Cluster) nodesInService() []Step {
 		isNonVoter := len(voters) > 0 && !slices.Contains(voters, s.Node)
 		leftQuorum := isNonVoter && slices.Contains(c.Silent, s.Node)
 		servesAsController := slices.Contains(s.Roles, "controller") && !leftQuorum
-		return !isUnfenced && !servesAsController && !nodesWithReplicas()[s.Node]
+		return !isUnfenced && !servesAsController && !c.State.Topics.HasReplicaOn(s.Node)
 	}
 	return slices.DeleteFunc(c.Nodes(), isDecommissioned)
 }
