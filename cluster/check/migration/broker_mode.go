@@ -79,7 +79,7 @@ func checkUnconvertedConfigs(p *check.Pass, s *zkmigration.State) {
 		case s.IsRegistered(c.ID):
 			message = "the broker is running in KRaft mode, but this file will return it to ZooKeeper mode on restart"
 		default:
-			continue // reported by one of brokerPreparationRules
+			continue // reported by one of brokerChecks
 		}
 
 		f := ConfigOnZooKeeper.At(c.PlaceOf(zkmigration.RolesKey), "%s", message)

@@ -80,9 +80,7 @@ func checkProtocolMatches(p *check.Pass, s *zkmigration.State) {
 // mismatchedProtocol returns the inter.broker.protocol.version of a ZooKeeper broker, and
 // whether the controllers reject the broker because of it. Such a broker announces that
 // version as the only metadata.version that it supports (kafka.server.KafkaServer).
-func mismatchedProtocol(s *zkmigration.State, c *zkmigration.Config) (protocol release.MetadataVersion,
-	isMismatched bool,
-) {
+func mismatchedProtocol(s *zkmigration.State, c *zkmigration.Config) (release.MetadataVersion, bool) {
 	runsInKRaft := s.IsRegistered(c.ID) && !s.RunsOnZooKeeper(c.ID)
 	usesProtocol := c.IsZooKeeperBroker() && !runsInKRaft
 	if !usesProtocol || !s.HasMetadataVersion() {
@@ -126,7 +124,7 @@ func checkJBOD(p *check.Pass, s *zkmigration.State) {
 // checkBrokersPrepared reports ZooKeeper brokers that do not have the migration enabled.
 func checkBrokersPrepared(p *check.Pass, s *zkmigration.State) {
 	for _, c := range s.ConfigsInMode(zkmigration.ZooKeeper) {
-		// A registered broker is reported by one of brokerModeRules instead.
+		// A registered broker is reported by one of brokerModeChecks instead.
 		isKnownUnregistered := !s.IsRegistered(c.ID) && !c.IsUnresolved(zkmigration.BrokerIDKey)
 
 		switch {
@@ -179,7 +177,7 @@ func checkListenerMap(p *check.Pass, s *zkmigration.State) {
 	for _, c := range s.ConfigsInMode(zkmigration.ZooKeeperMigrating) {
 		for _, name := range sliceutil.Reject(c.Settings().List(zkmigration.ListenerNamesKey), c.HasProtocolFor) {
 			f := validate.ListenerUnmapped.Finding(c.PlaceOf(zkmigration.ProtocolMapKey),
-				"%s", "listener.security.protocol.map has no entry for controller listener "+name)
+				"listener.security.protocol.map has no entry for controller listener %s", name)
 			f = f.WithEvidence(`the broker will fail with "No enum constant ` +
 				`org.apache.kafka.common.security.auth.SecurityProtocol.` + strings.ToUpper(name) + `"`)
 			f.Fix = finding.Advice("Add " + name + ":PLAINTEXT (or the protocol that the controllers use) " +
@@ -197,8 +195,7 @@ func checkBrokersRegistered(p *check.Pass, s *zkmigration.State) {
 
 	for _, broker := range firstOfEachNode(expectedBrokers(s), func(b expectedBroker) int32 { return b.id }) {
 		if !s.IsRegistered(broker.id) {
-			f := brokerNotRegisteredRule.At(broker.place,
-				"the broker has not registered with the controllers")
+			f := brokerNotRegisteredRule.At(broker.place, "the broker has not registered with the controllers")
 			f.Fix = broker.fix.Does(finding.Restart(broker.id))
 			reportForNode(p, broker.id, f)
 		}

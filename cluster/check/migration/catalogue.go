@@ -6,8 +6,8 @@ import (
 )
 
 // This file registers the descriptions of the rules that apply only to a migration. The
-// checks are in the other files, which also report some rules of packages validate
-// and preflight.
+// checks are in the other files, which also report some rules of packages validate,
+// start and loading.
 
 // Rules about the logs and configuration files in the input (input.go).
 
@@ -295,7 +295,7 @@ var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
 		"super.users to the same value as on the brokers.",
 })
 
-// Rules about the upgrade to Kafka 4 (readiness.go).
+// Rules about the upgrade to Kafka 4 (progress/readiness.go).
 
 // NotMigrated is the rule for a cluster that has not begun to migrate.
 var NotMigrated = finding.Register(finding.Rule{

@@ -7,12 +7,9 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
-
-// levelControllerRegistration is metadata.version 3.7-IV0, the first that has
-// RegisterControllerRecord (MetadataVersion.isControllerRegistrationSupported).
-const levelControllerRegistration int16 = 15
 
 // controllerChecks are the checks for the KRaft controllers.
 var controllerChecks = []ruleCheck{
@@ -68,14 +65,14 @@ func checkCombinedRoles(p *check.Pass, s *zkmigration.State) {
 // checkVotersRegistered reports voters that have not registered with the active controller.
 func checkVotersRegistered(p *check.Pass, s *zkmigration.State) {
 	// With an older metadata.version, the log has no registrations of controllers.
-	if s.MetadataVersion < levelControllerRegistration {
+	if s.MetadataVersion < release.LevelControllers {
 		return
 	}
 
 	// Point at the line that lists the voters, if any file has one.
 	place := s.LogPlace()
-	if c, ok := sliceutil.Find(s.Input.Configs,
-		func(c *zkmigration.Config) bool { return c.IsSet(zkmigration.VotersKey) }); ok {
+	listsVoters := func(c *zkmigration.Config) bool { return c.IsSet(zkmigration.VotersKey) }
+	if c, ok := sliceutil.Find(s.Input.Configs, listsVoters); ok {
 		place = c.PlaceOf(zkmigration.VotersKey)
 	}
 
@@ -127,19 +124,17 @@ func voterRestartFix(c *zkmigration.Config) finding.Fix {
 // still depend on ZooKeeper. Unlike the findings of checkPendingFinalization, these are
 // blockers.
 func checkEarlyFinalization(p *check.Pass, s *zkmigration.State) {
-	if !s.IsHybrid() {
-		return
+	if s.IsHybrid() {
+		reportFinalizingVoters(p, s, controllerWouldFinaliseRule)
 	}
-	reportFinalizingVoters(p, s, controllerWouldFinaliseRule)
 }
 
 // checkPendingFinalization reports voters that could finalize the migration now that all
 // brokers run in KRaft mode. That may be intended, so the findings are only warnings.
 func checkPendingFinalization(p *check.Pass, s *zkmigration.State) {
-	if s.IsHybrid() {
-		return
+	if !s.IsHybrid() {
+		reportFinalizingVoters(p, s, finalisingHasBegunRule)
 	}
-	reportFinalizingVoters(p, s, finalisingHasBegunRule)
 }
 
 // reportFinalizingVoters reports voters that have the migration disabled. When such a voter

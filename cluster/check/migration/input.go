@@ -49,7 +49,7 @@ func checkLogConflicts(p *check.Pass, s *zkmigration.State) {
 
 // checkRejectedConfigs reports the settings that the given Kafka version rejects.
 func checkRejectedConfigs(p *check.Pass, s *zkmigration.State) {
-	// s.input.Release is the version for the migration. A cluster with nothing left to
+	// s.Input.Release is the version for the migration. A cluster with nothing left to
 	// migrate may run another version, which accepts different settings.
 	if s.IsDone() {
 		return
@@ -81,8 +81,7 @@ func checkUnresolvedConfigs(p *check.Pass, s *zkmigration.State) {
 			if !c.IsUnresolved(key) {
 				continue
 			}
-			f := configUnresolvedRule.At(c.PlaceOf(key),
-				"%s", key+" uses an unresolved config provider reference")
+			f := configUnresolvedRule.At(c.PlaceOf(key), "%s uses an unresolved config provider reference", key)
 			f = f.WithEvidence("the checks that need this value were skipped")
 			f.Fix = finding.Advice("Run kraftctl on the node, or set " + key +
 				" to the actual value in a copy of the file.")

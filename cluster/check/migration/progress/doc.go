@@ -3,8 +3,8 @@
 // ZooKeeper, the mode of each node, the blockers for the next stage, the rollback steps
 // and the readiness for Kafka 4.0.
 //
-// [Examine] works offline, on metadata logs and configuration files. It never queries
-// ZooKeeper, so it cannot see brokers or metadata that exist only there.
+// [Examine] works on the facts from metadata logs, configuration files and running brokers.
+// ZooKeeper is never queried, so brokers and metadata that exist only there are not seen.
 //
 // # Data flow
 //

@@ -97,17 +97,17 @@ func label(s zkmigration.Stage) string {
 
 // writeStage writes the current stage, its position among all stages and its explanation.
 func writeStage(out *strings.Builder, r *Report) {
-	label := label(r.Stage)
+	stage := label(r.Stage)
 	nothingToMigrate := r.Done && r.Stage == zkmigration.None
 	switch {
 	case r.Hybrid:
-		fmt.Fprintf(out, "Migration stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", label)
+		fmt.Fprintf(out, "Migration stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", stage)
 	case nothingToMigrate:
 		fmt.Fprintln(out, "Migration stage: none (nothing to migrate)")
 	case r.Done:
-		fmt.Fprintf(out, "Migration stage: %s (the migration is complete)\n", label)
+		fmt.Fprintf(out, "Migration stage: %s (the migration is complete)\n", stage)
 	default:
-		fmt.Fprintf(out, "Migration stage: %s\n", label)
+		fmt.Fprintf(out, "Migration stage: %s\n", stage)
 	}
 
 	if !nothingToMigrate && r.Stage != zkmigration.Unknown {

@@ -71,7 +71,7 @@ func noStep(notes ...string) Step {
 	return Step{Steps: []string{}, Notes: append([]string{}, notes...)}
 }
 
-// startControllersStep leads to the pre-migration stage. ClusterID may be empty.
+// startControllersStep leads to the pre-migration stage. clusterID may be empty.
 func startControllersStep(clusterID string) Step {
 	clusterIDHint := ""
 	if clusterID != "" {
