@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"strconv"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -109,7 +110,7 @@ func (c *ConfigResolver) MinISR(topic string, p *image.Partition) (required int,
 // may elect an out-of-sync replica of the topic.
 func (c *ConfigResolver) AllowsUncleanElection(topic string) (isAllowed, isAssumed bool) {
 	value := c.lookUp(topic, Unclean, DefaultUnclean, c.state.Leader.ID)
-	return value.text == "true", value.isAssumed
+	return strings.EqualFold(value.text, "true"), value.isAssumed
 }
 
 // Overrides returns the configs that the topic itself sets.
