@@ -178,11 +178,7 @@ func withRenewalFix(
 // without a restart. Both are empty unless the listener is known to be one for clients. For the
 // inter-broker listener, Kafka would test a handshake with the old certificate.
 func reloadKeystoreCommand(p *check.Pass, listener *facts.TLSListener) (path string, command finding.Command) {
-	running := p.Cluster.RemoteConfigs[listener.NodeID].Value
-	if n := p.LocalNode(listener.NodeID); n != nil {
-		running = n.Facts.RunningConfig.Value
-	}
-
+	running := p.Cluster.RunningConfigOf(listener.NodeID).Value
 	key := config.ListenerPrefix(listener.Name) + start.KeystoreKey
 	path = cmp.Or(runningValue(running, key), runningValue(running, start.KeystoreKey))
 	if path == "" || isInternalListener(running, listener.Name) || !p.Cluster.LiveMetadata.Known() {

@@ -47,15 +47,18 @@ const SettlingTime = 2 * time.Second
 // BrokerConfigs holds the configuration that each running broker reports, by broker ID.
 type BrokerConfigs map[int32]Fact[map[string]remote.BrokerConfig]
 
-// RunningConfigOf returns the configuration that a local or remote broker has reported.
+// RunningConfigOf returns the configuration that a local or remote broker has reported. The answer
+// through a local node's own listener takes precedence.
 func (c *Cluster) RunningConfigOf(id int32) Fact[map[string]remote.BrokerConfig] {
-	if config, isQueried := c.RemoteConfigs[id]; isQueried {
-		return config
-	}
+	config, isQueried := c.RemoteConfigs[id]
 	for _, node := range c.Nodes {
-		if node.RunningConfig.WasRequested() && node.Settings().NodeID == id {
-			return node.RunningConfig
+		local := node.RunningConfig
+		if local.WasRequested() && node.Settings().NodeID == id && (local.Known() || !isQueried) {
+			return local
 		}
+	}
+	if isQueried {
+		return config
 	}
 	for _, probe := range c.BrokerProbes {
 		if probe.NodeID == id && probe.Failure != nil {
