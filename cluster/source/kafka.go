@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
@@ -53,8 +54,10 @@ func (k *Kafka) Connect(opts remote.Options) (*remote.Cluster, error) {
 	return remote.Connect(opts)
 }
 
-// applyResolveFlags adds the values of --resolve to opts.Resolve.
+// applyResolveFlags adds the values of --resolve to a copy of opts.Resolve, because concurrent
+// connections share that map.
 func (k *Kafka) applyResolveFlags(opts *remote.Options) error {
+	opts.Resolve = maps.Clone(opts.Resolve)
 	if opts.Resolve == nil {
 		opts.Resolve = map[string]string{}
 	}

@@ -42,7 +42,6 @@ func connectBrokers(connector Connector, query BrokerQuery, peer *config.Node, i
 	forEachProbe(targets, func(target *brokerTarget) {
 		var firstErr error
 		for _, access := range candidates {
-			access.options.Resolve = nil // Connect fills in this map, so it cannot be shared
 			err := c.connectToBroker(connector, target, func() brokerAccess { return access })
 			if err == nil {
 				return
