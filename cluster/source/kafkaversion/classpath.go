@@ -15,7 +15,7 @@ import (
 // includes the libraries of all of them.
 func (s Sources) ClassPath(version release.Release) []string {
 	var entries []string
-	for _, installation := range s.allInstallations() {
+	for installation := range s.installations {
 		if !installation.isSupported() || installation.Release != version {
 			continue
 		}
@@ -44,20 +44,4 @@ func (s Sources) ClassPath(version release.Release) []string {
 		}
 	}
 	return entries
-}
-
-// allInstallations returns a result for each of s.Paths, $KAFKA_HOME and the start script on
-// $PATH. A result is zero if its source does not lead to an installation.
-func (s Sources) allInstallations() []Result {
-	var installations []Result
-	for _, path := range s.Paths {
-		installations = append(installations, installationOf(path))
-	}
-	if home := s.getenv(Home); home != "" {
-		installations = append(installations, findClientsJAR(home, archiveLibDirs))
-	}
-	if script := StartScriptOnPath(s.getenv("PATH")); script != "" {
-		installations = append(installations, installationOf(script))
-	}
-	return installations
 }

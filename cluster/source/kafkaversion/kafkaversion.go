@@ -95,8 +95,10 @@ func (s Sources) detect() Result {
 	if s.Manifests.isFound() {
 		return s.Manifests
 	}
-	if result := s.findInstallation(); result.isFound() {
-		return result
+	for result := range s.installations {
+		if result.isFound() {
+			return result
+		}
 	}
 	if s.Directory != nil {
 		if result := s.Directory(); result.isFound() {
@@ -106,23 +108,20 @@ func (s Sources) detect() Result {
 	return Result{Release: release.Newest(), Guess: "cannot detect the Kafka version"}
 }
 
-// findInstallation returns the version of the first installation found through s.Paths,
-// $KAFKA_HOME or $PATH, or the zero Result.
-func (s Sources) findInstallation() Result {
+// installations yields a result for each of s.Paths, $KAFKA_HOME and the start script on $PATH.
+// A result is zero if its source does not lead to an installation.
+func (s Sources) installations(yield func(Result) bool) {
 	for _, path := range s.Paths {
-		if result := installationOf(path); result.isFound() {
-			return result
+		if !yield(installationOf(path)) {
+			return
 		}
 	}
-	if home := s.getenv(Home); home != "" {
-		if result := findClientsJAR(home, archiveLibDirs); result.isFound() {
-			return result
-		}
+	if home := s.getenv(Home); home != "" && !yield(findClientsJAR(home, archiveLibDirs)) {
+		return
 	}
 	if script := StartScriptOnPath(s.getenv("PATH")); script != "" {
-		return installationOf(script)
+		yield(installationOf(script))
 	}
-	return Result{}
 }
 
 func (s Sources) getenv(key string) string {
