@@ -123,13 +123,3 @@ func hasPassword(word string) bool {
 		return transport.HasPassword(rest)
 	}
 }
-
-// SSHLogin returns the ssh command, without a remote command, for the host of an ssh:// address. It
-// returns nil for any other address.
-func SSHLogin(address string) []string {
-	endpoint, err := transport.Parse(address)
-	if err != nil {
-		return nil
-	}
-	return endpoint.Login()
-}

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/cluster/source/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
@@ -58,10 +57,10 @@ type HostCall struct {
 	Subcommand string
 	Input      func() io.ReadCloser
 
-	Output kube.Output
+	Output transport.Output
 	Err    error // the result of the last attempt
 
-	endpoint transport.Endpoint
+	endpoint *transport.Endpoint
 }
 
 // SplitSSH splits an ssh:// address into the part that selects the login, and the path on the host.
@@ -168,4 +167,14 @@ func (s *SSH) attemptCall(ctx context.Context, call *HostCall, options transport
 		defer resume()
 	}
 	return transport.Fetch(ctx, call.endpoint, options, call.Output)
+}
+
+// SSHLogin returns the ssh command, without a remote command, for the host of an ssh:// address. It
+// returns nil for any other address.
+func SSHLogin(address string) []string {
+	endpoint, err := transport.Parse(address)
+	if err != nil {
+		return nil
+	}
+	return endpoint.Login()
 }

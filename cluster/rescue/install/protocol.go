@@ -199,7 +199,7 @@ func (b *responseBuffer) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// Reset implements [kube.Output].
+// Reset discards what an earlier attempt has written.
 func (b *responseBuffer) Reset() error {
 	b.data = nil
 	return nil

@@ -7,6 +7,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+
+	"github.com/kraftctl/kraftctl/cluster/source/transport"
 )
 
 // Task is one run of the agent on the volumes of a member.
@@ -33,14 +35,8 @@ type invocation struct {
 	stdout io.Writer
 }
 
-// Output receives the output of kraftctl. Reset discards what an earlier attempt has written.
-type Output interface {
-	io.Writer
-	Reset() error
-}
-
 // CollectTask returns a task that writes the member's archive, as kraftctl backup does.
-func CollectTask(member *Member, out Output) *Task {
+func CollectTask(member *Member, out transport.Output) *Task {
 	prepare := func(c *container) (*invocation, error) {
 		request, err := member.collectRequest(c, readAccess)
 		if err != nil {
@@ -60,7 +56,7 @@ func CollectTask(member *Member, out Output) *Task {
 
 // InstallTask returns a task that runs one phase of a recovery on the member's volumes. open returns
 // the agent's input, and is called once for each attempt with the location of the node's data.
-func InstallTask(member *Member, open func(*CollectRequest) io.ReadCloser, out Output) *Task {
+func InstallTask(member *Member, open func(*CollectRequest) io.ReadCloser, out transport.Output) *Task {
 	// A node that may be running is only examined.
 	access := writeAccess
 	if member.HasStartedKafka() {

@@ -14,10 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-const (
-	// sshFailed is the exit code of ssh for its own errors.
-	sshFailed = 255
-)
+// Scheme begins the address of an [Endpoint].
+const Scheme = "ssh://"
 
 // These patterns restrict host and user names. A name that starts with "-" would be an option
 // of ssh. Other special characters could reach a shell through %h and %r in a ProxyCommand
@@ -27,17 +25,17 @@ var (
 	userPattern = text.LazyRegexp(`^\w[\w.@-]*$`)
 )
 
-// sshEndpoint is ssh://[USER@]HOST[:PORT]/PATH. The path is taken literally, without
-// percent-decoding.
-type sshEndpoint struct {
+// An Endpoint is a configuration file or log directory on another machine, written as
+// ssh://[USER@]HOST[:PORT]/PATH. The path is taken literally, without percent-decoding.
+type Endpoint struct {
 	user string // empty for the default of ssh
 	host string
 	port string // empty for the default of ssh
 	path string // absolute
 }
 
-// parseSSH parses and validates an ssh:// address.
-func parseSSH(address string) (Endpoint, error) {
+// Parse returns the endpoint of an argument that begins with [Scheme].
+func Parse(address string) (*Endpoint, error) {
 	const hint = "use the form ssh://[USER@]HOST[:PORT]/PATH, such as ssh://kafka1/etc/kafka/server.properties"
 
 	authority, path, _ := strings.Cut(strings.TrimPrefix(address, Scheme), "/")
@@ -47,7 +45,7 @@ func parseSSH(address string) (Endpoint, error) {
 			"an ssh:// address must not contain a password")
 	}
 
-	endpoint, err := newSSHEndpoint(authority, path)
+	endpoint, err := newEndpoint(authority, path)
 	if err != nil {
 		return nil, fault.New(fault.Usage, hint, "invalid address %q: %w", address, err)
 	}
@@ -72,8 +70,8 @@ func HasPassword(address string) bool {
 	return port != "" && strings.Index(firstElement, "@") > 0
 }
 
-// newSSHEndpoint validates [USER@]HOST[:PORT] and a path without its leading slash.
-func newSSHEndpoint(authority, path string) (*sshEndpoint, error) {
+// newEndpoint validates [USER@]HOST[:PORT] and a path without its leading slash.
+func newEndpoint(authority, path string) (*Endpoint, error) {
 	user, hostAndPort, hasUser := splitUser(authority)
 	host, port, err := parseHostAndPort(hostAndPort)
 	if err != nil {
@@ -89,7 +87,7 @@ func newSSHEndpoint(authority, path string) (*sshEndpoint, error) {
 	case hasControlCharacters:
 		return nil, errors.New("the path must not contain control characters")
 	}
-	return &sshEndpoint{user: user, host: host, port: port, path: "/" + path}, nil
+	return &Endpoint{user: user, host: host, port: port, path: "/" + path}, nil
 }
 
 // splitUser splits [USER@]HOST[:PORT] at the last "@", because a user name may contain one.
@@ -128,18 +126,18 @@ func parseHostAndPort(hostAndPort string) (host, port string, err error) {
 	return host, port, nil
 }
 
-// Machine implements [Endpoint].
-func (e *sshEndpoint) Machine() string {
+// Machine names the machine in messages, such as "host kafka1".
+func (e *Endpoint) Machine() string {
 	return "host " + e.host
 }
 
-// Path implements [Endpoint].
-func (e *sshEndpoint) Path() string {
+// Path returns the absolute path on that machine.
+func (e *Endpoint) Path() string {
 	return e.path
 }
 
-// CommandLine implements [Endpoint].
-func (e *sshEndpoint) CommandLine(options Options) []string {
+// CommandLine returns the words of the ssh command that [Fetch] runs.
+func (e *Endpoint) CommandLine(options Options) []string {
 	// The user's ssh_config may be meant for interactive sessions. A remote terminal would
 	// corrupt the archive, and forwarded ports would conflict between parallel connections.
 	// -T disables the terminal, -a agent forwarding, and -x X11 forwarding.
@@ -157,13 +155,13 @@ func (e *sshEndpoint) CommandLine(options Options) []string {
 	return append(words, "--", e.host, options.Command+" "+subcommand)
 }
 
-// Login implements [Endpoint].
-func (e *sshEndpoint) Login() []string {
+// Login returns the start of a command line with which the user runs a program on that machine.
+func (e *Endpoint) Login() []string {
 	return slices.Concat([]string{"ssh", "-T"}, e.loginOptions(), []string{e.host})
 }
 
 // loginOptions returns the options of ssh that select the user and the port.
-func (e *sshEndpoint) loginOptions() []string {
+func (e *Endpoint) loginOptions() []string {
 	var words []string
 	if e.user != "" {
 		words = append(words, "-l", e.user)
@@ -174,8 +172,10 @@ func (e *sshEndpoint) loginOptions() []string {
 	return words
 }
 
-// ExplainClientError implements [Endpoint].
-func (e *sshEndpoint) ExplainClientError(exitCode int, stderr string) *Error {
+// explainClientError returns the error if ssh itself has failed, and nil if the exit code is that of
+// the remote command.
+func (e *Endpoint) explainClientError(exitCode int, stderr string) *Error {
+	const sshFailed = 255 // the exit code of ssh for its own errors
 	if exitCode != sshFailed {
 		return nil
 	}

@@ -1,9 +1,7 @@
 // Package transport runs kraftctl on another machine and returns its output.
 //
-// It starts the user's own client program, such as ssh, which already handles credentials,
-// host keys and jump hosts. An [Endpoint] supplies the command line of that program and
-// interprets its errors. Everything else is common to all transports: the timeout, the
-// limits on the output, and the errors of the remote kraftctl.
+// [Fetch] starts the user's own ssh, which already handles credentials, host keys and jump hosts.
+// [Run] limits the output of a local program, and is also used for kubectl.
 package transport
 
 import (
@@ -52,36 +50,14 @@ type Options struct {
 	Timeout        time.Duration // for the whole transfer
 	ConnectTimeout time.Duration // for establishing the connection
 
-	// Interactive lets the client prompt for passwords and confirmations on the terminal.
+	// Interactive lets ssh prompt for passwords and confirmations on the terminal.
 	Interactive bool
 }
 
-// Endpoint is a configuration file or log directory on another machine.
-type Endpoint interface {
-	// Machine names the machine in messages, such as "host kafka1".
-	Machine() string
-
-	// Path returns the absolute path on that machine.
-	Path() string
-
-	// CommandLine returns the local program, with its arguments, that writes the archive
-	// of the endpoint to standard output.
-	CommandLine(Options) []string
-
-	// Login returns the start of a command line with which the user runs a program on that machine.
-	Login() []string
-
-	// ExplainClientError returns the error if the client program itself has failed, and nil
-	// if the exit code is that of the remote command.
-	ExplainClientError(exitCode int, stderr string) *Error
-}
-
-// Scheme begins an address of the form ssh://[USER@]HOST[:PORT]/PATH.
-const Scheme = "ssh://"
-
-// Parse returns the endpoint of an argument that begins with [Scheme].
-func Parse(address string) (Endpoint, error) {
-	return parseSSH(address)
+// Output receives the output of kraftctl. Reset discards what an earlier attempt has written.
+type Output interface {
+	io.Writer
+	Reset() error
 }
 
 // Problem classifies an [Error].
@@ -118,7 +94,7 @@ func (e *Error) As(target any) bool { return fault.As(target, fault.Failure, e, 
 
 // Fetch writes the archive of an endpoint, or the output of [Options.Subcommand], to out. The error
 // is an [*Error] unless writing to out has failed.
-func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Writer) error {
+func Fetch(ctx context.Context, endpoint *Endpoint, options Options, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, options.Timeout)
 	defer cancel()
 
@@ -146,7 +122,7 @@ func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Write
 		}
 	}
 
-	explained := endpoint.ExplainClientError(exit.ExitCode(), stderr)
+	explained := endpoint.explainClientError(exit.ExitCode(), stderr)
 	if explained == nil {
 		explained = explainRemoteError(endpoint.Machine(), command, exit.ExitCode(), stderr)
 	}
