@@ -157,16 +157,12 @@ func (r *configReader) clusterIDOf(launcher manifest.Launcher) (id string, isDef
 	return cmp.Or(variable, launcher.DefaultClusterID()), variable == ""
 }
 
-// identityKeys are the settings that determine which node a configuration describes, and where
-// its data is.
-var identityKeys = slices.Concat([]string{"process.roles", "node.id"}, nodeconfig.LocationKeys)
-
 // IgnoredVariables returns the variables with which an image would give the node other roles,
 // another ID or other directories than file does. overrides take precedence over both, unless file
 // is the environment itself. The overrides are then what contradicts the variables.
 func (r *configReader) IgnoredVariables(file *ConfigFile, overrides []config.Property) []string {
 	var ignored []string
-	for _, key := range identityKeys {
+	for _, key := range nodeconfig.IdentityKeys {
 		variable := manifest.VariableName(manifest.VariablePrefix, key)
 		value, _ := r.env.LookupEnv(variable)
 		if value == "" {

@@ -11,13 +11,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
-
-// essentialSettings must be known before a configuration can be used to read a node's disks.
-var essentialSettings = []string{"process.roles", "node.id", "log.dirs", "log.dir", "metadata.log.dir"}
 
 // readConfigurations reads the ConfigMaps of the pods, and sets [Member.Config].
 func (w *Workload) readConfigurations(ctx context.Context) {
@@ -106,7 +104,7 @@ func addConfigMapNames(value any, names map[string]bool) {
 }
 
 // deriveConfig returns the configuration that Kafka reads in the member's pod. It returns nil
-// if one of the essentialSettings is not known.
+// if one of [nodeconfig.IdentityKeys] is not known, because the node's disks cannot be read without it.
 func (m *Member) deriveConfig(configMaps []*configMap) *config.Node {
 	node := m.deriveNode(configMaps)
 	if node == nil {
@@ -127,7 +125,7 @@ func (m *Member) deriveConfig(configMaps []*configMap) *config.Node {
 	for _, reference := range parsed.Unresolved {
 		unknownKeys = append(unknownKeys, reference.Key)
 	}
-	for _, key := range essentialSettings {
+	for _, key := range nodeconfig.IdentityKeys {
 		if slices.Contains(unknownKeys, key) {
 			return nil
 		}

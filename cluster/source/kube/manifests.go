@@ -4,8 +4,6 @@ package kube
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"regexp"
 	"strings"
@@ -45,32 +43,14 @@ func (w *Workload) Manifests(ctx context.Context) ([]manifest.File, error) {
 
 	// The linter reports nothing about a Service that it is not given, so a Service that
 	// cannot be read is left out.
-	found, err := w.readService(ctx)
-	w.lacksService = errors.Is(err, errNoService)
-	if err == nil {
-		files = append(files, newManifestFile("v1", "Service", found.Metadata, map[string]any{"spec": found.Spec}))
+	if name := w.set.Spec.ServiceName; objectName().MatchString(name) {
+		found, err := getOne[service](ctx, w.client, w.Address.Namespace, "services", name)
+		w.lacksService = err == nil && found == nil
+		if found != nil {
+			files = append(files, newManifestFile("v1", "Service", found.Metadata, map[string]any{"spec": found.Spec}))
+		}
 	}
 	return files, w.configMapError
-}
-
-// errNoService means that the Service that a StatefulSet names does not exist.
-var errNoService = errors.New("the Service does not exist")
-
-// readService returns the Service that gives the StatefulSet's pods their DNS names.
-func (w *Workload) readService(ctx context.Context) (*service, error) {
-	name := w.set.Spec.ServiceName
-	if !objectName().MatchString(name) {
-		return nil, fmt.Errorf("invalid Service name %q", name)
-	}
-
-	found, err := getOne[service](ctx, w.client, w.Address.Namespace, "services", name)
-	if err != nil {
-		return nil, err
-	}
-	if found == nil {
-		return nil, errNoService
-	}
-	return found, nil
 }
 
 // MissingService returns the name of the StatefulSet's Service if that Service does not exist

@@ -34,11 +34,6 @@ func (w *Workload) IsStrimziStopped(ctx context.Context) (bool, error) {
 	return hasPaused && kafka.Annotations[podstatus.PauseAnnotation] == "true", nil
 }
 
-// kubectl returns a kubectl command for the workload's namespace.
-func (w *Workload) kubectl(args ...string) finding.Command {
-	return w.client.ShellCommand(w.Address.Namespace, args...)
-}
-
 // StopStrimzi returns the steps after which [Workload.IsStrimziStopped] is true.
 func (w *Workload) StopStrimzi() finding.Fix {
 	cluster := podstatus.Strimzi{Name: w.Strimzi.Name, Kubectl: w.kubectl()}

@@ -23,7 +23,7 @@ func (w *Workload) describeStrimzi() *podstatus.Strimzi {
 	}
 	status := &podstatus.Strimzi{
 		Name:      name,
-		Kubectl:   w.client.ShellCommand(w.Address.Namespace),
+		Kubectl:   w.kubectl(),
 		IsPartial: w.Kind != Strimzi,
 	}
 	status.AreClaimsUnknown = status.IsPartial || w.ClaimsErr != nil

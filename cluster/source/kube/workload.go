@@ -191,9 +191,14 @@ func (w *Workload) ReplicasToInclude(member *Member) int {
 	return member.Ordinal - w.set.Spec.Ordinals.Start + 1
 }
 
+// kubectl returns a kubectl command for the workload's namespace.
+func (w *Workload) kubectl(args ...string) finding.Command {
+	return w.client.ShellCommand(w.Address.Namespace, args...)
+}
+
 // ScaleCommand returns the command that sets the replica count of a StatefulSet.
 func (w *Workload) ScaleCommand(replicas int) finding.Command {
-	return w.kubectl().With("scale", "statefulset", w.Address.Name, "--replicas="+strconv.Itoa(replicas))
+	return w.kubectl("scale", "statefulset", w.Address.Name, "--replicas="+strconv.Itoa(replicas))
 }
 
 // RetainClaimsFix returns the step that must precede a scale-down, or nothing if the claims are kept
@@ -205,7 +210,7 @@ func (w *Workload) RetainClaimsFix() finding.Fix {
 	name := w.set.Metadata.Name
 	const retain = `{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}`
 	return finding.Fixf("Make StatefulSet %s keep its claims, which the next step would otherwise delete.", name).
-		Run(w.kubectl().With("patch", "statefulset", name, "--patch", retain))
+		Run(w.kubectl("patch", "statefulset", name, "--patch", retain))
 }
 
 // Stopping returns the pods that are terminating, or that a scale-down is about to delete.

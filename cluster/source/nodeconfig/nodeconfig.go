@@ -15,6 +15,9 @@ import (
 // LocationKeys are the settings that locate a node's log directories.
 var LocationKeys = []string{"log.dirs", "log.dir", "metadata.log.dir"}
 
+// IdentityKeys determine which node a configuration describes, and where its data is.
+var IdentityKeys = append([]string{"process.roles", "node.id"}, LocationKeys...)
+
 // Error reports that a node's configuration is unusable: the file cannot be read,
 // a required reference cannot be resolved, or Kafka rejects the settings.
 type Error struct {
