@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"strings"
@@ -132,6 +133,37 @@ func (k *Kafka) applyClientFiles(opts *remote.Options) error {
 // ClientSettings reads the file of --command-config.
 func (k *Kafka) ClientSettings(file string) (remote.Settings, error) {
 	return k.readClientFile(clientFile{flag: commonConfigFlag, name: file})
+}
+
+// addressInClientFile returns the address in bootstrap.servers or bootstrap.controllers of a client
+// properties file. It returns "" if there is none, or if file is "".
+func (k *Kafka) addressInClientFile(file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	settings, err := k.ClientSettings(file)
+	if err != nil {
+		return "", err
+	}
+
+	list := cmp.Or(settings.Properties["bootstrap.servers"], settings.Properties["bootstrap.controllers"])
+	servers := strings.Fields(strings.ReplaceAll(list, ",", " "))
+	if len(servers) == 0 {
+		return "", nil
+	}
+	for i, server := range servers {
+		// Kafka's client ignores a prefix such as SASL_SSL://.
+		if _, rest, hasProtocol := strings.Cut(server, "://"); hasProtocol {
+			servers[i] = rest
+		}
+	}
+
+	address := strings.Join(servers, ",")
+	if !hostPortList().MatchString(address) {
+		return "", fault.New(fault.Usage, "correct the file, or pass kafka://HOST:PORT",
+			"%s: the bootstrap servers must be a list of HOST:PORT", file)
+	}
+	return ClusterAddress(address), nil
 }
 
 // readClientFile reads the settings of a Kafka client. The files that they name, including

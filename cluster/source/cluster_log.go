@@ -24,6 +24,10 @@ func (k *Kafka) ReadClusterLogSince(controllers remote.Options, since int64, rea
 }
 
 // ClusterState fetches the current metadata of a running cluster, and closes the connections.
+//
+// Corrupt or missing batches result in a [remote.DamageError] while they are fetched. A record in a
+// valid batch that cannot be decoded is skipped: another distribution of Kafka writes such records,
+// and the features in the result identify that distribution.
 func (k *Kafka) ClusterState(controllers remote.Options) (state *image.Image, err error) {
 	err = k.readLog(controllers, remote.ViewOptions{OnlyState: true}, func(log *metalog.Log) (err error) {
 		state, _, err = image.LoadSkippingDamage(log, image.End)

@@ -17,6 +17,19 @@
 //   - [Opener.ReadConfig] reads a node's configuration file with the permissions of its user.
 //   - [Opener.OpenCluster] finds a running cluster, and [Kafka.Connect] returns a client for it.
 //
+// # Files
+//
+//   - What an argument is: address, path, node_id, requirement; mismatch describes a wrong one.
+//   - The [Resolver]: needs, resolve*, names, defaults, saved, redundant, config_args, completion.
+//   - The [Opener]: opener; cluster, hosts and volumes dispatch addresses; advice repeats them in commands.
+//   - [Kafka]: kafka, client_settings, cluster_log.
+//   - [SSH]: ssh.
+//   - [Kubernetes]: kubernetes, namespace, pods, port_forward.
+//   - A [Target]: target*, storage, collection, log_selection, groups; searched describes its scope.
+//   - A [Point] in a log: point, time, locator*, extent.
+//   - A [Set]: set, open and open_*.
+//   - The nodes on this machine: config_file, environment, process, jvm, in_use, server_log, rotated_logs.
+//
 // The packages below source do the work for one kind of argument. Package transport runs kraftctl
 // on another machine, and kube reaches pods. Package kafkaversion detects which version of Kafka
 // the arguments are for.

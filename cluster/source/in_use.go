@@ -13,7 +13,6 @@ import (
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -96,7 +95,7 @@ func (p *Process) isConfiguredWith(dir fs.FileInfo) bool {
 		return false
 	}
 
-	settings := config.Check(file.Text, file.Options(release.Newest(), p.Overrides...)).Node
+	settings := file.Check(release.Newest(), p.Overrides...).Node
 	return slices.ContainsFunc(settings.Directories(), func(name string) bool {
 		return refersTo(p.procDir, resolvePath(p.workingDir, name), dir)
 	})
@@ -107,18 +106,22 @@ func (p *Process) isConfiguredWith(dir fs.FileInfo) bool {
 func writesLogIn(procDir string, dir fs.FileInfo) bool {
 	descriptorDir := filepath.Join(procDir, "fd")
 	descriptors, _ := fsx.OS{}.ReadDir(descriptorDir) // hidden for other users
-	return slices.ContainsFunc(descriptors, func(descriptor fs.DirEntry) bool {
-		name, _ := os.Readlink(filepath.Join(descriptorDir, descriptor.Name())) // fails once it is closed
+	for _, descriptor := range descriptors {
+		link := filepath.Join(descriptorDir, descriptor.Name())
+		name, _ := os.Readlink(link) // fails once it is closed
 		parent := filepath.Dir(name)
 		if filepath.Base(parent) != metalog.PartitionDir || filepath.Ext(name) != ".log" {
-			return false
+			continue
 		}
 
 		// The permissions of the link show how the file was opened.
 		const writeBit = 0o200
-		link, err := os.Lstat(filepath.Join(descriptorDir, descriptor.Name()))
-		return err == nil && link.Mode()&writeBit != 0 && refersTo(procDir, filepath.Dir(parent), dir)
-	})
+		info, err := os.Lstat(link)
+		if err == nil && info.Mode()&writeBit != 0 && refersTo(procDir, filepath.Dir(parent), dir) {
+			return true
+		}
+	}
+	return false
 }
 
 // refersTo reports whether a process reaches file by the path name.

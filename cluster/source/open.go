@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -49,8 +50,8 @@ type Args struct {
 	// container is needed.
 	SkipVolumes bool
 
-	// Quiet omits the note about the nodes that are found on this machine. It is for a command that
-	// has opened the same arguments before.
+	// Quiet omits most notes about the nodes and configurations that are found. It is for a command
+	// that has opened the same arguments before.
 	Quiet bool
 }
 
@@ -64,17 +65,11 @@ type Args struct {
 //
 // Open fetches the hosts and pods, and opens the port-forwards.
 func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
-	b := &setBuilder{
-		opener:    opener,
-		onlyNodes: args.OnlyNodes,
-		quiet:     args.Quiet,
-		configs:   slices.Clone(args.Configs),
-		stdin:     opener.env.Stdin,
-	}
+	b := &setBuilder{args: args, opener: opener, configs: slices.Clone(args.Configs), stdin: opener.env.Stdin}
 
 	// A k8s:// address expands to the volumes of its pods, which are then fetched along with
 	// the ssh:// hosts.
-	names, err := b.addWorkloads(ctx, args.Names, args.SkipVolumes)
+	names, err := b.addWorkloads(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,13 +85,12 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	if err := b.addLintSources(); err != nil {
 		return nil, err
 	}
-	b.configs = append(b.configs, b.findConfigsOfLocalDisks(args.Overrides)...)
-	shouldDiscover := len(args.Names) == 0 && len(args.Configs) == 0
-	if err := b.addConfiguredNodes(shouldDiscover); err != nil {
+	b.configs = append(b.configs, b.findConfigsOfLocalDisks()...)
+	if err := b.addConfiguredNodes(); err != nil {
 		return nil, err
 	}
-	b.matchCopies(args)
-	if err := b.matchFoundConfigs(args); err != nil {
+	b.matchCopies()
+	if err := b.matchFoundConfigs(); err != nil {
 		return nil, err
 	}
 	if len(b.set.CopiedConfigs) > 0 {
@@ -111,16 +105,16 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 		return nil, fault.New(fault.Usage, ArgsHint, "no configuration files or log directories found in %s", quoted)
 	}
 	if len(names)+len(args.Configs) > 1 {
-		b.addEmptyArguments(args.Overrides)
+		b.addEmptyArguments()
 	}
 	return &b.set, nil
 }
 
 // addEmptyArguments lists the directories that have neither a log directory nor a configuration. Such
 // an argument may be a wiped disk, so a report must not appear to cover it.
-func (b *setBuilder) addEmptyArguments(overrides []config.Property) {
+func (b *setBuilder) addEmptyArguments() {
 	for _, dir := range b.dirsWithoutLogs {
-		if b.isConfiguredDirectory(dir, overrides) {
+		if b.isConfiguredDirectory(dir) {
 			continue // the checks of its node cover it
 		}
 		switch found, err := validate.Find(fsx.OS{}, b.opener.env.LookupEnv, nil, []string{dir}); {
@@ -133,10 +127,10 @@ func (b *setBuilder) addEmptyArguments(overrides []config.Property) {
 }
 
 // isConfiguredDirectory reports whether path is a log directory in the configuration of a node.
-func (b *setBuilder) isConfiguredDirectory(path string, overrides []config.Property) bool {
+func (b *setBuilder) isConfiguredDirectory(path string) bool {
 	dir := Dir{Path: path, IsLocal: true}
 	return slices.ContainsFunc(b.set.Nodes, func(node *Node) bool {
-		return node.Config != nil && dir.IsOneOf(node.Config.Check(release.Newest(), overrides...).Node)
+		return node.Config != nil && dir.IsOneOf(b.settingsOf(node.Config))
 	})
 }
 
@@ -148,11 +142,10 @@ func (s *Set) isEmpty() bool {
 
 // setBuilder holds the state of one call to [Open].
 type setBuilder struct {
-	set       Set
-	opener    *Opener
-	onlyNodes bool
-	quiet     bool
-	stdin     io.Reader // yields standard input, even after that has been classified
+	args   Args
+	opener *Opener
+	set    Set
+	stdin  io.Reader // yields standard input, even after that has been classified
 
 	// These arguments have been classified, but are opened together at the end.
 	configs   []string        // the configuration files of nodes on this machine
@@ -166,6 +159,18 @@ type setBuilder struct {
 	errWithoutCopies error
 }
 
+// settingsOf returns the node ID and the directories in file, which are the same for all Kafka versions.
+func (b *setBuilder) settingsOf(file *ConfigFile) *config.Node {
+	return file.Check(release.Newest(), b.args.Overrides...).Node
+}
+
+// note prints a note, unless [Args.Quiet] is set.
+func (b *setBuilder) note(format string, args ...any) {
+	if !b.args.Quiet {
+		b.opener.env.Console.Note(fmt.Sprintf(format, args...))
+	}
+}
+
 func (b *setBuilder) addUnusable(name string, problem Problem, err error) {
 	b.set.Unusable = append(b.set.Unusable, Unusable{Name: name, Problem: problem, Err: err})
 }
@@ -177,7 +182,7 @@ func (b *setBuilder) addArgument(name string) error {
 		b.addresses = append(b.addresses, name)
 	case IsHost(name):
 		b.addHost(name)
-	case b.onlyNodes:
+	case b.args.OnlyNodes:
 		return b.addNodePath(name)
 	case name == inputfs.Stdin:
 		return b.addStdin()

@@ -12,7 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// This file reads the configuration files of the nodes on this machine for [Open].
+// This file reads the configuration files of the nodes on this machine, for [Open] and for the
+// default target.
 
 // standardConfigFiles are where Kafka's packages and images keep the configuration.
 var standardConfigFiles = []string{
@@ -23,11 +24,12 @@ var standardConfigFiles = []string{
 	"/opt/kafka/config/kraft/server.properties",
 }
 
-// addConfiguredNodes reads b.configs or, if shouldDiscover is true, the files that it finds on
+// addConfiguredNodes reads b.configs or, if there are no arguments, the files that it finds on
 // this machine. An unreadable file is an error only if the user passed it. A discovered file is
 // listed as unusable.
-func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
-	if b.onlyNodes && !shouldDiscover {
+func (b *setBuilder) addConfiguredNodes() error {
+	shouldDiscover := len(b.args.Names) == 0 && len(b.args.Configs) == 0
+	if b.args.OnlyNodes && !shouldDiscover {
 		files, err := b.opener.ReadNodeConfigs(withoutRepeatedPaths(b.configs))
 		b.set.Nodes = slices.Concat(SetOf(files...).Nodes, b.set.Nodes)
 		b.set.InstallationPaths = b.configs
@@ -45,8 +47,8 @@ func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
 		}
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if shouldDiscover && !b.quiet {
-		b.opener.env.Console.Note(describeDiscovery(names, len(processes)))
+	if shouldDiscover {
+		b.note("%s", describeDiscovery(names, len(processes)))
 	}
 
 	var nodes []*Node
@@ -70,6 +72,38 @@ func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
 		}
 	}
 	return nil
+}
+
+// findLocalNode returns the configuration file of the only Kafka process in procDir, which is
+// normally [ProcDir], or "" if there is no such process. From then on, r reads that file
+// with the permissions, environment and overrides of the process.
+func (r *configReader) findLocalNode(procDir string) (string, error) {
+	processes := findProcesses(procDir)
+	if len(processes) == 0 {
+		return "", nil
+	}
+	names := withoutRepeatedPaths(discoverConfigs(processes))
+	if len(names) > 1 {
+		slices.Sort(names)
+		return "", fault.New(fault.Usage, "pass "+text.Or(names),
+			"cannot choose among the %d Kafka nodes that are running on this machine", len(names))
+	}
+
+	const hint = "pass the node's log directory, or kafka://HOST:PORT"
+	const isDiscovered = true
+	file, err := r.readConfigInUse(names[0], processes, isDiscovered)
+	if err != nil {
+		return "", fault.New(fault.Usage, hint, "cannot use the Kafka process on this machine: %s", err.Error())
+	}
+
+	// The name becomes an argument, so a process must not be able to pass off anything else as one.
+	if file.Process == nil || IsCluster(file.Name) || IsHost(file.Name) || !isTextFile(file.Name) {
+		return "", fault.New(fault.Usage, hint,
+			"cannot use the Kafka process on this machine: %s is not a configuration file", file.Name)
+	}
+	file.options.Overrides = file.Process.Overrides
+	r.localNode = file
+	return file.Name, nil
 }
 
 // withoutRepeatedPaths keeps only the first spelling of each path. A file that is passed twice

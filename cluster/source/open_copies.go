@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/filekind"
@@ -26,28 +25,33 @@ import (
 
 // matchCopies moves each configuration that describes copied disks from the nodes to
 // [Set.CopiedConfigs].
-func (b *setBuilder) matchCopies(args Args) {
+func (b *setBuilder) matchCopies() {
 	files := b.set.Configs()
 	disks := sliceutil.Filter(b.set.Nodes, func(node *Node) bool { return node.Config == nil })
 	isOnlyFile := len(files) == 1
-	describesClusters := args.CopiesClusterLogs && isOnlyFile && len(b.addresses) > 0
+	describesClusters := b.args.CopiesClusterLogs && isOnlyFile && len(b.addresses) > 0
 	if len(disks) == 0 && !describesClusters {
 		return
 	}
 
 	filesOf := map[*Node][]*ConfigFile{}
 	for _, file := range files {
-		settings := file.Check(release.Newest(), args.Overrides...).Node // the same for all versions
+		settings := b.settingsOf(file)
 		if file.Process != nil || HasLocalDirectory(settings) {
 			b.noteUnpairedCopies(settings, disks)
 			continue
 		}
 
 		copies := sliceutil.Filter(disks, func(node *Node) bool {
-			return len(node.Dirs) > 0 && isCopyOf(node.Dirs[0].Log, settings, isOnlyFile)
+			if len(node.Dirs) == 0 {
+				return false
+			}
+			// A disk without a node ID, like a copy of only the metadata log, belongs to the only file.
+			id, hasID := storedNodeID(node.Dirs[0].Log)
+			return hasID && id == settings.NodeID || !hasID && isOnlyFile
 		})
 		if len(copies) == 0 && !describesClusters {
-			if isOnlyFile && !b.quiet {
+			if isOnlyFile {
 				b.noteOtherNodeID(settings, disks)
 			}
 			continue
@@ -78,16 +82,17 @@ func (b *setBuilder) matchCopies(args Args) {
 // noteUnpairedCopies tells the user about the disks that have the node ID in settings, although settings
 // describes other directories on this machine.
 func (b *setBuilder) noteUnpairedCopies(settings *config.Node, disks []*Node) {
-	const acceptsUnidentified = false
 	isConfigured := func(dir Dir) bool { return dir.IsOneOf(settings) }
-	copies := sliceutil.Filter(disks, func(node *Node) bool {
-		return len(node.Dirs) > 0 && isCopyOf(node.Dirs[0].Log, settings, acceptsUnidentified) &&
-			!slices.ContainsFunc(node.Dirs, isConfigured)
-	})
-	if len(copies) > 0 && !b.quiet {
-		b.opener.env.Console.Note(fmt.Sprintf("the findings for %s concern %s on this machine, not %s; "+
+	var copies []*Node
+	for _, node := range disks {
+		if node.isCopyOf(settings) && !slices.ContainsFunc(node.Dirs, isConfigured) {
+			copies = append(copies, node)
+		}
+	}
+	if len(copies) > 0 {
+		b.note("the findings for %s concern %s on this machine, not %s; "+
 			"if this machine is not the host of node %d, omit the configuration file",
-			settings.File, text.And(settings.Directories()), text.And(namesOfCopies(copies)), settings.NodeID))
+			settings.File, text.And(settings.Directories()), text.And(namesOfCopies(copies)), settings.NodeID)
 	}
 }
 
@@ -97,14 +102,14 @@ func (b *setBuilder) noteOtherNodeID(settings *config.Node, disks []*Node) {
 		return
 	}
 	if properties, err := disks[0].Dirs[0].Log.LogDir().Properties(); err == nil {
-		b.opener.env.Console.Note(fmt.Sprintf("%s belongs to node %d, but %s configures node %d; "+
-			"checking them as separate nodes", disks[0].Name, properties.NodeID, settings.File, settings.NodeID))
+		b.note("%s belongs to node %d, but %s configures node %d; checking them as separate nodes",
+			disks[0].Name, properties.NodeID, settings.File, settings.NodeID)
 	}
 }
 
 // checkCopiedPairs returns an error if a disk and a configuration were copied from one node, as their paths
 // show, but have different node IDs. Matching by node ID would hide that mistake.
-func (b *setBuilder) checkCopiedPairs(found *validate.Found, overrides []config.Property) error {
+func (b *setBuilder) checkCopiedPairs(found *validate.Found) error {
 	storedIDs := map[string][]int32{} // by configuration file
 	dirs := map[string]string{}
 	for _, meta := range found.Metas {
@@ -121,12 +126,12 @@ func (b *setBuilder) checkCopiedPairs(found *validate.Found, overrides []config.
 		if len(ids) > 1 {
 			continue
 		}
-		files, err := b.opener.ReadNodeConfigs([]string{name})
+		file, err := b.opener.readNodeConfig(name)
 		if err != nil {
 			continue // matchFoundConfigs lists the file as unused
 		}
 
-		settings := files[0].Check(release.Newest(), overrides...).Node
+		settings := b.settingsOf(file)
 		if settings.NodeID >= 0 && settings.NodeID != ids[0] && !HasLocalDirectory(settings) {
 			return fault.New(fault.Usage, "Kafka will not start with this pair, so correct node.id or use the right "+
 				"disk; to check only the disks, pass the log directories themselves",
@@ -140,7 +145,7 @@ func (b *setBuilder) checkCopiedPairs(found *validate.Found, overrides []config.
 // noteMissingCopies tells the user if only some of the directories in settings were passed.
 func (b *setBuilder) noteMissingCopies(settings *config.Node, copies []*Node) {
 	// A collection describes all directories, but has a copy of only one.
-	if b.quiet || len(copies) != 1 || copies[0].Collection != nil {
+	if b.args.Quiet || len(copies) != 1 || copies[0].Collection != nil {
 		return
 	}
 	b.opener.noteIfFewer(len(copies[0].Dirs), settings)
@@ -156,7 +161,7 @@ func (o *Opener) noteIfFewer(passed int, settings *config.Node) {
 
 // noteArchivedConfigs tells the user about the configurations in a plain archive, which are not read.
 func (b *setBuilder) noteArchivedConfigs(target Target) {
-	if b.quiet || target.Src.Root == nil {
+	if b.args.Quiet || target.Src.Root == nil {
 		return
 	}
 
@@ -168,8 +173,8 @@ func (b *setBuilder) noteArchivedConfigs(target Target) {
 		return nil // an unreadable entry is only missing from the note
 	})
 	if len(names) > 0 {
-		b.opener.env.Console.Note(fmt.Sprintf("the configuration files in %s were not used (%s); to use them, "+
-			"unpack the archive and pass the directory", target.Src.DisplayPath, text.JoinFirstTen(names)))
+		b.note("the configuration files in %s were not used (%s); to use them, "+
+			"unpack the archive and pass the directory", target.Src.DisplayPath, text.JoinFirstTen(names))
 	}
 }
 
@@ -201,7 +206,7 @@ func namesOfCopies(nodes []*Node) []string {
 // findConfigsOfLocalDisks returns the configurations inside directory arguments whose log directories
 // are inside the arguments too, as in the output of 'kraftctl init --local'. Those disks are not copies,
 // so their nodes may be running.
-func (b *setBuilder) findConfigsOfLocalDisks(overrides []config.Property) []string {
+func (b *setBuilder) findConfigsOfLocalDisks() []string {
 	var dirs []Dir
 	for _, node := range b.set.Nodes {
 		dirs = append(dirs, node.Dirs...)
@@ -213,7 +218,7 @@ func (b *setBuilder) findConfigsOfLocalDisks(overrides []config.Property) []stri
 	files, _ := b.readFoundConfigs(b.set.Lint.Sources) // matchFoundConfigs lists the unreadable files
 	namesByNode := map[int32][]string{}
 	for _, file := range files {
-		settings := file.Check(release.Newest(), overrides...).Node
+		settings := b.settingsOf(file)
 		if slices.ContainsFunc(dirs, func(dir Dir) bool { return dir.IsOneOf(settings) }) {
 			namesByNode[settings.NodeID] = append(namesByNode[settings.NodeID], file.Name)
 		}
@@ -232,16 +237,15 @@ func (b *setBuilder) findConfigsOfLocalDisks(overrides []config.Property) []stri
 
 // matchFoundConfigs is like matchCopies for the configurations inside directory arguments. The user
 // has not chosen these files, so a file applies only if no other file or disk has its node ID.
-func (b *setBuilder) matchFoundConfigs(args Args) error {
-	settingsOf := func(file *ConfigFile) *config.Node { return file.Check(release.Newest(), args.Overrides...).Node }
+func (b *setBuilder) matchFoundConfigs() error {
 	disks := sliceutil.Filter(b.set.Nodes, func(node *Node) bool { return len(node.Dirs) > 0 })
-	if len(disks) == 0 || args.SkipFoundConfigs {
+	if len(disks) == 0 || b.args.SkipFoundConfigs {
 		return nil
 	}
 
-	found := b.searchDirectories(args.Names)
-	if b.onlyNodes { // for the other commands, the linter reports the mistake
-		if err := b.checkCopiedPairs(found, args.Overrides); err != nil {
+	found := b.searchDirectories(b.args.Names)
+	if b.args.OnlyNodes { // for the other commands, the linter reports the mistake
+		if err := b.checkCopiedPairs(found); err != nil {
 			return err
 		}
 	}
@@ -249,16 +253,13 @@ func (b *setBuilder) matchFoundConfigs(args Args) error {
 	files, unused := b.readFoundConfigs(found.Sources)
 	fileCounts := map[int32]int{}
 	for _, file := range slices.Concat(files, b.set.AllConfigs()) {
-		fileCounts[settingsOf(file).NodeID]++
+		fileCounts[b.settingsOf(file).NodeID]++
 	}
 
 	var used []string
 	for _, file := range files {
-		const acceptsUnidentified = false
-		settings := settingsOf(file)
-		copies := sliceutil.Filter(disks, func(node *Node) bool {
-			return isCopyOf(node.Dirs[0].Log, settings, acceptsUnidentified)
-		})
+		settings := b.settingsOf(file)
+		copies := sliceutil.Filter(disks, func(node *Node) bool { return node.isCopyOf(settings) })
 		if len(copies) != 1 || fileCounts[settings.NodeID] > 1 || HasLocalDirectory(settings) {
 			unused = append(unused, file.Name)
 			continue
@@ -269,19 +270,18 @@ func (b *setBuilder) matchFoundConfigs(args Args) error {
 		used = append(used, file.Name)
 	}
 
-	if len(used) > 0 && !b.quiet {
-		b.opener.env.Console.Note("matched " + text.JoinFirstTen(used) + " with the copied disks by node ID")
+	if len(used) > 0 {
+		b.note("matched %s with the copied disks by node ID", text.JoinFirstTen(used))
 	}
-	if len(unused) > 0 && !b.quiet {
-		b.opener.env.Console.Note("did not use " + text.JoinFirstTen(unused) +
-			"; to use a configuration file, pass it as an argument")
+	if len(unused) > 0 {
+		b.note("did not use %s; to use a configuration file, pass it as an argument", text.JoinFirstTen(unused))
 	}
 	return nil
 }
 
 // searchDirectories returns the configurations and meta.properties files in the directories among names.
 func (b *setBuilder) searchDirectories(names []string) *validate.Found {
-	if !b.onlyNodes {
+	if !b.args.OnlyNodes {
 		return &b.set.Lint // such a command has already searched them
 	}
 
@@ -304,8 +304,8 @@ func (b *setBuilder) readFoundConfigs(sources []validate.Source) (files []*Confi
 		if isPassed || found.Deployment != nil || ClassifyPath(found.Path) != Config {
 			continue
 		}
-		if read, err := b.opener.ReadNodeConfigs([]string{found.Path}); err == nil {
-			files = append(files, read...)
+		if file, err := b.opener.readNodeConfig(found.Path); err == nil {
+			files = append(files, file)
 		} else {
 			unreadable = append(unreadable, found.Path)
 		}
@@ -340,10 +340,9 @@ func (o *Opener) withoutCopiedConfigs(args []string) []string {
 			return false
 		}
 
-		const acceptsUnidentified = false
 		var copies []string
 		for _, log := range localLogs() {
-			if isCopyOf(log, settings, acceptsUnidentified) {
+			if id, ok := storedNodeID(log); ok && id == settings.NodeID {
 				copies = append(copies, log.LogDir().Path)
 			}
 		}
@@ -364,14 +363,22 @@ func HasLocalDirectory(settings *config.Node) bool {
 	})
 }
 
-// isCopyOf reports whether the directory of log has the node ID in settings. If the directory has no
-// node ID, like a copy of only the metadata log, the result is acceptsUnidentified.
-func isCopyOf(log *metalog.Log, settings *config.Node, acceptsUnidentified bool) bool {
+// storedNodeID returns the node ID in the directory of log, and reports whether there is one.
+func storedNodeID(log *metalog.Log) (id int32, ok bool) {
 	properties, err := log.LogDir().Properties()
 	if err != nil || properties.NoNodeID {
-		return acceptsUnidentified
+		return 0, false
 	}
-	return properties.NodeID == settings.NodeID
+	return properties.NodeID, true
+}
+
+// isCopyOf reports whether the directories of n have the node ID in settings.
+func (n *Node) isCopyOf(settings *config.Node) bool {
+	if len(n.Dirs) == 0 {
+		return false
+	}
+	id, ok := storedNodeID(n.Dirs[0].Log)
+	return ok && id == settings.NodeID
 }
 
 // noteCopies tells the user about a match. On the node's own machine, it means that a disk is missing.

@@ -16,11 +16,11 @@ import (
 // maxConcurrentLogs limits the kubectl processes that read the logs of one workload.
 const maxConcurrentLogs = 16
 
-// addWorkloads reads the specifications, states and logs of the pods that args refer to. It
-// returns args with each k8s:// address replaced by the addresses of the volumes to read.
-func (b *setBuilder) addWorkloads(ctx context.Context, args []string, skipVolumes bool) ([]string, error) {
+// addWorkloads reads the specifications, states and logs of the pods that the arguments refer to. It
+// returns the arguments with each k8s:// address replaced by the addresses of the volumes to read.
+func (b *setBuilder) addWorkloads(ctx context.Context) ([]string, error) {
 	var expanded []string
-	for _, arg := range args {
+	for _, arg := range b.args.Names {
 		if !IsKubernetes(arg) {
 			expanded = append(expanded, arg)
 			continue
@@ -29,11 +29,11 @@ func (b *setBuilder) addWorkloads(ctx context.Context, args []string, skipVolume
 		if err != nil {
 			return nil, err
 		}
-		if skipVolumes && isWorkload(arg) {
+		if b.args.SkipVolumes && isWorkload(arg) {
 			b.addresses = append(b.addresses, arg)
 			continue
 		}
-		if !b.onlyNodes {
+		if !b.args.OnlyNodes {
 			b.addWorkload(ctx, workload)
 		}
 

@@ -87,13 +87,10 @@ func (o *Opener) OpenTargets(paths []string, selection LogSelection) (*Targets, 
 		if target.File == "" && len(target.Logs) == 0 {
 			return nil, selection.notFoundError(target.Src.DisplayPath)
 		}
-		targets.List = append(targets.List, target)
-	}
-
-	if selection == OneLogPerNode {
-		for i, target := range targets.List {
-			targets.List[i].Logs = onePerNode(target.Logs)
+		if selection == OneLogPerNode {
+			target.Logs = onePerNode(target.Logs)
 		}
+		targets.List = append(targets.List, target)
 	}
 	return targets, nil
 }

@@ -46,16 +46,16 @@ func (o *Opener) openConfiguredNode(file, point string) (Target, error) {
 
 // ReadLocations reads a configuration file for the sake of its log directories. Those do not
 // depend on the Kafka version, or on whether Kafka accepts the other settings.
-func (r *configReader) ReadLocations(file string) (*config.Node, error) {
-	files, err := r.ReadNodeConfigs([]string{file})
+func (r *configReader) ReadLocations(name string) (*config.Node, error) {
+	file, err := r.readNodeConfig(name)
 	if err != nil {
 		return nil, err
 	}
 
-	parsed := files[0].Check(release.Newest())
+	parsed := file.Check(release.Newest())
 	for _, reference := range parsed.Unresolved {
 		if slices.Contains(nodeconfig.LocationKeys, reference.Key) {
-			return nil, fault.AsUsage(errors.New(nodeconfig.DescribeUnresolved(file, reference)),
+			return nil, fault.AsUsage(errors.New(nodeconfig.DescribeUnresolved(name, reference)),
 				nodeconfig.UnresolvedHint(reference)+", or pass the log directory instead of the configuration file")
 		}
 	}
