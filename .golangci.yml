@@ -107,7 +107,7 @@ linters:
         - { pattern: '^((remote|kube)\.ParseAddress|transport\.(Parse|Scheme)|kube\.(Scheme|PodSegment))$', msg: "only source parses addresses" }
         - { pattern: '^(inputfs\.(Open|IsPacked)|filekind\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }
         - { pattern: '^(os\.(Stat|Lstat)|(path|filepath)\.Ext|filepath\.Glob)$', msg: "commands ask source what a path is" }
-        - { pattern: '^source\.(Is[A-Z].*|May[A-Z].*|Has[A-Z].*|LooksLikePath|ClassifyPath|Opener\.(Find|Refresh)Workload)$', msg: "commands declare their needs; see source.Needs and source.Requirement" }
+        - { pattern: '^source\.(Is[A-Z].*|May[A-Z].*|Has[A-Z].*|LooksLikePath|ClassifyPath|Kubernetes\.(Find|Refresh)Workload)$', msg: "commands declare their needs; see source.Needs and source.Requirement" }
         - { pattern: '^zkmigration\.Read(Config)?$', msg: "only collect reads the state of a migration" }
         # The checks need these packages for their types, so depguard cannot deny them.
         - { pattern: '^(remote\.(Connect|OpenStores)|metalog\.(Open.*|Find)|survey\.Take|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
