@@ -204,11 +204,13 @@ func runsJava(procDir string) (bool, error) {
 	return strings.HasPrefix(filepath.Base(program), "java"), err
 }
 
-// parseOverrides returns the settings in "--override KEY=VALUE" arguments.
+// parseOverrides returns the settings in "--override KEY=VALUE" and "--override=KEY=VALUE" arguments.
 func parseOverrides(args []string) []config.Property {
 	var overrides []config.Property
-	for i := 1; i < len(args); i++ {
-		if key, value, ok := strings.Cut(args[i], "="); ok && args[i-1] == "--override" {
+	for i, arg := range args {
+		setting, isAttached := strings.CutPrefix(arg, "--override=")
+		isOverride := isAttached || i > 0 && args[i-1] == "--override"
+		if key, value, ok := strings.Cut(setting, "="); ok && isOverride {
 			overrides = append(overrides, config.Property{Key: key, Value: value})
 		}
 	}
