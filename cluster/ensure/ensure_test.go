@@ -2,7 +2,6 @@ package ensure_test
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -80,7 +79,10 @@ func (p *fakeProcess) ReadClusterLog(options remote.Options, _ func(*metalog.Log
 		return err
 	}
 	view, err := remote.OpenView(cluster, remote.ViewOptions{Now: p.now})
-	return errors.Join(err, view.Close())
+	if err != nil {
+		return err
+	}
+	return view.Close()
 }
 
 func (p *fakeProcess) AllUnreachable([]string) bool { return true }

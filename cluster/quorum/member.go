@@ -73,7 +73,7 @@ func ControllerOptions(node *config.Node) remote.Options {
 	if len(options.Servers) == 0 || len(node.ControllerListenerNames) == 0 {
 		err := fault.New(fault.Usage, "set controller.quorum.bootstrap.servers and controller.listener.names",
 			"%s does not specify any controllers", node.File)
-		return remote.Options{Unusable: err}
+		return remote.Options{Settings: remote.Settings{Unusable: err}}
 	}
 	options.UseListener(node, node.ControllerListenerName())
 	return options

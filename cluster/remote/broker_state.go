@@ -18,8 +18,7 @@ import (
 // MetadataOffset returns the offset of the last metadata record that server has applied, which
 // Kafka reports as the epoch of the finalized features. It is negative if server reports none.
 func (c *Cluster) MetadataOffset(ctx context.Context, server string) (int64, error) {
-	const isFresh = true
-	return metadataOffsetOf(c.serverConn(server).versions(ctx, isFresh))
+	return metadataOffsetOf(c.serverConn(server).freshVersions(ctx))
 }
 
 // LastMetadataOffset is like [Cluster.MetadataOffset], but uses an earlier response if there is one.

@@ -18,7 +18,7 @@ import (
 // concurrent use.
 type Cluster struct {
 	options  Options
-	security *security // loaded from Options.Properties
+	security *security // loaded from Options.Settings
 
 	// controllerSecurity is loaded from Options.ControllerSettings, and is nil without them.
 	// It applies to the servers in controllers, a set of advertised HOST:PORT strings.
@@ -47,19 +47,11 @@ func Connect(options Options) (*Cluster, error) {
 	}
 
 	c := &Cluster{options: options, session: cmp.Or(options.Session, newPrivateSession())}
-	c.security = loadSecurity(Settings{
-		Properties: options.Properties,
-		Origins:    options.Origins,
-		Resolved:   options.Resolved,
-		ReadFile:   options.ReadFile,
-		JVM:        options.JVM,
-		Unusable:   options.Unusable,
-	})
+	c.security = loadSecurity(options.Settings)
 
 	// Whether a server is down can be determined without security settings, so some errors
 	// in them are reported only when a server accepts a connection.
-	isFromNode := options.Origins != nil
-	reportLater := isFromNode || errors.Is(c.security.unusable, ErrUnsupported)
+	reportLater := options.isFromNode() || errors.Is(c.security.unusable, ErrUnsupported)
 	if c.security.unusable != nil && !reportLater {
 		return nil, c.security.unusable
 	}

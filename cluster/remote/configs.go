@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -155,15 +156,8 @@ type Difference struct {
 
 // String describes the difference for the user.
 func (d Difference) String() string {
-	return fmt.Sprintf("%s (running with %s, file has %s)", d.Key, displayValue(d.Runs), displayValue(d.File))
-}
-
-// displayValue returns value, or a placeholder if it is empty.
-func displayValue(value string) string {
-	if value == "" {
-		return "no value"
-	}
-	return value
+	const unset = "no value"
+	return fmt.Sprintf("%s (running with %s, file has %s)", d.Key, cmp.Or(d.Runs, unset), cmp.Or(d.File, unset))
 }
 
 // OverriddenConfigs returns the keys in a node's configuration file that have a different dynamic

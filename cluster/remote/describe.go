@@ -14,13 +14,15 @@ import (
 // Versions returns the latest ApiVersions response of server, which is usually that of the
 // handshake. It lists the supported requests and features.
 func (c *Cluster) Versions(ctx context.Context, server string) (*kmsg.ApiVersionsResponse, error) {
-	return c.serverConn(server).versions(ctx, c.options.Fresh)
+	if c.options.Fresh {
+		return c.serverConn(server).freshVersions(ctx)
+	}
+	return c.serverConn(server).versions(ctx)
 }
 
 // Supports reports whether server supports a type of request.
 func (c *Cluster) Supports(ctx context.Context, server string, key kmsg.Key) (bool, error) {
-	const isFresh = false // the requests of a server do not change
-	versions, err := c.serverConn(server).versions(ctx, isFresh)
+	versions, err := c.serverConn(server).versions(ctx) // the requests of a server do not change
 	if err != nil {
 		return false, err
 	}

@@ -19,4 +19,19 @@
 // can then read a running cluster in the same way as a log directory on disk.
 //
 // Servers are not trusted: the size of every response and the time to wait for it are limited.
+//
+// # Files
+//
+//   - The client: cluster.go, options.go, hosts.go and tunnel.go. first.go runs queries concurrently.
+//   - Connections, from the top down: session.go, server_conn.go, server_state.go, link.go, login.go,
+//     conn.go and dial.go.
+//   - Errors: errors.go defines them, explain.go and response_error.go word them, and classify.go,
+//     rejection.go and unusable.go decide what they prove.
+//   - Security: settings.go and security.go. TLS is in trust.go, stores*.go, encrypted_key.go and
+//     protocol.go, and SASL in jaas_file.go, oauth*.go, token_endpoint.go and gssapi.go.
+//   - Administrative requests: describe.go, server_kind.go, broker_state.go, configs.go, logdirs.go,
+//     hidden_topics.go, offsets.go, replica_ends.go, groups.go and transactions.go.
+//   - Fetching the metadata log: discover.go, leader.go, fetch.go, batches.go and divergence.go.
+//   - The log as files: view.go, listing.go, downloads.go, file.go, log_range.go, pieces.go and
+//     identity_files.go.
 package remote

@@ -20,7 +20,6 @@ func loadShared(servers []string, downloads *remote.Downloads) (int64, error) {
 	}
 	view, err := remote.OpenView(cluster, remote.ViewOptions{Downloads: downloads, OnlyState: true})
 	if err != nil {
-		cluster.Close()
 		return 0, err
 	}
 	defer view.Close()

@@ -46,7 +46,8 @@ func TestEncryptedKeys(t *testing.T) {
 			}
 
 			// Connect reports invalid settings, and Unusable reports unsupported ones.
-			cluster, err := remote.Connect(remote.Options{Servers: []string{"localhost:1"}, Properties: properties})
+			settings := remote.Settings{Properties: properties}
+			cluster, err := remote.Connect(remote.Options{Servers: []string{"localhost:1"}, Settings: settings})
 			if err == nil {
 				err = cluster.Unusable()
 			}

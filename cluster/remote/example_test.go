@@ -28,8 +28,8 @@ func ExampleConnect() {
 	broker := listener.Addr().String()
 
 	cluster, err := remote.Connect(remote.Options{
-		Servers:    []string{broker},
-		Properties: map[string]string{"security.protocol": "PLAINTEXT"},
+		Servers:  []string{broker},
+		Settings: remote.Settings{Properties: map[string]string{"security.protocol": "PLAINTEXT"}},
 	})
 	if err != nil {
 		panic(err)

@@ -133,9 +133,9 @@ func (id identity) serveTLS(t *testing.T, server simulate.Server, clientAuth tls
 func trusting(t *testing.T, id identity) remote.Options {
 	t.Helper()
 	_, trusted := id.stores(t)
-	return remote.Options{Properties: map[string]string{
+	return remote.Options{Settings: remote.Settings{Properties: map[string]string{
 		"security.protocol":       "SSL",
 		"ssl.truststore.type":     "PEM",
 		"ssl.truststore.location": trusted["PEM"],
-	}}
+	}}}
 }

@@ -54,7 +54,8 @@ func withPipedServer(
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		server := &pipedServer{serve: serve}
-		options := remote.Options{Servers: []string{distantBroker}, Properties: properties, Dial: server.dial}
+		options := remote.Options{Servers: []string{distantBroker}, Dial: server.dial}
+		options.Properties = properties
 		cluster, err := remote.Connect(options)
 		must(t, err)
 		defer cluster.Close()

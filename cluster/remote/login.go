@@ -31,6 +31,8 @@ func (l *link) handshakeResponses() int {
 }
 
 // noteHandshakeResponse decodes the body of the first (index 0) or second response on a connection.
+// It relies on kgo to begin every connection with one ApiVersions request, followed by SaslHandshake if
+// there is a login. kgo does not promise that order, so go.mod pins its version.
 func (l *link) noteHandshakeResponse(index int, body []byte) error {
 	updated := *l.handshake.Load()
 	if index == 0 {
@@ -84,7 +86,7 @@ func (l *link) mechanismError() error {
 	}
 
 	hint := "set security.protocol to PLAINTEXT or SSL"
-	if isFromNode := s.settings.Origins != nil; isFromNode {
+	if s.settings.isFromNode() {
 		hint = "give the listener the same protocol in listener.security.protocol.map on all nodes"
 	}
 	return l.loginError(hint, "does not use SASL authentication")
@@ -104,11 +106,10 @@ func (l *link) credentialsError(reason string) error {
 // the name of the server.
 func (l *link) loginError(hint, format string, args ...any) error {
 	return fault.New(fault.Usage, hint, "%w", &refusedLoginError{
-		message:  l.server + " " + fmt.Sprintf(format, args...),
-		server:   l.server,
-		isBroker: listsRequest(l.handshake.Load().versions, kmsg.Metadata),
-
-		isFromNode: l.cluster.securityFor(l.server).settings.Origins != nil,
+		message:    l.server + " " + fmt.Sprintf(format, args...),
+		server:     l.server,
+		isBroker:   listsRequest(l.handshake.Load().versions, kmsg.Metadata),
+		isFromNode: l.cluster.securityFor(l.server).settings.isFromNode(),
 	})
 }
 

@@ -133,7 +133,7 @@ func TestLogin(t *testing.T) {
 				"sasl.jaas.config":                    test.jaas,
 				"sasl.oauthbearer.token.endpoint.url": "file://" + tokenFile,
 			}
-			_, err := describe(t, remote.Options{Properties: properties}, server)
+			_, err := describe(t, remote.Options{Settings: remote.Settings{Properties: properties}}, server)
 			checkError(t, err, test.wantErr)
 			if err != nil && strings.Contains(err.Error(), passwordSuffix) {
 				t.Errorf("error %q reveals the password", err)
@@ -150,12 +150,13 @@ func TestRejectsNodeCredentials(t *testing.T) {
 		"sasl.jaas.config":  `org.apache.kafka.common.security.plain.PlainLoginModule required username=a password=b;`,
 	}
 
-	_, err := describe(t, remote.Options{Properties: properties}, server)
+	_, err := describe(t, remote.Options{Settings: remote.Settings{Properties: properties}}, server)
 	if !remote.IsAuthenticationFailure(err) || remote.RejectsNodeCredentials(err) {
 		t.Errorf("with a client file, got %v, want a failure that is not attributed to a node", err)
 	}
 
-	_, err = describe(t, remote.Options{Properties: properties, Origins: map[string]string{}}, server)
+	fromNode := remote.Settings{Properties: properties, Origins: map[string]string{}}
+	_, err = describe(t, remote.Options{Settings: fromNode}, server)
 	if !remote.RejectsNodeCredentials(err) {
 		t.Errorf("with a node's settings, got %v, want a failure that is attributed to the node", err)
 	}

@@ -16,12 +16,12 @@ import (
 
 func strimziOptions(moduleOptions string) remote.Options {
 	const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
-	return remote.Options{Properties: map[string]string{
+	return remote.Options{Settings: remote.Settings{Properties: map[string]string{
 		"security.protocol":                 "SASL_PLAINTEXT",
 		"sasl.mechanism":                    "OAUTHBEARER",
 		"sasl.login.callback.handler.class": "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler",
 		"sasl.jaas.config":                  module + " required " + moduleOptions + ";",
-	}}
+	}}}
 }
 
 func TestStrimziOAuthGrants(t *testing.T) {

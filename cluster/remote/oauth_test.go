@@ -28,12 +28,12 @@ func oauthOptions(endpoint string, moduleOptions ...string) remote.Options {
 	const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
 	jaas := fmt.Sprintf(`%s required clientId="node" clientSecret=%q scope="kafka" %s;`,
 		module, clientSecret, strings.Join(moduleOptions, " "))
-	return remote.Options{Properties: map[string]string{
+	return remote.Options{Settings: remote.Settings{Properties: map[string]string{
 		"security.protocol":                   "SASL_PLAINTEXT",
 		"sasl.mechanism":                      "OAUTHBEARER",
 		"sasl.oauthbearer.token.endpoint.url": endpoint,
 		"sasl.jaas.config":                    jaas,
-	}}
+	}}}
 }
 
 // serveTokens starts a token endpoint with TLS, and returns it with a counter of its requests.

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -68,24 +69,22 @@ func (c *Cluster) requestOffsets(
 	}
 
 	offsets := map[metadata.TopicPartition]int64{}
-	var errs []error
+	var firstErr error
 	for _, topic := range response.Topics {
 		for _, answer := range topic.Partitions {
+			name := metadata.TopicPartition{Topic: topic.Topic, Partition: answer.Partition}
 			if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
-				errs = append(errs, fmt.Errorf("%s: partition %s-%d: %w", server, topic.Topic, answer.Partition, err))
+				firstErr = cmp.Or(firstErr, fmt.Errorf("%s: partition %s: %w", server, name, err))
 				continue
 			}
-			offsets[metadata.TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
+			offsets[name] = answer.Offset
 		}
 	}
 
-	if len(errs) > 0 {
-		return offsets, errs[0]
-	}
-	if len(offsets) < len(partitions) {
+	if firstErr == nil && len(offsets) < len(partitions) {
 		return offsets, fmt.Errorf("%s reported only %d of %d partitions", server, len(offsets), len(partitions))
 	}
-	return offsets, nil
+	return offsets, firstErr
 }
 
 // offsetQueries groups partitions by topic for a ListOffsets request, preserving their order.

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"net"
 	"strconv"
 	"strings"
@@ -18,29 +19,15 @@ const DefaultTimeout = 5 * time.Second
 
 // Options configure the connections to a cluster.
 type Options struct {
-	Servers    []string          // the bootstrap servers, as HOST:PORT
-	Role       Role              // the kind of listener at Servers, if it is known
-	Properties map[string]string // the settings of a Java client.properties file
-	Unusable   error             // if not nil, why Properties cannot be used or Servers is empty
+	Servers []string // the bootstrap servers, as HOST:PORT
+	Role    Role     // the kind of listener at Servers, if it is known
 
-	// Origins is set if Properties come from a node's configuration. It maps each property
-	// to its name in that configuration, which may have a listener prefix, for use in errors.
-	Origins map[string]string
-
-	// Resolved maps the values that config providers have supplied to their references, which
-	// errors about the settings show instead.
-	Resolved map[string]string
+	// Settings secure the connections. If Servers is empty, their Unusable may give the reason.
+	Settings
 
 	// ControllerSettings, if not nil, replace the security settings for controllers that are
 	// not in Servers, such as those that a broker reports.
 	ControllerSettings *Settings
-
-	// ReadFile reads the files that Properties name, with the permissions of the user who
-	// wrote the properties. If it is nil, the permissions of this process apply.
-	ReadFile func(name string) ([]byte, error)
-
-	// JVM locates krb5.conf and the ticket cache. If it is nil, their default paths apply.
-	JVM *config.JVM
 
 	// Resolve maps an advertised HOST:PORT to one that is reachable from this machine.
 	Resolve map[string]string
@@ -88,10 +75,7 @@ type Options struct {
 
 // addressOf returns the address to dial for server, taking Resolve into account.
 func (o *Options) addressOf(server string) string {
-	if address := o.Resolve[server]; address != "" {
-		return address
-	}
-	return server
+	return cmp.Or(o.Resolve[server], server)
 }
 
 // addressKeyOf returns where a connection to server leads. An address in Resolve takes precedence

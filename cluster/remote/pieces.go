@@ -39,14 +39,16 @@ func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 			yield(nil, err)
 			return
 		}
+		take := (*logRange).fetchFirst
 		if want.Backward {
+			take = (*logRange).fetchLast
 			slices.Reverse(ranges)
 		}
 
 		for _, r := range ranges {
 			count := int64(minPieceRecords)
 			for !r.isEmpty() {
-				data, err := v.takeRecords(r, count, want.Backward)
+				data, err := take(r, v, count)
 				if err != nil {
 					yield(nil, err)
 					return
@@ -59,15 +61,6 @@ func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 			}
 		}
 	}
-}
-
-// takeRecords fetches approximately count records and removes them from r. It takes them from
-// the end of r if backward is true, and from the start otherwise.
-func (v *View) takeRecords(r *logRange, count int64, backward bool) ([]byte, error) {
-	if backward {
-		return r.fetchLast(v, count)
-	}
-	return r.fetchFirst(v, count)
 }
 
 // End returns the end of the committed log. It reports false if all records are in a snapshot.

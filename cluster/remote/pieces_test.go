@@ -79,8 +79,8 @@ func connectView(t *testing.T, server string) *remote.View {
 	cluster, err := remote.Connect(remote.Options{Servers: []string{server}})
 	must(t, err)
 	view, err := remote.OpenView(cluster, remote.ViewOptions{Now: time.Unix(1, 0)})
-	t.Cleanup(func() { _ = view.Close() })
 	must(t, err)
+	t.Cleanup(func() { _ = view.Close() })
 	return view
 }
 

@@ -52,12 +52,11 @@ func IsCertificateFailure(err error) bool {
 
 // markRejection returns err, which [RejectionOf] recognizes if a node would get it as well.
 func (s *security) markRejection(server string, err error) error {
-	isFromNode := s.settings.Origins != nil
 	kind := rejectionKindOf(err)
 
 	// Without a truststore, Java trusts other authorities than this machine does.
 	dependsOnMachine := kind == UntrustedServer && !s.trust.hasTruststore
-	if !isFromNode || kind == "" || dependsOnMachine {
+	if !s.settings.isFromNode() || kind == "" || dependsOnMachine {
 		return err
 	}
 	return &rejectionError{rejection: Rejection{Server: server, Kind: kind}, error: err}

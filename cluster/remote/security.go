@@ -26,7 +26,7 @@ type security struct {
 	hasPBES2Key bool                              // see ErrDependsOnJava
 	login       sasl.Mechanism                    // nil without SASL
 	principal   string                            // such as "User:alice", for use in messages
-	read        func(name string) ([]byte, error) // reads the files that the settings name; see Options
+	read        func(name string) ([]byte, error) // reads the files that the settings name; see Settings
 }
 
 // loadSecurity reads the files that the settings name. It does not fail, but stores

@@ -50,7 +50,7 @@ func TestStores(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			_, err := describe(t, remote.Options{Properties: test.properties}, server)
+			_, err := describe(t, remote.Options{Settings: remote.Settings{Properties: test.properties}}, server)
 			checkError(t, err, test.wantErr)
 		})
 	}

@@ -40,18 +40,30 @@ func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 	})
 }
 
-// versions returns an ApiVersions response. Unless isFresh is true, it can be an earlier one.
-func (s *serverConn) versions(ctx context.Context, isFresh bool) (*kmsg.ApiVersionsResponse, error) {
+// versions returns an ApiVersions response, which can be an earlier one.
+func (s *serverConn) versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
 	earlier, isCurrent := s.state.lastVersions()
-	if isCurrent && !isFresh && s.cluster.session.isShared {
+	if isCurrent && s.cluster.session.isShared {
 		return earlier, nil
 	}
+	return s.versionsOtherThan(ctx, nil) // a private session must still have a connection
+}
 
+// freshVersions returns an ApiVersions response that arrives after the call.
+func (s *serverConn) freshVersions(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
+	earlier, _ := s.state.lastVersions()
+	return s.versionsOtherThan(ctx, earlier)
+}
+
+// versionsOtherThan connects if necessary, and returns a current ApiVersions response that is not outdated.
+func (s *serverConn) versionsOtherThan(
+	ctx context.Context, outdated *kmsg.ApiVersionsResponse,
+) (*kmsg.ApiVersionsResponse, error) {
 	resp, err := s.await(ctx, kmsg.ApiVersions, func() *call {
 		return startCall(func() (kmsg.Response, error) {
 			return s.use(ctx, kmsg.ApiVersions, func(l *link) (kmsg.Response, error) {
 				// The handshake of a new connection has the same request.
-				if latest, isCurrent := s.state.lastVersions(); isCurrent && (!isFresh || latest != earlier) {
+				if latest, isCurrent := s.state.lastVersions(); isCurrent && latest != outdated {
 					return latest, nil
 				}
 				return l.send(newVersionsRequest())

@@ -11,15 +11,29 @@ import (
 // ClientFileFlag is the flag that replaces a node's client settings with those in a file.
 const ClientFileFlag = "--command-config"
 
-// Settings are the security settings for one listener. The fields are the same as in [Options].
+// Settings are the security settings for one listener.
 type Settings struct {
-	Properties map[string]string                 // the settings of a Java client.properties file
-	Origins    map[string]string                 // the name of each property in a node's configuration
-	Resolved   map[string]string                 // the references that values in Properties come from
-	ReadFile   func(name string) ([]byte, error) // reads the files that Properties name; may be nil
-	JVM        *config.JVM                       // locates the Kerberos files; may be nil
-	Unusable   error                             // if not nil, why Properties cannot be used
+	Properties map[string]string // the settings of a Java client.properties file
+	Unusable   error             // if not nil, why Properties cannot be used
+
+	// Origins is set if Properties come from a node's configuration. It maps each property
+	// to its name in that configuration, which may have a listener prefix, for use in errors.
+	Origins map[string]string
+
+	// Resolved maps the values that config providers have supplied to their references, which
+	// errors about the settings show instead.
+	Resolved map[string]string
+
+	// ReadFile reads the files that Properties name, with the permissions of the user who
+	// wrote the properties. If it is nil, the permissions of this process apply.
+	ReadFile func(name string) ([]byte, error)
+
+	// JVM locates krb5.conf and the ticket cache. If it is nil, their default paths apply.
+	JVM *config.JVM
 }
+
+// isFromNode reports whether the settings come from a node's configuration instead of a client file.
+func (s Settings) isFromNode() bool { return s.Origins != nil }
 
 // Role is the kind of listener at an address. The zero value means that it is unknown.
 type Role string
@@ -29,16 +43,6 @@ const (
 	Broker     Role = "broker"
 	Controller Role = "controller"
 )
-
-// Use replaces the security settings in o with s.
-func (o *Options) Use(s Settings) {
-	o.Properties = s.Properties
-	o.Origins = s.Origins
-	o.Resolved = s.Resolved
-	o.ReadFile = s.ReadFile
-	o.JVM = s.JVM
-	o.Unusable = s.Unusable
-}
 
 // UseListener sets the role of one of a node's listeners, and the security settings with
 // which the node itself connects to that listener. It may read the node's JAAS file.

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"crypto/sha256"
 	"crypto/tls"
@@ -41,10 +42,7 @@ func (s *security) openStore(properties map[string]string, name string) (*store,
 		return result, nil
 	}
 
-	storeType := properties[name+".type"]
-	if storeType == "" {
-		storeType = "JKS" // Kafka's default
-	}
+	storeType := cmp.Or(properties[name+".type"], "JKS") // Kafka's default
 	isBinaryType := strings.EqualFold(storeType, "JKS") || strings.EqualFold(storeType, "PKCS12")
 	if !setting.PEM && !isBinaryType {
 		return nil, unusable(name+".type", "the store type must be JKS, PKCS12 or PEM",

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -70,12 +71,7 @@ func newTokenEndpoint(properties, options map[string]string) (*tokenEndpoint, er
 // the equivalent option of the login module. That is the precedence since Kafka 4.1. The
 // result is URL-encoded if the properties ask for that.
 func oauthSetting(properties map[string]string, name, moduleOption string) string {
-	value := properties["sasl.oauthbearer."+name]
-	if value == "" {
-		value = moduleOption
-	}
-	value = strings.TrimSpace(value)
-
+	value := strings.TrimSpace(cmp.Or(properties["sasl.oauthbearer."+name], moduleOption))
 	if strings.EqualFold(properties["sasl.oauthbearer.header.urlencode"], "true") {
 		return url.QueryEscape(value)
 	}

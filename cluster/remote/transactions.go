@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -41,9 +42,7 @@ func (c *Cluster) UnstableOffsets(
 		if err != nil {
 			return unstable, err
 		}
-		if firstErr == nil {
-			firstErr = stableOffsets.firstErr
-		}
+		firstErr = cmp.Or(firstErr, stableOffsets.firstErr)
 
 		for partition, stable := range stableOffsets.byPartition {
 			if gap := highWatermarks.byPartition[partition] - stable; gap > 0 {
@@ -138,9 +137,7 @@ func (c *Cluster) OpenTransactions(
 	var firstErr error
 	for _, topic := range response.Topics {
 		for _, partition := range topic.Partitions {
-			if firstErr == nil {
-				firstErr = partitionError(server, "Read", topic.Topic, partition.ErrorCode)
-			}
+			firstErr = cmp.Or(firstErr, partitionError(server, "Read", topic.Topic, partition.ErrorCode))
 			open = append(open, openTransactionsIn(topic.Topic, partition)...)
 		}
 	}

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -83,8 +84,7 @@ func (s Settings) explainUnusable(err error) error {
 	explained.Hint = mask(explained.Hint)
 
 	// A node's own settings may be right for Kafka, so changing them must not be the only fix.
-	isFromNode := s.Origins != nil
-	if isFromNode {
+	if s.isFromNode() {
 		recommendClientFile(explained)
 	}
 	return explained
@@ -104,10 +104,7 @@ func recommendClientFile(err *fault.Error) {
 
 // originOf returns the name that the setting key has in the user's file.
 func (s Settings) originOf(key string) string {
-	if origin := s.Origins[key]; origin != "" {
-		return origin
-	}
-	return key
+	return cmp.Or(s.Origins[key], key)
 }
 
 // pluginKeys are the settings that name a Java class, which can replace the configured

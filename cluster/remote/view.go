@@ -60,13 +60,15 @@ type ViewOptions struct {
 	MissingSnapshots *MissingSnapshots
 }
 
-// OpenView locates the leader and lists its metadata files. The view takes ownership of c: it is
-// not nil even on error, and closing it closes c.
+// OpenView locates the leader and lists its metadata files. It takes ownership of c, which it
+// closes on error, and otherwise when the view is closed.
 func OpenView(c *Cluster, options ViewOptions) (*View, error) {
 	options.MissingSnapshots = cmp.Or(options.MissingSnapshots, &MissingSnapshots{})
 	v := &View{options: options, leader: leader{cluster: c}, downloads: cmp.Or(options.Downloads, &Downloads{})}
-	err := v.list()
-	return v, err
+	if err := v.list(); err != nil {
+		return nil, errors.Join(err, v.Close())
+	}
+	return v, nil
 }
 
 // Follow makes the view wait six times as long for a new leader, so that a caller that tails

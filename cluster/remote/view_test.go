@@ -68,10 +68,10 @@ func openView(t *testing.T, timeout time.Duration, servers ...string) (*metalog.
 	cluster, err := remote.Connect(remote.Options{Servers: servers, Timeout: timeout})
 	must(t, err)
 	view, err := remote.OpenView(cluster, remote.ViewOptions{Now: time.Unix(1, 0)})
-	t.Cleanup(func() { _ = view.Close() })
 	if err != nil {
 		return nil, err
 	}
+	t.Cleanup(func() { _ = view.Close() })
 	dirs, err := metalog.Find(view, ".", view.Name)
 	if err != nil || len(dirs) != 1 {
 		t.Fatalf("Find = %v, %v; want one log directory", dirs, err)
@@ -180,7 +180,8 @@ func TestMissingSnapshotIsRequestedOnce(t *testing.T) {
 		cluster, err := remote.Connect(remote.Options{Servers: servers})
 		must(t, err)
 		view, err := remote.OpenView(cluster, options)
-		must(t, errors.Join(err, view.Close()))
+		must(t, err)
+		must(t, view.Close())
 	}
 	if got := requests.Load(); got != 1 {
 		t.Errorf("got %d FetchSnapshot requests, want 1", got)

@@ -114,7 +114,7 @@ func (k *Kafka) applyClientFiles(opts *remote.Options) error {
 		if err != nil {
 			return err
 		}
-		opts.Use(settings)
+		opts.Settings = settings
 	}
 
 	// A client that starts at a broker may go on to connect to the controllers, whose

@@ -64,10 +64,5 @@ func (k *Kafka) openView(options remote.Options, viewOptions remote.ViewOptions)
 	viewOptions.Now = k.env.Now()
 	viewOptions.Downloads = k.downloads
 	viewOptions.MissingSnapshots = k.missingSnapshots
-	view, err := remote.OpenView(cluster, viewOptions)
-	if err != nil {
-		// OpenView returns a view even on error, and closing the view closes cluster.
-		return nil, errors.Join(err, view.Close())
-	}
-	return view, nil
+	return remote.OpenView(cluster, viewOptions)
 }

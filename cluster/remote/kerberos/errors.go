@@ -1,6 +1,7 @@
 package kerberos
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"strings"
@@ -56,9 +57,7 @@ func ticketError(principal, service string, err error) error {
 	for _, known := range knownFailures {
 		if hasMarker(err, known.marker) {
 			hint = known.hint
-			if known.problem != "" {
-				problem = known.problem
-			}
+			problem = cmp.Or(known.problem, problem)
 			break
 		}
 	}

@@ -58,7 +58,7 @@ func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		options.Use(settings)
+		options.Settings = settings
 	}
 	cluster, err := q.Opener.Kafka.Connect(options)
 	if err != nil {
