@@ -21,6 +21,9 @@ require (
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.0.10 // 1.1.0 shows every switch as --help[=true|false]
+	// Pinned: cluster/remote reads the handshake's responses by position (noteHandshakeResponse), so it
+	// relies on kgo sending ApiVersions and then SaslHandshake first on every connection. kgo does not
+	// promise that order. Update it only by hand, check the order, and run the tests of cluster/remote.
 	github.com/twmb/franz-go v1.22.4
 	github.com/twmb/franz-go/pkg/kadm v1.20.1
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
