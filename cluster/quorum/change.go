@@ -24,9 +24,11 @@ var errStaticQuorum = fault.New(fault.Usage, "run 'kraftctl quorum make-dynamic'
 // a replaced disk, that entry is removed first, provided that the others keep a majority.
 // If dryRun is true, Join only reports the next step.
 func Join(ctx context.Context, c *remote.Cluster, member Member, dryRun bool) (*Change, error) {
-	return applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
-		return planJoin(ctx, c, s, member)
-	})
+	plan := func(s *Status) (*step, error) { return planJoin(ctx, c, s, member) }
+	if dryRun {
+		return previewStep(ctx, c, plan)
+	}
+	return applySteps(ctx, c, plan)
 }
 
 // planJoin returns the next step that makes member a voter, or nil if it already is one.
@@ -87,16 +89,15 @@ func planJoin(ctx context.Context, c *remote.Cluster, s *Status, member Member) 
 // again. local is the configuration of any node, or nil. If dryRun is true, Leave only reports
 // the step.
 func Leave(ctx context.Context, c *remote.Cluster, id int32, local *config.Node, dryRun bool) (*Change, error) {
-	change, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
-		return planLeave(ctx, c, s, id, local)
-	})
-	if err != nil {
-		return change, err
+	run := applySteps
+	if dryRun {
+		run = previewStep
 	}
-	if change.Changed {
+	change, err := run(ctx, c, func(s *Status) (*step, error) { return planLeave(ctx, c, s, id, local) })
+	if err == nil && change.Changed {
 		change.Next = instructionsAfterLeave(id)
 	}
-	return change, nil
+	return change, err
 }
 
 // planLeave returns the step that removes voter id, or nil if there is no such voter.

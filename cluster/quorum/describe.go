@@ -238,9 +238,7 @@ func noLeaderError(errs []error) error {
 
 	// Servers that close the connection usually require other security settings.
 	// If all of them do, that is the likely cause.
-	closed := sliceutil.Filter(errs, remote.IsClosedByServer)
-	allClosed := len(errs) > 0 && len(closed) == len(errs)
-	if allClosed {
+	if allSatisfy(errs, remote.IsClosedByServer) {
 		return errs[0]
 	}
 
@@ -251,6 +249,11 @@ func noLeaderError(errs []error) error {
 	return combineErrors(errs)
 }
 
+// allSatisfy reports whether errs is not empty, and test is true for each of them.
+func allSatisfy(errs []error, test func(error) bool) bool {
+	return len(errs) > 0 && len(sliceutil.Filter(errs, test)) == len(errs)
+}
+
 // combineErrors returns an error with the distinct messages of errs as its details. It takes
 // its hint from the last error that has one.
 func combineErrors(errs []error) error {
@@ -258,7 +261,7 @@ func combineErrors(errs []error) error {
 		"a majority of the controllers must be running and able to reach each other; "+
 			"if they are, specify the address of another controller or a broker",
 		"no quorum leader responded")
-	if len(errs) > 0 && len(sliceutil.Filter(errs, remote.IsUnreachable)) == len(errs) {
+	if allSatisfy(errs, remote.IsUnreachable) {
 		combined.Err = &unreachableError{combined.Err}
 	}
 	if slices.ContainsFunc(errs, remote.IsSilent) {
@@ -274,7 +277,7 @@ func combineErrors(errs []error) error {
 			combined.Details = append(combined.Details, detail)
 		}
 	}
-	if len(errs) > 0 && len(sliceutil.Filter(errs, IsLeaderOutOfReach)) == len(errs) {
+	if allSatisfy(errs, IsLeaderOutOfReach) {
 		combined.Err = &outOfReachError{combined.Err}
 		combined.Hint = "specify the addresses of all controllers, or the address of a broker"
 		combined.HintFlag = ""

@@ -18,11 +18,23 @@ const votersKey = "controller.quorum.voters"
 
 // MakeDynamic converts a static quorum to a dynamic one, and does nothing if it is already
 // dynamic. The nodes keep running with their old configurations; [Change.Next] lists those
-// that must be restarted. If dryRun is true, the quorum is not changed.
-func MakeDynamic(ctx context.Context, c *remote.Cluster, dryRun bool) (*Change, error) {
+// that must be restarted.
+func MakeDynamic(ctx context.Context, c *remote.Cluster) (*Change, error) {
+	return convert(ctx, c, applySteps)
+}
+
+// PreviewMakeDynamic returns what [MakeDynamic] would do. It changes nothing, and does not retry.
+func PreviewMakeDynamic(ctx context.Context, c *remote.Cluster) (*Change, error) {
+	return convert(ctx, c, previewStep)
+}
+
+// convert passes the plan of the conversion to run, and adds the restart instructions to the result.
+func convert(
+	ctx context.Context, c *remote.Cluster, run func(context.Context, *remote.Cluster, planFunc) (*Change, error),
+) (*Change, error) {
 	// The restart instructions need the nodes of the quorum, so keep the last status.
 	var lastStatus *Status
-	change, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
+	change, err := run(ctx, c, func(s *Status) (*step, error) {
 		lastStatus = s
 		return planConversion(ctx, c, s)
 	})

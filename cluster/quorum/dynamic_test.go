@@ -33,10 +33,15 @@ func staticQuorum(t *testing.T, maxLevel int16) (*simulate.Controllers, *remote.
 }
 
 func TestMakeDynamicConvertsAStaticQuorumOnce(t *testing.T) {
-	const dryRun = false
 	leader, cluster := staticQuorum(t, maxLevelOfKafka41)
 
-	change, err := quorum.MakeDynamic(t.Context(), cluster, dryRun)
+	preview, err := quorum.PreviewMakeDynamic(t.Context(), cluster)
+	if err != nil || !preview.Changed || len(preview.Next) != 1 {
+		t.Fatalf("PreviewMakeDynamic = %+v, %v; want a change and one restart", preview, err)
+	}
+
+	// There is still something to change only if the preview has left the quorum static.
+	change, err := quorum.MakeDynamic(t.Context(), cluster)
 	if err != nil {
 		t.Fatalf("MakeDynamic: %v", err)
 	}
@@ -50,7 +55,7 @@ func TestMakeDynamicConvertsAStaticQuorumOnce(t *testing.T) {
 		t.Error("the voter has no directory ID, so the quorum is still static")
 	}
 
-	change, err = quorum.MakeDynamic(t.Context(), cluster, dryRun)
+	change, err = quorum.MakeDynamic(t.Context(), cluster)
 	if err != nil {
 		t.Fatalf("second MakeDynamic: %v", err)
 	}
@@ -60,11 +65,10 @@ func TestMakeDynamicConvertsAStaticQuorumOnce(t *testing.T) {
 }
 
 func TestMakeDynamicRejectsKafka40(t *testing.T) {
-	const dryRun = false
 	leader, cluster := staticQuorum(t, maxLevelOfKafka40)
 
 	const want = "4.0 or older"
-	change, err := quorum.MakeDynamic(t.Context(), cluster, dryRun)
+	change, err := quorum.MakeDynamic(t.Context(), cluster)
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Fatalf("MakeDynamic error = %v, want it to contain %q", err, want)
 	}

@@ -22,11 +22,12 @@ import (
 // stateOf returns the state of a voter that is not caught up, such as "down". The leader alone
 // cannot tell why a voter is behind.
 func Assess(
-	s *Status, probes Probes, progress Progress, origin Origin, place Place, asNode bool, stateOf func(id int32) string,
-) Report {
+	s *Status, probes Probes, progress Progress, origin Origin, place finding.Place,
+	asNode bool, stateOf func(id int32) string,
+) finding.Report {
 	// With two leaders, the advice for lagging or unreachable voters could do harm.
 	if rival := probes.Rival(s); rival != nil {
-		return finding.NewReport([]Finding{twoLeadersFinding(s, rival, place)}, nil)
+		return finding.NewReport([]finding.Finding{twoLeadersFinding(s, rival, place)}, nil)
 	}
 
 	findings := assessVoters(s, origin, place, stateOf)
@@ -44,7 +45,7 @@ func Assess(
 	case Stalled:
 		findings = append(findings, stalledFinding(s, progress, place))
 	case Unproved:
-		skipped = append(skipped, Skipped{What: "whether the quorum commits records", Because: progress.Reason})
+		skipped = append(skipped, finding.Skipped{What: "whether the quorum commits records", Because: progress.Reason})
 	case Loading:
 		f := ruleLoading.At(place, "%s", progress.Reason)
 		f.Fix = finding.Forbidf(finding.Stop(), "Do not stop any node yet.").
@@ -57,12 +58,12 @@ func Assess(
 
 // Conflicts returns the findings of [Assess] that say that the listed addresses lead to
 // different quorums.
-func Conflicts(s *Status, probes Probes, place Place) []Finding {
+func Conflicts(s *Status, probes Probes, place finding.Place) []finding.Finding {
 	if rival := probes.Rival(s); rival != nil {
-		return []Finding{twoLeadersFinding(s, rival, place)}
+		return []finding.Finding{twoLeadersFinding(s, rival, place)}
 	}
 
-	var findings []Finding
+	var findings []finding.Finding
 	for _, probe := range probes.Endpoints {
 		if probe.IsListed && probe.Other != nil {
 			findings = append(findings, secondClusterFinding(s, probe, place))
@@ -72,7 +73,7 @@ func Conflicts(s *Status, probes Probes, place Place) []Finding {
 }
 
 // secondClusterFinding describes a probe that has reached another cluster than that of s.
-func secondClusterFinding(s *Status, probe EndpointProbe, place Place) Finding {
+func secondClusterFinding(s *Status, probe EndpointProbe, place finding.Place) finding.Finding {
 	other := probe.Other
 	f := SecondCluster.At(place, "%s belongs to a second cluster", probe.Server)
 	if other.LeaderID >= 0 {
@@ -91,7 +92,7 @@ func secondClusterFinding(s *Status, probe EndpointProbe, place Place) Finding {
 }
 
 // noSpareVoterFinding describes a quorum that needs every voter that is caught up.
-func noSpareVoterFinding(s *Status, place Place) Finding {
+func noSpareVoterFinding(s *Status, place finding.Place) finding.Finding {
 	var needed, behind []int32
 	for _, voter := range s.Voters {
 		if voter.IsCaughtUp() {
@@ -108,7 +109,7 @@ func noSpareVoterFinding(s *Status, place Place) Finding {
 }
 
 // twoLeadersFinding describes two quorums of one cluster.
-func twoLeadersFinding(first, second *Status, place Place) Finding {
+func twoLeadersFinding(first, second *Status, place finding.Place) finding.Finding {
 	if first.LeaderID > second.LeaderID {
 		first, second = second, first
 	}
@@ -132,8 +133,8 @@ func twoLeadersFinding(first, second *Status, place Place) Finding {
 
 // assessVoters returns a finding for each voter whose Kubernetes pod a scale-down has removed,
 // followed by one for each other voter that is not caught up. The result is never nil.
-func assessVoters(s *Status, origin Origin, place Place, stateOf func(id int32) string) []Finding {
-	findings := []Finding{}
+func assessVoters(s *Status, origin Origin, place finding.Place, stateOf func(id int32) string) []finding.Finding {
+	findings := []finding.Finding{}
 	gone := origin.GoneVoters(s)
 	for _, id := range gone {
 		f := VoterBehind.At(place, "node %d is still a voter, but a scale-down has removed its pod", id)
@@ -156,8 +157,8 @@ func assessVoters(s *Status, origin Origin, place Place, stateOf func(id int32) 
 
 // assessNonVoters returns a finding for each of the given controllers that is running as an
 // observer.
-func assessNonVoters(s *Status, nonVoters []int32, place Place) []Finding {
-	var findings []Finding
+func assessNonVoters(s *Status, nonVoters []int32, place finding.Place) []finding.Finding {
+	var findings []finding.Finding
 	for _, id := range nonVoters {
 		// The leader lists a removed voter as an observer for some minutes after it has stopped.
 		if observer := findReplica(s.Observers, id, anyDirectory); observer != nil && !observer.HasStopped() {
@@ -175,13 +176,13 @@ func (s *Status) observed() risky.Observed {
 }
 
 // aboutNode returns f with its node ID set to id.
-func aboutNode(id int32, f Finding) Finding {
+func aboutNode(id int32, f finding.Finding) finding.Finding {
 	f.NodeID = &id
 	return f
 }
 
 // laggingVoterFinding explains why a voter is not caught up.
-func laggingVoterFinding(s *Status, voter Replica, place Place, state string) Finding {
+func laggingVoterFinding(s *Status, voter Replica, place finding.Place, state string) finding.Finding {
 	// If the same node is caught up as an observer, it runs with another disk.
 	if other := s.Follower(voter.ID); other != nil && other.DirectoryID != "" {
 		f := OtherDisk.At(place, "node %d has directory ID %s, but the voter set has %s",
@@ -205,8 +206,10 @@ func laggingVoterFinding(s *Status, voter Replica, place Place, state string) Fi
 
 // assessEndpoints returns a finding for each probe that proves a problem of the cluster. The
 // other failed probes are returned as skipped. See [Assess] for asNode.
-func assessEndpoints(s *Status, probes []EndpointProbe, place Place, asNode bool) ([]Finding, []Skipped) {
-	var findings []Finding
+func assessEndpoints(
+	s *Status, probes []EndpointProbe, place finding.Place, asNode bool,
+) ([]finding.Finding, []finding.Skipped) {
+	var findings []finding.Finding
 	serversByProblem := map[string][]string{}
 	for _, probe := range probes {
 		isHealthy := probe.Error == "" && probe.Other == nil
@@ -225,17 +228,17 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place Place, asNode bool
 		serversByProblem[problem] = append(serversByProblem[problem], probe.Server)
 	}
 
-	skipped := []Skipped{}
+	skipped := []finding.Skipped{}
 	for _, problem := range sliceutil.SortedKeys(serversByProblem) {
 		servers := serversByProblem[problem]
 		what := "the controllers at " + text.JoinFirstTen(servers)
-		skipped = append(skipped, Skipped{What: what, Because: servers[0] + problem})
+		skipped = append(skipped, finding.Skipped{What: what, Because: servers[0] + problem})
 	}
 	return findings, skipped
 }
 
 // endpointFinding describes a probe that got no answer or has reached a second cluster.
-func endpointFinding(s *Status, probe EndpointProbe, place Place) Finding {
+func endpointFinding(s *Status, probe EndpointProbe, place finding.Place) finding.Finding {
 	if probe.Error != "" {
 		start := finding.Start()
 		for _, voter := range s.Voters {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
@@ -48,7 +49,8 @@ func TestAssessUnreachableEndpoints(t *testing.T) {
 			}
 
 			probes := quorum.Probe(t.Context(), cluster, status)
-			report := quorum.Assess(status, probes, advancing, quorum.Origin{}, quorum.Place{}, test.asNode, alwaysDown)
+			report := quorum.Assess(status, probes, advancing, quorum.Origin{},
+				finding.Place{}, test.asNode, alwaysDown)
 			findings := report.Findings
 			skipped := report.NotChecked
 			if len(findings) != test.wantFindings {
@@ -82,7 +84,7 @@ func TestAssessControllerThatIsNotAVoter(t *testing.T) {
 			probes := quorum.Probes{NonVoters: []int32{2}}
 
 			const asNode = false
-			report := quorum.Assess(status, probes, advancing, quorum.Origin{}, quorum.Place{}, asNode, alwaysDown)
+			report := quorum.Assess(status, probes, advancing, quorum.Origin{}, finding.Place{}, asNode, alwaysDown)
 			findings := report.Findings
 			if len(findings) != test.wantFindings {
 				t.Errorf("Assess findings = %v, want %d findings", findings, test.wantFindings)
@@ -113,7 +115,7 @@ func TestAssessTwoLeaders(t *testing.T) {
 
 		const asNode = false
 		probes := quorum.Probe(t.Context(), cluster, status, servers[1])
-		report := quorum.Assess(status, probes, advancing, quorum.Origin{}, quorum.Place{}, asNode, alwaysDown)
+		report := quorum.Assess(status, probes, advancing, quorum.Origin{}, finding.Place{}, asNode, alwaysDown)
 		findings := report.Findings
 		if len(findings) != 1 || findings[0].Rule != quorum.TwoLeaders.Slug {
 			t.Errorf("with leader %d: findings = %v, want only %s", status.LeaderID, findings, quorum.TwoLeaders.Slug)

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -82,13 +83,9 @@ func collectEvidence(expectedID string, peers []Peer) (clusterEvidence, error) {
 		}
 		if peer.Member {
 			evidence.memberServer = peer.Server
-			if evidence.clusterID == "" {
-				evidence.clusterID = peer.ClusterID
-			}
+			evidence.clusterID = cmp.Or(evidence.clusterID, peer.ClusterID)
 		}
-		if evidence.peerErr == nil {
-			evidence.peerErr = peer.Err
-		}
+		evidence.peerErr = cmp.Or(evidence.peerErr, peer.Err)
 	}
 	return evidence, nil
 }

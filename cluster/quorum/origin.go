@@ -52,7 +52,7 @@ func (o Origin) removableVoters(s *Status) []int32 {
 
 // LeaveAdvice returns the step that removes stopped voters
 // from the quorum. The fix is empty if there is no reason to remove any voter.
-func (o Origin) LeaveAdvice(s *Status) Fix {
+func (o Origin) LeaveAdvice(s *Status) finding.Fix {
 	if gone := o.GoneVoters(s); len(gone) > 0 {
 		return finding.Casef("If the scale-down of the StatefulSet is permanent").
 			Thenf("Remove %s from the quorum.", text.Nodes("voter", gone)).Run(o.leaveCommands(gone)).
@@ -68,9 +68,9 @@ func (o Origin) LeaveAdvice(s *Status) Fix {
 
 // AdviceIfRemoved returns the advice for a voter that is down for an unknown reason. It is empty if the
 // removal of the voter cannot be suggested.
-func (o Origin) AdviceIfRemoved(s *Status, id int32) Fix {
+func (o Origin) AdviceIfRemoved(s *Status, id int32) finding.Fix {
 	if !slices.Contains(o.removableVoters(s), id) {
-		return Fix{}
+		return finding.Fix{}
 	}
 	return finding.Casef("If controller %d was removed permanently, for example by a scale-down", id).
 		Thenf("Remove its vote.").Run(o.leaveCommands([]int32{id})).

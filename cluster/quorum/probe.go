@@ -49,11 +49,9 @@ const maxProbedEndpoints = 100
 const rivalTimeout = 2 * time.Second
 
 // Probe collects what [Assess] needs in addition to s. It connects to the endpoints of the
-// voters and to the servers of c. It also looks for a second leader at otherServers,
+// voters and to the servers of c. It also looks for a second leader at the listed servers,
 // which need not be reachable.
-func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...string) Probes {
-	listed := slices.Clone(otherServers)
-
+func Probe(ctx context.Context, c *remote.Cluster, s *Status, listed ...string) Probes {
 	// s may have come through another Cluster, so c may not know yet that these addresses
 	// need the security settings for controllers.
 	servers := voterServers(s)
@@ -67,6 +65,7 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 	}
 
 	var probes Probes
+	otherServers := slices.Clone(listed)
 	nonVoters, listErr := queryNonVoters(ctx, c, s, remote.Controller)
 	for _, node := range nonVoters {
 		if s.IsDynamic() {
@@ -81,8 +80,6 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 			otherServers = append(otherServers, server)
 		}
 	}
-	otherServers = sliceutil.Reject(slices.Compact(slices.Sorted(slices.Values(otherServers))),
-		func(server string) bool { return slices.Contains(servers, server) })
 
 	var group sync.WaitGroup
 	probes.Endpoints = make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
@@ -90,7 +87,7 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 		isListed := slices.Contains(c.Servers(), servers[i]) || slices.Contains(listed, servers[i])
 		group.Go(func() { probes.Endpoints[i] = probeEndpoint(ctx, c, servers[i], s, isListed) })
 	}
-	rivals := probeBriefly(ctx, c, s, otherServers, listed)
+	rivals := probeBriefly(ctx, c, s, distinctExcept(otherServers, servers...), listed)
 	group.Wait()
 
 	// Without the list of the controllers, a second leader may have been missed.
@@ -144,13 +141,23 @@ func SilentControllers(
 
 // ProbeListed is the part of [Probe] that [Conflicts] needs. It contacts only the given servers.
 func ProbeListed(ctx context.Context, c *remote.Cluster, s *Status, servers []string) Probes {
-	servers = sliceutil.Reject(slices.Compact(slices.Sorted(slices.Values(servers))),
-		func(server string) bool { return server == s.Answered })
-	probes := probeBriefly(ctx, c, s, servers, servers)
+	probes := probeBriefly(ctx, c, s, distinctExcept(servers, s.Answered), servers)
 	for i := range probes {
 		probes[i].Inconclusive = probes[i].Error != "" // the server did not get the whole timeout
 	}
 	return Probes{Endpoints: probes}
+}
+
+// distinctExcept returns the distinct servers that are not excluded, in sorted order.
+func distinctExcept(servers []string, excluded ...string) []string {
+	var kept []string
+	for _, server := range servers {
+		if !slices.Contains(excluded, server) {
+			kept = append(kept, server)
+		}
+	}
+	slices.Sort(kept)
+	return slices.Compact(kept)
 }
 
 // probeBriefly probes servers that need not be reachable. listed are those that the user passed.

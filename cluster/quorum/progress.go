@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -265,7 +266,7 @@ func listReassignments(ctx context.Context, c *remote.Cluster, s *Status) (Progr
 }
 
 // stalledFinding describes a quorum whose progress is [Stalled].
-func stalledFinding(s *Status, progress Progress, place Place) Finding {
+func stalledFinding(s *Status, progress Progress, place finding.Place) finding.Finding {
 	f := ruleStalled.At(place, "%s", progress.Reason).
 		WithEvidence(fmt.Sprintf("the high watermark did not advance from offset %d", s.HighWatermark))
 	if silent := progress.SilentVoters; len(silent) > 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
@@ -123,7 +124,7 @@ func TestWatchProgress(t *testing.T) {
 				t.Errorf("got %+v, want %s with silent voters %v", got, test.want, test.wantSilent)
 			}
 
-			report := quorum.Assess(status, quorum.Probes{}, got, quorum.Origin{}, quorum.Place{}, false, alwaysDown)
+			report := quorum.Assess(status, quorum.Probes{}, got, quorum.Origin{}, finding.Place{}, false, alwaysDown)
 			if hasFindings := len(report.Findings) > 0; hasFindings == got.Works() {
 				t.Errorf("progress %s has the findings %v", got.State, report.Findings)
 			}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -220,9 +219,8 @@ func brokerIDAt(brokers []kmsg.DescribeClusterResponseBroker, server string) int
 // voterIDAt returns the ID of the voter that has server as an endpoint, or unknownID. If
 // several voters have that endpoint, it returns the last.
 func voterIDAt(voters []Replica, server string) int32 {
-	matchesServer := func(endpoint string) bool { return strings.HasSuffix(endpoint, "://"+server) }
 	for _, voter := range slices.Backward(voters) {
-		if slices.ContainsFunc(voter.Endpoints, matchesServer) {
+		if slices.Contains(voter.Servers(), server) {
 			return voter.ID
 		}
 	}

@@ -5,20 +5,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 )
 
-// These aliases let code outside this module name the types that [Assess] uses.
-type (
-	// Finding is a problem that a rule has detected.
-	Finding = finding.Finding
-	// Skipped describes a check that could not run.
-	Skipped = finding.Skipped
-	// Report holds the findings and the checks that could not run.
-	Report = finding.Report
-	// Place is the file or address that a Finding is about.
-	Place = finding.Place
-	// Fix is advice, together with the commands in it.
-	Fix = finding.Fix
-)
-
 // The rules about the health of a quorum. Their texts appear in findings and in the rule
 // documentation.
 var (
@@ -163,6 +149,6 @@ var VoterRules = []*finding.Rule{
 }
 
 // FollowsFromStoppedVoter reports whether f is to be expected while any voter is stopped.
-func FollowsFromStoppedVoter(f Finding) bool {
+func FollowsFromStoppedVoter(f finding.Finding) bool {
 	return f.Rule == ruleNoSpare.Slug || f.Rule == ruleUnreachable.Slug
 }

@@ -24,24 +24,23 @@ type step struct {
 // planFunc returns the next step for a quorum, or nil if it is in the desired state.
 type planFunc func(*Status) (*step, error)
 
+// previewStep reports the first step from plan without applying it. The Change is never nil.
+func previewStep(ctx context.Context, c *remote.Cluster, plan planFunc) (*Change, error) {
+	change := &Change{Steps: []string{}}
+	next, err := nextStep(ctx, c, plan)
+	if err == nil && next != nil {
+		change.addStep(next)
+	}
+	return change, err
+}
+
 // applySteps applies the steps from plan until none is left. It reads the status again after
 // every step, because Kafka's response does not prove that a change took effect. Temporary
-// errors are retried until ctx is done. If dryRun is true, applySteps only reports the first
-// step.
+// errors are retried until ctx is done.
 //
 // The Change is never nil. On error, it lists the steps that were completed.
-func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFunc) (*Change, error) {
+func applySteps(ctx context.Context, c *remote.Cluster, plan planFunc) (*Change, error) {
 	change := &Change{Steps: []string{}}
-	if dryRun {
-		next, err := nextStep(ctx, c, plan)
-		if err != nil {
-			return change, err
-		}
-		if next != nil {
-			change.addStep(next)
-		}
-		return change, nil
-	}
 
 	// No request to change the quorum is sent before a leader has reported its status.
 	hasStarted := false

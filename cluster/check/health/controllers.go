@@ -359,7 +359,7 @@ func queryToAssess(cluster *facts.Cluster) *facts.QuorumQuery {
 }
 
 // assessQuorum returns the problems that the result of [queryToAssess] shows, such as lagging voters.
-func assessQuorum(p *check.Pass, leader *facts.QuorumQuery) quorum.Report {
+func assessQuorum(p *check.Pass, leader *facts.QuorumQuery) finding.Report {
 	usedNodeSettings := len(leader.ConfigFiles) > 0
 	return quorum.Assess(leader.Status.Value, withNonVoters(p, leader), leader.Progress, leader.Origin,
 		placeOfQuery(p, leader), usedNodeSettings, nodeStates(p).VoterState)

@@ -84,8 +84,7 @@ func refuseStrimzi(app *cli.App, target string) error {
 // makeDynamic converts the quorum after the user has confirmed. It starts with a dry run, so
 // that the user is not prompted if the quorum is already dynamic.
 func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *remote.Cluster) (*quorum.Change, error) {
-	const planOnly = true
-	planned, planErr := quorum.MakeDynamic(ctx, c, planOnly)
+	planned, planErr := quorum.PreviewMakeDynamic(ctx, c)
 	if f.dryRun || quorum.IsUnreachable(planErr) && !f.waitsForServers() {
 		return planned, planErr
 	}
@@ -99,7 +98,7 @@ func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *rem
 			return nil, err
 		}
 	}
-	return quorum.MakeDynamic(ctx, c, f.dryRun)
+	return quorum.MakeDynamic(ctx, c)
 }
 
 // confirm prints a warning and asks the user whether to continue. It returns a usage error
