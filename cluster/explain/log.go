@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -47,7 +46,13 @@ func (b Blame) Explanation() *Message {
 	if b.Known != nil {
 		return b.Known
 	}
-	return explainUnknownCause(b.entry)
+
+	// No exception is in the catalog, so the first line has to explain the entry.
+	found := Explain(b.entry.line)
+	if len(found) == 0 {
+		return nil
+	}
+	return found[0].withLastException(strings.Join(b.entry.exceptions, "\n"))
 }
 
 // Time returns the timestamp of the entry as logged, or "" if it has none.
@@ -68,16 +73,6 @@ func IsExcerpt(text string) bool {
 	return count <= 1 || !hasInfo
 }
 
-// explainUnknownCause explains an entry whose exceptions are not in the catalog. It returns the
-// message of the first line with the deepest exception quoted, or nil if that line is unknown too.
-func explainUnknownCause(e entry) *Message {
-	found := Explain(e.line)
-	if len(found) == 0 {
-		return nil
-	}
-	return found[0].withLastException(strings.Join(e.exceptions, "\n"))
-}
-
 // nodeRun collects the entries of one node since its last start.
 type nodeRun struct {
 	source  string // the name of the node, or "" if the log does not name its nodes
@@ -87,9 +82,14 @@ type nodeRun struct {
 
 // entriesWithout returns the entries that were not caused by a client with one of the given IDs.
 func (r *nodeRun) entriesWithout(clientIDs []string) []entry {
-	return sliceutil.Reject(r.entries, func(e entry) bool {
-		return slices.ContainsFunc(clientIDs, func(id string) bool { return strings.Contains(e.line, "clientId="+id) })
-	})
+	var kept []entry
+	for _, e := range r.entries {
+		isCause := func(id string) bool { return strings.Contains(e.line, "clientId="+id) }
+		if !slices.ContainsFunc(clientIDs, isCause) {
+			kept = append(kept, e)
+		}
+	}
+	return kept
 }
 
 // splitByNode returns the last run of each node in a log, in the order of the nodes' first lines.

@@ -135,7 +135,7 @@ type repetitions struct {
 // findRecurrences returns the recurring messages among the entries of one run.
 func findRecurrences(entries []entry, idleSeconds int) []Recurrence {
 	var found []Recurrence
-	for _, group := range groupByMessage(entries, idleSeconds, entry.mayShowFault) {
+	for _, group := range groupByMessage(entries, idleSeconds) {
 		// Looking up a message in the catalog is expensive, so the lowest threshold comes first.
 		isFlood := group.count >= minFloodCount
 		if !isFlood && !group.reaches(explainedThreshold) || group.hasStopped() {
@@ -211,9 +211,9 @@ func (r *repetitions) hasStopped() bool {
 	return r.newestAge > max(quietIntervals*interval, minQuietSeconds)
 }
 
-// groupByMessage counts the recent entries that are relevant. The message that was logged
+// groupByMessage counts the recent entries that may show a fault. The message that was logged
 // most recently comes first.
-func groupByMessage(entries []entry, idleSeconds int, isRelevant func(entry) bool) []*repetitions {
+func groupByMessage(entries []entry, idleSeconds int) []*repetitions {
 	var groups []*repetitions
 	bySignature := map[string]*repetitions{}
 
@@ -234,7 +234,7 @@ func groupByMessage(entries []entry, idleSeconds int, isRelevant func(entry) boo
 		if e.isFatal || strings.Contains(e.line, shutdownRequested) {
 			return nil
 		}
-		if !isRelevant(e) {
+		if !e.mayShowFault() {
 			continue
 		}
 

@@ -1,6 +1,7 @@
 package explain
 
-// This file finds what a log shows about a node's storage, for callers that cannot read the disks.
+// This file finds what a log shows about a node's storage and its peers, for callers that cannot
+// examine them.
 
 import (
 	"strconv"

@@ -17,7 +17,6 @@ var (
 	composePrefix = text.LazyRegexp(`^([\w.-]+)\s*\| `)             // "kafka-1  | "
 	kubectlPrefix = text.LazyRegexp(`^\[pod/([^/\]]+)/[^\]]+\] `)   // "[pod/kafka-0/kafka] "
 	sternPrefix   = text.LazyRegexp(`^([\w-]+-\d+) (?:› )?[\w-]+ `) // "kafka-0 › broker "
-
 )
 
 // timestampPrefix matches the timestamps that log collectors add to each line.
@@ -57,9 +56,7 @@ func cutNodeName(line string) (name, content string) {
 		if groups == nil {
 			continue
 		}
-		if name == "" {
-			name = groups[1]
-		}
+		name = cmp.Or(name, groups[1])
 		content = strings.TrimPrefix(content, groups[0])
 	}
 	return name, content
