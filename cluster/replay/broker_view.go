@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // openBrokerView returns a loader that has no log, but the state according to a broker at address.
@@ -36,7 +37,7 @@ func openBrokerView(env Env, address string, failure *remote.BrokerOnlyError, re
 	gaps := state.Gaps()
 	if request.SkipPartitions { // the other gaps concern only topics
 		gaps = (&facts.BrokerView{Stale: state.Stale}).Gaps()
-		state.Image.KRaftVersion = state.Image.Features["kraft.version"]
+		state.Image.KRaftVersion = state.Image.Features[release.KRaftVersionFeature]
 	}
 
 	env.Report("note: cannot read the metadata log; using the metadata of the broker at %s",

@@ -164,7 +164,7 @@ func (l *Loader) describeSearch(selector string) []string {
 			search.searched.String() + ")."}
 	}
 	lines := []string{"No record names such a topic (" + search.searched.String() + ")."}
-	lines = append(lines, l.describeUnnamedDeletions()...)
+	lines = append(lines, l.describeUnnamedDeletions(search.lifetimes)...)
 	lines = append(lines, DescribeUnsearched(l.env.Suggest, search.searched.UnsearchedFiles)...)
 	if len(l.Log.Segments) == 0 || l.Log.Segments[0].Offset > 0 {
 		lines = append(lines, "To search earlier records, pass an older backup or another node's log directory.")
@@ -174,12 +174,8 @@ func (l *Loader) describeSearch(selector string) []string {
 
 // describeUnnamedDeletions returns the lines that mention the deleted topics which no search by name can
 // find, or nil if the log has none.
-func (l *Loader) describeUnnamedDeletions() []string {
-	search := l.searchTopics()
-	if search == nil {
-		return nil
-	}
-	count := len(sliceutil.Filter(search.lifetimes, func(topic *lifetime.Lifetime) bool { return topic.IsUnnamed }))
+func (l *Loader) describeUnnamedDeletions(lifetimes lifetime.Lifetimes) []string {
+	count := len(sliceutil.Filter(lifetimes, func(topic *lifetime.Lifetime) bool { return topic.IsUnnamed }))
 	if count == 0 {
 		return nil
 	}
@@ -298,8 +294,7 @@ func (l *Loader) exportCommand(topic *lifetime.Lifetime) finding.Command {
 		selector = topic.ID.String()
 	}
 
-	command := l.env.Suggest("export topics", l.Path)
-	command = command.With("--topic", selector)
+	command := l.env.Suggest("export topics", l.Path).With("--topic", selector)
 	if topic.Deleted != nil {
 		command = command.With("--at", strconv.FormatInt(topic.Deleted.Offset-1, 10))
 	}
