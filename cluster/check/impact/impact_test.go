@@ -495,3 +495,12 @@ func TestOnlyRegisteredELRMemberIsPossibleLeader(t *testing.T) {
 		t.Errorf("with ELR %v: got %q, want %q", partition.EligibleLeaderReplicas, got, want)
 	}
 }
+
+func TestStallLastsWhileQuorumIsLost(t *testing.T) {
+	for hasMajority, want := range map[bool]string{true: "its session expires", false: "the majority is restored"} {
+		report := impact.Report{Down: []int32{1}, Pausing: 1, Quorum: &impact.Quorum{Majority: hasMajority}}
+		if got := report.Text(); !strings.Contains(got, "will stall until "+want) {
+			t.Errorf("with a majority: %t, Text() = %q, want a stall until %s", hasMajority, got, want)
+		}
+	}
+}

@@ -35,7 +35,13 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&b, "%s already degraded or offline, regardless of this outage.\n",
 			text.CountWithVerb("other partition", escaped.Already))
 	}
-	if escaped.Pausing > 0 {
+	switch {
+	case escaped.Pausing == 0:
+	case escaped.Quorum != nil && !escaped.Quorum.Majority:
+		// Only an active controller can move a leadership or expire a session.
+		b.WriteString("This assumes that each broker shuts down cleanly while the quorum still has its majority. " +
+			"Otherwise, its partitions will stall until the majority is restored.\n")
+	default:
 		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session "+
 			"expires (broker.session.timeout.ms, 9 s by default).\n",
 			text.Count(escaped.Pausing, "partition"))
