@@ -79,7 +79,7 @@ func formatTimeline(diagnosis *health.Diagnosis) string {
 	switch {
 	case diagnosis.Timeline.IsZero():
 		return ""
-	case diagnosis.Problems() == 0:
+	case !diagnosis.HasFault():
 		return "If clients fail, see what changed: " + command + "\n"
 	default:
 		return "To see what happened before the fault, run:\n  " + command + "\n\n"
