@@ -24,8 +24,8 @@ var uncleanElection = finding.Register(finding.Rule{
 		"unclean.leader.election.enable is true for the topic in the running cluster, or Kafka elected the last " +
 		"known leader of a replicated partition after an unclean shutdown.",
 	Why: "Acknowledged records that the new leader lacked are lost, and consumers may have reset their offsets.",
-	Fix: "Unless availability matters more than the records, set unclean.leader.election.enable=false.\nRun " +
-		"'kraftctl inspect timeline' to see why the in-sync replicas were unavailable.",
+	Fix: "Unless availability matters more than the records, set unclean.leader.election.enable=false for the " +
+		"topic.\nSee the timeline for the partitions, and for why their in-sync replicas were unavailable.",
 })
 
 var uncleanElectionsCheck = &check.Check{
