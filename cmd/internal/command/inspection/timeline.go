@@ -93,7 +93,7 @@ To get the timeline as a self-contained web page with search and filters, pass -
   kraftctl inspect timeline /var/lib/kafka --partition orders-0 --verbose
   kraftctl inspect timeline /var/lib/kafka --user alice
   kraftctl inspect timeline controller1 controller2 controller3 --html incident.html
-  kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline --output jsonl`,
+  kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline -o jsonl --verbose`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := flags.completeSelection(cmd.Flags()); err != nil {
