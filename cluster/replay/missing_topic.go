@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/source"
-	"github.com/kraftctl/kraftctl/inspect/export"
 	"github.com/kraftctl/kraftctl/inspect/lifetime"
 	topicselector "github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -17,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -271,7 +271,7 @@ func (l *Loader) describeDeletion(absence *lifetime.Absence) []string {
 	lines = append(lines, "To see its last state:", "  "+l.exportCommand(topic).String())
 
 	script := l.exportCommand(topic).With("--output", "commands")
-	if export.IsInternalTopic(topic.Name) {
+	if coordinator.IsInternalTopic(topic.Name) {
 		script = script.With("--include-internal")
 	}
 	lines = append(lines, "To print a script that creates the topic again (its records will not come back):",

@@ -63,7 +63,7 @@ func visitTopics(img *image.Image, opts *Options, yield func(object)) {
 		doc.Metadata.Name = name
 		doc.Metadata.ID = t.ID.String()
 		doc.Spec.Partitions = t.Len()
-		doc.Spec.Internal = IsInternalTopic(name)
+		doc.Spec.Internal = coordinator.IsInternalTopic(name)
 		doc.Spec.configs = configsOf(img, image.Resource{Type: image.TopicConfig, Name: name}, opts)
 
 		doc.Spec.Assignment = doc.Spec.Assignment[:0]
@@ -94,16 +94,4 @@ func commonReplicationFactor(t *image.Topic) int {
 		}
 	}
 	return mostCommon
-}
-
-// IsInternalTopic reports whether brokers create the topic automatically
-// (org.apache.kafka.common.internals.Topic, TopicBasedRemoteLogMetadataManager). A script creates
-// such a topic only if [Options.IncludeInternal] is set.
-func IsInternalTopic(name string) bool {
-	switch name {
-	case coordinator.OffsetsTopic, coordinator.TransactionsTopic, coordinator.ShareStateTopic,
-		coordinator.RemoteLogTopic:
-		return true
-	}
-	return false
 }

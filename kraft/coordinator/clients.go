@@ -20,6 +20,12 @@ const (
 	TransactionsTopic = "__transaction_state"
 )
 
+// IsInternalTopic reports whether Kafka itself creates and configures a topic
+// (org.apache.kafka.common.internals.Topic, TopicBasedRemoteLogMetadataManager).
+func IsInternalTopic(name string) bool {
+	return name == OffsetsTopic || name == ShareStateTopic || name == TransactionsTopic || name == RemoteLogTopic
+}
+
 // The features whose use leaves records in those topics.
 const (
 	GroupFeature       = "group.version"

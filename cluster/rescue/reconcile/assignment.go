@@ -13,9 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// unassignedDirectory is Kafka's DirectoryId.UNASSIGNED, the UUID whose last byte is 1.
-var unassignedDirectory = clusterid.ID{15: 1}
-
 // assignFoundReplicas makes the assignment in next include the best replicas. They are on
 // other brokers or disks if the partition was moved after the end of the recovered log.
 func (ev *partitionEvidence) assignFoundReplicas(next *image.Partition) {
@@ -100,7 +97,7 @@ func correctDirectory(partition *image.Partition, index int, actual clusterid.ID
 	}
 
 	recorded := partition.Directories[index]
-	isPlaceholder := recorded == clusterid.Zero || recorded == unassignedDirectory
+	isPlaceholder := recorded == clusterid.Zero || recorded == clusterid.One
 	if recorded != actual && !isPlaceholder {
 		partition.Directories = slices.Clone(partition.Directories)
 		partition.Directories[index] = actual

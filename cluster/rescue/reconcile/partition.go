@@ -189,8 +189,7 @@ func (ev *partitionEvidence) lacksCommittedRecords() bool {
 }
 
 // filter returns a new slice with the IDs that satisfy keep. Unlike sliceutil.Filter, it
-// returns nil and does not allocate if there are none, which is common for the lists of a
-// partition.
+// returns nil if there are none, even if ids is not nil.
 func filter(ids []int32, keep func(int32) bool) []int32 {
 	var kept []int32
 	for _, id := range ids {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -218,7 +218,7 @@ func (r *Result) topicsOfUnknownSize() []string {
 	for _, adoption := range r.Adoptions {
 		names[adoption.Topic] = true
 	}
-	for _, name := range []string{consumerOffsetsTopic, transactionStateTopic} {
+	for _, name := range []string{coordinator.OffsetsTopic, coordinator.TransactionsTopic} {
 		if r.cluster.in.Metadata.Topics.ByName(name) == nil {
 			names[name] = true
 		}
@@ -241,12 +241,7 @@ func (r *Result) TopicRecords() []metadata.Record {
 
 		configs := adoptedConfigs(&topic.Adoption)
 		for _, key := range sliceutil.SortedKeys(configs) {
-			records = append(records, &metadata.ConfigRecord{
-				ResourceType: image.TopicConfig,
-				ResourceName: topic.Topic,
-				Name:         key,
-				Value:        metadata.Str(configs[key]),
-			})
+			records = append(records, topicConfigRecord(topic.Topic, key, configs[key]))
 		}
 	}
 	return append(records, r.tieringRecords()...)

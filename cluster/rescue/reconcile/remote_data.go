@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -91,7 +92,7 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 	// Complete metadata lacks the setting only if it was disabled on purpose.
 	isDeclared := slices.Contains(c.in.TieredTopics, name)
 	hasEvidence := isDeclared || c.remote.HasDiskEvidence()
-	if c.in.MetadataIsComplete || !hasEvidence || IsInternalTopic(name) {
+	if c.in.MetadataIsComplete || !hasEvidence || coordinator.IsInternalTopic(name) {
 		return TieredTopic{}, false
 	}
 
@@ -143,23 +144,14 @@ func (c *cluster) topicHasRemoteData(id clusterid.ID, partitionCount int) facts.
 // tieringRecords returns the records that enable tiered storage again.
 func (r *Result) tieringRecords() []metadata.Record {
 	var records []metadata.Record
-	set := func(topic, key, value string) {
-		records = append(records, &metadata.ConfigRecord{
-			ResourceType: image.TopicConfig,
-			ResourceName: topic,
-			Name:         key,
-			Value:        metadata.Str(value),
-		})
-	}
-
 	for _, topic := range r.TieredTopics {
 		if topic.State != TieringRestored {
 			continue
 		}
 		if !topic.keepsPolicy {
-			set(topic.Topic, facts.CleanupPolicyKey, "delete")
+			records = append(records, topicConfigRecord(topic.Topic, facts.CleanupPolicyKey, "delete"))
 		}
-		set(topic.Topic, facts.RemoteStorageKey, "true")
+		records = append(records, topicConfigRecord(topic.Topic, facts.RemoteStorageKey, "true"))
 	}
 	return records
 }

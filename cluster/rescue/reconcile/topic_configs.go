@@ -5,24 +5,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
-
-// The topics that Kafka creates for its coordinators.
-const (
-	consumerOffsetsTopic  = "__consumer_offsets"
-	transactionStateTopic = "__transaction_state"
-	shareGroupStateTopic  = "__share_group_state"
-)
-
-// IsInternalTopic reports whether Kafka itself creates and configures a topic.
-func IsInternalTopic(name string) bool {
-	switch name {
-	case consumerOffsetsTopic, transactionStateTopic, shareGroupStateTopic, coordinator.RemoteLogTopic:
-		return true
-	default:
-		return false
-	}
-}
 
 // adoptedConfigs returns the configuration of a topic that was found on the disks but is
 // missing from the metadata.
@@ -40,13 +25,13 @@ func adoptedConfigs(topic *Adoption) map[string]string {
 	minISR := strconv.Itoa(min(2, topic.ReplicationFactor))
 
 	switch topic.Topic {
-	case consumerOffsetsTopic:
+	case coordinator.OffsetsTopic:
 		return map[string]string{
 			"cleanup.policy":   "compact",
 			"compression.type": "producer",
 			"segment.bytes":    segmentBytes,
 		}
-	case transactionStateTopic:
+	case coordinator.TransactionsTopic:
 		return map[string]string{
 			"cleanup.policy":                 "compact",
 			"compression.type":               "uncompressed",
@@ -54,7 +39,7 @@ func adoptedConfigs(topic *Adoption) map[string]string {
 			"segment.bytes":                  segmentBytes,
 			"unclean.leader.election.enable": "false",
 		}
-	case shareGroupStateTopic:
+	case coordinator.ShareStateTopic:
 		return map[string]string{
 			"cleanup.policy":      "delete",
 			"compression.type":    "producer",
@@ -74,5 +59,15 @@ func adoptedConfigs(topic *Adoption) map[string]string {
 		}
 	default:
 		return map[string]string{"cleanup.policy": "delete", "retention.bytes": unlimited, "retention.ms": unlimited}
+	}
+}
+
+// topicConfigRecord returns the record that sets one key of a topic's configuration.
+func topicConfigRecord(topic, key, value string) metadata.Record {
+	return &metadata.ConfigRecord{
+		ResourceType: image.TopicConfig,
+		ResourceName: topic,
+		Name:         key,
+		Value:        metadata.Str(value),
 	}
 }

@@ -1,6 +1,10 @@
 package reconcile
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+)
 
 // openTransactions finds the transactions that may hang after a recovery. A transaction times out only
 // if its coordinator remembers it.
@@ -12,7 +16,7 @@ type openTransactions struct {
 }
 
 func (t *openTransactions) add(partition *Partition, ev *partitionEvidence) {
-	if partition.Topic == transactionStateTopic {
+	if partition.Topic == coordinator.TransactionsTopic {
 		t.hasStateTopic = true
 		t.hasStateLoss = t.hasStateLoss || partition.Missing.endangersCommitted() ||
 			partition.Truncation.endangersCommitted()
@@ -20,7 +24,7 @@ func (t *openTransactions) add(partition *Partition, ev *partitionEvidence) {
 	if len(ev.replicas) == 0 {
 		return
 	}
-	best := &ev.replicas[0]
+	best := ev.bestReplica()
 	if open := best.Contents.Value.OpenTransactions; len(open) > 0 {
 		if _, isOpen := slices.BinarySearch(open, best.name()); isOpen {
 			t.partitions = append(t.partitions, partition.Name())

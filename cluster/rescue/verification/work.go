@@ -184,7 +184,7 @@ func (v *verifier) addTopicWork(work *remainingWork) {
 		if topic == nil || v.plan.HasOtherID(topic.Name, topic.ID) {
 			continue
 		}
-		isNew := adoption.PreviousCount == 0 && !reconcile.IsInternalTopic(topic.Name)
+		isNew := adoption.PreviousCount == 0 && !coordinator.IsInternalTopic(topic.Name)
 		if isNew && recovery.HasUnlimitedRetention(state, topic.Name) {
 			unconfigured = append(unconfigured, topic.Name)
 		}
