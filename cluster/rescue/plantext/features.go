@@ -18,8 +18,7 @@ func describeFeatures(p *recovery.Plan) recovery.Sentences {
 		}
 		items.Addf("Clients use a feature that the recovered metadata lacks. On Kafka %s or later, enable it after "+
 			"the brokers start, and before the consumers do:\n    %s",
-			recovery.FeatureHistory[feature.Name].Feature,
-			kafkatool.AnyBroker.UpgradeFeature(feature.Name, feature.Level))
+			feature.FirstRelease(), kafkatool.AnyBroker.UpgradeFeature(feature.Name, feature.Level))
 	}
 
 	if len(restored) > 0 {

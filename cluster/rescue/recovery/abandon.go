@@ -17,7 +17,7 @@ import (
 // no producer ID or epoch of the abandoned recovery is reused.
 
 // CheckAbandonedEpochs returns an error unless each epoch is a valid seed epoch, which is a
-// positive multiple of epochStep.
+// positive multiple of EpochStep.
 func CheckAbandonedEpochs(epochs []int32) error {
 	for _, epoch := range epochs {
 		if epoch < EpochStep || epoch%EpochStep != 0 {

@@ -69,7 +69,7 @@ func planAdvance(state *image.Image, reconciled *reconcile.Result, lastEpoch, ne
 		return Advance{}
 	}
 
-	// Each recovery moves the Raft epoch to another multiple of epochStep. The log may be
+	// Each recovery moves the Raft epoch to another multiple of EpochStep. The log may be
 	// older than earlier recoveries, whose advanced values are in use too, so add one
 	// margin for every multiple that lies between the two epochs.
 	recoveries := int64(newEpoch/EpochStep - lastEpoch/EpochStep)

@@ -90,10 +90,13 @@ func staleBackupsOf(brokerIDs []int32, opts *Options) []BrokerBackup {
 
 // brokersWithOnlyStaleBackups returns the surviving brokers that have a backup but no inventory.
 func brokersWithOnlyStaleBackups(opts *Options) []int32 {
-	ids := sliceutil.Map(opts.Backups, func(saved BrokerBackup) int32 { return saved.BrokerID })
-	return sliceutil.Reject(ids, func(id int32) bool {
-		return hasInventory(opts.Inventories, id) || slices.Contains(opts.Dead, id)
-	})
+	var ids []int32
+	for _, saved := range opts.Backups {
+		if !hasInventory(opts.Inventories, saved.BrokerID) && !slices.Contains(opts.Dead, saved.BrokerID) {
+			ids = append(ids, saved.BrokerID)
+		}
+	}
+	return ids
 }
 
 // checkNoStaleBackups refuses to rebuild the metadata without the disks of a broker that is known to

@@ -143,4 +143,5 @@ func (p *Plan) MayRestoreCredentials() bool {
 	return hasOldMetadata && (!p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain)
 }
 
+// WhyRestartClients is the sentence that explains [Plan.RequiresClientRestart].
 const WhyRestartClients = "Some clients fail permanently or stop reading after a partition has lost records."

@@ -16,9 +16,6 @@ type Cluster struct {
 
 	// State is the metadata at the end of the leader's log.
 	State *image.Image
-
-	// Offsets is nil until an [verification.Observer] has queried the brokers.
-	Offsets *ReportedOffsets
 }
 
 // ReadCluster reads the log of the quorum leader. It returns an error if that log does not
@@ -31,6 +28,8 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 			status.ClusterID, p.ClusterID)
 	}
 
+	// A corrupt batch already fails the download, so the only damage is a record that cannot be decoded.
+	// It must not block a recovery whose leader is running with that log.
 	state, _, err := image.LoadSkippingDamage(log, image.End)
 	if err != nil {
 		return nil, err

@@ -38,6 +38,7 @@ func (p *Plan) RequiredConsent() Consent {
 // the plan differs from the one that the operator reviewed (identified by hash), a decision
 // is still open, or the given consent does not cover the plan's risks.
 func (p *Plan) CheckApplicable(hash string, given Consent) error {
+	const reviewLosses = `review the section "What is lost" of the plan; to proceed, add --accept-data-loss`
 	required := p.RequiredConsent()
 	undecidedCount := p.Replicas.CountUndecided()
 	running := p.ControllerLogsInUse()
@@ -59,14 +60,13 @@ func (p *Plan) CheckApplicable(hash string, given Consent) error {
 			"cannot choose a leader for %s without the disks of all surviving replicas; nothing was written",
 			text.Count(undecidedCount, "partition"))
 	case len(p.DroppedFields) > 0 && !given.DataLoss:
-		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
+		return conflictError(reviewLosses,
 			"the recovery drops tagged fields that kraftctl does not support; nothing was written")
 	case p.Loss.DropsTail && !given.DataLoss:
-		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
+		return conflictError(reviewLosses,
 			"the recovery drops the metadata records that follow a corrupt batch; nothing was written")
 	case required.DataLoss && !given.DataLoss:
-		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
-			"the recovery can lose topic records; nothing was written")
+		return conflictError(reviewLosses, "the recovery can lose topic records; nothing was written")
 	case required.UnseenBrokers && !given.UnseenBrokers:
 		return conflictError("create a new plan with the disks of these brokers, as the plan's steps describe; "+
 			"if you cannot read the disks and accept that their topic records may be deleted, add "+

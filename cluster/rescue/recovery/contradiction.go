@@ -65,17 +65,19 @@ func (p Rollout) findReplicaContradiction(machine *Machine) *contradiction {
 
 	var longer, unknown []localReplica
 	for _, replica := range p.usableReplicas(machine) {
-		if p.hasPartition(&replica.Replica) {
-			if p.wouldTruncate(brokerID, &replica.Replica, expectedEmpty[replica.Name]) {
+		switch {
+		case !p.hasPartition(&replica.Replica):
+			// Complete metadata lacks a topic only if the topic was deleted. If the plan has
+			// examined the directory, it has already decided not to add the topic.
+			if !p.Loss.Safe && !p.hasExamined(brokerID, replica.dir) {
+				unknown = append(unknown, replica)
+			}
+		case expectedEmpty[replica.Name]:
+			if p.mayFollowEmptyLeader(brokerID, &replica.Replica) {
 				longer = append(longer, replica)
 			}
-			continue
-		}
-
-		// Complete metadata lacks a topic only if the topic was deleted. If the plan has
-		// examined the directory, it has already decided not to add the topic.
-		if !p.Loss.Safe && !p.hasExamined(brokerID, replica.dir) {
-			unknown = append(unknown, replica)
+		case p.wouldTruncate(brokerID, &replica.Replica):
+			longer = append(longer, replica)
 		}
 	}
 
@@ -266,23 +268,20 @@ func (p Rollout) partitionsWithoutReplica() map[string]bool {
 	return partitions
 }
 
+// mayFollowEmptyLeader reports whether a stopped broker could lose a replica that the plan did not
+// find, as when a disk was wrongly reported as lost. The records are safe only if no other broker can
+// become leader with an empty log.
+func (p Rollout) mayFollowEmptyLeader(brokerID int32, replica *facts.Replica) bool {
+	isOnlyInSync := slices.Equal(p.InSync[replica.Topic].Of(replica.Partition), []int32{brokerID})
+	return !isOnlyInSync && !slices.Contains(p.TopicData.RunningBrokers, brokerID)
+}
+
 // wouldTruncate reports whether a stopped broker's replica has records that the partition's
-// next leader lacks. isExpectedEmpty is true if the plan found no replica of the partition.
-func (p Rollout) wouldTruncate(brokerID int32, replica *facts.Replica, isExpectedEmpty bool) bool {
-	data := &p.TopicData
-	keptRunning := func(id int32) bool { return slices.Contains(data.RunningBrokers, id) }
-	if keptRunning(brokerID) {
-		return false
-	}
-
-	if isExpectedEmpty {
-		// A broker that was reported as lost has its disk after all. The records are safe
-		// only if no other broker can become leader with an empty log.
-		return !slices.Equal(p.InSync[replica.Topic].Of(replica.Partition), []int32{brokerID})
-	}
-
-	end, isKnown := data.endOf(replica.Name)
-	if !isKnown {
+// next leader lacks.
+func (p Rollout) wouldTruncate(brokerID int32, replica *facts.Replica) bool {
+	keptRunning := func(id int32) bool { return slices.Contains(p.TopicData.RunningBrokers, id) }
+	end, isKnown := p.TopicData.endOf(replica.Name)
+	if !isKnown || keptRunning(brokerID) {
 		return false
 	}
 

@@ -205,7 +205,7 @@ func (p Rollout) decideStopped(s *Situation, node *NodeState) Decision {
 
 // voterIDs returns the voters of the recovered quorum.
 func (p Rollout) voterIDs() []int32 {
-	return idsOf(p.Seed.Voters, func(voter Voter) int32 { return voter.ID })
+	return sliceutil.Map(p.Seed.Voters, func(voter Voter) int32 { return voter.ID })
 }
 
 // ExplainRefusal returns the error for a node that [Rollout.Decide] has refused.
@@ -216,7 +216,7 @@ func (p Rollout) ExplainRefusal(node *NodeState, reason Reason) error {
 	case NotInPlan:
 		return conflictError("omit this node; to add a new node, finish the recovery and then run 'kraftctl ensure'",
 			"the recovery plan covers nodes %s, but not node %d",
-			text.IDs(idsOf(p.Nodes, func(other Node) int32 { return other.ID })), node.ID)
+			text.IDs(sliceutil.Map(p.Nodes, func(other Node) int32 { return other.ID })), node.ID)
 	case StillRunning:
 		return conflictError("stop the node and any service that restarts it, then run this command again",
 			"node %d is running without the recovered metadata log", node.ID)

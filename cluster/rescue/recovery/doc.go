@@ -15,12 +15,17 @@
 // Read [Plan] in plan.go, and then [NewPlan] in planner.go, which calls each decision in order.
 // The other files follow the steps of a recovery:
 //
-//   - Planning: source_log.go chooses the log, quorum.go and voters.go form the new quorum, and
-//     recovered_log.go builds the seed. Package reconcile decides about the partitions.
-//   - Planning without any metadata log: rebuild.go, then rebuild_*.go.
-//   - Reviewing: package plantext prints the plan, and consent.go lists the risks to accept.
-//   - Applying: machine.go, node_state.go, decide.go, install.go and outcome.go, in that order.
-//   - Verifying: package verification.
+//   - Choosing and reading the log: source_log.go, read.go and replay.go. Special cases are in
+//     abandon.go, fatal_record.go, reset.go, restore.go and uninitialized.go.
+//   - Forming the quorum: quorum.go, voters.go, endpoint.go and nodes.go.
+//   - Comparing the brokers' disks: inventories.go calls package reconcile. The results are in
+//     topic_data.go, replicas.go, retention.go, clients.go, start_offsets.go and watermarks.go.
+//   - Building the seed: recovered_log.go, then tail.go, advance.go and snapshot.go.
+//   - Planning without any metadata log: rebuild.go, then rebuild_*.go and strays.go.
+//   - Reviewing: metadata_loss.go, warnings.go, steps.go and consent.go. planfile.go hashes and
+//     parses the plan, and package plantext prints it.
+//   - Applying: machine.go, node_state.go, contradiction.go, decide.go, install.go and outcome.go.
+//   - Verifying: cluster.go, and package verification.
 //
 // # Why returning nodes can safely follow the seed
 //

@@ -12,7 +12,7 @@ import (
 
 const (
 	// epochStepsPerRecovery is the most that one recovery advances the Raft epoch, in units
-	// of epochStep.
+	// of EpochStep.
 	epochStepsPerRecovery = 2
 
 	// maxEstimatedEpoch keeps an estimated Raft epoch far from overflowing an int32.

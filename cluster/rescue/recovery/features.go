@@ -26,13 +26,16 @@ type UsedFeature struct {
 // String returns NAME=LEVEL.
 func (f UsedFeature) String() string { return fmt.Sprintf("%s=%d", f.Name, f.Level) }
 
-// FeatureHistory has the first Kafka version that can write the records of each feature, and the
+// FirstRelease returns the first Kafka version that has the feature.
+func (f UsedFeature) FirstRelease() release.Release { return featureHistory[f.Name].feature }
+
+// featureHistory has the first Kafka version that can write the records of each feature, and the
 // first that has the feature itself. In between, a setting enabled an early access version.
-var FeatureHistory = map[string]struct{ records, Feature release.Release }{
-	coordinator.GroupFeature:       {records: release.V3_7, Feature: release.V4_0},
-	coordinator.ShareFeature:       {records: release.V4_0, Feature: release.V4_1},
-	coordinator.StreamsFeature:     {records: release.V4_1, Feature: release.V4_1},
-	coordinator.TransactionFeature: {records: release.V4_0, Feature: release.V4_0},
+var featureHistory = map[string]struct{ records, feature release.Release }{
+	coordinator.GroupFeature:       {records: release.V3_7, feature: release.V4_0},
+	coordinator.ShareFeature:       {records: release.V4_0, feature: release.V4_1},
+	coordinator.StreamsFeature:     {records: release.V4_1, feature: release.V4_1},
+	coordinator.TransactionFeature: {records: release.V4_0, feature: release.V4_0},
 }
 
 // findUsedFeatures returns the levels above those in state that clients have used after the time
@@ -42,7 +45,7 @@ func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.I
 	oldestPossible := oldestReleaseFor(state)
 	for _, log := range newestCoordinatorLogs(inventories) {
 		for name, use := range log.Features {
-			history, isKnown := FeatureHistory[name]
+			history, isKnown := featureHistory[name]
 			if isKnown && use.Time > since && use.Level > state.Features[name] {
 				levels[name] = max(levels[name], use.Level)
 				oldestPossible = max(oldestPossible, history.records)
@@ -54,7 +57,7 @@ func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.I
 	var used []UsedFeature
 	for _, name := range sliceutil.SortedKeys(levels) {
 		feature := UsedFeature{Name: name, Level: levels[name]}
-		feature.IsRestored = oldestPossible >= FeatureHistory[name].Feature || AllNodesSupport(state, feature)
+		feature.IsRestored = oldestPossible >= feature.FirstRelease() || AllNodesSupport(state, feature)
 		used = append(used, feature)
 	}
 	return used

@@ -57,6 +57,7 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss) *reconcile.Input {
 		TieredTopics:       e.opts.TieredTopics,
 		LastToLeaveISR:     e.lastToLeaveISR,
 		Inventories:        e.opts.Inventories,
+		ExpectedBrokers:    brokersWithOnlyStaleBackups(&e.opts),
 		DeadNodes:          e.opts.Dead,
 		DeadDirectories:    e.opts.DeadDirectories,
 		DeadControllers:    sliceutil.Filter(e.opts.Dead, e.wasOnlyController),
@@ -64,7 +65,6 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss) *reconcile.Input {
 			return findDeletedTopics(unknown, e.source, e.logs.Ranked)
 		},
 	}
-	in.ExpectedBrokers = brokersWithOnlyStaleBackups(&e.opts)
 
 	// The recovery restarts every controller, and with it the broker of a combined node.
 	for _, id := range sliceutil.SortedKeys(e.state.Brokers) {

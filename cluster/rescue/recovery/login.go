@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // ConnectFunc is like [remote.Connect], but applies flags such as --command-config.
@@ -98,4 +99,29 @@ func describeConsequence(node *config.Node, listener string, err error) string {
 		// The files that the settings name may exist only on the node's own machine.
 		return fmt.Sprintf("If the settings of listener %s also fail on the node's machine, %s.", listener, effect)
 	}
+}
+
+// RequiresSASL reports whether the source log has a node that can be reached only with SASL. The
+// log does not record the mechanism. The result is false for a plan that was read from a file.
+func (p *Plan) RequiresSASL() bool { return p.requiresSASL }
+
+// requiresSASL returns the value of [Plan.RequiresSASL].
+func requiresSASL(state *image.Image) bool {
+	for _, controller := range state.Controllers {
+		if allUseSASL(controller.Endpoints) {
+			return true
+		}
+	}
+	for _, broker := range state.Brokers {
+		if allUseSASL(broker.Endpoints) {
+			return true
+		}
+	}
+	return false
+}
+
+func allUseSASL(endpoints []image.Endpoint) bool {
+	return len(endpoints) > 0 && !slices.ContainsFunc(endpoints, func(endpoint image.Endpoint) bool {
+		return endpoint.Protocol != remote.ProtocolSASLPlaintext && endpoint.Protocol != remote.ProtocolSASLSSL
+	})
 }

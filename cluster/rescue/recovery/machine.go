@@ -74,7 +74,7 @@ func (p Rollout) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
 	_, err = fsys.Lstat(p.OldLogPath(machine))
 	machine.HasOldLog = err == nil
 	machine.Directories = LoadDirectories(fsys, node.Directories()...)
-	if err := p.checkDirectories(machine, machine.Directories); err != nil {
+	if err := p.checkDirectories(machine); err != nil {
 		return nil, err
 	}
 	machine.DirectoryID = machine.metadataDirectory().Properties.Directory()
@@ -141,11 +141,11 @@ func (p Rollout) readMetadataLog(machine *Machine) error {
 
 // checkDirectories returns an error if a log directory belongs to another node or cluster,
 // or if the metadata log is not in the configured directory.
-func (p Rollout) checkDirectories(machine *Machine, ensemble metaprops.Ensemble) error {
+func (p Rollout) checkDirectories(machine *Machine) error {
 	node := machine.Node
 
 	// Only the first conflict is reported.
-	for dir, conflict := range ensemble.Conflicts(p.ClusterID, node.NodeID) {
+	for dir, conflict := range machine.Directories.Conflicts(p.ClusterID, node.NodeID) {
 		hint := "mount the node's own disks. " + otherMachineHint
 		return conflictError(hint, "log directory %s %s", dir, conflict)
 	}
@@ -244,10 +244,7 @@ func (p Rollout) readLogDirs(machine *Machine) ([]*facts.Directory, error) {
 	// The plan ignores the records after an invalid batch, so those records must not make a
 	// replica count as longer than planned. To keep a normal start fast, the batches are
 	// validated only in the replicas that seem longer.
-	seemsLonger := func(replica *facts.Replica) bool {
-		const isExpectedEmpty = false
-		return p.wouldTruncate(machine.Node.NodeID, replica, isExpectedEmpty)
-	}
+	seemsLonger := func(replica *facts.Replica) bool { return p.wouldTruncate(machine.Node.NodeID, replica) }
 
 	disk := machine.FS
 	if machine.IsUnfinished {

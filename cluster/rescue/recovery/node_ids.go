@@ -19,12 +19,3 @@ func union(lists ...[]int32) []int32 {
 func sortedDistinct(ids []int32) []int32 {
 	return slices.Compact(slices.Sorted(slices.Values(ids)))
 }
-
-// idsOf returns the ID of each node. The result is never nil.
-func idsOf[T any](nodes []T, id func(T) int32) []int32 {
-	ids := []int32{}
-	for _, node := range nodes {
-		ids = append(ids, id(node))
-	}
-	return ids
-}

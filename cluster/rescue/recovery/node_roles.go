@@ -4,6 +4,7 @@ import "slices"
 
 // This file has the queries about the nodes of a plan.
 
+// The values in [Node.Roles].
 const (
 	RoleBroker     = "broker"
 	RoleController = "controller"
@@ -33,4 +34,20 @@ func (p *Plan) IsController(id int32) bool {
 // HasNode reports whether the plan lists the node with the given ID.
 func (p *Plan) HasNode(id int32) bool {
 	return p.findNode(id) != nil
+}
+
+// wasVoter reports whether a node was a voter before the recovery.
+func (p *Plan) wasVoter(id int32) bool {
+	return slices.Contains(p.Quorum.Voters, id)
+}
+
+// SelectNodes returns the sorted IDs of the nodes that satisfy a condition.
+func (p *Plan) SelectNodes(satisfies func(*Node) bool) []int32 {
+	var ids []int32
+	for i := range p.Nodes {
+		if satisfies(&p.Nodes[i]) {
+			ids = append(ids, p.Nodes[i].ID)
+		}
+	}
+	return ids
 }

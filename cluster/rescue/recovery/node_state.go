@@ -198,7 +198,7 @@ func (p Rollout) checkMounted(machine *Machine) error {
 // HasLostDisk reports whether the plan expects a node to have replaced any of its disks.
 func (p Rollout) HasLostDisk(machine *Machine) bool {
 	node := p.findNode(machine.Node.NodeID)
-	isListed := node != nil && (node.Dead || node.PartlyLost || len(node.DeadDirectories) > 0)
+	isListed := node != nil && node.hasLostDisks()
 	return isListed || p.hasLostMetadataDisk(machine)
 }
 
@@ -229,7 +229,7 @@ func (p Rollout) hasLogOf(nodeID int32) bool {
 // node may be salvaged copies, and a broker with tiered topics must pass the checks of ensure.
 func (p Rollout) SettingsOfDirectories(nodeID int32, metadataLogDir string, dirs []string) *config.Node {
 	node := p.findNode(nodeID)
-	if node == nil || node.Dead || node.PartlyLost || len(node.DeadDirectories) > 0 {
+	if node == nil || node.hasLostDisks() {
 		return nil
 	}
 
@@ -259,10 +259,10 @@ type QuorumState struct {
 func (p Rollout) DescribeQuorum(cluster *Cluster) QuorumState {
 	return QuorumState{
 		HasLeader: true,
-		Voters:    idsOf(cluster.Voters, func(voter quorum.Replica) int32 { return voter.ID }),
-		Following: selectNodes(p.Nodes, func(node *Node) bool { return cluster.Follower(node.ID) != nil }),
-		Replaced:  selectNodes(p.Nodes, func(node *Node) bool { return p.isReplaced(cluster, node) }),
-		Registered: selectNodes(p.Nodes, func(node *Node) bool {
+		Voters:    sliceutil.Map(cluster.Voters, func(voter quorum.Replica) int32 { return voter.ID }),
+		Following: p.SelectNodes(func(node *Node) bool { return cluster.Follower(node.ID) != nil }),
+		Replaced:  p.SelectNodes(func(node *Node) bool { return p.isReplaced(cluster, node) }),
+		Registered: p.SelectNodes(func(node *Node) bool {
 			return cluster.HasRegisteredSince(node.ID, p.Seed.EndOffset)
 		}),
 	}

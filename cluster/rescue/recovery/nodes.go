@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Node is a node of the cluster and its part in the recovery.
@@ -41,24 +39,19 @@ type Node struct {
 	Task string `json:"task"`
 	// FoundAt are the ssh:// arguments at which the plan found the node or its replacement.
 	FoundAt []string `json:"foundAt,omitempty"`
+}
 
-	// logDir is the path of a log directory on the node's machine, or empty if none is known.
-	logDir string
-	// hasOnlyLog is true if the node's metadata log was passed, but no directory with its partitions.
-	hasOnlyLog bool
-	// wasVoter is true if the node was a voter before the recovery.
-	wasVoter bool
-	// isAhead is true for a broker whose metadata log has records that the recovered log
-	// lacks. It cannot follow the new leader without a restart.
-	isAhead bool
+// hasLostDisks reports whether --dead lists the node or any of its log directories.
+func (n *Node) hasLostDisks() bool {
+	return n.Dead || n.PartlyLost || len(n.DeadDirectories) > 0
 }
 
 // listNodes returns all nodes of the recovered cluster, sorted by ID. assigned are the
 // brokers to which a partition is assigned.
-func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []disks.Comparison) []Node {
+func listNodes(e *evidence, seedNode int32, assigned []int32, comparisons []disks.Comparison) []Node {
 	registered := sliceutil.SortedKeys(e.state.Brokers)
 	configured := sliceutil.SortedKeys(e.opts.Configs)
-	ids := union([]int32{quorum.seedNode}, e.logs.Voters, registered, configured, assigned)
+	ids := union([]int32{seedNode}, e.logs.Voters, registered, configured, assigned)
 
 	var nodes []Node
 	for _, id := range ids {
@@ -66,14 +59,11 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 		isFenced := registration != nil && registration.Fenced
 		node := Node{
 			ID:             id,
-			Roles:          rolesOf(e, id, quorum.seedNode, assigned),
+			Roles:          rolesOf(e, id, seedNode, assigned),
 			Dead:           slices.Contains(e.opts.Dead, id) && !hasSurvivingDirectory(e, id),
 			Running:        hasLogInUse(e, id),
 			Unseen:         unseenDirectories(e, id, comparisons),
 			FoundAt:        slices.Sorted(slices.Values(e.opts.FoundAt[id])),
-			logDir:         logDirOnHost(e, id),
-			hasOnlyLog:     hasOnlyLog(e, id),
-			wasVoter:       e.isVoter(id),
 			Decommissioned: isFenced && !slices.Contains(assigned, id),
 		}
 		node.PartlyLost = slices.Contains(e.opts.Dead, id) && !node.Dead
@@ -85,26 +75,10 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 				node.DeadDirectories = append(node.DeadDirectories, dir.String())
 			}
 		}
-
-		isSurvivingObserver := !node.wasVoter && !node.Dead
-		node.isAhead = isSurvivingObserver && isAheadOfSource(e, id)
-
-		isStopped := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
-			return inventory.BrokerID == id && !inventory.Running
-		})
-		node.Task = describeTask(&node, quorum, isStopped)
+		node.Task = describeTask(e, &node, seedNode)
 		nodes = append(nodes, node)
 	}
 	return nodes
-}
-
-// hasOnlyLog returns the value of Node.hasOnlyLog.
-func hasOnlyLog(e *evidence, nodeID int32) bool {
-	hasLog := slices.ContainsFunc(e.logs.Ranked, func(log *copies.Copy) bool { return log.NodeID == nodeID })
-	hasInventory := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
-		return inventory.BrokerID == nodeID
-	})
-	return hasLog && !hasInventory && len(staleBackupsOf([]int32{nodeID}, &e.opts)) == 0
 }
 
 // hasLogInUse reports whether a process uses a metadata log of the given node.
@@ -112,22 +86,6 @@ func hasLogInUse(e *evidence, nodeID int32) bool {
 	return slices.ContainsFunc(e.logs.Ranked, func(log *copies.Copy) bool {
 		return log.NodeID == nodeID && log.InUse != ""
 	})
-}
-
-// logDirOnHost returns the value of Node.logDir.
-func logDirOnHost(e *evidence, nodeID int32) string {
-	// The name of a log that was read from another host is an address.
-	if dir := e.opts.HostDirs[nodeID]; dir != "" {
-		return dir
-	}
-
-	// A directory that is not in use may be a copy, or a disk that was mounted elsewhere.
-	for _, log := range e.logs.Ranked {
-		if log.NodeID == nodeID && log.InUse != "" && !log.Backup {
-			return cmp.Or(strings.TrimSuffix(log.Name, metalog.PartitionDir), ".")
-		}
-	}
-	return e.opts.Configs[nodeID].MetadataLogDir
 }
 
 // isAheadOfSource reports whether a metadata log of the given node has records that are not
@@ -144,14 +102,24 @@ func isAheadOfSource(e *evidence, nodeID int32) bool {
 	return false
 }
 
+// isObserverAhead reports whether a surviving observer has metadata records that the recovered log
+// lacks. Such a node cannot follow the new leader without a restart.
+func isObserverAhead(e *evidence, node *Node) bool {
+	return !e.isVoter(node.ID) && !node.Dead && isAheadOfSource(e, node.ID)
+}
+
 // describeTask returns the text of the ACTION column for node in the plan.
-func describeTask(node *Node, quorum newQuorum, isStoppedBroker bool) string {
+func describeTask(e *evidence, node *Node, seedNode int32) string {
+	isStoppedBroker := slices.ContainsFunc(e.opts.Inventories, func(inventory reconcile.Inventory) bool {
+		return inventory.BrokerID == node.ID && !inventory.Running
+	})
+
 	switch {
 	case node.Dead:
 		return "is formatted and receives the recovered log"
-	case node.ID == quorum.seedNode || node.wasVoter:
+	case node.ID == seedNode || e.isVoter(node.ID):
 		return "receives the recovered metadata log"
-	case node.isAhead:
+	case isObserverAhead(e, node):
 		return "has newer metadata, which the recovered log replaces"
 	case node.Decommissioned:
 		return "is fenced and has no replicas, so the recovery does not need it"
@@ -248,33 +216,4 @@ func checkNoNewDisks(e *evidence, comparisons []disks.Comparison) error {
 			comparison.Directory, comparison.NodeID)
 	}
 	return nil
-}
-
-// selectNodes returns the IDs of the nodes that satisfy a condition.
-func selectNodes(nodes []Node, satisfies func(*Node) bool) []int32 {
-	var ids []int32
-	for i := range nodes {
-		if satisfies(&nodes[i]) {
-			ids = append(ids, nodes[i].ID)
-		}
-	}
-	return ids
-}
-
-// otherOldVoters returns the voters from before the recovery, except for the seed node.
-func otherOldVoters(plan *Plan) []int32 {
-	return selectNodes(plan.Nodes, func(node *Node) bool { return node.wasVoter && node.ID != plan.Seed.NodeID })
-}
-
-// ControllerLogsInUse describes each metadata log that a running controller uses. The plan
-// cannot be applied while there are any, because those logs can still grow.
-func (p *Plan) ControllerLogsInUse() []string {
-	var inUse []string
-	for _, log := range p.Copies {
-		isController := log.Voter || log.belongsTo(p.Seed.NodeID)
-		if log.InUse != "" && isController {
-			inUse = append(inUse, fmt.Sprintf("%s is in use %s", log.Name, log.InUse))
-		}
-	}
-	return inUse
 }

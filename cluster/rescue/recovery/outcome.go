@@ -125,7 +125,7 @@ func (p Rollout) sortByReadiness(s *Situation, done []NodeOutcome) (ready, held 
 // unseenNodes returns the nodes that must be compared with the plan before they start.
 func (p Rollout) unseenNodes(s *Situation) []int32 {
 	settled := union(s.Receipts.Installed, s.Quorum.Following, s.Quorum.Registered, p.TopicData.RunningBrokers)
-	return selectNodes(p.Nodes, func(node *Node) bool {
+	return p.SelectNodes(func(node *Node) bool {
 		_, isExamined := s.find(node.ID)
 		isUnaffected := !slices.Contains(node.Roles, RoleController) && (node.Decommissioned || p.Mode == Endpoints)
 		return !isExamined && !isUnaffected && !slices.Contains(settled, node.ID)
@@ -158,7 +158,7 @@ func ownerSteps(done []NodeOutcome) finding.Fix {
 		return finding.Fix{}
 	}
 	return finding.Fixf("Unless Kafka runs as root, change the owner of the new log directories of %s with chown -R.",
-		text.Nodes("node", idsOf(owned, func(node NodeOutcome) int32 { return node.ID })))
+		text.Nodes("node", sliceutil.Map(owned, func(node NodeOutcome) int32 { return node.ID })))
 }
 
 // startSteps returns the steps that start the given nodes.
@@ -241,7 +241,7 @@ func (p Rollout) applyTo(access Access, nodes ...string) finding.Command {
 // verifySteps returns the last step. The check for strays needs the disks of every surviving broker,
 // including those that another run has prepared. The check for returned nodes may need those of others.
 func (p Rollout) verifySteps(s *Situation, access Access) finding.Fix {
-	omitted := selectNodes(p.Nodes, func(node *Node) bool {
+	omitted := p.SelectNodes(func(node *Node) bool {
 		_, isExamined := s.find(node.ID)
 		isSurvivingBroker := !node.Dead && !node.Decommissioned && slices.Contains(node.Roles, RoleBroker)
 		mayHaveReturned := node.Dead && slices.Contains(s.Quorum.Following, node.ID)

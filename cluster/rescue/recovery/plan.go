@@ -276,6 +276,19 @@ func (p *Plan) SourceLog() RankedCopy {
 	return RankedCopy{LastEpoch: noUsablePart}
 }
 
+// ControllerLogsInUse describes each metadata log that a running controller uses. The plan
+// cannot be applied while there are any, because those logs can still grow.
+func (p *Plan) ControllerLogsInUse() []string {
+	var inUse []string
+	for _, log := range p.Copies {
+		isController := log.Voter || log.belongsTo(p.Seed.NodeID)
+		if log.InUse != "" && isController {
+			inUse = append(inUse, fmt.Sprintf("%s is in use %s", log.Name, log.InUse))
+		}
+	}
+	return inUse
+}
+
 // Work returns the files that create the seed in the directory out, and reports whose
 // paths begin with prefix. planText is the plan as the text report shows it. The copies of the
 // log must stay open until the files are written.

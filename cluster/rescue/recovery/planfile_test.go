@@ -87,8 +87,8 @@ func TestHashCoversEveryField(t *testing.T) {
 		// Only 'recover verify' reads these offsets.
 		".HighWatermarks",
 		// These fields are not saved, and are read only while the plan is created.
-		".originalQuorum", ".runningLeader", ".requiresSASL", ".Nodes.logDir", ".Nodes.wasVoter", ".Nodes.isAhead",
-		".Nodes.hasOnlyLog", ".Rebuild.warnings", ".Rebuild.unusableLogs", ".TopicData.TieredTopics.keepsPolicy",
+		".originalQuorum", ".runningLeader", ".requiresSASL",
+		".Rebuild.warnings", ".Rebuild.unusableLogs", ".TopicData.TieredTopics.keepsPolicy",
 		".TopicData.Recreations.oldID", ".Files.Mode", ".Files.Open", ".Files.Replace", ".Seed.Voters.Endpoints.Voter",
 	}
 

@@ -78,7 +78,7 @@ func NewPlan(logs []*copies.Copy, opts Options) (*Plan, error) {
 	if opts.FindLeader != nil {
 		plan.runningLeader = opts.FindLeader(plan)
 	}
-	plan.NextSteps = listSteps(plan, &e.opts)
+	plan.NextSteps = listSteps(e, plan)
 	return plan, nil
 }
 
@@ -138,8 +138,7 @@ func gatherEvidence(all []*copies.Copy, opts Options) (*evidence, error) {
 }
 
 // decideRecovery decides the new quorum, the new state of the partitions and the content of
-// the seed. It only connects the stages: those that read files are in read.go, and the
-// others are pure functions.
+// the seed. It only connects the stages.
 func decideRecovery(e *evidence) (*decisions, error) {
 	if err := checkDistribution(e); err != nil {
 		return nil, err
@@ -244,7 +243,7 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 		Retention: d.retention,
 		Files:     slices.Concat(d.logFiles, d.recovered.smallFiles),
 		Brokers:   d.comparisons,
-		Nodes:     listNodes(e, d.quorum, d.reconciled.AssignedBrokers, d.comparisons),
+		Nodes:     listNodes(e, d.quorum.seedNode, d.reconciled.AssignedBrokers, d.comparisons),
 
 		AbandonedEpochs: opts.AbandonedEpochs,
 		Resets:          e.resets,

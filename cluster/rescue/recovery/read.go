@@ -21,7 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// This file, replay.go and fatal_record.go contain everything that the planner reads from disk.
+// This file reads the metadata logs for the planner, and the files that the seed reuses.
 // The "seed" is the recovered metadata log: the source log, followed by a generated [Tail].
 
 // readSourceLog returns the valid part of the source log, and the state at its end.
@@ -80,8 +80,10 @@ func findDeletionsInLog(log, source *copies.Copy, unknown map[clusterid.ID]bool)
 	if !isEarlierState {
 		return deleted, nil
 	}
+
+	// A record that cannot be decoded is skipped. That can only hide a topic, whose replicas are then kept.
 	states := image.States{Log: valid, Skip: metadata.IsValidPartitionRecord}
-	states.Damaged = func(*metalog.Damage) {} // damage is skipped
+	states.Damaged = func(*metalog.Damage) {}
 	earlier, err := states.Before(image.End)
 	if err != nil {
 		return nil, err

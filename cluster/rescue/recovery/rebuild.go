@@ -156,6 +156,22 @@ func optionsForRebuild(opts Options, quorum *lostQuorum, rebuild *Rebuild) Optio
 	return opts
 }
 
+// amend corrects a plan that was made from the generated log. The planner treated that log
+// as surviving metadata, so the plan understates what is lost.
+func (r *Rebuild) amend(plan *Plan, configs map[int32]config.Node, partialConfigs []int32) {
+	plan.Rebuild = r
+	plan.Copies = append([]RankedCopy{}, r.unusableLogs...)
+	plan.Chosen = Chosen{Why: "no metadata log survived"}
+
+	// Any record from offset 0 on may be lost, with no known upper bound.
+	plan.Loss = Loss{Kept: plan.Loss.Kept, From: 0, Until: -1, Words: lostWithMetadata}
+
+	protections := lostProtectionWarnings(configs, partialConfigs, plan.TopicData.StoppedBrokers)
+	plan.Warnings = slices.Concat(rebuildWarnings, protections, r.warnings, plan.Warnings)
+
+	plan.TopicData.MetadataLoss = reconcile.Certain
+}
+
 // markEmptyLogsUnusable returns a copy of logs in which the logs that contain no metadata
 // of the lost cluster are marked as unusable. These are the logs with only control records,
 // and those that an abandoned rebuild generated.
@@ -263,7 +279,8 @@ func checkNoMetadataSurvives(logs []*copies.Copy, inventories []reconcile.Invent
 func clusterOfInventories(inventories []reconcile.Inventory, requested string) (string, error) {
 	dirs := directoriesOf(inventories)
 	if len(dirs) == 0 {
-		return "", usageError(howToPassDisks,
+		return "", usageError("Pass each broker's log directories as paths, or as ssh://HOST/PATH, or as a new "+
+			"backup of the stopped broker.",
 			"--without-metadata requires the log directories of the surviving brokers")
 	}
 

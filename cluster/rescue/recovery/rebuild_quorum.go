@@ -31,10 +31,7 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 		return nil, err
 	}
 
-	controllers := slices.DeleteFunc(sliceutil.SortedKeys(opts.Configs), func(id int32) bool {
-		node := opts.Configs[id]
-		return !node.IsController()
-	})
+	controllers := nodeSettings(opts.Configs).selectIDs((*config.Node).IsController)
 	first, err := chooseFirstController(controllers, opts.Node)
 	if err != nil {
 		return nil, err
@@ -44,9 +41,7 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 		return nil, err
 	}
 
-	alive := slices.DeleteFunc(slices.Clone(quorum.voters), func(id int32) bool {
-		return slices.Contains(opts.Dead, id)
-	})
+	alive := sliceutil.Reject(quorum.voters, func(id int32) bool { return slices.Contains(opts.Dead, id) })
 	if len(alive) > 0 {
 		return nil, conflictError("if the metadata logs of all controllers are permanently lost, pass --dead "+
 			joinIDs(union(opts.Dead, alive))+"; otherwise pass a surviving log and remove --without-metadata",
@@ -71,8 +66,7 @@ func checkBrokersAccountedFor(opts *Options) error {
 		node := opts.Configs[id]
 		isAccountedFor := hasInventory(opts.Inventories, id) || slices.Contains(opts.Dead, id)
 		if node.IsBroker() && !isAccountedFor {
-			return conflictError("pass its log directories, or add it to --dead if "+
-				"its disks are lost",
+			return conflictError("pass its log directories, or add it to --dead if its disks are lost",
 				"missing the log directories of broker %d, which %s configures", id, node.File)
 		}
 	}

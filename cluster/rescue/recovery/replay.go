@@ -33,8 +33,8 @@ type replayOptions struct {
 	isExact bool
 }
 
-// replay applies the newest snapshot of log and the records that follow it. It skips
-// damaged records, and fails only if the log cannot be read.
+// replay applies the newest snapshot of log and the records that follow it. It fails only if
+// the log cannot be read; see replayed.fatal for a record that cannot be applied.
 func replay(log *metalog.Log) (*replayed, error) {
 	result, err := replaySpan(log, load.WholeLog, replayOptions{})
 	if err == nil && result.fatal != nil {

@@ -148,7 +148,7 @@ func resetWarnings(plan *Plan) Sentences {
 	if len(plan.Resets) > 0 {
 		warnings.Addf("A new cluster with the same ID was bootstrapped on %s. Its topics and records will not be "+
 			"in the recovered cluster. The recovery renames its files, and does not delete them.",
-			text.Nodes("node", idsOf(plan.Resets, func(reset Reset) int32 { return reset.NodeID })))
+			text.Nodes("node", sliceutil.Map(plan.Resets, func(reset Reset) int32 { return reset.NodeID })))
 	}
 	return warnings
 }

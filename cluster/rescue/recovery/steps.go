@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // DefaultOut is the default directory of the seed, which is the recovered metadata log.
@@ -66,9 +67,10 @@ func (o *Obstacle) lines() []string {
 
 // listSteps returns the instructions for a plan that is complete, including its hash. They end with
 // the command that applies the plan, or with one that creates a better plan.
-func listSteps(plan *Plan, opts *Options) finding.Fix {
+func listSteps(e *evidence, plan *Plan) finding.Fix {
+	opts := &e.opts
 	steps := finding.Forbidf(finding.Start(), "Do not start any node until 'recover apply' tells you to.")
-	if obstacle := findObstacle(plan, opts); obstacle != nil {
+	if obstacle := findObstacle(e, plan); obstacle != nil {
 		steps = steps.Then(obstacle.Fix)
 		if !obstacle.KeepsPlan {
 			return steps.Thenf("Create the plan again.").Run(planCommand(opts))
@@ -82,7 +84,7 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 			Thenf("Create the plan again. Replace NODE with the node whose log you want to keep.").
 			Run(planCommand(opts).With("--copy", "NODE"))
 	case plan.LacksDisks(opts.Consent):
-		return steps.Then(missingDisksSteps(plan, opts))
+		return steps.Then(missingDisksSteps(e, plan))
 	}
 
 	if copied := findCopiedSurvivors(plan, opts); len(copied) > 0 {
@@ -97,9 +99,8 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 // findCopiedSurvivors returns the surviving nodes whose metadata log was not read from the configured
 // paths, which do not exist. 'recover apply' acts on those paths, and so would refuse the nodes.
 func findCopiedSurvivors(plan *Plan, opts *Options) []int32 {
-	return selectNodes(plan.Nodes, func(node *Node) bool {
-		hasLostDisks := node.Dead || node.PartlyLost || len(node.DeadDirectories) > 0
-		return slices.Contains(opts.AbsentNodes, node.ID) && !hasLostDisks && plan.Rollout().hasLogOf(node.ID)
+	return plan.SelectNodes(func(node *Node) bool {
+		return slices.Contains(opts.AbsentNodes, node.ID) && !node.hasLostDisks() && plan.Rollout().hasLogOf(node.ID)
 	})
 }
 
@@ -121,24 +122,24 @@ func (p *Plan) LacksDisks(given Consent) bool {
 }
 
 // findObstacle returns what must happen to the nodes before plan can be applied, or nil.
-func findObstacle(plan *Plan, opts *Options) *Obstacle {
+func findObstacle(e *evidence, plan *Plan) *Obstacle {
 	// A controller could write more records, and a broker that is ahead of the seed would exit.
-	running := selectNodes(plan.Nodes, func(node *Node) bool {
-		return node.Running && (node.wasVoter || node.isAhead || node.ID == plan.Seed.NodeID)
+	running := plan.SelectNodes(func(node *Node) bool {
+		return node.Running && (plan.wasVoter(node.ID) || node.ID == plan.Seed.NodeID || isObserverAhead(e, node))
 	})
 	switch {
-	case opts.Pods != nil:
-		return opts.Pods.Prepare(plan, running)
+	case e.opts.Pods != nil:
+		return e.opts.Pods.Prepare(plan, running)
 	case plan.runningLeader != nil:
 		leader := plan.runningLeader
 		return &Obstacle{
 			Problem: "the quorum has a leader",
-			Fix:     leader.confirmationSteps().Then(killSteps(plan, union(running, leader.NodesToStop()))),
+			Fix:     leader.confirmationSteps().Then(killSteps(e, plan, union(running, leader.NodesToStop()))),
 		}
 	case len(running) > 0:
 		return &Obstacle{
 			Problem: "Kafka is running on " + text.Nodes("node", running),
-			Fix:     confirmOutageSteps(plan).Then(killSteps(plan, running)),
+			Fix:     confirmOutageSteps(plan).Then(killSteps(e, plan, running)),
 		}
 	default:
 		return nil
@@ -157,14 +158,13 @@ func confirmOutageSteps(plan *Plan) finding.Fix {
 
 // killSteps returns the steps that stop nodes while the quorum has no leader. A graceful shutdown of a
 // broker would take five minutes, and kafka-server-stop.sh would signal every node on the host.
-func killSteps(plan *Plan, ids []int32) finding.Fix {
+func killSteps(e *evidence, plan *Plan, ids []int32) finding.Fix {
 	steps := finding.Fixf("Stop any service that would restart %s, as with 'systemctl stop --no-block SERVICE'.",
 		text.Nodes("node", ids))
 	for _, id := range ids {
-		dir := "LOG_DIR"
-		if node := plan.findNode(id); node != nil && node.logDir != "" {
-			dir = node.logDir
-		} else {
+		dir := logDirOnHost(e, id)
+		if dir == "" || !plan.HasNode(id) {
+			dir = "LOG_DIR"
 			steps = steps.Thenf("In the next command, replace LOG_DIR with the metadata log directory of node %d.", id)
 		}
 		steps = steps.Then(start.KillFix(id, dir, "which loses no records"))
@@ -172,18 +172,34 @@ func killSteps(plan *Plan, ids []int32) finding.Fix {
 	return steps
 }
 
+// logDirOnHost returns the path of a log directory on a node's machine, or "" if none is known.
+func logDirOnHost(e *evidence, nodeID int32) string {
+	// The name of a log that was read from another host is an address.
+	if dir := e.opts.HostDirs[nodeID]; dir != "" {
+		return dir
+	}
+
+	// A directory that is not in use may be a copy, or a disk that was mounted elsewhere.
+	for _, log := range e.logs.Ranked {
+		if log.NodeID == nodeID && log.InUse != "" && !log.Backup {
+			return cmp.Or(strings.TrimSuffix(log.Name, metalog.PartitionDir), ".")
+		}
+	}
+	return e.opts.Configs[nodeID].MetadataLogDir
+}
+
 // missingDisksSteps returns the steps that add the disks of the unseen brokers to the plan.
-func missingDisksSteps(plan *Plan, opts *Options) finding.Fix {
+func missingDisksSteps(e *evidence, plan *Plan) finding.Fix {
 	unseen := plan.TopicData.UnseenBrokers
 	brokers := text.Nodes("broker", unseen)
-	steps := finding.Advice(unseenDirectoryAdvice(plan)...)
+	steps := finding.Advice(unseenDirectoryAdvice(e, plan)...)
 
-	if opts.Pods != nil {
+	if e.opts.Pods != nil {
 		steps = steps.Thenf("Create the plan again, and add the k8s:// address of the StatefulSet of %s.", brokers)
 	} else {
 		steps = steps.Casef("If you can reach %s over SSH", brokers).
 			Thenf("Create the plan again, and add each configuration file as ssh://HOST/PATH.").
-			Casef("Otherwise").Then(backupSteps(plan, opts, unseen))
+			Casef("Otherwise").Then(backupSteps(e, plan, unseen))
 	}
 
 	steps = steps.Casef("If a broker is permanently lost").Thenf("Add its ID to --dead.")
@@ -196,12 +212,13 @@ func missingDisksSteps(plan *Plan, opts *Options) finding.Fix {
 
 // backupSteps returns the steps that bring the disks of brokers to the plan as backups. A backup shows
 // the disks only of a broker that stays stopped.
-func backupSteps(plan *Plan, opts *Options, brokers []int32) finding.Fix {
-	steps := killSteps(plan, brokers)
-	replan := planCommand(opts)
+func backupSteps(e *evidence, plan *Plan, brokers []int32) finding.Fix {
+	steps := killSteps(e, plan, brokers)
+	replan := planCommand(&e.opts)
 	for _, id := range brokers {
-		archive := newBackupName(id, opts)
-		file := configFileOf(&Node{ID: id, Roles: rolesInPlan(plan, id)}, opts.Configs)
+		archive := newBackupName(id, &e.opts)
+		node := cmp.Or(plan.findNode(id), &Node{ID: id, Roles: []string{RoleBroker}})
+		file := configFileOf(node, e.opts.Configs)
 		steps = steps.Thenf("Back up broker %d on its host.", id).
 			Run(finding.NewCommand("kraftctl", "backup", "-c", file, "--stopped", "--out", archive))
 		replan = replan.With(archive)
@@ -211,7 +228,7 @@ func backupSteps(plan *Plan, opts *Options, brokers []int32) finding.Fix {
 
 // unseenDirectoryAdvice explains what to do first about the unseen brokers of which some log
 // directories were examined. Another backup alone may show the same directories again.
-func unseenDirectoryAdvice(plan *Plan) Sentences {
+func unseenDirectoryAdvice(e *evidence, plan *Plan) Sentences {
 	var ids []string
 	var withoutIDs []int32 // the metadata does not list the directories of these brokers
 	var withOnlyLog []int32
@@ -222,7 +239,7 @@ func unseenDirectoryAdvice(plan *Plan) Sentences {
 			ids = append(ids, node.Unseen...)
 		case slices.Contains(plan.TopicData.StoppedBrokers, id), slices.Contains(plan.TopicData.RunningBrokers, id):
 			withoutIDs = append(withoutIDs, id)
-		case node != nil && node.hasOnlyLog:
+		case node != nil && hasOnlyLog(e, id):
 			withOnlyLog = append(withOnlyLog, id)
 		}
 	}
@@ -248,20 +265,18 @@ func unseenDirectoryAdvice(plan *Plan) Sentences {
 	return advice
 }
 
-// rolesInPlan returns the roles of a broker, which the plan's list of nodes may lack.
-func rolesInPlan(plan *Plan, brokerID int32) []string {
-	if node := plan.findNode(brokerID); node != nil {
-		return node.Roles
-	}
-	return []string{RoleBroker}
+// hasOnlyLog reports whether a node's metadata log was passed, but no directory with its partitions.
+func hasOnlyLog(e *evidence, id int32) bool {
+	hasStaleBackup := len(staleBackupsOf([]int32{id}, &e.opts)) > 0
+	return findLogOfNode(e, id) != nil && !hasInventory(e.opts.Inventories, id) && !hasStaleBackup
 }
 
 // missingVotersSteps asks for replacements if the known nodes are not a majority of a static quorum.
 func missingVotersSteps(plan *Plan, opts *Options) finding.Fix {
-	unknown := selectNodes(plan.Nodes, func(node *Node) bool {
+	unknown := plan.SelectNodes(func(node *Node) bool {
 		_, isConfigured := opts.Configs[node.ID]
 		isKnown := isConfigured || len(node.FoundAt) > 0
-		return node.wasVoter && slices.Contains(plan.Quorum.Dead, node.ID) && !isKnown
+		return plan.wasVoter(node.ID) && slices.Contains(plan.Quorum.Dead, node.ID) && !isKnown
 	})
 	missing := plan.Quorum.Majority - (len(plan.Quorum.Voters) - len(unknown))
 	if plan.Mode != Static || opts.Pods != nil || missing <= 0 {
@@ -278,7 +293,7 @@ func missingVotersSteps(plan *Plan, opts *Options) finding.Fix {
 // configurationSteps returns the changes that the nodes' configuration files need.
 func configurationSteps(plan *Plan, opts *Options) finding.Fix {
 	var steps finding.Fix
-	unclean := selectNodes(plan.Nodes, func(node *Node) bool {
+	unclean := plan.SelectNodes(func(node *Node) bool {
 		settings := opts.Configs[node.ID]
 		return settings.File != "" && settings.IsController() && settings.Bool(facts.Unclean)
 	})

@@ -76,14 +76,15 @@ func TestOutageIsConfirmedBeforeControllersAreKilled(t *testing.T) {
 	log := RankedCopy{}
 	log.Voter = true
 	log.InUse = "by process 1"
-	plan := &Plan{Nodes: []Node{{ID: 1, Running: true, wasVoter: true}}, Copies: []RankedCopy{log}}
-	if got := findObstacle(plan, &Options{}).lines()[0]; !strings.HasPrefix(got, "Confirm the outage") {
+	plan := &Plan{Quorum: Quorum{Voters: []int32{1}}, Nodes: []Node{{ID: 1, Running: true}}, Copies: []RankedCopy{log}}
+	e := &evidence{logs: &copies.Assessment{}}
+	if got := findObstacle(e, plan).lines()[0]; !strings.HasPrefix(got, "Confirm the outage") {
 		t.Errorf("first step = %q, want a confirmation of the outage", got)
 	}
 
 	// The quorum of an abandoned recovery may well have a leader.
 	plan.AbandonedEpochs = []int32{EpochStep}
-	if got := findObstacle(plan, &Options{}).lines()[0]; !strings.HasPrefix(got, "Stop any service") {
+	if got := findObstacle(e, plan).lines()[0]; !strings.HasPrefix(got, "Stop any service") {
 		t.Errorf("first step with --abandon-epoch = %q, want the services to be stopped", got)
 	}
 }

@@ -48,7 +48,7 @@ func nextSeedEpoch(last int32) (int32, error) {
 			"cannot start a new epoch because epoch %d is too close to the maximum", last)
 	}
 
-	// Round up to a multiple of epochStep, leaving room for the elections that the lost
+	// Round up to a multiple of EpochStep, leaving room for the elections that the lost
 	// voters may have held after last.
 	const minGap = EpochStep / 10
 	steps := (max(last, 0)+minGap)/EpochStep + 1

@@ -23,11 +23,7 @@ func markUninitializedLogsUnusable(logs []*copies.Copy) ([]*copies.Copy, error) 
 		if !isUsableLog(log) {
 			continue
 		}
-		valid, err := log.ValidLog()
-		if err != nil {
-			return nil, err
-		}
-		end, err := replay(valid)
+		_, end, err := readSourceLog(log)
 		if err != nil {
 			return nil, err
 		}

@@ -56,7 +56,7 @@ func splitBrainWarnings(plan *Plan) Sentences {
 		}
 	}
 
-	others := otherOldVoters(plan)
+	others := plan.SelectNodes(func(node *Node) bool { return plan.wasVoter(node.ID) && node.ID != plan.Seed.NodeID })
 	switch {
 	case plan.Mode == Endpoints:
 		warnings.Addf("Stop all voters before you copy their logs, and keep them stopped until the node with the " +

@@ -1,21 +1,27 @@
 package verification
 
 import (
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// OffsetQuery identifies a partition whose end offset must be checked.
-type OffsetQuery struct {
+// ReportedOffsets holds the log start offsets and log end offsets that the partition leaders reported.
+type ReportedOffsets struct {
+	Starts, Ends online.PartitionOffsets // without the partitions whose query failed
+	Failure      string                  // the first error of a query, or empty
+}
+
+// offsetQuery identifies a partition whose end offset must be checked.
+type offsetQuery struct {
 	metadata.TopicPartition
-	Leader int32 // the broker to query
 	// NeedsStart is true if the start offset must be checked as well.
 	NeedsStart bool
 }
 
-// OffsetQueries returns the partitions for which the plan expects an end offset, sorted by
+// offsetQueries returns the partitions for which the plan expects an end offset, sorted by
 // topic. It omits topics that were deleted or recreated after the recovery.
-func OffsetQueries(p *recovery.Plan, cluster *recovery.Cluster) []OffsetQuery {
+func offsetQueries(p *recovery.Plan, cluster *recovery.Cluster) []offsetQuery {
 	if len(p.TopicData.Ends)+len(p.HighWatermarks) == 0 {
 		return nil
 	}
@@ -26,7 +32,7 @@ func OffsetQueries(p *recovery.Plan, cluster *recovery.Cluster) []OffsetQuery {
 		isResumed[topic] = !recovery.HasUnlimitedRetention(cluster.State, topic)
 	}
 
-	var queries []OffsetQuery
+	var queries []offsetQuery
 	for topic, partition := range cluster.State.Topics.All() {
 		_, isExpected := expectedEnd(p, topic.Name, partition.ID)
 		if !isExpected || p.HasOtherID(topic.Name, topic.ID) {
@@ -34,9 +40,8 @@ func OffsetQueries(p *recovery.Plan, cluster *recovery.Cluster) []OffsetQuery {
 		}
 		end, wasStopped := p.TopicData.Ends.Find(topic.Name, partition.ID)
 		_, hasStart := end.StartOffset()
-		queries = append(queries, OffsetQuery{
+		queries = append(queries, offsetQuery{
 			TopicPartition: metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID},
-			Leader:         partition.Leader,
 			NeedsStart:     wasStopped && hasStart && !isResumed[topic.Name],
 		})
 	}
@@ -76,7 +81,7 @@ type offsetCheck struct {
 
 // compareOffsets compares the offsets that the partition leaders reported with those that the
 // plan found on the brokers' disks.
-func compareOffsets(p *recovery.Plan, queries []OffsetQuery, reported *recovery.ReportedOffsets) offsetCheck {
+func compareOffsets(p *recovery.Plan, queries []offsetQuery, reported *ReportedOffsets) offsetCheck {
 	var check offsetCheck
 	for _, query := range queries {
 		name := query.String()
@@ -84,8 +89,8 @@ func compareOffsets(p *recovery.Plan, queries []OffsetQuery, reported *recovery.
 		expectedEnd, _ := expectedEnd(p, query.Topic, query.Partition)
 		expectedStart, _ := planned.StartOffset()
 
-		end, hasEnd := reported.Ends[name]
-		start, hasStart := reported.Starts[name]
+		end, hasEnd := reported.Ends[query.TopicPartition]
+		start, hasStart := reported.Starts[query.TopicPartition]
 		switch {
 		case hasEnd && end < expectedEnd:
 			check.short = append(check.short, ShortPartition{Partition: name, EndOffset: end, Expected: expectedEnd})

@@ -91,11 +91,11 @@ func (o *Observer) examine(ctx context.Context, route online.BrokerQuery, seen *
 	}
 	opener.KeepDownloads()
 	needs := collect.Needs{Kinds: healthChecks().Needs(), Now: o.Now, Opener: opener}
-	facts := collect.Collect(ctx, set, needs)
-	seen.diagnose(facts.Clusters)
+	collected := collect.Collect(ctx, set, needs)
+	seen.diagnose(collected.Clusters)
 	if seen.Health != nil && seen.Health.NeedsSecondLook {
-		facts.LookAgain(ctx)
-		seen.diagnose(facts.Clusters)
+		collected.LookAgain(ctx)
+		seen.diagnose(collected.Clusters)
 	}
 }
 
@@ -138,11 +138,9 @@ func (o *Observer) queryCluster(
 		return online.BrokerQuery{}, err
 	}
 	if len(routes) == 0 && len(problems) == 0 {
-		return online.BrokerQuery{}, fault.New(
-			fault.Usage,
+		return online.BrokerQuery{}, fault.New(fault.Usage,
 			"also pass a node's server.properties, or kafka://HOST:PORT",
-			"none of the arguments has the address of a controller",
-		)
+			"none of the arguments has the address of a controller")
 	}
 
 	seen.Failure = facts.Reason{Cause: facts.Unreachable, Message: "no node can be reached", Details: problems}
@@ -288,10 +286,7 @@ func causeOfClientError(err error) facts.Cause {
 
 // queryBrokers sets the offsets of the partitions and of the groups in seen.
 func (o *Observer) queryBrokers(connector online.Connector, route online.BrokerQuery, seen *Observation) {
-	reported := &recovery.ReportedOffsets{}
-	seen.Cluster.Offsets = reported
-
-	queries := OffsetQueries(o.Plan, seen.Cluster)
+	queries := offsetQueries(o.Plan, seen.Cluster)
 	needsGroups := len(o.Plan.TopicData.Losses)+len(o.Plan.Clients.GroupsAhead) > 0
 	if len(queries) == 0 && !needsGroups {
 		return
@@ -306,14 +301,13 @@ func (o *Observer) queryBrokers(connector online.Connector, route online.BrokerQ
 	brokers := online.ConnectBrokers(connector, route, peer)
 	defer brokers.Close()
 
-	partitionOf := func(q OffsetQuery) metadata.TopicPartition { return q.TopicPartition }
-	withStart := sliceutil.Filter(queries, func(q OffsetQuery) bool { return q.NeedsStart })
+	partitionOf := func(q offsetQuery) metadata.TopicPartition { return q.TopicPartition }
+	withStart := sliceutil.Filter(queries, func(q offsetQuery) bool { return q.NeedsStart })
 	ends, endsFailure := brokers.EndOffsets(sliceutil.Map(queries, partitionOf))
 	starts, startsFailure := brokers.StartOffsets(sliceutil.Map(withStart, partitionOf))
-	reported.Ends = byPartitionName(ends)
-	reported.Starts = byPartitionName(starts)
+	seen.Offsets = ReportedOffsets{Starts: starts, Ends: ends}
 	if failure := cmp.Or(endsFailure, startsFailure); failure != nil {
-		reported.Failure = failure.String()
+		seen.Offsets.Failure = failure.String()
 	}
 
 	if needsGroups {
@@ -323,12 +317,4 @@ func (o *Observer) queryBrokers(connector online.Connector, route online.BrokerQ
 			seen.GroupsFailure = failure.String()
 		}
 	}
-}
-
-func byPartitionName(offsets online.PartitionOffsets) map[string]int64 {
-	named := make(map[string]int64, len(offsets))
-	for partition, offset := range offsets {
-		named[partition.String()] = offset
-	}
-	return named
 }

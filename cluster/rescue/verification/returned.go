@@ -22,9 +22,7 @@ func (v *verifier) currentDirectories(id int32) []string {
 		}
 	}
 	if !v.Cluster.IsFenced(id) && v.Cluster.HasRegisteredSince(id, v.plan.Seed.EndOffset) {
-		for _, dir := range v.Cluster.State.Brokers[id].Directories {
-			ids = append(ids, dir.String())
-		}
+		ids = append(ids, text.Strings(v.Cluster.State.Brokers[id].Directories)...)
 	}
 	return ids
 }
@@ -58,7 +56,7 @@ func (v *verifier) findingsOfReturnedNodes() []finding.Finding {
 	if v.Health == nil {
 		return nil
 	}
-	dead := v.selectNodes(func(node *recovery.Node) bool { return node.Dead })
+	dead := deadNodes(v.plan)
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
 		return f.Severity == finding.Error && hasOtherHistory(f) && f.NodeID != nil && slices.Contains(dead, *f.NodeID)
 	})
@@ -95,7 +93,7 @@ func (v *verifier) describeReturnedNodes() string {
 // given up the disks of the dead nodes, so their strays are listed, but do not fail the recovery.
 func (v *verifier) checkStraysOfDeadNodes() CheckResult {
 	var strays []string
-	for _, id := range v.selectNodes(func(node *recovery.Node) bool { return node.Dead }) {
+	for _, id := range deadNodes(v.plan) {
 		dirs := sliceutil.Filter(v.Disks[id], func(dir *facts.Directory) bool { return dir.Contents.Known() })
 		strays = append(strays, findNewStrays(id, dirs, nil)...)
 	}
@@ -114,7 +112,7 @@ func (v *verifier) checkReturnedNodes() CheckResult {
 	if len(v.returned) > 0 {
 		return CheckFailed.resultf("found %s", v.describeReturnedNodes())
 	}
-	if unread := v.selectNodes(v.needsExamination); len(unread) > 0 {
+	if unread := v.plan.SelectNodes(v.needsExamination); len(unread) > 0 {
 		nodes := text.Nodes("node", unread)
 		return CheckSkipped.resultf("only the disks show whether %s kept metadata of the old quorum", nodes).
 			with(passNodesFix(nodes), v.DiskFailures...)
@@ -130,9 +128,7 @@ func (v *verifier) hasJoinedWithNewDisk(node *recovery.Node) bool {
 		ids = append(ids, voter.DirectoryID)
 	}
 	if v.Cluster.HasRegisteredSince(node.ID, v.plan.Seed.EndOffset) {
-		for _, dir := range v.Cluster.State.Brokers[node.ID].Directories {
-			ids = append(ids, dir.String())
-		}
+		ids = append(ids, text.Strings(v.Cluster.State.Brokers[node.ID].Directories)...)
 	}
 	return len(node.FormerDirectories) > 0 && len(ids) > 0 && !v.includesFormerDirectory(node, ids)
 }

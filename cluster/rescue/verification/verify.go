@@ -37,7 +37,7 @@ func followsEarlierRecovery(p *recovery.Plan) bool {
 		return true
 	}
 
-	// The first recovery of a cluster starts in epoch epochStep. A later epoch indicates an
+	// The first recovery of a cluster starts in epoch EpochStep. A later epoch indicates an
 	// earlier recovery, unless abandoned attempts account for it.
 	return p.Seed.Epoch > recovery.EpochStep && len(p.AbandonedEpochs) == 0
 }
@@ -80,6 +80,9 @@ type Observation struct {
 	// Disks has the log directories by node ID. DiskFailures explains why arguments could not be read.
 	Disks        map[int32][]*facts.Directory
 	DiskFailures []string
+
+	// Offsets has the partitions for which the plan expects an offset.
+	Offsets ReportedOffsets
 
 	// Groups is queried only if topic records may be lost. It can be incomplete after a failure.
 	Groups        []remote.GroupOffset
@@ -169,18 +172,18 @@ func Verify(p *recovery.Plan, seen *Observation) *Report {
 	v := &verifier{Observation: seen, plan: p, assigned: seen.Cluster.AssignedBrokers()}
 	returned := sliceutil.Map(v.findingsOfReturnedNodes(), func(f finding.Finding) int32 { return *f.NodeID })
 	v.returned = slices.Compact(slices.Sorted(slices.Values(returned)))
-	report.hasFormerDisks = len(v.selectNodes(v.runsWithFormerDisk)) > 0
+	report.hasFormerDisks = len(v.plan.SelectNodes(v.runsWithFormerDisk)) > 0
 	report.Findings = v.findProblems()
 
 	report.add("quorum", v.checkQuorum())
 	report.add("brokers", v.checkBrokers())
-	if slices.ContainsFunc(p.Nodes, func(node recovery.Node) bool { return node.Dead }) {
+	if len(deadNodes(p)) > 0 {
 		report.add("returned nodes", v.checkReturnedNodes())
 	}
 	health := v.checkHealth(report.Findings)
 	report.add(healthCheck, health)
 	if p.AffectsTopicData() {
-		offsets := compareOffsets(p, OffsetQueries(p, seen.Cluster), seen.Cluster.Offsets)
+		offsets := compareOffsets(p, offsetQueries(p, seen.Cluster), &seen.Offsets)
 		report.Short = offsets.short
 		report.Trimmed = offsets.trimmed
 		report.add("end offsets", v.checkOffsets(&offsets))
@@ -242,7 +245,7 @@ func explainMissingCluster(p *recovery.Plan, seen *Observation) CheckResult {
 	}
 
 	// Dead voters that return can answer first, although the recovered quorum has a leader too.
-	if seen.HasWrongLeader && slices.ContainsFunc(p.Nodes, func(node recovery.Node) bool { return node.Dead }) {
+	if seen.HasWrongLeader && len(deadNodes(p)) > 0 {
 		fix = finding.Casef("If dead nodes have returned, and you want to keep the recovery").
 			Thenf("Stop every dead node that runs with its old disks.").Does(finding.Stop()).
 			Thenf("Run this command again.").See("returned-nodes").
@@ -251,20 +254,13 @@ func explainMissingCluster(p *recovery.Plan, seen *Observation) CheckResult {
 	return verdict.resultf("%s", seen.Failure.Message).with(fix, seen.Failure.Details...)
 }
 
-// selectNodes returns the IDs of the plan's nodes that match.
-func (v *verifier) selectNodes(matches func(*recovery.Node) bool) []int32 {
-	var ids []int32
-	for i := range v.plan.Nodes {
-		if node := &v.plan.Nodes[i]; matches(node) {
-			ids = append(ids, node.ID)
-		}
-	}
-	return ids
+// deadNodes returns the IDs of the nodes that have lost all of their disks.
+func deadNodes(p *recovery.Plan) []int32 {
+	return p.SelectNodes(func(node *recovery.Node) bool { return node.Dead })
 }
 
 // isExpected reports whether a node should be running. The operator may never replace a lost node,
-// and still needs to know whether the records are there.
-// A returned node has to be stopped.
+// and still needs to know whether the records are there. A returned node has to be stopped.
 func (v *verifier) isExpected(node *recovery.Node) bool {
 	_, isPassed := v.Nodes[node.ID]
 	return (isPassed || !node.Dead || v.hasJoinedWithNewDisk(node)) && !slices.Contains(v.returned, node.ID)
@@ -272,9 +268,9 @@ func (v *verifier) isExpected(node *recovery.Node) bool {
 
 // absentNodes returns the lost nodes that have not rejoined, and that no check waits for.
 func (v *verifier) absentNodes() []int32 {
-	return v.selectNodes(
-		func(node *recovery.Node) bool { return !v.isExpected(node) && v.Cluster.Follower(node.ID) == nil },
-	)
+	return v.plan.SelectNodes(func(node *recovery.Node) bool {
+		return !v.isExpected(node) && v.Cluster.Follower(node.ID) == nil
+	})
 }
 
 // isServing reports whether a broker is up. A new leader takes some time to fence the brokers that
@@ -292,7 +288,7 @@ func awaitNodes(role string, ids []int32) CheckResult {
 
 func (v *verifier) checkQuorum() CheckResult {
 	cluster := v.Cluster
-	missing := v.selectNodes(func(node *recovery.Node) bool {
+	missing := v.plan.SelectNodes(func(node *recovery.Node) bool {
 		isJoining := v.plan.Mode != recovery.Static && v.Nodes[node.ID].JoinsByItself && !cluster.IsActiveVoter(node.ID)
 		return mustBeVoter(v.plan, node) && v.isExpected(node) && (cluster.Follower(node.ID) == nil || isJoining)
 	})
@@ -308,7 +304,7 @@ func (v *verifier) checkQuorum() CheckResult {
 }
 
 func (v *verifier) checkBrokers() CheckResult {
-	missing := v.selectNodes(func(node *recovery.Node) bool {
+	missing := v.plan.SelectNodes(func(node *recovery.Node) bool {
 		// Kafka keeps the registration of a decommissioned broker, which has no replicas.
 		_, isPassed := v.Nodes[node.ID]
 		isNeeded := v.assigned[node.ID] || (isPassed && slices.Contains(node.Roles, recovery.RoleBroker))
@@ -343,7 +339,7 @@ func (v *verifier) checkOffsets(offsets *offsetCheck) CheckResult {
 			text.Count(len(evidence), "partition")).with(fix, evidence...)
 
 	case len(offsets.unchecked) > 0:
-		failure := cmp.Or(v.Cluster.Offsets.Failure, "the partitions have no leader")
+		failure := cmp.Or(v.Offsets.Failure, "the partitions have no leader")
 		return CheckPending.resultf("%s NOT checked", text.CountWithVerb("partition", len(offsets.unchecked))).
 			with(finding.Fix{}, text.JoinFirstTen(offsets.unchecked), failure)
 	}
@@ -379,7 +375,7 @@ func (v *verifier) countUnseenPartitions() int {
 }
 
 func (v *verifier) checkStrays() CheckResult {
-	survivors := v.selectNodes(func(node *recovery.Node) bool {
+	survivors := v.plan.SelectNodes(func(node *recovery.Node) bool {
 		return !node.Dead && (v.assigned[node.ID] || !v.Cluster.IsFenced(node.ID))
 	})
 

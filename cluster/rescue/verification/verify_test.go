@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
@@ -70,7 +71,7 @@ func runVerifyScenario(t *testing.T, collected string) string {
 	s := &verifyScenario{t: t, state: image.NewBuilder(image.Options{})}
 	s.apply(&metadata.TopicRecord{Name: "orders", TopicId: clusterid.ID{4}})
 	s.seen.Nodes = map[int32]PassedNode{}
-	s.seen.Cluster = &recovery.Cluster{State: s.state.Image(), Offsets: &recovery.ReportedOffsets{}}
+	s.seen.Cluster = &recovery.Cluster{State: s.state.Image()}
 	s.seen.Disks = map[int32][]*facts.Directory{}
 	s.seen.Health = &check.Report{}
 	for _, t := range health.RunningConditions {
@@ -151,13 +152,14 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 			ResourceType: image.TopicConfig, ResourceName: "orders", Name: args[0], Value: metadata.Str(args[1]),
 		})
 	case "offsets":
-		cluster.Offsets.Starts = map[string]int64{"orders-0": s.offset(args[0])}
-		cluster.Offsets.Ends = map[string]int64{"orders-0": s.offset(args[1])}
+		s.seen.Offsets.Starts = online.PartitionOffsets{{Topic: "orders"}: s.offset(args[0])}
+		s.seen.Offsets.Ends = online.PartitionOffsets{{Topic: "orders"}: s.offset(args[1])}
 	case "no-offsets":
-		cluster.Offsets = &recovery.ReportedOffsets{Failure: "connection refused"}
+		s.seen.Offsets = ReportedOffsets{Failure: "connection refused"}
 	case "group":
 		s.seen.Groups = append(s.seen.Groups, remote.GroupOffset{
-			Group: args[0], Topic: "orders", Offset: s.offset(args[1]), EndOffset: cluster.Offsets.Ends["orders-0"],
+			Group: args[0], Topic: "orders", Offset: s.offset(args[1]),
+			EndOffset: s.seen.Offsets.Ends[metadata.TopicPartition{Topic: "orders"}],
 		})
 	case "no-groups":
 		s.seen.GroupsFailure = "the coordinator is loading"

@@ -47,7 +47,7 @@ func (v *verifier) listWork(report *Report) *remainingWork {
 		return work
 	}
 
-	lost := v.selectNodes(func(node *recovery.Node) bool {
+	lost := v.plan.SelectNodes(func(node *recovery.Node) bool {
 		isNeeded := mustBeVoter(v.plan, node) || v.assigned[node.ID]
 		return isNeeded && v.Cluster.Follower(node.ID) == nil && !v.hasJoinedWithNewDisk(node)
 	})
@@ -96,7 +96,7 @@ func (v *verifier) findGroupsAhead() []remote.GroupOffset {
 		}
 
 		// A share group can move only to the start or the present end, and the latter would skip records.
-		if planned.IsShare && v.Cluster.Offsets.Ends[planned.TopicPartition().String()] > planned.EndOffset {
+		if planned.IsShare && v.Offsets.Ends[planned.TopicPartition()] > planned.EndOffset {
 			planned.EndOffset = 0
 		}
 		ahead = append(ahead, planned)
@@ -146,7 +146,7 @@ func (v *verifier) voterWork(problems []finding.Finding) finding.Fix {
 	if v.plan.Mode == recovery.Static || v.Health == nil || len(v.returned) > 0 {
 		return finding.Fix{}
 	}
-	observers := v.selectNodes(func(node *recovery.Node) bool {
+	observers := v.plan.SelectNodes(func(node *recovery.Node) bool {
 		isAbout := func(f finding.Finding) bool { return f.NodeID != nil && *f.NodeID == node.ID }
 		isInDoubt := slices.ContainsFunc(problems, isAbout) || v.needsExamination(node)
 		isObserver := v.Cluster.Follower(node.ID) != nil && !v.Cluster.IsActiveVoter(node.ID)
