@@ -46,11 +46,8 @@ func (w *planWriter) writeSuspensions(retention *recovery.Retention) {
 	}
 	w.section("Suspended retention")
 	w.writeSuspensionTable(retention.Suspended, len(topics))
-	w.item(
-		"The recovery sets %s and %s of these topics to -1 (unlimited).",
-		facts.RetentionMsKey,
-		facts.RetentionBytesKey,
-	)
+	w.item("The recovery sets %s and %s of these topics to -1 (unlimited).",
+		facts.RetentionMsKey, facts.RetentionBytesKey)
 	w.item("After the recovery, %s", howToResumeRetention(topics[0]))
 }
 

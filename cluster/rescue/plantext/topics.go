@@ -3,7 +3,6 @@ package plantext
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
@@ -80,10 +79,6 @@ func (w *planWriter) writeAdoptions(adoptions []reconcile.Adoption) {
 	w.writeAdoptionAdvice(adoptions)
 }
 
-// howToAddReplicas follows every request to check the replication factor of the added partitions.
-const howToAddReplicas = "Replicas on lost disks are not recreated, and Kafka will not report these partitions as " +
-	"under-replicated. Add any missing replicas with kafka-reassign-partitions.sh"
-
 // describeReplicaCount returns the number of replicas of the added partitions, as "3" or "1-2".
 func describeReplicaCount(adoption reconcile.Adoption) string {
 	if lowest := adoption.MinReplicationFactor; lowest > 0 && lowest < adoption.ReplicationFactor {
@@ -112,7 +107,9 @@ func (w *planWriter) writeAdoptionAdvice(adoptions []reconcile.Adoption) {
 	w.item("Check the partition counts, because they are inferred from the directories that were found. If a count " +
 		"is too low, producers will send keys to different partitions than before. In that case, add the missing " +
 		"partitions before you let producers connect.")
-	w.item("Check the replication factors (REPLICAS). " + howToAddReplicas + " after the recovery.")
+	w.item("Check the replication factors (REPLICAS). Replicas on lost disks are not recreated, and Kafka will not " +
+		"report these partitions as under-replicated. Add any missing replicas with kafka-reassign-partitions.sh " +
+		"after the recovery.")
 	if slices.ContainsFunc(adoptions, func(a reconcile.Adoption) bool { return a.PreviousCount == 0 }) {
 		w.item("The configuration of the new topics is lost. They get unlimited retention and no compaction " +
 			"until you set their configuration again. Kafka's internal topics get their standard settings.")
@@ -255,10 +252,5 @@ func AffectedPartitions(loss *reconcile.Loss, stale []recovery.StalePartition) s
 			names[i] += fmt.Sprintf(" (survives on %s)", text.Nodes("broker", partition.Surviving))
 		}
 	}
-
-	list := strings.Join(names, ", ")
-	if more := loss.Count - len(names); more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
-	return list
+	return text.JoinFirstTenOf(names, loss.Count)
 }
