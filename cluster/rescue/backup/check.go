@@ -18,6 +18,15 @@ type Findings struct {
 	Notes    []string `json:"notes"`              // anomalies that do not make it invalid
 }
 
+// checker collects the findings about one archive.
+type checker struct {
+	Findings
+
+	// mayEndInBatch is true for an exact copy of a node's files, which can end in the middle of a batch
+	// after a power failure. Kafka truncates that batch when it starts.
+	mayEndInBatch bool
+}
+
 // Verify verifies an archive that [Plan.Write] wrote. If [Check] finds a problem that the plan did
 // not have, the node has changed its files, and the error makes [Take] start over.
 func Verify(a *archive.Archive) error {
@@ -46,7 +55,8 @@ func Verify(a *archive.Archive) error {
 // that the facts can be decoded. Defects of a log are reported as findings; an error means that
 // the archive could not be read.
 func Check(a *archive.Archive) (*Findings, error) {
-	findings := &Findings{Problems: []string{}, Notes: []string{}}
+	c := &checker{Findings: Findings{Problems: []string{}, Notes: []string{}}}
+	findings := &c.Findings
 	if a.Manifest.HasFacts() {
 		if _, err := ondisk.ReadCollection(a.FS, &a.Manifest, a.DisplayPath); err != nil {
 			return findings, err
@@ -64,8 +74,8 @@ func Check(a *archive.Archive) (*Findings, error) {
 		return findings, nil
 	}
 
-	isExactCopy := a.Manifest.Kind == archive.Collection || (detailsErr == nil && details.isOfStoppedNode())
-	logs, err := findings.checkLogs(dirs, isExactCopy)
+	c.mayEndInBatch = a.Manifest.Kind == archive.Collection || (detailsErr == nil && details.isOfStoppedNode())
+	logs, err := c.checkLogs(dirs)
 	switch {
 	case err != nil || a.Manifest.Kind != archive.Backup:
 	case detailsErr != nil:
@@ -79,20 +89,20 @@ func Check(a *archive.Archive) (*Findings, error) {
 	return findings, err
 }
 
-// checkLogs verifies the metadata log in each directory; see [Findings.checkFiles].
-func (f *Findings) checkLogs(dirs []metalog.LogDir, isExactCopy bool) ([]checkedLog, error) {
-	f.Logs = len(dirs)
+// checkLogs verifies the metadata log in each directory.
+func (c *checker) checkLogs(dirs []metalog.LogDir) ([]checkedLog, error) {
+	c.Logs = len(dirs)
 
 	var logs []checkedLog
 	for _, dir := range dirs {
-		segmentsEnd := f.checkFiles(dir.Log, isExactCopy)
+		segmentsEnd := c.checkFiles(dir.Log)
 		logs = append(logs, checkedLog{dir: dir, segmentsEnd: segmentsEnd})
 
 		// The replay would report the problems of single files a second time.
-		if len(f.Problems) > 0 {
+		if len(c.Problems) > 0 {
 			continue
 		}
-		if err := f.checkReplay(dir.Log, isExactCopy); err != nil {
+		if err := c.checkReplay(dir.Log); err != nil {
 			return nil, err
 		}
 	}
@@ -107,27 +117,24 @@ type checkedLog struct {
 
 // checkFiles verifies each file of log separately. It returns the offset after the last
 // record in the segments, or noOffset if there is no segment.
-//
-// An exact copy of a node's files may end in the middle of a batch, as it does after a power
-// failure. Kafka truncates that batch when it starts.
-func (f *Findings) checkFiles(log *metalog.Log, isExactCopy bool) int64 {
+func (c *checker) checkFiles(log *metalog.Log) int64 {
 	segmentsEnd := noOffset
 	for _, file := range verify.Log(log).Files {
 		for _, problem := range file.Problems {
 			message := fmt.Sprintf("%s: %s", file.Path, problem.Message)
 			if isTolerable(problem.Kind) || isRebuilt(file.Kind) {
-				f.Notes = append(f.Notes, message)
+				c.Notes = append(c.Notes, message)
 			} else {
-				f.Problems = append(f.Problems, message)
+				c.Problems = append(c.Problems, message)
 			}
 		}
 
 		if file.Verdict == verify.Unfinished {
 			message := file.Path + " ends in the middle of a record batch"
-			if isExactCopy {
-				f.Notes = append(f.Notes, message)
+			if c.mayEndInBatch {
+				c.Notes = append(c.Notes, message)
 			} else {
-				f.Problems = append(f.Problems, message)
+				c.Problems = append(c.Problems, message)
 			}
 		}
 		if file.Kind == metalog.Segment && file.Summary != nil {
@@ -137,13 +144,12 @@ func (f *Findings) checkFiles(log *metalog.Log, isExactCopy bool) int64 {
 	return segmentsEnd
 }
 
-// checkReplay replays log to find the problems that involve several files, such as gaps. An exact
-// copy may have an incomplete end.
-func (f *Findings) checkReplay(log *metalog.Log, isExactCopy bool) error {
+// checkReplay replays log to find the problems that involve several files, such as gaps.
+func (c *checker) checkReplay(log *metalog.Log) error {
 	states := image.States{Log: log}
 	states.Damaged = func(damage *metalog.Damage) {
-		if !isExactCopy || !damage.Tail {
-			f.addProblem("%s", describeDamage(damage))
+		if !c.mayEndInBatch || !damage.Tail {
+			c.addProblem("%s", describeDamage(damage))
 		}
 	}
 	_, err := states.Before(image.End)

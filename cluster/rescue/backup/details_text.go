@@ -13,12 +13,7 @@ import (
 // Lines returns a description of the backup for display, with one line per subject. The
 // lines contain text from the archive and are not escaped.
 func (d *Details) Lines() []string {
-	clusterID := d.ClusterID
-	if clusterID == "" {
-		clusterID = "(unknown ID)"
-	}
-
-	node := fmt.Sprintf("node %d of cluster %s", d.NodeID, clusterID)
+	node := fmt.Sprintf("node %d of cluster %s", d.NodeID, cmp.Or(d.ClusterID, "(unknown ID)"))
 	if d.DirectoryID != "" {
 		node += ", directory ID " + d.DirectoryID
 	}

@@ -169,10 +169,9 @@ func assemblePlan(node *nodeReader, identity *nodeIdentity, files *logFiles, log
 	if err != nil {
 		return nil, err
 	}
-	const mayEndInBatch = true // a consistent copy has been trimmed already
-	var findings Findings
-	findings.checkFiles(archived, mayEndInBatch)
-	details.Problems = findings.Problems
+	c := checker{mayEndInBatch: true} // a consistent copy has been trimmed already
+	c.checkFiles(archived)
+	details.Problems = c.Problems
 	return plan, nil
 }
 
