@@ -39,6 +39,7 @@ type Request struct {
 	Kafka kafkaversion.Result
 
 	// KeepLocks keeps the directories of the logs locked, so that no node starts while the seed is written.
+	// Only 'recover apply' sets it, so it also omits the lookups that affect only the text of a plan.
 	KeepLocks bool
 }
 
@@ -159,7 +160,7 @@ func isOutTaken(out, hash string) bool {
 
 // openLogs opens the metadata logs in paths, without the records that --abandon-epoch discards.
 func (r *Request) openLogs(env *Env, paths []string) (*source.Targets, []*metalog.Log, error) {
-	targets, _, err := r.openTargets(env, paths)
+	targets, err := r.openTargets(env, paths)
 	if err != nil {
 		return nil, nil, r.hintAtExistingSeed(err)
 	}

@@ -13,18 +13,19 @@ import (
 
 // openTargets opens the metadata logs in paths. With --without-metadata, it also opens log
 // directories that have none, because they can have a bootstrap.checkpoint.
-func (r *Request) openTargets(env *Env, paths []string) (*source.Targets, []*metalog.Log, error) {
+func (r *Request) openTargets(env *Env, paths []string) (*source.Targets, error) {
 	if r.WithoutMetadata {
-		return env.Opener.OpenLogs(paths, source.AllLogDirs)
+		targets, _, err := env.Opener.OpenLogs(paths, source.AllLogDirs)
+		return targets, err
 	}
 	if r.ReleaseVersion != "" {
-		return nil, nil, fault.AsUsage(errors.New("--release-version requires --without-metadata"),
+		return nil, fault.AsUsage(errors.New("--release-version requires --without-metadata"),
 			"remove --release-version; the surviving metadata log contains the feature levels")
 	}
 
 	targets, logs, err := env.Opener.OpenLogs(paths, source.OneLogPerNode)
 	if err == nil && len(logs) > 0 {
-		return targets, logs, nil
+		return targets, nil
 	}
 
 	// No metadata log could be opened. If all paths are valid log directories without any
@@ -32,9 +33,9 @@ func (r *Request) openTargets(env *Env, paths []string) (*source.Targets, []*met
 	_, dirs, dirsErr := env.Opener.OpenLogs(paths, source.AllLogDirs)
 	hasRecords := func(log *metalog.Log) bool { return len(log.Segments)+len(log.Snapshots) > 0 }
 	if dirsErr == nil && !slices.ContainsFunc(dirs, hasRecords) {
-		return nil, nil, recovery.NoMetadataError()
+		return nil, recovery.NoMetadataError()
 	}
-	return nil, nil, err
+	return nil, err
 }
 
 // newPlan creates the plan from the logs that openTargets returned.

@@ -200,9 +200,9 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 		return err
 	}
 
-	isLogPassed := containsDir(args, node.MetadataLogDir)
 	switch {
-	case isLogPassed:
+	case containsDir(args, node.MetadataLogDir):
+		// That argument supplies the metadata log.
 	case r.rebuildsOnlyVoter(node) && hasUnidentifiedReplicas(node):
 		// Without meta.properties, there may be nothing to open, and nothing names the node.
 		if target, err := env.Opener.OpenTarget(file, ""); err != nil || len(target.Logs) > 0 {
@@ -379,19 +379,10 @@ func addCollectedInventory(
 // mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
 // plan does not depend on which of them answered first.
 func mostRecentFirst(a, b *ondisk.OpenedCollection) int {
-	aIsHost := a.IsLive()
-	bIsHost := b.IsLive()
-
-	switch {
-	case aIsHost && bIsHost:
-		return 0
-	case aIsHost:
-		return -1
-	case bIsHost:
-		return 1
-	default:
-		return b.Time.Compare(a.Time)
+	if a.IsLive() || b.IsLive() {
+		return sliceutil.CompareTrueFirst(a.IsLive(), b.IsLive())
 	}
+	return b.Time.Compare(a.Time)
 }
 
 // isInventoried reports whether the inventory of dir's broker already has a directory with
