@@ -139,7 +139,7 @@ func (s *Set) Read(collections *ondisk.Collections, dead []int32) ([]string, err
 	var withData []string
 	var failures []error
 	for i, node := range s.Nodes {
-		if err := node.identify(collections); err != nil {
+		if err := node.readVolume(collections); err != nil {
 			return nil, err
 		}
 
@@ -161,9 +161,9 @@ func (s *Set) Read(collections *ondisk.Collections, dead []int32) ([]string, err
 	return withData, fault.Join(failures)
 }
 
-// identify fills in n from its volume. If Kafka may be running a controller in the pod, it also marks
+// readVolume fills in n from its volume. If Kafka may be running a controller in the pod, it also marks
 // the volume's data as in use.
-func (n *Node) identify(collections *ondisk.Collections) error {
+func (n *Node) readVolume(collections *ondisk.Collections) error {
 	address := n.Address.String()
 	n.isEmpty = collections.IsEmptyPod(address)
 	n.readErr = collections.HostError(address)
@@ -184,6 +184,9 @@ func (n *Node) identify(collections *ondisk.Collections) error {
 	}
 	return nil
 }
+
+// Identify records the node ID that was found on the node's volume.
+func (n *Node) Identify(id int32) { n.id = id }
 
 // mayBeController reports whether the node is a controller, or its roles are unknown.
 func (n *Node) mayBeController() bool {

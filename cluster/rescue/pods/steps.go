@@ -170,9 +170,6 @@ func (s *Set) checkVoters(plan *recovery.Plan) *recovery.Obstacle {
 	return nil
 }
 
-// Identify records the node ID that was found on the node's volume.
-func (n *Node) Identify(id int32) { n.id = id }
-
 // StartSteps implements [recovery.Pods].
 func (s *Set) StartSteps(plan *recovery.Plan) finding.Fix {
 	var steps finding.Fix
@@ -206,7 +203,7 @@ func (s *Set) place(plan *recovery.Plan) []placement {
 	var previous recovery.Node // the node of the last placement
 	for _, planned := range plan.Nodes {
 		isVoter := slices.Contains(plan.Quorum.Voters, planned.ID) || planned.ID == plan.Seed.NodeID
-		isActiveBroker := !planned.Decommissioned && slices.Contains(planned.Roles, "broker")
+		isActiveBroker := !planned.Decommissioned && slices.Contains(planned.Roles, recovery.RoleBroker)
 		if !isVoter && !isActiveBroker {
 			continue
 		}
@@ -234,8 +231,8 @@ func (s *Set) place(plan *recovery.Plan) []placement {
 // A lost node may have no volume claim left that shows its pod. It is assumed to be next if
 // it has the next ID, and either both nodes are controllers or neither is.
 func isLostSuccessor(node, previous recovery.Node) bool {
-	hasSameRole := slices.Contains(node.Roles, "controller") == slices.Contains(previous.Roles, "controller")
-	return node.Dead && node.ID == previous.ID+1 && hasSameRole
+	isController := func(n recovery.Node) bool { return slices.Contains(n.Roles, recovery.RoleController) }
+	return node.Dead && node.ID == previous.ID+1 && isController(node) == isController(previous)
 }
 
 // workloadsOf returns the distinct workloads of nodes, in which the members of a workload are adjacent.
