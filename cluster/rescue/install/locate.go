@@ -82,18 +82,19 @@ func (a *agent) readConfig(arg argument) (localNode, error) {
 func (a *agent) groupDirectories(args []argument) []localNode {
 	disk := fsx.OS{}
 	var dirs []argument
+	nodeIDs := map[string]int32{} // by path
 	for _, arg := range args {
 		arg.Path = source.LogDirectoryOf(arg.Path)
 		dir := recovery.LoadDirectories(disk, arg.Path)[0]
 		isSame := func(other argument) bool { return fsx.Same(disk, other.Path, arg.Path) }
 		if dir.State == metaprops.Formatted && !slices.ContainsFunc(dirs, isSame) {
-			arg.nodeID = dir.Properties.NodeID
+			nodeIDs[arg.Path] = dir.Properties.NodeID
 			dirs = append(dirs, arg)
 		}
 	}
 
 	var nodes []localNode
-	for _, group := range sliceutil.GroupBy(dirs, func(dir argument) int32 { return dir.nodeID }) {
+	for _, group := range sliceutil.GroupBy(dirs, func(dir argument) int32 { return nodeIDs[dir.Path] }) {
 		paths := sliceutil.Map(group, func(dir argument) string { return dir.Path })
 		withLog := sliceutil.Filter(paths, func(dir string) bool {
 			_, err := disk.Lstat(metaprops.FileIn(dir) + metaprops.RecoveringSuffix)
@@ -104,7 +105,7 @@ func (a *agent) groupDirectories(args []argument) []localNode {
 		if len(withLog) != 1 || disk.Writable(withLog[0]) != nil {
 			continue
 		}
-		if settings := a.plan.Rollout().SettingsOfDirectories(group[0].nodeID, withLog[0], paths); settings != nil {
+		if settings := a.plan.Rollout().SettingsOfDirectories(nodeIDs[paths[0]], withLog[0], paths); settings != nil {
 			names := sliceutil.Map(group, func(dir argument) string { return dir.Name })
 			nodes = append(nodes, localNode{settings: settings, arguments: names})
 		}

@@ -38,8 +38,6 @@ const planEntry = "plan.json"
 type argument struct {
 	Name string // as the operator has passed it
 	Path string // on the node's machine
-
-	nodeID int32 // of a directory, once the agent has read it
 }
 
 // request asks for one phase on one machine.
