@@ -50,6 +50,9 @@ func TestModel(t *testing.T) {
 		}
 	})
 
+	if testing.Short() {
+		return // rapid generates too few cases for the rare causes
+	}
 	const noLoss = ""
 	wantCauses := []reconcile.Cause{noLoss, reconcile.Diverged, reconcile.OutOfSync, reconcile.NoIntactReplica}
 	for _, cause := range wantCauses {
