@@ -108,11 +108,15 @@ func TestLiveForward(t *testing.T) {
 	startAll(t, n)
 	n.waitForLog(t, "Our registration has been persisted")
 	address, _ := startPortForward(t, n.controllerAddress())
-	for _, command := range []string{"inspect features", "quorum status", "ready", "doctor"} {
+	for _, command := range []string{"inspect features", "quorum status", "ready"} {
 		got := runCommand(t, n.dir, kraftctl(t), append(strings.Fields(command), remote.Scheme+address)...)
 		t.Log(got.stdout, got.stderr)
 		got.mustSucceed(t, command)
 	}
+
+	// A cluster without brokers is unhealthy, but the port-forward must not cause a finding.
+	const want = "Found no fault to repair, but the cluster is unhealthy: no broker is available"
+	expectOutput(t, 1, want, "doctor", remote.Scheme+address)
 }
 
 // TestLiveTrimmed reads the log of a controller that has deleted its first segments, before and
