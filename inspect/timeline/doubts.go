@@ -45,14 +45,14 @@ func (f *doubtFinder) describe(recent *Recent) string {
 		return fmt.Sprintf("a broker may have lost the last copy of a partition at %s", f.move)
 	case isInPeriod(f.record) && hasRepetition(recent.Interruptions, start):
 		// The first interruption of a series shows only in comparison with the state before it.
-		return "elections, fencing or ISR changes may keep recurring"
+		return "elections or fencing may keep recurring"
 	default:
 		return ""
 	}
 }
 
 // hasRepetition reports whether the controllers, or one broker, had two interruptions of one kind from
-// start on.
+// start on. It ignores changes of the ISR, of which even a quiet cluster can have several in an hour.
 func hasRepetition(interruptions []Interruption, start image.Timestamp) bool {
 	type series struct {
 		kind   Kind
@@ -60,7 +60,7 @@ func hasRepetition(interruptions []Interruption, start image.Timestamp) bool {
 	}
 	isSeen := map[series]bool{}
 	for _, interruption := range interruptions {
-		if interruption.Time < start {
+		if interruption.Time < start || interruption.Kind == ISRShrunk {
 			continue
 		}
 		key := series{kind: interruption.Kind, broker: interruption.Node}

@@ -11,7 +11,7 @@ import (
 )
 
 // faultsSince returns the unclean elections of recent from a time on, and the largest number of
-// interruptions that one node had of one kind.
+// elections or fencings of one node.
 func faultsSince(recent *timeline.Recent, start image.Timestamp) (elections []timeline.Change, repetitions int) {
 	for _, change := range recent.Changes {
 		if change.Kind == timeline.LeaderUnclean && change.Time >= start {
@@ -20,7 +20,7 @@ func faultsSince(recent *timeline.Recent, start image.Timestamp) (elections []ti
 	}
 	counts := map[[2]any]int{}
 	for _, interruption := range recent.Interruptions {
-		if interruption.Time >= start {
+		if interruption.Time >= start && interruption.Kind != timeline.ISRShrunk {
 			series := [2]any{interruption.Kind, interruption.Node}
 			counts[series]++
 			repetitions = max(repetitions, counts[series])
