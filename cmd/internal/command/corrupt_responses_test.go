@@ -58,7 +58,7 @@ func TestCorruptResponses(t *testing.T) {
 	}
 }
 
-func listenOnLoopback(t *testing.T) net.Listener {
+func listenOnLoopback(t testing.TB) net.Listener {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

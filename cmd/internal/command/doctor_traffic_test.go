@@ -1,6 +1,8 @@
 package command_test
 
 import (
+	"fmt"
+	"os"
 	"path"
 	"strings"
 	"sync/atomic"
@@ -10,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -17,12 +20,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// TestDoctorDownloadsLogOnce compares the traffic of doctor, which reads the leader's log several
-// times, with that of a command that reads every file once.
-func TestDoctorDownloadsLogOnce(t *testing.T) {
-	t.Parallel()
-	var sent atomic.Int64
-	address := remote.Scheme + serveController(t, listenOnLoopback(t), func(_ kmsg.Request, resp kmsg.Response) {
+// countLogBytes adds the size of the records and snapshots in each response to sent.
+func countLogBytes(sent *atomic.Int64) simulate.Lie {
+	return func(_ kmsg.Request, resp kmsg.Response) {
 		switch resp := resp.(type) {
 		case *kmsg.FetchResponse:
 			sent.Add(int64(len(resp.Topics[0].Partitions[0].RecordBatches)))
@@ -31,7 +31,50 @@ func TestDoctorDownloadsLogOnce(t *testing.T) {
 				sent.Add(int64(len(topic.Partitions[0].Bytes)))
 			}
 		}
-	})
+	}
+}
+
+// BenchmarkDoctorTraffic measures how much of the log of an idle week doctor fetches from a simulated
+// controller. The log is that of 'biglog --partitions 1000 --hours 324'.
+func BenchmarkDoctorTraffic(b *testing.B) {
+	dir := b.TempDir()
+	if err := simulate.WriteAged(dir, simulate.AgedOptions{Partitions: 1000, Hours: 324, Seed: 1}); err != nil {
+		b.Fatal(err)
+	}
+	quorum, err := simulate.NewQuorum(os.DirFS(dir), metalog.PartitionDir)
+	if err != nil {
+		b.Fatal(err)
+	}
+	var sent atomic.Int64
+	quorum.Leader = 1
+	quorum.ClusterID = lab.ClusterID
+	quorum.Lie = countLogBytes(&sent)
+	listener := listenOnLoopback(b)
+	go quorum.ServeController(1, listener)
+
+	// The generated brokers do not exist, and their names must not be looked up.
+	args := []string{"kraftctl", "doctor", remote.Scheme + listener.Addr().String(), "--verbose"}
+	const brokers = 6
+	for id := range brokers {
+		args = append(args, "--resolve", fmt.Sprintf("broker-%d.example.org:9092=127.0.0.1:1", id))
+	}
+
+	for b.Loop() {
+		app, stdout, stderr := newCapturingApp()
+		command.Main(args, app)
+		if !strings.Contains(stdout.String(), "events of the last hour") {
+			b.Fatalf("doctor did not check the recent events:\n%s%s", stdout, stderr)
+		}
+	}
+	b.ReportMetric(float64(sent.Load())/1e6/float64(b.N), "MB-fetched/op")
+}
+
+// TestDoctorDownloadsLogOnce compares the traffic of doctor, which reads the leader's log several
+// times, with that of a command that reads every file once.
+func TestDoctorDownloadsLogOnce(t *testing.T) {
+	t.Parallel()
+	var sent atomic.Int64
+	address := remote.Scheme + serveController(t, listenOnLoopback(t), countLogBytes(&sent))
 
 	runWithDeadline(t, "inspect", "verify", address)
 	want := sent.Swap(0)
