@@ -497,10 +497,17 @@ func TestOnlyRegisteredELRMemberIsPossibleLeader(t *testing.T) {
 }
 
 func TestStallLastsWhileQuorumIsLost(t *testing.T) {
-	for hasMajority, want := range map[bool]string{true: "its session expires", false: "the majority is restored"} {
-		report := impact.Report{Down: []int32{1}, Pausing: 1, Quorum: &impact.Quorum{Majority: hasMajority}}
-		if got := report.Text(); !strings.Contains(got, "will stall until "+want) {
-			t.Errorf("with a majority: %t, Text() = %q, want a stall until %s", hasMajority, got, want)
+	tests := []struct {
+		hasMajority bool
+		want        string
+	}{
+		{hasMajority: true, want: "will stall until its session expires"},
+		{hasMajority: false, want: "will stall until the majority is restored"},
+	}
+	for _, test := range tests {
+		report := impact.Report{Down: []int32{1}, Pausing: 1, Quorum: &impact.Quorum{Majority: test.hasMajority}}
+		if got := report.Text(); !strings.Contains(got, test.want) {
+			t.Errorf("with a majority: %t, Text() = %q, want %q", test.hasMajority, got, test.want)
 		}
 	}
 }

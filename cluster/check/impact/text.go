@@ -39,8 +39,8 @@ func (r *Report) Text() string {
 	case escaped.Pausing == 0:
 	case escaped.Quorum != nil && !escaped.Quorum.Majority:
 		// Only an active controller can move a leadership or expire a session.
-		b.WriteString("This assumes that each broker shuts down cleanly while the quorum still has its majority. " +
-			"Otherwise, its partitions will stall until the majority is restored.\n")
+		b.WriteString("The prediction assumes that each broker shuts down cleanly while the quorum still has its " +
+			"majority. Otherwise, the partitions that the broker leads will stall until the majority is restored.\n")
 	default:
 		fmt.Fprintf(&b, "If a broker crashes instead of shutting down cleanly, %s will stall until its session "+
 			"expires (broker.session.timeout.ms, 9 s by default).\n",
