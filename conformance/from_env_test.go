@@ -18,6 +18,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -153,7 +154,7 @@ func newImageRoot(t *testing.T, n *node) []string {
 		replacements = append(replacements, dir, n.dir+dir)
 	}
 
-	flags := text.FormatEach(append(n.kafka.javaFlags(t, "warn"), "-cp", n.kafka.classpath), text.ShellQuote)
+	flags := sliceutil.Map(append(n.kafka.javaFlags(t, "warn"), "-cp", n.kafka.classpath), text.ShellQuote)
 	script := "#!/bin/sh\nexec java " + strings.Join(flags, " ")
 	mustWriteFile(t, n.dir+"/opt/kafka/bin/kafka-run-class.sh", script+` "$@"`, 0o755)
 	mustWriteFile(t, n.dir+"/opt/kafka/bin/kafka-server-start.sh", script+` kafka.Kafka "$@"`, 0o755)
@@ -197,7 +198,7 @@ func (c *imageContainer) envArgs(env map[string]string, command ...string) []str
 	for name, value := range env {
 		args = append(args, name+"="+value)
 	}
-	return text.FormatEach(append(args, command...), c.relocate.Replace)
+	return sliceutil.Map(append(args, command...), c.relocate.Replace)
 }
 
 // start runs ensure with a deadline, and then starts Kafka's command. It returns ensure's output.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -160,7 +160,7 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 	f.Message = maskAll(maskOwn(f.Message)) // Rule.add has hidden the other secrets
 	f.Why = mask(f.Why)
 	f.Fix = f.rule.withCaution(f.node.withImageValues(f.Fix)).Mask(mask).MapText(f.spellKeys)
-	f.Evidence = text.FormatEach(f.Evidence, mask)
+	f.Evidence = sliceutil.Map(f.Evidence, mask)
 	for i := range f.Related {
 		f.Related[i].Message = release.HideSecrets(mask(f.Related[i].Message))
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -55,6 +56,6 @@ func (n *node) withImageValues(fix finding.Fix) finding.Fix {
 	if len(keys) == 0 {
 		return fix
 	}
-	values := text.FormatEach(keys, func(key string) string { return key + "=" + n.text(key) })
+	values := sliceutil.Map(keys, func(key string) string { return key + "=" + n.text(key) })
 	return finding.Fixf("%s, so first add: %s", reason, strings.Join(values, " ")).Then(fix)
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -148,5 +147,5 @@ func splitRepeatedBrokers(nodes []*node) [][]*node {
 
 // portsOf returns the listener ports of a node as a [trait].
 func portsOf(n *node) string {
-	return asSet(text.FormatEach(n.listeners, func(e config.Endpoint) string { return strconv.Itoa(e.Port) }))
+	return asSet(sliceutil.Map(n.listeners, func(e config.Endpoint) string { return strconv.Itoa(e.Port) }))
 }

@@ -75,11 +75,11 @@ func groupFiles(files []finding.Skipped) []finding.Skipped {
 	var entries []finding.Skipped
 	for _, group := range sliceutil.GroupBy(withFewFixes(files), keyOf) {
 		entry := group[0]
-		names := text.FormatEach(group, func(s finding.Skipped) string { return displayName(s.File) })
+		names := sliceutil.Map(group, func(s finding.Skipped) string { return displayName(s.File) })
 		entry.What = text.Count(len(group), entry.Kind) + " (" + firstFew(names, maxListedFiles) + ")"
 
 		if slices.ContainsFunc(group, func(s finding.Skipped) bool { return s.Because != entry.Because }) {
-			reasons := text.FormatEach(group, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
+			reasons := sliceutil.Map(group, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
 			entry.Because = firstFew(reasons, maxListedFileReasons)
 		}
 		entries = append(entries, entry)
@@ -111,7 +111,7 @@ func groupNodes(skipped []finding.Skipped) []finding.Skipped {
 		byFile := sliceutil.GroupBy(sameReason, func(s finding.Skipped) string { return s.File })
 		if len(byFile) > maxListedFiles {
 			entry := sameReason[0]
-			files := text.FormatEach(byFile, func(group []finding.Skipped) string { return group[0].File })
+			files := sliceutil.Map(byFile, func(group []finding.Skipped) string { return group[0].File })
 			noun := cmp.Or(entry.Kind, "setting") // only unchecked settings have no Kind
 			entry.What = text.Count(len(sameReason), noun) + " in " + firstFew(files, maxListedFiles)
 			entries = append(entries, entry)
@@ -120,7 +120,7 @@ func groupNodes(skipped []finding.Skipped) []finding.Skipped {
 
 		for _, sameFile := range byFile {
 			entry := sameFile[0]
-			names := text.FormatEach(sameFile, func(s finding.Skipped) string { return s.What })
+			names := sliceutil.Map(sameFile, func(s finding.Skipped) string { return s.What })
 			entry.What = firstFew(names, maxListedNodes) + " in " + displayName(entry.File)
 			entries = append(entries, entry)
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/redact"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -29,7 +29,7 @@ func (r *Report) maskResolvedValues(cluster *facts.Cluster) {
 	maskFinding := func(f *finding.Finding) {
 		f.Message = mask(f.Message)
 		f.Why = mask(f.Why)
-		f.Evidence = text.FormatEach(f.Evidence, mask)
+		f.Evidence = sliceutil.Map(f.Evidence, mask)
 		f.Related = slices.Clone(f.Related)
 		for i, related := range f.Related {
 			f.Related[i].Message = mask(related.Message)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Cluster is a client for a running cluster. It keeps its connections open, and is safe for
@@ -75,7 +74,7 @@ func (c *Cluster) Split(ctx context.Context) []*Cluster {
 		// If the lookup fails, the first request will report the failure.
 		addresses := []string{host}
 		if found, err := c.options.Hosts.Lookup(ctx, host); err == nil {
-			addresses = text.FormatEach(found, func(address net.IPAddr) string { return address.String() })
+			addresses = sliceutil.Map(found, func(address net.IPAddr) string { return address.String() })
 		}
 
 		for _, address := range addresses {

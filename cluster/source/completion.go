@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // This file lists names for a shell's completion. Errors are ignored, because they would garble the
@@ -27,10 +27,10 @@ func (o *Opener) CompleteAddress(typed string) (candidates []string, isPartial, 
 	namespace, _ := splitNamespace(typed)
 	if prefix := namespaceAddress(namespace, ""); strings.HasPrefix(typed, prefix) {
 		names := o.Kubernetes.ClusterNames(namespace)
-		return text.FormatEach(names, func(name string) string { return prefix + name }), false, true
+		return sliceutil.Map(names, func(name string) string { return prefix + name }), false, true
 	}
 	namespaces := o.Kubernetes.NamespaceNames()
-	return text.FormatEach(namespaces, func(name string) string { return namespaceAddress(name, "") }), true, true
+	return sliceutil.Map(namespaces, func(name string) string { return namespaceAddress(name, "") }), true, true
 }
 
 // NamespaceNames returns the Kubernetes namespaces, or nil if they cannot be listed.

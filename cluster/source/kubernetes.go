@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // Kubernetes finds the workloads of k8s:// addresses, forwards ports to their nodes, and accesses the
@@ -114,7 +114,7 @@ func (k *Kubernetes) findMember(podAddress string) (*kube.Member, error) {
 
 // podAddresses returns the address of each member of a workload.
 func podAddresses(workload *kube.Workload) []string {
-	return text.FormatEach(workload.Members, func(member *kube.Member) string { return member.Address.String() })
+	return sliceutil.Map(workload.Members, func(member *kube.Member) string { return member.Address.String() })
 }
 
 // RefreshCluster reads the pods of a k8s:// address again. It does nothing for other addresses.

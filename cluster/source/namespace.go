@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -54,7 +55,7 @@ func (k *Kubernetes) ExpandNamespace(argument string) (string, error) {
 		return "", err
 	}
 
-	addresses := text.FormatEach(names, func(name string) string { return namespaceAddress(namespace, name) })
+	addresses := sliceutil.Map(names, func(name string) string { return namespaceAddress(namespace, name) })
 	switch len(addresses) {
 	case 0:
 		list := client.ShellCommand(namespace, "get", "statefulsets,pods")

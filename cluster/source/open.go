@@ -16,7 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -101,7 +101,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	b.addClusters()
 
 	if b.set.isEmpty() {
-		quoted := strings.Join(text.FormatEach(args.Names, strconv.Quote), ", ")
+		quoted := strings.Join(sliceutil.Map(args.Names, strconv.Quote), ", ")
 		return nil, fault.New(fault.Usage, ArgsHint, "no configuration files or log directories found in %s", quoted)
 	}
 	if len(names)+len(args.Configs) > 1 {

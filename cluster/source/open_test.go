@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // writeFiles creates files below the working directory.
@@ -33,7 +33,7 @@ func summarize(set *Set) []string {
 			lines = append(lines, "config "+node.Config.Name)
 			continue
 		}
-		paths := text.FormatEach(node.Dirs, func(dir Dir) string { return filepath.ToSlash(dir.Path) })
+		paths := sliceutil.Map(node.Dirs, func(dir Dir) string { return filepath.ToSlash(dir.Path) })
 		if node.CopiedConfig != nil {
 			paths = append(paths, "with", node.CopiedConfig.Name)
 		}

@@ -62,7 +62,7 @@ func isSaved(argument string) bool {
 // SavedNames returns @NAME for each saved cluster, or nil if the file cannot be read.
 func (o *Opener) SavedNames() []string {
 	_, clusters, _ := readSaved(o.env)
-	return text.FormatEach(sliceutil.SortedKeys(clusters), func(name string) string { return savedPrefix + name })
+	return sliceutil.Map(sliceutil.SortedKeys(clusters), func(name string) string { return savedPrefix + name })
 }
 
 // findSaved returns the cluster for an argument that [isSaved] accepts. Mistakes in the settings

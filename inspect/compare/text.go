@@ -275,7 +275,7 @@ func formatChange(c tree.Change) string {
 		return "- " + c.Path
 	}
 
-	fields := text.FormatEach(c.Fields, func(f tree.FieldChange) string {
+	fields := sliceutil.Map(c.Fields, func(f tree.FieldChange) string {
 		return strings.TrimSpace(fmt.Sprintf("%s %v → %v", f.Name, valueOrNone(f.Old), valueOrNone(f.New)))
 	})
 	return "~ " + c.Path + ": " + strings.Join(fields, ", ")

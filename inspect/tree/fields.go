@@ -159,10 +159,10 @@ func nullable(s metadata.NullString) any {
 
 // formatFeatures formats each feature as "name min-max", sorted by name.
 func formatFeatures(ranges map[string]image.Range) []string {
-	return text.FormatEach(sliceutil.SortedKeys(ranges), func(name string) string {
+	return sliceutil.Map(sliceutil.SortedKeys(ranges), func(name string) string {
 		return name + " " + ranges[name].String()
 	})
 }
 
 // formatIDs formats each ID in base64url, as Kafka does.
-func formatIDs(ids []metadata.UUID) []string { return text.FormatEach(ids, metadata.UUID.String) }
+func formatIDs(ids []metadata.UUID) []string { return sliceutil.Map(ids, metadata.UUID.String) }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -159,13 +160,13 @@ func (c Command) changeLast(change func(last *Command)) Command {
 
 // MapArguments returns a copy of c in which change was applied to every argument and file name.
 func (c Command) MapArguments(change func(string) string) Command {
-	c.Args = text.FormatEach(c.Args, change)
+	c.Args = sliceutil.Map(c.Args, change)
 	c.OutputFile = change(c.OutputFile)
 	if s := c.Substitution; s != nil {
 		c.Substitution = &Substitution{Command: s.MapArguments(change), Suffix: change(s.Suffix)}
 	}
 	if c.Loop != nil {
-		c.Loop = &Loop{Index: c.Loop.Index, Values: text.FormatEach(c.Loop.Values, change)}
+		c.Loop = &Loop{Index: c.Loop.Index, Values: sliceutil.Map(c.Loop.Values, change)}
 	}
 	if c.Pipe != nil {
 		c.Pipe = new(c.Pipe.MapArguments(change))
@@ -179,7 +180,7 @@ func (c Command) MapArguments(change func(string) string) Command {
 // String returns the command line for bash, dash or zsh. It has no line breaks or other control
 // characters, whatever the arguments contain.
 func (c Command) String() string {
-	words := text.FormatEach(c.Args, text.ShellQuote)
+	words := sliceutil.Map(c.Args, text.ShellQuote)
 	if last := len(words) - 1; c.Substitution != nil && last >= 0 {
 		words[last] = c.Substitution.appendTo(c.Args[last])
 	}
@@ -206,7 +207,7 @@ func (c Command) String() string {
 	if !isLoop {
 		return line
 	}
-	values := strings.Join(text.FormatEach(c.Loop.Values, text.ShellQuote), " ")
+	values := strings.Join(sliceutil.Map(c.Loop.Values, text.ShellQuote), " ")
 	return fmt.Sprintf("for %s in %s; do %s; done", text.ShellQuote(c.Args[c.Loop.Index]), values, line)
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // And joins items as "a", "a and b" or "a, b and c". It returns "none" for an empty
@@ -82,16 +84,7 @@ func Nodes(noun string, list []int32) string {
 
 // Strings formats each item of list with [fmt.Sprint].
 func Strings[T any](list []T) []string {
-	return FormatEach(list, func(v T) string { return fmt.Sprint(v) })
-}
-
-// FormatEach returns the result of format for each item of list. The result is never nil.
-func FormatEach[T any](list []T, format func(T) string) []string {
-	texts := make([]string, len(list))
-	for i, item := range list {
-		texts[i] = format(item)
-	}
-	return texts
+	return sliceutil.Map(list, func(v T) string { return fmt.Sprint(v) })
 }
 
 // FormatNumbers formats a list of numbers as "1, 2, 3".

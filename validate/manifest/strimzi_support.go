@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -99,7 +100,7 @@ func (r strimziRelease) checkAPIVersions(resources []resource) []finding.Finding
 		return nil
 	}
 
-	names := text.FormatEach(rejected, func(res resource) string { return res.text("kind") + "/" + res.name() })
+	names := sliceutil.Map(rejected, func(res resource) string { return res.text("kind") + "/" + res.name() })
 	return []finding.Finding{{
 		Rule:    StrimziAPIVersion,
 		Key:     "apiVersion",

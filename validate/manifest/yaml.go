@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // These limits are far above what a real cluster needs. They protect against files that
@@ -124,7 +124,7 @@ func (n *node) list(keys ...string) []*node {
 
 // texts is like list, but returns the values of the elements.
 func (n *node) texts(keys ...string) []string {
-	return text.FormatEach(n.list(keys...), func(item *node) string { return item.value })
+	return sliceutil.Map(n.list(keys...), func(item *node) string { return item.value })
 }
 
 // document is a parsed YAML file.

@@ -213,7 +213,7 @@ func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with,
 }
 
 func listPartitions(partitions []impact.Partition) string {
-	names := text.FormatEach(partitions, func(partition impact.Partition) string {
+	names := sliceutil.Map(partitions, func(partition impact.Partition) string {
 		return partition.TopicPartition().String()
 	})
 	return "affected: " + text.JoinFirstTen(names)

@@ -330,7 +330,7 @@ func checkOfflineReplicas(p *check.Pass) {
 		"found replicas of %s without a leader, listed most up to date first", text.Count(len(offline), "partition"))
 	f.Fix = finding.Advice(startAwaitedBrokers).Does(finding.Start()).Thenf(compareOtherReplicas)
 	listed := offline[:min(len(offline), maxListed)]
-	f = f.WithEvidence(text.FormatEach(listed, describeOfflinePartition)...)
+	f = f.WithEvidence(sliceutil.Map(listed, describeOfflinePartition)...)
 	if omitted := len(offline) - len(listed); omitted > 0 {
 		f = f.WithEvidence(fmt.Sprintf("and %s", text.Count(omitted, "more partition")))
 	}

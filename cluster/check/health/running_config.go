@@ -42,7 +42,7 @@ func checkRunningConfig(p *check.Pass, n *check.Node) {
 
 // overriddenConfigFix returns the advice for dynamic configs that override a broker's file.
 func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Difference) finding.Fix {
-	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
+	keys := sliceutil.Map(overridden, func(difference remote.Difference) string { return difference.Key })
 	others := sliceutil.Reject(keys, func(key string) bool { return key == facts.MinISR })
 	switch {
 	case len(others) == len(keys):

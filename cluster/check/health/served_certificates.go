@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -49,7 +50,7 @@ func checkServedCertificates(p *check.Pass) {
 	}
 
 	if len(unknown) > 0 {
-		addresses := text.FormatEach(unknown, func(listener *facts.TLSListener) string { return listener.Address })
+		addresses := sliceutil.Map(unknown, func(listener *facts.TLSListener) string { return listener.Address })
 		p.SkipUnknown("the certificates served at "+text.JoinFirstTen(addresses), unknown[0].Certificate.Reason)
 	}
 }

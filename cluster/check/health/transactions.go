@@ -251,7 +251,7 @@ func hangingTransactionFinding(p *check.Pass, partitions []hangingPartition) fin
 	f := HangingTransaction.At(placeOfProbe(p, probe), "partition %s has a hanging transaction", open.TopicPartition())
 	f = f.WithEvidence(describeOpenTransaction(open), coordinator)
 	if others := partitions[1:]; len(others) > 0 {
-		names := text.FormatEach(others, func(h hangingPartition) string { return h.TopicPartition().String() })
+		names := sliceutil.Map(others, func(h hangingPartition) string { return h.TopicPartition().String() })
 		f = f.WithEvidence("the producer's transaction also hangs in " + text.JoinFirstTen(names))
 	}
 	f.Why = fmt.Sprintf("Consumers of %s with isolation.level=read_committed are blocked at offset %d, and the "+

@@ -79,7 +79,7 @@ func (n *Next) StopOnImpact() *Next {
 		return n
 	}
 
-	impact := strings.Join(text.FormatEach(n.Report.lines(), strings.TrimSpace), "; ")
+	impact := strings.Join(sliceutil.Map(n.Report.lines(), strings.TrimSpace), "; ")
 	reason := fmt.Sprintf("restarting %s %s affect availability, and no other node that still needs a restart is "+
 		"safer: %s", text.Nodes("node", n.Nodes), verb, impact)
 	return stop(reason, n.Report)

@@ -133,7 +133,7 @@ func DescribeInvalidTopics(
 ) finding.Finding {
 	const key = survey.SegmentBytesKey
 	topics := sliceutil.SortedKeys(invalid.Values)
-	values := text.FormatEach(topics, func(topic string) string {
+	values := sliceutil.Map(topics, func(topic string) string {
 		return fmt.Sprintf("topic %s has %s=%s", topic, key, invalid.Values[topic])
 	})
 

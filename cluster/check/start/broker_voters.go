@@ -7,7 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -39,7 +39,7 @@ func checkBrokerKnowsVoters(p *check.Pass, n *check.Node) {
 		"controller.quorum.bootstrap.servers is sufficient only for a dynamic quorum."
 	f.Fix = finding.Fixf("Copy %s from a controller's configuration file to %s.", VotersKey, n.SettingsLocation())
 	if leader := p.Election.Leader; leader != nil {
-		entries := text.FormatEach(leader.Voters, func(voter config.Voter) string {
+		entries := sliceutil.Map(leader.Voters, func(voter config.Voter) string {
 			return fmt.Sprintf("%d@%s", voter.ID, voter.HostPort)
 		})
 		f.Fix = finding.Fixf("Set %s=%s in %s.", VotersKey, strings.Join(entries, ","), n.SettingsLocation())

@@ -94,7 +94,7 @@ func DescribeSettings(version release.Release, settings []config.Setting) string
 	sorted := slices.SortedFunc(slices.Values(settings), func(a, b config.Setting) int {
 		return TopicDefaultsFirst(version, a.Key, b.Key)
 	})
-	return text.JoinFirstTen(text.FormatEach(sorted, func(s config.Setting) string {
+	return text.JoinFirstTen(sliceutil.Map(sorted, func(s config.Setting) string {
 		return text.Truncate(s.Key, MaxShownValue) + "=" + ShownValue(s.Key, s.Value)
 	}))
 }

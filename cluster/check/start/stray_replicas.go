@@ -120,7 +120,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 	}
 
 	if len(lastCopies) > 0 {
-		names := text.FormatEach(lastCopies, func(s strayCandidate) string { return s.Name })
+		names := sliceutil.Map(lastCopies, func(s strayCandidate) string { return s.Name })
 		f := lastCopiesFinding(p, n, lastCopies)
 		p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Affected: names})
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -28,7 +29,7 @@ func isMislabeled(p *check.Pass, r *facts.Replica) bool {
 func mislabeledFinding(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Finding {
 	f := StrayReplica.At(finding.Place{File: n.File},
 		"%s has %s with the ID of another topic", n.Title(), text.Count(len(replicas), "replica"))
-	f = f.WithEvidence(text.JoinFirstTen(text.FormatEach(replicas, func(r check.StoredReplica) string {
+	f = f.WithEvidence(text.JoinFirstTen(sliceutil.Map(replicas, func(r check.StoredReplica) string {
 		return fmt.Sprintf("%s (ID of %s)", r.Name, p.Metadata.Topics.ByID(r.TopicID).Name)
 	})))
 	f.Why = "The broker will not serve these replicas. It will log InconsistentTopicIdException, or rename " +

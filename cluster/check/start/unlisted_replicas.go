@@ -121,7 +121,7 @@ func awaitLeaderSnapshot(p *check.Pass, n *check.Node, unlisted []facts.Replica,
 }
 
 func sortedReplicaNames(replicas []facts.Replica) []string {
-	names := text.FormatEach(replicas, func(r facts.Replica) string { return r.Name })
+	names := sliceutil.Map(replicas, func(r facts.Replica) string { return r.Name })
 	slices.Sort(names)
 	return names
 }

@@ -86,7 +86,7 @@ func explainZooKeeperDisk(p *check.Pass, n *check.Node, f finding.Finding) findi
 		return f
 	}
 
-	paths := text.FormatEach(dirs, func(dir *facts.Directory) string { return dir.Path })
+	paths := sliceutil.Map(dirs, func(dir *facts.Directory) string { return dir.Path })
 	f.Evidence = slices.Concat(
 		[]string{"meta.properties has version=0 in " + text.JoinFirstTen(paths), f.Message}, f.Evidence)
 	f.Message = n.Title() + " has a disk from ZooKeeper mode, but no migration to KRaft was found"

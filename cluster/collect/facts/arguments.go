@@ -127,5 +127,5 @@ func (h Host) CommandLine(args []string) []string {
 		return args
 	}
 	// ssh joins its arguments, and the remote shell splits them again.
-	return slices.Concat(h.login, text.FormatEach(args, text.ShellQuote))
+	return slices.Concat(h.login, sliceutil.Map(args, text.ShellQuote))
 }

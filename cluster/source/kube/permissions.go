@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // reviewTimeout limits how long the search for missing permissions delays an error.
@@ -91,7 +90,7 @@ func (c *Client) withMissingPermissions(hint, namespace string) string {
 
 	var parts []string
 	for _, group := range sliceutil.GroupBy(missing, func(p permission) string { return p.purpose }) {
-		parts = append(parts, strings.Join(text.FormatEach(group, permission.String), ", ")+" ("+group[0].purpose+")")
+		parts = append(parts, strings.Join(sliceutil.Map(group, permission.String), ", ")+" ("+group[0].purpose+")")
 	}
 	return hint + ". These permissions are missing: " + strings.Join(parts, "; ")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/docs"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -134,7 +135,7 @@ func listTopics() string {
 
 // topicNames returns the names of all help topics.
 func topicNames() []string {
-	pages := text.FormatEach(docs.Topics, func(t docs.Topic) string { return t.Name })
+	pages := sliceutil.Map(docs.Topics, func(t docs.Topic) string { return t.Name })
 	return slices.Concat([]string{topicIndex}, pages, slices.Sorted(maps.Keys(helpTopics)))
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -35,7 +36,7 @@ If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process o
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,
 		RunE: cli.RunGroupOr(func(cmd *cobra.Command, path string) error {
-			words := text.FormatEach(cli.Arguments(cmd, []string{path}), text.ShellQuote)
+			words := sliceutil.Map(cli.Arguments(cmd, []string{path}), text.ShellQuote)
 			return cli.UsageError(fmt.Errorf("missing command before %q", path),
 				"for an overview of the cluster, run: kraftctl status "+strings.Join(words, " "))
 		}),

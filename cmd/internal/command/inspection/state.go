@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -168,7 +169,7 @@ func addLeaves(add func(...any), path string, node *tree.Node, showSecrets bool)
 	for _, name := range node.Sorted() {
 		addLeaves(add, tree.Join(path, name), node.Child(name), showSecrets)
 	}
-	values := text.FormatEach(node.Fields(), func(f tree.Field) string { return f.Line("=", showSecrets) })
+	values := sliceutil.Map(node.Fields(), func(f tree.Field) string { return f.Line("=", showSecrets) })
 	if len(values) > 0 {
 		add(path, strings.Join(values, " "))
 	}

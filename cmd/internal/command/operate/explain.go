@@ -221,7 +221,7 @@ func noMatchHint(input string) string {
 	}
 
 	if similar := explain.Closest(input, maxSimilarMessages); len(similar) > 0 {
-		quoted := text.FormatEach(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
+		quoted := sliceutil.Map(similar, func(m *explain.Message) string { return fmt.Sprintf("%q", m.Text) })
 		return "did you mean " + text.Or(quoted) + "?"
 	}
 	return "paste the unmodified log line, or run 'kraftctl validate' on the " +
@@ -230,5 +230,5 @@ func noMatchHint(input string) string {
 
 // ruleNames returns the names of all rules, such as "voters-differ".
 func ruleNames() []string {
-	return text.FormatEach(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
+	return sliceutil.Map(finding.Rules(), func(r *finding.Rule) string { return r.Slug })
 }
