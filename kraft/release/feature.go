@@ -8,6 +8,9 @@ const (
 	KRaftVersionFeature    = "kraft.version"
 )
 
+// ELRFeature enables eligible leader replicas (KIP-966).
+const ELRFeature = "eligible.leader.replicas.version"
+
 // Feature is a versioned feature of a cluster other than metadata.version
 // (org.apache.kafka.server.common.Feature).
 type Feature struct {
@@ -40,7 +43,7 @@ var features = []Feature{
 	{Name: "group.version", levels: []FeatureLevel{
 		{Level: 1, defaultFrom: 22, known: Since(V4_0), production: Since(V4_0)},
 	}},
-	{Name: "eligible.leader.replicas.version", levels: []FeatureLevel{
+	{Name: ELRFeature, levels: []FeatureLevel{
 		{Level: 1, Needs: 23, defaultFrom: 26, known: Since(V4_0), production: Since(V4_0)},
 	}},
 	{Name: "share.version", levels: []FeatureLevel{

@@ -51,7 +51,7 @@ var downgradeLosses = []struct {
 	{"transaction.version", 1, "transaction state is written in the old format"},
 	{"group.version", 1, "consumers with group.protocol=consumer (KIP-848) can no longer join " +
 		"and must use the classic protocol"},
-	{"eligible.leader.replicas.version", 1, "eligible leader replicas (KIP-966) are no longer tracked, " +
+	{release.ELRFeature, 1, "eligible leader replicas (KIP-966) are no longer tracked, " +
 		"so losing all in-sync replicas requires an unclean election"},
 	{"share.version", 2, "dead-letter queues for share groups are disabled"},
 	{"share.version", 1, "share groups (KIP-932) are disabled"},

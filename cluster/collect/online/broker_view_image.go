@@ -14,15 +14,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-const (
-	elrFeature = "eligible.leader.replicas.version"
-
-	// maxFullyDescribedTopics limits the topics of which all configs are requested. Kafka also sends
-	// the defaults, which take about 1.5 kB for each topic.
-	maxFullyDescribedTopics = 2000
-)
+// maxFullyDescribedTopics limits the topics of which all configs are requested. Kafka also sends
+// the defaults, which take about 1.5 kB for each topic.
+const maxFullyDescribedTopics = 2000
 
 // readImage fills s.Image with the answers of s.Server, except for the topic configs. It records the
 // requests that have failed.
@@ -69,7 +66,7 @@ func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detai
 
 	s.shrunkTopics = topicsWithShrunkISR(listed.Topics)
 	var eligible map[metadata.TopicPartition]remote.EligibleLeaders
-	if detail >= withELR && s.Image.Features[elrFeature] > 0 {
+	if detail >= withELR && s.Image.Features[release.ELRFeature] > 0 {
 		eligible, err = conn.EligibleLeaders(ctx, s.Server, s.shrunkTopics)
 		s.ELRFailure = failureOf(err)
 	}

@@ -6,10 +6,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// elrFeature enables eligible leader replicas (KIP-966).
-const elrFeature = "eligible.leader.replicas.version"
 
 // cluster is an [Input] with the indexes that the decisions need.
 type cluster struct {
@@ -44,7 +42,7 @@ func newCluster(in *Input) (*cluster, error) {
 		brokers:    describeBrokers(in),
 		index:      index,
 		superseded: map[clusterid.ID]bool{},
-		hasELR:     in.Metadata.Features[elrFeature] > 0,
+		hasELR:     in.Metadata.Features[release.ELRFeature] > 0,
 	}
 
 	if in.FindDeletedTopics != nil {

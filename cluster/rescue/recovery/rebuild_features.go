@@ -15,12 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-const (
-	elrFeature = "eligible.leader.replicas.version"
-
-	// passReleaseVersion is the hint for an unsuitable metadata.version.
-	passReleaseVersion = "pass the Kafka version that the cluster was running, for example --release-version 3.9"
-)
+// passReleaseVersion is the hint for an unsuitable metadata.version.
+const passReleaseVersion = "pass the Kafka version that the cluster was running, for example --release-version 3.9"
 
 // The oldest metadata.version that supports each kind of cluster.
 const (
@@ -44,10 +40,10 @@ func chooseFeatures(logs []*copies.Copy, releaseVersion string) (*Rebuild, error
 
 	// Eligible leader replicas depend on a cluster-wide min.insync.replicas, which is lost. The
 	// controller sets it when the operator enables the feature (KIP-966).
-	if level := rebuild.FeatureLevels[elrFeature]; level > 0 {
-		delete(rebuild.FeatureLevels, elrFeature)
+	if level := rebuild.FeatureLevels[release.ELRFeature]; level > 0 {
+		delete(rebuild.FeatureLevels, release.ELRFeature)
 		rebuild.warnings = append(rebuild.warnings, fmt.Sprintf("Eligible leader replicas will be disabled. To enable "+
-			"them after the recovery, run: %s", kafkatool.AnyBroker.UpgradeFeature(elrFeature, level)))
+			"them after the recovery, run: %s", kafkatool.AnyBroker.UpgradeFeature(release.ELRFeature, level)))
 	}
 	return rebuild, nil
 }
