@@ -10,11 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// votersKey is the configuration key that lists the voters of a static quorum.
-const votersKey = "controller.quorum.voters"
 
 // MakeDynamic converts a static quorum to a dynamic one, and does nothing if it is already
 // dynamic. The nodes keep running with their old configurations; [Change.Next] lists those
@@ -117,7 +115,7 @@ func restartInstructions(ctx context.Context, c *remote.Cluster, s *Status) []st
 	for _, id := range nodesToRestart(ctx, c, s) {
 		instructions = append(instructions, fmt.Sprintf(
 			"restart node %d with controller.quorum.bootstrap.servers=%s instead of %s, and wait until it is ready",
-			id, s.BootstrapServers(), votersKey))
+			id, s.BootstrapServers(), config.VotersKey))
 	}
 	return instructions
 }
@@ -150,6 +148,6 @@ func nodesToRestart(ctx context.Context, c *remote.Cluster, s *Status) []int32 {
 // mayHaveStaticVoters reports whether the node at server was started with
 // controller.quorum.voters in its configuration file, or cannot be queried.
 func mayHaveStaticVoters(ctx context.Context, c *remote.Cluster, server string, id int32) bool {
-	configs, err := c.BrokerConfigs(ctx, server, []int32{id}, votersKey)
-	return err != nil || configs[votersKey].InFile
+	configs, err := c.BrokerConfigs(ctx, server, []int32{id}, config.VotersKey)
+	return err != nil || configs[config.VotersKey].InFile
 }

@@ -31,7 +31,6 @@ const (
 	BrokerIDKey      = "broker.id"
 	NodeIDKey        = "node.id"
 	IBPKey           = "inter.broker.protocol.version"
-	VotersKey        = "controller.quorum.voters"
 	BootstrapKey     = "controller.quorum.bootstrap.servers"
 	ListenerNamesKey = "controller.listener.names"
 	ProtocolMapKey   = "listener.security.protocol.map"
@@ -145,7 +144,7 @@ func (c *Config) IsMigrationDisabled() bool {
 
 // HasQuorumAddresses reports whether the file specifies how to reach the controllers.
 func (c *Config) HasQuorumAddresses() bool {
-	return c.IsSet(VotersKey) || c.IsSet(BootstrapKey)
+	return c.IsSet(config.VotersKey) || c.IsSet(BootstrapKey)
 }
 
 // PlaceOf returns the line that sets key. If key is not set, it returns the line that

@@ -200,7 +200,7 @@ func (c *checker) readSkippedFields() {
 	c.Roles = parseRoles(c.List(rolesKey))
 	c.ControllerListenerNames = c.parseControllerListenerNames()
 	_ = c.readProtocolMap()
-	c.Voters, _ = parseList(c, votersKey, c.parseVoter)
+	c.Voters, _ = parseList(c, VotersKey, c.parseVoter)
 	c.Listeners, _ = parseList(c, listenersKey, c.parseEndpoint)
 
 	c.Advertised = c.Listeners

@@ -64,7 +64,7 @@ func TestFirstProblem(t *testing.T) {
 			name:    "voter on a continued line",
 			text:    strings.Replace(combined, "1@localhost:9093", "1@localhost:9093,\\\n  2:x", 1),
 			release: release.V3_9,
-			key:     votersKey,
+			key:     VotersKey,
 			pos:     at(4, 3),
 			message: "{id}@{host}:{port}",
 		},

@@ -31,9 +31,9 @@ func (c *checker) headline(problem *Problem) string {
 
 	switch {
 	case problem.Code == BrokerIsVoter:
-		return fmt.Sprintf("node %d is in %s, but is only a broker", c.integer("node.id"), votersKey)
+		return fmt.Sprintf("node %d is in %s, but is only a broker", c.integer("node.id"), VotersKey)
 	case problem.Code == ControllerIsNoVoter:
-		return fmt.Sprintf("controller %d is not in %s", c.integer("node.id"), votersKey)
+		return fmt.Sprintf("controller %d is not in %s", c.integer("node.id"), VotersKey)
 	case problem.Code == MigrationIncomplete:
 		return problem.Key + " must be set for a ZooKeeper migration"
 	case problem.Code == PortOutOfRange:

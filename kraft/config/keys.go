@@ -3,9 +3,11 @@ package config
 // Configuration keys that identify a node and its quorum.
 const (
 	rolesKey     = "process.roles"
-	votersKey    = "controller.quorum.voters"
 	bootstrapKey = "controller.quorum.bootstrap.servers"
 )
+
+// VotersKey lists the voters of a static quorum.
+const VotersKey = "controller.quorum.voters"
 
 // AutoJoinKey makes a controller add itself to the voters whenever it is not one (Kafka 4.2 and later).
 const AutoJoinKey = "controller.quorum.auto.join.enable"

@@ -144,7 +144,7 @@ func (c *checker) advertisedControllerHost(boundHost string) string {
 // checkVotersAreRoutable rejects 0.0.0.0 as the host of a voter. It reports whether the
 // voters are valid.
 func (c *checker) checkVotersAreRoutable() bool {
-	if c.failed[votersKey] {
+	if c.failed[VotersKey] {
 		return false
 	}
 	voter, found := sliceutil.Find(c.Voters, func(v Voter) bool { return v.Host == nonRoutableHost })
@@ -152,7 +152,7 @@ func (c *checker) checkVotersAreRoutable() bool {
 		return true
 	}
 
-	problem := c.failAt(votersKey, voter.Pos,
+	problem := c.failAt(VotersKey, voter.Pos,
 		"Host string (0.0.0.0) is not routeable",
 		"replace 0.0.0.0 in controller.quorum.voters with an address at which other nodes can reach the voter")
 	problem.Code = VoterUnroutable

@@ -15,7 +15,7 @@ import (
 // addressKeys are the settings for which [IsAddressKey] is true.
 var addressKeys = []string{
 	"node.id", "broker.id", logDirKey, logDirsKey, metadataDirKey,
-	listenersKey, advertisedKey, votersKey, bootstrapKey,
+	listenersKey, advertisedKey, VotersKey, bootstrapKey,
 }
 
 // IsAddressKey reports whether a setting identifies the node, or locates it or its directories.

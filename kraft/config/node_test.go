@@ -75,7 +75,7 @@ func TestDoubleWithTypeSuffix(t *testing.T) {
 func TestOverrides(t *testing.T) {
 	overrides := []Property{
 		{Key: "node.id", Value: "7"},
-		{Key: votersKey, Value: "7@localhost:9093"},
+		{Key: VotersKey, Value: "7@localhost:9093"},
 		{Key: "log.dirs", Value: "/a, /b"},
 	}
 	node, problem := load([]byte(combined), Options{Release: release.V4_4, Overrides: overrides})

@@ -70,11 +70,11 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 	case release.CheckValidList, release.CheckDistinctList:
 		return c.checkList(def, trimmed)
 	case release.CheckVoters:
-		voters, problem := parseList(c, votersKey, c.parseVoter)
+		voters, problem := parseList(c, VotersKey, c.parseVoter)
 		if problem == nil {
 			c.Voters = voters
 		}
-		return c.requireNoProblem(votersKey, problem)
+		return c.requireNoProblem(VotersKey, problem)
 	case release.CheckBootstrap:
 		_, problem := parseList(c, bootstrapKey, c.parseBootstrapServer)
 		return c.requireNoProblem(bootstrapKey, problem)

@@ -64,9 +64,9 @@ const (
 // problem is reported at the first key that is set, or else at the first key.
 var relevantKeys = map[Code][]string{
 	IDsDiffer:                  {"node.id"},
-	QuorumMissing:              {votersKey},
-	BrokerIsVoter:              {votersKey},
-	ControllerIsNoVoter:        {votersKey},
+	QuorumMissing:              {VotersKey},
+	BrokerIsVoter:              {VotersKey},
+	ControllerIsNoVoter:        {VotersKey},
 	ControllerNamesMissing:     {controllerNamesKey},
 	ControllerListenerMissing:  {controllerNamesKey},
 	ControllerPortShared:       {listenersKey},

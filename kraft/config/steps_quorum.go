@@ -23,7 +23,7 @@ func quorumSteps() []step {
 		{
 			releases: always,
 			onlyIf:   inKRaftMode,
-			needs:    []string{votersKey, bootstrapKey},
+			needs:    []string{VotersKey, bootstrapKey},
 			code:     QuorumMissing,
 			run:      (*checker).checkQuorumIsConfigured,
 		},
@@ -42,7 +42,7 @@ func quorumSteps() []step {
 		{
 			releases: always,
 			onlyIf:   isBrokerOnly,
-			needs:    []string{votersKey, "node.id"},
+			needs:    []string{VotersKey, "node.id"},
 			code:     BrokerIsVoter,
 			run:      (*checker).checkBrokerIsNotVoter,
 		},
@@ -93,7 +93,7 @@ func quorumSteps() []step {
 		{
 			releases: always,
 			onlyIf:   hasControllerRole,
-			needs:    []string{votersKey, "node.id"},
+			needs:    []string{VotersKey, "node.id"},
 			code:     ControllerIsNoVoter,
 			run:      (*checker).checkControllerIsVoter,
 		},
@@ -114,7 +114,7 @@ func quorumSteps() []step {
 			releases: release.Until(release.V3_9),
 			onlyIf:   inZooKeeperMode,
 			needs: []string{
-				controllerNamesKey, migrationKey, votersKey, bootstrapKey, logDirsKey, ibpKey, "broker.id",
+				controllerNamesKey, migrationKey, VotersKey, bootstrapKey, logDirsKey, ibpKey, "broker.id",
 			},
 			run: (*checker).checkZooKeeperQuorumKeys,
 		},
@@ -138,7 +138,7 @@ func (c *checker) checkQuorumIsConfigured() {
 	}
 
 	if c.until(release.V3_8) {
-		c.fail(votersKey,
+		c.fail(VotersKey,
 			"If using process.roles, controller.quorum.voters must contain a parseable set of voters.",
 			"add controller.quorum.voters=id@host:port,... and list every controller")
 		return
@@ -192,7 +192,7 @@ func (c *checker) checkBrokerIsNotVoter() {
 	id := c.integer("node.id")
 	c.require(!slices.Contains(c.VoterIDs(), int32(id)), "node.id",
 		fmt.Sprintf("If process.roles contains just the 'broker' role, the node id %d must not be included in the "+
-			"set of voters %s=%s", id, votersKey, c.formatVoterSet()),
+			"set of voters %s=%s", id, VotersKey, c.formatVoterSet()),
 		fmt.Sprintf("set node.id to an ID that no controller uses, or add controller to process.roles if node %d "+
 			"is a controller", id))
 }
@@ -315,7 +315,7 @@ func (c *checker) checkControllerIsVoter() {
 	id := c.integer("node.id")
 	c.require(slices.Contains(c.VoterIDs(), int32(id)), "node.id",
 		fmt.Sprintf("If process.roles contains the 'controller' role, the node id %d must be included in the set "+
-			"of voters %s=%s", id, votersKey, c.formatVoterSet()),
+			"of voters %s=%s", id, VotersKey, c.formatVoterSet()),
 		fmt.Sprintf("add %d@host:port to controller.quorum.voters on all nodes, or correct node.id", id))
 }
 

@@ -30,7 +30,7 @@ func (c *checker) blameZooKeeperMode() {
 // migration, a file that names controllers is rather a KRaft node that lacks its roles.
 func (c *checker) isMeantForZooKeeper() bool {
 	// Kafka 4 does not define the ZooKeeper keys, so only their text is available.
-	namesControllers := c.original(votersKey) != "" || c.original(bootstrapKey) != ""
+	namesControllers := c.original(VotersKey) != "" || c.original(bootstrapKey) != ""
 	isMigrating := strings.EqualFold(c.original(migrationKey), "true")
 	return c.original(zookeeperKey) != "" && c.original(rolesKey) == "" && (isMigrating || !namesControllers)
 }
@@ -153,7 +153,7 @@ func (c *checker) failMigrationQuorum() {
 			"contain the set of bootstrap controllers or controller.quorum.voters must contain a parseable set " +
 			"of controllers."
 	}
-	problem := c.fail(votersKey, message, "list the KRaft controllers in controller.quorum.voters")
+	problem := c.fail(VotersKey, message, "list the KRaft controllers in controller.quorum.voters")
 	problem.Code = MigrationIncomplete
 }
 

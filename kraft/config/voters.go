@@ -30,7 +30,7 @@ func (c *checker) parseVoter(entry string, pos Position) (Voter, *Problem) {
 
 	parts := java.Split(entry, "@")
 	if len(parts) != 2 {
-		return Voter{}, newProblem("Invalid configuration value for "+votersKey+expectedForm,
+		return Voter{}, newProblem("Invalid configuration value for "+VotersKey+expectedForm,
 			fmt.Sprintf("write %q as id@host:port in controller.quorum.voters, with commas between entries", entry))
 	}
 	writtenID := parts[0]
@@ -43,9 +43,9 @@ func (c *checker) parseVoter(entry string, pos Position) (Voter, *Problem) {
 	}
 
 	malformed := newProblem(
-		"Failed to parse host name from entry "+entry+" for the configuration "+votersKey+expectedForm,
+		"Failed to parse host name from entry "+entry+" for the configuration "+VotersKey+expectedForm,
 		fmt.Sprintf("write %q as id@host:port in controller.quorum.voters", entry))
-	address, problem := c.parseAddress(votersKey, writtenAddress, malformed)
+	address, problem := c.parseAddress(VotersKey, writtenAddress, malformed)
 	if problem != nil {
 		return Voter{}, problem
 	}

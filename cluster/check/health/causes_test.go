@@ -209,7 +209,7 @@ func TestLossHidesHarmfulFixes(t *testing.T) {
 		f.Severity = finding.Error
 		f.NodeID = new(int32(1))
 		if rule == loading.VotersChanged {
-			f.Key = start.VotersKey
+			f.Key = config.VotersKey
 		}
 		return f
 	}

@@ -180,7 +180,7 @@ func reportMissingLeader(p *check.Pass, query *facts.QuorumQuery) {
 		f = withAuthorizerCause(f, rejectingVotes)
 	case isBlocked:
 		f.Message += fmt.Sprintf(", and controller %d responds locally but not at %s", voter.ID, voter.HostPort)
-		f.Key = start.VotersKey
+		f.Key = config.VotersKey
 		f.Fix = finding.Advice("Check the DNS name, firewall and port forwarding of each voter's address.").
 			Then(startControllersFix(p, down, ""))
 	case p.Cluster.BrokerView != nil:
@@ -240,11 +240,11 @@ func checkControllersHaveVoters(p *check.Pass) {
 
 	for _, n := range sliceutil.Filter(check.Configured(p.AllNodes), isStuckWithoutVoters) {
 		f := start.NoVoters.At(n.QuorumPlace(),
-			"%s is not set on %s, and its metadata log has no voters", start.VotersKey, n.Title())
-		f.Key = start.VotersKey
+			"%s is not set on %s, and its metadata log has no voters", config.VotersKey, n.Title())
+		f.Key = config.VotersKey
 		f.Why = "A controller without voters cannot start an election. Setting " +
 			"controller.quorum.bootstrap.servers does not make a static quorum dynamic."
-		f.Fix = finding.Fixf("Restore the previous value of %s on every node that lacks it.", start.VotersKey).
+		f.Fix = finding.Fixf("Restore the previous value of %s on every node that lacks it.", config.VotersKey).
 			Thenf("Restart those nodes.").Does(finding.Restart()).See("static-voters")
 		p.Supersede(f)
 	}
@@ -253,7 +253,7 @@ func checkControllersHaveVoters(p *check.Pass) {
 // isStuckWithoutVoters reports whether a controller that has run before is now waiting without
 // any voters, or cannot start without them.
 func isStuckWithoutVoters(n *check.Node) bool {
-	isKnown := n.Facts.MetadataLog.Known() && n.Log.State != nil && !n.Unresolved(start.VotersKey)
+	isKnown := n.Facts.MetadataLog.Known() && n.Log.State != nil && !n.Unresolved(config.VotersKey)
 	if !n.IsController() || !isKnown || !n.HasMetadataRecords() || len(n.EffectiveVoterIDs()) > 0 {
 		return false
 	}

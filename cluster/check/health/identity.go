@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -177,7 +178,7 @@ func checkSharedHistory(p *check.Pass) {
 	// Two leaders, and these predictions, have findings that know which side is wrong.
 	isPredicted := slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
 		isAboutHistory := check.HasRule(f, start.MetadataLost, start.StaleLeader, &validate.ClusterIDDiffers.Rule)
-		return f.Severity == finding.Error && (isAboutHistory || f.Key == start.VotersKey)
+		return f.Severity == finding.Error && (isAboutHistory || f.Key == config.VotersKey)
 	})
 	if hasTwoLeaders(p) || isPredicted {
 		return

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -138,7 +139,7 @@ func conversionFix(s *zkmigration.State, c *zkmigration.Config) finding.Fix {
 		fix = fix.Thenf("Remove %s.", strings.Join(obsolete, ", "))
 	}
 	if !c.HasQuorumAddresses() {
-		fix = fix.Thenf("Add %s.", zkmigration.VotersKey)
+		fix = fix.Thenf("Add %s.", config.VotersKey)
 	}
 	if !c.IsSet(zkmigration.ListenerNamesKey) {
 		fix = fix.Thenf("Add %s.", zkmigration.ListenerNamesKey)

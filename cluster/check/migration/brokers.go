@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -148,7 +149,7 @@ func checkBrokersPrepared(p *check.Pass, s *zkmigration.State) {
 func missingSettings(s *zkmigration.State, c *zkmigration.Config) []string {
 	missing := []string{zkmigration.MigrationKey + "=true"}
 	if !c.HasQuorumAddresses() {
-		missing = append(missing, zkmigration.VotersKey)
+		missing = append(missing, config.VotersKey)
 	}
 	if !c.IsSet(zkmigration.ListenerNamesKey) {
 		missing = append(missing, zkmigration.ListenerNamesKey)
@@ -225,7 +226,7 @@ func expectedBrokers(s *zkmigration.State) []expectedBroker {
 	}
 
 	addSettings := finding.Fixf("Add %s=true, %s and %s to the broker's configuration.",
-		zkmigration.MigrationKey, zkmigration.VotersKey, zkmigration.ListenerNamesKey).Thenf("Restart the broker.")
+		zkmigration.MigrationKey, config.VotersKey, zkmigration.ListenerNamesKey).Thenf("Restart the broker.")
 	for _, dir := range s.Input.Directories {
 		id := zkmigration.NodeIDOf(dir)
 		if dir.Properties.IsFromZooKeeper() && s.BrokerConfig(id) == nil {

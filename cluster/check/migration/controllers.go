@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -71,9 +72,9 @@ func checkVotersRegistered(p *check.Pass, s *zkmigration.State) {
 
 	// Point at the line that lists the voters, if any file has one.
 	place := s.LogPlace()
-	listsVoters := func(c *zkmigration.Config) bool { return c.IsSet(zkmigration.VotersKey) }
+	listsVoters := func(c *zkmigration.Config) bool { return c.IsSet(config.VotersKey) }
 	if c, ok := sliceutil.Find(s.Input.Configs, listsVoters); ok {
-		place = c.PlaceOf(zkmigration.VotersKey)
+		place = c.PlaceOf(config.VotersKey)
 	}
 
 	for _, id := range s.Voters {

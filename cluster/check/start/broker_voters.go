@@ -33,16 +33,16 @@ func checkBrokerKnowsVoters(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	f := NoVoters.At(n.QuorumPlace(), "%s is not set on %s, but the quorum is static", VotersKey, n.Title())
-	f.Key = VotersKey
+	f := NoVoters.At(n.QuorumPlace(), "%s is not set on %s, but the quorum is static", config.VotersKey, n.Title())
+	f.Key = config.VotersKey
 	f.Why = "The broker will replicate the metadata log but will never register with the controllers. " +
 		"controller.quorum.bootstrap.servers is sufficient only for a dynamic quorum."
-	f.Fix = finding.Fixf("Copy %s from a controller's configuration file to %s.", VotersKey, n.SettingsLocation())
+	f.Fix = finding.Fixf("Copy %s from a controller's configuration file to %s.", config.VotersKey, n.SettingsLocation())
 	if leader := p.Election.Leader; leader != nil {
 		entries := sliceutil.Map(leader.Voters, func(voter config.Voter) string {
 			return fmt.Sprintf("%d@%s", voter.ID, voter.HostPort)
 		})
-		f.Fix = finding.Fixf("Set %s=%s in %s.", VotersKey, strings.Join(entries, ","), n.SettingsLocation())
+		f.Fix = finding.Fixf("Set %s=%s in %s.", config.VotersKey, strings.Join(entries, ","), n.SettingsLocation())
 	}
 	p.NeverReady(n, f)
 }

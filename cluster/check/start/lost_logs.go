@@ -55,7 +55,7 @@ func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
 		"cluster, and brokers would mark their replicas as stray."
 
 	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start %s yet.", text.Nodes("node", ids)).
-		Then(finding.Forbidf(finding.Format(ids...), "Do not format any disk, and do not set %s.", VotersKey))
+		Then(finding.Forbidf(finding.Format(ids...), "Do not format any disk, and do not set %s.", config.VotersKey))
 	if !slices.ContainsFunc(p.AllNodes, (*check.Node).HasDynamicQuorum) {
 		// Voters can be added without any change to the configuration of the first one.
 		f.Fix = f.Fix.Casef("If the cluster has controllers other than %s", names).

@@ -87,7 +87,7 @@ func checkLeaderExists(p *check.Pass) {
 		case len(voters) == 0:
 			f := NoVoters.At(n.QuorumPlace(),
 				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
-			f.Key = VotersKey
+			f.Key = config.VotersKey
 			f.Fix = finding.Advice(setVotersFix(p.Nodes))
 			if !slices.ContainsFunc(controllersOf(p), (*check.Node).HasMetadataRecords) {
 				f.Fix = OnlyIfClusterIsNew(f.Fix)

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -176,7 +177,7 @@ func lostOnlyLogFix(p *check.Pass, n *check.Node) finding.Fix {
 
 	if len(n.EffectiveVoterIDs()) == 0 {
 		// Voters can be added without any change to the configuration of the first one.
-		fix = fix.Then(finding.Forbidf(finding.Format(n.NodeID), "Do not set %s.", VotersKey)).
+		fix = fix.Then(finding.Forbidf(finding.Format(n.NodeID), "Do not set %s.", config.VotersKey)).
 			Casef("If the cluster has other controllers").
 			Thenf("Add their addresses to controller.quorum.bootstrap.servers, and run this command again.")
 	}

@@ -19,12 +19,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
-
-// VotersKey is the setting that lists the voters of a static quorum.
-const VotersKey = "controller.quorum.voters"
 
 // voterChangeState is how far a change of the voters has come, as seen from a stopped node
 // that last ran with the old voters.
@@ -147,7 +145,7 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 
 	restoreOld := restoreOldVotersFix(n, change)
 	keepStopped := finding.Forbidf(finding.Start(n.NodeID), "Keep %s stopped, and keep its quorum-state.", n.Title())
-	keepNew := finding.Fixf("Keep the new %s.", VotersKey)
+	keepNew := finding.Fixf("Keep the new %s.", config.VotersKey)
 	const secondLeaderRisk = "With the old voters, the node could become a second leader (split brain)."
 	observed := change.observed()
 	rejoin := rejoinOf(p, n.NodeID, comparison)
@@ -163,7 +161,7 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 	case leaderHasOldVoters:
 		f.Why = "With the new voters, the node could form a second quorum next to the running one (split brain)."
 		f.Fix = finding.Fixf("Set %s on %s to the leader's voters %s.",
-			VotersKey, n.Title(), text.IDList(comparison.Leader.VoterIDs())).
+			config.VotersKey, n.Title(), text.IDList(comparison.Leader.VoterIDs())).
 			Then(startFix(n)).
 			Risky(risky.RestoreOldVoters, observed)
 
@@ -244,7 +242,8 @@ func fixForUnknownChange(p *check.Pass, n *check.Node, change voterChange) findi
 // restoreOldVotersFix returns the steps that undo a change. If n is the only old voter and remains
 // one, the last step adds the new voters.
 func restoreOldVotersFix(n *check.Node, change voterChange) finding.Fix {
-	fix := finding.Fixf("Set %s on %s to the old voters %s.", VotersKey, n.Title(), text.IDList(change.oldVoters)).
+	fix := finding.Fixf("Set %s on %s to the old voters %s.",
+		config.VotersKey, n.Title(), text.IDList(change.oldVoters)).
 		Then(startFix(n)).
 		See(votersRunbook)
 	isSoleVoter := slices.Equal(change.oldVoters, []int32{n.NodeID})
@@ -370,7 +369,7 @@ func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
 			rival, includingTopics(split.NodeOnlyTopics)).
 		Thenf("Stop %s.", rival).Does(finding.Stop(split.Rival.LeaderID)).
 		Thenf("Back up its log directories.").
-		Thenf("Set %s on %s to voters %s.", VotersKey, rival, text.IDList(split.Leader.VoterIDs())).
+		Thenf("Set %s on %s to voters %s.", config.VotersKey, rival, text.IDList(split.Leader.VoterIDs())).
 		Then(rejoinOf(p, split.Rival.LeaderID, split.LeaderComparison).Steps()).
 		Risky(risky.DiscardDivergedLog, observed)
 	return f

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 var staticVotersCheck = &check.Check{
@@ -95,9 +96,9 @@ func isRenumberedOnlyVoter(n *check.Node) bool {
 
 // changedVotersFinding describes a node for which HasChangedVoters is true.
 func changedVotersFinding(p *check.Pass, n *check.Node) finding.Finding {
-	f := loading.VotersChanged.At(n.Place(VotersKey), "%s lists voters %s, but the quorum-state of %s has %s",
-		VotersKey, text.IDList(n.VoterIDs()), n.Title(), text.IDList(n.Facts.RecordedVoters()))
-	f.Key = VotersKey
+	f := loading.VotersChanged.At(n.Place(config.VotersKey), "%s lists voters %s, but the quorum-state of %s has %s",
+		config.VotersKey, text.IDList(n.VoterIDs()), n.Title(), text.IDList(n.Facts.RecordedVoters()))
+	f.Key = config.VotersKey
 	return withVoterAdvice(p, f, n)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file decides what 'recover apply' does with each node. The "seed" is the recovered metadata log.
@@ -260,8 +261,8 @@ func (p Rollout) ExplainRefusal(node *NodeState, reason Reason) error {
 		}
 		return withDetails(conflictError(fmt.Sprintf("stop %s, and list voters %s in %s in %s. If you lack machines, "+
 			"see \"Run two voters on one machine\" in 'kraftctl help special-cases'",
-			who, text.IDList(p.Quorum.Voters), votersKey, file),
-			"%s has too few voters in %s", who, votersKey),
+			who, text.IDList(p.Quorum.Voters), config.VotersKey, file),
+			"%s has too few voters in %s", who, config.VotersKey),
 			"The other voters could elect a second leader (split brain).")
 	default:
 		return node.Problem.Err()

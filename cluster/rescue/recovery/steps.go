@@ -19,10 +19,7 @@ import (
 // DefaultOut is the default directory of the seed, which is the recovered metadata log.
 const DefaultOut = "seed"
 
-const (
-	votersKey  = "controller.quorum.voters"
-	serversKey = "controller.quorum.bootstrap.servers"
-)
+const serversKey = "controller.quorum.bootstrap.servers"
 
 // Pods describes nodes that run on Kubernetes, where whole workloads are stopped and started.
 type Pods interface {
@@ -287,7 +284,8 @@ func missingVotersSteps(plan *Plan, opts *Options) finding.Fix {
 		"file to the last command. An election needs %s.",
 		missing, text.IDList(unknown), text.Count(plan.Quorum.Majority, "voter")).
 		Thenf("If you lack machines, let voters share one, each with its own node.id, ports and log directories. "+
-			"Set each new address in %s on every node, and restart running brokers after the election.", votersKey)
+			"Set each new address in %s on every node, and restart running brokers after the election.",
+			config.VotersKey)
 }
 
 // configurationSteps returns the changes that the nodes' configuration files need.

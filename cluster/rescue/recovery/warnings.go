@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -109,7 +110,7 @@ func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) Sente
 	var warnings Sentences
 	if mode == Static && len(endpoints) > 0 {
 		warnings.Addf("--set-endpoint has no effect on a static quorum. Set the new addresses in %s on every node.",
-			votersKey)
+			config.VotersKey)
 		return warnings
 	}
 

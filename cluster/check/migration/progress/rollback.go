@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // The rollback instructions that several stages share.
@@ -15,7 +16,7 @@ const (
 	deleteMigrationZNode = "run 'get /migration' in zookeeper-shell.sh, save the output, " +
 		"and run 'delete /migration', so that you can retry the migration later"
 	removeBrokerSettings = "remove " + zkmigration.MigrationKey + ", " + zkmigration.ListenerNamesKey + " and " +
-		zkmigration.VotersKey +
+		config.VotersKey +
 		" (or " + zkmigration.BootstrapKey + ") from the brokers, and restart them one at a time"
 
 	// The active controller writes to ZooKeeper only after it has committed a change, and the

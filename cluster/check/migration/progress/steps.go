@@ -4,6 +4,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // Step holds the instructions for moving the cluster to another stage. Steps and Notes are
@@ -99,7 +100,7 @@ func registerBrokersStep() Step {
 		To:       string(zkmigration.DualWrite),
 		Possible: true,
 		Steps: []string{
-			"on each broker, set " + zkmigration.MigrationKey + "=true, " + zkmigration.VotersKey + " and " +
+			"on each broker, set " + zkmigration.MigrationKey + "=true, " + config.VotersKey + " and " +
 				zkmigration.ListenerNamesKey +
 				", and add the controllers' listener to " + zkmigration.ProtocolMapKey +
 				"; then restart the brokers one at a time",
