@@ -38,13 +38,6 @@ const (
 // Stages lists the stages in the order in which a migration goes through them.
 var Stages = []Stage{None, PreMigration, DualWrite, Finalised}
 
-// Values of org.apache.kafka.metadata.migration.ZkMigrationState in metadata records.
-const (
-	stateMigration     int8 = 1
-	statePreMigration  int8 = 2
-	statePostMigration int8 = 3
-)
-
 // Moment is the position and time of a record in the metadata log.
 type Moment struct {
 	Offset      int64  `json:"offset"`
@@ -202,16 +195,16 @@ func (h *History) CurrentStage() Stage {
 	}
 
 	switch *h.Image.Migration {
-	case statePreMigration:
+	case image.StatePreMigration:
 		return PreMigration
-	case stateMigration:
+	case image.StateMigration:
 		// Kafka 3.4 wrote this state as soon as the controllers began to wait, so only
 		// a topic shows that the metadata was copied.
 		if h.MetadataVersion == release.LevelMigration && h.Image.Topics.Len() == 0 {
 			return PreMigration
 		}
 		return DualWrite
-	case statePostMigration:
+	case image.StatePostMigration:
 		return Finalised
 	default:
 		return None

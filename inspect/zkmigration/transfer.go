@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -108,10 +109,10 @@ func (t *transferTracker) observe(r *metalog.Record) {
 		}
 
 	case *metadata.ZkMigrationStateRecord:
-		if body.ZkMigrationState == statePreMigration && !inTransaction {
+		if body.ZkMigrationState == image.StatePreMigration && !inTransaction {
 			t.current = &Transfer{Begin: *momentOf(r), Types: map[string]int{}}
 		}
-		if body.ZkMigrationState == stateMigration && t.current.isOpenWithoutTransaction() {
+		if body.ZkMigrationState == image.StateMigration && t.current.isOpenWithoutTransaction() {
 			t.current.End = momentOf(r)
 		}
 

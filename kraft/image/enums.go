@@ -26,6 +26,13 @@ const (
 	ScramSHA512 int8 = 2
 )
 
+// The states that a migration from ZooKeeper records; see [MigrationStates].
+const (
+	StateMigration     int8 = 1
+	StatePreMigration  int8 = 2
+	StatePostMigration int8 = 3
+)
+
 // The names of the values of Kafka's enumerations. The index or key of a name is the
 // number that metadata records store. Callers must not modify these variables.
 var (

@@ -11,19 +11,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// The states of an unfinished migration from ZooKeeper
-// (org.apache.kafka.metadata.migration.ZkMigrationState).
-const (
-	stateMigration    int8 = 1
-	statePreMigration int8 = 2
-)
-
 // checkMigrationState reports an unfinished ZooKeeper migration, which Kafka 4.0 and later
 // ignores. Only the last state matters, so it first removes the obstacle for any earlier state.
 func (s *scanner) checkMigrationState(r *metalog.Record, state int8) {
 	s.obstacles = slices.DeleteFunc(s.obstacles, func(o Obstacle) bool { return o.Kind == MigrationUnfinished })
 
-	isUnfinished := state == stateMigration || state == statePreMigration
+	isUnfinished := state == image.StateMigration || state == image.StatePreMigration
 	if !isUnfinished || release.Migrating.Contains(s.rel) {
 		return
 	}
