@@ -214,7 +214,7 @@ func (d *StateDifference) add(change tree.Change, showSecrets bool) {
 		d.Changed++
 	}
 	if len(d.Changes) < maxChanges {
-		d.Changes = append(d.Changes, tree.Masked([]tree.Change{change}, showSecrets)...)
+		d.Changes = append(d.Changes, change.ForDisplay(showSecrets))
 	}
 }
 

@@ -38,7 +38,7 @@ type sharedChange struct {
 func (c *sharedChange) fieldsJSON() []byte {
 	if c.encodedFields == nil {
 		var encoded bytes.Buffer
-		_ = encode.JSON(&encoded, "").Encode(c.Fields) // tree.Masked has replaced what JSON cannot express
+		_ = encode.JSON(&encoded, "").Encode(c.Fields) // ForDisplay has replaced what JSON cannot express
 		c.encodedFields = bytes.TrimSpace(encoded.Bytes())
 	}
 	return c.encodedFields
@@ -125,7 +125,7 @@ func (d *partitionDiffer) diff(delta partitionDelta) *sharedChange {
 		before = tree.PartitionFields(delta.before)
 	}
 	change.Fields = early.DiffFields(before, tree.PartitionFields(delta.after), delta.known, delta.set)
-	shared := &sharedChange{Change: tree.Masked([]tree.Change{change}, false)[0]}
+	shared := &sharedChange{Change: change.Masked()}
 
 	if d.cache == nil || len(d.cache) == maxCachedDiffs {
 		d.cache = map[string]*sharedChange{}
@@ -217,7 +217,8 @@ func (o *observer) addChanges(entries []entry) {
 	for _, before := range entries {
 		changes := tree.DiffNodes(before.path, before.node, tree.Root(o.state()).Find(before.path))
 		changes = o.older.Diff(o.step.Record.Record, before.path, changes)
-		for _, change := range tree.Masked(changes, o.opts.ShowSecrets) {
+		for _, change := range changes {
+			change = change.ForDisplay(o.opts.ShowSecrets)
 			for _, e := range o.recordEvents {
 				e.addChange(changeGroup{change: &sharedChange{Change: change}})
 			}

@@ -24,7 +24,7 @@ const (
 )
 
 // Change is the difference between two images at one path. Its JSON form is stable. Use
-// [Masked] to remove secrets before encoding it.
+// [Change.Masked] to remove secrets before encoding it.
 type Change struct {
 	Path      string        `json:"path"`
 	Operation Operation     `json:"change"`

@@ -64,18 +64,17 @@ func (f Field) jsonValue(showSecrets bool) any {
 	return value
 }
 
-// Masked returns a copy of changes that is ready for JSON encoding. Secrets are redacted
-// unless showSecrets is set.
-func Masked(changes []Change, showSecrets bool) []Change {
-	masked := make([]Change, len(changes))
-	for i, c := range changes {
-		fields := make([]FieldChange, len(c.Fields))
-		for j, f := range c.Fields {
-			f.Old = Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets)
-			f.New = Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets)
-			fields[j] = f
-		}
-		masked[i] = Change{Path: c.Path, Operation: c.Operation, Fields: fields}
+// ForDisplay returns a copy of c that is ready for JSON encoding. Secrets are redacted unless
+// showSecrets is set.
+func (c Change) ForDisplay(showSecrets bool) Change {
+	fields := make([]FieldChange, len(c.Fields))
+	for i, f := range c.Fields {
+		f.Old = Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets)
+		f.New = Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets)
+		fields[i] = f
 	}
-	return masked
+	return Change{Path: c.Path, Operation: c.Operation, Fields: fields}
 }
+
+// Masked is [Change.ForDisplay] for output that never shows secrets.
+func (c Change) Masked() Change { return c.ForDisplay(false) }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -16,8 +17,7 @@ func TestMaskedEncodesNonFiniteQuotas(t *testing.T) {
 	field := tree.FieldChange{Old: math.NaN(), New: math.Inf(1)}
 	changes := []tree.Change{{Fields: []tree.FieldChange{field}}}
 
-	const showSecrets = false
-	got, err := json.Marshal(tree.Masked(changes, showSecrets))
+	got, err := json.Marshal(sliceutil.Map(changes, tree.Change.Masked))
 	if err != nil {
 		t.Fatalf("Marshal: %v", err)
 	}
@@ -33,8 +33,8 @@ func TestValueThatBecomesSecretIsMasked(t *testing.T) {
 		return tree.Leaf(func() []tree.Field { return []tree.Field{{Value: text, Secret: isSecret}} })
 	}
 
-	changes := tree.Masked(tree.DiffNodes("/key", value("plain", false), value("password=hunter2", true)), false)
-	if got := changes[0].Fields[0].New; got != release.Redacted {
+	changes := tree.DiffNodes("/key", value("plain", false), value("password=hunter2", true))
+	if got := changes[0].Masked().Fields[0].New; got != release.Redacted {
 		t.Errorf("the new value is %q, want %q", got, release.Redacted)
 	}
 }

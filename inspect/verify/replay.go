@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -46,9 +47,8 @@ func (r *Report) Replay(log *metalog.Log) error {
 		return err
 	}
 
-	const showSecrets = false
 	for _, snapshot := range snapshots {
-		snapshot.Changes = tree.Masked(snapshot.Changes, showSecrets)
+		snapshot.Changes = sliceutil.Map(snapshot.Changes, tree.Change.Masked)
 		result.Snapshots = append(result.Snapshots, snapshot)
 	}
 	result.PartitionCount = state.Topics.Partitions()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -33,7 +34,6 @@ type Comparison struct {
 func compareWithBackup(s *zkmigration.State) *Comparison {
 	lost, added, routineCount := classifyChanges(tree.Diff(s.Backup.Image, s.Image))
 
-	const showSecrets = false
 	end := s.Backup.Image.Provenance
 	return &Comparison{
 		Backup:     s.Backup.Log.LogDir().Path,
@@ -41,8 +41,8 @@ func compareWithBackup(s *zkmigration.State) *Comparison {
 		Time:       text.FormatTime(end.Timestamp),
 		Stage:      s.Backup.CurrentStage(),
 		Younger:    end.Timestamp > s.Image.Provenance.Timestamp,
-		Lost:       tree.Masked(lost, showSecrets),
-		New:        tree.Masked(added, showSecrets),
+		Lost:       sliceutil.Map(lost, tree.Change.Masked),
+		New:        sliceutil.Map(added, tree.Change.Masked),
 		Usual:      routineCount,
 	}
 }

@@ -271,8 +271,7 @@ func printStructuredDiff(app *cli.App, before, after *diffSide, flags *diffFlags
 	items := encode.Items(func(add func(any)) {
 		for change := range changes {
 			count++
-			masked := tree.Masked([]tree.Change{change}, flags.showSecrets)
-			add(masked[0])
+			add(change.ForDisplay(flags.showSecrets))
 		}
 	})
 
