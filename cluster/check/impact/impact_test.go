@@ -19,12 +19,6 @@ import (
 // topicID is the ID of orders, the only topic in these tests.
 var topicID = metadata.UUID{15: 9}
 
-// Values for the wholeRacks parameter of [impact.Cluster.Next].
-const (
-	singleNodes = false
-	wholeRacks  = true
-)
-
 // newCluster returns a cluster with controllers 1 to 3, brokers 11 to 13, and a topic that
 // has the given configs and a single partition. The brokers in fenced are fenced.
 func newCluster(partition *metadata.PartitionRecord, configs map[string]string, fenced ...int32) *impact.Cluster {
@@ -348,7 +342,7 @@ func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 				restarted[id] = true
 			}
 
-			next := test.cluster.Next(restarted, singleNodes)
+			next := test.cluster.Next(restarted, impact.ByNode)
 			if !slices.Equal(next.Nodes, test.wantNodes) {
 				t.Errorf("Nodes = %v, want %v", next.Nodes, test.wantNodes)
 			}
@@ -461,8 +455,8 @@ func assertStepsMatchNext(t *testing.T, cluster *impact.Cluster, steps []*impact
 	t.Helper()
 	restarted := map[int32]bool{}
 	for i, step := range steps {
-		want := cluster.Next(restarted, wholeRacks)
-		nodeStep := cluster.Next(restarted, singleNodes)
+		want := cluster.Next(restarted, impact.ByRack)
+		nodeStep := cluster.Next(restarted, impact.ByNode)
 		if len(nodeStep.Report.Partitions) < len(want.Report.Partitions) {
 			want = nodeStep
 		}

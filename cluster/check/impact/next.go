@@ -112,34 +112,31 @@ func (c *Cluster) StopIfUntracked(skipped []int32) *Next {
 }
 
 // Next returns the step of a rolling restart that the current state allows: one node or,
-// if wholeRacks is true, the brokers of one rack. restarted holds the nodes that are done.
+// with [ByRack], the brokers of one rack. restarted holds the nodes that are done.
 //
 // No node may stop while any node or replica is missing. Otherwise, Next chooses the first
 // step with the smallest loss, in the order of [Cluster.Nodes].
-func (c *Cluster) Next(restarted map[int32]bool, wholeRacks bool) *Next {
+func (c *Cluster) Next(restarted map[int32]bool, group Grouping) *Next {
 	nodes := c.nodesInService()
 	if reasons := c.reasonsToWait(nodes); len(reasons) > 0 {
 		return Wait(text.JoinFirstTen(reasons))
 	}
 
 	pending := slices.DeleteFunc(nodes, func(s Step) bool { return restarted[s.Node] })
-	group := byNode
-	if wholeRacks {
-		group = byRack
-	}
 	return c.safestStep(pending, group, newReportCache(c))
 }
 
-// A grouping selects whether the brokers of a rack restart together.
-type grouping int
+// A Grouping selects whether the brokers of a rack restart together.
+type Grouping int
 
+// The nodes that one step restarts.
 const (
-	byNode grouping = iota
-	byRack
+	ByNode Grouping = iota
+	ByRack
 )
 
 // safestStep returns the first step among the pending nodes that has the smallest loss.
-func (c *Cluster) safestStep(pending []Step, group grouping, cache *reportCache) *Next {
+func (c *Cluster) safestStep(pending []Step, group Grouping, cache *reportCache) *Next {
 	if len(pending) == 0 {
 		const reason = "all nodes have restarted"
 		return &Next{Version: jsonVersion, Nodes: []int32{}, Done: true, Reason: reason, advice: finished}
@@ -176,10 +173,10 @@ func (c *Cluster) safestStep(pending []Step, group grouping, cache *reportCache)
 
 // rackToRestartWith returns the rack that restarts together with the node of step, or null
 // if the node restarts alone. A node with the controller role always restarts alone.
-func (c *Cluster) rackToRestartWith(step Step, group grouping) metadata.NullString {
+func (c *Cluster) rackToRestartWith(step Step, group Grouping) metadata.NullString {
 	broker := c.State.Brokers[step.Node]
 	isDedicatedBroker := broker != nil && len(step.Roles) == 1
-	if group == byRack && isDedicatedBroker {
+	if group == ByRack && isDedicatedBroker {
 		return broker.Rack
 	}
 	return metadata.NullString{}

@@ -187,7 +187,6 @@ func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {
 	const (
 		brokers    = 100
 		partitions = 3000
-		byRacks    = false
 	)
 	tests := []struct {
 		name       string
@@ -196,7 +195,7 @@ func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {
 		limit      int // evaluations per partition; far below the number of brokers
 	}{
 		{name: "Rolling", isDegraded: true, plan: func(c *Cluster) { c.Rolling(AllReports) }, limit: 9},
-		{name: "Next", plan: func(c *Cluster) { c.Next(nil, byRacks) }, limit: 4},
+		{name: "Next", plan: func(c *Cluster) { c.Next(nil, ByNode) }, limit: 4},
 		{name: "Parallel", plan: func(c *Cluster) { c.Parallel() }, limit: 4},
 	}
 

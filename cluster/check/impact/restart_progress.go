@@ -48,11 +48,15 @@ func (r *RestartProgress) SelectNext(cluster *Cluster) *Next {
 		r.down[id] = true
 	}
 
-	next := cluster.Next(restarted, r.Parallel)
+	group := ByNode
+	if r.Parallel {
+		group = ByRack
+	}
+	next := cluster.Next(restarted, group)
 	if next.Done {
 		// A node may have been unresponsive without restarting, so only new registrations
 		// prove that the rolling restart is complete.
-		next = cluster.Next(registered, r.Parallel)
+		next = cluster.Next(registered, group)
 	}
 	return next
 }

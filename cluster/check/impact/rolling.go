@@ -86,9 +86,9 @@ func (c *Cluster) Parallel() []*Next {
 	var steps []*Next
 	cache := newReportCache(c)
 	for len(pending) > 0 {
-		next := c.safestStep(pending, byRack, cache)
+		next := c.safestStep(pending, ByRack, cache)
 		if next.Report.Loss() {
-			single := c.safestStep(pending, byNode, cache)
+			single := c.safestStep(pending, ByNode, cache)
 			if single.Report.losses().isLessThan(next.Report.losses()) {
 				next = single
 			}

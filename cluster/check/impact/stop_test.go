@@ -47,7 +47,7 @@ func TestStopOnImpact(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(newPartition(brokers, brokers), map[string]string{facts.MinISR: test.minISR})
 			c.Voters = test.voters
-			next := c.Next(test.restarted, singleNodes).StopOnImpact()
+			next := c.Next(test.restarted, impact.ByNode).StopOnImpact()
 
 			if next.IsStopped() != test.wantStop {
 				t.Errorf("IsStopped() = %t, want %t", next.IsStopped(), test.wantStop)
@@ -66,7 +66,7 @@ func TestNextWaitsForReassignment(t *testing.T) {
 	moving := newPartition([]int32{11, 12, 13}, []int32{11, 12})
 	moving.PartitionId = 0 // the default is -1
 	moving.AddingReplicas = []int32{13}
-	next := newCluster(moving, nil).Next(nil, singleNodes).StopOnImpact()
+	next := newCluster(moving, nil).Next(nil, impact.ByNode).StopOnImpact()
 
 	const want = "do not restart any node yet: a reassignment is still copying 1 partition (orders-0) to broker 13"
 	if got := next.Sentence(); got != want {
@@ -100,7 +100,7 @@ func TestStopUsesMinISROfBrokers(t *testing.T) {
 			c.Voters = []int32{1, 2, 3}
 			c.UseBrokerValues(test.values)
 
-			next := c.Next(map[int32]bool{1: true, 2: true, 3: true}, singleNodes).StopOnImpact()
+			next := c.Next(map[int32]bool{1: true, 2: true, 3: true}, impact.ByNode).StopOnImpact()
 			if got := next.Sentence(); !strings.Contains(got, test.want) {
 				t.Errorf("Sentence() = %q, want it to contain %q", got, test.want)
 			}
