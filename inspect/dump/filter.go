@@ -141,7 +141,7 @@ func isNewerThan(b *metalog.Batch, timestamp int64) bool {
 
 // matchesHeader checks the conditions that do not require decoding the record.
 func (f *Filter) matchesHeader(r *recordView) bool {
-	if !f.Range.Contains(r.batch.Offset(r.rec), r.batch.Timestamp(r.rec)) {
+	if f.Range != nil && !f.Range.Contains(r.batch.Offset(r.rec), r.batch.Timestamp(r.rec)) {
 		return false
 	}
 	if r.stateDecoder != nil {

@@ -28,11 +28,11 @@ func (d *dumper) printIndex(f *metalog.File) error {
 		if d.reachedLimit() {
 			break
 		}
-		if !selected.HasOffset(entry.Offset) {
+		if selected != nil && !selected.HasOffset(entry.Offset) {
 			continue
 		}
 		// Only the entries of a time index have a timestamp.
-		if isTimeIndex && !selected.Contains(entry.Offset, entry.Timestamp) {
+		if selected != nil && isTimeIndex && !selected.Contains(entry.Offset, entry.Timestamp) {
 			continue
 		}
 

@@ -186,7 +186,8 @@ func (f *seekFixture) linesMatching(filter dump.Filter) []string {
 	var lines []string
 	for i, rec := range f.records {
 		matchesEpoch := filter.Epoch == nil || rec.Epoch == *filter.Epoch
-		if matchesEpoch && filter.Range.Contains(rec.Offset, rec.Time.UnixMilli()) {
+		isInRange := filter.Range == nil || filter.Range.Contains(rec.Offset, rec.Time.UnixMilli())
+		if matchesEpoch && isInRange {
 			lines = append(lines, f.lines[i])
 		}
 	}
