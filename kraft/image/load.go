@@ -60,6 +60,7 @@ func (s *States) Before(end int64) (*Image, error) {
 		b = s.previous
 	}
 	span.NeedsBase = true
+	span.Skip = s.Skip
 
 	// If the replay fails, there is no state to continue from.
 	s.previous = nil
@@ -103,13 +104,6 @@ func (s *States) canContinue(end int64) bool {
 // verify the snapshot first, and uses [Builder.Consume], which can report problems out of order.
 // If the assumption is wrong, it reports nothing, returns false and leaves b unchanged.
 func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error) {
-	span.Unchecked = true
-	r, err := s.Log.Read(span)
-	if err != nil {
-		return false, err
-	}
-	defer r.Close()
-
 	trial := NewBuilder(b.opts)
 	trial.img = b.img.clone()
 	if b.opts.OnProblem != nil {
@@ -121,7 +115,15 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 		trial.failed = trial.failed || !d.Tail
 	}
 
-	_, err = trial.load(r.Records(metalog.SkipNoOps(), s.Skip, trial.Consume), End)
+	span.Unchecked = true
+	span.Consume = trial.Consume
+	r, err := s.Log.Read(span)
+	if err != nil {
+		return false, err
+	}
+	defer r.Close()
+
+	_, err = trial.load(r.Records(metalog.SkipNoOps()), End)
 	isComplete := err == nil && !trial.failed && !trial.inTransaction
 	if !isComplete {
 		return false, nil
@@ -146,7 +148,7 @@ func (s *States) loadSequentially(b *Builder, span metalog.Span) (*Image, error)
 
 	// The caller of Before may still hold the previous image, so replay into a copy.
 	b.img = b.img.clone()
-	return b.load(r.Records(metalog.SkipNoOps(), s.Skip, nil), span.To)
+	return b.load(r.Records(metalog.SkipNoOps()), span.To)
 }
 
 // LoadFile replays one file of records up to offset end, exclusive; a snapshot is
