@@ -68,9 +68,9 @@ type Options struct {
 	// does. By default, the messages show the references instead.
 	ShowResolved bool
 
-	// Lookups, if not nil, replaces the config providers. It is the [Verdict.Lookups] of an
-	// earlier check, possibly on another machine.
-	Lookups map[string]Lookup
+	// Replay, if set, replaces the config providers. It returns an entry of the
+	// [Verdict.Lookups] of an earlier check, possibly on another machine.
+	Replay func(reference string) (Lookup, bool)
 }
 
 // Verdict is the result of checking one file.

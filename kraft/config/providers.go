@@ -123,10 +123,10 @@ type Lookup struct {
 }
 
 // queryProvider returns the value for ref, or the exception that its provider throws. It
-// replays [Options.Lookups] if that is set, and otherwise runs the provider. The result is
+// calls [Options.Replay] if that is set, and otherwise runs the provider. The result is
 // recorded for [Verdict.Lookups].
 func (c *checker) queryProvider(class string, ref reference) (value string, found bool, problem *Problem) {
-	if c.opts.Lookups != nil {
+	if c.opts.Replay != nil {
 		value, found, problem = c.replayLookup(ref)
 	} else {
 		value, found, problem = c.runProvider(class, ref)
@@ -146,7 +146,7 @@ func (c *checker) queryProvider(class string, ref reference) (value string, foun
 
 // replayLookup returns the result that an earlier check recorded for ref.
 func (c *checker) replayLookup(ref reference) (value string, found bool, problem *Problem) {
-	recorded, found := c.opts.Lookups[ref.text]
+	recorded, found := c.opts.Replay(ref.text)
 	if recorded.Error != "" {
 		return "", false, newProblem(recorded.Error, recorded.Hint)
 	}

@@ -189,7 +189,6 @@ func (v *Verdict) overlay(settings map[string]Setting) *Verdict {
 		}
 	}
 
-	// Lookups is never nil here, so that the check does not run the providers again.
 	options := Options{
 		File:     file.File,
 		Release:  file.Release,
@@ -197,9 +196,11 @@ func (v *Verdict) overlay(settings map[string]Setting) *Verdict {
 		Disk:     file.Disk,
 		ReadFile: file.readFile,
 		FindJVM:  file.findJVM,
-		Lookups:  map[string]Lookup{},
+		Replay: func(reference string) (Lookup, bool) {
+			lookup, found := v.Lookups[reference]
+			return lookup, found
+		},
 	}
-	maps.Copy(options.Lookups, v.Lookups)
 	result := newChecker(props, options).check()
 
 	for _, setting := range opaque {

@@ -83,16 +83,16 @@ func (c *Config) UnmarshalJSON(data []byte) error {
 		Unknown: encoded.UnknownKeys,
 		User:    encoded.User,
 		Shared:  encoded.Shared,
-		Lookups: map[string]config.Lookup{},
+		Replay: func(reference string) (config.Lookup, bool) {
+			lookup, found := encoded.References[reference]
+			return config.Lookup(lookup), found
+		},
 		ReadFile: func(name string) ([]byte, error) {
 			return nil, &fs.PathError{Op: "open", Path: name, Err: errors.New("the file was not collected")}
 		},
 	}
 	for _, override := range encoded.Overrides {
 		options.Overrides = append(options.Overrides, config.Property(override))
-	}
-	for reference, lookup := range encoded.References {
-		options.Lookups[reference] = config.Lookup(lookup)
 	}
 
 	// MarshalJSON sets only one of Bytes and Text.
