@@ -26,6 +26,9 @@ const (
 	// formatPattern matches a command that formats the storage of a node.
 	formatPattern = `kafka-storage(\.sh|\.bat)?["',\s]+(format|\\$)`
 
+	// imagePattern lists the common images of Kafka as alternatives.
+	imagePattern = `apache/kafka|/cp-kafka|/cp-server|bitnami\w*/kafka`
+
 	// resourcePattern matches an operator's KRaft resource that is embedded in another language.
 	resourcePattern = `\bkind["']?\s*[:=]\s*["']?(kafkanodepool|kraftcontroller)\b`
 )
@@ -68,14 +71,13 @@ var (
 	operatorKind = text.LazyRegexp(`^kind:\s*["']?(kafka|kafkacluster|kafkanodepool|kraftcontroller)["']?$`)
 
 	// kafkaImage matches a common image of Kafka, as in "image: apache/kafka:4.1.0".
-	kafkaImage = text.LazyRegexp(`\bimage:\s*["']?\S*(apache/kafka|/cp-kafka|/cp-server|bitnami\w*/kafka)([:@"']|$)`)
+	kafkaImage = text.LazyRegexp(`\bimage:\s*["']?\S*(` + imagePattern + `)([:@"']|$)`)
 
 	// runsContainer matches a command that starts a container, such as "docker run".
 	runsContainer = text.LazyRegexp(`(docker|podman|nerdctl)\s+(container\s+)?(run|create)\s`)
 
 	// serverImage matches the name of a common image of Kafka anywhere in a line.
-	serverImage = text.LazyRegexp(`(apache/kafka(-native)?|/cp-kafka|/cp-server|bitnami\w*/kafka|/confluent-local)` +
-		`([:@"'\],\s]|$)`)
+	serverImage = text.LazyRegexp(`(` + imagePattern + `|apache/kafka-native|/confluent-local)([:@"'\],\s]|$)`)
 
 	// serverOption matches an argument that a container needs only if it runs a node. The
 	// same images are also used to run Kafka's tools.

@@ -83,11 +83,14 @@ func Argument(name string) string {
 	return name
 }
 
+// ServerImageNames is a regular expression for the last element of the name of a Kafka image.
+const ServerImageNames = `(kafka|kafka-native|cp-kafka|cp-server|confluent-local)`
+
 // deploysNode matches text that deploys a Kafka node, as opposed to a Kafka client: the
 // key process.roles, the start script, an operator's resource, or an image of Kafka.
 var deploysNode = text.LazyRegexp(
 	`(?m)process\.roles|PROCESS_ROLES|kafka-server-start|^kind: *"?Kafka(NodePool)?"?\s*$|` +
-		`(image|repository|newName):.*[/ "'](kafka|kafka-native|cp-kafka|cp-server|confluent-local)(["':@]|\s*$)`)
+		`(image|repository|newName):.*[/ "']` + ServerImageNames + `(["':@]|\s*$)`)
 
 // kafkaChartName matches the names of charts that deploy Kafka itself.
 var kafkaChartName = text.LazyRegexp(`^(cp-|apache-|bitnami-)?kafka(-kraft|-cluster|-ha)?$`)

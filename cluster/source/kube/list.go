@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/packaging"
 )
 
 // ListNamespaces returns the sorted names of all namespaces.
@@ -96,7 +97,7 @@ func (p *pod) clusterName() string {
 }
 
 // serverImage matches the last element of an image such as apache/kafka:4.3.1, but not kafka-ui.
-var serverImage = text.LazyRegexp(`(kafka|kafka-native|cp-server|confluent-local)([:@]|$)`)
+var serverImage = text.LazyRegexp(packaging.ServerImageNames + `([:@]|$)`)
 
 // suggestsKafka reports whether a container appears to run or prepare a Kafka node.
 func suggestsKafka(c container) bool {
