@@ -36,13 +36,6 @@ type container struct {
 
 	// missingScript is the mount of the start script if its source file does not exist.
 	missingScript *mount
-	// hasCustomScript is true if the command does more than run the image's start script.
-	hasCustomScript bool
-	// startsDirectly is true if the container runs kafka-server-start and no unknown
-	// program before it.
-	startsDirectly bool
-	// runsOnlyWrapper is true if the command runs KafkaDockerWrapper without the image's shell script.
-	runsOnlyWrapper bool
 	// hasUnknownLayout is true if the directories may differ from those of the image and mounts.
 	hasUnknownLayout bool
 	// services are all services of the container's Compose project.
@@ -67,6 +60,11 @@ type container struct {
 	family           *family // nil if the container is not configured like a known image
 	hasKnownImage    bool    // the image belongs to family; otherwise the family is a guess
 	isReleaseCertain bool    // the tag is a supported version, or the image is the latest one
+	// hasCustomScript is true if the command does more than run the image's start script.
+	hasCustomScript bool
+	// startsDirectly is true if the container runs kafka-server-start and no unknown
+	// program before it.
+	startsDirectly bool
 }
 
 // readContainer adds the Kafka node of a container to r, or the reason why the node cannot

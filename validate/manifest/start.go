@@ -58,7 +58,6 @@ func (c *container) applyCommand(cmd *command) (change string) {
 		if len(start.Effects) > 0 {
 			c.hasCustomScript = true
 		}
-		c.runsOnlyWrapper = startsFromWrapper(start)
 		return configChangeByStart(start)
 	}
 

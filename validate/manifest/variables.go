@@ -27,7 +27,7 @@ func (w *workspace) addFromImage(r *Result, c *container, cmd *command) {
 		r.leaveOutBecause(c.Name, needsGeneratedFile("%s", err))
 		return
 	}
-	config := c.deriveConfig(file, commandChange)
+	config := c.deriveConfig(file, cmd, commandChange)
 	if config.isEmpty() && c.ignoredConfigMount() == nil {
 		if why := c.whyNoProperties(commandChange); why.reason != "" {
 			r.leaveOutBecause(c.Name, why)
@@ -67,14 +67,14 @@ func (w *workspace) addFromImage(r *Result, c *container, cmd *command) {
 }
 
 // deriveConfig returns the configuration that the image generates for the container.
-func (c *container) deriveConfig(file *configFile, commandChange string) imageConfig {
+func (c *container) deriveConfig(file *configFile, cmd *command, commandChange string) imageConfig {
 	mayBeConfiguredElsewhere := c.whyEnvIncomplete != "" || commandChange != "" || c.configMount() != nil
 	config := c.family.configure(imageInput{
 		env:             c.env,
 		file:            file,
 		at:              c.imagePlace,
 		isComplete:      c.hasKnownImage && !mayBeConfiguredElsewhere,
-		runsOnlyWrapper: c.runsOnlyWrapper,
+		runsOnlyWrapper: len(cmd.starts) == 1 && startsFromWrapper(cmd.starts[0]),
 	})
 
 	// An unknown image need not share the default directory of its presumed family.
