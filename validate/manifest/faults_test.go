@@ -259,6 +259,15 @@ func TestComposeFaults(t *testing.T) {
 			option: "volumes: ['secrets:/etc/kafka/secrets', './run.sh:/run.sh']",
 			env:    broker,
 		},
+		{name: "volume for certificates", image: apache, option: "volumes: ['certs:/certs']", env: broker},
+		{name: "read-only volume", image: apache, option: "volumes: ['shared:/shared:ro']", env: broker},
+		{
+			name:   "volume at a parent of the image's data directory",
+			image:  apache,
+			option: "volumes: ['certs:/certs', 'data:/var/lib']",
+			env:    broker,
+			want:   "data-not-on-volume log.dirs",
+		},
 		{
 			name:   "anonymous volume hides the mount",
 			image:  confluent,

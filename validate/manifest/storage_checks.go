@@ -87,9 +87,14 @@ func (c *container) persistsData() bool {
 var dataDirName = text.LazyRegexp(
 	`(?i)(^|[/_-])(data|logs?|storage)([/_-]?\d*)?$|^/var/lib/kafka$|^/bitnami(/kafka)?$|kafka$`)
 
-// isDataMount reports whether m is meant for Kafka's data. That is the case for a volume,
-// or a host directory with a suitable target name, outside of the directories for
-// configuration and programs.
+// supportDirName matches paths whose last element names other files that a node needs, such
+// as /certs or /mnt/kafka-secrets.
+var supportDirName = text.LazyRegexp(`(?i)[/_-](cert(ificate)?|ssl|tls|pki|(key|trust)store|key(tab)?|secret|` +
+	`credential|jaas|kerberos|conf(ig)?|script|plugin|lib|jar|jmx|agent)s?$`)
+
+// isDataMount reports whether m is meant for Kafka's data. That is the case for a writable
+// volume, or any mount with a suitable target name, outside of the directories for
+// configuration, credentials and programs.
 func (f *family) isDataMount(m mount) bool {
 	systemDirs := []string{"/etc", "/usr", "/opt", "/var/run", "/run"}
 	for _, dir := range slices.Concat(systemDirs, f.configDirs) {
@@ -98,10 +103,11 @@ func (f *family) isDataMount(m mount) bool {
 		}
 	}
 	isFile := path.Ext(m.target) != ""
-	if m.source == "" || isFile {
+	holdsSupportFiles := supportDirName().MatchString(m.target) && !fsx.Within(f.dataDir, m.target)
+	if m.source == "" || isFile || holdsSupportFiles {
 		return false
 	}
-	return m.isVolume || dataDirName().MatchString(m.target)
+	return m.isVolume && !m.isReadOnly || dataDirName().MatchString(m.target)
 }
 
 // reportUnusedVolume reports that no directory of the node is stored on the data volume m.
