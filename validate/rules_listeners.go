@@ -236,7 +236,11 @@ func (c *cluster) machineOf(n *node, e config.Endpoint) string {
 
 // checkPortConflict reports nodes that listen on the same port of the same machine.
 func checkPortConflict(c *cluster, r *Rule) {
-	owners := map[config.HostPort]*node{}
+	type binding struct {
+		owner *node
+		host  string
+	}
+	bindings := map[config.HostPort][]binding{} // by machine and port
 	for _, n := range c.nodes {
 		reportSharedHostPorts(n, r)
 		if !n.servesClients() && !n.IsSet(listenersKey) {
@@ -248,18 +252,30 @@ func checkPortConflict(c *cluster, r *Rule) {
 				continue
 			}
 
-			// A local cluster can give each node its own loopback address, with the same ports.
-			if isIP(e.Host) && isLoopback(e.Host) && e.Host != "127.0.0.1" {
-				address.Host = e.Host
+			for _, other := range bindings[address] {
+				if other.owner != n && bindAddressesOverlap(e.Host, other.host) {
+					host := cmp.Or(extraLoopback(e.Host), address.Host)
+					r.at(n, listenersKey, "port %d on %s is also used by %s", e.Port, host, other.owner.src.Path).
+						pointAt(listenerEntry(e.Name)).
+						compareWith(other.owner, listenersKey, "the other node that listens on this port")
+					break
+				}
 			}
-
-			if owner := owners[address]; owner == nil {
-				owners[address] = n
-			} else if owner != n {
-				r.at(n, listenersKey, "port %d on %s is also used by %s", e.Port, address.Host, owner.src.Path).
-					pointAt(listenerEntry(e.Name)).
-					compareWith(owner, listenersKey, "the other node that listens on this port")
-			}
+			bindings[address] = append(bindings[address], binding{owner: n, host: e.Host})
 		}
 	}
+}
+
+// bindAddressesOverlap reports whether two listeners on one machine need different ports. A
+// local cluster can give each node its own loopback address, but a wildcard binds them all.
+func bindAddressesOverlap(a, b string) bool {
+	return config.IsWildcard(a) || config.IsWildcard(b) || extraLoopback(a) == extraLoopback(b)
+}
+
+// extraLoopback returns host if it is a loopback address other than 127.0.0.1, and otherwise "".
+func extraLoopback(host string) string {
+	if isIP(host) && isLoopback(host) && host != "127.0.0.1" {
+		return host
+	}
+	return ""
 }

@@ -158,6 +158,9 @@ func TestPortConflictOnLoopback(t *testing.T) {
 		{"127.0.0.1", "127.0.0.2"}: "",
 		{"127.0.0.2", "127.0.0.2"}: "error",
 		{"127.0.0.1", "localhost"}: "error",
+		{"", "127.0.0.2"}:          "error",
+		{"127.0.0.2", ""}:          "error",
+		{"0.0.0.0", "127.0.0.2"}:   "error",
 	}
 	for hosts, want := range tests {
 		mustHaveSeverity(t, memoryFS{
