@@ -169,7 +169,7 @@ func TestPageWithManyEvents(t *testing.T) {
 	checkContains(t, page.Text("#rows .row .text"), "was elected leader for epoch 1 ")
 
 	page.Run(`$("search").value = ""; filter()`)
-	page.Run(fmt.Sprintf(`$("list").scrollTop = %d * rowHeight(); rows()`, scrolledTo))
+	page.Run(fmt.Sprintf(`$("list").scrollTop = %d * rowHeight(); renderRows()`, scrolledTo))
 	if got := browser.Eval[int](page, `document.querySelectorAll("#rows .row").length`); got > maxRowElements {
 		t.Errorf("got %d row elements, want at most %d", got, maxRowElements)
 	}
@@ -200,7 +200,8 @@ func TestPageWithDivergingCopies(t *testing.T) {
 	checkContains(t, page.Text("#detail"), "diverged from the log of", "2026-12-17T06:06:10.436Z")
 
 	// Selecting an event updates the URL, so that it can be shared.
-	hash := browser.Eval[string](page, `pick(events.findIndex((e) => e[OFFSET] === 489), true); location.hash`)
+	page.Run(`pick(events.findIndex((e) => e[OFFSET] === 489), {scroll: true})`)
+	hash := browser.Eval[string](page, `location.hash`)
 	if want := "#offset=489"; hash != want {
 		t.Errorf("got URL fragment %q, want %q", hash, want)
 	}
@@ -260,7 +261,7 @@ func TestPageOnNarrowScreens(t *testing.T) {
 	)
 	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
 	page.Do(chromedp.EmulateViewport(width, height))
-	page.Run(`rows()`)
+	page.Run(`renderRows()`)
 
 	// measure returns one side or dimension of the first element that selector matches.
 	measure := func(selector, property string) float64 {

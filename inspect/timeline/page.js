@@ -1,184 +1,358 @@
-// A search covers an event's text, kind, epoch, controller, log copies and topics.
-const hay = events.map((e) => [e[TEXT], kinds[e[KIND]], "e" + e[EPOCH], "c" + e[CONTROLLER], ...e[TOPICS].map((t) => DATA.topics[t]), ...e[COPIES].map((c) => DATA.copies[c])].join(" ").toLowerCase());
-const narrow = matchMedia("(max-width: 720px)");
-const rowHeight = () => narrow.matches ? 44 : 22;
+// This script handles the table of events, the filters and the mouse. It follows page_lanes.js,
+// which defines the fields of an event and the state of the page.
 
-// only lists the log copies that contain an event, if some copies lack it.
-function only(e) {
-  if (!e[COPIES].length) return "";
-  const missing = DATA.copies.filter((_, i) => !e[COPIES].includes(i));
-  return missing.length < e[COPIES].length ? " [not in " + missing.join(", ") + "]" : " [only in " + e[COPIES].map((i) => DATA.copies[i]).join(", ") + "]";
+const formatTime = (time) => time > 0 ? new Date(time).toISOString() : "";
+const topicNames = (event) => event[TOPICS].map((topic) => DATA.topics[topic]);
+const copyNames = (event) => event[COPIES].map((copy) => DATA.copies[copy]);
+
+// describe returns the text of an event. If some log copies lack the event, it also names
+// either those copies or the others, whichever are fewer.
+function describe(event) {
+  if (event[COPIES].length === 0) return event[TEXT];
+
+  const missing = DATA.copies.filter((_, copy) => !event[COPIES].includes(copy));
+  if (missing.length < event[COPIES].length) return `${event[TEXT]} [not in ${missing.join(", ")}]`;
+  return `${event[TEXT]} [only in ${copyNames(event).join(", ")}]`;
 }
 
-let drawnTop = 0; // the scroll position for which the rows were created
+// The table
 
-// rows creates the visible rows. If index is given, it first scrolls to that element of shown, and keeps a few earlier rows in view.
-function rows(index) {
-  const list = $("list"), box = $("rows"), h = rowHeight();
-  $("space").style.height = shown.length * h + "px";
-  if (index !== undefined) {
-    box.style.transform = ""; // the old rows may lie beyond the end of a shorter list
-    list.scrollTop = Math.max(0, index - Math.floor(list.clientHeight / h / 4)) * h;
+const narrowScreen = matchMedia("(max-width: 720px)");
+const rowHeight = () => narrowScreen.matches ? 44 : 22; // must match .row in page.html
+
+let renderedScrollTop = 0; // the scroll position for which the rows were created
+
+// renderRows creates the elements for the visible rows. If scrollToRow is given, it first scrolls
+// to that element of shown, and keeps a few earlier rows in view.
+function renderRows(scrollToRow) {
+  const SPARE_ROWS = 5; // above and below the visible rows
+
+  const list = $("list");
+  const rows = $("rows");
+  const height = rowHeight();
+  $("space").style.height = shown.length * height + "px";
+
+  if (scrollToRow !== undefined) {
+    rows.style.transform = ""; // the old rows may lie beyond the end of a shorter list
+    const earlierRows = Math.floor(list.clientHeight / height / 4);
+    list.scrollTop = Math.max(0, scrollToRow - earlierRows) * height;
   }
-  drawnTop = list.scrollTop;
-  const from = Math.max(0, Math.floor(drawnTop / h) - 5), to = Math.min(shown.length, from + Math.ceil(list.clientHeight / h) + 10);
-  box.style.transform = "translateY(" + from * h + "px)";
-  box.replaceChildren(...shown.slice(from, to).map(row));
+  renderedScrollTop = list.scrollTop;
+
+  const from = Math.max(0, Math.floor(renderedScrollTop / height) - SPARE_ROWS);
+  const count = Math.ceil(list.clientHeight / height) + 2 * SPARE_ROWS;
+  rows.style.transform = `translateY(${from * height}px)`;
+  rows.replaceChildren(...shown.slice(from, from + count).map(createRow));
 }
 
-function row(i) {
-  const e = events[i], kind = kinds[e[KIND]], div = document.createElement("div");
-  div.className = "row " + e[LEVEL] + (i === picked ? " picked" : "") + (e[HISTORY] ? " other" : "");
-  div.setAttribute("role", "row");
-  const term = (e[EPOCH] >= 0 ? "e" + e[EPOCH] : "") + (e[CONTROLLER] >= 0 ? " c" + e[CONTROLLER] : "");
-  const cells = [["time soft", time(e[TIME])], ["offset", e[LAST] > e[OFFSET] ? e[OFFSET] + "-" + e[LAST] : e[OFFSET]], ["term soft", term], ["kind", kind], ["text", e[TEXT] + only(e)]];
-  for (const [name, text] of cells) {
-    const cell = document.createElement("span");
-    cell.className = name;
-    cell.textContent = text;
-    cell.setAttribute("role", "cell");
-    div.append(cell);
-  }
-  div.onclick = () => pick(i, false);
-  return div;
+function createRow(index) {
+  const event = events[index];
+  const row = document.createElement("div");
+  row.className = "row " + event[LEVEL];
+  row.classList.toggle("picked", index === picked);
+  row.classList.toggle("other", event[HISTORY] > 0);
+  row.setAttribute("role", "row");
+  row.onclick = () => pick(index);
+
+  const hasSeveralOffsets = event[LAST_OFFSET] > event[OFFSET];
+  const offsets = hasSeveralOffsets ? `${event[OFFSET]}-${event[LAST_OFFSET]}` : event[OFFSET];
+  const epoch = event[EPOCH] >= 0 ? "e" + event[EPOCH] : "";
+  const leader = event[CONTROLLER] >= 0 ? " c" + event[CONTROLLER] : "";
+  row.append(
+    createCell("time soft", formatTime(event[TIME])),
+    createCell("offset", offsets),
+    createCell("term soft", epoch + leader),
+    createCell("kind", kinds[event[KIND]]),
+    createCell("text", describe(event)),
+  );
+  return row;
 }
 
-// pick selects an event and stores a link to it in the URL fragment.
-function pick(i, scroll) {
-  const e = events[i], link = "#offset=" + e[OFFSET] + (e[HISTORY] ? "&history=" + e[HISTORY] : "");
-  if (location.hash !== link) history.replaceState(null, "", link);
-  select(i, scroll);
+function createCell(className, text) {
+  const cell = document.createElement("span");
+  cell.className = className;
+  cell.textContent = text;
+  cell.setAttribute("role", "cell");
+  return cell;
 }
 
-// select highlights an event and shows its details.
-function select(i, scroll) {
-  picked = i;
-  const e = events[i];
-  const partitions = e[PARTITIONS].length ? e[TOPICS].map((t, j) => DATA.topics[t] + (e[PARTITIONS][j] === "*" ? "" : " (" + e[PARTITIONS][j] + ")")) : e[TOPICS].map((t) => DATA.topics[t]);
-  $("detail").textContent = time(e[TIME]) + (e[LASTTIME] > e[TIME] ? " to " + time(e[LASTTIME]) : "") + "\n" + e[TEXT] + only(e) + (partitions.length ? "\ntopics: " + partitions.join(", ") : "");
-  rows(scroll ? shown.indexOf(i) : undefined);
+// The selection
+
+// select highlights an event and shows its details. The option scroll brings its row into view.
+function select(index, { scroll = false } = {}) {
+  picked = index;
+  $("detail").textContent = formatDetails(events[index]);
+  renderRows(scroll ? shown.indexOf(index) : undefined);
   draw();
 }
 
-// follow selects the event in the URL fragment, such as #offset=493. For diverged logs, &history=1 selects the log.
-function follow() {
-  const wanted = new URLSearchParams(location.hash.slice(1));
-  if (!/^\d+$/.test(wanted.get("offset") || "")) return;
-  const offset = Number(wanted.get("offset")), of = Number(wanted.get("history") || 0);
-  let best = -1;
-  events.forEach((e, i) => {
-    if (e[HISTORY] !== of || e[LAST] < offset) return;
-    const exact = e[OFFSET] === offset, before = best >= 0 && events[best][OFFSET];
-    if (best < 0 || before !== offset && (exact || e[OFFSET] < before && before > offset)) best = i;
-  });
-  if (best < 0) { $("detail").textContent = "No events at or after offset " + offset; return; }
-  if (!shown.includes(best)) reset();
-  pick(best, true);
+// pick is like select, but also stores a link to the event in the URL fragment.
+function pick(index, options) {
+  const event = events[index];
+  let link = "#offset=" + event[OFFSET];
+  if (event[HISTORY] > 0) link += "&history=" + event[HISTORY];
+
+  if (location.hash !== link) history.replaceState(null, "", link);
+  select(index, options);
 }
 
-const inRanges = (ranges, n) => ranges.split(",").some((r) => { const [from, to] = r.split("-").map(Number); return n >= from && n <= (to === undefined ? from : to); });
+function formatDetails(event) {
+  let times = formatTime(event[TIME]);
+  if (event[LAST_TIME] > event[TIME]) times += " to " + formatTime(event[LAST_TIME]);
 
-// matcher returns a predicate for one search term: text, an offset, a time (06:21) or a partition (orders-17).
-function matcher(word) {
-  const partition = /^(.+)-(\d+)$/.exec(word), offset = /^\d+$/.test(word) ? Number(word) : -1;
-  const when = /^[\dt:.z-]*\d[:-]\d[\dt:.z-]*$/.test(word);
-  return (i) => {
-    const e = events[i];
-    if (hay[i].includes(word) || offset >= e[OFFSET] && offset <= e[LAST]) return true;
-    if (when && time(e[TIME]).toLowerCase().includes(word)) return true;
-    if (partition === null) return false;
-    const ofTopic = (t) => DATA.topics[t].toLowerCase().endsWith(partition[1]);
-    return e[PARTITIONS].some((ranges, j) => ofTopic(e[TOPICS][j]) && (ranges === "*" || inRanges(ranges, Number(partition[2]))));
+  const topics = topicNames(event);
+  for (const [i, ranges] of event[PARTITIONS].entries()) {
+    if (ranges !== ANY_PARTITION) topics[i] += ` (${ranges})`;
+  }
+
+  const lines = [times, describe(event)];
+  if (topics.length > 0) lines.push("topics: " + topics.join(", "));
+  return lines.join("\n");
+}
+
+// findEventAt returns the index of the best event of a history for an offset: an event that starts
+// at the offset, or else one that includes it, or else the next one. It returns -1 if there is none.
+function findEventAt(offset, historyIndex) {
+  let best = -1;
+  let bestStart = Infinity;
+  for (const [index, event] of events.entries()) {
+    if (event[HISTORY] !== historyIndex || event[LAST_OFFSET] < offset) continue;
+    if (event[OFFSET] === offset) return index;
+
+    const bestIncludesOffset = bestStart < offset;
+    if (!bestIncludesOffset && event[OFFSET] < bestStart) {
+      best = index;
+      bestStart = event[OFFSET];
+    }
+  }
+  return best;
+}
+
+// followLink selects the event in the URL fragment, such as #offset=493. For diverged logs,
+// &history=1 selects the log.
+function followLink() {
+  const link = new URLSearchParams(location.hash.slice(1));
+  const hasOffset = /^\d+$/.test(link.get("offset") ?? "");
+  if (!hasOffset) return;
+
+  const offset = Number(link.get("offset"));
+  const index = findEventAt(offset, Number(link.get("history") ?? 0));
+  if (index < 0) {
+    $("detail").textContent = "No events at or after offset " + offset;
+    return;
+  }
+
+  if (!shown.includes(index)) resetFilters();
+  pick(index, { scroll: true });
+}
+
+// The search and the filters
+
+// A search covers an event's text, kind, epoch, controller, topics and log copies.
+const searchTexts = events.map((event) => {
+  const fields = [event[TEXT], kinds[event[KIND]], "e" + event[EPOCH], "c" + event[CONTROLLER]];
+  return fields.concat(topicNames(event), copyNames(event)).join(" ").toLowerCase();
+});
+
+// rangesInclude reports whether a list such as "0-11,14" includes a partition ID.
+function rangesInclude(ranges, id) {
+  if (ranges === ANY_PARTITION) return true;
+  return ranges.split(",").some((range) => {
+    const [from, to = from] = range.split("-").map(Number);
+    return id >= from && id <= to;
+  });
+}
+
+// concernsPartition reports whether an event has a partition with the given ID, in a topic whose
+// lowercase name ends with topicSuffix.
+function concernsPartition(event, topicSuffix, id) {
+  return event[PARTITIONS].some((ranges, i) => {
+    const topic = DATA.topics[event[TOPICS][i]];
+    return topic.toLowerCase().endsWith(topicSuffix) && rangesInclude(ranges, id);
+  });
+}
+
+// parseSearchTerm returns a predicate on the index of an event. The lowercase word is text, an
+// offset, a part of a time (06:21) or a partition (orders-17).
+function parseSearchTerm(word) {
+  const offset = /^\d+$/.test(word) ? Number(word) : -1;
+  const looksLikeTime = /^[\dt:.z-]*\d[:-]\d[\dt:.z-]*$/.test(word);
+  const partition = /^(?<topic>.+)-(?<id>\d+)$/.exec(word)?.groups;
+
+  return (index) => {
+    const event = events[index];
+    if (searchTexts[index].includes(word)) return true;
+    if (offset >= event[OFFSET] && offset <= event[LAST_OFFSET]) return true;
+    if (looksLikeTime && formatTime(event[TIME]).toLowerCase().includes(word)) return true;
+    return partition !== undefined && concernsPartition(event, partition.topic, Number(partition.id));
   };
 }
 
-// filter shows the events that match every search term.
+const kindCheckboxes = () => document.querySelectorAll("#kinds input");
+
+// filter shows the events in the view that pass the filters and match every search term.
 function filter() {
-  const words = $("search").value.toLowerCase().split(/\s+/).filter(Boolean).map(matcher);
-  const least = Number($("level").value), node = $("node").value;
-  const off = new Set([...document.querySelectorAll("#kinds input")].filter((b) => !b.checked).map((b) => Number(b.value)));
-  const zoomed = view.from > all.from || view.to < all.to;
+  const words = $("search").value.toLowerCase().split(/\s+/).filter(Boolean);
+  const searchTerms = words.map(parseSearchTerm);
+  const minSeverity = Number($("level").value);
+  const node = $("node").value; // empty for all nodes
+  const isZoomed = view.from > fullView.from || view.to < fullView.to;
+  const hiddenKinds = new Set();
+  for (const checkbox of kindCheckboxes()) {
+    if (!checkbox.checked) hiddenKinds.add(Number(checkbox.value));
+  }
+
   shown = [];
-  for (let i = 0; i < events.length; i++) {
-    const e = events[i];
-    if (off.has(e[KIND]) || level(e) < least || (node !== "" && e[CONTROLLER] !== Number(node) && !e[NODES].includes(Number(node)))) continue;
-    if (zoomed && !visible(e[TIME])) continue;
-    if (words.every((w) => w(i))) shown.push(i);
+  for (const [index, event] of events.entries()) {
+    if (hiddenKinds.has(event[KIND])) continue;
+    if (severityOf(event) < minSeverity) continue;
+    if (node !== "" && !concernsNode(event, Number(node))) continue;
+    if (isZoomed && !isInView(event[TIME])) continue;
+    if (searchTerms.every((matches) => matches(index))) shown.push(index);
   }
-  $("count").textContent = shown.length + " of " + events.length + " events";
-  rows(shown.indexOf(picked)); // the top of the list if the selected event is hidden
+
+  $("count").textContent = `${shown.length} of ${events.length} events`;
+  renderRows(shown.indexOf(picked)); // the top of the list if the selected event is hidden
   draw();
 }
 
-function build() {
-  const have = new Map();
-  for (const e of events) have.set(e[KIND], (have.get(e[KIND]) || 0) + 1);
-  kinds.forEach((k, i) => {
-    if (!have.has(i)) return;
-    const label = document.createElement("label"), box = document.createElement("input");
-    box.type = "checkbox";
-    box.checked = true;
-    box.value = i;
-    box.onchange = filter;
-    label.append(box, " " + k + " (" + have.get(i) + ")");
-    $("kinds").append(label);
-  });
-  for (const l of lanes) if (!("history" in l)) $("node").append(new Option(l.label, l.id));
-}
-
-let down = null;
-canvas.onmousedown = (m) => { down = { px: m.offsetX, from: view.from, to: view.to, moved: false }; };
-onmouseup = (m) => {
-  if (down && !down.moved && m.target === canvas) nearest(m.offsetX, m.offsetY);
-  if (down && down.moved) filter();
-  down = null;
-};
-canvas.onmousemove = (m) => {
-  if (!down || Math.abs(m.offsetX - down.px) < 3 && !down.moved) return;
-  down.moved = true;
-  const by = (down.px - m.offsetX) / wide() * (down.to - down.from);
-  view = { from: down.from + by, to: down.to + by };
-  draw();
-};
-let soon = 0;
-canvas.onwheel = (w) => {
-  if (w.offsetX < LEFT) return; // over the lane labels, the wheel scrolls the page
-  w.preventDefault();
-  const at = view.from + (w.offsetX - LEFT) / wide() * (view.to - view.from), f = w.deltaY > 0 ? 1.25 : 0.8;
-  view = { from: Math.max(all.from, at - (at - view.from) * f), to: Math.min(all.to, at + (view.to - at) * f) };
-  if (view.to - view.from < 10) view.to = view.from + 10;
-  draw();
-  clearTimeout(soon);
-  soon = setTimeout(filter, 150);
-};
-
-// nearest selects the event closest to a point on the chart, preferring the lane under that point.
-function nearest(px, py) {
-  const lane = lanes[Math.floor(py / LANE)];
-  let best = -1, far = Infinity;
-  for (const i of shown) {
-    const e = events[i];
-    if (lane && "history" in lane ? e[HISTORY] !== lane.history : lane && !e[NODES].includes(lane.id) && e[CONTROLLER] !== lane.id) continue;
-    const d = Math.abs(x(e[TIME]) - px);
-    if (d < far) { far = d; best = i; }
-  }
-  if (best >= 0) pick(best, true);
-}
-
-function reset() {
-  view = { ...all };
-  $("search").value = $("node").value = "";
+function resetFilters() {
+  view = { ...fullView };
+  $("search").value = "";
+  $("node").value = "";
   $("level").value = "0";
-  for (const b of document.querySelectorAll("#kinds input")) b.checked = true;
+  for (const checkbox of kindCheckboxes()) {
+    checkbox.checked = true;
+  }
   filter();
 }
 
-build();
-$("search").oninput = $("level").onchange = $("node").onchange = filter;
-$("list").onscroll = () => { if ($("list").scrollTop !== drawnTop) rows(); };
-$("reset").onclick = reset;
-onresize = () => { rows(); draw(); };
-onhashchange = follow;
+// createKindCheckboxes adds a checkbox for each kind of event that occurs.
+function createKindCheckboxes() {
+  const counts = kinds.map(() => 0);
+  for (const event of events) {
+    counts[event[KIND]]++;
+  }
+
+  for (const [kind, name] of kinds.entries()) {
+    if (counts[kind] === 0) continue;
+    const checkbox = document.createElement("input");
+    checkbox.type = "checkbox";
+    checkbox.checked = true;
+    checkbox.value = kind;
+    checkbox.onchange = filter;
+
+    const label = document.createElement("label");
+    label.append(checkbox, ` ${name} (${counts[kind]})`);
+    $("kinds").append(label);
+  }
+}
+
+function createNodeOptions() {
+  for (const lane of lanes) {
+    if (!isHistoryLane(lane)) $("node").append(new Option(lane.label, lane.id));
+  }
+}
+
+// The mouse on the chart
+
+let drag = null; // set while a mouse button is down
+let filterTimer = 0;
+
+function startDrag(mouse) {
+  drag = { startX: mouse.offsetX, startView: { ...view }, hasMoved: false };
+}
+
+// continueDrag pans the chart.
+function continueDrag(mouse) {
+  const MIN_DRAG_DISTANCE = 3; // in pixels; a shorter movement is part of a click
+
+  if (!drag) return;
+  const distance = drag.startX - mouse.offsetX;
+  if (Math.abs(distance) >= MIN_DRAG_DISTANCE) drag.hasMoved = true;
+  if (!drag.hasMoved) return;
+
+  const { from, to } = drag.startView;
+  const shift = distance / chartWidth() * (to - from);
+  view = { from: from + shift, to: to + shift };
+  draw();
+}
+
+// endDrag updates the table after panning, or selects an event after a click.
+function endDrag(mouse) {
+  if (!drag) return;
+  if (drag.hasMoved) {
+    filter();
+  } else if (mouse.target === canvas) {
+    pickNearest(mouse.offsetX, mouse.offsetY);
+  }
+  drag = null;
+}
+
+// zoom scales the view around the mouse pointer. The table follows when the wheel has stopped.
+function zoom(wheel) {
+  const MIN_VIEW_LENGTH = 10; // in milliseconds
+  const FILTER_DELAY = 150; // in milliseconds
+
+  if (wheel.offsetX < CHART_LEFT) return; // over the lane labels, the wheel scrolls the page
+  wheel.preventDefault();
+
+  const anchor = view.from + (wheel.offsetX - CHART_LEFT) / chartWidth() * (view.to - view.from);
+  const factor = wheel.deltaY > 0 ? 1.25 : 0.8;
+  const from = Math.max(fullView.from, anchor - (anchor - view.from) * factor);
+  const to = Math.min(fullView.to, anchor + (view.to - anchor) * factor);
+  view = { from, to: Math.max(to, from + MIN_VIEW_LENGTH) };
+  draw();
+
+  clearTimeout(filterTimer);
+  filterTimer = setTimeout(filter, FILTER_DELAY);
+}
+
+function belongsToLane(event, lane) {
+  return isHistoryLane(lane) ? event[HISTORY] === lane.history : concernsNode(event, lane.id);
+}
+
+// pickNearest selects the event closest to a point on the chart. If the point is in a lane, only
+// the events of that lane count.
+function pickNearest(pointX, pointY) {
+  const lane = lanes[Math.floor(pointY / LANE_HEIGHT)];
+  let best = -1;
+  let bestDistance = Infinity;
+  for (const index of shown) {
+    const event = events[index];
+    if (lane && !belongsToLane(event, lane)) continue;
+
+    const distance = Math.abs(x(event[TIME]) - pointX);
+    if (distance < bestDistance) {
+      best = index;
+      bestDistance = distance;
+    }
+  }
+  if (best >= 0) pick(best, { scroll: true });
+}
+
+// The start
+
+createKindCheckboxes();
+createNodeOptions();
+
+$("search").oninput = filter;
+$("level").onchange = filter;
+$("node").onchange = filter;
+$("reset").onclick = resetFilters;
+$("list").onscroll = () => {
+  if ($("list").scrollTop !== renderedScrollTop) renderRows();
+};
+canvas.onmousedown = startDrag;
+canvas.onmousemove = continueDrag;
+canvas.onwheel = zoom;
+window.onmouseup = endDrag; // a drag can end outside the chart
+window.onhashchange = followLink;
+window.onresize = () => {
+  renderRows();
+  draw();
+};
+
 filter();
-if (DATA.start >= 0) select(DATA.start, true);
-follow();
+if (DATA.start >= 0) select(DATA.start, { scroll: true });
+followLink();

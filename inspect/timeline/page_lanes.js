@@ -1,253 +1,528 @@
-// An event is an array with these fields. FOR is the number of events that were merged into it.
-const OFFSET = 0, LAST = 1, TIME = 2, LASTTIME = 3, EPOCH = 4, CONTROLLER = 5, KIND = 6, TEXT = 7, NODES = 8, TOPICS = 9, COUNT = 10, COPIES = 11, HISTORY = 12, PARTITIONS = 13, LEVEL = 14, FOR = 15;
-const LEVELS = ["info", "good", "warn", "bad"], LANE = 20, LEFT = DATA.histories.length > 1 ? 150 : 110, PLOT = 46;
+// This script draws the chart. It follows the constants EVENTS and DATA, which html.go writes,
+// and precedes page.js. Times are in milliseconds since the Unix epoch, or 0 if unknown.
+
+// An event is an array. These are the indexes into the result of pageRow.cells that the page uses.
+const OFFSET = 0;
+const LAST_OFFSET = 1;
+const TIME = 2;
+const LAST_TIME = 3;
+const EPOCH = 4; // negative if unknown
+const CONTROLLER = 5; // negative if unknown
+const KIND = 6; // an index into DATA.kinds
+const TEXT = 7;
+const NODES = 8;
+const TOPICS = 9; // indexes into DATA.topics
+const COPIES = 11; // indexes into DATA.copies; empty unless some copies lack the event
+const HISTORY = 12; // an index into DATA.histories; 0 is the main history
+const PARTITIONS = 13; // for each topic, IDs such as "0-11,14", or ANY_PARTITION; may be empty
+const LEVEL = 14; // an element of LEVELS
+const GROUP_SIZE = 15; // the number of events that were grouped into this one
+
+const ANY_PARTITION = "*";
+const LEVELS = ["info", "good", "warn", "bad"]; // by increasing severity
+
+const SECOND = 1000;
+const MINUTE = 60 * SECOND;
+const HOUR = 60 * MINUTE;
+const DAY = 24 * HOUR;
+
 const $ = (id) => document.getElementById(id);
-const events = EVENTS, kinds = DATA.kinds, terms = DATA.terms.filter((t) => t.from > 0);
-const level = (e) => LEVELS.indexOf(e[LEVEL]);
+const events = EVENTS;
+const kinds = DATA.kinds;
+const terms = DATA.terms.filter((term) => term.from > 0);
+const timedEvents = events.filter((event) => event[TIME] > 0);
+const hasDiverged = DATA.histories.length > 1;
+const histories = hasDiverged ? DATA.histories : [];
 
-// The chart has one lane per history if the logs diverge, followed by one lane per node.
-const histories = DATA.histories.length > 1 ? DATA.histories : [];
-const roleOf = (id) => !DATA.brokers.includes(id) ? "controller" : DATA.controllers.includes(id) ? "node" : "broker";
-const lanes = histories.map((_, i) => ({ id: "history " + i, history: i, label: "log of " + DATA.owners[i] }))
-  .concat([...new Set([...DATA.controllers, ...DATA.brokers])].map((id) => ({ id, label: roleOf(id) + " " + id })));
-const laneOf = new Map(lanes.map((l, i) => [l.id, i]));
+const severityOf = (event) => LEVELS.indexOf(event[LEVEL]);
+const concernsNode = (event, id) => event[CONTROLLER] === id || event[NODES].includes(id);
 
-const timed = events.filter((e) => e[TIME] > 0);
-let first = Infinity, last = -Infinity;
-for (const e of timed) { first = Math.min(first, e[TIME]); last = Math.max(last, e[LASTTIME]); }
-for (const t of terms) { first = Math.min(first, t.from); last = Math.max(last, t.to); }
-if (!(first <= last)) { first = 0; last = 1; }
-if (last - first < 1000) last = first + 1000;
+// The lanes
 
-// quietTimes finds the idle periods that are longer than 1/12 of the time axis. They are compressed to that length.
-function quietTimes() {
-  const times = timed.map((e) => e[TIME]).concat(terms.flatMap((t) => [t.from, t.to]), first, last).sort((a, b) => a - b);
+const historyLaneID = (history) => "history " + history;
+const isHistoryLane = (lane) => "history" in lane;
+
+function roleOf(id) {
+  if (!DATA.brokers.includes(id)) return "controller";
+  return DATA.controllers.includes(id) ? "node" : "broker";
+}
+
+// listLanes returns one lane per history if the logs diverge, followed by one lane per node.
+function listLanes() {
+  const list = [];
+  for (const history of histories.keys()) {
+    list.push({ id: historyLaneID(history), history, label: "log of " + DATA.owners[history] });
+  }
+  for (const id of new Set([...DATA.controllers, ...DATA.brokers])) {
+    list.push({ id, label: roleOf(id) + " " + id });
+  }
+  return list;
+}
+
+const lanes = listLanes();
+const laneIndexByID = new Map(lanes.map((lane, index) => [lane.id, index]));
+
+// The time axis
+
+// findPeriod returns the first and last time of the log, which are at least a second apart.
+function findPeriod() {
+  let from = Infinity;
+  let to = -Infinity;
+  for (const event of timedEvents) {
+    from = Math.min(from, event[TIME]);
+    to = Math.max(to, event[LAST_TIME]);
+  }
+  for (const term of terms) {
+    from = Math.min(from, term.from);
+    to = Math.max(to, term.to);
+  }
+
+  if (from > to) return { from: 0, to: SECOND }; // no time is known
+  return { from, to: Math.max(to, from + SECOND) };
+}
+
+const period = findPeriod();
+
+// findIdlePeriods returns the long periods without events, in order. Multiplying the duration of
+// a period by its scale gives its length on the axis.
+function findIdlePeriods() {
+  const MIN_COMPRESSION = 8; // a gap that would shrink by a smaller factor keeps its length
+
+  const eventTimes = timedEvents.map((event) => event[TIME]);
+  const termTimes = terms.flatMap((term) => [term.from, term.to]);
+  const times = eventTimes.concat(termTimes, period.from, period.to);
+  times.sort((a, b) => a - b);
+
   const gaps = [];
-  let rest = 0;
+  let busyTime = 0;
   for (let i = 1; i < times.length; i++) {
-    const gap = times[i] - times[i - 1];
-    if (gap > 1000) gaps.push({ from: times[i - 1], to: times[i] });
-    else rest += gap;
+    const duration = times[i] - times[i - 1];
+    if (duration > SECOND) {
+      gaps.push({ from: times[i - 1], to: times[i], duration });
+    } else {
+      busyTime += duration;
+    }
   }
-  let most = (last - first) / 12;
-  for (let i = 0; i < 100; i++) {
-    let sum = rest;
-    for (const g of gaps) sum += Math.min(g.to - g.from, most);
-    const next = Math.max(1000, sum / 12);
-    if (next > most * 0.99) break;
-    most = next;
-  }
-  return gaps.filter((g) => g.to - g.from > most * 8).map((g) => ({ ...g, share: most / (g.to - g.from) }));
-}
-const quiet = quietTimes();
 
-// place converts a time to its position on the compressed axis, in milliseconds. timeAt is the inverse.
-function place(ms) {
-  let gone = 0;
-  for (const q of quiet) {
-    if (ms <= q.from) break;
-    gone += (Math.min(ms, q.to) - q.from) * (1 - q.share);
-  }
-  return ms - gone;
-}
-function timeAt(at) {
-  let gone = 0;
-  for (const q of quiet) {
-    const from = q.from - gone, length = (q.to - q.from) * q.share;
-    if (at <= from) break;
-    if (at < from + length) return q.from + (at - from) / q.share;
-    gone += (q.to - q.from) * (1 - q.share);
-  }
-  return at + gone;
+  const length = compressedGapLength(gaps, busyTime);
+  const longGaps = gaps.filter((gap) => gap.duration > length * MIN_COMPRESSION);
+  return longGaps.map((gap) => ({ ...gap, scale: length / gap.duration }));
 }
 
-const span = place(last) - place(first);
-const all = { from: place(first) - span * 0.01, to: place(last) + span * 0.01 };
-let view = { ...all }, shown = events.map((_, i) => i), picked = -1;
-const visible = (ms) => place(ms) >= view.from && place(ms) <= view.to;
+// compressedGapLength returns the length at which a gap takes 1/12 of the axis. Compressing the
+// gaps shortens the axis, so the calculation is repeated until the result settles.
+function compressedGapLength(gaps, busyTime) {
+  const AXIS_PARTS = 12;
+  const MAX_ROUNDS = 100;
 
-const time = (ms) => ms > 0 ? new Date(ms).toISOString() : "";
-const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue("--" + name);
-function lasting(ms) {
-  for (const [unit, name] of [[86400000, "d"], [3600000, "h"], [60000, "min"]]) if (ms >= unit) return Math.round(ms / unit) + " " + name;
-  return Math.round(ms / 1000) + " s";
+  let length = (period.to - period.from) / AXIS_PARTS;
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    let axisLength = busyTime;
+    for (const gap of gaps) {
+      axisLength += Math.min(gap.duration, length);
+    }
+    const next = Math.max(SECOND, axisLength / AXIS_PARTS);
+    const hasSettled = next > length * 0.99;
+    if (hasSettled) break;
+    length = next;
+  }
+  return length;
 }
 
-const fenced = DATA.fenced.map((f) => ({ ...f, to: f.to || last })).filter((f) => f.to >= first);
-const twoLeaders = timed.filter((e) => kinds[e[KIND]] === "two-leaders");
+const idlePeriods = findIdlePeriods();
 
-const canvas = $("lanes"), height = lanes.length * LANE + 4 * PLOT + 22 + (quiet.length ? 16 : 0);
-canvas.style.height = height + "px"; // the page scrolls if the chart is taller than the window
-const wide = () => canvas.clientWidth - LEFT - 10;
-const x = (ms) => LEFT + (place(ms) - view.from) / (view.to - view.from) * wide();
+// positionOf converts a time to its position on the compressed axis, in milliseconds.
+function positionOf(time) {
+  let removed = 0;
+  for (const idle of idlePeriods) {
+    if (time <= idle.from) break;
+    removed += (Math.min(time, idle.to) - idle.from) * (1 - idle.scale);
+  }
+  return time - removed;
+}
 
+// timeAt is the inverse of positionOf.
+function timeAt(position) {
+  let removed = 0;
+  for (const idle of idlePeriods) {
+    const start = idle.from - removed;
+    const end = start + idle.duration * idle.scale;
+    if (position <= start) break;
+    if (position < end) return idle.from + (position - start) / idle.scale;
+    removed += idle.duration * (1 - idle.scale);
+  }
+  return position + removed;
+}
+
+const axisMargin = (positionOf(period.to) - positionOf(period.from)) * 0.01;
+const fullView = { from: positionOf(period.from) - axisMargin, to: positionOf(period.to) + axisMargin };
+
+// The state of the page, which page.js changes
+
+let view = { ...fullView }; // the positions at the left and right edge of the chart
+let shown = [...events.keys()]; // the indexes of the events that pass the filters
+let picked = -1; // the index of the selected event, or -1
+
+function isInView(time) {
+  const position = positionOf(time);
+  return position >= view.from && position <= view.to;
+}
+
+// The layout, in CSS pixels. From top to bottom: the lanes, the plots and the axis.
+
+const PLOT_LABELS = ["epoch", "under-replicated", "no leader", "events"];
+const CHART_LEFT = hasDiverged ? 150 : 110; // the labels are to the left of the chart
+const LABEL_LEFT = 14;
+const LABEL_RIGHT = CHART_LEFT - 4;
+const RIGHT_MARGIN = 10;
+const LANE_HEIGHT = 20;
+const PLOT_HEIGHT = 46;
+const PEAK_HEIGHT = PLOT_HEIGHT - 8; // of the highest value in a plot
+const AXIS_HEIGHT = 22;
+const IDLE_LABEL_HEIGHT = 16;
+
+const laneTop = (index) => index * LANE_HEIGHT;
+const plotTop = (index) => laneTop(lanes.length) + index * PLOT_HEIGHT;
+const axisTop = plotTop(PLOT_LABELS.length);
+const canvasHeight = axisTop + AXIS_HEIGHT + (idlePeriods.length > 0 ? IDLE_LABEL_HEIGHT : 0);
+
+const canvas = $("lanes");
+canvas.style.height = canvasHeight + "px"; // the page scrolls if the chart is taller than the window
+
+const chartWidth = () => canvas.clientWidth - CHART_LEFT - RIGHT_MARGIN;
+
+// x converts a time to a horizontal coordinate on the canvas.
+const x = (time) => CHART_LEFT + (positionOf(time) - view.from) / (view.to - view.from) * chartWidth();
+
+// Drawing
+
+const color = (name) => getComputedStyle(document.documentElement).getPropertyValue("--" + name);
+
+const twoLeaderEvents = timedEvents.filter((event) => kinds[event[KIND]] === "two-leaders");
+
+// A broker that is still fenced has no end time.
+const fencedPeriods = DATA.fenced
+  .map((fence) => ({ ...fence, to: fence.to || period.to }))
+  .filter((fence) => fence.to >= period.from);
+
+// draw redraws the whole chart.
 function draw() {
-  const ratio = devicePixelRatio || 1, w = canvas.clientWidth;
-  canvas.width = w * ratio;
+  const ratio = devicePixelRatio || 1;
+  const width = canvas.clientWidth;
+  canvas.width = width * ratio;
   canvas.height = canvas.clientHeight * ratio;
-  const c = canvas.getContext("2d");
-  c.setTransform(ratio, 0, 0, ratio, 0, 0);
-  c.font = "11px system-ui, sans-serif";
-  c.textBaseline = "middle";
-  c.clearRect(0, 0, w, height);
-  drawLanes(c, w);
-  drawEvents(c);
-  drawPlots(c, w);
-  drawAxis(c, w);
-  drawQuiet(c);
-  if (picked >= 0 && events[picked][TIME] > 0) {
-    c.fillStyle = colour("mark");
-    c.fillRect(x(events[picked][TIME]) - 1, 0, 2, height);
+
+  const ctx = canvas.getContext("2d");
+  ctx.setTransform(ratio, 0, 0, ratio, 0, 0);
+  ctx.font = "11px system-ui, sans-serif";
+  ctx.textBaseline = "middle";
+  ctx.clearRect(0, 0, width, canvasHeight);
+
+  drawLanes(ctx, width);
+  drawEvents(ctx);
+  drawPlots(ctx, width);
+  drawAxis(ctx, width);
+  drawIdlePeriods(ctx);
+  drawSelection(ctx);
+  drawLabels(ctx);
+}
+
+function drawSelection(ctx) {
+  const time = picked >= 0 ? events[picked][TIME] : 0;
+  if (time <= 0) return;
+  ctx.fillStyle = color("mark");
+  ctx.fillRect(x(time) - 1, 0, 2, canvasHeight);
+}
+
+// drawLabels names the lanes and plots, and erases whatever was drawn to the left of the chart.
+function drawLabels(ctx) {
+  ctx.clearRect(0, 0, LABEL_RIGHT, canvasHeight);
+  ctx.fillStyle = color("fg");
+  for (const [index, lane] of lanes.entries()) {
+    ctx.fillText(fitLabel(ctx, lane.label), LABEL_LEFT, laneTop(index) + LANE_HEIGHT / 2);
   }
-  c.clearRect(0, 0, LEFT - 4, height);
-  c.fillStyle = colour("fg");
-  lanes.forEach((l, i) => c.fillText(fitLabel(c, l.label), 14, i * LANE + LANE / 2));
-  const top = lanes.length * LANE;
-  ["epoch", "under-replicated", "no leader", "events"].forEach((label, i) => c.fillText(label, 14, top + i * PLOT + PLOT / 2));
+  for (const [index, label] of PLOT_LABELS.entries()) {
+    ctx.fillText(label, LABEL_LEFT, plotTop(index) + PLOT_HEIGHT / 2);
+  }
 }
 
 // fitLabel shortens a label that would reach into the chart.
-function fitLabel(c, label) {
-  while (c.measureText(label).width > LEFT - 18) label = label.slice(0, -2) + "…";
+function fitLabel(ctx, label) {
+  while (ctx.measureText(label).width > LABEL_RIGHT - LABEL_LEFT) {
+    label = label.slice(0, -2) + "…";
+  }
   return label;
 }
 
-function bar(c, from, to, y, h, fill, alpha) {
-  if (x(to) < LEFT) return;
-  const a = Math.max(x(from), LEFT), b = Math.max(x(to), a + 1);
-  c.globalAlpha = alpha;
-  c.fillStyle = fill;
-  c.fillRect(a, y, b - a, h);
-  c.globalAlpha = 1;
+// drawBar draws a rectangle between two times. It is at least one pixel wide.
+function drawBar(ctx, { from, to, top, height, fill, alpha = 1 }) {
+  if (x(to) < CHART_LEFT) return;
+  const left = Math.max(x(from), CHART_LEFT);
+  const right = Math.max(x(to), left + 1);
+
+  ctx.globalAlpha = alpha;
+  ctx.fillStyle = color(fill);
+  ctx.fillRect(left, top, right - left, height);
+  ctx.globalAlpha = 1;
 }
 
-function drawLanes(c, w) {
-  for (let i = 0; i < lanes.length; i += 2) {
-    c.fillStyle = colour("lane");
-    c.fillRect(LEFT, i * LANE, w, LANE);
+// drawLaneBar draws a bar in the lane with the given ID, if there is such a lane.
+function drawLaneBar(ctx, id, bar) {
+  if (!laneIndexByID.has(id)) return;
+  drawBar(ctx, { ...bar, top: laneTop(laneIndexByID.get(id)) + 3, height: LANE_HEIGHT - 6 });
+}
+
+function drawLanes(ctx, width) {
+  ctx.fillStyle = color("lane");
+  for (let index = 0; index < lanes.length; index += 2) {
+    ctx.fillRect(CHART_LEFT, laneTop(index), width, LANE_HEIGHT);
   }
-  const inLane = (id, from, to, fill, alpha) => { if (laneOf.has(id)) bar(c, from, to, laneOf.get(id) * LANE + 3, LANE - 6, colour(fill), alpha); };
-  histories.forEach((h, i) => {
-    inLane("history " + i, i ? h.time : first, h.end, i ? "bad" : "info", 0.35);
-    if (!i || !(h.time > 0)) return;
-    const left = h.left > 0 ? h.left : h.time; // the time at which it diverges from the first history
-    bar(c, left, left, 3, i * LANE + LANE / 2 - 3, colour("bad"), 1);
-    bar(c, left, h.time, i * LANE + LANE / 2, 1, colour("bad"), 1);
-  });
-  for (const t of terms) inLane(t.leader, t.from, t.to, "good", 0.35);
-  for (const f of fenced) inLane(f.id, f.from, f.to, "bad", 0.25);
-  for (const e of twoLeaders) for (const id of e[NODES]) inLane(id, e[TIME], e[LASTTIME], "bad", 0.9);
-}
 
-// drawEvents draws at most one tick per pixel, with the highest severity, so the cost is bounded by the chart's width.
-function drawEvents(c) {
-  const worst = new Map();
-  for (const i of shown) {
-    const e = events[i];
-    if (!visible(e[TIME])) continue;
-    const px = Math.round(x(e[TIME])), l = level(e);
-    const on = e[NODES].length ? e[NODES] : [e[CONTROLLER]];
-    for (const id of [...on, "history " + e[HISTORY]]) {
-      if (!laneOf.has(id)) continue;
-      const key = laneOf.get(id) * 65536 + px;
-      if (!(worst.get(key) >= l)) worst.set(key, l);
+  for (const [index, history] of histories.entries()) {
+    drawHistory(ctx, index, history);
+  }
+  for (const term of terms) {
+    drawLaneBar(ctx, term.leader, { from: term.from, to: term.to, fill: "good", alpha: 0.35 });
+  }
+  for (const fence of fencedPeriods) {
+    drawLaneBar(ctx, fence.id, { from: fence.from, to: fence.to, fill: "bad", alpha: 0.25 });
+  }
+  for (const event of twoLeaderEvents) {
+    for (const id of event[NODES]) {
+      drawLaneBar(ctx, id, { from: event[TIME], to: event[LAST_TIME], fill: "bad", alpha: 0.9 });
     }
   }
-  const fills = LEVELS.map(colour);
-  for (const [key, l] of worst) {
-    c.fillStyle = fills[l];
-    c.fillRect(key % 65536 - 1, Math.floor(key / 65536) * LANE + 2, 2, LANE - 4);
+}
+
+// drawHistory draws the bar of a history, and the line on which it branches off the main history.
+function drawHistory(ctx, index, history) {
+  const id = historyLaneID(index);
+  if (index === 0) {
+    drawLaneBar(ctx, id, { from: period.from, to: history.end, fill: "info", alpha: 0.35 });
+    return;
+  }
+
+  drawLaneBar(ctx, id, { from: history.time, to: history.end, fill: "bad", alpha: 0.35 });
+  if (history.time <= 0) return;
+
+  const divergedAt = history.left > 0 ? history.left : history.time;
+  const middle = laneTop(index) + LANE_HEIGHT / 2;
+  drawBar(ctx, { from: divergedAt, to: divergedAt, top: 3, height: middle - 3, fill: "bad" });
+  drawBar(ctx, { from: divergedAt, to: history.time, top: middle, height: 1, fill: "bad" });
+}
+
+// drawEvents draws at most one tick per lane and pixel, with the highest severity, so the cost
+// of drawing is bounded by the chart's width.
+function drawEvents(ctx) {
+  const KEYS_PER_LANE = 65536; // more than the width of any canvas
+
+  const severityByKey = new Map();
+  for (const index of shown) {
+    const event = events[index];
+    if (!isInView(event[TIME])) continue;
+
+    const pixel = Math.round(x(event[TIME]));
+    const severity = severityOf(event);
+    const nodes = event[NODES].length > 0 ? event[NODES] : [event[CONTROLLER]];
+    for (const id of [...nodes, historyLaneID(event[HISTORY])]) {
+      if (!laneIndexByID.has(id)) continue;
+      const key = laneIndexByID.get(id) * KEYS_PER_LANE + pixel;
+      severityByKey.set(key, Math.max(severity, severityByKey.get(key) ?? severity));
+    }
+  }
+
+  const fills = LEVELS.map(color);
+  for (const [key, severity] of severityByKey) {
+    const laneIndex = Math.floor(key / KEYS_PER_LANE);
+    const pixel = key % KEYS_PER_LANE;
+    ctx.fillStyle = fills[severity];
+    ctx.fillRect(pixel - 1, laneTop(laneIndex) + 2, 2, LANE_HEIGHT - 4);
   }
 }
 
-// highest labels a plot with its maximum value.
-function highest(c, w, y, value) {
-  c.strokeStyle = colour("bg");
-  c.lineWidth = 4;
-  c.strokeText(String(value), w - 40, y + 12);
-  c.fillStyle = colour("fg");
-  c.fillText(String(value), w - 40, y + 12);
+// drawPlots draws the plots in the order of PLOT_LABELS.
+function drawPlots(ctx, width) {
+  const underReplicated = DATA.health.map((sample) => ({ time: sample.time, value: sample.underReplicated }));
+  const offline = DATA.health.map((sample) => ({ time: sample.time, value: sample.offline }));
+
+  drawEpochs(ctx, width, plotTop(0));
+  drawSteps(ctx, width, plotTop(1), { points: underReplicated, until: period.to, fill: "warn" });
+  drawSteps(ctx, width, plotTop(2), { points: offline, until: period.to, fill: "bad" });
+  drawDensity(ctx, width, plotTop(3));
 }
 
-function plot(c, w, y, points, value, fill, until) {
+// drawPeakLabel labels a plot with its highest value.
+function drawPeakLabel(ctx, width, top, peak) {
+  ctx.strokeStyle = color("bg");
+  ctx.lineWidth = 4;
+  ctx.strokeText(String(peak), width - 40, top + 12);
+  ctx.fillStyle = color("fg");
+  ctx.fillText(String(peak), width - 40, top + 12);
+}
+
+// drawColumn draws one pixel of a plot. fraction is 1 for the plot's highest value.
+function drawColumn(ctx, pixel, top, fraction) {
+  const height = fraction * PEAK_HEIGHT;
+  if (height > 0) ctx.fillRect(pixel, top + PLOT_HEIGHT - 1 - height, 1, height);
+}
+
+// drawSteps plots points, each of whose values lasts until the next point. It returns the value
+// that the full height of the plot represents.
+function drawSteps(ctx, width, top, { points, until, fill }) {
+  const NO_POINT = -1;
+
+  const highestValues = new Float64Array(Math.ceil(width)).fill(NO_POINT); // by pixel
+  const lastValues = new Float64Array(Math.ceil(width)); // by pixel
+  let current = 0;
   let peak = 0;
-  for (const p of points) peak = Math.max(peak, value(p));
-  const most = Math.max(peak, 1);
-  c.fillStyle = colour("line");
-  c.fillRect(LEFT, y + PLOT - 1, w - LEFT, 1);
-  c.fillStyle = fill;
-  // Each pixel shows the maximum of its data points. A pixel without data points repeats the previous value.
-  const high = new Float64Array(Math.ceil(w)).fill(-1), ends = new Float64Array(Math.ceil(w));
-  let now = 0;
-  for (const p of points) {
-    const px = Math.round(x(p.time)), v = value(p);
-    if (px < LEFT) now = v;
-    else if (px < high.length) { high[px] = Math.max(high[px], v); ends[px] = v; }
+  for (const { time, value } of points) {
+    peak = Math.max(peak, value);
+    const pixel = Math.round(x(time));
+    if (pixel < CHART_LEFT) {
+      current = value;
+    } else if (pixel < highestValues.length) {
+      highestValues[pixel] = Math.max(highestValues[pixel], value);
+      lastValues[pixel] = value;
+    }
   }
-  for (let px = LEFT; px < high.length && px <= x(until); px++) {
-    const h = Math.max(high[px], now) / most * (PLOT - 8);
-    if (high[px] >= 0) now = ends[px];
-    if (h > 0) c.fillRect(px, y + PLOT - 1 - h, 1, h);
+
+  ctx.fillStyle = color("line");
+  ctx.fillRect(CHART_LEFT, top + PLOT_HEIGHT - 1, width - CHART_LEFT, 1);
+
+  // Each pixel shows the maximum of its points. A pixel without points repeats the previous value.
+  const fullScale = Math.max(peak, 1);
+  const lastPixel = Math.min(highestValues.length - 1, x(until));
+  ctx.fillStyle = color(fill);
+  for (let pixel = CHART_LEFT; pixel <= lastPixel; pixel++) {
+    drawColumn(ctx, pixel, top, Math.max(highestValues[pixel], current) / fullScale);
+    if (highestValues[pixel] >= 0) current = lastValues[pixel];
   }
-  highest(c, w, y, peak);
-  return most;
+
+  drawPeakLabel(ctx, width, top, peak);
+  return fullScale;
 }
 
-function drawPlots(c, w) {
-  const top = lanes.length * LANE, main = terms.filter((t) => t.history === 0);
-  const most = plot(c, w, top, main.map((t) => ({ time: t.from, epoch: t.epoch })), (p) => p.epoch, colour("info"), main.length ? main[main.length - 1].to : last);
-  for (const t of terms) { // the epochs of diverged histories are drawn as separate lines
-    if (t.history > 0) bar(c, t.from, t.to, top + PLOT - 2 - Math.min(1, t.epoch / most) * (PLOT - 8), 3, colour("bad"), 1);
+// drawEpochs plots the epochs of the main history, and those of diverged histories as lines.
+function drawEpochs(ctx, width, top) {
+  const mainTerms = terms.filter((term) => term.history === 0);
+  const points = mainTerms.map((term) => ({ time: term.from, value: term.epoch }));
+  const until = mainTerms.length > 0 ? mainTerms[mainTerms.length - 1].to : period.to;
+  const fullScale = drawSteps(ctx, width, top, { points, until, fill: "info" });
+
+  for (const term of terms) {
+    if (term.history === 0) continue;
+    const lineTop = top + PLOT_HEIGHT - 2 - Math.min(1, term.epoch / fullScale) * PEAK_HEIGHT;
+    drawBar(ctx, { from: term.from, to: term.to, top: lineTop, height: 3, fill: "bad" });
   }
-  highest(c, w, top, most); // redraw the label, because the lines may cover it
-  plot(c, w, top + PLOT, DATA.health, (p) => p.underReplicated, colour("warn"), last);
-  plot(c, w, top + 2 * PLOT, DATA.health, (p) => p.offline, colour("bad"), last);
-  drawDensity(c, w, top + 3 * PLOT);
+  drawPeakLabel(ctx, width, top, fullScale); // again, because the lines may cover the label
 }
 
-// drawDensity plots the number of events per pixel. Merged events are spread evenly over their time range.
-function drawDensity(c, w, y) {
-  const bins = new Float64Array(Math.ceil(w));
-  for (const i of shown) {
-    const e = events[i], from = Math.round(x(e[TIME])), to = e[FOR] > 1 ? Math.round(x(e[LASTTIME])) : from;
-    for (let px = Math.max(from, LEFT); px <= to && px < bins.length; px++) bins[px] += e[FOR] / (to - from + 1);
+// drawDensity plots the number of events per pixel. A group is spread evenly over its time range.
+function drawDensity(ctx, width, top) {
+  const counts = new Float64Array(Math.ceil(width)); // by pixel
+  for (const index of shown) {
+    const event = events[index];
+    const from = Math.round(x(event[TIME]));
+    const to = event[GROUP_SIZE] > 1 ? Math.round(x(event[LAST_TIME])) : from;
+    const eventsPerPixel = event[GROUP_SIZE] / (to - from + 1);
+    const lastPixel = Math.min(to, counts.length - 1);
+    for (let pixel = Math.max(from, CHART_LEFT); pixel <= lastPixel; pixel++) {
+      counts[pixel] += eventsPerPixel;
+    }
   }
-  const most = Math.max(1, ...bins);
-  c.fillStyle = colour("info");
-  bins.forEach((n, px) => { if (n > 0) c.fillRect(px, y + PLOT - 1 - n / most * (PLOT - 8), 1, n / most * (PLOT - 8)); });
-  highest(c, w, y, Math.ceil(most));
+
+  const fullScale = Math.max(1, ...counts);
+  ctx.fillStyle = color("info");
+  for (const [pixel, count] of counts.entries()) {
+    drawColumn(ctx, pixel, top, count / fullScale);
+  }
+  drawPeakLabel(ctx, width, top, Math.ceil(fullScale));
 }
 
-function drawAxis(c, w) {
-  const y = lanes.length * LANE + 4 * PLOT, shownTime = view.to - view.from;
-  const steps = [1, 10, 100, 1000, 5000, 15000, 60000, 300000, 900000, 3600000, 14400000, 43200000, 86400000, 604800000, 2592000000, 31536000000];
-  const step = steps.find((s) => shownTime / s < w / 110) || steps[steps.length - 1];
-  const label = (t) => { const iso = new Date(t).toISOString(); return step >= 86400000 ? iso.slice(0, 10) : step >= 60000 ? iso.slice(5, 16).replace("T", " ") : iso.slice(11, step >= 1000 ? 19 : 23); };
+// The possible intervals between the marks of the axis.
+const AXIS_STEPS = [
+  1, 10, 100,
+  SECOND, 5 * SECOND, 15 * SECOND,
+  MINUTE, 5 * MINUTE, 15 * MINUTE,
+  HOUR, 4 * HOUR, 12 * HOUR,
+  DAY, 7 * DAY, 30 * DAY, 365 * DAY,
+];
+
+// formatDateTime returns a time such as "2026-11-21 06:20:33.974", in UTC.
+const formatDateTime = (time) => new Date(time).toISOString().slice(0, -1).replace("T", " ");
+
+// formatMark returns the parts of a time that distinguish marks at intervals of step.
+function formatMark(time, step) {
+  const text = formatDateTime(time);
+  if (step >= DAY) return text.slice(0, 10); // 2026-11-21
+  if (step >= MINUTE) return text.slice(5, 16); // 11-21 06:20
+  if (step >= SECOND) return text.slice(11, 19); // 06:20:33
+  return text.slice(11, 23); // 06:20:33.974
+}
+
+// listAxisMarks returns the candidates for the marks of the axis, the most important ones first.
+function listAxisMarks(width) {
+  const MIN_STEP_WIDTH = 110;
+
   const marks = [];
-  const mark = (t, text) => {
-    const px = x(t);
-    if (px < LEFT || px > w - 20 || marks.some((m) => Math.abs(m.px - px) < 92)) return;
-    marks.push({ px, text });
-  };
-  for (const q of quiet) mark(q.to, new Date(q.to).toISOString().slice(5, 19).replace("T", " "));
-  for (let at = view.from; at <= view.to; at += step) {
-    const t = Math.ceil(timeAt(at) / step) * step;
-    if (!quiet.some((q) => t > q.from && t < q.to)) mark(t, label(t));
+  for (const idle of idlePeriods) {
+    marks.push({ time: idle.to, text: formatDateTime(idle.to).slice(5, 19) }); // 11-21 06:20:33
   }
-  c.fillStyle = colour("soft");
-  for (const m of marks) { c.fillRect(m.px, y, 1, 5); c.fillText(m.text, m.px + 3, y + 12); }
+
+  const isWideEnough = (step) => (view.to - view.from) / step < width / MIN_STEP_WIDTH;
+  const step = AXIS_STEPS.find(isWideEnough) ?? AXIS_STEPS[AXIS_STEPS.length - 1];
+  for (let position = view.from; position <= view.to; position += step) {
+    const time = Math.ceil(timeAt(position) / step) * step;
+    const isIdle = idlePeriods.some((idle) => time > idle.from && time < idle.to);
+    if (!isIdle) marks.push({ time, text: formatMark(time, step) });
+  }
+  return marks;
 }
 
-// drawQuiet marks the idle periods that are compressed on the time axis.
-function drawQuiet(c) {
-  for (const q of quiet) {
-    const a = Math.max(LEFT, x(q.from)), b = x(q.to);
-    if (b <= a) continue;
-    c.globalAlpha = 0.6;
-    c.fillStyle = colour("line");
-    for (let px = a + 2; px < b; px += 6) c.fillRect(px, 0, 1, height - 38);
-    c.globalAlpha = 1;
-    c.fillStyle = colour("soft");
-    if (b - a > 24) c.fillText("quiet " + lasting(q.to - q.from), a + 3, height - 9);
+function drawAxis(ctx, width) {
+  const MARK_WIDTH = 92;
+
+  const drawnAt = [];
+  ctx.fillStyle = color("soft");
+  for (const mark of listAxisMarks(width)) {
+    const left = x(mark.time);
+    const isOutside = left < CHART_LEFT || left > width - 20;
+    const overlaps = drawnAt.some((other) => Math.abs(other - left) < MARK_WIDTH);
+    if (isOutside || overlaps) continue;
+
+    drawnAt.push(left);
+    ctx.fillRect(left, axisTop, 1, 5);
+    ctx.fillText(mark.text, left + 3, axisTop + 12);
+  }
+}
+
+function formatDuration(duration) {
+  if (duration >= DAY) return Math.round(duration / DAY) + " d";
+  if (duration >= HOUR) return Math.round(duration / HOUR) + " h";
+  if (duration >= MINUTE) return Math.round(duration / MINUTE) + " min";
+  return Math.round(duration / SECOND) + " s";
+}
+
+// drawIdlePeriods hatches and labels the periods that are compressed on the time axis.
+function drawIdlePeriods(ctx) {
+  const HATCH_SPACING = 6;
+  const MIN_LABELED_WIDTH = 24;
+
+  for (const idle of idlePeriods) {
+    const left = Math.max(CHART_LEFT, x(idle.from));
+    const right = x(idle.to);
+    if (right <= left) continue;
+
+    ctx.globalAlpha = 0.6;
+    ctx.fillStyle = color("line");
+    for (let pixel = left + 2; pixel < right; pixel += HATCH_SPACING) {
+      ctx.fillRect(pixel, 0, 1, axisTop);
+    }
+    ctx.globalAlpha = 1;
+
+    if (right - left > MIN_LABELED_WIDTH) {
+      ctx.fillStyle = color("soft");
+      ctx.fillText("quiet " + formatDuration(idle.duration), left + 3, canvasHeight - 9);
+    }
   }
 }
