@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -65,7 +66,13 @@ func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 // openView returns the metadata log of the cluster at servers.
 func openView(t *testing.T, timeout time.Duration, servers ...string) (*metalog.Log, error) {
 	t.Helper()
-	cluster, err := remote.Connect(remote.Options{Servers: servers, Timeout: timeout})
+	return openViewWith(t, remote.Options{Servers: servers, Timeout: timeout})
+}
+
+// openViewWith returns the metadata log of the cluster that options describe.
+func openViewWith(t *testing.T, options remote.Options) (*metalog.Log, error) {
+	t.Helper()
+	cluster, err := remote.Connect(options)
 	must(t, err)
 	view, err := remote.OpenView(cluster, remote.ViewOptions{Now: time.Unix(1, 0)})
 	if err != nil {
@@ -340,30 +347,29 @@ func TestSlowConnection(t *testing.T) {
 	q, err := simulate.NewQuorum(os.DirFS(dir), metalog.PartitionDir)
 	must(t, err)
 	q.Leader = 1
-	server := serve(t, func(l net.Listener) { q.ServeController(1, slowListener{l}) })
-	const timeout = 400 * time.Millisecond
-	log, err := openView(t, timeout, server)
-	must(t, err)
 
-	start := time.Now()
-	if got := len(readAllBatches(t, log)); got < mib {
-		t.Errorf("read %d bytes, want at least 1 MiB", got)
-	}
-	if elapsed := time.Since(start); elapsed < time.Second {
-		t.Errorf("reading took %v, want at least 1s so that it exceeds the timeout", elapsed)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		address := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9093}
+		controller := q.Controller(1, address)
+		server := &pipedServer{serve: func(conn net.Conn) { controller.Serve(&singleListener{conn: slowConn{conn}}) }}
+		const timeout = 400 * time.Millisecond
+		options := remote.Options{Servers: []string{address.String()}, Timeout: timeout, Dial: server.dial}
+		log, err := openViewWith(t, options)
+		must(t, err)
+
+		start := time.Now()
+		if got := len(readAllBatches(t, log)); got < mib {
+			t.Errorf("read %d bytes, want at least 1 MiB", got)
+		}
+		if elapsed := time.Since(start); elapsed < time.Second {
+			t.Errorf("reading took %v, want at least 1s so that it exceeds the timeout", elapsed)
+		}
+	})
 }
 
-// slowListener accepts connections that pause for 100 ms after every 64 KiB of a write, so
-// that one MiB takes a second and a half.
-type slowListener struct{ net.Listener }
-
+// slowConn pauses for 100 ms after every 64 KiB of a write, so that one MiB takes a second
+// and a half.
 type slowConn struct{ net.Conn }
-
-func (l slowListener) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	return slowConn{conn}, err
-}
 
 func (c slowConn) Write(b []byte) (int, error) {
 	written := 0
