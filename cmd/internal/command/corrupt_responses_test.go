@@ -4,14 +4,20 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
@@ -31,7 +37,7 @@ func TestCorruptResponses(t *testing.T) {
 	)
 
 	healthyServer := serveController(t, listenOnLoopback(t), nil)
-	want := runClusterCommands(t, healthyServer, healthyTimeout)
+	want := runClusterCommands(t, healthyServer, healthyTimeout, runWithDeadline)
 	if len(want) < minCommands {
 		t.Fatalf("%d commands succeed with a healthy controller, want at least %d", len(want), minCommands)
 	}
@@ -39,8 +45,9 @@ func TestCorruptResponses(t *testing.T) {
 	for name, lie := range simulate.Lies(corruptOffset) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			server := serveController(t, listenOnLoopback(t), lie)
-			for cmd, got := range runClusterCommands(t, server, faultyTimeout) {
+			address := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 19093}
+			run := onFakeClock(address.String(), newCorpusQuorum(t, lie).Controller(1, address))
+			for cmd, got := range runClusterCommands(t, address.String(), faultyTimeout, run) {
 				if strings.HasPrefix(cmd, "inspect") && got != want[cmd] {
 					t.Errorf("%s succeeded with the output:\n%s\nwant a failure or:\n%s", cmd, got, want[cmd])
 				}
@@ -48,12 +55,13 @@ func TestCorruptResponses(t *testing.T) {
 		})
 	}
 
-	// Random bytes can form a valid response, so the output cannot be compared.
+	// Random bytes can form a valid response, so the output cannot be compared. These
+	// runs use sockets, because simulate.Network cannot garble a connection.
 	for seed := range uint64(sampling.Repetitions(garbledRuns)) {
 		t.Run(fmt.Sprint("garbled bytes ", seed), func(t *testing.T) {
 			t.Parallel()
 			listener := simulate.Garbled(listenOnLoopback(t), seed)
-			runClusterCommands(t, serveController(t, listener, nil), faultyTimeout)
+			runClusterCommands(t, serveController(t, listener, nil), faultyTimeout, runWithDeadline)
 		})
 	}
 }
@@ -72,6 +80,13 @@ func listenOnLoopback(t testing.TB) net.Listener {
 // lie corrupts each response before it is sent. If lie is nil, the controller is healthy.
 func serveController(t *testing.T, listener net.Listener, lie simulate.Lie) string {
 	t.Helper()
+	go newCorpusQuorum(t, lie).ServeController(1, listener)
+	return listener.Addr().String()
+}
+
+// newCorpusQuorum returns the quorum that serveController serves.
+func newCorpusQuorum(t *testing.T, lie simulate.Lie) *simulate.Quorum {
+	t.Helper()
 	files := corpus.Load(t, repoPath("testdata/corpus"), "snapshots")
 	quorum, err := simulate.NewQuorum(files, "snapshots/4.3.1/node1/__cluster_metadata-0")
 	if err != nil {
@@ -80,14 +95,53 @@ func serveController(t *testing.T, listener net.Listener, lie simulate.Lie) stri
 	quorum.Leader = 1
 	quorum.ClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 	quorum.Lie = lie
+	return quorum
+}
 
-	go quorum.ServeController(1, listener)
-	return listener.Addr().String()
+// A runFunc runs kraftctl, and returns its standard output and exit code.
+type runFunc func(t *testing.T, args ...string) (output string, code int)
+
+// onFakeClock returns a runFunc whose commands reach server at address through memory. Their
+// timeouts and pauses take no real time.
+func onFakeClock(address string, server simulate.Server) runFunc {
+	// Package signal creates global channels on its first use, which must not belong to a bubble.
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt)
+	signal.Stop(signals)
+
+	return func(t *testing.T, args ...string) (output string, code int) {
+		t.Helper()
+
+		// The fake clock does not advance while a command loops without waiting.
+		watchdog := time.AfterFunc(commandDeadline, func() {
+			panic(fmt.Sprintf("%s: kraftctl %q did not exit within %v", t.Name(), args, commandDeadline))
+		})
+		defer watchdog.Stop()
+
+		now := time.Now()
+		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Until(now)) // the fake clock starts in 2000
+			network := &simulate.Network{
+				Servers: map[string]simulate.Server{address: server},
+				FateOf:  func(string, kmsg.Key) simulate.Fate { return simulate.Answered },
+			}
+			defer time.Sleep(time.Hour) // the abandoned requests end
+			defer network.Close()
+
+			app, stdout, stderr := newCapturingApp()
+			app.Network = network.Dial
+			app.Progress = nil
+			code = runAppWithDeadline(t, app, args)
+			t.Logf("kraftctl %q exited with %d: %.300s", args, code, stderr)
+			output = stdout.String()
+		})
+		return output, code
+	}
 }
 
 // runClusterCommands runs every command that can query a cluster against server. It returns
 // the output of the commands that succeeded, by name, with the server's address masked.
-func runClusterCommands(t *testing.T, server, timeout string) map[string]string {
+func runClusterCommands(t *testing.T, server, timeout string, run runFunc) map[string]string {
 	t.Helper()
 	argsByCommand := clusterCommandArgs(t, server)
 
@@ -111,7 +165,7 @@ func runClusterCommands(t *testing.T, server, timeout string) map[string]string 
 		}
 
 		commandLine := slices.Concat(strings.Fields(name), args, []string{"--timeout", timeout})
-		stdout, code := runWithDeadline(t, commandLine...)
+		stdout, code := run(t, commandLine...)
 		if code == 0 {
 			outputs[name] = strings.ReplaceAll(stdout, server, "SERVER")
 		}
@@ -202,20 +256,28 @@ func writeSeed(t *testing.T, dir string) (seed, hash string) {
 	return seed, plan.Hash
 }
 
+// commandDeadline is the time after which a command is considered to hang.
+const commandDeadline = 30 * time.Second
+
 // runWithDeadline runs kraftctl in this process, and fails the test if it hangs.
 func runWithDeadline(t *testing.T, args ...string) (output string, code int) {
 	t.Helper()
-	const deadline = 30 * time.Second
-
 	app, stdout, stderr := newCapturingApp()
+	code = runAppWithDeadline(t, app, args)
+	t.Logf("kraftctl %q exited with %d: %.300s", args, code, stderr)
+	return stdout.String(), code
+}
+
+// runAppWithDeadline runs kraftctl with app, and fails the test if it hangs.
+func runAppWithDeadline(t *testing.T, app *cli.App, args []string) (code int) {
+	t.Helper()
 	done := make(chan int, 1)
 	go func() { done <- command.Main(append([]string{"kraftctl"}, args...), app) }()
 
 	select {
 	case code = <-done:
-	case <-time.After(deadline):
-		t.Fatalf("kraftctl %q did not exit within %v", args, deadline)
+	case <-time.After(commandDeadline):
+		t.Fatalf("kraftctl %q did not exit within %v", args, commandDeadline)
 	}
-	t.Logf("kraftctl %q exited with %d: %.300s", args, code, stderr)
-	return stdout.String(), code
+	return code
 }
