@@ -171,3 +171,31 @@ func TestFindSnapshotFault(t *testing.T) {
 		})
 	}
 }
+
+// A change of the voters after a snapshot's end says nothing about that snapshot, even if it is the
+// first readable batch there and later damage hides whether it is the last change.
+func TestFindSnapshotFaultIgnoresVotersAfterGap(t *testing.T) {
+	noOp := metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)
+	segment := metalog.BatchBuilder{Epoch: 1}
+	segment.Values(10, noOp)
+	segment.Next = 5
+	segment.Control(20, votersRecordOf([]int32{1, 2}))
+	segment.Values(30, noOp)
+	segment.Next = 9
+	segment.Values(40, noOp)
+
+	snapshot := metalog.BatchBuilder{Epoch: 1}
+	snapshot.Control(10, &metadata.SnapshotHeaderRecord{}, votersRecordOf([]int32{1}))
+	snapshot.Control(10, &metadata.SnapshotFooterRecord{})
+
+	log, err := metalog.OpenLog(fstest.MapFS{
+		metalog.SegmentName(0):     {Data: segment.Data},
+		metalog.SnapshotName(3, 1): {Data: snapshot.Data},
+	}, ".", "log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fault, err := log.FindSnapshotFault(nil); fault != nil || err != nil {
+		t.Errorf("FindSnapshotFault() = %+v, %v, want no fault", fault, err)
+	}
+}
