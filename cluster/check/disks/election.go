@@ -164,6 +164,9 @@ func (c Cluster) electionFix(excluded int32, partitions []metadata.TopicPartitio
 		return riskyOrExplained(stop, risky.ElectUncleanLeader, c.electionFacts(plan.afterStop), situation)
 	}
 	steps := c.electionSteps(plan, excluded, instruction)
+	if len(plan.mustStart)+len(plan.mustStop) > 0 {
+		steps = steps.Thenf("Run this command again for the remaining partitions.")
+	}
 	return riskyOrExplained(steps, risky.ElectUncleanLeader, c.electionFacts(plan.elections), situation)
 }
 
@@ -193,11 +196,7 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 
 	connection := BrokerConnection(c.Metadata)
 	if len(plan.reordered) == 0 {
-		fix = fix.Thenf("%s", instruction).Run(connection.ElectUnclean(plan.elections))
-		if len(plan.mustStart)+len(plan.mustStop) > 0 {
-			fix = fix.Thenf("Run this command again for the remaining partitions.")
-		}
-		return fix
+		return fix.Thenf("%s", instruction).Run(connection.ElectUnclean(plan.elections))
 	}
 
 	// The election must not run if the reassignment has failed.
