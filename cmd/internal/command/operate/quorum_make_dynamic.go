@@ -1,12 +1,9 @@
 package operate
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -94,7 +90,7 @@ func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *rem
 
 	// planErr is not returned here, because the conversion repeats the same checks.
 	if !f.yes {
-		if err := confirm(app, "Converting to a dynamic quorum cannot be undone."); err != nil {
+		if err := confirm(ctx, app.Console(), "Converting to a dynamic quorum cannot be undone."); err != nil {
 			return nil, err
 		}
 	}
@@ -102,21 +98,18 @@ func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *rem
 }
 
 // confirm prints a warning and asks the user whether to continue. It returns a usage error
-// unless standard input is a terminal and the answer is "yes".
-func confirm(app *cli.App, warning string) error {
-	in, ok := app.In.(*os.File)
-	if !ok || !output.IsTerminal(in) {
+// if the user declines or cannot be asked, and exit code 1 if ctx ends first.
+func confirm(ctx context.Context, console source.Console, warning string) error {
+	switch {
+	case !console.IsInteractive():
 		return cli.UsageError(fmt.Errorf("confirmation is required. %s", warning),
 			"pass --yes to confirm, or --dry-run to preview the change")
-	}
-
-	resumeProgress := app.Progress.Pause()
-	defer resumeProgress()
-
-	fmt.Fprintf(app.Err, "%s Continue? (yes/no) ", warning)
-	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
-	if strings.TrimSpace(answer) != "yes" {
+	case console.Confirm(ctx.Done(), warning):
+		return nil
+	case ctx.Err() != nil:
+		err := errors.New("nothing was changed, because the command was interrupted or --wait has elapsed")
+		return &cli.ExitError{Code: cli.ExitFindings, Err: err}
+	default:
 		return cli.UsageError(errors.New("nothing was changed"), "run the command again and enter 'yes' to confirm")
 	}
-	return nil
 }
