@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -54,15 +55,12 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 
 	// The pods, the operator's log and the manifests are fetched concurrently.
 	pods := make([]*kube.Description, len(workload.Members))
-	slots := make(chan struct{}, maxConcurrentLogs)
 	var group sync.WaitGroup
-	for i, member := range workload.Members {
-		group.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
+	group.Go(func() {
+		sliceutil.ForEachConcurrently(workload.Members, maxConcurrentLogs, func(i int, member *kube.Member) {
 			pods[i] = workload.Describe(ctx, member, env.Now())
 		})
-	}
+	})
 	var operatorLog *kube.Log
 	var operatorErr error
 	group.Go(func() { operatorLog, operatorErr = workload.ReadOperatorLog(ctx, env.Now()) })

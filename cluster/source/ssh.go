@@ -6,11 +6,11 @@ import (
 	"errors"
 	"io"
 	"strings"
-	"sync"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/source/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // maxParallelHosts limits the number of ssh processes that run at the same time.
@@ -121,16 +121,9 @@ func (s *SSH) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) {
 // prompts of several hosts would compete for the terminal.
 func (s *SSH) callInParallel(ctx context.Context, calls []*HostCall) {
 	options := s.transportOptions()
-	slots := make(chan struct{}, maxParallelHosts)
-	var group sync.WaitGroup
-	for _, call := range calls {
-		group.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			call.Err = s.attemptCall(ctx, call, options)
-		})
-	}
-	group.Wait()
+	sliceutil.ForEachConcurrently(calls, maxParallelHosts, func(_ int, call *HostCall) {
+		call.Err = s.attemptCall(ctx, call, options)
+	})
 }
 
 // retryDeniedLogins repeats the calls whose login was denied, one at a time, and lets ssh

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 )
 
 // Filter returns a new slice with the items for which keep returns true.
@@ -84,4 +85,19 @@ func CompareTrueFirst(a, b bool) int {
 	default:
 		return 1
 	}
+}
+
+// ForEachConcurrently calls visit for each item, with at most limit calls at once, and waits for
+// all calls to return.
+func ForEachConcurrently[T any](items []T, limit int, visit func(i int, item T)) {
+	slots := make(chan struct{}, limit)
+	var group sync.WaitGroup
+	for i, item := range items {
+		slots <- struct{}{}
+		group.Go(func() {
+			defer func() { <-slots }()
+			visit(i, item)
+		})
+	}
+	group.Wait()
 }

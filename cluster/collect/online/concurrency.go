@@ -2,7 +2,11 @@
 
 package online
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
 
 // ForEachQuery calls query for all items concurrently, and waits for the calls to return.
 func ForEachQuery[T any](items []T, query func(T)) {
@@ -22,10 +26,5 @@ func queryTogether(queries ...func()) {
 // forEachProbe is like [ForEachQuery], but runs at most maxConcurrentProbes calls at once.
 // It is for items whose number grows with the size of the cluster.
 func forEachProbe[T any](items []T, probe func(T)) {
-	slots := make(chan struct{}, maxConcurrentProbes)
-	ForEachQuery(items, func(item T) {
-		slots <- struct{}{}
-		defer func() { <-slots }()
-		probe(item)
-	})
+	sliceutil.ForEachConcurrently(items, maxConcurrentProbes, func(_ int, item T) { probe(item) })
 }

@@ -94,16 +94,7 @@ func (s *Session) Run(ctx context.Context, tasks []*Task) error {
 // forEachTask calls run for up to maxParallelMembers tasks at once, and stores each result
 // in the task's Err.
 func forEachTask(tasks []*Task, run func(*Task) error) {
-	slots := make(chan struct{}, maxParallelMembers)
-	var group sync.WaitGroup
-	for _, task := range tasks {
-		group.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			task.Err = run(task)
-		})
-	}
-	group.Wait()
+	sliceutil.ForEachConcurrently(tasks, maxParallelMembers, func(_ int, task *Task) { task.Err = run(task) })
 }
 
 // runInExistingContainer tries each running container that may have kraftctl. It returns
