@@ -147,7 +147,7 @@ func (r *Request) newFormatRequest(stored *facts.Node) (format.Request, error) {
 
 	// A controller that has its metadata log is only getting another disk. It stays in its
 	// quorum, whatever the flags say about how that quorum was bootstrapped.
-	hasLog := (stored.MetadataLog.Known() && stored.MetadataLog.Value.EndOffset > 0) || stored.HasMisplacedLog()
+	hasLog := stored.HasMetadataRecords() || stored.HasMisplacedLog()
 	supportsDynamicQuorum := version >= release.V3_9
 	if hasLog && supportsDynamicQuorum && isDynamicController(settings) {
 		req.Standalone = false

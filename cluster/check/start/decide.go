@@ -192,8 +192,7 @@ func plannedDirectories(n *facts.Node) []string {
 
 // showsEarlierRun reports whether one of a node's directories shows an earlier start of Kafka.
 func showsEarlierRun(n *facts.Node) bool {
-	hasRecords := n.MetadataLog.Known() && n.MetadataLog.Value.EndOffset > 0
-	return hasRecords || slices.ContainsFunc(n.Directories, func(dir *facts.Directory) bool {
+	return n.HasMetadataRecords() || slices.ContainsFunc(n.Directories, func(dir *facts.Directory) bool {
 		return dir.UsedByBroker || dir.LockedSinceFormatting
 	})
 }

@@ -37,15 +37,15 @@ func NewQuorumRecovery(cluster *facts.Cluster, voters, lost []int32) QuorumRecov
 
 	for _, n := range cluster.Nodes {
 		settings := n.Settings()
-		hasRecords := n.MetadataLog.Known() && n.MetadataLog.Value.EndOffset > 0
-		if n.MayHaveOtherDirectories && !hasRecords && len(n.BrokerDirectories()) == 0 {
+		if n.MayHaveOtherDirectories && !n.HasMetadataRecords() && len(n.BrokerDirectories()) == 0 {
 			continue // the plan has nothing to read, and only a configuration file can be prepared
 		}
 
 		arguments := n.PresentArguments()
 		// The plan takes only the settings from the file of a lost controller.
 		isLostController := !survives(settings.NodeID) && !settings.IsBroker()
-		if isLostController && hasRecords && n.HasConfigFile() && !slices.Contains(arguments, settings.MetadataLogDir) {
+		hasLogAndConfig := n.HasMetadataRecords() && n.HasConfigFile()
+		if isLostController && hasLogAndConfig && !slices.Contains(arguments, settings.MetadataLogDir) {
 			arguments = append(slices.Clip(arguments), settings.MetadataLogDir)
 		}
 		recovery.Sources = append(recovery.Sources, arguments...)

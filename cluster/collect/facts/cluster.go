@@ -252,6 +252,11 @@ func (n *Node) HasMetadataLog() bool {
 	return slices.ContainsFunc(n.Directories, func(dir *Directory) bool { return dir.HasMetadataLog })
 }
 
+// HasMetadataRecords reports whether the node's metadata log is known and not empty.
+func (n *Node) HasMetadataRecords() bool {
+	return n.MetadataLog.Known() && n.MetadataLog.Value.EndOffset > 0
+}
+
 // HasMisplacedLog reports whether a directory other than metadata.log.dir has a metadata log.
 func (n *Node) HasMisplacedLog() bool {
 	return slices.ContainsFunc(n.Directories, func(dir *Directory) bool {

@@ -45,7 +45,7 @@ func (c *Cluster) NodeWithNewestLog() *Node {
 
 	return c.NewestAmong(func(node *Node) bool {
 		isForeign := clusterID != "" && !identity.SameCluster(node.ClusterID(), clusterID)
-		return node.MetadataLog.Value.EndOffset > 0 && !isForeign
+		return node.HasMetadataRecords() && !isForeign
 	})
 }
 

@@ -16,8 +16,7 @@ func CompareMetadataLogs(c *facts.Cluster, logs map[*facts.Node]*metalog.Log) {
 	nodes := sliceutil.Filter(c.Nodes, func(node *facts.Node) bool {
 		return logs[node] != nil && node.MetadataLog.Known() && ownsMetadataDirectory(node)
 	})
-	hasRecords := func(node *facts.Node) bool { return node.MetadataLog.Value.EndOffset > 0 }
-	if len(nodes) < 2 || !slices.ContainsFunc(nodes, hasRecords) {
+	if len(nodes) < 2 || !slices.ContainsFunc(nodes, (*facts.Node).HasMetadataRecords) {
 		// There is nothing to compare, which is not the same as a failed comparison.
 		c.LogComparison = facts.Observe[*facts.LogComparison](nil)
 		return

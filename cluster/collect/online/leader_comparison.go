@@ -91,7 +91,7 @@ func compareOtherLogsWithLeader(
 // the node, or contradict its snapshot. Topic IDs are random, so a leader that has all of the node's
 // topics has the same origin. A damaged log may hide some topics.
 func mayHaveOtherHistory(n *facts.Node, connector Connector, options remote.Options, live *facts.Metadata) bool {
-	if !n.MetadataLog.Known() || n.MetadataLog.Value.EndOffset == 0 {
+	if !n.HasMetadataRecords() {
 		return false
 	}
 	log := n.MetadataLog.Value

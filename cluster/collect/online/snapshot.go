@@ -22,8 +22,7 @@ import (
 // because most starts are routine and must not depend on the controllers. If no leader answers, the
 // comparison of a snapshot is unknown.
 func CompareSnapshotWithLeader(n *facts.Node, connector Connector) {
-	hasRecords := n.MetadataLog.Known() && n.MetadataLog.Value.EndOffset > 0
-	if !hasRecords || quorum.IsOnlyController(n.Settings()) {
+	if !n.HasMetadataRecords() || quorum.IsOnlyController(n.Settings()) {
 		return
 	}
 	options := quorum.ControllerOptions(n.Settings())
