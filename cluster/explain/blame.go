@@ -395,3 +395,48 @@ func lastBurst(entries []entry, minLevel level) []entry {
 	}
 	return burst
 }
+
+// FindMessages returns the explanations for the inputs, and the texts that have no explanation.
+// Both are empty for logs that show no problem. ignoredClientIDs is as for [ReadLog].
+func FindMessages(inputs []string, ignoredClientIDs ...string) (messages []*Message, unknown []string) {
+	for _, input := range inputs {
+		found, unexplained := explainLog(input, ignoredClientIDs)
+
+		// The user has selected the messages of an excerpt, so even the harmless ones are explained.
+		if len(found) == 0 && IsExcerpt(input) {
+			unexplained = nil
+			if found = Explain(input); len(found) == 0 {
+				unexplained = []string{strings.TrimSpace(input)}
+			}
+		}
+		messages = append(messages, found...)
+		unknown = append(unknown, unexplained...)
+	}
+
+	sameCause := sliceutil.GroupBy(messages, func(m *Message) string { return m.Cause })
+	return sliceutil.Map(sameCause, func(group []*Message) *Message { return group[0] }), unknown
+}
+
+// explainLog explains the entries of a log that doctor reports. A single line is not a log.
+func explainLog(log string, ignoredClientIDs []string) (messages []*Message, unknown []string) {
+	if !strings.Contains(strings.TrimSpace(log), "\n") {
+		return nil, nil
+	}
+
+	const idle = 0 // the log may be a copy, so its age means nothing
+	blames, _ := ReadLog(log, ignoredClientIDs...)
+	for _, recurrence := range ReadRecurrences(log, idle, ignoredClientIDs...) {
+		blames = append(blames, recurrence.Blame)
+	}
+	blames = append(blames, ReadLastingFaults(log, idle, ignoredClientIDs...)...)
+	slices.SortStableFunc(blames, func(a, b Blame) int { return sliceutil.CompareTrueFirst(a.Fatal, b.Fatal) })
+
+	for _, blame := range blames {
+		if message := blame.Explanation(); message != nil {
+			messages = append(messages, message)
+		} else {
+			unknown = append(unknown, blame.Quote)
+		}
+	}
+	return messages, unknown
+}

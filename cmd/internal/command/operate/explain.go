@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -114,7 +113,7 @@ func explainInputs(app *cli.App, inputs []string) error {
 	if rule, ok := finding.Lookup(strings.ToLower(whole)); ok {
 		explanation.Rules = append(explanation.Rules, output.NewRuleInfo(rule))
 	} else {
-		explanation.Messages, unknown = findMessages(inputs)
+		explanation.Messages, unknown = explain.FindMessages(inputs, remote.ClientID)
 	}
 
 	omitted := 0
@@ -136,51 +135,6 @@ func explainInputs(app *cli.App, inputs []string) error {
 			text.Count(omitted, "more match"))
 	}
 	return err
-}
-
-// findMessages returns the explanations for the inputs, and the texts that have no explanation.
-// Both are empty for logs that show no problem.
-func findMessages(inputs []string) (messages []*explain.Message, unknown []string) {
-	for _, input := range inputs {
-		found, unexplained := explainLog(input)
-
-		// The user has selected the messages of an excerpt, so even the harmless ones are explained.
-		if len(found) == 0 && explain.IsExcerpt(input) {
-			unexplained = nil
-			if found = explain.Explain(input); len(found) == 0 {
-				unexplained = []string{strings.TrimSpace(input)}
-			}
-		}
-		messages = append(messages, found...)
-		unknown = append(unknown, unexplained...)
-	}
-
-	sameCause := sliceutil.GroupBy(messages, func(m *explain.Message) string { return m.Cause })
-	return sliceutil.Map(sameCause, func(group []*explain.Message) *explain.Message { return group[0] }), unknown
-}
-
-// explainLog explains the entries of a log that doctor reports. A single line is not a log.
-func explainLog(log string) (messages []*explain.Message, unknown []string) {
-	if !strings.Contains(strings.TrimSpace(log), "\n") {
-		return nil, nil
-	}
-
-	const idle = 0 // the log may be a copy, so its age means nothing
-	blames, _ := explain.ReadLog(log, remote.ClientID)
-	for _, recurrence := range explain.ReadRecurrences(log, idle, remote.ClientID) {
-		blames = append(blames, recurrence.Blame)
-	}
-	blames = append(blames, explain.ReadLastingFaults(log, idle, remote.ClientID)...)
-	slices.SortStableFunc(blames, func(a, b explain.Blame) int { return sliceutil.CompareTrueFirst(a.Fatal, b.Fatal) })
-
-	for _, blame := range blames {
-		if message := blame.Explanation(); message != nil {
-			messages = append(messages, message)
-		} else {
-			unknown = append(unknown, blame.Quote)
-		}
-	}
-	return messages, unknown
 }
 
 func noMatchError(input string) error {
