@@ -101,13 +101,13 @@ func (l *Loader) ReadStaticConfigs(img *image.Image, brokerConfig string) (stati
 	if brokerConfig == "" {
 		return static, nil
 	}
+	if !source.IsCluster(brokerConfig) {
+		err = l.configureFromFile(&static, brokerConfig)
+		return static, err
+	}
 
 	conn, err := l.env.Opener.ConnectToBroker(brokerConfig)
 	if err != nil {
-		return static, err
-	}
-	if conn == nil {
-		err = l.configureFromFile(&static, brokerConfig)
 		return static, err
 	}
 	defer conn.Close() //nolint:errcheck // the connection was only used for queries

@@ -28,13 +28,9 @@ func (o *Opener) OpenCluster(argument string) (*Cluster, error) {
 	return cluster, nil
 }
 
-// ConnectToBroker is for a command that needs a running broker or its configuration file. It returns
-// nil and no error if the argument is to be read as such a file.
-func (o *Opener) ConnectToBroker(argument string) (*remote.Cluster, error) {
-	if !IsCluster(argument) {
-		return nil, nil
-	}
-	options, err := o.optionsFor(argument, remote.Broker)
+// ConnectToBroker is like [Opener.ConnectTo], but selects the brokers of a k8s:// address.
+func (o *Opener) ConnectToBroker(address string) (*remote.Cluster, error) {
+	options, err := o.optionsFor(address, remote.Broker)
 	if err != nil {
 		return nil, err
 	}
