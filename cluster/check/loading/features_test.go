@@ -194,12 +194,13 @@ func TestLogLargerThanReadBuffer(t *testing.T) {
 
 func TestBlockedUpgradeNamesTheController(t *testing.T) {
 	upgrade := &survey.Upgrade{From: 27, To: 30, BlockedBy: []int32{3}}
-	f := loading.DescribeUpgrade(&survey.Result{Release: parseRelease(t, "4.3"), Upgrade: upgrade})
+	surveyed := &survey.Result{Release: parseRelease(t, "4.3"), Verdict: survey.Loads, Upgrade: upgrade}
+	f := loading.DescribeUpgrades([]*survey.Result{surveyed})[0]
 	fixes.Check(t, f)
 
 	const want = "the old registration of controller 3 blocks the upgrade of metadata.version to 30 (4.3-IV0)"
 	if f.Message != want {
-		t.Errorf("DescribeUpgrade(%+v) has the message %q, want %q", upgrade, f.Message, want)
+		t.Errorf("the finding for %+v has the message %q, want %q", upgrade, f.Message, want)
 	}
 }
 

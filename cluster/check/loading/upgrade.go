@@ -2,6 +2,7 @@ package loading
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -18,8 +19,26 @@ var metadataVersionOutdated = finding.Register(finding.Rule{
 	Fix: "Upgrade metadata.version when you no longer need to roll back Kafka; see 'kraftctl help upgrade'.",
 })
 
-// DescribeUpgrade returns the finding for r.Upgrade, which must not be nil.
-func DescribeUpgrade(r *survey.Result) finding.Finding {
+// DescribeUpgrades returns the upgrades that the logs allow. Logs with the same upgrade share a finding.
+func DescribeUpgrades(surveys []*survey.Result) []finding.Finding {
+	var findings []finding.Finding
+	for _, surveyed := range surveys {
+		// The upgrade requires every node to run the version.
+		if surveyed.Verdict != survey.Loads {
+			return nil
+		}
+		if surveyed.Upgrade == nil {
+			continue
+		}
+		if f := describeUpgrade(surveyed); !slices.ContainsFunc(findings, f.HasSameMessage) {
+			findings = append(findings, f)
+		}
+	}
+	return findings
+}
+
+// describeUpgrade returns the finding for r.Upgrade, which must not be nil.
+func describeUpgrade(r *survey.Result) finding.Finding {
 	upgrade := r.Upgrade
 	f := metadataVersionOutdated.At(finding.Place{File: r.Directory},
 		"metadata.version %s can be upgraded to %s once all nodes run Kafka %s",

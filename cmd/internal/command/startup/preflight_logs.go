@@ -78,8 +78,7 @@ func reportOnLeaderLog(surveyed *survey.Result) *check.Report {
 	return &check.Report{Report: finding.NewReport(findings, nil)}
 }
 
-// upgradeFindings describes the upgrades of metadata.version that the logs allow. The nodes of a
-// cluster share one finding, unless their logs differ.
+// upgradeFindings describes the upgrades of metadata.version that the logs allow.
 //
 // The result depends only on the logs. Other findings must not suppress it, because a configuration
 // file enables more checks than a directory, and both must give the same answer about the log.
@@ -95,19 +94,5 @@ func upgradeFindings(collected *collect.Result) []finding.Finding {
 	for _, log := range collected.LeaderLogs {
 		surveys = append(surveys, log.Value)
 	}
-
-	var findings []finding.Finding
-	for _, surveyed := range surveys {
-		// The upgrade requires every node to run the version.
-		if surveyed.Verdict != survey.Loads {
-			return nil
-		}
-		if surveyed.Upgrade == nil {
-			continue
-		}
-		if f := loading.DescribeUpgrade(surveyed); !slices.ContainsFunc(findings, f.HasSameMessage) {
-			findings = append(findings, f)
-		}
-	}
-	return findings
+	return loading.DescribeUpgrades(surveys)
 }
