@@ -10,15 +10,14 @@ import (
 // The tests in this file verify that memory use stays bounded for very large logs.
 
 // TestGrouperKeepsRareEventsAndTotals verifies that frequent events are grouped, rare
-// events are kept, and no event or partition is left uncounted.
+// events are kept, and no event is left uncounted.
 func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 	const (
-		eventCount         = 1_000_000
-		rareInterval       = 10_000
-		nodeCount          = 5
-		topicCount         = 70 // more than maxGroupTopics
-		partitionsPerEvent = 2
-		minRows            = 5000 // fewer rows would mean needlessly coarse groups
+		eventCount   = 1_000_000
+		rareInterval = 10_000
+		nodeCount    = 5
+		topicCount   = 70   // more than maxGroupTopics
+		minRows      = 5000 // fewer rows would mean needlessly coarse groups
 	)
 	grouper := newEventGrouper()
 	for i := range int64(eventCount) {
@@ -29,7 +28,6 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 			LastTime:   i * 1000,
 			Kind:       ISRShrunk,
 			Level:      Warn,
-			Count:      partitionsPerEvent,
 			Topics:     []string{fmt.Sprint("t", i%topicCount)},
 			Nodes:      []int32{int32(i % nodeCount)},
 		}
@@ -48,9 +46,8 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 		t.Errorf("got note %q, want it to contain %q", grouper.note(), want)
 	}
 
-	var partitions, events, rareEvents int
+	var events, rareEvents int
 	for i, e := range grouper.rows {
-		partitions += e.count
 		events += 1 + e.absorbed
 		if e.kind == LeaderUnclean {
 			rareEvents++
@@ -68,9 +65,6 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 	}
 	if events != eventCount {
 		t.Errorf("got %d events, want %d", events, eventCount)
-	}
-	if want := partitionsPerEvent * eventCount; partitions != want {
-		t.Errorf("got %d partitions, want %d", partitions, want)
 	}
 	if want := eventCount / rareInterval; rareEvents != want {
 		t.Errorf("got %d unclean elections, want %d", rareEvents, want)

@@ -1,7 +1,7 @@
 // This script draws the chart. It follows the constants EVENTS and DATA, which html.go writes,
 // and precedes page.js. Times are in milliseconds since the Unix epoch, or 0 if unknown.
 
-// An event is an array. These are the indexes into the result of pageRow.cells that the page uses.
+// An event is an array. These are the indexes into the result of pageRow.cells.
 const OFFSET = 0;
 const LAST_OFFSET = 1;
 const TIME = 2;
@@ -12,11 +12,11 @@ const KIND = 6; // an index into DATA.kinds
 const TEXT = 7;
 const NODES = 8;
 const TOPICS = 9; // indexes into DATA.topics
-const COPIES = 11; // indexes into DATA.copies; empty unless some copies lack the event
-const HISTORY = 12; // an index into DATA.histories; 0 is the main history
-const PARTITIONS = 13; // for each topic, IDs such as "0-11,14", or ANY_PARTITION; may be empty
-const LEVEL = 14; // an element of LEVELS
-const GROUP_SIZE = 15; // the number of events that were grouped into this one
+const COPIES = 10; // indexes into DATA.copies; empty unless some copies lack the event
+const HISTORY = 11; // an index into DATA.histories; 0 is the main history
+const PARTITIONS = 12; // for each topic, IDs such as "0-11,14", or ANY_PARTITION; may be empty
+const LEVEL = 13; // an element of LEVELS
+const GROUP_SIZE = 14; // the number of events that were grouped into this one
 
 const ANY_PARTITION = "*";
 const LEVELS = ["info", "good", "warn", "bad"]; // by increasing severity

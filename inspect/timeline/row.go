@@ -21,7 +21,6 @@ type pageRow struct {
 	text               string // the description of the first event
 	nodes              []int32
 	topics             []string
-	count              int
 	copies             []string
 	history            int
 
@@ -42,7 +41,6 @@ func rowOf(e *Event) pageRow {
 		level:      e.Level,
 		nodes:      e.Nodes,
 		topics:     e.Topics,
-		count:      e.Count,
 		copies:     e.Copies,
 		history:    e.History,
 	}
@@ -68,7 +66,6 @@ func (e *Event) rangesOfTopics() string {
 // absorb merges other into r.
 func (r *pageRow) absorb(other *pageRow) {
 	r.absorbed += 1 + other.absorbed
-	r.count += other.count
 	r.lastOffset = max(r.lastOffset, other.lastOffset)
 	r.lastTime = max(r.lastTime, other.lastTime)
 
@@ -130,7 +127,6 @@ func (r *pageRow) cells(topics *topicList, allCopies []string) []any {
 		text.Escape(description),
 		append([]int32{}, r.nodes...),
 		sliceutil.Map(r.topics, topics.indexOf),
-		r.count,
 		copies,
 		r.history,
 		r.partitionRanges(),
