@@ -102,9 +102,10 @@ func probeOtherProcess(n *facts.Node, connector Connector, options remote.Option
 }
 
 // hasSuspectSnapshot reports whether the newest snapshot of a running node contradicts its own log, or
-// has other voters than the live metadata. It does not replay the log.
+// has other voters than the live metadata. It does not replay the log. A log that cannot be read is
+// suspect too, so that the replay reports the error.
 func (n *Node) hasSuspectSnapshot(live facts.Fact[*facts.Metadata]) bool {
-	return facts.Gather(func() (bool, error) {
+	isSuspect := facts.Gather(func() (bool, error) {
 		log, err := ondisk.OpenMetadataLog(&facts.Node{Config: facts.Observe(n.Config)})
 		if log == nil {
 			return false, err
@@ -117,5 +118,6 @@ func (n *Node) hasSuspectSnapshot(live facts.Fact[*facts.Metadata]) bool {
 
 		voters, isReadable, err := log.SnapshotVoters(newest)
 		return isReadable && !slices.Equal(metalog.VoterKeys(voters), live.Value.VoterKeys()), err
-	}).Value
+	})
+	return !isSuspect.Known() || isSuspect.Value
 }
