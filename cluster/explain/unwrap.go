@@ -78,7 +78,10 @@ func (o jsonObject) object(name string) jsonObject {
 }
 
 // convertJSONEntry converts an entry that Docker or Kafka wrote in JSON to the lines of a plain
-// log, without stack frames. It returns other input unchanged.
+// log, without stack frames. It returns a line that is not a JSON object unchanged.
+//
+// An object with unknown field names becomes an empty line. As raw text, its level would be
+// recognized but not its exception, which would keep [FindMessages] from searching the whole input.
 func convertJSONEntry(line string) string {
 	var fields jsonObject
 	if err := json.Unmarshal([]byte(line), &fields); err != nil {
