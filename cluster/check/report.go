@@ -62,6 +62,9 @@ func (r *Report) HasFailure() bool {
 // Merge combines the reports about several clusters, of which there must be at least one. The
 // Kafka version is that of the first, and there is a Leader only if just one cluster has one.
 // Merge applies the prohibitions within each cluster.
+//
+// The result is for printing. It omits the inputs of decisions about a single cluster:
+// Conditions, Hazards, FailedGuards, Preconditions, NeedsControllers and NeedsSecondLook.
 func Merge(reports []*Report) *Report {
 	merged := &Report{
 		Version:      reports[0].Version,
@@ -112,15 +115,20 @@ const (
 // MarkNodesWithErrors sets the outcome [HasErrors]. A node that was passed without its
 // configuration must not appear to be ready if an error may be about it.
 func (r *Report) MarkNodesWithErrors() {
+	isNodeFile := map[string]bool{}
+	for _, n := range r.Nodes {
+		isNodeFile[n.File] = true
+	}
+
 	for i, n := range r.Nodes {
-		isErrorOfNode := func(f finding.Finding) bool {
-			isInOtherNode := slices.ContainsFunc(r.Nodes, func(other NodeOutcome) bool {
-				return f.NodeID == nil && other.File == f.File && other.File != n.File
-			})
-			return f.Severity == finding.Error && !isInOtherNode && f.MayBeSameNode(finding.Subject{NodeID: &n.NodeID})
+		if n.Outcome != NoFaultOnDisk {
+			continue
 		}
-		if n.Outcome == NoFaultOnDisk && slices.ContainsFunc(r.Findings, isErrorOfNode) {
-			r.Nodes[i].Outcome = HasErrors
+		for _, f := range r.Findings {
+			isInOtherNode := f.NodeID == nil && f.File != n.File && isNodeFile[f.File]
+			if f.Severity == finding.Error && !isInOtherNode && f.MayBeSameNode(finding.Subject{NodeID: &n.NodeID}) {
+				r.Nodes[i].Outcome = HasErrors
+			}
 		}
 	}
 }
