@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -60,8 +61,8 @@ func (ev *partitionEvidence) assignBroker(next *image.Partition, brokerID int32)
 func replaceReplica(partition *image.Partition, index int, brokerID int32) {
 	replaced := partition.Replicas[index]
 	isKept := func(id int32) bool { return id != replaced }
-	partition.Adding = filter(partition.Adding, isKept)
-	partition.Removing = filter(partition.Removing, isKept)
+	partition.Adding = sliceutil.Filter(partition.Adding, isKept)
+	partition.Removing = sliceutil.Filter(partition.Removing, isKept)
 
 	partition.Replicas[index] = brokerID
 	clearDirectory(partition, index)

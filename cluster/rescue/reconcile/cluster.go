@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -150,7 +151,7 @@ func (c *cluster) unseenBrokers(assigned map[int32]bool) []int32 {
 			mayHoldReplicas[id] = true
 		}
 	}
-	return filter(slices.Sorted(maps.Keys(mayHoldReplicas)), func(id int32) bool {
+	return sliceutil.Filter(slices.Sorted(maps.Keys(mayHoldReplicas)), func(id int32) bool {
 		b := c.broker(id)
 		return !b.isDead && !b.isInventoried
 	})

@@ -10,6 +10,7 @@ package reconcile
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -27,9 +28,9 @@ func (ev *partitionEvidence) hasIneligibleCandidate() bool {
 // removeIneligible removes the brokers that must not lead from next. If no in-sync replica
 // remains, it chooses new ones and returns the risk that they lack records.
 func (ev *partitionEvidence) removeIneligible(next *image.Partition) Risk {
-	next.ISR = filter(next.ISR, ev.isEligible)
-	next.ELR = filter(next.ELR, ev.isEligible)
-	next.LastKnownELR = filter(next.LastKnownELR, ev.isEligible)
+	next.ISR = sliceutil.Filter(next.ISR, ev.isEligible)
+	next.ELR = sliceutil.Filter(next.ELR, ev.isEligible)
+	next.LastKnownELR = sliceutil.Filter(next.LastKnownELR, ev.isEligible)
 	if len(next.InSync()) > 0 {
 		return noRisk
 	}
@@ -86,7 +87,7 @@ func (ev *partitionEvidence) replaceISR(next *image.Partition) Risk {
 
 	// The metadata is wrong about the ISR if it is outdated, or if all in-sync replicas
 	// became ineligible without any being lost. The disks then show the real ISR.
-	best := filter(next.Replicas, ev.isBest)
+	best := sliceutil.Filter(next.Replicas, ev.isBest)
 	isISRWrong := ev.isMetadataOutdated || !ev.anyInState(ev.old.InSync(), replicaLost)
 	if isISRWrong && len(best) > 0 && ev.hasData() {
 		next.ISR = best
@@ -148,7 +149,7 @@ func (ev *partitionEvidence) elect(next *image.Partition) {
 		if !slices.Contains(next.ISR, next.Leader) {
 			// The leader was elected from the ELR, and becomes the only in-sync replica.
 			next.ISR = []int32{next.Leader}
-			next.ELR = filter(inSync, func(id int32) bool { return id != next.Leader })
+			next.ELR = sliceutil.Filter(inSync, func(id int32) bool { return id != next.Leader })
 		}
 
 	case ev.hasELR && len(inSync) > 0:
@@ -169,7 +170,7 @@ func (ev *partitionEvidence) elect(next *image.Partition) {
 func (ev *partitionEvidence) chooseLeader(partition image.Partition) int32 {
 	// Elect keeps a leader that is in the ISR, so the brokers that must register again or
 	// have lost their replica are first removed from this copy of the partition.
-	partition.ISR = filter(partition.ISR, func(id int32) bool {
+	partition.ISR = sliceutil.Filter(partition.ISR, func(id int32) bool {
 		return !ev.broker(id).willRestart && ev.stateOf(id) != replicaLost
 	})
 	return partition.Elect(func(id int32) bool {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -179,23 +180,11 @@ func (ev *partitionEvidence) hasData() bool {
 
 // survivors returns the brokers whose replica is not lost.
 func (ev *partitionEvidence) survivors(brokerIDs []int32) []int32 {
-	return filter(brokerIDs, func(id int32) bool { return ev.stateOf(id) != replicaLost })
+	return sliceutil.Filter(brokerIDs, func(id int32) bool { return ev.stateOf(id) != replicaLost })
 }
 
 // lacksCommittedRecords reports whether even the best replica that was found ends before
 // the high watermark on some disk.
 func (ev *partitionEvidence) lacksCommittedRecords() bool {
 	return len(ev.replicas) > 0 && ev.bestReplica().end.EndOffset < ev.committedOffset
-}
-
-// filter returns a new slice with the IDs that satisfy keep. Unlike sliceutil.Filter, it
-// returns nil if there are none, even if ids is not nil.
-func filter(ids []int32, keep func(int32) bool) []int32 {
-	var kept []int32
-	for _, id := range ids {
-		if keep(id) {
-			kept = append(kept, id)
-		}
-	}
-	return kept
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -216,14 +217,14 @@ func (ev *partitionEvidence) removeWithoutEpochs(next *image.Partition) bool {
 
 	isIntact := func(id int32) bool { return !ev.endangersRemoteData(id) }
 	inSync := next.InSync()
-	intact := filter(inSync, isIntact)
+	intact := sliceutil.Filter(inSync, isIntact)
 	if len(intact) == len(inSync) || !slices.ContainsFunc(intact, ev.isBest) {
 		return false
 	}
 
-	next.ISR = filter(next.ISR, isIntact)
-	next.ELR = filter(next.ELR, isIntact)
-	next.LastKnownELR = filter(next.LastKnownELR, isIntact)
+	next.ISR = sliceutil.Filter(next.ISR, isIntact)
+	next.ELR = sliceutil.Filter(next.ELR, isIntact)
+	next.LastKnownELR = sliceutil.Filter(next.LastKnownELR, isIntact)
 	return true
 }
 
