@@ -78,8 +78,9 @@ type examinedTopic struct {
 	ends     []reconcile.PartitionEnd
 
 	// policy applies on the broker that was examined last, which has the given defaults.
-	policy   facts.RetentionPolicy
-	defaults facts.RetentionPolicy
+	policy    facts.RetentionPolicy
+	defaults  facts.RetentionPolicy
+	hasPolicy bool
 
 	reason    SuspensionReason // empty unless the retention is suspended
 	assumedOn []int32          // the brokers on which the retention is only assumed
@@ -109,9 +110,8 @@ func (p *retentionPlanner) retentionDefaults(brokerID int32) facts.RetentionPoli
 	return facts.RetentionDefaults(p.state, brokerID, new(p.opts.Configs[brokerID]))
 }
 
-// examineTopic returns the entry for a topic name, with the policy on a broker that has the given
-// defaults.
-func (p *retentionPlanner) examineTopic(name string, defaults facts.RetentionPolicy) *examinedTopic {
+// topicNamed returns the entry for a topic name, and creates it if necessary.
+func (p *retentionPlanner) topicNamed(name string) *examinedTopic {
 	topic, exists := p.topics[name]
 	if !exists {
 		topic = &examinedTopic{isTiered: p.reconciled.IsTiered(name), ends: p.reconciled.Ends[name]}
@@ -123,7 +123,15 @@ func (p *retentionPlanner) examineTopic(name string, defaults facts.RetentionPol
 		}
 		p.topics[name] = topic
 	}
-	if !exists || topic.defaults != defaults {
+	return topic
+}
+
+// examineTopic returns the entry for a topic name, after setting its policy to the one on a broker
+// that has the given defaults.
+func (p *retentionPlanner) examineTopic(name string, defaults facts.RetentionPolicy) *examinedTopic {
+	topic := p.topicNamed(name)
+	if !topic.hasPolicy || topic.defaults != defaults {
+		topic.hasPolicy = true
 		topic.defaults = defaults
 		topic.policy = defaults.WithTopicConfigs(facts.TopicConfigs(p.state, name))
 	}
@@ -283,8 +291,7 @@ func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
 func (p *retentionPlanner) checkTieredTopics(tiered []reconcile.TieredTopic) {
 	for _, topic := range tiered {
 		if p.state.Topics.ByName(topic.Topic) != nil && !HasUnlimitedRetention(p.state, topic.Topic) {
-			var anyDefaults facts.RetentionPolicy // the policy is not used
-			p.examineTopic(topic.Topic, anyDefaults).suspend(HasRemoteData)
+			p.topicNamed(topic.Topic).suspend(HasRemoteData)
 		}
 	}
 }
