@@ -33,7 +33,7 @@ type unchangedJSON struct {
 	Reason       string             `json:"reason,omitempty"`
 	KafkaVersion string             `json:"kafkaVersion"`
 	ClusterID    string             `json:"clusterId"`
-	NodeID       int32              `json:"nodeId"`
+	NodeID       *int32             `json:"nodeId,omitempty"` // nil if unknown
 	Directories  []format.Directory `json:"directories"`
 	Warnings     []string           `json:"warnings"`
 	decisionJSON
@@ -69,10 +69,12 @@ func (o *ensureOptions) printResult(app *cli.App, result ensure.Result) error {
 		Conflict:     result.Decision.Action == start.Refuse,
 		KafkaVersion: result.KafkaVersion.String(),
 		ClusterID:    result.ClusterID,
-		NodeID:       result.NodeID,
 		Directories:  result.Directories,
 		Warnings:     app.Warnings(),
 		decisionJSON: summary,
+	}
+	if result.NodeID >= 0 {
+		report.NodeID = &result.NodeID
 	}
 	if result.Refusal == nil {
 		return app.Print(report, cli.Text("All of the log directories are already formatted.\n"))
