@@ -83,10 +83,16 @@ func (res resource) findResource(kind, name string) (found resource, problem str
 	if len(candidates) == 0 {
 		return resource{}, "which is not defined in the given files"
 	}
-	if len(candidates) > 1 && candidates[0].File != candidates[1].File {
+	if spanSeveralFiles(candidates) {
 		return resource{}, "which is defined in more than one file"
 	}
 	return candidates[0], ""
+}
+
+// spanSeveralFiles reports whether the candidates for a reference come from more than one file,
+// which makes the reference ambiguous.
+func spanSeveralFiles(candidates []resource) bool {
+	return slices.ContainsFunc(candidates, func(other resource) bool { return other.File != candidates[0].File })
 }
 
 // nearest returns the matching resources from the same file as res or, if there are none,

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -271,6 +272,14 @@ spec: {containers: [{image: 'apache/kafka:4.1.0', envFrom: [{configMapRef: {name
 	})
 	t.Run("two ConfigMaps at the same distance", func(t *testing.T) {
 		checkNoNode(t, results["base/kafka.yaml"], "defined in more than one file")
+	})
+	t.Run("the first of two files repeats the ConfigMap", func(t *testing.T) {
+		repeated := []File{
+			{Name: "kafka.yaml", Data: pod},
+			{Name: "a.yaml", Data: slices.Concat(configMap("1"), []byte("---\n"), configMap("1"))},
+			{Name: "b.yaml", Data: configMap("2")},
+		}
+		checkNoNode(t, Read(repeated, Surroundings{})[0], "defined in more than one file")
 	})
 }
 

@@ -150,7 +150,7 @@ func (p *podSite) queryDNS(host string) Route {
 	if len(services) == 0 {
 		return p.routeWithoutService(name, namespace)
 	}
-	if services[0].File != services[len(services)-1].File {
+	if spanSeveralFiles(services) {
 		return Route{} // the files describe several environments
 	}
 
