@@ -299,3 +299,34 @@ func TestExpandReferences(t *testing.T) {
 		}
 	}
 }
+
+func TestPodNameResolvesOnlyWithinOrdinals(t *testing.T) {
+	result := mustRead(t, `apiVersion: v1
+kind: Service
+metadata: {name: kafka-headless}
+spec: {clusterIP: None, selector: {app: kafka}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: kafka}
+spec:
+  serviceName: kafka-headless
+  replicas: 1
+  ordinals: {start: 1}
+  template:
+    metadata: {labels: {app: kafka}}
+    spec: {containers: [{image: 'apache/kafka:4.1.0', env: [{name: KAFKA_NODE_ID, value: '1'}]}]}
+`)
+	site := onlyNode(t, result).Network.Site
+
+	tests := []struct{ host, want string }{
+		{host: "kafka-0.kafka-headless", want: "the ordinals of StatefulSet kafka start at 1"},
+		{host: "kafka-1.kafka-headless", want: ""},
+		{host: "kafka-2.kafka-headless", want: "StatefulSet kafka has only 1 replica"},
+	}
+	for _, test := range tests {
+		if got := site.Resolve(test.host).WhyUnresolvable; got != test.want {
+			t.Errorf("Resolve(%q).WhyUnresolvable = %q, want %q", test.host, got, test.want)
+		}
+	}
+}

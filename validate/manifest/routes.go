@@ -214,9 +214,16 @@ func (p pod) whyPodHasNoName(name dnsName, namespace string) (reason, fix string
 		return fmt.Sprintf("the pods of StatefulSet %s have DNS names under %s", setName, serviceName), fix
 	}
 
+	first := set.number(0, "spec", "ordinals", "start")
+	if ordinal < first {
+		return fmt.Sprintf("the ordinals of StatefulSet %s start at %d", setName, first),
+			fmt.Sprintf("Use the name of a pod that exists. The first pod of StatefulSet %s is %[1]s-%d.",
+				setName, first)
+	}
+
 	// If the manifest has no replica count, assume the largest count that is supported.
 	replicas := set.number(maxReplicas, "spec", "replicas")
-	if ordinal >= set.number(0, "spec", "ordinals", "start")+replicas {
+	if ordinal >= first+replicas {
 		return fmt.Sprintf("StatefulSet %s has only %s", setName, text.Count(replicas, "replica")),
 			fmt.Sprintf("Raise the replicas of StatefulSet %s so that pod %s-%d exists, or use the name of "+
 				"another pod.", setName, setName, ordinal)
