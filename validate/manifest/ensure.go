@@ -99,6 +99,7 @@ func (c *container) ensureContainers() []container {
 		consider(&c.services[i].container)
 	}
 	if c.pod != nil {
+		// Each call of ensure is judged on its own, so omitting some cannot cause a false finding.
 		specs := c.pod.spec.list("initContainers")
 		for _, spec := range specs[:min(len(specs), maxInitContainers)] {
 			consider(new(c.pod.newContainer(spec, c.Name)))

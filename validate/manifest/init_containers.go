@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// maxInitContainers is the most init containers that a pod may have for them to be
-// interpreted.
+// maxInitContainers limits the init containers of a pod that runInitContainers follows, and
+// those among which ensureContainers searches.
 const maxInitContainers = 20
 
 // volumeFile identifies a file independently of where a container mounts its volume.
@@ -26,7 +26,7 @@ func (c *container) volumeFileAt(name string) volumeFile {
 
 // runInitContainers sets cmd.prepared to the files that the init containers leave in volumes.
 //
-// If the pod has more than maxInitContainers, none is interpreted and nothing is reported:
+// If the pod has more than maxInitContainers, none is run and nothing is reported:
 // cmd.prepared is empty, as if they wrote no files. Interpreting only the first ones could
 // yield files that a later one changes.
 func (c *container) runInitContainers(cmd *command) {

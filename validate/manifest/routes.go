@@ -61,7 +61,8 @@ func (p pod) parseDNSName(host string) (name dnsName, ok bool) {
 		return dnsName{}, false
 	}
 	name.suffix = host[len(prefix):]
-	return name, endsInNamespace || p.looksLikeService(name.service) && !topLevelDomain().MatchString(last)
+	isLikelyInCluster := p.looksLikeService(name.service) && !topLevelDomain().MatchString(last)
+	return name, endsInNamespace || isLikelyInCluster
 }
 
 // isPodUnderService tells POD.SERVICE from SERVICE.NAMESPACE.
@@ -70,7 +71,9 @@ func (p pod) isPodUnderService(first, second string) bool {
 	if len(p.lookUp("Service", first, second)) > 0 {
 		return hasOrdinal && second == p.text("spec", "serviceName") && second != p.namespace()
 	}
-	return hasOrdinal && p.looksLikeService(second) || len(p.lookUp("Service", second, "")) > 0 && !p.namespaces[second]
+	looksLikeReplica := hasOrdinal && p.looksLikeService(second)
+	namesOnlyService := len(p.lookUp("Service", second, "")) > 0 && !p.namespaces[second]
+	return looksLikeReplica || namesOnlyService
 }
 
 // looksLikeService reports whether a label is probably meant as the name of a Service.
