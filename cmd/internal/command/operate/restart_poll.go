@@ -84,8 +84,11 @@ func (r *rollingRestart) run() error {
 // stopOnImpact returns next unless its restart may affect availability. Otherwise, it returns
 // the decision to stop, with the ways to continue.
 func (r *rollingRestart) stopOnImpact(next *impact.Next) *impact.Next {
+	if next.IsStopped() {
+		return next // for a reason that --allow-impact does not override
+	}
 	stopped := next.StopOnImpact()
-	if stopped == next {
+	if !stopped.IsStopped() {
 		return next
 	}
 
