@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -27,11 +28,11 @@ var topicDecoders = []struct {
 	topic string
 	since release.Release // zero if every supported version has the flag
 }{
-	{flag: "offsets-decoder", topic: "__consumer_offsets"},
-	{flag: "transaction-log-decoder", topic: "__transaction_state"},
-	{flag: "cluster-metadata-decoder", topic: "__cluster_metadata"},
-	{flag: "remote-log-metadata-decoder", topic: "__remote_log_metadata", since: release.V3_9},
-	{flag: "share-group-state-decoder", topic: "__share_group_state", since: release.V4_0},
+	{flag: "offsets-decoder", topic: coordinator.OffsetsTopic},
+	{flag: "transaction-log-decoder", topic: coordinator.TransactionsTopic},
+	{flag: "cluster-metadata-decoder", topic: compat.MetadataTopic},
+	{flag: "remote-log-metadata-decoder", topic: coordinator.RemoteLogTopic, since: release.V3_9},
+	{flag: "share-group-state-decoder", topic: coordinator.ShareStateTopic, since: release.V4_0},
 }
 
 // The flags that select a Java class as the decoder.

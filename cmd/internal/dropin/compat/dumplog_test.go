@@ -143,7 +143,7 @@ func TestWrongDecoderFailsAtTheFirstRecord(t *testing.T) {
 
 	got := dumpSegment(tool, repeatRealSegment(t, 1))
 
-	want := segmentName + ": record at offset 1: it has no key, so that this is no log of __consumer_offsets: " +
+	want := segmentName + ": the record at offset 1 has no key, but records of __consumer_offsets must have one; " +
 		"choose another decoder"
 	if got.succeeded {
 		t.Error("the run succeeded, want a failure")

@@ -16,12 +16,8 @@ import (
 // This file prints individual records for kafka-dump-log. The methods of printer append
 // to p.text, and set p.err if the run must end.
 
-// The internal topics that need special handling.
-const (
-	metadataTopic    = "__cluster_metadata"
-	remoteTopic      = "__remote_log_metadata"
-	transactionTopic = "__transaction_state"
-)
+// MetadataTopic is the value of [DumpLog.Topic] that selects the decoder of metadata records.
+const MetadataTopic = "__cluster_metadata"
 
 // The values of Kafka's ControlRecordType whose output depends on the Kafka version.
 const (
@@ -69,9 +65,9 @@ func (p *printer) printControlRecord(rec *record.Record) {
 // printKeyAndValue prints the data of a record with the decoder for p.Topic, or as text.
 func (p *printer) printKeyAndValue(offset int64, key, value []byte) {
 	switch {
-	case p.Topic == metadataTopic:
+	case p.Topic == MetadataTopic:
 		p.printMetadataRecord(offset, value)
-	case p.Topic == remoteTopic:
+	case p.Topic == coordinator.RemoteLogTopic:
 		p.printRemoteRecord(offset, key, value)
 	case p.coordinator != nil:
 		p.printCoordinatorRecord(offset, key, value)
@@ -171,7 +167,7 @@ func (p *printer) printRemoteRecord(offset int64, key, value []byte) {
 // unreadable. A record without a key ends the run.
 func (p *printer) printCoordinatorRecord(offset int64, key, value []byte) {
 	if key == nil {
-		p.err = fmt.Errorf("%s: record at offset %d: it has no key, so that this is no log of %s: "+
+		p.err = fmt.Errorf("%s: the record at offset %d has no key, but records of %s must have one; "+
 			"choose another decoder", p.file.Path, offset, p.Topic)
 		return
 	}
@@ -191,7 +187,7 @@ func (p *printer) printCoordinatorRecord(offset int64, key, value []byte) {
 	}
 
 	data := rec.Value
-	if p.Topic == transactionTopic && namesTransactionStatus.Contains(p.Release) {
+	if p.Topic == coordinator.TransactionsTopic && namesTransactionStatus.Contains(p.Release) {
 		data = nameTransactionStatus(data)
 	}
 	p.text = fmt.Appendf(p.text, `{"version":"%d","data":%s}`, rec.Version, data)
