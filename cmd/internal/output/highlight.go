@@ -68,8 +68,10 @@ func (h highlighter) Write(b []byte) (int, error) {
 	}
 	marked = append(marked, b[copied:]...)
 
-	_, err := h.out.Write(marked)
-	return len(b), err
+	if _, err := h.out.Write(marked); err != nil {
+		return 0, err // the count for marked includes color codes, so it does not apply to b
+	}
+	return len(b), nil
 }
 
 // isPartOfName reports whether the word line[from:to] belongs to a longer name, such as the

@@ -1,6 +1,8 @@
 package output
 
 import (
+	"errors"
+	"io"
 	"strings"
 	"testing"
 )
@@ -36,5 +38,15 @@ func TestHighlighterSkipsPaths(t *testing.T) {
 				t.Errorf("Write(%q) wrote %q: colored = %t, want %t", test.line, out.String(), hasColor, test.wantColor)
 			}
 		})
+	}
+}
+
+func TestHighlighterReportsFailedWrite(t *testing.T) {
+	reader, writer := io.Pipe()
+	reader.Close()
+
+	n, err := highlighter{out: writer, colors: newPalette(true)}.Write([]byte("offline"))
+	if n != 0 || !errors.Is(err, io.ErrClosedPipe) {
+		t.Errorf("Write to a closed pipe = %d, %v; want 0, %v", n, err, io.ErrClosedPipe)
 	}
 }
