@@ -10,11 +10,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// describeOutsiders replaces v with the verdict for a cluster whose majority is running. outsiders
-// must not be empty.
-func (v *Verdict) describeOutsiders(quorum *copies.RunningQuorum, outsiders []copies.Outsider) {
-	v.Start = []int32{}
-	v.Hold = []int32{}
+// outsiderVerdict returns the verdict for a cluster whose majority is running. outsiders must
+// not be empty.
+func outsiderVerdict(a *copies.Assessment, quorum *copies.RunningQuorum, outsiders []copies.Outsider) Verdict {
+	v := newVerdict(a)
 	v.Words = []string{fmt.Sprintf("A majority of the voters (%s) is running, and node %d is the quorum leader.",
 		text.Nodes("node", quorum.Members), quorum.LeaderID)}
 
@@ -29,12 +28,11 @@ func (v *Verdict) describeOutsiders(quorum *copies.RunningQuorum, outsiders []co
 	slices.Sort(v.Hold)
 	v.Hold = slices.Compact(v.Hold)
 
+	v.Complete = a.Complete && leaderHasAll
 	if leaderHasAll {
 		v.Trust = quorum.Leader.Name
-		return
 	}
-	v.Trust = ""
-	v.Complete = false
+	return v
 }
 
 // describeOutsider explains how the metadata log of an outsider compares with the leader's.

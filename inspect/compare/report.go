@@ -169,17 +169,18 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 		}
 	}
 
-	r.Verdict = r.verdict(all, assessment)
 	if quorum := assessment.RunningQuorum(); quorum != nil {
 		outsiders, err := assessment.Outsiders(quorum)
 		if err != nil {
 			return nil, err
 		}
 		if len(outsiders) > 0 {
-			r.Verdict.describeOutsiders(quorum, outsiders)
+			r.Verdict = outsiderVerdict(assessment, quorum, outsiders)
 			r.hasOutsider = true
+			return r, nil
 		}
 	}
+	r.Verdict = r.verdict(all, assessment)
 	return r, nil
 }
 

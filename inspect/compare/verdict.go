@@ -30,17 +30,24 @@ type Verdict struct {
 	Words []string `json:"explanation"`
 }
 
-// verdict summarizes the assessment of the copies in all. r.Copies[i] must describe all[i].
-func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
-	// The slices are copied so that they are never nil, and are encoded as JSON arrays.
-	v := Verdict{
-		Complete:  a.Complete,
+// newVerdict returns the part of a verdict that does not depend on whether a quorum is running.
+// Its lists of nodes are never nil, so that they are encoded as JSON arrays.
+func newVerdict(a *copies.Assessment) Verdict {
+	return Verdict{
 		Electable: len(a.Voters) > 0 && len(a.Surviving) >= a.Majority,
 		Missing:   append([]int32{}, a.Missing...),
-		Start:     append([]int32{}, a.Start...),
-		Hold:      append([]int32{}, a.Hold...),
-		Words:     r.explainVerdict(all, a),
+		Start:     []int32{},
+		Hold:      []int32{},
 	}
+}
+
+// verdict summarizes the assessment of the copies in all. r.Copies[i] must describe all[i].
+func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
+	v := newVerdict(a)
+	v.Complete = a.Complete
+	v.Start = append(v.Start, a.Start...)
+	v.Hold = append(v.Hold, a.Hold...)
+	v.Words = r.explainVerdict(all, a)
 	if a.Conflict == nil {
 		v.Trust = a.Best().Name
 	}
