@@ -16,8 +16,8 @@ type Mount struct {
 }
 
 // Mounted is a file system that reads shared volumes by the paths that another container
-// uses for them. Paths outside Mounts are not translated. Methods that write never
-// translate their paths.
+// uses for them. Only the methods declared here translate paths, and only within Mounts. Those
+// promoted from OS do not: all writes, and reads such as [OS.ReadConfig] that [FS] lacks.
 type Mounted struct {
 	OS
 	Mounts []Mount
@@ -68,7 +68,7 @@ func (m Mounted) ReadDir(name string) ([]fs.DirEntry, error) { return inMount(m,
 func (m Mounted) LockNode(name string) (io.Closer, error) { return inMount(m, name, m.OS.LockNode) }
 
 // Writable implements [FS]. A read-only mount is not an error, because it says nothing about
-// how the other container has mounted the volume.
+// how the other container has mounted the volume. Without Mounts, m is like [OS] and reports it.
 func (m Mounted) Writable(name string) error {
 	err := m.OS.Writable(m.Actual(name))
 	if len(m.Mounts) > 0 && errors.Is(err, syscall.EROFS) {
