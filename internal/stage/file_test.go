@@ -269,3 +269,16 @@ func TestOnlyOneConcurrentNewFileSucceeds(t *testing.T) {
 		t.Errorf("temporary files = %v (error: %v), want none", leftovers, err)
 	}
 }
+
+func TestNewFileFailsIfReportCannotBeEncoded(t *testing.T) {
+	name := filepath.ToSlash(filepath.Join(t.TempDir(), "x"))
+	err := stage.NewFile(t.Context(), fsx.OS{}, stage.Result{
+		Path:    name,
+		Mode:    stage.Shared,
+		Write:   writeText(archiveContent),
+		Reports: func() []stage.File { return stage.Reports(name, "text", make(chan int)) },
+	})
+	if want := "unsupported type"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("NewFile with a channel as its report = %v, want an error with %q", err, want)
+	}
+}

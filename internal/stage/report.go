@@ -40,7 +40,7 @@ func Reports(prefix, text string, value any) []File {
 	jsonReport := File{Path: prefix + JSONReportSuffix, Mode: ownerWrites, Open: jsonOpener(value)}
 
 	// Encode the value once to get its size and checksum. An error can be ignored here,
-	// because writing the report encodes the value again and returns the same error.
+	// because writing the report calls Open again and returns the same error.
 	jsonReport.Size, jsonReport.SHA256, _ = Copy(io.Discard, jsonReport.Open) //nolint:errcheck // see above
 	return []File{textReport, jsonReport}
 }
@@ -56,10 +56,12 @@ func jsonOpener(value any) func() (io.ReadCloser, error) {
 		}
 	}
 
-	// Encoding cannot fail, because reports hold only strings, numbers and lists.
 	var compact bytes.Buffer
-	_ = encode.JSON(&compact, "").Encode(value)
+	err := encode.JSON(&compact, "").Encode(value)
 	return func() (io.ReadCloser, error) {
+		if err != nil {
+			return nil, err
+		}
 		return io.NopCloser(encode.IndentReader(compact.Bytes())), nil
 	}
 }
