@@ -22,23 +22,27 @@ var (
 
 // readFile reads a text file, and returns errNotText for a binary one. The authority identifies
 // the users who can write to the file; it is the zero value on a file system without owners.
-func readFile(fsys fsx.Reader, name string) ([]byte, fsx.Authority, error) {
+func readFile(fsys fsx.Reader, name string) (text []byte, authority fsx.Authority, err error) {
 	if disk, hasOwners := fsys.(configReader); hasOwners {
-		return requireText(disk.ReadConfig(name))
+		text, authority, err = disk.ReadConfig(name)
+	} else {
+		text, err = fsys.ReadFile(name)
 	}
-	text, err := fsys.ReadFile(name)
-	return requireText(text, fsx.Authority{}, err)
-}
-
-// requireText returns the results of a read, or an error if Kafka could not use the content as text.
-func requireText(text []byte, authority fsx.Authority, err error) ([]byte, fsx.Authority, error) {
-	if err == nil && java.IsUTF16(text) {
-		return nil, authority, errUTF16
-	}
-	if err == nil && isBinary(text) {
-		return nil, authority, errNotText
+	if err == nil {
+		text, err = requireText(text)
 	}
 	return text, authority, err
+}
+
+// requireText returns content, or an error if Kafka could not use it as text.
+func requireText(content []byte) ([]byte, error) {
+	if java.IsUTF16(content) {
+		return nil, errUTF16
+	}
+	if isBinary(content) {
+		return nil, errNotText
+	}
+	return content, nil
 }
 
 // isBlank reports whether text has nothing but blank lines, comments and YAML document separators.

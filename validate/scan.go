@@ -224,7 +224,10 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 	}
 
 	if file.name == Stdin && stdin != nil {
-		file.text, file.authority, file.err = requireText(fsx.ReadConfigInput(stdin, file.name))
+		file.text, file.authority, file.err = fsx.ReadConfigInput(stdin, file.name)
+		if file.err == nil {
+			file.text, file.err = requireText(file.text)
+		}
 	} else {
 		file.text, file.authority, file.err = readFile(fsys, file.name)
 	}
