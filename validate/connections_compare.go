@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -203,13 +204,23 @@ func (ch channel) compareMechanisms() []mismatch {
 				rule: SASLMechanismDiffers, at: &c.end, key: c.mechanismKey, isCertain: true,
 				message: fmt.Sprintf("%s with %s, but the receiving node enables only %s",
 					action, mechanism, strings.Join(s.mechanisms, ",")),
-				fix: fmt.Sprintf("Add %s to %s in %s, or set %s to an enabled mechanism.",
-					mechanism, s.mechanismKey, s.name(), c.mechanismKey),
+				fix:   adviseMechanism(c, s),
 				other: reference{s.node, s.mechanismKey, mechanism + " is not enabled here"},
 			})
 		}
 	}
 	return mismatches
+}
+
+// adviseMechanism returns the fix for a client whose SASL mechanism a server does not enable. It
+// does not advise enabling GSSAPI if that is only the client's default, because the nodes then
+// have no Kerberos login.
+func adviseMechanism(c *client, s *server) string {
+	if !c.node.IsSet(c.mechanismKey) && !slices.Contains(s.mechanisms, none) {
+		return fmt.Sprintf("Set %s to %s, because its default is %s.", c.mechanismKey, text.Or(s.mechanisms), c.mechanism)
+	}
+	return fmt.Sprintf("Add %s to %s in %s, or set %s to an enabled mechanism.",
+		c.mechanism, s.mechanismKey, s.name(), c.mechanismKey)
 }
 
 // name returns the path of the end's configuration, or else the node's ID. It is unique, which

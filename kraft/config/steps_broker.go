@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -236,11 +237,18 @@ func (c *checker) checkInterBrokerMechanism() {
 	}
 
 	mechanism := c.value(mechanismKey)
-	c.require(slices.Contains(enabled, mechanism), key,
-		"sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL is used for "+
-			"inter-broker communication",
-		fmt.Sprintf("add %s to %s, or set sasl.mechanism.inter.broker.protocol to an enabled mechanism",
-			mechanism, key))
+	if slices.Contains(enabled, mechanism) {
+		return
+	}
+
+	// The default is GSSAPI. Enabling it would satisfy this check, but the broker would then
+	// fail for lack of a Kerberos login.
+	hint := fmt.Sprintf("add %s to %s, or set %s to an enabled mechanism", mechanism, key, mechanismKey)
+	if !c.isConfigured(mechanismKey) && len(enabled) > 0 {
+		hint = fmt.Sprintf("set %s to %s, because its default is %s", mechanismKey, text.Or(enabled), mechanism)
+	}
+	c.fail(key, "sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL is "+
+		"used for inter-broker communication", hint)
 }
 
 // checkQueuedRequestBytes requires the request queue to have room for the largest request.
