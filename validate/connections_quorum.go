@@ -366,8 +366,12 @@ func (q *quorumSearch) adviseList(list quorumList) string {
 	var entries []string
 	for _, s := range q.listeners {
 		address := config.HostPort{Host: s.ownHost(), Port: s.advertised.Port}
-		if q.isLocal {
-			address.Host = cmp.Or(address.Host, "localhost")
+		if q.isLocal && address.Host == "" {
+			// A listener that is bound to 127.0.0.2 does not accept connections to localhost.
+			address.Host = "localhost"
+			if isLoopback(s.bound.Host) {
+				address.Host = s.bound.Host
+			}
 		}
 		if s.channel != list.from.channel || address.Host == "" {
 			continue
