@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -210,12 +211,32 @@ func reportDenied(r *Rule, controller *node, principals []string, clients string
 		return r.at(controller, superUsersKey, "the authorizer will deny %s because super.users is empty", clients)
 	}
 
-	// With commas, the cause has its own rule, whose severity this finding shares.
-	hasCommas := commaBeforePrincipal().MatchString(controller.text(superUsersKey))
-	isListedWithComma := hasCommas && strings.Contains(controller.text(superUsersKey), principals[0])
-	f := r.at(controller, superUsersKey, "the authorizer will deny %s because they are not in super.users", clients).
-		evidence("%s connect to the controller listener as %s", clients, text.And(principals)).
-		severityIf(isListedWithComma, finding.Warning)
-	f.Fix = finding.Lines(SuperUsersFix(principals))
+	cause := "they are not in super.users"
+	fix := SuperUsersFix(principals)
+
+	// Only SuperUsersFix warns against making the anonymous principal a super user.
+	if listsWithCommas(controller.text(superUsersKey), principals) && !slices.Contains(principals, config.Anonymous) {
+		cause = "super.users is separated by commas"
+		fix = "Separate the principals in super.users with semicolons on every node."
+	}
+
+	f := r.at(controller, superUsersKey, "the authorizer will deny %s because %s", clients, cause).
+		evidence("%s connect to the controller listener as %s", clients, text.And(principals))
+	f.Fix = finding.Lines(fix)
 	return f
+}
+
+// listsWithCommas reports whether a value of super.users would contain all principals if the
+// commas between its entries were semicolons.
+func listsWithCommas(value string, principals []string) bool {
+	corrected := commaBeforePrincipal().ReplaceAllStringFunc(value, func(match string) string {
+		return strings.Replace(match, ",", ";", 1)
+	})
+	listed := java.List(corrected, ";")
+	for _, principal := range principals {
+		if !slices.Contains(listed, principal) {
+			return false
+		}
+	}
+	return true
 }
