@@ -217,7 +217,8 @@ func (ch channel) compareMechanisms() []mismatch {
 // have no Kerberos login.
 func adviseMechanism(c *client, s *server) string {
 	if !c.node.IsSet(c.mechanismKey) && !slices.Contains(s.mechanisms, none) {
-		return fmt.Sprintf("Set %s to %s, because its default is %s.", c.mechanismKey, text.Or(s.mechanisms), c.mechanism)
+		return fmt.Sprintf("Set %s to %s, because its default is %s.",
+			c.mechanismKey, text.Or(s.mechanisms), c.mechanism)
 	}
 	return fmt.Sprintf("Add %s to %s in %s, or set %s to an enabled mechanism.",
 		c.mechanism, s.mechanismKey, s.name(), c.mechanismKey)

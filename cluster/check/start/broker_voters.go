@@ -37,7 +37,8 @@ func checkBrokerKnowsVoters(p *check.Pass, n *check.Node) {
 	f.Key = config.VotersKey
 	f.Why = "The broker will replicate the metadata log but will never register with the controllers. " +
 		"controller.quorum.bootstrap.servers is sufficient only for a dynamic quorum."
-	f.Fix = finding.Fixf("Copy %s from a controller's configuration file to %s.", config.VotersKey, n.SettingsLocation())
+	f.Fix = finding.Fixf("Copy %s from a controller's configuration file to %s.",
+		config.VotersKey, n.SettingsLocation())
 	if leader := p.Election.Leader; leader != nil {
 		entries := sliceutil.Map(leader.Voters, func(voter config.Voter) string {
 			return fmt.Sprintf("%d@%s", voter.ID, voter.HostPort)
