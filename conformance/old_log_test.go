@@ -5,6 +5,7 @@ package conformance
 import (
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -30,6 +31,8 @@ func TestOldLogIsIgnored(t *testing.T) {
 			const moves = 2
 			segments := map[string]string{}
 			for range moves {
+				// The name of an old log has the time in seconds, and a restart can take less.
+				time.Sleep(time.Second)
 				h.send(t, "stop 1")
 				operator{kafka: k}.run(t, copies.MoveAsideCommand(n.logDir, metadataVersion))
 				for _, dir := range globFiles(t, n.logDir, copies.OldLogName("*", metadataVersion)) {
