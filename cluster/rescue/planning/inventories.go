@@ -53,22 +53,22 @@ func (r *Request) collectConfigured(env *Env, files []string) (configuredDirs, e
 	return dirs, nil
 }
 
-// readInventories lists the replicas in brokerDirs, and those that share a log directory
+// readInventories lists the replicas in sources.brokerDirs, and those that share a log directory
 // with one of logs. lockHolders[i] is not empty if a running node has locked the directory
 // of logs[i]. The result is sorted by broker ID.
 func (c configuredDirs) readInventories(
-	logs []*metalog.Log, brokerDirs, lockHolders []string,
+	sources *recoverySources, logs []*metalog.Log, lockHolders []string,
 ) ([]reconcile.Inventory, error) {
 	var inventories []reconcile.Inventory
 	var inventoriedDirs []string
 	for i, log := range logs {
 		path := filepath.FromSlash(log.LogDir().Path)
 		isRunning := lockHolders[i] != ""
-		dir := c.readBrokerDirectory(path, isRunning)
+		dir := c.readBrokerDirectory(sources.disks.of(path), path, isRunning)
 
 		// An archive, or a directory into which only the metadata log was copied, is no
 		// evidence that the broker has no replicas.
-		if !hasBrokerData(dir) && !containsDir(brokerDirs, path) {
+		if !hasBrokerData(dir) && !containsDir(sources.brokerDirs, path) {
 			continue
 		}
 
@@ -80,7 +80,7 @@ func (c configuredDirs) readInventories(
 	}
 
 	// The remaining broker directories are not among logs, so lockHolders does not cover them.
-	for _, path := range brokerDirs {
+	for _, path := range sources.brokerDirs {
 		if containsDir(inventoriedDirs, path) {
 			continue
 		}
@@ -89,7 +89,7 @@ func (c configuredDirs) readInventories(
 		if err != nil && !errors.Is(err, fs.ErrPermission) { // see lockNode
 			return nil, err
 		}
-		dir := c.readBrokerDirectory(path, isRunning)
+		dir := c.readBrokerDirectory(sources.disks.of(path), path, isRunning)
 		if err := checkNoDifferingCopy(inventories, dir, isSameLocalPath); err != nil {
 			return nil, err
 		}
@@ -114,15 +114,15 @@ func compareBrokerIDs(a, b reconcile.Inventory) int {
 
 // readBrokerDirectory reads a broker's log directory. The unflushed segments are validated
 // only if the broker is stopped, because a running broker is still writing them.
-func (c configuredDirs) readBrokerDirectory(path string, isRunning bool) *facts.Directory {
+func (c configuredDirs) readBrokerDirectory(disk fsx.FS, path string, isRunning bool) *facts.Directory {
 	dir, isCollected := c[filepath.ToSlash(path)]
 	if !isCollected {
-		dir = ondisk.ReadDirectory(fsx.OS{}, filepath.ToSlash(path))
+		dir = ondisk.ReadDirectory(disk, filepath.ToSlash(path))
 	}
 	if !isRunning {
-		ondisk.ExamineStopped(dir, fsx.OS{})
+		ondisk.ExamineStopped(dir, disk)
 	}
-	ondisk.ReadSegmentCatalogs(dir, fsx.OS{})
+	ondisk.ReadSegmentCatalogs(dir, disk)
 	return dir
 }
 

@@ -128,7 +128,7 @@ func (r *Request) createPlan(env *Env, args []string, locks *nodeLocks) (*recove
 	if err != nil {
 		return nil, err
 	}
-	localInventories, err := configured.readInventories(logs, sources.brokerDirs, lockHolders)
+	localInventories, err := configured.readInventories(sources, logs, lockHolders)
 	if err != nil {
 		return nil, err
 	}

@@ -36,9 +36,22 @@ type recoverySources struct {
 	directoryCounts map[int32]int // the length of log.dirs in each broker's configuration file
 
 	foundAt map[int32][]string // the ssh:// arguments, by node ID
+	disks   configuredDisks
 
 	// hasFailedHost is true if an ssh:// argument could not be collected.
 	hasFailedHost bool
+}
+
+// configuredDisks has the file system of each directory that a configuration file names, by clean path.
+// The file's owner chose the path, so root must read the directory with that user's permissions.
+type configuredDisks map[string]fsx.FS
+
+// of returns the file system through which to read the log directory dir.
+func (d configuredDisks) of(dir string) fsx.FS {
+	if disk, isConfigured := d[filepath.Clean(dir)]; isConfigured {
+		return disk
+	}
+	return fsx.OS{}
 }
 
 // SelectSources returns args without those of configFiles that provide only settings, because
@@ -82,7 +95,7 @@ func (r *Request) openSources(env *Env, args []string) (*recoverySources, error)
 		return nil, err
 	}
 
-	sources := &recoverySources{directoryCounts: map[int32]int{}, foundAt: map[int32][]string{}}
+	sources := &recoverySources{directoryCounts: map[int32]int{}, foundAt: map[int32][]string{}, disks: configuredDisks{}}
 	for i, path := range paths {
 		if slices.Contains(paths[:i], path) || containsDir(paths[:i], path) {
 			continue // a repeated source counts once
@@ -199,6 +212,9 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 	if err != nil {
 		return err
 	}
+	for _, dir := range node.Directories() {
+		sources.disks[filepath.Clean(dir)] = node.Disk
+	}
 
 	switch {
 	case containsDir(args, node.MetadataLogDir):
@@ -219,7 +235,6 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 		return ondisk.ReadMeta(node.Disk, dir).Value.NodeID != nil
 	})
 
-	// The replicas are listed with kraftctl's permissions, but the file's owner chose the paths.
 	for _, dir := range node.LogDirs {
 		err := source.CheckConfiguredDirectory(node, dir)
 		if errors.Is(err, fs.ErrNotExist) && isOnThisMachine {

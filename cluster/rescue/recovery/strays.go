@@ -66,7 +66,7 @@ func includeStrays(usable []*copies.Copy, opts Options) (Options, error) {
 
 	opts.strays = sliceutil.Map(strays, func(stray partitionDirectory) string { return stray.Name })
 	slices.Sort(opts.strays)
-	inventory.Directories, err = readAsRestored(inventory.Directories, opts.strays)
+	inventory.Directories, err = readAsRestored(node.Disk, inventory.Directories, opts.strays)
 	opts.Inventories = []reconcile.Inventory{inventory}
 	return opts, err
 }
@@ -191,10 +191,10 @@ func takenNamesError(blocking []partitionDirectory, examples map[string]string) 
 }
 
 // readAsRestored reads the log directories again, as they will be once the named strays are restored.
-func readAsRestored(dirs []*facts.Directory, strays []string) ([]*facts.Directory, error) {
+func readAsRestored(nodeDisk fsx.FS, dirs []*facts.Directory, strays []string) ([]*facts.Directory, error) {
 	var restored []*facts.Directory
 	for _, dir := range dirs {
-		disk, err := newRestoredDisk(fsx.OS{}, dir.Path, strays)
+		disk, err := newRestoredDisk(nodeDisk, dir.Path, strays)
 		if err != nil {
 			return nil, err
 		}
