@@ -185,6 +185,14 @@ func TestUnregisteredController(t *testing.T) {
 	f := waitForFirstFinding(t, nil, "controller-registration-missing: controller 1 ", controllersURL(n))
 	operator{kafka: l.kafka, nodes: l.nodes, start: l.start, stop: l.stop}.follow(t, f.FixOptions)
 	mustBeReady(t, n)
+
+	// A cluster is unhealthy until it has a broker.
+	broker := newNode(t, n.kafka, 2, "broker")
+	broker.set("controller.quorum.voters", n.property("controller.quorum.voters"))
+	broker.writeConf(t)
+	broker.format(t)
+	l.start(t, broker)
+	mustBeReady(t, broker)
 	waitForFirstFinding(t, nil, noFindings, controllersURL(n))
 }
 
