@@ -71,6 +71,9 @@ func (c *randomCluster) destroy(t *testing.T, random *rand.Rand, brokersKeepRunn
 		n := pickOne(random, intact)
 		c.kill(t, n)
 		d.dead = append(d.dead, n)
+		if n.isController() {
+			copyDisks(t, c.path(currentDisks, n.name()), c.lastDisksOf(n))
+		}
 		d.wipe(t, n.allDisks()...)
 		c.destroyedf(t, "lost node %d", n.id)
 	}
