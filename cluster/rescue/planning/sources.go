@@ -95,7 +95,11 @@ func (r *Request) openSources(env *Env, args []string) (*recoverySources, error)
 		return nil, err
 	}
 
-	sources := &recoverySources{directoryCounts: map[int32]int{}, foundAt: map[int32][]string{}, disks: configuredDisks{}}
+	sources := &recoverySources{
+		directoryCounts: map[int32]int{},
+		foundAt:         map[int32][]string{},
+		disks:           configuredDisks{},
+	}
 	for i, path := range paths {
 		if slices.Contains(paths[:i], path) || containsDir(paths[:i], path) {
 			continue // a repeated source counts once
