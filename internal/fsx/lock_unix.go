@@ -13,9 +13,29 @@ import (
 // lockAttempts limits the retries when a file is replaced while it is being locked.
 const lockAttempts = 10
 
+// lockedFile is an open file whose lock ends when Close returns.
+//
+// Closing the descriptor is not enough, because the lock lasts as long as any copy of the
+// descriptor. A child process that another goroutine is starting has a copy between fork and
+// exec, even with O_CLOEXEC.
+type lockedFile struct {
+	*os.File
+	unlock func(*os.File) error
+}
+
+// Close releases the lock and closes the file.
+func (f *lockedFile) Close() error {
+	_ = f.unlock(f.File) // fails if the file system does not support locks
+	return f.File.Close()
+}
+
 // LockDir implements [FS]. It calls flock(2) on the directory itself, so there is no lock file.
 func (o OS) LockDir(name string) (io.Closer, error) {
-	return o.flock(dotIfEmpty(name), os.O_RDONLY, 0)
+	lock, err := o.flock(dotIfEmpty(name), os.O_RDONLY, 0)
+	if err != nil {
+		return nil, err
+	}
+	return lock, nil
 }
 
 // LockFile implements [FS] with flock(2).
@@ -79,6 +99,9 @@ func (o OS) uid() int {
 	return os.Geteuid()
 }
 
+// draft implements [Draft].
+type draft struct{ *lockedFile }
+
 // Own implements [Draft].
 func (d draft) Own(like fs.FileInfo) error {
 	current, err := d.Stat()
@@ -103,32 +126,38 @@ func (d draft) Has(name string) (bool, error) { return refersTo(os.Lstat, name, 
 
 // flock opens a file and locks it exclusively, without waiting. If the file system does not
 // support locks, flock succeeds and the file is not locked.
-func (o OS) flock(name string, flag int, perm fs.FileMode) (*os.File, error) {
+func (o OS) flock(name string, flag int, perm fs.FileMode) (*lockedFile, error) {
 	for range lockAttempts {
 		file, err := o.open(name, flag, perm)
 		if err != nil {
 			return nil, err
 		}
+		lock := &lockedFile{File: file, unlock: releaseFlock}
 		err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		switch {
 		case errors.Is(err, syscall.EWOULDBLOCK):
 			return nil, errors.Join(&LockedError{Path: name}, file.Close())
 		case err != nil:
-			return file, nil //nolint:nilerr // NFS and some FUSE file systems do not support locks
+			return lock, nil //nolint:nilerr // NFS and some FUSE file systems do not support locks
 		}
 
 		// The previous holder may have removed the file after it was opened here. A lock on
 		// a removed file excludes no other process, so start over in that case.
 		same, err := refersTo(os.Stat, name, file)
 		if same {
-			return file, nil
+			return lock, nil
 		}
-		closeErr := file.Close()
+		closeErr := lock.Close()
 		if closeErr != nil || !canReopen(err, flag) {
 			return nil, errors.Join(err, closeErr)
 		}
 	}
 	return nil, &LockedError{Path: name}
+}
+
+// releaseFlock releases the flock(2) lock on file.
+func releaseFlock(file *os.File) error {
+	return syscall.Flock(int(file.Fd()), syscall.LOCK_UN)
 }
 
 // canReopen reports whether a name that no longer refers to the opened file can be opened
@@ -177,7 +206,13 @@ func (o OS) LockNode(dir string) (io.Closer, error) {
 
 	// Any other error means that the file cannot be locked, for example because it is
 	// read-only. The test above found no running node, so the caller may proceed.
-	return file, nil
+	return &lockedFile{File: file, unlock: releaseRecordLock}, nil
+}
+
+// releaseRecordLock releases the lock that [OS.LockNode] has taken on file.
+func releaseRecordLock(file *os.File) error {
+	unlock := syscall.Flock_t{Type: syscall.F_UNLCK, Whence: io.SeekStart}
+	return syscall.FcntlFlock(file.Fd(), setRecordLock, &unlock)
 }
 
 // wholeFileLock describes an exclusive record lock on an entire file.

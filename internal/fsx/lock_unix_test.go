@@ -184,3 +184,38 @@ func TestLockDirIsExclusiveWhileTheDirectoryIsRecreated(t *testing.T) {
 		t.Error("no goroutine acquired the lock; want at least one")
 	}
 }
+
+// A child process has a copy of every descriptor between fork and exec. The copy must not keep
+// a lock that the parent has closed.
+func TestCloseUnlocksDespiteACopyOfTheDescriptor(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		lock func(dir string) (io.Closer, error)
+	}{
+		{"LockDir", fsx.OS{}.LockDir},
+		{"LockNode", fsx.OS{}.LockNode},
+		{"LockFile", func(dir string) (io.Closer, error) { return fsx.OS{}.LockFile(dir+"/draft", 0o600) }},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			dir := t.TempDir()
+			must(t, os.WriteFile(fsx.Join(dir, fsx.NodeLockName), nil, 0o600))
+			first, err := test.lock(dir)
+			must(t, err)
+
+			file, ok := first.(interface{ Fd() uintptr })
+			if !ok {
+				t.Fatalf("%s(%s) returned a %T; want an open file", test.name, dir, first)
+			}
+			duplicate, err := syscall.Dup(int(file.Fd()))
+			must(t, err)
+			defer syscall.Close(duplicate)
+			must(t, first.Close())
+
+			second, err := test.lock(dir)
+			if err != nil {
+				t.Fatalf("%s(%s) after Close = %v; want nil", test.name, dir, err)
+			}
+			must(t, second.Close())
+		})
+	}
+}

@@ -76,6 +76,9 @@ func (OS) LockFile(name string, perm fs.FileMode) (Draft, error) {
 	return draft{file}, nil
 }
 
+// draft implements [Draft].
+type draft struct{ *os.File }
+
 // Own does nothing: a new file inherits its access control list from the directory.
 func (draft) Own(fs.FileInfo) error { return nil }
 
