@@ -17,10 +17,10 @@ type changedError string
 
 func (e changedError) Error() string { return string(e) }
 
-// isChanged reports whether err is or wraps a changedError.
+// isChanged reports whether err means that the node changed a file during the backup.
 func isChanged(err error) bool {
 	_, ok := errors.AsType[changedError](err)
-	return ok
+	return ok || errors.Is(err, metalog.ErrTruncatedDuringRead)
 }
 
 // describeDamage returns a clause that locates the damage. A missing segment has no
