@@ -28,7 +28,7 @@ func retentionWarnings(retention *recovery.Retention) recovery.Sentences {
 	var warnings recovery.Sentences
 	if topics := retention.Topics(); len(topics) > 0 {
 		warnings.Addf("The recovery suspends the retention of %s, because the settings in the source log may be "+
-			"outdated: %s. The disks will grow until you set the retention again.",
+			"outdated: %s. Disks will grow until you set the retention again.",
 			text.Count(len(topics), "topic"), text.JoinFirstTen(topics))
 	}
 	if brokers := retention.UnconfiguredBrokers; len(brokers) > 0 {

@@ -533,6 +533,18 @@ func summarizePlan(plan *Plan, state *image.Image) string {
 			fmt.Fprintf(&out, "marked for deletion on %v\n", adoption.DeletingBrokers)
 		}
 	}
+	for _, entity := range plan.Replicas.Unclean {
+		fmt.Fprintf(&out, "the plan disables unclean elections for %s\n", entity)
+	}
+	var enabled []string
+	for resource, configs := range state.Configs {
+		if value, isSet := configs[facts.Unclean]; isSet && value != "false" {
+			enabled = append(enabled, EntityFlag(resource))
+		}
+	}
+	if len(enabled) > 0 {
+		fmt.Fprintf(&out, "the seed allows unclean elections for %v\n", slices.Sorted(slices.Values(enabled)))
+	}
 	for topic, partition := range state.Topics.All() {
 		letter := topic.ID[len(topic.ID)-1] // see planLine.topicID
 		fmt.Fprintf(&out, "%s-%d: id=%c replicas=%v isr=%v elr=%v leader=%d epoch=%d\n",

@@ -59,13 +59,14 @@ func loadImage(t *testing.T, log *metalog.Log) *image.Image {
 // TestSeedOfRealClusters recovers real three-controller clusters from the log of
 // controller 2, and compares the seed with that log.
 func TestSeedOfRealClusters(t *testing.T) {
+	const unclean = "/configs/topic/t-unclean/unclean.leader.election.enable"
 	tests := []struct {
 		scenario, version string
 		mode              Mode
 		mayDiffer         []string // paths, in addition to producer IDs and epochs
 	}{
-		{scenario: "quorum-3c2b", version: "3.9.2", mode: Static, mayDiffer: []string{"/quorum"}},
-		{scenario: "quorum-3c2b", version: "4.3.1", mode: Static, mayDiffer: []string{"/quorum"}},
+		{scenario: "quorum-3c2b", version: "3.9.2", mode: Static, mayDiffer: []string{"/quorum", unclean}},
+		{scenario: "quorum-3c2b", version: "4.3.1", mode: Static, mayDiffer: []string{"/quorum", unclean}},
 		{
 			scenario:  "dynamic-initial-controllers",
 			version:   "4.1.2",

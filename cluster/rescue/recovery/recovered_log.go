@@ -76,14 +76,10 @@ func buildRecoveredLog(
 	tail.Advance = planAdvance(e.state, reconciled, e.source.LastEpoch, epoch)
 	tail.Advance.skipProducerID(earlier.highestProducerID)
 
-	log := &recoveredLog{seed: seed, tail: tail}
-	changesReplicas := len(tail.changes) > 0 || reconciled.ShrunkCount > 0
-	if changesReplicas {
-		records, entities := disableUncleanElections(e.state, reconciled.Adoptions)
-		tail.changes = append(tail.changes, records...)
-		log.uncleanDisabled = entities
-	}
+	records, entities := disableUncleanElections(e.state, reconciled.Adoptions)
+	tail.changes = append(tail.changes, records...)
 
+	log := &recoveredLog{seed: seed, tail: tail, uncleanDisabled: entities}
 	log.smallFiles = slices.Concat(
 		raftStateFiles(e.source, epoch, quorum.mode),
 		existing.bootstrap,

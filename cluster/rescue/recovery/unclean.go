@@ -17,7 +17,8 @@ import (
 
 // disableUncleanElections returns the records that turn off unclean leader election wherever
 // it is enabled, and the entities that they change as flags of kafka-configs.sh. Otherwise, a
-// replica on an empty disk would become leader if its broker returned first.
+// replica on an empty disk would become leader if its broker returned first. That replica need
+// not be in the ISR, so every seed has these records, even one that changes no ISR.
 func disableUncleanElections(
 	state *image.Image, adoptions []reconcile.Adoption,
 ) (records [][]byte, entities []string) {
@@ -25,7 +26,7 @@ func disableUncleanElections(
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
 	})
 	for _, resource := range resources {
-		isEnabled := strings.EqualFold(state.Configs[resource][facts.Unclean], "true")
+		isEnabled := strings.EqualFold(strings.TrimSpace(state.Configs[resource][facts.Unclean]), "true")
 		if !isEnabled || isReplacedTopic(resource, adoptions) {
 			continue
 		}

@@ -3,7 +3,9 @@ package recovery
 import (
 	"testing"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 func TestOneCommandEnablesUncleanElections(t *testing.T) {
@@ -15,5 +17,16 @@ func TestOneCommandEnablesUncleanElections(t *testing.T) {
 	want := enable + "--broker-defaults && for topic in a b; do " + enable + `--topic "$topic"; done`
 	if got != want {
 		t.Errorf("EnableUncleanCommand(%q) = %s, want %s", entities, got, want)
+	}
+}
+
+// Kafka ignores the case of a boolean, and the whitespace around it.
+func TestDisablesUncleanElectionsInAnySpelling(t *testing.T) {
+	defaults := image.Resource{Type: image.BrokerConfig}
+	for value, want := range map[string]int{"true": 1, "True": 1, " true ": 1, "false": 0} {
+		state := &image.Image{Configs: map[image.Resource]map[string]string{defaults: {facts.Unclean: value}}}
+		if records, _ := disableUncleanElections(state, nil); len(records) != want {
+			t.Errorf("disableUncleanElections(%q) returned %d records, want %d", value, len(records), want)
+		}
 	}
 }

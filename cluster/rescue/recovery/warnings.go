@@ -3,9 +3,10 @@ package recovery
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -131,9 +132,9 @@ func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) Sente
 func replicaWarnings(plan *Plan, isRebuild bool) Sentences {
 	var warnings Sentences
 	if entities := plan.Replicas.Unclean; len(entities) > 0 {
-		warnings.Addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
-			"elected leader. After all nodes have rejoined, enable it again with: %s",
-			EnableUncleanCommand(kafkatool.AnyBroker, entities))
+		names := sliceutil.Map(entities, func(flag string) string { return strings.TrimPrefix(flag, "--") })
+		warnings.Addf("The recovery disables unclean leader election for %s, so that no empty replica is "+
+			"elected. 'recover verify' shows how to enable it again.", text.JoinFirstTen(names))
 	}
 
 	for _, node := range plan.Nodes {
