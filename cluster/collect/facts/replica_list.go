@@ -38,8 +38,6 @@ type ReplicaList struct {
 // list.
 type ReplicaSummary struct {
 	Count int
-	// HighestEpoch is the highest LatestEpoch or LastBatchEpoch, but at least 0.
-	HighestEpoch int32
 	// HasUntrimmedSegment is true if any replica has an UntrimmedSegment.
 	HasUntrimmedSegment bool
 	// HasNoSegment is true if any replica has [Replica.HasNoSegment].
@@ -54,7 +52,6 @@ type ReplicaSummary struct {
 func (l *ReplicaList) add(replica *Replica, start int) {
 	l.starts = append(l.starts, uint32(start)) //nolint:gosec // a list is far below 4 GiB
 	l.summary.Count++
-	l.summary.HighestEpoch = max(l.summary.HighestEpoch, replica.LatestEpoch, replica.LastBatchEpoch)
 	l.summary.HasUntrimmedSegment = l.summary.HasUntrimmedSegment || replica.UntrimmedSegment != ""
 	l.summary.HasNoSegment = l.summary.HasNoSegment || replica.HasNoSegment
 	l.summary.HasNoEpochs = l.summary.HasNoEpochs || replica.LacksEpochFile || replica.HasEmptyEpochFile

@@ -69,9 +69,7 @@ func TestReplicaListKeepsEveryField(t *testing.T) {
 	}
 
 	contents := Contents{Replicas: list}
-	wantSummary := ReplicaSummary{
-		Count: 3, HighestEpoch: math.MaxInt32, HasUntrimmedSegment: true, HasNoSegment: true, HasNoEpochs: true,
-	}
+	wantSummary := ReplicaSummary{Count: 3, HasUntrimmedSegment: true, HasNoSegment: true, HasNoEpochs: true}
 	if got := contents.Summary(); got != wantSummary {
 		t.Errorf("Summary() = %+v, want %+v", got, wantSummary)
 	}

@@ -36,10 +36,8 @@ type Result struct {
 	// provided that an equally good replica is in sync in the new state.
 	Ends Ends
 
-	// PartitionCount is the number of partitions that [Result.Partitions] yields, and
-	// HighestEpoch is their highest leader epoch or partition epoch.
+	// PartitionCount is the number of partitions that [Result.Partitions] yields.
 	PartitionCount int
-	HighestEpoch   int32
 
 	// ShrunkCount is the number of partitions in which a replica is no longer eligible to
 	// become leader.
@@ -64,10 +62,6 @@ type Result struct {
 	// The states of the partitions are not stored, but computed from these fields on demand.
 	cluster *cluster
 	adopted []adoptedTopic // sorted by topic name
-
-	// assignedCounts has, for each directory of cluster.index, the number of its replicas that the
-	// new state assigns to the directory's broker.
-	assignedCounts []int
 }
 
 // Reconcile decides the state of every partition. The error is a *fault.Error if the disks
@@ -123,14 +117,12 @@ func (r *Result) summarize(setAside []string) {
 	leading := map[int32]bool{}
 	var transactions openTransactions
 	ends := newEndsBuilder()
-	r.assignedCounts = make([]int, len(r.cluster.index.directories))
 
 	for topic, ev := range r.allEvidence {
 		decided := ev.decide()
 		partition := newPartition(topic, ev, decided)
 
 		r.PartitionCount++
-		r.HighestEpoch = max(r.HighestEpoch, partition.LeaderEpoch, partition.Epoch)
 		if decided.removedFromISR {
 			r.ShrunkCount++
 		}
@@ -139,12 +131,6 @@ func (r *Result) summarize(setAside []string) {
 		}
 		for _, id := range partition.Replicas {
 			assigned[id] = true
-		}
-		for i := range ev.replicas {
-			replica := &ev.replicas[i]
-			if replica.topic == topic && slices.Contains(partition.Replicas, replica.brokerID) {
-				r.assignedCounts[replica.directoryIndex]++
-			}
 		}
 		candidates := partition.Candidates()
 		for _, id := range candidates {
@@ -192,23 +178,6 @@ func (r *Result) summarize(setAside []string) {
 	r.LeadingBrokers = sliceutil.SortedKeys(leading)
 	r.AssignedBrokers = sliceutil.SortedKeys(assigned)
 	r.UnseenBrokers = r.cluster.unseenBrokers(assigned)
-}
-
-// KeepsAllReplicas reports whether every replica in an inventory has the topic ID and the name of a
-// partition in the new state, is assigned to the broker, and is the broker's only copy.
-func (r *Result) KeepsAllReplicas(inventory *Inventory) bool {
-	for _, dir := range inventory.Directories {
-		i := slices.IndexFunc(r.cluster.index.directories, func(d examinedDirectory) bool { return d.Directory == dir })
-		owner := dir.Meta.Value.NodeID
-		if i < 0 || owner == nil || *owner != inventory.BrokerID {
-			return false
-		}
-		summary := dir.Contents.Value.Summary()
-		if r.assignedCounts[i] != summary.Count || summary.HasNonstandardName {
-			return false
-		}
-	}
-	return true
 }
 
 // topicsOfUnknownSize returns the sorted names of the topics that the metadata does not describe

@@ -86,9 +86,6 @@ func planAdvance(state *image.Image, reconciled *reconcile.Result, lastEpoch, ne
 	isLimited := func(epoch int32) bool {
 		return int64(advanceEpoch(epoch, advance.EpochMargin))-int64(epoch) < advance.EpochMargin
 	}
-	if !isLimited(reconciled.HighestEpoch) {
-		return advance // no need to visit every partition
-	}
 	for part := range reconciled.Partitions() {
 		for _, epoch := range [...]int32{part.LeaderEpoch, part.Epoch} {
 			if isLimited(epoch) {

@@ -34,11 +34,7 @@ type earlierRecoveries struct {
 func findEarlierRecoveries(state *image.Image, inventories []reconcile.Inventory) (earlierRecoveries, error) {
 	var earlier earlierRecoveries
 	for _, dir := range directoriesOf(inventories) {
-		contents := dir.Contents.Value
-		earlier.highestProducerID = max(earlier.highestProducerID, contents.HighestProducerID)
-		if contents.Summary().HighestEpoch < epochMargin {
-			continue // the usual case, which does not need the replicas
-		}
+		earlier.highestProducerID = max(earlier.highestProducerID, dir.Contents.Value.HighestProducerID)
 
 		loaded, err := dir.Load()
 		if err != nil {
@@ -60,10 +56,6 @@ func findEarlierRecoveries(state *image.Image, inventories []reconcile.Inventory
 // since state. Every recovery adds it at least once.
 func marginsAhead(state *image.Image, replica *facts.Replica) int32 {
 	onDisk := max(replica.LatestEpoch, replica.LastBatchEpoch) / epochMargin
-	if onDisk == 0 {
-		return 0 // the usual case, which needs no lookup
-	}
-
 	if topic := state.Topics.ByID(replica.TopicID); topic != nil {
 		if partition, exists := topic.Partition(replica.Partition); exists {
 			return onDisk - partition.LeaderEpoch/epochMargin

@@ -104,16 +104,9 @@ func examineInventories(
 			dirs = append(dirs, loaded)
 		}
 
-		// Usually, the reconciliation has already shown that no replica is endangered.
-		compare := func(dir *facts.Directory) (disks.Comparison, error) { return disks.Describe(dir, e.state) }
-		if !reconciled.KeepsAllReplicas(&inventory) {
-			index := facts.NewReplicaIndex(dirs)
-			compare = func(dir *facts.Directory) (disks.Comparison, error) {
-				return disks.Compare(dir, e.state, index)
-			}
-		}
+		index := facts.NewReplicaIndex(dirs)
 		for _, dir := range dirs {
-			comparison, err := compare(dir)
+			comparison, err := disks.Compare(dir, e.state, index)
 			if err != nil {
 				return nil, Retention{}, err
 			}

@@ -59,13 +59,6 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 		}
 	}
 
-	// Iterating over result.Partitions takes seconds in a large cluster, so skip it if there
-	// is nothing to list.
-	isOutOfSync := func(loss reconcile.Loss) bool { return loss.Cause == reconcile.OutOfSync }
-	if !slices.ContainsFunc(result.Losses, isOutOfSync) {
-		return replicas
-	}
-
 	for partition := range result.Partitions() {
 		if partition.IsUnclean() {
 			replicas.Stale = append(replicas.Stale, describeStale(&partition, state))
