@@ -85,6 +85,7 @@ type clusterTopology struct {
 	logDirs      int  // per broker
 	metadataDisk bool // brokers have a separate metadata.log.dir
 	spareBroker  bool // there is one more dedicated broker
+	stopsCleanly bool // the history ends with a clean stop instead of a crash
 }
 
 // randomTopology rotates through the main properties, since a few dozen random draws would miss
@@ -100,6 +101,7 @@ func randomTopology(history int) clusterTopology {
 		dynamic:      history%4 >= 2,
 		logDirs:      1 + random.IntN(2),
 		metadataDisk: happens(random, 30),
+		stopsCleanly: endsWithCleanStop(history),
 	}
 }
 
@@ -137,6 +139,9 @@ func (s clusterTopology) String() string {
 	text := fmt.Sprintf("%d %s voters, %s, log dirs: %d", s.voters, roles, quorum, s.logDirs)
 	if s.metadataDisk {
 		text += " + metadata"
+	}
+	if s.stopsCleanly {
+		text += ", clean stop"
 	}
 	return text
 }

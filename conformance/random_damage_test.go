@@ -35,6 +35,8 @@ type clusterDamage struct {
 
 	// forgetsSeed is true if a dedicated broker loses its metadata log again after recover apply.
 	forgetsSeed bool
+	// firstBroker is a lost broker that starts before the other brokers, or nil.
+	firstBroker *node
 
 	returning nodeReturn // has no nodes in most disasters
 }
@@ -67,8 +69,15 @@ func (c *randomCluster) destroy(t *testing.T, random *rand.Rand, brokersKeepRunn
 	}
 	c.destroyVoters(t, random, d)
 
-	if intact := sliceutil.Reject(c.brokers, d.isDead); len(intact) > 1 && happens(random, 30) {
+	lostBrokerPercent := 30
+	if c.shape.stopsCleanly {
+		lostBrokerPercent = 100
+	}
+	if intact := sliceutil.Reject(c.brokers, d.isDead); len(intact) > 1 && happens(random, lostBrokerPercent) {
 		n := pickOne(random, intact)
+		if c.shape.stopsCleanly {
+			d.firstBroker = n
+		}
 		c.kill(t, n)
 		d.dead = append(d.dead, n)
 		if n.isController() {
@@ -96,7 +105,7 @@ func (c *randomCluster) destroy(t *testing.T, random *rand.Rand, brokersKeepRunn
 		}
 		c.destroyedf(t, "node %d restored from an old image", d.restored.id)
 	}
-	d.forgetsSeed = happens(random, 35)
+	d.forgetsSeed = happens(random, 35) && d.firstBroker == nil
 	c.tearLogs(t, random, d)
 	return d
 }

@@ -99,7 +99,7 @@ func planHistory(random *rand.Rand) []string {
 }
 
 // liveThroughHistory bootstraps the cluster and uses it. It creates historyBackup, earlierImage and
-// crashImage, and leaves the cluster running.
+// crashImage, and leaves the cluster running unless it stops cleanly.
 func (c *randomCluster) liveThroughHistory(t *testing.T, random *rand.Rand) {
 	t.Helper()
 	c.format(t)
@@ -117,12 +117,19 @@ func (c *randomCluster) liveThroughHistory(t *testing.T, random *rand.Rand) {
 			c.logf(t, "%s: %v", name, err)
 		}
 	}
+	if c.shape.stopsCleanly {
+		c.addUncleanTopic(t)
+	}
 	c.mustNotHaveCrashed(t)
 	for _, id := range c.newProducerIDs(t) {
 		c.ledger.producerIDs[id] = true
 	}
 	for _, p := range c.ledgerPartitions(t) {
 		c.ledger.leaderEpochs[p.partitionName] = p.leaderEpoch
+	}
+	if c.shape.stopsCleanly {
+		c.stopCleanly(t)
+		return
 	}
 
 	// The crash happens with writes in flight.

@@ -120,10 +120,10 @@ func (c *randomCluster) judge(t *testing.T, damage *clusterDamage, claims lossCl
 }
 
 // awaitHealth waits until every replica is in sync.
-func (j disasterJudge) awaitHealth(t *testing.T) (partitions []partitionView) {
+func (c *randomCluster) awaitHealth(t *testing.T) (partitions []partitionView) {
 	t.Helper()
-	j.await(t, "the cluster is healthy", func() (err error) {
-		if partitions, err = j.describe(t); err != nil {
+	c.await(t, "the cluster is healthy", func() (err error) {
+		if partitions, err = c.describe(t); err != nil {
 			return err
 		}
 		for _, p := range partitions {

@@ -113,6 +113,9 @@ func (c *randomCluster) recoverFrom(t *testing.T, d *clusterDamage, random *rand
 	if len(d.returning.nodes) > 0 {
 		c.startAroundReturn(t, d.returning, pause, mayStart)
 	} else {
+		if d.firstBroker != nil {
+			c.startBeforeOtherBrokers(t, d.firstBroker)
+		}
 		c.supervise(t, pause, mayStart...)
 		c.awaitStartup(t, c.nodes...)
 	}

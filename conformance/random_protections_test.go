@@ -5,10 +5,13 @@ package conformance
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // This file checks that the random disasters can fail. It builds kraftctl without one protection of the
@@ -18,56 +21,73 @@ var removesProtections = flag.Bool("protections", false, "run TestRemovedProtect
 
 // A removedProtection is a change to the product, and the fault that it must cause.
 type removedProtection struct {
-	name  string
-	fault string // a regular expression
-	edits []sourceEdit
+	name     string
+	disaster int    // the number of a disaster that needs the protection
+	fault    string // a regular expression
+	edits    []sourceEdit
 }
 
 // A sourceEdit replaces code that occurs once in a file of the module.
 type sourceEdit struct{ file, code, replacement string }
 
-// oldBackupDisaster needs every one of the removedProtections. It destroys every metadata log and the only
-// replica of soleTopic. Another broker, which leads partitions in the backup but has since fallen behind,
-// then starts without the seed.
+// oldBackupDisaster destroys every metadata log and the only replica of soleTopic. Another broker, which
+// leads partitions in the backup but has since fallen behind, then starts without the seed.
 const oldBackupDisaster = 10148
+
+// cleanStopDisaster follows a clean stop, and destroys a broker that has left the ISR of uncleanTopic.
+// That broker then starts first.
+const cleanStopDisaster = 1
 
 var removedProtections = []removedProtection{
 	{
-		name:  "producer IDs",
-		fault: "^REUSED: producer ID",
+		name:     "producer IDs",
+		disaster: oldBackupDisaster,
+		fault:    "^REUSED: producer ID",
 		edits: []sourceEdit{
 			{"cluster/rescue/recovery/advance.go", "if a.NextProducerID > nextProducerID(state) {", "if false {"},
 		},
 	},
 	{
-		name:  "leader epochs",
-		fault: `^REUSED: leader epoch \d+ of ` + soleTopic,
+		name:     "leader epochs",
+		disaster: oldBackupDisaster,
+		fault:    `^REUSED: leader epoch \d+ of ` + soleTopic,
 		edits: []sourceEdit{
 			{"cluster/rescue/recovery/advance.go", "advanceEpoch(part.LeaderEpoch, margin)", "part.LeaderEpoch"},
 		},
 	},
 	{
-		name:  "suspended retention",
-		fault: `^LOST: \d+ records of ` + agedTopic,
+		name:     "suspended retention",
+		disaster: oldBackupDisaster,
+		fault:    `^LOST: \d+ records of ` + agedTopic,
 		edits: []sourceEdit{
 			{"cluster/rescue/recovery/tail.go", "t.retention.records(yield)", ""},
 		},
 	},
 	{
-		name:  "snapshot",
-		fault: "marked as stray, which the plan did not predict",
+		name:     "snapshot",
+		disaster: oldBackupDisaster,
+		fault:    "marked as stray, which the plan did not predict",
 		edits: []sourceEdit{
 			{"cluster/rescue/recovery/snapshot.go", "return !isUninitialized(t.base.state)", "return false"},
 		},
 	},
 	{
-		name:  "corrected ISRs",
-		fault: `^LOST: \d+ records of ` + mainTopic,
+		name:     "corrected ISRs",
+		disaster: oldBackupDisaster,
+		fault:    `^LOST: \d+ records of ` + mainTopic,
 		edits: []sourceEdit{
 			{"cluster/rescue/reconcile/election.go", "ev.isBest(brokerID) && !ev.needsUnexaminedReplica()", "true"},
 
 			// recover apply would notice that the planned leader lacks records.
 			{"cluster/rescue/recovery/decide.go", "case node.Problem != nil:", "case false:"},
+		},
+	},
+	{
+		name:     "disabled unclean elections",
+		disaster: cleanStopDisaster,
+		fault:    `^LOST: \d+ records of ` + uncleanTopic,
+		edits: []sourceEdit{
+			{"cluster/rescue/recovery/unclean.go", "return records, entities", "return nil, nil"},
 		},
 	},
 }
@@ -86,18 +106,27 @@ func TestRemovedProtections(t *testing.T) {
 		t.Skip("only with make protections")
 	}
 	beginParallel(t)
-	shape := randomTopology(historyOf(oldBackupDisaster))
+	disasterOf := func(p removedProtection) int { return p.disaster }
+	for _, protections := range sliceutil.GroupBy(removedProtections, disasterOf) {
+		number := protections[0].disaster
+		t.Run(fmt.Sprint(number), func(t *testing.T) { runWithoutProtections(t, number, protections) })
+	}
+}
+
+// runWithoutProtections runs a disaster once with the whole product, and once without each of protections.
+func runWithoutProtections(t *testing.T, number int, protections []removedProtection) {
+	shape := randomTopology(historyOf(number))
 	c := newRandomCluster(t, newSharedHost(t, shape.version), shape)
 
 	// A fault proves nothing unless the disaster passes with every protection.
-	if !t.Run("none", func(t *testing.T) { runRandomDisaster(t, c, oldBackupDisaster) }) {
+	if !t.Run("none", func(t *testing.T) { runRandomDisaster(t, c, number) }) {
 		return
 	}
-	for _, p := range removedProtections {
+	for _, p := range protections {
 		t.Run(p.name, func(t *testing.T) {
 			c.binary = p.build(t)
 			c.expectedFault = regexp.MustCompile(p.fault)
-			runRandomDisaster(t, c, oldBackupDisaster)
+			runRandomDisaster(t, c, number)
 		})
 	}
 }

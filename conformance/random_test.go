@@ -127,9 +127,9 @@ func runRandomDisaster(t *testing.T, c *randomCluster, number int) {
 		c.liveThroughHistory(t, randomStream(historyOf(number), historyStream))
 	}
 
-	// Only the first disaster of a history finds the cluster running.
+	// Only the first disaster of a history can find the cluster running.
 	c.beginPhase(t, "destruction")
-	brokersKeepRunning := !c.shape.combined && (number-1)%disastersPerHistory == 0
+	brokersKeepRunning := !c.shape.combined && !c.shape.stopsCleanly && (number-1)%disastersPerHistory == 0
 	if !brokersKeepRunning {
 		c.kill(t, c.nodes...)
 		copyDisks(t, c.path(crashImage), c.path(currentDisks))

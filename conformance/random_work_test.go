@@ -54,6 +54,9 @@ func (c *randomCluster) doWork(t *testing.T, verified recoverOutput) (hasWorked 
 			err = c.restoreReplicas(t, c.partitionsNamedIn(t, step.Text))
 		case strings.Contains(step.Text, "retention"):
 			err = c.restoreConfigs(t, c.partitionsNamedIn(t, step.Text))
+		case strings.Contains(line, "unclean.leader.election.enable=true"):
+			c.decided("resumed unclean elections")
+			c.paste(t, line).mustSucceed(t, line)
 		case strings.HasPrefix(line, "kafka-consumer-groups.sh"):
 			err = c.resetGroup(t, step.Command)
 		case strings.HasPrefix(line, "kraftctl quorum add-controller"), strings.HasPrefix(line, "kafka-features.sh"):
