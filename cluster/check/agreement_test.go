@@ -65,8 +65,30 @@ func undoPlannedFormatting(n *facts.Node) {
 	}
 }
 
-// refusedRules returns the rules for which ensure refuses the node with the given index.
-func (s *scenarioFile) refusedRules(t *testing.T, index int) []string {
+// TestAllowedStartIsNotForbidden runs ensure on every stopped node of every scenario, and again with
+// the tokens that override its refusal. Exit code 0 must never come with a prohibition to start.
+func TestAllowedStartIsNotForbidden(t *testing.T) {
+	for _, s := range loadScenarios(t) {
+		for i, n := range s.files.Cluster(t).Nodes {
+			if n.Ready || n.Running || !n.HasConfigFile() || !n.Config.Known() {
+				continue
+			}
+			t.Run(fmt.Sprintf("%s/%d", filepath.Base(s.path), n.Settings().NodeID), func(t *testing.T) {
+				cluster, report := s.checkAsEnsure(t, i)
+				var policy start.Policy
+				for _, blocker := range start.DecideStart(cluster, report, policy).Blockers {
+					policy.Allow = append(policy.Allow, blocker.Token)
+				}
+				if decision := start.DecideStart(cluster, report, policy); len(decision.Blockers) == 0 {
+					fixes.CheckStartAllowed(t, decision.Findings())
+				}
+			})
+		}
+	}
+}
+
+// checkAsEnsure returns the facts and the report of ensure for the node with the given index.
+func (s *scenarioFile) checkAsEnsure(t *testing.T, index int) (*facts.Cluster, *check.Report) {
 	cluster := s.withoutFlags(t)
 	cluster.Nodes = cluster.Nodes[index:]
 	scenario.LimitToEnsure(cluster)
@@ -79,6 +101,12 @@ func (s *scenarioFile) refusedRules(t *testing.T, index int) []string {
 		cluster.LiveMetadata = live
 		report = check.Run(cluster, start.NodeChecks())
 	}
+	return cluster, report
+}
+
+// refusedRules returns the rules for which ensure refuses the node with the given index.
+func (s *scenarioFile) refusedRules(t *testing.T, index int) []string {
+	cluster, report := s.checkAsEnsure(t, index)
 
 	var rules []string
 	for _, blocker := range start.DecideStart(cluster, report, start.Policy{}).Blockers {

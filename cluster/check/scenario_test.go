@@ -203,6 +203,9 @@ func (s *scenarioFile) run(
 
 	decision := start.DecideStart(cluster, report, parsePolicy(t, words[1:]))
 	fixes.CheckReport(t, decision.Findings())
+	if len(decision.Blockers) == 0 {
+		fixes.CheckStartAllowed(t, decision.Findings())
+	}
 	return describeReport(t, report) + query + describeDecision(decision)
 }
 

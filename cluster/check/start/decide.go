@@ -126,6 +126,13 @@ func DecideStart(cluster *facts.Cluster, report *check.Report, policy Policy) De
 	for i, blocker := range decision.Blockers {
 		decision.Blockers[i].Fix = check.WithStartForbidden(blocker.Fix, cluster.Nodes[0].Settings())
 	}
+
+	// A service unit reads only the exit code, so the text must not forbid a start that is allowed.
+	if len(decision.Blockers) == 0 {
+		for i, warning := range decision.Warnings {
+			decision.Warnings[i].Fix = withStartAllowed(warning.Fix)
+		}
+	}
 	decision.Action = chooseAction(cluster.Nodes[0], decision.Blockers)
 	return decision
 }
@@ -212,9 +219,15 @@ func chooseAction(n *facts.Node, blockers []Blocker) Action {
 	}
 }
 
-// withoutProhibitions returns the fix for a hazard whose harm the operator has accepted.
+// withoutProhibitions returns fix with only its steps.
 func withoutProhibitions(fix finding.Fix) finding.Fix {
 	fix.Forbids = nil
+	return finding.Fix{}.Then(fix)
+}
+
+// withStartAllowed returns fix without its prohibitions to start a node.
+func withStartAllowed(fix finding.Fix) finding.Fix {
+	fix.Forbids = sliceutil.Reject(fix.Forbids, func(p finding.Prohibition) bool { return p.Forbids(finding.Start()) })
 	return finding.Fix{}.Then(fix)
 }
 

@@ -23,8 +23,8 @@ var unflushedRecords = finding.Register(finding.Rule{
 		"power failure.",
 	Why: "If the broker was a partition's last leader, Kafka can elect it even when the other brokers start first. " +
 		"The other replicas then delete the records that the broker lacks.",
-	Fix: "If other nodes have crashed too, keep them all stopped until you have passed all nodes to " +
-		"'kraftctl preflight'.\nIf the other nodes are running, run 'kraftctl doctor' on this broker while it " +
+	Fix: "If other nodes have crashed too, first pass all nodes to 'kraftctl preflight', which checks the " +
+		"order of the starts.\nIf the other nodes are running, run 'kraftctl doctor' on this broker while it " +
 		"is stopped.",
 
 	HelpTopic: "cluster-crash",

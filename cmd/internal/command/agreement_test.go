@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/starts"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -79,6 +80,34 @@ func TestRecordedStartsInEveryForm(t *testing.T) {
 			}
 			if i%mixtureInterval == 0 {
 				requireRules(t, s.ask(t, "preflight", slices.Concat(dirs, s.configs)...), want.rules)
+			}
+		})
+	}
+}
+
+// TestRecordedStartsAreNotForbidden runs ensure on every node of every recorded start. Exit code 0 must
+// never come with a prohibition to start.
+func TestRecordedStartsAreNotForbidden(t *testing.T) {
+	t.Parallel()
+	bases, situations := starts.Load(t, repoPath("testdata/starts"))
+	for _, situation := range append(situations, starts.LoadHandMade(t, repoPath("testdata/starts"))...) {
+		t.Run(situation.ID, func(t *testing.T) {
+			t.Parallel()
+			s := writeSituation(t, situation, bases)
+			for _, file := range s.configs {
+				app, stdout, _ := newCapturingApp()
+				args := []string{
+					"kraftctl", "ensure", "-c", file, "-t", "auto", "--kafka-version", s.version, "--dry-run", "-o", "json",
+				}
+				if command.Main(args, app) != 0 {
+					continue
+				}
+
+				var report struct{ Findings []finding.Finding }
+				if err := json.Unmarshal(stdout.Bytes(), &report); err != nil {
+					t.Fatalf("%v printed no report: %v", args, err)
+				}
+				fixes.CheckStartAllowed(t, report.Findings)
 			}
 		})
 	}

@@ -68,6 +68,19 @@ func Check(t testing.TB, f finding.Finding) {
 	}
 }
 
+// startProhibition matches the sentences that tell the operator not to start a node.
+var startProhibition = regexp.MustCompile(`(?i)\b(?:do|must) not start\b|\bkeep [^.]{1,30} stopped\b`)
+
+// CheckStartAllowed fails the test if a report of ensure, which has allowed the start, forbids it.
+func CheckStartAllowed(t testing.TB, findings []finding.Finding) {
+	t.Helper()
+	for _, f := range findings {
+		if f.Prohibits(finding.Start()) || startProhibition.MatchString(f.Message+". "+f.Why+" "+f.Fix.Text) {
+			t.Errorf("the start is allowed, but %s forbids it: %s: %s", f.Rule, f.Message, f.Fix)
+		}
+	}
+}
+
 // CheckSkipped fails the test if a check that did not run prints a command, or advice that can lose data.
 func CheckSkipped(t testing.TB, skipped finding.Skipped) {
 	t.Helper()
