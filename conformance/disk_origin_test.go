@@ -50,6 +50,51 @@ func TestDiskOfAnotherCluster(t *testing.T) {
 	}
 }
 
+// TestDiskOfRebuiltCluster rebuilds a cluster with the same ID. A controller and the broker then get their
+// disks from before, with meta.properties. Each starts only after the fix has replaced its metadata log.
+func TestDiskOfRebuiltCluster(t *testing.T) {
+	beginParallel(t)
+	earlier := startOriginLab(t, "static")
+	earlier.stop(t, earlier.nodes...)
+	earlier.proc.kill()
+
+	l := startOriginLab(t, "static")
+	for _, i := range []int{0, len(l.nodes) - 1} {
+		n := l.nodes[i]
+		l.stop(t, n)
+		leader := l.nodes[1]
+		waitForOtherLeader(t, leader, n)
+		n.ensure(t).mustSucceed(t, "ensure on the node's own disk")
+
+		own := n.logDir + ".own"
+		if err := os.Rename(n.logDir, own); err != nil {
+			t.Fatal(err)
+		}
+		mustCopyDir(t, earlier.nodes[i].logDir, n.logDir)
+		mustBlock(t, n.ensure(t), exitRefused, "metadata-lost")
+
+		follows(t, risky.DiscardDivergedLog)
+		fix := awaitProcedure(t, risky.DiscardDivergedLog, "preflight", n)
+
+		// The broker's current disk has the only replicas, so only the controller keeps the disk from before.
+		if n == l.broker {
+			mustRemoveAll(t, n.logDir)
+			if err := os.Rename(own, n.logDir); err != nil {
+				t.Fatal(err)
+			}
+		} else {
+			operator{
+				kafka:        l.kafka,
+				cases:        []string{"the running quorum has the right history"},
+				placeholders: map[string]string{"LEADER_LOG": metadataLogOf(leader)},
+			}.follow(t, fix.FixOptions)
+		}
+		n.ensure(t).mustSucceed(t, "ensure after the fix")
+		l.start(t, n)
+		l.checkAndWrite(t)
+	}
+}
+
 // startOriginLab starts controllers 1, 2 and 3 in a "static" or "dynamic" quorum, and broker 11.
 func startOriginLab(t *testing.T, quorum string) *metadataLab {
 	t.Helper()

@@ -19,7 +19,7 @@ func RefuseAsVoter(ctx context.Context, node *facts.Config, connector online.Con
 	needs := collect.Needs{Kinds: facts.KindDirectories | facts.KindMetadataLog, Version: facts.Observe(version)}
 	cluster := collect.Collect(ctx, node.AsSet(), needs).Clusters[0]
 	cluster.Nodes[0].Running = true
-	online.CompareSnapshotWithLeader(cluster.Nodes[0], connector)
+	online.CompareOwnHistory(cluster, connector)
 
 	f, found := start.FindingAgainstVoter(cluster)
 	if !found {

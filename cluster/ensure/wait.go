@@ -24,7 +24,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 		ondisk.ReadSkippedReplicas(node)
 	}
 
-	online.CompareSnapshotWithLeader(node, r.Env.Connector)
+	online.CompareOwnHistory(cluster, r.Env.Connector)
 	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
 		return report, start.DecideStart(cluster, report, r.policy(cluster, marker))
@@ -38,12 +38,25 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
 		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
-		online.CompareWithLeader(cluster, r.Env.Connector)
-		online.CompareSnapshotWithLeader(node, r.Env.Connector)
+		compareAgain(cluster, r.Env.Connector)
 		report = check.Run(cluster, start.NodeChecks())
 		return start.DecideStart(cluster, report, r.policy(cluster, marker))
 	})
 	return report, decision
+}
+
+// compareAgain repeats the comparison of the node's metadata log with the leader's. If that fails, the
+// previous result stands, because a failed request must not lift a refusal.
+func compareAgain(cluster *facts.Cluster, connector online.Connector) {
+	node := cluster.Nodes[0]
+	previous := node.LeaderComparison
+
+	online.CompareWithLeader(cluster, connector)
+	online.CompareOwnHistory(cluster, connector)
+	hasFailed := node.LeaderComparison.WasRequested() && !node.LeaderComparison.Known()
+	if hasFailed && previous.Known() {
+		node.LeaderComparison = previous
+	}
 }
 
 // repeatWhileWaiting calls decide, which queries the controllers, until waiting cannot help,

@@ -174,6 +174,8 @@ func checkClusterMembership(p *check.Pass, n *check.Node) {
 
 	f, isForeign := otherClusterFinding(p, n)
 	switch {
+	case hasForeignDisk(p, n):
+		// checkDirectoryOwners has reported the disk, and allows no override.
 	case isForeign && reported.Known():
 		// All controllers that responded may have the wrong disks, so the hazard can be overridden.
 		p.Hazard(check.Hazard{Finding: f})

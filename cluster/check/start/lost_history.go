@@ -31,12 +31,14 @@ var MetadataLost = finding.Register(finding.Rule{
 		}, quorum.VoterRules...),
 	},
 	What: "The controllers have started a new metadata history, or have lost topics that a node still has. This " +
-		"happens if a majority of the voters starts with empty disks, or is restored from an old backup. " +
+		"happens if a majority of the voters starts with empty disks or is restored from an old backup, and if " +
+		"a disk returns to a cluster that was rebuilt with the same ID. " +
 		"For Strimzi, the finding is a warning if only the ages of the claims suggest the loss.",
 	Why: "A node that follows the controllers discards its own metadata log, which may be the only copy. A broker " +
 		"then marks the replicas of the missing topics as stray.",
 	Fix: "Do not start or restart any node, and do not recreate the topics.\nRun 'kraftctl doctor' on each node to " +
-		"find a metadata log that still has the topics.\nPass that log or a backup to 'kraftctl recover plan'.",
+		"find a metadata log that still has the topics.\nIf the loss was an accident, pass that log or a backup to " +
+		"'kraftctl recover plan'.",
 })
 
 // lostHistoryCheck is also run on its own; see [FindingAgainstVoter].
@@ -56,7 +58,7 @@ func checkLostHistory(p *check.Pass) {
 	var holders []*check.Node
 	for _, n := range p.AllNodes {
 		comparison := n.Facts.LeaderComparison
-		if hasRejectedLog(p, n) || reportIfReplaced(p, n) || hasVoterAdvice(n) {
+		if hasForeignDisk(p, n) || hasRejectedLog(p, n) || reportIfReplaced(p, n) || hasVoterAdvice(n) {
 			continue
 		}
 
@@ -83,11 +85,8 @@ func checkLostHistory(p *check.Pass) {
 		}
 	}
 
-	switch {
-	case slices.ContainsFunc(holders, divergesFromLeader):
+	if len(holders) > 0 {
 		p.Hazard(check.Hazard{Finding: lostHistoryFinding(p, holders)})
-	case len(holders) > 0:
-		p.Report(lostHistoryFinding(p, holders))
 	}
 }
 
@@ -153,12 +152,24 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
 		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
 
-	stop := finding.Fixf("Stop the controllers, so that you can recover the old metadata.").
-		Does(finding.Stop(comparison.Leader.VoterIDs()...))
-	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes).
-		Then(stopForRecovery(p.Cluster, stop)).
-		Then(restoreHistoryFix(p, holders))
+	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s yet.", nodes).
+		Then(chooseHistoryFix(p, holders))
 	return f
+}
+
+// chooseHistoryFix returns the steps for nodes that have another history than the leader, with which they
+// must have been compared. The logs do not show which history is right, so the operator must choose.
+func chooseHistoryFix(p *check.Pass, nodes []*check.Node) finding.Fix {
+	// A prohibition is printed above both cases, where waiting for the leader's log would be the wrong advice.
+	adopt := withoutProhibitions(adoptLeaderHistoryFix(p, nodes[0]))
+	if others := nodes[1:]; len(others) > 0 {
+		adopt = adopt.Thenf("Run this check again to get the steps for %s.", text.Nodes("node", sortedNodeIDs(others)))
+	}
+	return finding.Casef("If the controllers have lost their logs by accident").
+		Then(stopForRecovery(p.Cluster, finding.Fixf("Stop all nodes.").Does(finding.Stop()))).
+		Then(restoreHistoryFix(p, nodes)).
+		Casef("If the running quorum has the right history").
+		Then(adopt)
 }
 
 // restoreHistoryFix returns the steps that replace the leader's history with that of holders,

@@ -175,11 +175,7 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 		return f
 	}
 
-	f.Fix = finding.Casef("If the running quorum has the right history").
-		Then(adoptLeaderHistoryFix(p, n)).
-		Casef("If the controllers have lost their logs by accident").
-		Then(stopForRecovery(p.Cluster, finding.Fixf("Stop all nodes.").Does(finding.Stop()))).
-		Then(restoreHistoryFix(p, []*check.Node{n}))
+	f.Fix = chooseHistoryFix(p, []*check.Node{n})
 	return f
 }
 

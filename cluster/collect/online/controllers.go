@@ -196,7 +196,7 @@ func QueryOtherControllers(c *facts.Cluster, connector Connector, logs map[*fact
 		QueryReplicaEnds(c, connector)
 		CompareWithLeader(c, connector)
 		FetchLeaderSnapshot(c, connector, quorum.ControllerOptions(node.Settings()))
-		compareOtherLogsWithLeader(c, connector, quorum.ControllerOptions(node.Settings()), logs)
+		compareHistories(c, connector, quorum.ControllerOptions(node.Settings()), logs)
 	}
 
 	// These failures are kraftctl's own, so the other controllers may well be running.

@@ -1,5 +1,5 @@
 // This file compares metadata logs with the log of the active controller. That fetches the
-// leader's whole log, so it is omitted if the live metadata already shows a common history.
+// leader's whole log, so [compareHistories] decides which nodes need it.
 
 package online
 
@@ -12,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -49,30 +48,30 @@ func compareNodeWithLeader(
 	})
 }
 
-// compareOtherLogsWithLeader sets [facts.Node.LeaderComparison] for the nodes that have none yet, and
-// whose history the leader may lack. options lead to the leader, and logs has each node's log.
-func compareOtherLogsWithLeader(
+// compareSuspects sets [facts.Node.LeaderComparison] for some nodes of c, and fetches the leader's log once.
+// options lead to the leader, and logs has each node's log.
+func compareSuspects(
 	c *facts.Cluster,
 	connector Connector,
 	options remote.Options,
+	nodes []*facts.Node,
 	logs map[*facts.Node]*metalog.Log,
 ) {
-	nodes := sliceutil.Filter(c.Nodes, func(node *facts.Node) bool {
-		isCompared := node.LeaderComparison.WasRequested()
-		return !isCompared && logs[node] != nil && mayHaveOtherHistory(node, connector, options, c.LiveMetadata.Value)
-	})
 	if len(nodes) == 0 {
 		return
 	}
-
 	status := describeQuorum(connector, options)
+
+	// Another cluster is expected to have another history. Its ID leads to a finding of its own.
+	isForeign := func(n *facts.Node) bool { return isOfOtherCluster(n, status.Value) }
+	if slices.ContainsFunc(nodes, isForeign) && !c.ReportedClusterIDs.Known() && c.LeaderQuery() == nil {
+		leader := facts.ReportedClusterID{Server: status.Value.Answered, ClusterID: status.Value.ClusterID}
+		c.ReportedClusterIDs = facts.Observe([]facts.ReportedClusterID{leader})
+	}
+	nodes = sliceutil.Reject(nodes, isForeign)
+
 	comparisons := facts.NotKnown[[]facts.LeaderComparison](status.Reason)
-	if status.Known() {
-		// Another cluster is expected to have another history, and has a finding of its own.
-		id := status.Value.ClusterID
-		nodes = sliceutil.Filter(nodes, func(node *facts.Node) bool {
-			return id == "" || identity.SameCluster(node.ClusterID(), id)
-		})
+	if status.Known() && len(nodes) > 0 {
 		comparisons = facts.Gather(func() ([]facts.LeaderComparison, error) {
 			nodeLogs := sliceutil.Map(nodes, func(node *facts.Node) *metalog.Log { return logs[node] })
 			return CompareLogsWithLeader(connector, options, status.Value, nodeLogs...)
@@ -87,28 +86,10 @@ func compareOtherLogsWithLeader(
 	}
 }
 
-// mayHaveOtherHistory reports whether the leader, whose metadata is live, may lack the history of
-// the node, or contradict its snapshot. Topic IDs are random, so a leader that has all of the node's
-// topics has the same origin. A damaged log may hide some topics.
-func mayHaveOtherHistory(n *facts.Node, connector Connector, options remote.Options, live *facts.Metadata) bool {
-	if !n.HasMetadataRecords() {
-		return false
-	}
-	log := n.MetadataLog.Value
-	hasOtherVoters := log.NewestSnapshot.Offset > 0 && !slices.Equal(log.State.VoterKeys(), live.VoterKeys())
-	missedRecovery := timeline.IsRecoveryBetween(log.EndEpoch, live.Provenance.Epoch)
-	if hasOtherVoters || missedRecovery || log.SnapshotFault.Is(metalog.OtherHistory) || log.NeedsOtherCopy() {
-		return true
-	}
-	if n.Ready {
-		return false
-	}
-
-	hasTopics := log.State.Topics.Partitions() > 0
-	if !hasTopics || len(log.State.TopicsMissingFrom(live)) > 0 {
-		return true
-	}
-	return log.NewestSnapshot.Offset > 0 && probeSnapshot(connector, options, log.NewestSnapshot).Value.MayDiverge()
+// isOfOtherCluster reports whether the node's disks have another cluster ID than the leader that has
+// reported status, which may be nil. Old versions of Kafka report no ID.
+func isOfOtherCluster(n *facts.Node, status *quorum.Status) bool {
+	return status != nil && identity.ClustersDiffer(n.ClusterID(), status.ClusterID)
 }
 
 // errLeaderChanged is returned if a log was fetched from another leader than was expected.

@@ -298,14 +298,7 @@ func TestDiskOriginIgnoresOffsets(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			dirOf := func(n *lab.Node) fs.FS {
-				files, err := fs.Sub(n.Files(), n.Dir())
-				if err != nil {
-					t.Fatal(err)
-				}
-				return files
-			}
-			disk := recordedQuorums[0].mount(t, dirOf(test.disk), serveLeader(t, dirOf(test.leader)))
+			disk := recordedQuorums[0].mount(t, logDirOf(t, test.disk), serveLeader(t, logDirOf(t, test.leader)))
 
 			const ensure = "ensure -t " + ownClusterID
 			output := disk.check(t, ensure, test.want)

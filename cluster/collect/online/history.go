@@ -1,0 +1,155 @@
+// This file decides, without reading much, whether a node's metadata log needs a closer look.
+
+package online
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// CompareOwnHistory calls [compareHistories] for the only node of c, with the controllers in its
+// configuration. That node is about to start, or to become a voter.
+func CompareOwnHistory(c *facts.Cluster, connector Connector) {
+	n := c.Nodes[0]
+	if !n.HasMetadataRecords() || quorum.IsOnlyController(n.Settings()) {
+		return
+	}
+	log, err := ondisk.OpenMetadataLog(n)
+	if err != nil {
+		n.LeaderComparison = facts.NotKnown[facts.LeaderComparison](facts.ReasonOf(facts.LocalError, err))
+		return
+	}
+	compareHistories(c, connector, quorum.ControllerOptions(n.Settings()), map[*facts.Node]*metalog.Log{n: log})
+}
+
+// compareHistories sets [facts.Node.LeaderComparison] for the nodes whose history the leader may lack, and
+// for those that another machine may have replaced. options lead to the leader, and logs has each node's log.
+//
+// Most starts are routine. They must neither depend on the controllers nor download the leader's log, so
+// a brief query decides which nodes need the comparison. If no leader answers, the comparison is unknown.
+func compareHistories(
+	c *facts.Cluster, connector Connector, options remote.Options, logs map[*facts.Node]*metalog.Log,
+) {
+	hasHistory := func(n *facts.Node) bool { return logs[n] != nil && n.HasMetadataRecords() }
+	candidates := sliceutil.Filter(c.Nodes, hasHistory)
+
+	var suspects []*facts.Node
+	probes := map[*facts.Node]leaderProbe{}
+	for _, n := range candidates {
+		probe := probeLeader(connector, options, n)
+		probes[n] = probe.Value
+		switch {
+		case n.LeaderComparison.WasRequested():
+			// [CompareWithLeader] has used the node's own controllers.
+		case !probe.Known() && !c.LiveMetadata.Known():
+			n.LeaderComparison = facts.NotKnown[facts.LeaderComparison](probe.Reason)
+		case needsComparison(n, probe.Value, c.LiveMetadata.Value):
+			suspects = append(suspects, n)
+		}
+	}
+
+	compareSuspects(c, connector, options, suspects, logs)
+	for _, n := range candidates {
+		if !isOfOtherCluster(n, probes[n].status) {
+			addProvenDivergence(n, probes[n].HistoryProbe)
+		}
+	}
+}
+
+// A leaderProbe is the leader's answer to the brief query about a node. Its zero value confirms nothing.
+type leaderProbe struct {
+	remote.HistoryProbe
+	status *quorum.Status // nil if the leader has not described the quorum
+}
+
+// probeLeader asks the leader about the history of a node, and waits at most [promptTimeout].
+func probeLeader(connector Connector, options remote.Options, n *facts.Node) facts.Fact[leaderProbe] {
+	cluster, err := connector.Connect(options)
+	if err != nil {
+		return facts.NotKnown[leaderProbe](QueryErrorReason(err))
+	}
+	defer cluster.Close()
+
+	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
+	defer cancel()
+	log := n.MetadataLog.Value
+	history, err := cluster.ProbeHistory(ctx, log.State.Provenance, log.NewestSnapshot)
+	if err != nil {
+		return facts.NotKnown[leaderProbe](QueryErrorReason(err))
+	}
+
+	probe := leaderProbe{HistoryProbe: history}
+	if status, err := quorum.Describe(ctx, cluster, cluster.Servers()...); err == nil {
+		probe.status = status
+	}
+	return facts.Observe(probe)
+}
+
+// needsComparison reports whether the node's log must be compared with the leader's whole log. live is the
+// leader's metadata, or nil if it has not been fetched.
+func needsComparison(n *facts.Node, probe leaderProbe, live *facts.Metadata) bool {
+	log := n.MetadataLog.Value
+	mayBeReplaced := timeline.IsRecoveryBetween(log.EndEpoch, probe.LeaderEpoch) || n.IsBehindFollower(probe.status)
+	needsRepair := log.SnapshotFault.Is(metalog.OtherHistory) || log.NeedsOtherCopy()
+	if !probe.IsConfirmed || mayBeReplaced || needsRepair {
+		return true
+	}
+	if live == nil {
+		return false
+	}
+
+	// A snapshot can have the right epoch, and the voters or topics of another history.
+	hasOtherVoters := !slices.Equal(log.State.VoterKeys(), live.VoterKeys())
+	return log.NewestSnapshot.Offset > 0 && (hasOtherVoters || len(log.State.TopicsMissingFrom(live)) > 0)
+}
+
+// addProvenDivergence adds what the probe has proved to the node's comparison. The leader's answer stands
+// even if its log cannot be fetched, or has no offset in common with the node's.
+func addProvenDivergence(n *facts.Node, probe remote.HistoryProbe) {
+	divergesAt := probe.DivergesAt
+	if probe.HasOtherRecord && !n.LeaderComparison.Known() {
+		divergesAt = new(int64(0)) // the offset is unknown
+	}
+	if divergesAt == nil {
+		return
+	}
+
+	if !n.LeaderComparison.Known() {
+		unproven := facts.LeaderComparison{Leader: quorum.Status{LeaderID: probe.LeaderID}}
+		unproven.Coverage = copies.Unproven
+		n.LeaderComparison = facts.Observe(unproven)
+	}
+	comparison := &n.LeaderComparison.Value
+	comparison.SnapshotDivergesAt = cmp.Or(comparison.SnapshotDivergesAt, divergesAt)
+}
+
+// hasSuspectSnapshot reports whether the newest snapshot of a running node contradicts its own log, or
+// has other voters than the live metadata. It does not replay the log. A log that cannot be read is
+// suspect too, so that the replay reports the error.
+func (n *Node) hasSuspectSnapshot(live facts.Fact[*facts.Metadata]) bool {
+	isSuspect := facts.Gather(func() (bool, error) {
+		log, err := ondisk.OpenMetadataLog(&facts.Node{Config: facts.Observe(n.Config)})
+		if log == nil {
+			return false, err
+		}
+		fault, err := log.FindSnapshotFault(nil)
+		newest, _ := log.SnapshotBefore(metalog.End)
+		if fault != nil || newest.Offset == 0 || !live.Known() {
+			return fault != nil, err
+		}
+
+		voters, isReadable, err := log.SnapshotVoters(newest)
+		return isReadable && !slices.Equal(metalog.VoterKeys(voters), live.Value.VoterKeys()), err
+	})
+	return !isSuspect.Known() || isSuspect.Value
+}
