@@ -137,24 +137,10 @@ func (a *Assessment) markLockedDirectories(fsys fsx.FS) error {
 			defer dirLock.Close() // Hold the lock until all directories are checked.
 		}
 
-		if err := checkNodeStopped(fsys, dir.Path); err != nil {
+		if err := fsys.CheckNodeLock(dir.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			dir.State = StateConflict
 			dir.Reason = err.Error()
 		}
 	}
-	return nil
-}
-
-// checkNodeStopped returns an error if Kafka's lock on dir cannot be acquired, which is the
-// case while a node is running. It does not keep the lock.
-func checkNodeStopped(fsys fsx.FS, dir string) error {
-	lock, err := fsys.LockNode(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil // No node has created the lock file.
-	}
-	if err != nil {
-		return err
-	}
-	_ = lock.Close() // Acquiring the lock has already answered the question.
 	return nil
 }

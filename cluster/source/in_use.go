@@ -17,38 +17,50 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// LockUnused takes Kafka's lock on a log directory until the result is closed. It fails with a
-// [*fsx.HeldError] if a node holds the lock, or if a Kafka process on this machine uses the
-// directory. Any other error means that no such process was found, and the lock could not be tested.
+// CheckUnused fails with a [*fsx.HeldError] if a node holds Kafka's lock on a log directory, or if a
+// Kafka process on this machine uses the directory. Any other error means that no such process was
+// found, and the lock could not be tested.
 //
 // The lock alone is not enough. On a node with the broker role it belongs to LogManager, which
 // starts after the Raft layer and stops before it, so the metadata log is open without the lock for
 // some seconds. Processes are visible only on Linux, and only within kraftctl's PID namespace.
-func LockUnused(disk fsx.FS, dir string) (io.Closer, error) {
-	// The search comes first, because a starting node fails if it finds its lock taken.
+func CheckUnused(disk fsx.FS, dir string) error {
 	if pid, found := findProcessUsing(disk, dir); found {
-		return nil, &fsx.HeldError{Path: dir, PID: pid}
+		return &fsx.HeldError{Path: dir, PID: pid}
 	}
+	if err := disk.CheckNodeLock(dir); !isUnusableDisk(err) {
+		return err
+	}
+	return nil
+}
 
-	// Kafka cannot use a missing, failed or read-only disk either.
+// LockUnused is like [CheckUnused], but also takes the lock until the result is closed. A node that
+// starts in that time exits.
+func LockUnused(disk fsx.FS, dir string) (io.Closer, error) {
+	if err := CheckUnused(disk, dir); err != nil {
+		return nil, err
+	}
 	lock, err := disk.LockNode(dir)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EROFS) {
+	if isUnusableDisk(err) {
 		return io.NopCloser(nil), nil
 	}
 	return lock, err
 }
 
-// IsInUse reports whether Kafka is using any of the log directories, as [LockUnused] determines it.
-// It keeps no lock. An error means that the answer is unknown.
+// isUnusableDisk reports whether err is about a missing, failed or read-only disk, which Kafka cannot
+// use either.
+func isUnusableDisk(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EROFS)
+}
+
+// IsInUse reports whether Kafka is using any of the log directories, as [CheckUnused] determines it.
+// An error means that the answer is unknown.
 func IsInUse(disk fsx.FS, dirs ...string) (bool, error) {
 	var firstErr error
 	for _, dir := range dirs {
-		lock, err := LockUnused(disk, dir)
+		err := CheckUnused(disk, dir)
 		if _, isHeld := errors.AsType[*fsx.HeldError](err); isHeld {
 			return true, nil
-		}
-		if err == nil {
-			err = lock.Close()
 		}
 		if firstErr == nil {
 			firstErr = err

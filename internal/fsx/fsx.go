@@ -72,6 +72,10 @@ type FS interface {
 	// fails with a [*HeldError] if a node is running. If the lock file does not exist, it
 	// succeeds without creating or locking anything.
 	LockNode(name string) (io.Closer, error)
+
+	// CheckNodeLock fails like LockNode, but only tests the lock, because a node that starts
+	// while the lock is taken exits. Where a lock cannot be tested, it is taken and released.
+	CheckNodeLock(name string) error
 }
 
 // File is a file that is open for writing.

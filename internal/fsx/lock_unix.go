@@ -185,27 +185,53 @@ func refersTo(stat func(string) (fs.FileInfo, error), name string, file *os.File
 // LockNode implements [FS]. It takes the same record lock as Java's FileChannel.tryLock. If
 // the lock file is read-only, LockNode can only test the lock.
 func (o OS) LockNode(dir string) (io.Closer, error) {
-	file, err := o.openNodeLock(Join(dir, NodeLockName))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return io.NopCloser(nil), nil // without a lock file, no node is running
-	}
+	file, err := o.openNodeLock(dir)
 	if err != nil {
 		return nil, err
 	}
-
-	// Test the lock first, because only F_GETLK reports the process that holds it.
-	if pid, isHeld := recordLockHolder(file); isHeld {
-		return nil, errors.Join(&HeldError{Path: dir, PID: pid}, file.Close())
+	if file == nil {
+		return io.NopCloser(nil), nil
 	}
 
+	// Test the lock first, because only F_GETLK reports the process that holds it.
+	if held, _ := testRecordLock(file, dir); held != nil {
+		return nil, errors.Join(held, file.Close())
+	}
+	return takeRecordLock(file, dir)
+}
+
+// CheckNodeLock implements [FS].
+func (o OS) CheckNodeLock(dir string) error {
+	file, err := o.openNodeLock(dir)
+	if file == nil {
+		return err
+	}
+
+	held, isTested := testRecordLock(file, dir)
+	if held != nil {
+		return errors.Join(held, file.Close())
+	}
+	if isTested {
+		return file.Close()
+	}
+
+	lock, err := takeRecordLock(file, dir)
+	if err != nil {
+		return err
+	}
+	return lock.Close()
+}
+
+// takeRecordLock locks the lock file of dir. It closes the file if a node holds the lock.
+func takeRecordLock(file *os.File, dir string) (io.Closer, error) {
 	lock := wholeFileLock()
-	err = syscall.FcntlFlock(file.Fd(), setRecordLock, &lock)
+	err := syscall.FcntlFlock(file.Fd(), setRecordLock, &lock)
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
 		return nil, errors.Join(&HeldError{Path: dir}, file.Close())
 	}
 
 	// Any other error means that the file cannot be locked, for example because it is
-	// read-only. The test above found no running node, so the caller may proceed.
+	// read-only. No running node was found, so the caller may proceed.
 	return &lockedFile{File: file, unlock: releaseRecordLock}, nil
 }
 
@@ -220,23 +246,30 @@ func wholeFileLock() syscall.Flock_t {
 	return syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
 }
 
-// recordLockHolder reports whether a record lock on file is known to be held, and by which
-// process. pid is 0 if the process is unknown.
-func recordLockHolder(file *os.File) (pid int, isHeld bool) {
+// testRecordLock describes the holder of the lock file of dir, if there is one. isTested is false
+// if the file system cannot test a lock.
+func testRecordLock(file *os.File, dir string) (held *HeldError, isTested bool) {
 	lock := wholeFileLock()
 	err := syscall.FcntlFlock(file.Fd(), syscall.F_GETLK, &lock)
 	if err != nil || lock.Type == syscall.F_UNLCK {
-		return 0, false
+		return nil, err == nil
 	}
-	return max(int(lock.Pid), 0), true // the kernel reports -1 if no single process owns the lock
+
+	// The kernel reports the PID -1 if no single process owns the lock.
+	return &HeldError{Path: dir, PID: max(int(lock.Pid), 0)}, true
 }
 
-// openNodeLock opens Kafka's lock file for writing if possible, and otherwise for reading.
-func (o OS) openNodeLock(name string) (*os.File, error) {
+// openNodeLock opens Kafka's lock file in dir for writing if possible, and otherwise for reading.
+// It returns nil if there is no such file, in which case no node is running.
+func (o OS) openNodeLock(dir string) (*os.File, error) {
+	name := Join(dir, NodeLockName)
 	file, err := o.open(name, os.O_RDWR|noWait, 0)
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		readOnly, err := o.openRegular(name)
-		return readOnly.file, err
+		readOnly, readErr := o.openRegular(name)
+		file, err = readOnly.file, readErr
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return nil, nil
 	}
 	return file, err
 }

@@ -98,8 +98,12 @@ func TestLockNodeDetectsARunningNode(t *testing.T) {
 	if want := (fsx.HeldError{Path: dir, PID: pid}); *held != want {
 		t.Errorf("LockNode while the node is running = %+v; want %+v", *held, want)
 	}
+	if tested, _ := errors.AsType[*fsx.HeldError](fsx.OS{}.CheckNodeLock(dir)); tested == nil || *tested != *held {
+		t.Errorf("CheckNodeLock while the node is running = %+v; want %+v", tested, held)
+	}
 
 	stop()
+	must(t, fsx.OS{}.CheckNodeLock(dir))
 	lock, err := fsx.OS{}.LockNode(dir)
 	if err != nil {
 		t.Fatalf("LockNode after the node stopped = %v; want nil", err)
@@ -115,6 +119,7 @@ func TestLockNodeCreatesNothing(t *testing.T) {
 			t.Fatalf("LockNode(%s) = %v; want nil", path, err)
 		}
 		must(t, lock.Close())
+		must(t, fsx.OS{}.CheckNodeLock(path))
 	}
 	checkEmptyDir(t, dir)
 }

@@ -67,6 +67,12 @@ func (m Mounted) ReadDir(name string) ([]fs.DirEntry, error) { return inMount(m,
 // LockNode implements [FS].
 func (m Mounted) LockNode(name string) (io.Closer, error) { return inMount(m, name, m.OS.LockNode) }
 
+// CheckNodeLock implements [FS].
+func (m Mounted) CheckNodeLock(name string) error {
+	_, err := inMount(m, name, func(dir string) (struct{}, error) { return struct{}{}, m.OS.CheckNodeLock(dir) })
+	return err
+}
+
 // Writable implements [FS]. A read-only mount is not an error, because it says nothing about
 // how the other container has mounted the volume. Without Mounts, m is like [OS] and reports it.
 func (m Mounted) Writable(name string) error {

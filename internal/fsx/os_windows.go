@@ -120,6 +120,15 @@ func (OS) LockNode(dir string) (io.Closer, error) {
 	return file, nil
 }
 
+// CheckNodeLock implements [FS]. Windows cannot test a lock without taking it.
+func (o OS) CheckNodeLock(dir string) error {
+	lock, err := o.LockNode(dir)
+	if err != nil {
+		return err
+	}
+	return lock.Close()
+}
+
 // lockWholeFile locks file exclusively, without waiting.
 func lockWholeFile(file *os.File) error {
 	const (

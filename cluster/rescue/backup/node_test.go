@@ -101,17 +101,17 @@ func (d *testDisk) ReadDir(name string) ([]fs.DirEntry, error) {
 	return d.OS.ReadDir(name)
 }
 
-// LockNode consumes the next of d.nodeStates, and fails if the node is running.
-func (d *testDisk) LockNode(string) (io.Closer, error) {
+// CheckNodeLock consumes the next of d.nodeStates, and fails if the node is running.
+func (d *testDisk) CheckNodeLock(string) error {
 	state := stopped
 	if len(d.nodeStates) > 0 {
 		state = d.nodeStates[0]
 		d.nodeStates = d.nodeStates[1:]
 	}
 	if state == running {
-		return nil, &fsx.HeldError{}
+		return &fsx.HeldError{}
 	}
-	return io.NopCloser(nil), nil
+	return nil
 }
 
 // brokerSize is the amount of topic data on a test broker.

@@ -190,7 +190,7 @@ func (r *Request) openLogs(env *Env, paths []string) (*source.Targets, []*metalo
 // that directory. holders[i] describes the running node that has locked the directory of
 // logs[i], and is empty if there is none.
 //
-// 'recover apply' adds the acquired locks to kept. 'recover plan' releases them at once.
+// 'recover apply' adds the acquired locks to kept. 'recover plan' only tests the locks.
 func (r *Request) lockLogDirs(env *Env, logs []*metalog.Log, kept *nodeLocks) (holders []string, err error) {
 	for _, log := range logs {
 		dir := filepath.FromSlash(log.LogDir().Path)
@@ -198,16 +198,16 @@ func (r *Request) lockLogDirs(env *Env, logs []*metalog.Log, kept *nodeLocks) (h
 			return nil, err
 		}
 
-		lock, holder, err := lockNode(dir)
+		if r.KeepLocks {
+			err = kept.take(dir)
+		} else {
+			err = source.CheckUnused(fsx.OS{}, dir)
+		}
+		holder, err := holderIn(err)
 		if err != nil {
 			return nil, err
 		}
 		holders = append(holders, holder)
-		if r.KeepLocks {
-			*kept = append(*kept, lock)
-		} else if err := lock.Close(); err != nil {
-			return nil, err
-		}
 	}
 	return holders, nil
 }
@@ -222,24 +222,30 @@ func (locks nodeLocks) release() {
 	}
 }
 
-// lockNode tries to take Kafka's lock on a log directory. If a node is using the directory,
-// holder is a phrase such as "by process 123". Unless err is set, the caller must close
-// lock, which has no effect if the lock was not acquired.
-func lockNode(dir string) (lock io.Closer, holder string, err error) {
-	lock, err = source.LockUnused(fsx.OS{}, dir)
-	if held, isHeld := errors.AsType[*fsx.HeldError](err); isHeld {
-		holder = "by a running node"
+// take adds Kafka's lock on a log directory. It fails like [source.LockUnused].
+func (locks *nodeLocks) take(dir string) error {
+	lock, err := source.LockUnused(fsx.OS{}, dir)
+	if err == nil {
+		*locks = append(*locks, lock)
+	}
+	return err
+}
+
+// holderIn interprets the result of [source.CheckUnused]. If a node is using the directory,
+// holder is a phrase such as "by process 123".
+func holderIn(result error) (holder string, err error) {
+	if held, isHeld := errors.AsType[*fsx.HeldError](result); isHeld {
 		if held.PID > 0 {
-			holder = fmt.Sprintf("by process %d", held.PID)
+			return fmt.Sprintf("by process %d", held.PID), nil
 		}
-		return io.NopCloser(nil), holder, nil
+		return "by a running node", nil
 	}
 
 	// A plan only reads the directory. 'recover apply' tests the lock again before it changes a node.
-	if errors.Is(err, fs.ErrPermission) {
-		return io.NopCloser(nil), "", nil
+	if errors.Is(result, fs.ErrPermission) {
+		return "", nil
 	}
-	return lock, "", err
+	return "", result
 }
 
 // hintAtExistingSeed adds a hint to the error for an unreadable metadata log if --out

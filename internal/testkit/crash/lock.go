@@ -54,6 +54,15 @@ func (d *Disk) LockNode(name string) (io.Closer, error) {
 	return lock, err
 }
 
+// CheckNodeLock implements [fsx.FS].
+func (d *Disk) CheckNodeLock(name string) error {
+	lock, err := d.LockNode(name)
+	if err != nil {
+		return err
+	}
+	return lock.Close()
+}
+
 // lock acquires the lock on a path, or returns an [fsx.LockedError] if it is held.
 func (d *Disk) lock(name string) (io.Closer, error) {
 	key := cleanPath(name)
