@@ -69,6 +69,8 @@ func checkLeaderExists(p *check.Pass) {
 		return
 	}
 
+	// The other members of a new dynamic quorum have no voters until a leader tells them.
+	withVoters, isDynamic := sliceutil.Find(controllersOf(p), (*check.Node).HasDynamicQuorum)
 	for _, n := range p.Nodes {
 		if n.Outcome != check.Starts {
 			continue
@@ -84,7 +86,7 @@ func checkLeaderExists(p *check.Pass) {
 			p.NeverReady(n, f)
 		case len(voters) == 0 && !n.HasMetadataRecords() && evidenceOfExistingCluster(p) != "":
 			p.NeverReady(n, awaitVotersFinding(p, n))
-		case len(voters) == 0:
+		case len(voters) == 0 && !isDynamic:
 			f := NoVoters.At(n.QuorumPlace(),
 				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
 			f.Key = config.VotersKey
@@ -96,6 +98,9 @@ func checkLeaderExists(p *check.Pass) {
 		case p.Election.FirstFailure != nil:
 			p.NeverReady(n, p.Election.FirstFailure.Finding(NoLeader, n.QuorumPlace(), "no leader can be elected"))
 		default:
+			if len(voters) == 0 {
+				voters = withVoters.EffectiveVoterIDs()
+			}
 			f := NoLeader.At(n.QuorumPlace(), "no leader can be elected: a majority of the voters is not available")
 			f.Fix = f.Fix.Does(finding.Start(voters...))
 			p.NeverReady(n, f.WithEvidence(describeAvailableVoters(p.Nodes, voters)))
