@@ -149,23 +149,27 @@ func (c Cluster) ElectPeerFix(excluded int32, partitions []metadata.TopicPartiti
 		"First elect another replica as leader (it may be missing the latest records).")
 }
 
+// doctorOnSameNodes names the command that plans the next election. The operator would mistake "this
+// command" for the election or reassignment above it, whose repetition can drop a replica.
+const doctorOnSameNodes = "'kraftctl doctor' on the same nodes"
+
 // electionFix implements [Cluster.ElectPeerFix]. instruction is the text of the election's step.
 func (c Cluster) electionFix(excluded int32, partitions []metadata.TopicPartition, instruction string) finding.Fix {
 	plan := c.planElection(excluded, partitions)
 	if len(plan.elections) == 0 && len(plan.mustStart) > 0 {
-		return finding.Fixf("First start %s, which may have the records, then run this command again.",
-			text.Nodes("broker", plan.mustStart)).Does(finding.Start(plan.mustStart...))
+		return finding.Fixf("First start %s, which may have the records, then run %s.",
+			text.Nodes("broker", plan.mustStart), doctorOnSameNodes).Does(finding.Start(plan.mustStart...))
 	}
 
 	const situation = "Another replica must become the leader in an unclean election, which can lose the latest " +
 		"records."
 	if len(plan.elections) == 0 {
-		stop := StopShorterReplicasFix(plan.mustStop).Thenf("Run this command again.")
+		stop := StopShorterReplicasFix(plan.mustStop).Thenf("To get the next step, run %s.", doctorOnSameNodes)
 		return riskyOrExplained(stop, risky.ElectUncleanLeader, c.electionFacts(plan.afterStop), situation)
 	}
 	steps := c.electionSteps(plan, excluded, instruction)
 	if len(plan.mustStart)+len(plan.mustStop) > 0 {
-		steps = steps.Thenf("Run this command again for the remaining partitions.")
+		steps = steps.Thenf("To get the steps for the remaining partitions, run %s.", doctorOnSameNodes)
 	}
 	return riskyOrExplained(steps, risky.ElectUncleanLeader, c.electionFacts(plan.elections), situation)
 }
@@ -182,8 +186,8 @@ func StopShorterReplicasFix(brokers []int32) finding.Fix {
 func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction string) finding.Fix {
 	var fix finding.Fix
 	if len(plan.unknownStopped) > 0 {
-		fix = fix.Thenf("If %s can be started, do that first and run this command again. "+
-			"A stopped replica may have more records.", text.Nodes("broker", plan.unknownStopped))
+		fix = fix.Thenf("If %s can be started, do that first and run %s. A stopped replica may have more records.",
+			text.Nodes("broker", plan.unknownStopped), doctorOnSameNodes)
 	}
 	if len(plan.unknownRunning) > 0 {
 		fix = fix.Thenf("To compare the replicas, pass the disks of %s to 'kraftctl doctor' too. Kafka elects "+
@@ -205,8 +209,8 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 	if len(plan.removed) > 0 {
 		fix = fix.Thenf("Save the next command, because the reassignment has removed %s from %s.",
 			text.Nodes("broker", plan.removed), text.Count(len(plan.reordered), "partition")).
-			Thenf("Repeat this check, and follow its advice until each removed broker is running again. " +
-				"Replace a lost broker with one that has the same ID.")
+			Thenf("Run %s, and follow its advice until each removed broker is running again. "+
+				"Replace a lost broker with one that has the same ID.", doctorOnSameNodes)
 	}
 
 	// Without --additional, the tool refuses to run until the first reassignment is complete.

@@ -283,7 +283,7 @@ func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) findin
 	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero() && !p.Cluster.IsDeployed()
 
 	// One node cannot see how many controllers have lost their logs, so waiting may never end.
-	fix := finding.Fixf("Start the nodes that still have their data, then run this command again.").
+	fix := finding.Fixf("Start the nodes that still have their data, then run 'kraftctl ensure' again.").
 		Does(finding.StartOthers(n.NodeID)).
 		Casef("If at least half of the controllers have lost their metadata logs").
 		Thenf("Recover the quorum as described in 'kraftctl recover --help'.").
@@ -293,7 +293,7 @@ func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) findin
 	}
 	switch {
 	case mayBeNew && isFirstDeployment:
-		fix = finding.Fixf("Start the controller that bootstraps the cluster, then run this command again.").
+		fix = finding.Fixf("Start the controller that bootstraps the cluster, then run 'kraftctl ensure' again.").
 			Does(finding.StartOthers(n.NodeID))
 	case mayBeNew:
 		fix = withNewClusterOption(fix)

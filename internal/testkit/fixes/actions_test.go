@@ -6,6 +6,26 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
+func TestFindAmbiguousRepetition(t *testing.T) {
+	const again = "Run this command again."
+	elect := finding.Advice("Elect a leader.").Run(finding.NewCommand("kafka-leader-election.sh"))
+	tests := []struct {
+		fix  finding.Fix
+		want string
+	}{
+		{elect.Thenf(again), "this command again"},
+		{elect.Thenf("Wait.").Thenf(again), "this command again"},
+		{finding.Advice("Run 'kraftctl inspect impact'.", again), "this command again"},
+		{elect.Thenf("Run 'kraftctl doctor' again."), ""},
+		{finding.Advice("Mount the disk.", again).Then(elect), ""},
+	}
+	for _, test := range tests {
+		if got := FindAmbiguousRepetition(test.fix); got != test.want {
+			t.Errorf("FindAmbiguousRepetition(%q) = %q, want %q", test.fix, got, test.want)
+		}
+	}
+}
+
 func TestFindUnmarkedAction(t *testing.T) {
 	tests := []struct {
 		fix  finding.Fix

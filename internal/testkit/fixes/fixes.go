@@ -34,6 +34,25 @@ func FindCommand(sentence string) string {
 	return pastedCommand.FindString(sentence)
 }
 
+var (
+	anyCommand        = regexp.MustCompile(invocation)
+	unnamedRepetition = regexp.MustCompile(`(?i)\b(?:this|the|the same) command again\b`)
+)
+
+// FindAmbiguousRepetition returns a phrase such as "this command again" if it follows another
+// command in a fix, for which the operator can mistake it. It returns "" if there is none.
+func FindAmbiguousRepetition(fix finding.Fix) string {
+	followsCommand := false
+	for _, step := range fix.Steps() {
+		followsCommand = followsCommand || anyCommand.MatchString(step.Text)
+		if phrase := unnamedRepetition.FindString(step.Text); phrase != "" && followsCommand {
+			return phrase
+		}
+		followsCommand = followsCommand || !step.Command.IsZero()
+	}
+	return ""
+}
+
 // Check fails the test unless f's fix has short steps, keeps its commands out of its sentences,
 // and names a risky procedure if it recommends one.
 func Check(t testing.TB, f finding.Finding) {
@@ -56,6 +75,10 @@ func Check(t testing.TB, f finding.Finding) {
 	}
 	if phrase != "" && len(f.Fix.Procedures) == 0 {
 		t.Errorf("the fix of %s has %q, but is not marked; see package risky: %s", f.Rule, phrase, f.Fix)
+	}
+
+	if phrase := FindAmbiguousRepetition(f.Fix); phrase != "" {
+		t.Errorf("the fix of %s has %q after another command; name the command: %s", f.Rule, phrase, f.Fix)
 	}
 
 	for _, sentence := range sentences {
