@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/majority"
 )
 
@@ -13,6 +14,9 @@ type VoterCensus struct {
 	// queried, it is true unless a majority of them is running.
 	LacksLeader bool
 	IsQueried   bool
+
+	// Status is the state of the voters according to their leader, or nil if no leader has answered.
+	Status *quorum.Status
 
 	// HasRun is true if a node has metadata records. Otherwise, the lists are empty.
 	HasRun bool

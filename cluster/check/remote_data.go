@@ -38,6 +38,7 @@ func (p *Pass) AdviceBasis(metadata *image.Image, isLive bool) disks.Cluster {
 		DisklessTopics: metadata.DisklessTopics(files...),
 		Metadata:       metadata,
 		IsLive:         isLive && p.Cluster.BrokerView == nil,
+		Quorum:         p.Census.Status,
 		EndOf:          p.replicaEnd,
 		MayHaveRemoteData: func(topic *image.Topic, partition int32) bool {
 			// metadata can be newer than the metadata that MayHaveRemoteData reads.

@@ -181,6 +181,12 @@ func (s *Status) SpareVoters() int {
 	return max(-1, len(s.CaughtUpVoterIDs())-majority.Of(len(s.Voters)))
 }
 
+// LosesMajorityWithout reports whether the quorum needs some of the given nodes for its majority.
+func (s *Status) LosesMajorityWithout(ids []int32) bool {
+	stopped := sliceutil.Filter(s.CaughtUpVoterIDs(), func(id int32) bool { return slices.Contains(ids, id) })
+	return len(stopped) > max(0, s.SpareVoters())
+}
+
 // anyDirectory makes findReplica compare only the node ID.
 const anyDirectory = ""
 

@@ -6,6 +6,7 @@ package disks
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -19,6 +20,9 @@ type Cluster struct {
 
 	// IsLive is true if Metadata comes from the active controller, and not from a disk.
 	IsLive bool
+
+	// Quorum is the state of the voters according to their leader. It is nil if that is unknown.
+	Quorum *quorum.Status
 
 	// MayHaveRemoteData reports whether a partition has records in remote storage, or whether
 	// that is unknown.

@@ -164,7 +164,8 @@ func (c Cluster) electionFix(excluded int32, partitions []metadata.TopicPartitio
 	const situation = "Another replica must become the leader in an unclean election, which can lose the latest " +
 		"records."
 	if len(plan.elections) == 0 {
-		stop := StopShorterReplicasFix(plan.mustStop).Thenf("To get the next step, run %s.", doctorOnSameNodes)
+		next := finding.Fixf("To get the next step, run %s.", doctorOnSameNodes)
+		stop := c.StopShorterReplicasFix(plan.mustStop, next)
 		return riskyOrExplained(stop, risky.ElectUncleanLeader, c.electionFacts(plan.afterStop), situation)
 	}
 	steps := c.electionSteps(plan, excluded, instruction)
@@ -175,12 +176,23 @@ func (c Cluster) electionFix(excluded int32, partitions []metadata.TopicPartitio
 }
 
 // StopShorterReplicasFix is for running brokers that would win an election, where the order of the
-// assignment cannot prevent that.
-func StopShorterReplicasFix(brokers []int32) finding.Fix {
-	return finding.Fixf("Run 'kraftctl inspect impact' on the cluster to see what else depends on %s.",
-		text.Nodes("broker", brokers)).
-		Thenf("Stop %s, which Kafka would elect instead of the most up-to-date replica.",
-			text.Nodes("broker", brokers)).Does(finding.Stop(brokers...))
+// assignment cannot prevent that. next are the steps after the stop.
+func (c Cluster) StopShorterReplicasFix(brokers []int32, next finding.Fix) finding.Fix {
+	names := text.Nodes("broker", brokers)
+
+	// Without a quorum, no controller could fence those brokers or elect another replica.
+	if c.Quorum != nil && c.Quorum.LosesMajorityWithout(brokers) {
+		return finding.Forbidf(finding.Stop(brokers...), "Do not stop %s, because the quorum would lose its "+
+			"majority.", names).
+			Thenf("Back up the partition directories on every broker, because Kafka would elect %s instead of "+
+				"the most up-to-date replica.", names).
+			Thenf("If another voter can catch up, wait for that, then run %s. Otherwise, decide whether to accept "+
+				"the loss.", doctorOnSameNodes).
+			See("override-refusal")
+	}
+	return finding.Fixf("Run 'kraftctl inspect impact' on the cluster to see what else depends on %s.", names).
+		Thenf("Stop %s, which Kafka would elect instead of the most up-to-date replica.", names).
+		Does(finding.Stop(brokers...)).Then(next)
 }
 
 func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction string) finding.Fix {

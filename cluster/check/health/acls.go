@@ -43,7 +43,7 @@ func checkBrokerPermissions(p *check.Pass) {
 	if denied, firstServer := findLockout(p); len(denied) > 0 {
 		metadata, place := lastKnownMetadata(p)
 		f := lockoutFinding(denied[0], firstServer, place)
-		f.Fix = lockoutFix(denied, metadata).Or(f.Fix)
+		f.Fix = lockoutFix(denied, metadata).Or(f.Fix.Does(finding.Restart()))
 		p.Report(f)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -43,7 +44,7 @@ func (a causeAnalysis) group(findings []finding.Finding) []finding.Finding {
 
 // groupByCause sorts findings, and moves each finding that another one explains into that finding's
 // Related list. It drops a finding that is a less precise copy of another. A cause takes over the
-// prohibitions of the errors among its effects.
+// prohibitions of its effects.
 func (a causeAnalysis) groupByCause(findings []finding.Finding) []finding.Finding {
 	var sorted []finding.Finding
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), a.compare) {
@@ -110,16 +111,12 @@ func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
 }
 
 // contradicts reports whether effect is an error that prohibits a step of cause. Both must then be
-// printed, because no fix overrules itself. A cause that prohibits a start has its own order of starts.
+// printed, because no fix overrules itself. A cause that prohibits a start has its own order of starts,
+// and a mere precaution, such as keeping the remaining voters up, yields to the fix of its cause.
 func contradicts(effect, cause finding.Finding) bool {
+	isPrecaution := effect.Severity != finding.Error || check.HasRule(effect, notReady)
 	isProhibited := func(step finding.Step) bool { return effect.Overrules(cause, step.Action) }
-	return isBinding(effect) && !cause.Prohibits(finding.Start()) && slices.ContainsFunc(cause.Steps(), isProhibited)
-}
-
-// isBinding reports whether the prohibitions of an effect also apply to the fix of its cause. A mere
-// precaution, such as keeping the remaining voters up while a node is stopped, must yield to that fix.
-func isBinding(effect finding.Finding) bool {
-	return effect.Severity == finding.Error && !check.HasRule(effect, notReady)
+	return !isPrecaution && !cause.Prohibits(finding.Start()) && slices.ContainsFunc(cause.Steps(), isProhibited)
 }
 
 // asRelated returns the line that lists f under another finding.
@@ -135,9 +132,10 @@ func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding
 	}
 
 	// The failed connections to a stopped node, and the quote of a failed write, add nothing to the cause.
+	// The evidence of a node that forbids a stop does: it warns that the quorum has no voter to spare.
 	owner := a.ownerOf(effect)
 	isObvious := owner != nil && owner.IsDown() && check.HasRule(effect, notReady, controllersUnavailable)
-	if isObvious || check.HasRule(effect, writesNotReplicated) {
+	if isObvious && !effect.Prohibits(finding.Stop()) || check.HasRule(effect, writesNotReplicated) {
 		related.Headline = effect.Message
 	}
 	if len(effect.NodeIDs) == 0 { // otherwise, effect.Related has a line for each node
@@ -145,9 +143,10 @@ func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding
 	}
 	cause.Related = slices.Concat(cause.Related, effect.Related)
 
-	if isBinding(effect) {
-		cause.Fix = check.WithProhibitions(cause.Fix, effect.Forbids)
+	forbidsOwnStep := func(p finding.Prohibition) bool {
+		return slices.ContainsFunc(cause.Steps(), func(step finding.Step) bool { return p.Forbids(step.Action) })
 	}
+	cause.Fix = check.WithProhibitions(cause.Fix, sliceutil.Reject(effect.Forbids, forbidsOwnStep))
 	return cause
 }
 

@@ -33,7 +33,12 @@ var censusStep = &check.Step{
 	Subject: "the voters",
 	Reads: facts.KindConfig | facts.KindVoters | facts.KindDirectories | facts.KindMetadataLog |
 		facts.KindReadiness | facts.KindQuorum | facts.KindLeader | facts.KindLiveMetadata,
-	Run: func(p *check.Pass) { p.Census = takeCensus(p) },
+	Run: func(p *check.Pass) {
+		p.Census = takeCensus(p)
+		if leader := p.Cluster.LeaderQuery(); leader != nil {
+			p.Census.Status = leader.Status.Value
+		}
+	},
 }
 
 // mayHaveLostMajority reports whether too many voters may be lost, and no other fault leads to a recovery.

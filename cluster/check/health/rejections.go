@@ -83,6 +83,7 @@ func failedHandshakeFinding(node nodestate.Node) finding.Finding {
 	f := connectionRejected.At(finding.Place{File: remote.Scheme + node.Address}, "%s", describeFailedHandshake(node))
 	f.NodeID = &node.ID
 	f.Why = "Clients with the same settings cannot open new connections to the broker."
+	f.Fix = f.Fix.Does(finding.Restart(node.ID))
 	if hint := node.FailedHandshake.Hint; hint != "" {
 		f.Fix = finding.Advice(text.Sentence(hint))
 	}

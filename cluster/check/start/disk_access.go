@@ -22,7 +22,7 @@ var DiskFull = finding.Register(finding.Rule{
 		"reports at least 95% of the disk as used (a warning), or at least 97% (an error). When kraftctl reads " +
 		"the disk directly, it means that less than 1% and less than 1 GiB is free.",
 	Why:       "Kafka takes a log directory offline when a write fails, and shuts down if no log directory is left.",
-	Fix:       "Enlarge the disk, or remove unrelated files from it.\nIf the node has stopped, restart it.",
+	Fix:       "Enlarge the disk, or remove unrelated files from it.\nIf the node has stopped, start it.",
 	HelpTopic: "full-disk",
 })
 

@@ -191,7 +191,7 @@ func shorterPeerFinding(p *check.Pass, n *check.Node, names []string) finding.Fi
 	f.Severity = finding.Error
 	f.Why = "The node was shut down uncleanly, so Kafka will elect the last known leader instead. The other " +
 		"replicas will then delete the records that the leader lacks."
-	f.Fix = n.ForbidStart().Then(disks.StopShorterReplicasFix(ids)).Then(startFix(n)).
-		Thenf("Run 'kraftctl doctor' on %s, and follow its advice.", text.Nodes("broker", ids))
+	next := startFix(n).Thenf("Run 'kraftctl doctor' on %s, and follow its advice.", text.Nodes("broker", ids))
+	f.Fix = n.ForbidStart().Then(basisOf(p).StopShorterReplicasFix(ids, next))
 	return f
 }
