@@ -187,7 +187,7 @@ func (c *crashedCluster) followElection(t *testing.T, args ...string) {
 	t.Log(got.stderr)
 
 	fix := waitForProcedure(t, c.kafka, risky.ElectUncleanLeader, args...)
-	byHand := map[string]func(){"Repeat this check": func() { c.ensureAndStart(t, c.lastLeader) }}
+	byHand := map[string]func(){"follow its advice until": func() { c.ensureAndStart(t, c.lastLeader) }}
 	operator{kafka: c.kafka, byHand: byHand}.follow(t, fix.Options)
 }
 
