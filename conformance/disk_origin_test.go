@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -71,10 +72,11 @@ func TestDiskOfRebuiltCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		mustCopyDir(t, earlier.nodes[i].logDir, n.logDir)
-		mustBlock(t, n.ensure(t), exitRefused, "metadata-lost")
 
-		follows(t, risky.DiscardDivergedLog)
+		// While the leader still counts the stopped node as caught up, the refusal can be node-replaced.
+		mustBlock(t, n.ensure(t), exitRefused, fmt.Sprint("do not start node ", n.id))
 		fix := awaitProcedure(t, risky.DiscardDivergedLog, "preflight", n)
+		mustBlock(t, n.ensure(t), exitRefused, "metadata-lost")
 
 		// The broker's current disk has the only replicas, so only the controller keeps the disk from before.
 		if n == l.broker {
@@ -83,6 +85,7 @@ func TestDiskOfRebuiltCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 		} else {
+			follows(t, risky.DiscardDivergedLog)
 			operator{
 				kafka:        l.kafka,
 				cases:        []string{"the running quorum has the right history"},

@@ -51,7 +51,8 @@ func TestDoctorMetadataReset(t *testing.T) {
 
 	const want = "metadata-lost: the controllers have a new metadata history, without the records of node 11"
 	waitForFirstFinding(t, nil, want, kept.logDir, controllersURL(controller))
-	command := lastCommand(t, waitForFirstFinding(t, nodes[1:2], want).FixOptions)
+	accidentalLoss := waitForFirstFinding(t, nodes[1:2], want).FixOptions[:1]
+	command := lastCommand(t, accidentalLoss)
 
 	// In a later epoch, the broker truncates its log to the end of the leader's first epoch.
 	h.send(t, "stop 1")

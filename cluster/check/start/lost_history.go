@@ -152,8 +152,12 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
 		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
 
-	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s yet.", nodes).
-		Then(chooseHistoryFix(p, holders))
+	// Strimzi formats empty volumes by itself, and its pods cannot follow the steps that adopt a history.
+	fix := chooseHistoryFix(p, holders)
+	if p.Cluster.Strimzi() != nil {
+		fix = accidentalLossFix(p, holders)
+	}
+	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s yet.", nodes).Then(fix)
 	return f
 }
 
@@ -165,11 +169,14 @@ func chooseHistoryFix(p *check.Pass, nodes []*check.Node) finding.Fix {
 	if others := nodes[1:]; len(others) > 0 {
 		adopt = adopt.Thenf("Run this check again to get the steps for %s.", text.Nodes("node", sortedNodeIDs(others)))
 	}
+	return accidentalLossFix(p, nodes).Casef("If the running quorum has the right history").Then(adopt)
+}
+
+// accidentalLossFix returns the case of [chooseHistoryFix] in which nodes have the right history.
+func accidentalLossFix(p *check.Pass, nodes []*check.Node) finding.Fix {
 	return finding.Casef("If the controllers have lost their logs by accident").
 		Then(stopForRecovery(p.Cluster, finding.Fixf("Stop all nodes.").Does(finding.Stop()))).
-		Then(restoreHistoryFix(p, nodes)).
-		Casef("If the running quorum has the right history").
-		Then(adopt)
+		Then(restoreHistoryFix(p, nodes))
 }
 
 // restoreHistoryFix returns the steps that replace the leader's history with that of holders,
