@@ -190,6 +190,12 @@ func (c Cluster) StopShorterReplicasFix(brokers []int32, next finding.Fix) findi
 				"the loss.", doctorOnSameNodes).
 			See("override-refusal")
 	}
+
+	// Of the commands that read the live metadata, only doctor collects the state of the voters.
+	isController := func(id int32) bool { return c.Metadata.Controllers[id] != nil || c.Metadata.Voters[id] != nil }
+	if c.Quorum == nil && c.IsLive && slices.ContainsFunc(brokers, isController) {
+		return finding.Fixf("Run %s, which checks whether the quorum can do without %s.", doctorOnSameNodes, names)
+	}
 	return finding.Fixf("Run 'kraftctl inspect impact' on the cluster to see what else depends on %s.", names).
 		Thenf("Stop %s, which Kafka would elect instead of the most up-to-date replica.", names).
 		Does(finding.Stop(brokers...)).Then(next)
