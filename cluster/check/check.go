@@ -50,8 +50,8 @@ type Check struct {
 	// Metadata says whether the check reads Pass.Metadata, and how recent it must be.
 	Metadata MetadataNeed
 
-	// A routine restart must not depend on the controllers, so ensure queries them only if a check
-	// for hazards lacks its Metadata, or if a check that declares facts.KindLiveMetadata finds
+	// A routine restart must not depend on the controllers, so ensure fetches their metadata only if
+	// a check for hazards lacks its Metadata, or if a check that declares facts.KindLiveMetadata finds
 	// a hazard. Such a check can declare further reasons for the query in these fields.
 	Provisional   []*finding.Rule         // the active controller could change findings of these rules
 	NeedsLeaderIf func(*Pass, *Node) bool // true for a node whose own files cannot settle the check

@@ -40,9 +40,9 @@ type Inclusion struct {
 	NodeOnlyTopics   []string `json:"nodeOnlyTopics,omitempty"`
 	LeaderOnlyTopics []string `json:"leaderOnlyTopics,omitempty"`
 
-	// SnapshotDivergesAt is the offset from which the leader lacks the records in the node's newest
-	// snapshot, which were committed. It is 0 if that offset is unknown, and nil if the logs differ only
-	// after that snapshot.
+	// SnapshotDivergesAt is the offset from which the leader lacks records that Kafka will not truncate
+	// on the node: those in its newest snapshot, and those whose epoch and offset the leader has used
+	// for other records. It is 0 if that offset is unknown, and nil if there are no such records.
 	SnapshotDivergesAt *int64 `json:"snapshotDivergesAt,omitempty"`
 
 	// Snapshot is nil if the leader's log cannot be replayed.
@@ -105,7 +105,10 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 	}
 
 	agreement := Agree(leader, node)
-	if agreement.Diverged && !agreement.SameContent && agreement.At < node.snapshotEnd() {
+
+	// Kafka compares only epochs and offsets, which a quorum reuses after it was restored from a backup.
+	isEpochReused := agreement.Overlap && leader.EpochAt(agreement.At) == node.EpochAt(agreement.At)
+	if agreement.Diverged && !agreement.SameContent && (agreement.At < node.snapshotEnd() || isEpochReused) {
 		result.SnapshotDivergesAt = &agreement.At
 	}
 
@@ -133,6 +136,9 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 		result.Coverage = AllTopics
 	case hasCommonOrigin && lacksRecords:
 		result.Coverage = LacksTopics
+	case !lacksTopics && node.precedesFirstEpochOf(leader):
+		// The cluster's first leader may have crashed before another voter had fetched from it.
+		result.Coverage = Unproven
 	case lacksRecords:
 		result.Coverage = OtherHistory
 		if node.snapshotEnd() > 0 {
@@ -142,6 +148,12 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 		result.Coverage = Unproven
 	}
 	return result, nil
+}
+
+// precedesFirstEpochOf reports whether c has no snapshot, and ends before the first epoch of the leader's
+// complete log. Kafka then truncates all of c.
+func (c *Copy) precedesFirstEpochOf(leader *Copy) bool {
+	return c.snapshotEnd() == 0 && leader.Start == 0 && c.LastEpoch < leader.EpochAt(0)
 }
 
 // A topicHistory holds the topics that a metadata log mentions, by topic ID.

@@ -164,8 +164,13 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 // chooseHistoryFix returns the steps for nodes that have another history than the leader, with which they
 // must have been compared. The logs do not show which history is right, so the operator must choose.
 func chooseHistoryFix(p *check.Pass, nodes []*check.Node) finding.Fix {
-	// A prohibition is printed above both cases, where waiting for the leader's log would be the wrong advice.
-	adopt := withoutProhibitions(adoptLeaderHistoryFix(p, nodes[0]))
+	// A prohibition is printed above both cases, but those of this case must not apply to the other.
+	n := nodes[0]
+	adopt := withoutProhibitions(adoptLeaderHistoryFix(p, n))
+	if snapshot := n.Facts.LeaderComparison.Value.Snapshot; snapshot != nil && !snapshot.HasReplicasOf(n.NodeID) {
+		adopt = adopt.Thenf("Only then start %s. Without the copy, it can mark its newest replicas as stray.",
+			n.Title()).Does(finding.Start(n.NodeID))
+	}
 	if others := nodes[1:]; len(others) > 0 {
 		adopt = adopt.Thenf("Run this check again to get the steps for %s.", text.Nodes("node", sortedNodeIDs(others)))
 	}

@@ -26,7 +26,8 @@ var SnapshotDiverged = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	Impact:   finding.Danger,
 	What: "A node's metadata snapshot contains records that its own log or the quorum leader does not have. This " +
-		"happens if a node returns after the quorum was recovered or restored from an older copy.",
+		"happens if a node returns after the quorum was recovered or restored from an older copy. The rule also " +
+		"reports a log that has other records than the leader at the same offsets and epochs.",
 	Why: "Kafka truncates the log, but keeps the snapshot and loads it. The node then has other partition leaders " +
 		"and ISRs than the cluster, and logs no error. If it becomes the quorum leader, writes can fail.",
 	Fix: "Keep the node stopped.\nRun 'kraftctl doctor' with the node's configuration file, while the quorum has " +
@@ -50,7 +51,7 @@ var snapshotCheck = &check.Check{
 	Rules:         []*finding.Rule{SnapshotDiverged, SnapshotVotersDiffer},
 	Needs:         facts.KindMetadataLog,
 	Optional:      returnFacts | facts.KindVoters | facts.KindReplicas,
-	NeedsLeaderIf: mayBeReplaced,
+	NeedsLeaderIf: func(p *check.Pass, n *check.Node) bool { return mayBeReplaced(p, n) || sharesNoTopic(n) },
 	FindsHazards:  true,
 	IncludeReady:  true,
 	IncludeFailed: true, // the snapshot can be the reason why the node exits
@@ -68,6 +69,13 @@ func checkSnapshot(p *check.Pass, n *check.Node) {
 	case fault.Is(metalog.WrongVoters):
 		p.Report(wrongVotersFinding(n, fault))
 	}
+}
+
+// sharesNoTopic reports whether the leader's log has none of the node's topics. If the two logs have no
+// offset in common, only the live metadata shows what would become of the node's replicas.
+func sharesNoTopic(n *check.Node) bool {
+	nodeOnly := len(n.Facts.LeaderComparison.Value.NodeOnlyTopics)
+	return nodeOnly > 0 && nodeOnly >= n.Log.State.Topics.Len()
 }
 
 // FindingAgainstVoter returns the finding that keeps the only node in cluster from becoming a voter. A voter
@@ -88,8 +96,7 @@ func FindingAgainstVoter(cluster *facts.Cluster) (f finding.Finding, found bool)
 	return sliceutil.Find(findings, func(f finding.Finding) bool { return !isSuspectedReplacement(f) })
 }
 
-// divergesFromLeader reports whether the leader lacks records that the node's snapshot shows to have
-// been committed. Kafka itself truncates any later records.
+// divergesFromLeader reports whether the leader lacks records that Kafka will not truncate on the node.
 func divergesFromLeader(n *check.Node) bool {
 	comparison := n.Facts.LeaderComparison
 	return comparison.Known() && comparison.Value.SnapshotDivergesAt != nil
@@ -145,7 +152,7 @@ func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.Snaps
 	return f
 }
 
-// contradictsLeaderFinding describes a snapshot with records that the leader lacks. Unless the quorum was
+// contradictsLeaderFinding describes a node that keeps records which the leader lacks. Unless the quorum was
 // recovered, that does not show which of the two is right, so the operator must choose.
 func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 	comparison := n.Facts.LeaderComparison.Value
@@ -153,7 +160,7 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 	f := SnapshotDiverged.At(finding.Place{File: n.MetadataLogDir},
 		"%s and the quorum leader (%s) have different committed metadata records", n.Title(), leader)
 	if offset := *comparison.SnapshotDivergesAt; offset > 0 {
-		f = f.WithEvidence(fmt.Sprintf("the logs differ from offset %d, which is in the newest snapshot of %s",
+		f = f.WithEvidence(fmt.Sprintf("the logs differ from offset %d, which Kafka will not truncate on %s",
 			offset, n.Title()))
 	}
 	if len(comparison.NodeOnlyTopics) > 0 {

@@ -191,9 +191,8 @@ type Node struct {
 	// log directory in the user's argument, which can be an archive or an address.
 	LogPath string `json:"logPath,omitempty"`
 
-	// LeaderComparison is collected only if an active controller has answered, and either
-	// [Node.HasChangedVoters] or [Node.HasUnidentifiedLog] is true, or the live metadata does not show
-	// a common history.
+	// LeaderComparison is collected if [Node.HasChangedVoters] or [Node.HasUnidentifiedLog] is true, or if
+	// a brief query of the leader does not confirm the node's history. It is unknown without a leader.
 	LeaderComparison Fact[LeaderComparison] `json:"leaderComparison,omitzero"`
 
 	// UnrecordedTopics are the topics of stray replicas that the node's metadata log has never had,

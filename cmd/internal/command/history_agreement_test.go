@@ -101,6 +101,46 @@ func TestHistoryAgreement(t *testing.T) {
 	}
 }
 
+// TestHistoryWithCommonOrigin covers logs that Kafka would truncate, and forks that it would not notice.
+func TestHistoryWithCommonOrigin(t *testing.T) {
+	t.Parallel()
+	version := &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 21}
+	begin := func(epoch int32) *lab.Node { return lab.NewNode(1).Elect(epoch, 2, 1, 2, 3).Append(epoch, version) }
+
+	// grow appends an epoch with count records, which begins delayMillis later than in another history.
+	grow := func(n *lab.Node, epoch int32, delayMillis int64, count int) *lab.Node {
+		n.DelayMillis = delayMillis
+		n.Elect(epoch, 2, 1, 2, 3)
+		for range count {
+			n.Append(epoch, &metadata.NoOpRecord{})
+		}
+		return n
+	}
+
+	tests := []struct {
+		name         string
+		leader, disk *lab.Node
+		isRefused    bool
+	}{
+		{"uncommitted tail", grow(begin(1), 2, 1, 3), begin(1).Append(1, &metadata.NoOpRecord{}), false},
+		{"first leader crashed alone", begin(2), grow(lab.NewNode(1), 1, 1, 0).Append(1, version), false},
+		{"reused epoch", grow(begin(1), 2, 1, 5), grow(begin(1), 2, 0, 2), true},
+		{"reused epoch and a longer log", grow(begin(1), 2, 1, 2), grow(begin(1), 2, 0, 5), true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			disk := mountFormatted(t, logDirOf(t, test.disk), serveLeader(t, logDirOf(t, test.leader)))
+			preflight, ensure := outcome{text: "will start"}, outcome{text: "already formatted"}
+			if test.isRefused {
+				preflight = outcome{code: 1, text: "[snapshot-diverged]"}
+				ensure = outcome{code: 3, text: "[snapshot-diverged]"}
+			}
+			disk.check(t, "preflight", preflight)
+			disk.check(t, "ensure -t "+ownClusterID, ensure)
+		})
+	}
+}
+
 // TestOtherClusterIDGetsNoRecoveryAdvice passes the ID of the disk, so that only the leader reveals the fault.
 func TestOtherClusterIDGetsNoRecoveryAdvice(t *testing.T) {
 	t.Parallel()
