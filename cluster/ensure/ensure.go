@@ -52,9 +52,6 @@ type Request struct {
 	Wait   time.Duration // how long to wait for nodes that must start first
 	Strict bool          // treat warnings as errors
 	Allow  []string      // the override tokens
-
-	// CommandLine is the user's command. A hint repeats it if the Kafka version is unknown.
-	CommandLine string
 }
 
 const (

@@ -48,15 +48,11 @@ func supportsLevel(version release.Release, level int16) bool {
 	return metadataVersion.Stable(version) || version == release.Newest()
 }
 
-// VariableHint tells the user of a drop-in how to specify the Kafka version.
-const VariableHint = "set " + Variable + " to the Kafka version that this node runs"
-
-// FlagHint tells the user of a kraftctl command how to specify the Kafka version. It ends with
-// commandLine, which is the user's command.
-func FlagHint(commandLine string) string {
-	return "set " + Home + ", or pass the version that this node runs (see kafka-topics.sh --version): " +
-		commandLine + " " + Flag + " VERSION"
-}
+// These hints tell the user of a kraftctl command, or of a drop-in, how to specify the Kafka version.
+const (
+	FlagHint     = "add " + Flag + " with the Kafka version that this node runs"
+	VariableHint = "set " + Variable + " to the Kafka version that this node runs"
+)
 
 // ChooseLayout returns req with the Release and the layout for which to format the node, and a
 // note for the user. The note is empty if the user specified the version or if [FutureNote] applies.
@@ -65,7 +61,7 @@ func FlagHint(commandLine string) string {
 // enough. If no version was detected, a request with --release-version gets the portable layout,
 // which that version and all later ones can read. Any other request fails.
 //
-// check parses the node's configuration. hint is [VariableHint] or the result of [FlagHint].
+// check parses the node's configuration. hint is [FlagHint] or [VariableHint].
 func (r Result) ChooseLayout(
 	req format.Request, check func(release.Release) *config.Verdict, hint string,
 ) (chosen format.Request, note string, err error) {
@@ -83,9 +79,8 @@ func (r Result) ChooseLayout(
 
 	namesOldestVersion := req.ReleaseVersion != nil || (req.Portable && req.SetsMetadataVersion())
 	if !namesOldestVersion {
-		hint = "add --release-version VERSION, such as 3.9, to format for that Kafka version and later ones. " +
-			"Otherwise, " + hint
-		return req, "", fault.New(fault.Usage, hint, "%s", r.Guess)
+		const fix = "add --release-version VERSION, such as 3.9, to format for that version and later ones"
+		return req, "", refuse(r.Guess, fix, hint)
 	}
 
 	// The node's roles and voters are available even if the newest version rejects the file.
@@ -93,14 +88,19 @@ func (r Result) ChooseLayout(
 	parsed.Node = check(release.Newest()).Node
 	oldest, err := parsed.OldestReader()
 	if err != nil {
-		refusal := fault.New(fault.Usage, "change --release-version or --feature. Otherwise, "+hint, "%s", r.Guess)
-		refusal.Details = []string{err.Error()}
-		return req, "", refusal
+		return req, "", refuse(err.Error(), "change --release-version or --feature", hint)
 	}
 
 	req.Release = newestAccepting(oldest, check)
 	req.Portable = true
 	return req, fmt.Sprintf("%s; using a layout for Kafka %s and later", r.Guess, oldest), nil
+}
+
+// refuse returns a usage error with two alternative fixes, each on its own line.
+func refuse(message, fix, otherFix string) error {
+	refusal := fault.New(fault.Usage, "or "+otherFix, "%s", message)
+	refusal.Details = []string{"hint: " + fix}
+	return refusal
 }
 
 // newestAccepting returns the newest Kafka version since oldest that accepts the configuration,

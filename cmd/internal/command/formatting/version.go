@@ -1,8 +1,6 @@
 package formatting
 
 import (
-	"github.com/spf13/cobra"
-
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -45,7 +43,7 @@ func versionFromDisk(app *cli.App, o *cli.ConfigOptions) kafkaversion.Result {
 
 // chooseLayout returns req with the Kafka version and the layout to format for, and prints a
 // note unless the user specified the version.
-func chooseLayout(app *cli.App, cmd *cobra.Command, o *cli.ConfigOptions, req format.Request) (format.Request, error) {
+func chooseLayout(app *cli.App, o *cli.ConfigOptions, req format.Request) (format.Request, error) {
 	detected, err := detectVersion(app, o)
 	if err != nil {
 		return req, err
@@ -56,7 +54,7 @@ func chooseLayout(app *cli.App, cmd *cobra.Command, o *cli.ConfigOptions, req fo
 	}
 
 	check := func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
-	req, note, err := detected.ChooseLayout(req, check, kafkaversion.FlagHint(cli.CommandLine(cmd, nil)))
+	req, note, err := detected.ChooseLayout(req, check, kafkaversion.FlagHint)
 	if note != "" {
 		app.Notes().Note(note)
 	}
