@@ -11,6 +11,41 @@ import (
 
 // This file determines which Kafka versions can read the portable layout of a request.
 
+// LayoutRelease returns the oldest Kafka version that the request is for.
+func (r *Request) LayoutRelease() release.Release {
+	if r.OldestRelease != nil {
+		return *r.OldestRelease
+	}
+	return r.Release
+}
+
+// DescribeLayout names the Kafka versions that the request is for, such as "Kafka 4.1" or
+// "Kafka 3.9 and later".
+func (r *Request) DescribeLayout() string {
+	if r.OldestRelease != nil {
+		return fmt.Sprintf("Kafka %s and later", *r.OldestRelease)
+	}
+	return "Kafka " + r.Release.String()
+}
+
+// CheckPortableClusterID returns a usage error if r.OldestRelease rejects r.ClusterID. Like
+// [CheckNewClusterID], it accepts a node that is already formatted. r.Node is required.
+func (r *Request) CheckPortableClusterID() error {
+	if r.OldestRelease == nil {
+		return nil
+	}
+	oldest := Request{Release: *r.OldestRelease, ClusterID: r.ClusterID}
+	_, err := oldest.normalizedClusterID()
+	if err == nil {
+		return nil
+	}
+	if _, isEmpty := ReadClusterID(r.Node); !isEmpty {
+		return nil
+	}
+	return usageErrorf("generate a cluster ID with 'kraftctl random-uuid', or use --release-version 3.7 or later",
+		"invalid cluster ID %q: Kafka %s requires a base64 UUID", r.ClusterID, oldest.Release)
+}
+
 // SetsMetadataVersion reports whether --release-version or --feature selects the
 // metadata.version, which otherwise depends on the Kafka version.
 func (r *Request) SetsMetadataVersion() bool {

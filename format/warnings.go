@@ -64,8 +64,8 @@ func (p *Plan) warnClusterID() {
 	_, err := clusterid.Parse(id)
 	switch {
 	case err != nil:
-		p.warnf("cluster ID %q is not a base64 UUID; Kafka %s accepts it, but older versions and "+
-			"many tools reject it. Generate a valid ID with 'kraftctl random-uuid'", id, p.Release)
+		p.warnf("cluster ID %q is not a base64 UUID; Kafka 3.7 and later accept it, but older versions and "+
+			"many tools reject it. Generate a valid ID with 'kraftctl random-uuid'", id)
 	case strings.HasPrefix(id, "-"):
 		p.warnf("cluster ID %q begins with a dash; Kafka's tools mistake it for an option unless you pass "+
 			"it as --cluster-id=%s", id, id)

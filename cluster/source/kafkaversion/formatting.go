@@ -12,22 +12,30 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// ForLevel returns the oldest Kafka version that supports the metadata.version level found in
-// dir and accepts the node's configuration, which check parses. Every later version can read
+// ForLevel returns the oldest Kafka version that supports the metadata.version level on a node's
+// disk and accepts the node's configuration, which check parses. Every later version can read
 // the files that this version writes.
 //
 // If all such versions reject the configuration, it returns the newest, so that the caller
-// reports why. A level above all known ones means [release.Next]. For any other level that
-// no version supports, it returns the zero Result.
-func ForLevel(level int16, dir string, check func(release.Release) *config.Verdict) Result {
-	from := "metadata.version in " + dir
+// reports why. A level above all known ones means [release.Next]. It returns the zero Result for
+// any other level that no version supports, and for the leftovers of an interrupted format.
+func ForLevel(level int16, check func(release.Release) *config.Verdict) Result {
+	if level <= 0 {
+		return Result{}
+	}
+	node := check(release.Newest()).Node
+	if _, isEmpty := format.ReadClusterID(node); isEmpty {
+		return Result{}
+	}
+
+	from := "metadata.version in " + node.MetadataLogDir
 	if level > release.Newest().LatestMetadataVersion().Level {
 		return Result{Release: release.Next(), From: from}
 	}
 
 	var detected Result
 	for _, version := range release.All() {
-		if !supportsLevel(version, level) {
+		if !SupportsLevel(version, level) {
 			continue
 		}
 		detected = Result{Release: version, From: from}
@@ -38,9 +46,9 @@ func ForLevel(level int16, dir string, check func(release.Release) *config.Verdi
 	return detected
 }
 
-// supportsLevel reports whether version can run a metadata.version level in production. For
+// SupportsLevel reports whether version can run a metadata.version level in production. For
 // the newest version, an unstable level also counts, because there is no later candidate.
-func supportsLevel(version release.Release, level int16) bool {
+func SupportsLevel(version release.Release, level int16) bool {
 	metadataVersion, isKnown := version.MetadataVersionAt(level)
 	if !isKnown {
 		return false
@@ -54,21 +62,32 @@ const (
 	VariableHint = "set " + Variable + " to the Kafka version that this node runs"
 )
 
-// ChooseLayout returns req with the Release and the layout for which to format the node, and a
-// note for the user. The note is empty if the user specified the version or if [FutureNote] applies.
+// Node describes the node for which [Result.ChooseLayout] chooses.
+type Node struct {
+	// Check parses the node's configuration as the given Kafka version does.
+	Check func(release.Release) *config.Verdict
+
+	// FromDisk returns the version that the node's formatted disk shows (see [ForLevel]), or the
+	// zero Result. It is called only if needed, and is nil if the disk is not a source.
+	FromDisk func() Result
+}
+
+// ChooseLayout returns req with the Release and the layout for which to format node, and a note
+// for the user, which may be empty. r is the version that was given or installed.
 //
-// A node does not start on files that were written for a newer version, so a guess is never
-// enough. If no version was detected, a request with --release-version gets the portable layout,
-// which that version and all later ones can read. Any other request fails.
+// This is the rule for every command that formats: the Kafka version that was given or installed;
+// otherwise --release-version; otherwise what a formatted disk shows. A node does not start on files
+// that were written for a newer version, so it fails if there is only a guess.
 //
-// check parses the node's configuration. hint is [FlagHint] or [VariableHint].
+// hint is [FlagHint] or [VariableHint].
 func (r Result) ChooseLayout(
-	req format.Request, check func(release.Release) *config.Verdict, hint string,
+	req format.Request, node Node, hint string,
 ) (chosen format.Request, note string, err error) {
 	req.Release = r.Release
 	if r.isSupported() {
+		// The caller has printed the FutureNote when it detected the version.
 		if r.From != Flag && r.From != Variable && !r.Release.IsFuture() {
-			note = fmt.Sprintf("detected Kafka %s (from %s)", r.Release, r.From)
+			note = r.describe()
 		}
 		return req, note, nil
 	}
@@ -78,22 +97,77 @@ func (r Result) ChooseLayout(
 	}
 
 	namesOldestVersion := req.ReleaseVersion != nil || (req.Portable && req.SetsMetadataVersion())
-	if !namesOldestVersion {
+	if namesOldestVersion {
+		chosen, err = choosePortableLayout(req, node, hint)
+		if err == nil {
+			return chosen, r.Guess + "; using a layout for " + chosen.DescribeLayout(), nil
+		}
+	} else {
 		const fix = "add --release-version VERSION, such as 3.9, to format for that version and later ones"
-		return req, "", refuse(r.Guess, fix, hint)
+		err = refuse(r.Guess, fix, hint)
+	}
+
+	var fromDisk Result
+	if node.FromDisk != nil {
+		fromDisk = node.FromDisk()
+	}
+	if !fromDisk.isFound() {
+		return req, "", err
+	}
+	req.Release = fromDisk.Release
+	note = fromDisk.describe()
+
+	// The levels of a formatted node have been chosen, so flags that no longer suit it do not matter.
+	if namesOldestVersion {
+		req.ReleaseVersion = nil
+		req.Features = nil
+		note = fmt.Sprintf("ignoring the requested metadata.version (%s); %s", err, note)
+	}
+	return req, note, nil
+}
+
+// describe returns the note for a version that the user has not specified.
+func (r Result) describe() string {
+	if r.Release.IsFuture() {
+		return FutureNote(r.Release)
+	}
+	return fmt.Sprintf("detected Kafka %s (from %s)", r.Release, r.From)
+}
+
+// choosePortableLayout returns req with the layout that the Kafka version of the requested
+// metadata.version and all later ones can read.
+func choosePortableLayout(req format.Request, node Node, hint string) (format.Request, error) {
+	if name := req.ReleaseVersion; name != nil {
+		if _, isKnown := LevelOf(*name); !isKnown {
+			fix := fmt.Sprintf("pass a version from %s to %s; a later Kafka can read the layout for %[2]s",
+				release.Oldest(), release.Newest())
+			return req, fault.New(fault.Usage, fix, "unknown version %q in --release-version", *name)
+		}
 	}
 
 	// The node's roles and voters are available even if the newest version rejects the file.
 	parsed := req
-	parsed.Node = check(release.Newest()).Node
+	parsed.Node = node.Check(release.Newest()).Node
 	oldest, err := parsed.OldestReader()
 	if err != nil {
-		return req, "", refuse(err.Error(), "change --release-version or --feature", hint)
+		return req, refuse(err.Error(), "change --release-version or --feature", hint)
 	}
 
-	req.Release = newestAccepting(oldest, check)
+	req.Release = newestAccepting(oldest, node.Check)
 	req.Portable = true
-	return req, fmt.Sprintf("%s; using a layout for Kafka %s and later", r.Guess, oldest), nil
+	req.OldestRelease = &oldest
+	return req, nil
+}
+
+// LevelOf returns the level of metadata.version that a value of --release-version selects. It
+// returns false if no Kafka version knows the value.
+func LevelOf(releaseVersion string) (int16, bool) {
+	for _, version := range slices.Backward(release.All()) {
+		if metadataVersion, ok := version.ParseMetadataVersion(releaseVersion); ok {
+			return metadataVersion.Level, true
+		}
+	}
+	return 0, false
 }
 
 // refuse returns a usage error with two alternative fixes, each on its own line.

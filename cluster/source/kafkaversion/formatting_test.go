@@ -24,7 +24,7 @@ func chooseLayout(detected kafkaversion.Result, text string, req format.Request)
 	check := func(version release.Release) *config.Verdict {
 		return config.Check([]byte(text), config.Options{Release: version})
 	}
-	return detected.ChooseLayout(req, check, kafkaversion.VariableHint)
+	return detected.ChooseLayout(req, kafkaversion.Node{Check: check}, kafkaversion.VariableHint)
 }
 
 func withReleaseVersion(version string, features ...string) format.Request {
@@ -63,6 +63,14 @@ func TestChooseLayoutWithoutVersion(t *testing.T) {
 	}
 }
 
+func TestChooseLayoutNamesUnknownVersion(t *testing.T) {
+	_, _, err := chooseLayout(undetected, staticConfig, withReleaseVersion("9.9"))
+	const want = `unknown version "9.9" in --release-version`
+	if refusal, ok := errors.AsType[*fault.Error](err); !ok || refusal.Code != fault.Usage || err.Error() != want {
+		t.Errorf("error = %v, want the usage error %s", err, want)
+	}
+}
+
 func TestChooseLayoutRefuses(t *testing.T) {
 	unstable := release.Newest().LatestMetadataVersion().Name
 	unsupported := kafkaversion.Result{Release: release.Newest(), From: "kafka-clients-2.8.2.jar", Guess: "too old"}
@@ -75,7 +83,6 @@ func TestChooseLayoutRefuses(t *testing.T) {
 		{"no flag", undetected, staticConfig, format.Request{}},
 		{"only --portable", undetected, staticConfig, format.Request{Portable: true}},
 		{"only a level", undetected, staticConfig, format.Request{Features: []string{"metadata.version=21"}}},
-		{"unknown version", undetected, staticConfig, withReleaseVersion("9.9")},
 		{"removed in 4.0", undetected, staticConfig, withReleaseVersion("3.3-IV0")},
 		{"unstable version", undetected, staticConfig, withReleaseVersion(unstable)},
 		{"dynamic quorum before 3.9", undetected, dynamicConfig, withReleaseVersion("3.8")},

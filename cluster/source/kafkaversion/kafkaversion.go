@@ -10,6 +10,8 @@
 //  7. the kafka-clients JAR of the installation whose kafka-server-start is on the PATH
 //  8. the metadata.version in the log directory
 //
+// To format a node, --release-version comes before the last source; see [Result.ChooseLayout].
+//
 // The result names its source. If no source applies, the result is marked as a guess,
 // which commands that write to disk must not use.
 package kafkaversion

@@ -90,7 +90,7 @@ func (inv *invocation) formatCommand() *cobra.Command {
 // version is in doubt. It fails if the files to write would depend on a guessed version.
 func (inv *invocation) planFormatting(req format.Request, file *source.ConfigFile) (*format.Plan, error) {
 	check := func(version release.Release) *config.Verdict { return file.Check(version) }
-	req, note, versionErr := inv.detected.ChooseLayout(req, check, kafkaversion.VariableHint)
+	req, note, versionErr := inv.detected.ChooseLayout(req, kafkaversion.Node{Check: check}, kafkaversion.VariableHint)
 	plan, err := inv.newPlan(req, file)
 
 	// Scripts run "format --ignore-formatted" before every start, so the version must not keep
@@ -117,6 +117,9 @@ func (inv *invocation) newPlan(req format.Request, file *source.ConfigFile) (*fo
 	req.Node = node
 	req.Now = inv.Now()
 	req.Rand = inv.Rand
+	if err := req.CheckPortableClusterID(); err != nil {
+		return nil, err
+	}
 	return format.NewPlan(req)
 }
 

@@ -55,7 +55,7 @@ func newPlanJSON(plan *format.Plan, isDryRun bool, warnings []string) PlanJSON {
 		Version:         1,
 		Changed:         changed,
 		WouldChange:     hasWork && isDryRun,
-		KafkaVersion:    plan.Release.String(),
+		KafkaVersion:    plan.LayoutRelease().String(),
 		ClusterID:       plan.ClusterID,
 		NodeID:          plan.Node.NodeID,
 		MetadataVersion: plan.MetadataVersion.Name,
@@ -131,8 +131,8 @@ func describePlannedDirectories(plan *format.Plan, changed bool) []format.Direct
 // planText returns the text that --dry-run prints for a plan and its report.
 func planText(report PlanJSON, plan *format.Plan) string {
 	out := &strings.Builder{}
-	fmt.Fprintf(out, "Dry run: format plan for node %d in cluster %s (Kafka %s). No files were written.\n",
-		report.NodeID, report.ClusterID, report.KafkaVersion)
+	fmt.Fprintf(out, "Dry run: format plan for node %d in cluster %s (%s). No files were written.\n",
+		report.NodeID, report.ClusterID, plan.DescribeLayout())
 	if !plan.IsRepair() {
 		writeBootstrapMetadata(out, report)
 	}

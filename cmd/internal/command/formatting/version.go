@@ -14,10 +14,18 @@ import (
 // detectVersion returns the Kafka version of a node. As a last resort, it infers the version
 // from the metadata.version on disk.
 func detectVersion(app *cli.App, o *cli.ConfigOptions) (kafkaversion.Result, error) {
+	return detectVersionOr(app, o, func() kafkaversion.Result { return versionFromDisk(app, o) })
+}
+
+// detectVersionOr returns the Kafka version that was given or installed, or else the result of
+// fallback, which may be nil.
+func detectVersionOr(
+	app *cli.App, o *cli.ConfigOptions, fallback func() kafkaversion.Result,
+) (kafkaversion.Result, error) {
 	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{
 		Flag:      o.KafkaVersion,
 		Paths:     []string{o.File},
-		Directory: func() kafkaversion.Result { return versionFromDisk(app, o) },
+		Directory: fallback,
 	})
 	if err != nil {
 		return detected, err
@@ -35,16 +43,16 @@ func versionFromDisk(app *cli.App, o *cli.ConfigOptions) kafkaversion.Result {
 	check := func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
 	node := check(release.Newest()).Node
 	level, err := format.ReadMetadataVersion(node.Disk, node.MetadataLogDir)
-	if err != nil || level <= 0 {
+	if err != nil {
 		return kafkaversion.Result{}
 	}
-	return kafkaversion.ForLevel(level, node.MetadataLogDir, check)
+	return kafkaversion.ForLevel(level, check)
 }
 
 // chooseLayout returns req with the Kafka version and the layout to format for, and prints a
 // note unless the user specified the version.
 func chooseLayout(app *cli.App, o *cli.ConfigOptions, req format.Request) (format.Request, error) {
-	detected, err := detectVersion(app, o)
+	detected, err := detectVersionOr(app, o, nil) // ChooseLayout decides when the disk counts
 	if err != nil {
 		return req, err
 	}
@@ -53,8 +61,11 @@ func chooseLayout(app *cli.App, o *cli.ConfigOptions, req format.Request) (forma
 		return req, o.ExplainError(err)
 	}
 
-	check := func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
-	req, note, err := detected.ChooseLayout(req, check, kafkaversion.FlagHint)
+	node := kafkaversion.Node{
+		Check:    func(version release.Release) *config.Verdict { return file.Check(version, overrides...) },
+		FromDisk: func() kafkaversion.Result { return versionFromDisk(app, o) },
+	}
+	req, note, err := detected.ChooseLayout(req, node, kafkaversion.FlagHint)
 	if note != "" {
 		app.Notes().Note(note)
 	}
