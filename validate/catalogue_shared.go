@@ -127,6 +127,7 @@ var DataInPod = &Rule{Rule: warning("data-in-pod"), cluster: checkDataInPod}
 // These rules are referred to by [CheckBeforeFormatting].
 var (
 	logDirRelativeRule = &Rule{Rule: warning("log-dir-relative"), file: checkLogDirRelative, beforeFormatting: true}
+	unknownKeyRule     = &Rule{Rule: warning("unknown-key"), file: checkUnknownKey, beforeFormatting: true}
 
 	duplicateKeyRule = &Rule{
 		Rule:             warning("duplicate-key"),

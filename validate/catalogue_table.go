@@ -31,7 +31,7 @@ var catalogue = []*Rule{
 	{Rule: warning("listener-prefix-unknown"), cluster: checkListenerPrefixUnknown},
 
 	// Keys that Kafka ignores
-	{Rule: warning("unknown-key"), file: checkUnknownKey},
+	unknownKeyRule,
 	{Rule: advice("foreign-key"), Profile: Production, file: checkForeignKey},
 	{
 		Rule:  warning("key-not-yet-supported"),

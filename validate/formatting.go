@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // CheckBeforeFormatting returns the findings about the syntax and the directories of one
@@ -42,6 +43,10 @@ func (n *node) mattersForFormatting(f finding.Finding) bool {
 	case unresolvedPlaceholderRule.Slug:
 		// Formatting would create a directory that is named like the placeholder.
 		return f.Key == n.dataDirsKey() || f.Key == metadataDirKey
+	case unknownKeyRule.Slug:
+		// Formatting would use other directories than the author intended.
+		similar, _ := release.SimilarConfigKey(n.Release, f.Key)
+		return isDataDirKey(similar)
 	case logDirRelativeRule.Slug:
 		// A relative path on the command line is deliberate.
 		return !n.isOverridden(f.Key)
