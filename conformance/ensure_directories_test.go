@@ -161,8 +161,9 @@ func TestMetadataLogDirAdded(t *testing.T) {
 		t.Fatalf("ensure must refuse and leave %s alone, got %v", newDir, got)
 	}
 
-	// The operator formats the directory anyway, and moves the log.
-	n.format(t, "--no-initial-controllers", "--ignore-formatted")
+	// The operator formats the directory anyway with Kafka's tool, and moves the log.
+	n.kafka.storageTool(t, "format", "-t", clusterID, "-c", n.conf, "--no-initial-controllers", "--ignore-formatted").
+		mustSucceed(t, "format")
 	moveSubdirectory(t, metalog.PartitionDir, n.logDir, newDir)
 	if got := n.ensure(t); !strings.Contains(got.stderr, "[voter-directory-id-differs]") {
 		t.Fatalf("ensure must report the directory ID, got %v", got)

@@ -4,102 +4,185 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// This file classifies the log directories of a node for [Ensure].
+// This file determines the state of a node's log directories, for every command that reports it.
 
-// assessDirectories returns the state of each log directory.
-func (r *Request) assessDirectories(clusterID string) []Directory {
-	ensemble := LoadDirectories(r.Node.Disk, sortedDirectories(r.Node))
-	mismatches := ensemble.Conflicts(clusterID, r.Node.NodeID)
+// Storage describes the log directories of one node, and the owner that they must have.
+type Storage struct {
+	Disk           metaprops.FS
+	Paths          []string
+	MetadataLogDir string          // one of Paths
+	Release        release.Release // determines whether the node can start without a failed disk
 
-	// The metadata log directory is formatted first. If any directory is formatted, the
-	// node has therefore had a metadata log, and must not bootstrap a quorum again.
-	wasFormatted := len(ensemble.PathsInState(metaprops.Formatted)) > 0
+	// If an ID is nil, the one in the first formatted directory is expected in all others.
+	ClusterID *string
+	NodeID    *int32
+}
 
-	var dirs []Directory
-	for _, loaded := range ensemble {
-		var dir Directory
-		switch loaded.State {
-		case metaprops.Unreadable:
-			dir = r.assessUnreadable(loaded)
-		case metaprops.Empty:
-			dir = assessEmpty(r.Node.Disk, loaded.Path)
-			if err := r.checkNotParentOfOwnDir(loaded.Path, clusterID); err != nil {
-				dir = Directory{Path: loaded.Path, State: StateConflict, Reason: err.Error(), Hint: err.Hint}
-			}
-		default:
-			dir = r.assessFormatted(loaded, clusterID, mismatches[loaded.Path])
+// StorageOf returns the storage that node is configured with. It does not set ClusterID.
+func StorageOf(node *config.Node) Storage {
+	storage := Storage{
+		Disk:           node.Disk,
+		Paths:          node.Directories(),
+		MetadataLogDir: node.MetadataLogDir,
+		Release:        node.Release,
+	}
+	if node.NodeID >= 0 {
+		storage.NodeID = &node.NodeID
+	}
+	return storage
+}
+
+// Assess returns the state of each directory in s.Paths. It does not read the metadata log.
+func (s Storage) Assess() []Directory {
+	dirs := s.assessProperties()
+	for i, dir := range dirs {
+		if dir.State != StateConflict && s.hasMisplacedLog(dir.Path) {
+			dirs[i] = s.misplacedLogConflict(dir)
 		}
-
-		if wasFormatted && r.wouldBootstrapQuorum(dir) {
-			dir.State = StateConflict
-			dir.Reason = secondBootstrapReason
-		}
-		dirs = append(dirs, dir)
 	}
 	return dirs
 }
 
-// secondBootstrapReason explains the conflict for a node that has lost its metadata log.
-const secondBootstrapReason = "the metadata log directory is empty, but the node's other log directories are " +
-	"formatted. Bootstrapping the quorum again would cause a split brain or lose the metadata. If the cluster " +
-	"has other controllers, use --no-initial-controllers, then run 'kraftctl quorum add-controller'. Otherwise, " +
-	"see 'kraftctl help lost-metadata-log'"
-
-// wouldBootstrapQuorum reports whether formatting dir would start a new quorum.
-func (r *Request) wouldBootstrapQuorum(dir Directory) bool {
-	isNewMetadataDir := dir.Path == r.Node.MetadataLogDir && dir.State == StateUnformatted
-	if !isNewMetadataDir || !r.hasInitialVoters() {
-		return false
+// assessProperties returns the states that follow from the meta.properties files alone.
+func (s Storage) assessProperties() []Directory {
+	ensemble := LoadDirectories(s.Disk, s.Paths)
+	for i, loaded := range ensemble {
+		if loaded.Properties.NoNodeID && hasBlankProperties(s.Disk, loaded.Path) {
+			ensemble[i] = metaprops.Directory{Path: loaded.Path, State: metaprops.Empty}
+		}
 	}
+	clusterID, nodeID := s.expectedIDs(ensemble)
+	mismatches := ensemble.Conflicts(clusterID, nodeID)
 
-	// A directory that has lost only its meta.properties keeps its log and its quorum.
-	// An unreadable log is not a new quorum either; planning reports that error later.
-	local, err := loadLocalMetadata(r.Node.Disk, dir.Path, skipPartitions)
-	return err == nil && !local.hasRecords
+	return sliceutil.Map(ensemble, func(loaded metaprops.Directory) Directory {
+		var dir Directory
+		switch loaded.State {
+		case metaprops.Unreadable:
+			dir = s.assessUnreadable(loaded)
+		case metaprops.Empty:
+			dir = assessEmpty(s.Disk, loaded.Path)
+		default:
+			hasOtherOwner := loaded.Properties.DescribeMismatch(clusterID, nodeID) != ""
+			dir = assessFormatted(loaded, mismatches[loaded.Path], hasOtherOwner)
+		}
+		dir.Stored = loaded
+		return dir
+	})
+}
+
+// expectedIDs returns the IDs that every formatted directory must have.
+func (s Storage) expectedIDs(ensemble metaprops.Ensemble) (clusterID string, nodeID int32) {
+	first, _ := sliceutil.Find(ensemble, hasOwner) // without one, no ID can be a mismatch
+	clusterID = first.Properties.ClusterID
+	nodeID = first.Properties.NodeID
+	if s.ClusterID != nil {
+		clusterID = *s.ClusterID
+	}
+	if s.NodeID != nil {
+		nodeID = *s.NodeID
+	}
+	return clusterID, nodeID
+}
+
+// hasOwner reports whether dir has a meta.properties with both a cluster ID and a node ID.
+func hasOwner(dir metaprops.Directory) bool {
+	return dir.State == metaprops.Formatted && !dir.Properties.NoClusterID && !dir.Properties.NoNodeID
+}
+
+// hasMetadataLog reports whether dir contains the directory of a metadata log. It is false if dir
+// cannot be read, which Apply reports.
+func hasMetadataLog(fsys metaprops.FS, dir string) bool {
+	info, err := fsys.Stat(fsx.Join(dir, metalog.PartitionDir))
+	return err == nil && info.IsDir()
+}
+
+// hasMisplacedLog reports whether dir has a metadata log, but is not the metadata log directory.
+func (s Storage) hasMisplacedLog(dir string) bool {
+	return IsWrongPlaceForLog(dir, s.MetadataLogDir) && hasMetadataLog(s.Disk, dir)
+}
+
+// IsWrongPlaceForLog reports whether Kafka will fail to start if the log directory dir has a metadata
+// log. KafkaRaftServer.initializeLogDirs compares the configured paths as text.
+func IsWrongPlaceForLog(dir, metadataLogDir string) bool {
+	return dir != metadataLogDir
+}
+
+// misplacedLogConflict returns the conflict for a directory with a misplaced metadata log.
+func (s Storage) misplacedLogConflict(dir Directory) Directory {
+	hint := fmt.Sprintf("set metadata.log.dir=%s; without that key, Kafka uses the first entry of log.dirs", dir.Path)
+	hasOtherLog := func(path string) bool { return path != dir.Path && hasMetadataLog(s.Disk, path) }
+	switch {
+	case dir.State != StateFormatted:
+		hint = "check that the correct disk is mounted; then " + repairHint
+	case slices.ContainsFunc(s.Paths, hasOtherLog):
+		hint = "the node has more than one metadata log; run 'kraftctl preflight' with the node's " +
+			"configuration file to see how to choose one"
+	}
+	return dir.conflictBecauseIt("has a metadata log, but Kafka expects that log in "+s.MetadataLogDir, hint)
+}
+
+// conflictBecauseIt returns d as a conflict. predicate completes a sentence about the directory.
+func (d Directory) conflictBecauseIt(predicate, hint string) Directory {
+	d.State = StateConflict
+	d.Reason = "the directory " + predicate
+	d.Hint = hint
+	d.err = conflictErrorf(hint, "log directory %s %s", d.Path, predicate)
+	return d
+}
+
+// Err returns nil if d is formatted, and otherwise an error with the path, the reason and the hint.
+func (d Directory) Err() error {
+	switch {
+	case d.State == StateFormatted:
+		return nil
+	case d.err != nil:
+		return d.err
+	default:
+		return conflictErrorf(d.Hint, "cannot use log directory %s: %s", d.Path, d.Reason)
+	}
 }
 
 // assessFormatted classifies a directory that has a valid meta.properties. mismatch
 // describes why the directory does not belong to this node, and is empty if it does.
-func (r *Request) assessFormatted(loaded metaprops.Directory, clusterID, mismatch string) Directory {
-	properties := loaded.Properties
-	dir := Directory{Path: loaded.Path, State: StateConflict, DirectoryID: properties.Directory()}
+func assessFormatted(loaded metaprops.Directory, mismatch string, hasOtherOwner bool) Directory {
+	dir := Directory{
+		Path:        loaded.Path,
+		State:       StateFormatted,
+		Reason:      "the directory belongs to this cluster and node",
+		DirectoryID: loaded.Properties.Directory(),
+	}
 
 	switch {
-	case properties.IsFromZooKeeper():
-		dir.Reason = "the directory is formatted for a ZooKeeper cluster (meta.properties version 0)"
-		dir.Hint = "if this broker is migrating from ZooKeeper, do not format it; " +
-			"otherwise, correct the path in log.dirs"
+	case !hasOwner(loaded):
+		return dir.conflictBecauseIt("has a meta.properties that lacks the node ID or the cluster ID", repairHint)
+	case hasOtherOwner:
+		return dir.conflictBecauseIt(mismatch, "mount the correct disk, or correct --cluster-id, node.id or "+
+			"log.dirs; to see the IDs on disk, run: "+finding.NewCommand("kraftctl", "info", dir.Path).String())
 	case mismatch != "":
-		dir.Reason = "the directory " + mismatch
-		dir.Hint = "mount the correct disk, or correct the path in log.dirs"
-
-		// A mismatch can also be a duplicate or reserved directory ID. Only a different
-		// cluster ID or node ID can be a mistake in the request.
-		belongsToOtherNode := properties.DescribeMismatch(clusterID, r.Node.NodeID) != ""
-		if belongsToOtherNode {
-			dir.Hint = "mount the correct disk, or correct --cluster-id, node.id or log.dirs; " +
-				"to see the IDs on disk, run: " + finding.NewCommand("kraftctl", "info", dir.Path).String()
-		}
+		// A duplicate or reserved directory ID cannot be a mistake in the request.
+		return dir.conflictBecauseIt(mismatch, "mount the correct disk, or correct the path in log.dirs")
 	default:
-		dir.State = StateFormatted
-		dir.Reason = "the directory belongs to this cluster and node"
+		return dir
 	}
-	return dir
 }
 
 // checkPathHint is the fix for a path that cannot be used as a directory.
 const checkPathHint = "make sure that each path in log.dirs and metadata.log.dir is a directory that this user can read"
 
 // assessEmpty classifies a path that has no meta.properties.
-func assessEmpty(fsys fsx.FS, path string) Directory {
+func assessEmpty(fsys metaprops.FS, path string) Directory {
 	info, err := fsys.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -115,10 +198,10 @@ func assessEmpty(fsys fsx.FS, path string) Directory {
 }
 
 // assessUnreadable classifies a directory whose meta.properties cannot be read or parsed.
-func (r *Request) assessUnreadable(loaded metaprops.Directory) Directory {
+func (s Storage) assessUnreadable(loaded metaprops.Directory) Directory {
 	// Since Kafka 3.7, a broker can start without a failed disk, except for the disk of the
 	// metadata log.
-	isOptional := loaded.Path != r.Node.MetadataLogDir && r.hasBehavior(release.DirectoryIDs)
+	isOptional := loaded.Path != s.MetadataLogDir && release.DirectoryIDs.Contains(s.Release)
 	if isOptional && isDiskFailure(loaded.Err) {
 		return Directory{Path: loaded.Path, State: StateFailed, Reason: loaded.Err.Error()}
 	}

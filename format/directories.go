@@ -36,12 +36,17 @@ type directoryScan struct {
 	usedIDs     map[clusterid.ID]bool // the IDs of the formatted directories
 }
 
-// scanDirectories classifies the log directories like the requested Kafka version.
+// scanDirectories classifies the log directories. Only [Request.Exact] does that like the tool of
+// the requested Kafka version.
 func (p *Plan) scanDirectories() (directoryScan, error) {
-	if p.hasBehavior(release.FormatsByName) {
+	switch {
+	case !p.Exact:
+		return p.scanByAssessment()
+	case p.hasBehavior(release.FormatsByName):
 		return p.scanByFileName()
+	default:
+		return p.scanByProperties()
 	}
-	return p.scanByProperties()
 }
 
 // scanByFileName scans like Kafka 3.3 to 3.6, which treat a directory as formatted if it
@@ -200,7 +205,7 @@ func (r *Request) checkNotDefaultByMistake(dir string) error {
 
 	// Renaming the key would move a node away from the data that it already has in dir.
 	partitions, _ := datadir.Partitions(fsx.Dir(r.Node.Disk, dir))
-	if r.hasMetadataLog(dir) || len(partitions) > 0 {
+	if hasMetadataLog(r.Node.Disk, dir) || len(partitions) > 0 {
 		return nil
 	}
 
@@ -231,10 +236,7 @@ func (r *Request) checkOutsideOtherNodes(dir string) error {
 // inside it. The path in the configuration has then lost its last element, and the node would start
 // without its data.
 func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
-	if r.Exact {
-		return nil // Kafka's tool does not make this check.
-	}
-	if r.hasMetadataLog(dir) {
+	if hasMetadataLog(r.Node.Disk, dir) {
 		return nil // The node has used dir, which has only lost its meta.properties.
 	}
 
@@ -247,7 +249,7 @@ func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
 		nested := LoadDirectories(r.Node.Disk, []string{fsx.Join(dir, entry.Name())})[0]
 		stored := nested.Properties
 		expectedID := clusterid.StoredSpelling(clusterID, stored.ClusterID)
-		isOwn := nested.State == metaprops.Formatted && stored.NodeID == r.Node.NodeID &&
+		isOwn := hasOwner(nested) && stored.NodeID == r.Node.NodeID &&
 			(r.MatchesAnyCluster || identity.SameCluster(stored.ClusterID, expectedID))
 		if _, isConfigured := r.findSameDir(sortedDirectories(r.Node), nested.Path); isOwn && !isConfigured {
 			return &fault.Error{

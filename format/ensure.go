@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // DirectoryState classifies a log directory from the point of view of its node.
@@ -15,9 +16,9 @@ type DirectoryState string
 // The states of a log directory.
 const (
 	StateFormatted   DirectoryState = "formatted"   // formatted for this cluster and node
-	StateUnformatted DirectoryState = "unformatted" // missing, or without meta.properties
+	StateUnformatted DirectoryState = "unformatted" // missing, or meta.properties is missing or blank
 	StateFailed      DirectoryState = "failed"      // on a failed data disk, which Kafka 3.7 and later tolerate
-	StateConflict    DirectoryState = "conflict"    // must not be modified
+	StateConflict    DirectoryState = "conflict"    // unusable for this node, and must not be modified
 )
 
 // Directory is the state of a log directory and the reason for it. Its JSON form is stable.
@@ -32,6 +33,11 @@ type Directory struct {
 
 	// Hint explains how to resolve a conflict. It is empty if Reason already does.
 	Hint string `json:"-"`
+
+	// Stored is the directory's meta.properties. A blank file counts as missing.
+	Stored metaprops.Directory `json:"-"`
+
+	err error // see [Directory.Err]; nil if the path and Reason make a good message
 }
 
 // File describes a file that formatting writes.
@@ -64,23 +70,23 @@ func (a *Assessment) inState(state DirectoryState) []Directory {
 
 // Ensure compares the log directories with req and plans to format the unformatted ones.
 //
-// Unlike [NewPlan], it is equally strict for every Kafka version. A directory is a conflict
-// if it belongs to another cluster or node, if it is unreadable, or if a running node has
-// locked it while formatting is needed. Nothing is planned if there is a conflict.
+// Unlike [NewPlan], it returns the conflicts instead of failing. A directory is also a conflict
+// if it is from a ZooKeeper cluster, or if a running node has locked it while formatting is needed.
+// Nothing is planned if there is a conflict.
 //
-// Ensure also plans to recreate the meta.properties of a directory with metadata records, which
-// NewPlan refuses. A metadata log records neither its cluster nor its node, so the caller must
-// establish that the log belongs to the cluster before it applies such a plan.
+// Ensure leaves two checks of metadata logs to the caller, which must make them before it applies
+// the plan. It plans to recreate the meta.properties of a directory with metadata records, although
+// a log records neither its cluster nor its node. It also plans if a log is in the wrong directory,
+// which [Storage.Assess] reports. NewPlan refuses both.
 //
 // Ensure validates all of req only if a directory needs formatting, and then fails like NewPlan.
 // It does not check that the required fields of req are set. It also fails while another
 // kraftctl process has locked a directory.
 func Ensure(req Request) (*Assessment, error) {
-	// Plan as if with --ignore-formatted, and treat a blank meta.properties as missing.
+	req.Exact = false // Kafka has no such tool
 	plan := newEmptyPlan(req)
 	plan.IgnoreFormatted = true
-	plan.acceptsMetadataRecords = true
-	plan.Node.Disk = blankHidingFS{FS: req.Node.Disk}
+	plan.callerChecksLogs = true
 
 	clusterID, err := plan.normalizedClusterID()
 	if err != nil {
@@ -91,6 +97,7 @@ func Ensure(req Request) (*Assessment, error) {
 	}
 
 	assessment := &Assessment{Directories: plan.assessDirectories(clusterID)}
+	assessment.markZooKeeperDirectories()
 	needsFormatting := len(assessment.inState(StateUnformatted)) > 0
 	if !needsFormatting || len(assessment.Conflicts()) > 0 {
 		return assessment, nil
@@ -112,9 +119,18 @@ func Ensure(req Request) (*Assessment, error) {
 	if err := plan.build(); err != nil {
 		return nil, err
 	}
-	plan.Node.Disk = req.Node.Disk // Blank files are hidden only during planning.
 	assessment.Plan = plan
 	return assessment, nil
+}
+
+// markZooKeeperDirectories marks the directories that a ZooKeeper broker has created as conflicts.
+func (a *Assessment) markZooKeeperDirectories() {
+	for i, dir := range a.Directories {
+		if dir.Stored.State == metaprops.Formatted && dir.Stored.Properties.IsFromZooKeeper() {
+			a.Directories[i] = dir.conflictBecauseIt("is formatted for a ZooKeeper cluster (meta.properties version 0)",
+				"if this broker is migrating from ZooKeeper, do not format it; otherwise, correct the path in log.dirs")
+		}
+	}
 }
 
 // markLockedDirectories marks the directories of a running node as conflicts. A lock held

@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/datadir"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // This file recovers the identity of a directory that has lost its meta.properties. The
@@ -17,20 +16,10 @@ import (
 // directory must get back the ID that is recorded in the metadata log. That log does not
 // show whose it is, so nothing here vouches for the log itself; see [Ensure].
 
-// hasMetadataLog reports whether dir contains the directory of a metadata log. It is false if dir
-// cannot be read, which Apply reports.
-func (r *Request) hasMetadataLog(dir string) bool {
-	_, err := r.Node.Disk.Stat(fsx.Join(dir, metalog.PartitionDir))
-	return err == nil
-}
-
 // checkNoMetadataRecords returns a conflict if dir, which has no meta.properties, may have
 // metadata records.
 func (r *Request) checkNoMetadataRecords(dir string) error {
-	if r.Exact {
-		return nil // Kafka's tool does not make this check.
-	}
-	if !r.hasMetadataLog(dir) {
+	if !hasMetadataLog(r.Node.Disk, dir) {
 		return nil
 	}
 

@@ -43,14 +43,14 @@ type Plan struct {
 	properties map[string]metaprops.Properties // the planned meta.properties, by directory
 	repaired   []string                        // the directories with data, which get only meta.properties
 
-	acceptsMetadataRecords bool // see [Ensure]
+	callerChecksLogs bool // see [Ensure]
 }
 
 // NewPlan validates req and plans the formatting without writing anything.
 //
 // It fails if the request is invalid or contradicts the data on disk, or if a directory has
-// metadata records but no meta.properties. If a directory is already formatted and
-// [Request.IgnoreFormatted] is false, the error matches [ErrAlreadyFormatted].
+// metadata records but no meta.properties. If the request fails only because a directory is already
+// formatted and [Request.IgnoreFormatted] is false, the error matches [ErrAlreadyFormatted].
 func NewPlan(req Request) (*Plan, error) {
 	if err := req.checkRequiredFields(); err != nil {
 		return nil, err
@@ -59,6 +59,11 @@ func NewPlan(req Request) (*Plan, error) {
 	plan := newEmptyPlan(req)
 	if err := plan.build(); err != nil {
 		return nil, err
+	}
+
+	// This error advises --ignore-formatted, so it comes after every check that would refuse that.
+	if len(plan.Formatted) > 0 && !req.IgnoreFormatted {
+		return nil, alreadyFormattedError(plan.Formatted[0])
 	}
 	return plan, nil
 }

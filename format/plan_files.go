@@ -34,14 +34,6 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 		if err := p.checkOutsideOtherNodes(dir); err != nil {
 			return err
 		}
-		if err := p.checkNotParentOfOwnDir(dir, p.ClusterID); err != nil {
-			return err
-		}
-		if !p.acceptsMetadataRecords {
-			if err := p.checkNoMetadataRecords(dir); err != nil {
-				return err
-			}
-		}
 		if err := p.addDirectory(dir, usedIDs); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -162,9 +163,9 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// TestForeignDirectoryWarning verifies that before Kafka 3.7, any meta.properties marks a
-// directory as formatted. The plan warns if the file does not match the node.
-func TestForeignDirectoryWarning(t *testing.T) {
+// TestForeignDirectoryBefore37 verifies that a meta.properties that does not match the node is a
+// conflict for every Kafka version. Only the drop-in skips it unread, as Kafka did before 3.7.
+func TestForeignDirectoryBefore37(t *testing.T) {
 	tests := []struct {
 		name       string
 		properties string
@@ -183,7 +184,7 @@ func TestForeignDirectoryWarning(t *testing.T) {
 		{
 			name:       "unknown version",
 			properties: "version=9\n",
-			want:       "cannot be read",
+			want:       "cannot read meta.properties",
 		},
 	}
 
@@ -196,10 +197,11 @@ func TestForeignDirectoryWarning(t *testing.T) {
 			req := newRequest(t, release.V3_6, staticConfig, dir)
 			req.IgnoreFormatted = true
 
-			plan := mustPlan(t, req)
-			if text := strings.Join(plan.Warnings, "\n"); !strings.Contains(text, test.want) {
-				t.Errorf("no warning contains %q:\n%s", test.want, text)
-			}
+			_, err := format.NewPlan(seeded(req))
+			checkConflictError(t, err, test.want)
+
+			req.Exact = true
+			mustPlan(t, req)
 		})
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // This file reports problems that Kafka's tool does not detect and that do not prevent
@@ -30,7 +29,6 @@ func (p *Plan) addWarnings() {
 	for _, dir := range sortedDirectories(p.Node) {
 		p.warnLostAndFound(dir)
 	}
-	p.warnForeignDirs()
 }
 
 func (p *Plan) warnf(format string, args ...any) {
@@ -124,26 +122,5 @@ func (p *Plan) warnLostAndFound(dir string) {
 	if _, err := p.Node.Disk.Stat(fsx.Join(dir, name)); err == nil {
 		p.warnf("log directory %s contains lost+found, so a broker will fail to start "+
 			"(%q is not in the form of topic-partition). Use a subdirectory of the mount point", dir, name)
-	}
-}
-
-// warnForeignDirs warns about each formatted directory that is unreadable or belongs to
-// another node or cluster. Before Kafka 3.7, formatting skips such a directory without
-// reading it.
-func (p *Plan) warnForeignDirs() {
-	if !p.hasBehavior(release.FormatsByName) {
-		return
-	}
-
-	for _, loaded := range LoadDirectories(p.Node.Disk, p.Formatted) {
-		switch loaded.State {
-		case metaprops.Unreadable:
-			p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v",
-				loaded.Path, loaded.Err)
-		case metaprops.Formatted:
-			if mismatch := loaded.Properties.DescribeMismatch(p.ClusterID, p.Node.NodeID); mismatch != "" {
-				p.warnf("log directory %s %s; the node will fail to start", loaded.Path, mismatch)
-			}
-		}
 	}
 }

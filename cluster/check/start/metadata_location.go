@@ -33,8 +33,7 @@ var metadataLocationCheck = &check.Check{
 // has a metadata log. It follows kafka.server.KafkaRaftServer.initializeLogDirs.
 func checkMetadataLocation(p *check.Pass, n *check.Node) {
 	for _, dir := range n.Facts.Directories {
-		hasMisplacedLog := dir.HasMetadataLog && dir.Path != n.MetadataLogDir
-		if !hasMisplacedLog || dir.Meta.Value.State != facts.Formatted {
+		if !n.Facts.HasMisplacedLogIn(dir) || dir.Meta.Value.State != facts.Formatted {
 			continue
 		}
 		f := metadataLogElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"),

@@ -258,9 +258,12 @@ func (n *Node) HasMetadataRecords() bool {
 
 // HasMisplacedLog reports whether a directory other than metadata.log.dir has a metadata log.
 func (n *Node) HasMisplacedLog() bool {
-	return slices.ContainsFunc(n.Directories, func(dir *Directory) bool {
-		return dir.HasMetadataLog && dir.Path != n.Settings().MetadataLogDir
-	})
+	return slices.ContainsFunc(n.Directories, n.HasMisplacedLogIn)
+}
+
+// HasMisplacedLogIn reports whether dir has a metadata log, but is not metadata.log.dir.
+func (n *Node) HasMisplacedLogIn(dir *Directory) bool {
+	return dir.HasMetadataLog && format.IsWrongPlaceForLog(dir.Path, n.Settings().MetadataLogDir)
 }
 
 // Directory returns the node's log directory with the given path, or nil.

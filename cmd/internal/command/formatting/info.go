@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -29,13 +29,13 @@ type infoJSON struct {
 
 // infoDirectoryJSON describes one log directory and its meta.properties.
 type infoDirectoryJSON struct {
-	Path        string  `json:"directory"`
-	State       string  `json:"state"`
-	Reason      string  `json:"reason,omitempty"` // why the directory is unreadable
-	Format      *int    `json:"metaPropertiesVersion,omitempty"`
-	ClusterID   *string `json:"clusterId,omitempty"`
-	NodeID      *int32  `json:"nodeId,omitempty"`
-	DirectoryID string  `json:"directoryId,omitempty"`
+	Path        string                `json:"directory"`
+	State       format.DirectoryState `json:"state"`
+	Reason      string                `json:"reason,omitempty"` // why the directory is not formatted
+	Format      *int                  `json:"metaPropertiesVersion,omitempty"`
+	ClusterID   *string               `json:"clusterId,omitempty"`
+	NodeID      *int32                `json:"nodeId,omitempty"`
+	DirectoryID string                `json:"directoryId,omitempty"`
 }
 
 // NewInfo returns the info command.
@@ -50,6 +50,7 @@ command to check whether a node is formatted.
 
 Pass a node's configuration file (FILE) to check all of its log directories, or pass log
 directories (DIR). DIR can also be an archive, or ssh://HOST/PATH (see 'kraftctl help ssh').
+Each DIR is checked alone, because only FILE shows which directories belong together.
 
 With FILE, the standard output is the same as that of 'kafka-storage info'. kraftctl also detects
 additional problems, such as a mismatched node ID, and prints them as warnings on standard error.
@@ -59,7 +60,7 @@ The command does not check the metadata log for corruption. To do that, run 'kra
 Exit codes:
   0  all directories are formatted
   1  a directory is missing, unformatted or inconsistent
-  2  invalid configuration
+  2  invalid configuration, or DIR has no log directory
   4  a file could not be read`,
 		Example: `  kraftctl info /etc/kafka/server.properties
   kraftctl info /var/lib/kafka
@@ -73,7 +74,7 @@ Exit codes:
 				return printLogDirs(app, logs)
 			}
 
-			// A directory or an archive has no configuration to check, so it is only summarized.
+			// A directory or an archive has no configuration to compare it with.
 			logs, err := app.Opener.OpenLogDirs(opts.File)
 			if err != nil {
 				return err
@@ -105,7 +106,7 @@ Exit codes:
 			paths = app.Opener.WithoutRepeatedNodes(args)
 		}
 
-		// The report on a configuration has another format, and a verdict.
+		// The report on a configuration has another format.
 		_, configs := source.SplitNodeConfigs(paths)
 		switch {
 		case len(paths) == 0:
@@ -123,24 +124,22 @@ Exit codes:
 	return cmd
 }
 
-// runInfo reports on the log directories of node. The exit code is 1 if kafka-storage info
-// would report a problem.
+// runInfo reports on the log directories of node. The exit code is 1 if one of them is not formatted
+// for the node, or if kafka-storage info would report a problem.
 func runInfo(app *cli.App, node *config.Node) error {
-	dirs := node.Directories()
-	ensemble := format.LoadDirectories(node.Disk, dirs)
-	for _, dir := range ensemble {
-		// kafka-storage would misreport such a directory as not formatted.
-		if errors.Is(dir.Err, fs.ErrPermission) {
-			return &cli.ExitError{Code: cli.ExitFailure, Err: dir.Err}
-		}
+	dirs := format.StorageOf(node).Assess()
+
+	// kafka-storage would misreport such a directory as not formatted.
+	if err := permissionError(dirs); err != nil {
+		return err
 	}
 
 	hasRoles := node.Roles != config.Roles{}
-	info, err := metaprops.Inspect(node.Disk, node.Release, hasRoles, dirs)
+	info, err := metaprops.Inspect(node.Disk, node.Release, hasRoles, node.Directories())
 	if err != nil {
 		return err
 	}
-	warnings := startupWarnings(node, ensemble, info)
+	warnings := unreportedProblems(dirs, info)
 
 	report := infoJSON{
 		Version:      1,
@@ -150,7 +149,7 @@ func runInfo(app *cli.App, node *config.Node) error {
 		Problems:     append([]string{}, info.Problems...),
 		Warnings:     append([]string{}, warnings...),
 	}
-	for _, dir := range ensemble {
+	for _, dir := range dirs {
 		report.Directories = append(report.Directories, newInfoDirectoryJSON(dir))
 	}
 
@@ -160,36 +159,48 @@ func runInfo(app *cli.App, node *config.Node) error {
 		_, err := fmt.Fprint(out, text.Escaped(info).Text())
 		return err
 	})
-	return cli.Verdict(err, len(info.Problems) == 0)
+	return cli.Verdict(err, areFormatted(dirs) && len(info.Problems) == 0)
 }
 
-// startupWarnings returns the problems that would keep the node from starting, but that
-// kafka-storage info does not report.
-func startupWarnings(node *config.Node, ensemble metaprops.Ensemble, info *metaprops.Info) []string {
-	if len(info.Problems) > 0 {
-		return nil
-	}
+// areFormatted reports whether all directories are formatted.
+func areFormatted(dirs []format.Directory) bool {
+	return !slices.ContainsFunc(dirs, func(dir format.Directory) bool { return dir.State != format.StateFormatted })
+}
 
-	// The cluster ID of the first formatted directory is expected in all others.
-	isFormatted := func(dir metaprops.Directory) bool { return dir.State == metaprops.Formatted }
-	formatted, found := sliceutil.Find(ensemble, isFormatted)
-	if !found {
-		return nil
-	}
-	if err := ensemble.Verify(formatted.Properties.ClusterID, node.NodeID); err != nil {
-		return []string{err.Error() + "; the node will fail to start"}
+// permissionError returns an error if this user may not read one of the meta.properties files.
+func permissionError(dirs []format.Directory) error {
+	for _, dir := range dirs {
+		if errors.Is(dir.Stored.Err, fs.ErrPermission) {
+			return &cli.ExitError{Code: cli.ExitFailure, Err: dir.Stored.Err}
+		}
 	}
 	return nil
 }
 
+// unreportedProblems describes the directories that are not formatted for the node, unless
+// kafka-storage info already reports a problem.
+func unreportedProblems(dirs []format.Directory, info *metaprops.Info) []string {
+	if len(info.Problems) > 0 {
+		return nil
+	}
+
+	var problems []string
+	for _, dir := range dirs {
+		if err := dir.Err(); err != nil {
+			problems = append(problems, err.Error())
+		}
+	}
+	return problems
+}
+
 // newInfoDirectoryJSON describes dir. It omits the IDs that meta.properties does not have.
-func newInfoDirectoryJSON(dir metaprops.Directory) infoDirectoryJSON {
-	report := infoDirectoryJSON{Path: dir.Path, State: dir.State.String()}
-	properties := dir.Properties
-	switch dir.State {
-	case metaprops.Unreadable:
-		report.Reason = dir.Err.Error()
-	case metaprops.Formatted:
+func newInfoDirectoryJSON(dir format.Directory) infoDirectoryJSON {
+	report := infoDirectoryJSON{Path: dir.Path, State: dir.State}
+	if dir.State != format.StateFormatted {
+		report.Reason = dir.Reason
+	}
+	if dir.Stored.State == metaprops.Formatted {
+		properties := dir.Stored.Properties
 		report.Format = &properties.Version
 		if !properties.NoClusterID {
 			report.ClusterID = &properties.ClusterID

@@ -1,10 +1,12 @@
 package formatting
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -28,16 +30,13 @@ type logDirsReport struct {
 
 // logDirReport describes the identity and the contents of one log directory.
 type logDirReport struct {
-	Directory   string              `json:"directory"`
-	ClusterID   *string             `json:"clusterId,omitempty"`
-	NodeID      *int32              `json:"nodeId,omitempty"`
-	DirectoryID string              `json:"directoryId,omitempty"`
-	Roles       []string            `json:"roles"`
-	Metadata    string              `json:"metadataVersion,omitempty"`
-	Releases    string              `json:"releases,omitempty"` // the Kafka versions that support Metadata
-	Features    []format.NamedLevel `json:"features,omitempty"`
-	Log         *logExtent          `json:"log,omitempty"`
-	Notes       []string            `json:"notes"` // explanations of missing values
+	infoDirectoryJSON
+	Roles    []string            `json:"roles"`
+	Metadata string              `json:"metadataVersion,omitempty"`
+	Releases string              `json:"releases,omitempty"` // the Kafka versions that support Metadata
+	Features []format.NamedLevel `json:"features,omitempty"`
+	Log      *logExtent          `json:"log,omitempty"`
+	Notes    []string            `json:"notes"` // explanations of missing values
 }
 
 // logExtent describes the range of a metadata log.
@@ -51,22 +50,42 @@ type logExtent struct {
 	NewestSnapshot int64  `json:"newestSnapshotEndOffset"` // -1 if there is no snapshot
 }
 
-// printLogDirs prints a summary of the directory of each log. It gives no verdict on corruption,
-// which is the job of inspect verify.
+// printLogDirs prints a summary of the directory of each log. The exit code is 1 unless all of them
+// are formatted. It gives no verdict on corruption, which is the job of inspect verify.
 func printLogDirs(app *cli.App, logs []*metalog.Log) error {
+	var states []format.Directory
 	reports := []*logDirReport{}
 	for _, log := range logs {
-		reports = append(reports, newLogDirReport(log.LogDir()))
+		// The directories may belong to different nodes, so each one is assessed alone.
+		dir := log.LogDir()
+		storage := format.Storage{Disk: logDirFS{dir}, Paths: []string{dir.Path}, MetadataLogDir: dir.Path}
+		state := storage.Assess()[0]
+		states = append(states, state)
+		reports = append(reports, newLogDirReport(dir, state))
 	}
 
 	report := logDirsReport{Version: 1, Directories: reports}
-	return app.Print(report, func(out io.Writer) error { return writeLogDirs(out, reports) })
+	err := app.Print(report, func(out io.Writer) error { return writeLogDirs(out, reports) })
+	return cli.Verdict(cmp.Or(err, permissionError(states)), areFormatted(states))
 }
 
-// newLogDirReport examines a log directory. Errors become notes in the report.
-func newLogDirReport(dir metalog.LogDir) *logDirReport {
-	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
-	r.addIdentity(dir) // sets r.NodeID, which addRolesAndFeatures needs
+// logDirFS provides a log directory and the files directly in it, even if they are in an archive.
+type logDirFS struct {
+	dir metalog.LogDir
+}
+
+func (f logDirFS) ReadFile(name string) ([]byte, error) { return f.dir.ReadFile(filepath.Base(name)) }
+
+func (f logDirFS) Stat(name string) (fs.FileInfo, error) {
+	if name == f.dir.Path {
+		return f.dir.Log.Stat(f.dir.FileName("."))
+	}
+	return f.dir.Log.Stat(f.dir.FileName(filepath.Base(name)))
+}
+
+// newLogDirReport examines a log directory that is in the given state. Errors become notes in the report.
+func newLogDirReport(dir metalog.LogDir, state format.Directory) *logDirReport {
+	r := &logDirReport{infoDirectoryJSON: newInfoDirectoryJSON(state), Roles: []string{}, Notes: []string{}}
 
 	switch {
 	case !dir.HasMetadata():
@@ -83,27 +102,6 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 		}
 	}
 	return r
-}
-
-// addIdentity sets the cluster, node and directory IDs from the meta.properties file in dir.
-func (r *logDirReport) addIdentity(dir metalog.LogDir) {
-	properties, err := dir.Properties()
-	if errors.Is(err, fs.ErrNotExist) {
-		r.Notes = append(r.Notes, "meta.properties is missing, so the cluster ID and node ID are unknown")
-		return
-	}
-	if err != nil {
-		r.Notes = append(r.Notes, err.Error())
-		return
-	}
-
-	if !properties.NoClusterID {
-		r.ClusterID = &properties.ClusterID
-	}
-	if !properties.NoNodeID {
-		r.NodeID = &properties.NodeID
-	}
-	r.DirectoryID = properties.Directory()
 }
 
 // readExtent returns the range of log. If the end of the log cannot be read, it returns the
@@ -156,7 +154,7 @@ func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
 	if err != nil || isDamaged {
 		unsupported = distribution.CheckLogs(log)
 	} else {
-		unsupported = distribution.CheckFeatures(r.Directory, img.Features)
+		unsupported = distribution.CheckFeatures(r.Path, img.Features)
 	}
 	if unsupported != nil {
 		r.Notes = append(r.Notes, unsupported.Error())

@@ -20,7 +20,7 @@ func writeLogDirs(out io.Writer, reports []*logDirReport) error {
 	blocks := sliceutil.Map(reports, func(r *logDirReport) string {
 		properties := &table.Table{Indent: "  "}
 		r.addProperties(properties)
-		return text.Escape(r.Directory) + "\n" + properties.String()
+		return text.Escape(r.Path) + "\n" + properties.String()
 	})
 	_, err := io.WriteString(out, strings.Join(blocks, "\n"))
 	return err
@@ -28,6 +28,9 @@ func writeLogDirs(out io.Writer, reports []*logDirReport) error {
 
 // addProperties adds a row for each property of the directory that is known.
 func (r *logDirReport) addProperties(t *table.Table) {
+	if r.State != format.StateFormatted {
+		addProperty(t, "state", fmt.Sprintf("%s (%s)", r.State, r.Reason))
+	}
 	if r.NodeID != nil {
 		node := fmt.Sprint(*r.NodeID)
 		if len(r.Roles) > 0 {
