@@ -83,9 +83,16 @@ func (l *leader) matchRecord(ctx context.Context, want image.Provenance) (record
 
 	// The response has no records if the leader's log ends before the offset, or starts after it.
 	validSize, _, _ := validateBatches(resp.RecordBatches, want.Offset)
+	if validSize == 0 {
+		return recordAbsent, nil
+	}
 	batch, err := record.ParseHeader(resp.RecordBatches[:validSize])
+	if err != nil {
+		return recordAbsent, err
+	}
+
 	switch {
-	case err != nil || batch.LeaderEpoch != want.Epoch:
+	case batch.LeaderEpoch != want.Epoch:
 		return recordAbsent, nil
 	case batch.MaxTimestamp != want.Timestamp:
 		return recordDiffers, nil

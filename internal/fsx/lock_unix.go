@@ -250,9 +250,9 @@ func wholeFileLock() syscall.Flock_t {
 // if the file system cannot test a lock.
 func testRecordLock(file *os.File, dir string) (held *HeldError, isTested bool) {
 	lock := wholeFileLock()
-	err := syscall.FcntlFlock(file.Fd(), syscall.F_GETLK, &lock)
-	if err != nil || lock.Type == syscall.F_UNLCK {
-		return nil, err == nil
+	isTested = syscall.FcntlFlock(file.Fd(), syscall.F_GETLK, &lock) == nil
+	if !isTested || lock.Type == syscall.F_UNLCK {
+		return nil, isTested
 	}
 
 	// The kernel reports the PID -1 if no single process owns the lock.

@@ -97,7 +97,8 @@ func TestRecordedStartsAreNotForbidden(t *testing.T) {
 			for _, file := range s.configs {
 				app, stdout, _ := newCapturingApp()
 				args := []string{
-					"kraftctl", "ensure", "-c", file, "-t", "auto", "--kafka-version", s.version, "--dry-run", "-o", "json",
+					"kraftctl", "ensure", "-c", file, "-t", "auto",
+					"--kafka-version", s.version, "--dry-run", "-o", "json",
 				}
 				if command.Main(args, app) != 0 {
 					continue

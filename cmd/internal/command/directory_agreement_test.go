@@ -25,10 +25,14 @@ type disk struct {
 }
 
 var diskKinds = []disk{
-	{"missing", false}, {"missing", true},
-	{"valid", false}, {"valid", true},
-	{"blank", false}, {"blank", true},
-	{"corrupt", false}, {"foreign", false},
+	{properties: "missing"},
+	{properties: "missing", hasLog: true},
+	{properties: "valid"},
+	{properties: "valid", hasLog: true},
+	{properties: "blank"},
+	{properties: "blank", hasLog: true},
+	{properties: "corrupt"},
+	{properties: "foreign"},
 }
 
 func (d disk) isUnformatted() bool { return d.properties == "missing" || d.properties == "blank" }

@@ -36,7 +36,8 @@ func drawHistory(random *rand.Rand, delayMillis int64, length int) *lab.Node {
 			epoch++
 			n.Elect(epoch, 2, 1, 2, 3)
 		case 1:
-			topic := &metadata.TopicRecord{Name: fmt.Sprint("t", i), TopicId: metadata.UUID{1, byte(i), byte(delayMillis)}}
+			id := metadata.UUID{1, byte(i), byte(delayMillis)}
+			topic := &metadata.TopicRecord{Name: fmt.Sprint("t", i), TopicId: id}
 			records = append(records, topic)
 			n.Append(epoch, topic)
 		case 2:
@@ -193,7 +194,8 @@ func TestRoutineStartDoesNotDownloadLog(t *testing.T) {
 
 			// Only the metadata log is wanted, and its record of the voters would differ from the configuration.
 			disk := mountFormatted(t, files, listener.Addr().String())
-			if err := os.Remove(filepath.Join(filepath.Dir(disk.meta), metalog.PartitionDir, "quorum-state")); err != nil {
+			quorumState := filepath.Join(filepath.Dir(disk.meta), metalog.PartitionDir, "quorum-state")
+			if err := os.Remove(quorumState); err != nil {
 				t.Fatal(err)
 			}
 			output := disk.check(t, "ensure -t "+ownClusterID, outcome{text: "already formatted"})
