@@ -7,7 +7,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/validate/internal/secret"
 )
 
 // addExcerpts gives each place in the findings the source line that it points to, with
@@ -52,7 +51,8 @@ func (c *excerptCache) fill(place *finding.Place) {
 func redactLines(text []byte) []string {
 	// If a multi-line secret lacks a trailing backslash, Java parses its remaining lines
 	// as properties of their own. Not even the keys of such lines may be shown.
-	isSecretFragment := secret.Fragments(text)
+	isSecretFragment := release.SecretFragments(text)
+	text, _ = release.HideJoinedSecrets(text)
 
 	var redacted []string
 	for i, line := range java.Lines(text) {

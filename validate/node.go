@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate/internal/secret"
 )
 
 // Configuration keys that several rules use.
@@ -125,7 +124,7 @@ func newNode(src *Source, opts Options) *node {
 // parseEntries sets the entries and the lines of the node, without those that may be part
 // of a secret.
 func (n *node) parseEntries() {
-	n.secretLines = secret.Fragments(n.src.Text)
+	n.secretLines = release.SecretFragments(n.src.Text)
 	for _, e := range n.props.EffectiveEntries() {
 		if n.secretLines[e.KeyPos.Line] {
 			n.secretLineKeys = append(n.secretLineKeys, e.Key)

@@ -24,7 +24,7 @@ func checkUnresolvedPlaceholder(n *node, r *Rule) {
 			continue
 		}
 
-		if release.LooksSecret(e.Key) {
+		if release.SensitiveValue(e.Key, e.Value) {
 			shown = "a placeholder" // the text may be a password that only looks like one
 		}
 		r.at(n, e.Key, "no config provider resolves %s in %s", shown, e.Key)

@@ -172,14 +172,14 @@ func OverriddenConfigs(node *config.Node, running map[string]BrokerConfig) []Dif
 		}
 
 		// A value that the node has loaded from a config provider is not shown.
-		diff := Difference{Key: entry.Key, Runs: release.HideSecrets(*live.Value), File: release.HideSecrets(fileValue)}
 		if written, isResolved := node.AsWritten(entry.Key); isResolved {
-			diff.File = release.HideSecrets(written)
+			fileValue = written
 		}
-		if release.Sensitive(entry.Key) {
-			diff.File = release.Redacted
-		}
-		overridden = append(overridden, diff)
+		overridden = append(overridden, Difference{
+			Key:  entry.Key,
+			Runs: release.HideValue(entry.Key, *live.Value),
+			File: release.HideValue(entry.Key, fileValue),
+		})
 	}
 	return overridden
 }

@@ -16,6 +16,11 @@ import (
 // Check parses and validates the contents of a server.properties file by the rules of
 // opts.Release. It never returns nil; errors are reported in the Verdict.
 func Check(text []byte, opts Options) *Verdict {
+	var joinedKeys []string
+	if !opts.ShowResolved {
+		text, joinedKeys = release.HideJoinedSecrets(text)
+	}
+
 	// After a malformed escape, props still holds the readable entries.
 	props, err := java.ParseProperties(text)
 	for _, override := range opts.Overrides {
@@ -26,6 +31,7 @@ func Check(text []byte, opts Options) *Verdict {
 	if malformed, ok := errors.AsType[*java.MalformedEscapeError](err); ok {
 		c.problems = append(c.problems, badEscapeProblem(malformed))
 	}
+	c.reportJoinedDirectories(joinedKeys)
 
 	verdict := c.check()
 	blameByteOrderMark(verdict, text, opts)

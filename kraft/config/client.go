@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // UnresolvedError reports a security setting of a client that has a provider reference without a value.
@@ -27,6 +28,7 @@ func (e *UnresolvedError) Error() string {
 //
 // resolved is like [Verdict.Resolved]. Both maps can contain secrets.
 func ParseClientProperties(text []byte, opts Options) (settings, resolved map[string]string, err error) {
+	text, _ = release.HideJoinedSecrets(text)
 	props, err := java.ParseProperties(text)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", opts.File, err)

@@ -65,7 +65,8 @@ type Options struct {
 	FindJVM func(*Node) JVM
 
 	// ShowResolved keeps the values of config providers in the messages of problems, as Kafka
-	// does. By default, the messages show the references instead.
+	// does. By default, the messages show the references instead, and values lack the secrets
+	// that [release.HideJoinedSecrets] finds.
 	ShowResolved bool
 
 	// Replay, if set, replaces the config providers. It returns an entry of the
@@ -126,6 +127,10 @@ type Unresolved struct {
 	FromEnvironment bool   // the provider reads environment variables
 	Shared          bool   // see Options.Shared
 	User            string // see Options.User
+
+	// IsJoined is true if the value is unknown because it includes a secret from the next
+	// line, and not because of a config provider.
+	IsJoined bool
 
 	// Class is the provider's class if it is not built into Kafka. Such a provider cannot
 	// be run here, so the reference may still resolve on the node.

@@ -54,8 +54,7 @@ func (n *Node) AsWritten(key string) (value string, isResolved bool) {
 }
 
 // hideSecrets masks secrets in the text of a problem. Kafka quotes an invalid value, which may
-// come from a config provider. A stray backslash can also make the password on the next line
-// part of that value.
+// come from a config provider, or contain a password.
 func (c *checker) hideSecrets(problem *Problem) {
 	if !c.opts.ShowResolved {
 		mask := redact.NewMasker(c.resolved)
@@ -65,10 +64,29 @@ func (c *checker) hideSecrets(problem *Problem) {
 	}
 
 	value, _ := c.Props.Get(problem.Key)
-	containsSecret := release.HideSecrets(value) != value
-	if containsSecret {
+	if release.ContainsSecret(value) {
 		problem.Message = release.HideSecrets(problem.Message)
 		problem.Hint = release.HideSecrets(problem.Hint)
 		problem.Headline = release.HideSecrets(problem.Headline)
+	}
+}
+
+// reportJoinedDirectories lists the directory settings among keys, from which
+// [release.HideJoinedSecrets] has removed a secret, as unresolved. Kafka accepts such a path, but
+// the redacted path names another directory, which must not be read or formatted.
+func (c *checker) reportJoinedDirectories(keys []string) {
+	for _, key := range []string{logDirKey, logDirsKey, metadataDirKey} {
+		entry, _ := c.Props.Lookup(key)
+		isOverridden := entry.KeyPos.IsZero()
+		if !slices.Contains(keys, key) || isOverridden {
+			continue
+		}
+		c.unresolved = append(c.unresolved, Unresolved{
+			Key:       key,
+			Pos:       entry.KeyPos,
+			Reference: "the path",
+			Reason:    "a trailing backslash joins a line with a secret to the path",
+			IsJoined:  true,
+		})
 	}
 }

@@ -309,6 +309,11 @@ func (c *checker) explainUnresolved(entry java.Entry, ref reference, class strin
 	switch {
 	case class == "":
 		unresolved.Reason = "config.providers does not list the provider " + ref.provider
+
+		// Kafka uses the text itself as the value, and ${PASSWORD:-hunter2} contains a password.
+		if release.SensitiveValue(entry.Key, entry.Value) {
+			unresolved.Reference = "${" + ref.provider + ":" + release.Redacted + "}"
+		}
 	case !isBuiltIn:
 		unresolved.Class = class
 		unresolved.Reason = "kraftctl cannot run " + class

@@ -50,6 +50,10 @@ const (
 	// continuedLines matches the rest of a line, and the lines that backslashes join to it.
 	continuedLines = `(?:[^\n]*\\\r?\n)*[^\r\n]*`
 
+	// afterHostOrListener matches what follows a name that only resembles that of a secret, as
+	// in PRIVATE://kafka.private.example:9092 or PRIVATE:SSL.
+	afterHostOrListener = `:(?://|(?:\d{2,5}|(?:sasl_)?(?:ssl|plaintext))(?:[,/\s]|$))`
+
 	urlScheme = `[a-z][a-z0-9+.\-]*://`
 )
 
@@ -130,8 +134,9 @@ var secretPatterns = []secretPattern{
 	},
 	{
 		// An assignment in any syntax, such as YAML or a shell trace: passphrase: SECRET.
-		clues:      nameClues,
-		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `|` + suspectName + `)` + separator + generousValue),
+		clues: nameClues,
+		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `|` + suspectName + `)` +
+			`(?:` + afterHostOrListener + `|` + separator + generousValue + `)`),
 	},
 	{
 		// An unquoted password anywhere in a line, which can have spaces: user=a;Password=A SECRET;x=1.
@@ -158,6 +163,7 @@ var secretPatterns = []secretPattern{
 		clues: []string{"@"},
 		expression: text.LazyRegexp(`(?i)` + urlScheme +
 			`[^/\s:@\[]*:(?P<secret>[0-9]*[^0-9/\s,;@"'$][^\s,@]*)@`),
+		isExact: true,
 	},
 	{
 		// The credentials of a curl command: curl -u user:SECRET.
@@ -220,7 +226,12 @@ func (p *secretPattern) find(content, lower string) []span {
 		isRequestType := strings.HasSuffix(content[:name.end], "RequestHeader(apiKey")
 
 		secret := groups["secret"]
-		if isHarmlessSetting || isRequestType || revealsNothing(content[secret.start:secret.end]) {
+		value := content[secret.start:secret.end]
+
+		// PasswordAuthentication=no is a switch, but a password of several words can begin with "no".
+		isSwitch := !p.continues && slices.Contains([]string{"yes", "no", "true", "false"}, value)
+
+		if isHarmlessSetting || isRequestType || isSwitch || revealsNothing(value) {
 			continue
 		}
 		if p.continues {
@@ -284,8 +295,17 @@ func HideSecrets(content string) string {
 	return hidden.String() + content[handled:]
 }
 
-// SensitiveValue reports whether a setting must be redacted because its name is [Sensitive]
-// or its value contains a secret, such as the password in a URL.
-func SensitiveValue(name, value string) bool {
-	return Sensitive(name) || len(FindSecrets(value)) > 0
+// ContainsSecret reports whether [HideSecrets] hides any part of a text.
+func ContainsSecret(content string) bool { return HideSecrets(content) != content }
+
+// HideValue returns the value of a setting as it may be printed. It hides the whole value if the
+// name is [Sensitive], and otherwise the secrets in the value, such as the password in a URL.
+func HideValue(name, value string) string {
+	if Sensitive(name) {
+		return Redacted
+	}
+	return HideSecrets(value)
 }
+
+// SensitiveValue reports whether [HideValue] hides any part of a value.
+func SensitiveValue(name, value string) bool { return Sensitive(name) || ContainsSecret(value) }

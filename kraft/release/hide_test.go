@@ -38,6 +38,9 @@ func TestHideSecretsLeavesNoSecret(t *testing.T) {
 		`+ curl -s -u admin:Zq7 https://registry`,
 		`+ curl --user 'admin:a Zq7' https://registry`,
 		`KEYSTORE_PASS=Zq7`,
+		`PRIVATE://kafka:9092,secret:Zq7`,
+		`secret:12Zq7`,
+		`user=a;Password=no Zq7`,
 		`keytool -list -storepass Zq7 -keystore a.jks`,
 		`login --password 'a Zq7'`,
 		`cannot reach https://svc:Zq7@idp.example.com/token`,
@@ -70,6 +73,10 @@ func TestHideSecretsKeepsOtherText(t *testing.T) {
 		`docker run -u 1000:1000 apache/kafka`,
 		`curl -sS https://registry:8443/subjects`,
 		`git clone ssh://git@example.com/repo`,
+		`PRIVATE://kafka.private.example:9092,TOKEN://:9093`,
+		`PRIVATE:SSL,TOKEN:SASL_SSL`,
+		`https://token-service:8443/keys`,
+		`ssh -o PasswordAuthentication=no`,
 	}
 	for _, text := range texts {
 		if got := HideSecrets(text); got != text {

@@ -6,7 +6,7 @@
 // table of configuration keys is generated from the released jars. See
 // docs/contributing/new-release.md for how to add a release.
 //
-// [Sensitive] uses the same tables to recognize secret settings, and [HideSecrets] redacts text.
+// Only this package decides what is a secret: [HideValue] redacts a setting, and [HideSecrets] any text.
 package release
 
 import (

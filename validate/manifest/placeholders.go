@@ -84,7 +84,7 @@ func (s *setting) markSubstituted(placeholder string) {
 	if placeholder == "" || s.whyUnknown != "" {
 		return
 	}
-	if release.LooksSecret(s.name) || release.HideSecrets(s.value) != s.value {
+	if release.LooksSecret(s.name) || release.ContainsSecret(s.value) {
 		placeholder = "a placeholder" // the text may be a part of a password
 	}
 	s.whyUnknown = "the value contains " + placeholder + ", which another tool probably replaces"
@@ -163,7 +163,7 @@ func (c *container) checkShellSyntax(variable setting) {
 		if strings.ContainsAny(match[0], "#%") {
 			fault.Fix = finding.Fixf("Export %s in the container's command, where a shell expands it.", variable.name)
 		}
-		if release.LooksSecret(variable.name) || release.HideSecrets(variable.value) != variable.value {
+		if release.LooksSecret(variable.name) || release.ContainsSecret(variable.value) {
 			fault.Excerpt = "" // an unknown value would not be masked
 		}
 		c.Faults = append(c.Faults, fault)

@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate/internal/secret"
 )
 
 // minSecretLength is the length from which a secret is redacted in every excerpt. A
@@ -72,7 +71,7 @@ func (n *Node) redactSecrets() {
 // in the other excerpts.
 func (n *Node) redactSecretProperties() []string {
 	var secrets []string
-	isSecretFragment := secret.Fragments(n.Text) // by line number, starting at 1
+	isSecretFragment := release.SecretFragments(n.Text) // by line number, starting at 1
 	for i, line := range java.Lines(n.Text) {
 		if i >= len(n.Lines) {
 			break

@@ -104,8 +104,5 @@ const MaxShownValue = 80
 
 // ShownValue returns the value of a key in a form that is safe to print.
 func ShownValue(key, value string) string {
-	if release.Sensitive(key) {
-		return release.Redacted
-	}
-	return text.Truncate(release.HideSecrets(value), MaxShownValue)
+	return text.Truncate(release.HideValue(key, value), MaxShownValue)
 }

@@ -83,6 +83,8 @@ func UnresolvedError(file string, reference config.Unresolved) error {
 // UnresolvedHint returns how to make reference resolve.
 func UnresolvedHint(reference config.Unresolved) string {
 	switch {
+	case reference.IsJoined:
+		return "remove the backslash (if the node has already run, move its data to the corrected path)"
 	case !reference.IsDeclared:
 		return fmt.Sprintf("add %[1]s to config.providers and set config.providers.%[1]s.class", reference.Provider)
 	case reference.Class != "":

@@ -170,18 +170,10 @@ func effectiveView(effective *config.Effective) *views.View {
 					if isResolved && r.Source == config.FromFile {
 						value = written
 					}
-					value = maskSecrets(r.Key, value)
+					value = release.HideValue(r.Key, value)
 				}
 				add(r.Key, string(r.Source), r.state, value)
 			}
 		},
 	}
-}
-
-// maskSecrets returns a configuration value with any secrets in it replaced.
-func maskSecrets(key, value string) string {
-	if release.Sensitive(key) {
-		return release.Redacted
-	}
-	return release.HideSecrets(value)
 }
