@@ -8,11 +8,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// The placeholders in printed commands.
-const (
-	ConfigPlaceholder = "CONFIG_FILE" // the configuration of a node of which only directories were passed
-	secretPlaceholder = "SECRET"
-)
+// ConfigPlaceholder stands in a printed command for the configuration of a node of which only
+// directories were passed.
+const ConfigPlaceholder = "CONFIG_FILE"
 
 // configCommands are the kraftctl commands that read a node's configuration and have the flag --set.
 var configCommands = []string{
@@ -25,9 +23,8 @@ func CompleteCommands(findings []finding.Finding, files []string, overrides []co
 	var flags []string
 	hasSecret := false
 	for _, override := range overrides {
-		value := override.Value
-		if release.SensitiveValue(override.Key, value) {
-			value = secretPlaceholder
+		value := release.HideValue(override.Key, override.Value)
+		if value != override.Value {
 			hasSecret = true
 		}
 		flags = append(flags, "--set", override.Key+"="+value)
@@ -37,7 +34,7 @@ func CompleteCommands(findings []finding.Finding, files []string, overrides []co
 		fix := explainPlaceholder(findings[i].Fix, []string{ConfigPlaceholder},
 			"On the node's host, replace "+ConfigPlaceholder+" with the node's configuration file.")
 		if hasSecret {
-			fix = explainPlaceholder(fix, files, "Replace "+secretPlaceholder+" with the value that you passed.")
+			fix = explainPlaceholder(fix, files, "Replace "+release.Redacted+" with the value that you passed.")
 		}
 		if len(flags) > 0 {
 			fix = fix.MapCommands(func(c finding.Command) finding.Command { return withFlags(c, files, flags) })

@@ -57,12 +57,14 @@ func execute(app *cli.App, args []string) int {
 	} else {
 		cli.AcceptSynonyms(root, args)
 	}
-	if selected, _, err := root.Find(args); err == nil {
+	selected, words, err := root.Find(args)
+	if err == nil {
 		cli.RejectSecondSelector(selected)
 	}
 
 	cmd := root
-	err := cmp.Or(source.RejectPasswords(args...), cli.CheckSubcommand(root, args))
+	err = cmp.Or(source.RejectPasswords(args...), cli.RejectStraySecrets(selected, words),
+		cli.CheckSubcommand(root, args))
 	if err == nil {
 		root.SetArgs(args)
 		cmd, err = root.ExecuteC()

@@ -175,7 +175,8 @@ func (p argParser) splitFlagArg(cmd *cobra.Command, arg string) (flagArg, error)
 }
 
 func unknownOptionError(arg string) error {
-	return fmt.Errorf("there is no option %s", arg)
+	name, _, _ := strings.Cut(arg, "=") // the value may be a password
+	return fmt.Errorf("there is no option %s", name)
 }
 
 // acceptsValue reports whether the argument after flag is its value.

@@ -128,7 +128,8 @@ func (inv *invocation) runCommand() int {
 	if err != nil {
 		hint := cmp.Or(cli.EquivalentFlagHint(cmd, inv.args),
 			fmt.Sprintf("%s --help lists the options of Kafka %s", cmd.CommandPath(), inv.release))
-		fmt.Fprintf(inv.Err, "%s: %v\n  hint: %s\n", cmd.CommandPath(), err, hint)
+		message := cli.MaskArguments(err.Error(), inv.args)
+		fmt.Fprintf(inv.Err, "%s: %s\n  hint: %s\n", cmd.CommandPath(), message, hint)
 		return exitFailure
 	}
 
@@ -144,7 +145,7 @@ func (inv *invocation) runCommand() int {
 	exit, isExit := errors.AsType[*cli.ExitError](err)
 	isAlreadyPrinted := isExit && exit.Err == nil
 	if !isAlreadyPrinted {
-		fmt.Fprintln(inv.Err, err)
+		fmt.Fprintln(inv.Err, cli.MaskArguments(err.Error(), inv.args))
 	}
 	return exitFailure
 }

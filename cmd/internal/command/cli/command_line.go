@@ -14,14 +14,8 @@ import (
 // addressFlags lists the flags whose value a command receives as an address among its arguments.
 var addressFlags = []string{"bootstrap-controller", "bootstrap-server", "namespace"}
 
-// CommandLine reconstructs the shell-quoted command line of cmd for use in a hint. It masks
-// SCRAM credentials, and omits the flags named in without.
-func CommandLine(cmd *cobra.Command, args []string, without ...string) string {
-	return finding.Command{Args: strings.Fields(cmd.CommandPath())}.With(Arguments(cmd, args, without...)...).String()
-}
-
-// Arguments returns the words of [CommandLine] that follow the name of the command, without
-// quoting.
+// Arguments reconstructs the unquoted words that follow the name of cmd, for use in a hint. It
+// masks secrets, and omits the flags named in without.
 func Arguments(cmd *cobra.Command, args []string, without ...string) []string {
 	if cmd.Flags().Changed(fromEnvFlag) {
 		without = slices.Concat(without, []string{"config", "cluster-id"}) // --from-env implies them
@@ -75,16 +69,14 @@ func flagWords(f *pflag.Flag) []string {
 			return []string{name + "=" + value}
 		}
 		return []string{name}
-	case f.Name == "add-scram": // the values contain passwords
-		return slices.Repeat([]string{name, "…"}, len(values))
 	case f.Value.Type() == "stringArray":
 		// This type does not split its argument at commas, so the flag must be repeated.
 		var words []string
 		for _, value := range values {
-			words = append(words, name, value)
+			words = append(words, name, maskArgument(name, value))
 		}
 		return words
 	default:
-		return []string{name, source.PrintableFlagValue(name, strings.Join(values, ","))}
+		return []string{name, maskArgument(name, source.PrintableFlagValue(name, strings.Join(values, ",")))}
 	}
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // Value is a [pflag.Value] that is parsed by a function. Unlike the value of a pflag Func
-// flag, it remembers its text, so that [CommandLine] can reproduce the command line.
+// flag, it remembers its text, so that [Arguments] can reproduce the command line.
 type Value struct {
 	Choices []string // the valid values if the flag is an enumeration; otherwise nil
 

@@ -36,11 +36,15 @@ func (o *Overrides) IsPassed() bool { return len(o.values) > 0 }
 func (o *Overrides) Properties(app *App, versionFlag string, paths ...string) ([]config.Property, error) {
 	var properties []config.Property
 	for i, setting := range o.values {
-		key, value, found := strings.Cut(setting, "=")
-		if !found || key == "" {
+		key, value, isValid := splitSetting(setting)
+		if !isValid {
 			// The message omits the argument, because it may be or contain a password.
 			err := fmt.Errorf("invalid value for --set (occurrence %d on the command line): must be key=value", i+1)
 			return nil, UsageError(err, "for example, --set node.id=2")
+		}
+		if strings.Contains(value, release.Redacted) { // pasted from a printed command
+			err := fmt.Errorf("invalid value for --set %s: %s is only a placeholder", key, release.Redacted)
+			return nil, UsageError(err, "replace "+release.Redacted+" with the value that you passed before")
 		}
 		properties = append(properties, config.Property{Key: key, Value: value})
 	}
@@ -56,6 +60,14 @@ func (o *Overrides) Properties(app *App, versionFlag string, paths ...string) ([
 	}
 	o.areKeysAccepted = true
 	return properties, nil
+}
+
+// splitSetting splits a value of --set. In "ssl.key.password:c2VjcmV0=", the "=" is a part of the
+// password, so the text before it is not a valid key.
+func splitSetting(setting string) (key, value string, isValid bool) {
+	key, value, found := strings.Cut(setting, "=")
+	includesSecret := strings.ContainsAny(strings.TrimSpace(key), " :") && release.LooksSecret(key)
+	return key, value, found && key != "" && !includesSecret
 }
 
 // checkKeys returns an error for the first key that no Kafka version reads, but that resembles a

@@ -54,6 +54,9 @@ Exit codes:
   kraftctl explain "java.lang.RuntimeException: Stored node id 1 doesn't match previous node id 2 in /d/meta.properties"
   kraftctl explain /var/log/kafka/server.log
   tail -n 50 server.log | kraftctl explain -`,
+
+		Annotations: map[string]string{cli.AcceptsSecrets: "true"},
+
 		Args: cobra.MinimumNArgs(1),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return ruleNames(), cobra.ShellCompDirectiveDefault
