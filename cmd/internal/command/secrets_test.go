@@ -93,6 +93,7 @@ func TestNoCommandPrintsAPassword(t *testing.T) {
 		misplaced := [][]string{{canarySetting}, {"--password=" + canary}, {"--feature", canarySetting}}
 		for _, args := range slices.Concat(misplaced, canaryFlags["set"], canaryFlags["add-scram"]) {
 			checkHidesCanary(t, slices.Concat(format, args)...)
+			checkHidesCanary(t, slices.Concat(format, []string{"--release-version"}, args)...)
 		}
 	})
 }
@@ -118,6 +119,16 @@ func passwordsInFlags(cmd *cobra.Command) [][]string {
 		}
 		for _, target := range []string{"plain.properties", "empty-disk.properties"} {
 			lists = append(lists, withVariations(cmd, slices.Concat([]string{target}, spellings[0]))...)
+		}
+
+		// An unset shell variable makes a flag take the next flag as its value.
+		for _, flag := range flagsOf(cmd) {
+			if flag.Value.Type() != "bool" {
+				before := []string{"empty-disk.properties", "--" + flag.Name}
+				lists = append(lists,
+					slices.Concat(usualFlags(cmd), before, spellings[0][:2]),
+					slices.Concat(usualFlags(cmd), before, []string{strings.Join(spellings[0][:2], "=")}))
+			}
 		}
 		for _, spelling := range spellings {
 			lists = append(lists,

@@ -129,7 +129,15 @@ func (a secretArgument) continuesIn(next string) bool {
 // RejectStraySecrets returns a usage error if words, the arguments and flags of cmd, have a secret
 // in a place where cmd does not expect one.
 func RejectStraySecrets(cmd *cobra.Command, words []string) error {
-	for _, arg := range findSecrets(words) {
+	secrets := findSecrets(words)
+	if len(secrets) == 0 {
+		return nil
+	}
+	if err := rejectConsumedFlag(cmd, words); err != nil {
+		return err
+	}
+
+	for _, arg := range secrets {
 		// The content of a client file in place of its path has a more specific error.
 		isClientFile := source.PrintableFlagValue(arg.flag, arg.value) != arg.value
 		if isClientFile || slices.Contains(settingFlags, arg.flag) || slices.Contains(scramFlags, arg.flag) {
@@ -140,6 +148,25 @@ func RejectStraySecrets(cmd *cobra.Command, words []string) error {
 		}
 	}
 	return nil
+}
+
+// rejectConsumedFlag returns a usage error if a flag that takes a secret has become the value of
+// another flag, as in "-t $UNSET --set KEY=VALUE". Its secret would then be an ordinary argument.
+func rejectConsumedFlag(cmd *cobra.Command, words []string) error {
+	var consumed error
+
+	// The command reports any other error when it parses the flags.
+	_ = cmd.Flags().ParseAll(words, func(flag *pflag.Flag, value string) error {
+		name, _, _ := strings.Cut(value, "=")
+		if strings.HasPrefix(name, "-SSCRAM") {
+			name = "-S"
+		}
+		if slices.Contains(settingFlags, name) || slices.Contains(scramFlags, name) {
+			consumed = missingValueError(cmd, flag, name)
+		}
+		return consumed
+	})
+	return consumed
 }
 
 // straySecretError returns the error for an unexpected secret, or nil if it belongs to free text.
