@@ -21,13 +21,13 @@ func (n Needs) moveSourceFirst(args []string) []string {
 
 	first := n.FirstSource()
 	words := args[first:]
-	resemblesSource := func(word string) bool { return !isPlainName(word) && mayBeSource(word) }
+	resemblesSource := func(word string) bool { return !isPlainName(word) && MayBeSource(word) }
 	if resemblesSource(words[0]) {
 		return args
 	}
 
 	i := slices.IndexFunc(words, n.isSource)
-	if i < 0 && n.Names != CommandWords && !mayBeSource(words[0]) {
+	if i < 0 && n.Names != CommandWords && !MayBeSource(words[0]) {
 		// A mistyped path must result in an error about that path.
 		i = slices.IndexFunc(words, resemblesSource)
 		if i < 0 {
@@ -83,7 +83,7 @@ func (n Needs) hasNames(args []string) bool {
 	return n.Names != NoNames && !lacksObjectType && len(args) > n.FirstSource()+1
 }
 
-// isSource reports whether an argument is evidently a source. Unlike for [mayBeSource], it is not
+// isSource reports whether an argument is evidently a source. Unlike for [MayBeSource], it is not
 // enough that a file with that name exists.
 func (n Needs) isSource(argument string) bool {
 	path, _ := SplitPoint(argument)

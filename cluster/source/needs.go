@@ -131,7 +131,7 @@ func (n Needs) CountSources(args []string) int {
 	if n.startsWithObjectType(args) {
 		args = args[1:]
 	}
-	return len(sliceutil.Filter(args, mayBeSource))
+	return len(sliceutil.Filter(args, MayBeSource))
 }
 
 func (n Needs) startsWithObjectType(args []string) bool {
@@ -150,10 +150,10 @@ func (n Needs) lacksSource(args []string) bool {
 	case n.mayBeMistypedPath(args[0]):
 		return false
 	case n.ObjectTypes == nil:
-		return n.Names != NoNames && !mayBeSource(args[0]) && !n.isSource(args[0])
+		return n.Names != NoNames && !MayBeSource(args[0]) && !n.isSource(args[0])
 	case len(args) == 1:
 		return n.startsWithObjectType(args) && !HasMetadataLog(args[0])
 	default:
-		return n.ObjectTypes[args[0]] && !mayBeSource(args[1]) && !n.isSource(args[1])
+		return n.ObjectTypes[args[0]] && !MayBeSource(args[1]) && !n.isSource(args[1])
 	}
 }

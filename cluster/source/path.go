@@ -106,10 +106,10 @@ func LooksLikePath(argument string) bool {
 	return ClassifyPath(argument) != Missing || strings.ContainsAny(argument, "/.") || isSaved(argument)
 }
 
-// mayBeSource reports whether an argument is meant as an address or a path on this machine, rather
+// MayBeSource reports whether an argument is meant as an address or a path on this machine, rather
 // than as a name or a path in the metadata, such as orders or /brokers. A mistyped path counts as
 // long as its first element exists.
-func mayBeSource(argument string) bool {
+func MayBeSource(argument string) bool {
 	path, _ := SplitPoint(argument)
 	if path == inputfs.Stdin || IsCluster(path) || IsHost(path) || IsEnvironment(path) || isBareAddress(path) {
 		return true

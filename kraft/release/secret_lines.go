@@ -84,6 +84,9 @@ func secretAssignment(line []byte) string {
 	return match[0]
 }
 
+// AssignsSecret reports whether a text begins like a line of a properties file that sets a secret.
+func AssignsSecret(content string) bool { return secretAssignment([]byte(content)) != "" }
+
 // HideJoinedSecrets returns a properties file without the secrets that a stray backslash has joined
 // to the value of a key that is not [Sensitive], together with those keys. Such a value is printed
 // as a class name, a path or an address. Every line keeps its number.

@@ -60,6 +60,9 @@ var canaryFlags = map[string][][]string{
 		{"--set", "num.io.threads=" + canaryURL},
 		{"--set", "ssl.keystore.password", canary},
 		{"--set", "ssl.keystore.password=two", canary},
+		{"--set", "ssl.keystore.password=two", "p@ss." + canary},
+		{"--set", "log.dirs=out/data,out/disk2 " + canarySetting},
+		{"--set", "metric.reporters=com.example.Reporter," + canarySetting},
 		{"--set", "ssl.keystore.password:" + canary + "="},
 	},
 	"add-scram": {
@@ -100,7 +103,10 @@ func TestNoCommandPrintsAPassword(t *testing.T) {
 
 // misplacedPasswords returns arguments that pass a password to cmd and to each of its flags.
 func misplacedPasswords(cmd *cobra.Command) [][]string {
-	lists := [][]string{{canarySetting}, {"data", canarySetting}, {"--password=" + canary}, {"-D" + canarySetting}}
+	lists := [][]string{
+		{canarySetting}, {"data", canarySetting}, {"ssl.keystore.password:" + canary},
+		{"--password=" + canary}, {"-D" + canarySetting},
+	}
 	for _, flag := range flagsOf(cmd) {
 		// docs/reference/guarantees.md states that these values are not examined.
 		if !slices.Contains([]string{"grep", "jq", "resolve"}, flag.Name) {

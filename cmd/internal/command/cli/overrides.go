@@ -2,7 +2,9 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +48,10 @@ func (o *Overrides) Properties(app *App, versionFlag string, paths ...string) ([
 			err := fmt.Errorf("invalid value for --set %s: %s is only a placeholder", key, release.Redacted)
 			return nil, UsageError(err, "replace "+release.Redacted+" with the value that you passed before")
 		}
+		if hasJoinedSecret(key, value) {
+			err := fmt.Errorf("invalid value for --set %s: the value includes another setting, which is a secret", key)
+			return nil, UsageError(err, "pass each setting in its own --set")
+		}
 		properties = append(properties, config.Property{Key: key, Value: value})
 	}
 
@@ -68,6 +74,14 @@ func splitSetting(setting string) (key, value string, isValid bool) {
 	key, value, found := strings.Cut(setting, "=")
 	includesSecret := strings.ContainsAny(strings.TrimSpace(key), " :") && release.LooksSecret(key)
 	return key, value, found && key != "" && !includesSecret
+}
+
+// hasJoinedSecret reports whether the value of key continues with a secret setting, as in
+// "log.dirs=/data,ssl.key.password=SECRET", which is how Helm's --set takes several settings. The
+// secret would be used and printed as a path, a class name or an address.
+func hasJoinedSecret(key, value string) bool {
+	isSeparator := func(r rune) bool { return r == ',' || unicode.IsSpace(r) }
+	return !release.Sensitive(key) && slices.ContainsFunc(strings.FieldsFunc(value, isSeparator), release.AssignsSecret)
 }
 
 // checkKeys returns an error for the first key that no Kafka version reads, but that resembles a

@@ -48,8 +48,10 @@ func maskArgument(flag, value string) string {
 		return key + "=" + release.HideValue(key, setting)
 	}
 
-	// Without "=", an address such as ssh://secrets:/data would resemble an assignment.
-	key, _, isAssignment := strings.Cut(value, "=")
+	// An address such as ssh://secrets:/data resembles an assignment, so a colon counts as a
+	// separator only after one of Kafka's keys.
+	key, _, hasEqualsSign := strings.Cut(value, "=")
+	isAssignment := hasEqualsSign || release.AssignsSecret(value)
 	if !isAssignment || !release.ContainsSecret(value) || exists(value) {
 		return value
 	}
@@ -115,7 +117,10 @@ func (a secretArgument) continuesIn(next string) bool {
 		return false
 	}
 
-	looksLikeTarget := strings.ContainsAny(next, "/:@.")
+	// A dot or an at sign inside a word is too common in a password to mark a path or an address.
+	isSavedCluster := strings.HasPrefix(next, "@")
+	looksLikePath := strings.Contains(next, "/") || strings.HasSuffix(next, ".properties")
+	looksLikeTarget := isSavedCluster || looksLikePath || source.MayBeSource(next)
 	switch {
 	case slices.Contains(scramFlags, a.flag):
 		return !strings.HasSuffix(a.value, "]")
