@@ -355,8 +355,8 @@ func TestSharedDifferenceIsPrintedOnce(t *testing.T) {
 
 	report := compareLogs(t, compare.Options{},
 		leader.Log(t), withTopic(2, "a"), withTopic(11, "a"), newNode(12).Log(t))
-	if text := textOf(report); !strings.HasPrefix(text, "Conclusion\n") {
-		t.Errorf("the report does not begin with the conclusion:\n%s", text)
+	if text := textOf(report); !strings.HasPrefix(text, "Conclusion\n- The metadata logs diverge at offset 1. ") {
+		t.Errorf("the report does not begin with the divergence:\n%s", text)
 	}
 	assertTextContains(t, report,
 		"The logs of node 2 and node 11 diverge from the log of node 1 at offset 1",

@@ -22,7 +22,7 @@ const maxShownChanges = 10
 func (r *Report) Sections(width int) []finding.Section {
 	// Names and values come from untrusted logs and may contain control characters.
 	escaped := text.Escaped(r)
-	conclusion := "Conclusion\n- " + strings.Join(escaped.Verdict.Words, "\n- ") + "\n\n"
+	conclusion := "Conclusion\n- " + strings.Join(escaped.conclusion(), "\n- ") + "\n\n"
 
 	var overview, analysis strings.Builder
 	escaped.writeOverview(&overview, width)
@@ -35,12 +35,51 @@ func (r *Report) Sections(width int) []finding.Section {
 	}
 }
 
+// conclusion returns the paragraphs of the verdict, and one that states how far the logs are identical.
+func (r *Report) conclusion() []string {
+	agreement := []string{r.describeAgreement()}
+
+	// Identical logs can still lack committed records, and good news must not precede that warning.
+	if !r.Agree() && r.Difference == nil {
+		return slices.Concat(r.Verdict.Words, agreement)
+	}
+	return slices.Concat(agreement, r.Verdict.Words)
+}
+
+// describeAgreement states how far the logs are identical, and how they differ after that.
+func (r *Report) describeAgreement() string {
+	common := "The metadata logs do not begin with the same records."
+	if r.CommonUntil > 0 {
+		common = fmt.Sprintf("All metadata logs are identical up to offset %d.", r.CommonUntil-1)
+	}
+
+	if d := r.Difference; d != nil {
+		if d.Kind == Damaged {
+			return fmt.Sprintf("A metadata log is damaged at offset %d. %s", d.Offset, common)
+		}
+		return fmt.Sprintf("The metadata logs diverge at offset %d. %s", d.Offset, common)
+	}
+
+	hasShorterLog := false
+	for _, c := range r.Copies {
+		if !c.Relation.isPrefix() {
+			return common
+		}
+		hasShorterLog = hasShorterLog || c.Relation == Behind || c.Relation == Empty
+	}
+	if hasShorterLog {
+		return common + " They differ only in length."
+	}
+	return common
+}
+
 // DifferenceText returns the notes about the copies, and where the logs stop agreeing. Unlike
 // [Report.Sections], it has no conclusion, so it does not depend on which nodes are running.
 func (r *Report) DifferenceText() string {
 	var b strings.Builder
 	escaped := text.Escaped(r)
 	escaped.writeNotes(&b)
+	fmt.Fprintf(&b, "\n%s\n", escaped.describeAgreement())
 	escaped.writeDifference(&b)
 	return b.String()
 }
@@ -179,15 +218,8 @@ func (r *Report) writeLeaders(out io.Writer) {
 	}
 }
 
-// writeDifference writes where the logs stop agreeing, and both versions of that batch.
+// writeDifference writes both versions of the first batch that differs.
 func (r *Report) writeDifference(out io.Writer) {
-	fmt.Fprint(out, "\n")
-	if r.CommonUntil > 0 {
-		fmt.Fprintf(out, "All metadata logs are identical up to offset %d.\n", r.CommonUntil-1)
-	} else {
-		fmt.Fprint(out, "The metadata logs do not begin with the same records.\n")
-	}
-
 	d := r.Difference
 	if d == nil {
 		return
@@ -197,7 +229,7 @@ func (r *Report) writeDifference(out io.Writer) {
 	if d.Kind == Damaged {
 		cause = "a log is damaged"
 	}
-	fmt.Fprintf(out, "The first difference is at offset %d, where %s:\n", d.Offset, cause)
+	fmt.Fprintf(out, "\nThe first difference is at offset %d, where %s:\n", d.Offset, cause)
 	for _, side := range d.Sides {
 		writeSide(out, side)
 	}
