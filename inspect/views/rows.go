@@ -54,12 +54,25 @@ func brokerRows(img *image.Image, f *Filter, add func(...any)) {
 func controllerRows(img *image.Image, _ *Filter, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Controllers) {
 		c := img.Controllers[id]
-		role := "standby"
-		if id == img.Leader.ID {
-			role = "active"
-		}
 		versions := c.Features[image.MetadataVersionFeature].String()
-		add(c.ID, role, text.Strings(c.Endpoints), versions, c.MigrationReady, c.Incarnation.String())
+		state := controllerState(img, id)
+		add(c.ID, state, text.Strings(c.Endpoints), versions, c.MigrationReady, c.Incarnation.String())
+	}
+}
+
+// controllerState returns the part that a registered controller has in the quorum. The registration
+// outlasts the removal of a voter, and precedes its addition.
+func controllerState(img *image.Image, id int32) string {
+	areVotersKnown := len(img.Voters) > 0
+	switch {
+	case id == img.Leader.ID: // a leader that removes itself leads until the removal is committed
+		return "active"
+	case areVotersKnown && img.Voters[id] == nil:
+		return "not-a-voter"
+	case img.Leader.ID < 0: // a snapshot does not name the leader
+		return "unknown"
+	default:
+		return "standby"
 	}
 }
 

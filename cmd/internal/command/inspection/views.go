@@ -91,7 +91,7 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 			}
 			flags.SkipPartitions = !v.NeedsPartitions
 			flags.AcceptsBrokerView = v.BrokerCanSupply
-			flags.ShowsVoters = v.View == views.Voters
+			flags.ShowsVoters = v.View == views.Voters || v.View == views.Controllers
 			return WithState(app, args[0], &flags.StateFlags, func(loader *replay.Loader, img *image.Image) error {
 				if v.ListsPartitions || flags.Requires(views.UnderMinISR) {
 					writes, err := loader.NewWriteCheck(img)

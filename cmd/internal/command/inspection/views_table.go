@@ -25,9 +25,10 @@ var viewCommands = []viewCommand{
 		nameHelp:    "a broker ID, a rack, or a state such as fenced",
 	},
 	{
-		View:     views.Controllers,
-		short:    "List controllers",
-		nameHelp: "a controller's node ID, or a state (active or standby)",
+		View:  views.Controllers,
+		short: "List controllers",
+		nameHelp: "a controller's node ID, or a state (active, standby, not-a-voter or unknown).\n" +
+			"A controller that was removed from the quorum stays registered, and is listed as not-a-voter",
 	},
 	{
 		View:     views.Voters,
