@@ -126,6 +126,10 @@ func isStoppedHere(p *check.Pass, n *check.Node) bool {
 // stoppedNode describes a node for which [isStoppedHere] is true. brokers may be nil.
 func stoppedNode(p *check.Pass, n *check.Node, brokers *brokerHealth) downNode {
 	node := nodeStates(p).Node(n.NodeID)
+	if isUnusedController(p, n) && !mayHaveOwnFault(p, node) {
+		return unusedController(n)
+	}
+
 	f := notReady.At(n.Place(), "%s is not running", n.Title())
 	f.IsSymptom = false
 	f.Why = "A stopped node cannot serve clients or other nodes."
@@ -143,6 +147,30 @@ func stoppedNode(p *check.Pass, n *check.Node, brokers *brokerHealth) downNode {
 	down := newDownNode(p, node, "node", f.WithEvidence(describeUnreadyRoles(n)...), advice)
 	down.needsQuorum = !n.IsController() && p.Cluster.LeaderQuery() == nil
 	return down
+}
+
+// isUnusedController reports whether n is only a controller, has run in this cluster, and is not among
+// the voters of the quorum leader. A controller that has never registered may have failed to join.
+func isUnusedController(p *check.Pass, n *check.Node) bool {
+	leader := queryToAssess(p.Cluster)
+	live := p.Cluster.LiveMetadata
+	if n.IsBroker() || leader == nil || !live.Known() || hasTwoLeaders(p) {
+		return false
+	}
+	status := leader.Status.Value
+	return status.IsDynamic() && status.Voter(n.NodeID) == nil && live.Value.Image.Controllers[n.NodeID] != nil
+}
+
+// unusedController describes a stopped node for which [isUnusedController] is true. It may have been removed.
+func unusedController(n *check.Node) downNode {
+	f := notReady.At(n.Place(), "controller %d is not a voter and is not running", n.NodeID)
+	f.Severity = finding.Info
+	f.IsSymptom = false
+	f.Why = "The quorum is not affected. A controller that was removed from the quorum stays registered."
+	fix := finding.Casef("If controller %d should be a voter", n.NodeID).
+		Then(startFix("controller", n.NodeID)).
+		Thenf("Run 'kraftctl quorum add-controller' on controller %d.", n.NodeID)
+	return downNode{id: n.NodeID, finding: f, first: fix}
 }
 
 // downBroker describes a registered broker that has stopped, and that may also be a voter. The finding is
