@@ -46,6 +46,7 @@ func TestPageInBrowser(t *testing.T) {
 	checkEventCount(t, page, "after loading", total, total)
 
 	checkChartIsDrawn(t, page)
+	checkPeakLabels(t, page)
 	checkSearchAndDetails(t, page, total)
 	checkFilters(t, page, events)
 
@@ -64,6 +65,54 @@ func checkChartIsDrawn(t *testing.T, page *browser.Tab) {
 	})()`)
 	if !hasDrawing {
 		t.Error("the chart is blank")
+	}
+}
+
+// checkPeakLabels checks that the highest value of a plot is named as such, below the plot's name.
+func checkPeakLabels(t *testing.T, page *browser.Tab) {
+	t.Helper()
+	labels := browser.Eval[string](page, `(() => {
+		const labels = [];
+		const ctx = canvas.getContext("2d");
+		ctx.fillText = (text, left) => left < CHART_LEFT && labels.push(text);
+		draw();
+		delete ctx.fillText;
+		return labels.join();
+	})()`)
+	checkContains(t, labels, "epoch,max 5,under-replicated,max 18,no leader,max 18,events,max ")
+}
+
+// checkSplitBrainColor checks that a diverged log has the color that the legend shows for it, and
+// that the plot of partitions without a leader has another color.
+func checkSplitBrainColor(t *testing.T, page *browser.Tab) {
+	t.Helper()
+	legendColor := func(text string) string {
+		return browser.Eval[string](page, fmt.Sprintf(`(() => {
+			const entry = [...$("legend").children].find((span) => span.textContent.includes(%q));
+			const ctx = canvas.getContext("2d");
+			ctx.fillStyle = getComputedStyle(entry.firstChild).backgroundColor; // converts it to #rrggbb
+			return ctx.fillStyle;
+		})()`, text))
+	}
+	// colorsIn returns the colors of the rectangles that begin in a horizontal strip of the chart.
+	colorsIn := func(top, height string) string {
+		return browser.Eval[string](page, fmt.Sprintf(`(() => {
+			const colors = new Set();
+			const ctx = canvas.getContext("2d");
+			ctx.fillRect = (_, top) => top >= %[1]s && top < %[1]s + %[2]s && colors.add(ctx.fillStyle);
+			draw();
+			delete ctx.fillRect;
+			return [...colors].join();
+		})()`, top, height))
+	}
+
+	splitBrain := legendColor("split brain")
+	checkContains(t, colorsIn("laneTop(1)", "LANE_HEIGHT"), splitBrain)
+
+	noLeaderPlot := colorsIn(`plotTop(PLOT_LABELS.indexOf("no leader"))`, "PLOT_HEIGHT")
+	checkContains(t, noLeaderPlot, legendColor("no leader"))
+	if strings.Contains(noLeaderPlot, splitBrain) {
+		t.Errorf("partitions without a leader have the color of a split brain, %s", splitBrain)
 	}
 }
 
@@ -180,7 +229,7 @@ func TestPageWithManyEvents(t *testing.T) {
 	}
 }
 
-// TestPageWithDivergingCopies checks the lanes and links for two histories.
+// TestPageWithDivergingCopies checks the lanes, colors and links for two histories.
 func TestPageWithDivergingCopies(t *testing.T) {
 	page := openPage(t, readAllControllers(t, "restored-voter"))
 
@@ -190,6 +239,7 @@ func TestPageWithDivergingCopies(t *testing.T) {
 		t.Errorf("got lanes %q, want prefix %q", lanes, wantLanes)
 	}
 	checkContains(t, page.Text("#histories"), "history of nodes 2, 3 (starting at offset 493)")
+	checkSplitBrainColor(t, page)
 
 	// The browser follows a link asynchronously.
 	page.Run(`picked = -1; $("detail").textContent = ""`)
@@ -285,11 +335,11 @@ func TestPageOnNarrowScreens(t *testing.T) {
 	}
 }
 
-// TestPageOpensAtTheIncident uses a log in which partitions stay offline after broker 12 begins
-// its last shutdown.
-func TestPageOpensAtTheIncident(t *testing.T) {
+// TestPageOpensAtTheWorstEvent uses a log with three unclean elections, which are followed by
+// a smaller outage.
+func TestPageOpensAtTheWorstEvent(t *testing.T) {
 	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
-	checkContains(t, page.Text("#rows .picked"), "2026-11-21T06:21:56.386Z", "broker 12")
+	checkContains(t, page.Text("#rows .picked"), "2026-11-21T06:21:53.071Z", "UNCLEAN election", "16 partitions")
 
 	isVisible := browser.Eval[bool](page, `(() => {
 		const row = document.querySelector("#rows .picked").getBoundingClientRect();

@@ -98,7 +98,7 @@ func (p *Page) WriteHTML(w io.Writer) error {
 		return err
 	}
 	if t := p.timeline; t != nil {
-		if err := t.writeScript(out, p.rows, findIncident(p.rows, t.health.samples)); err != nil {
+		if err := t.writeScript(out, p.rows, p.findStart()); err != nil {
 			return err
 		}
 	}

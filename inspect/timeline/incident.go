@@ -54,6 +54,44 @@ type Block struct {
 	IsCollapsed bool
 }
 
+// findStart returns the index of the row at which the table opens, or -1 if there are no rows.
+func (p *Page) findStart() int {
+	// A report describes the present, which a worse event in the past does not explain.
+	if index, ok := findWorst(p.rows); ok && p.text.Incident == nil {
+		return index
+	}
+	return findIncident(p.rows, p.timeline.health.samples)
+}
+
+// findWorst returns the index of the worst critical row: the first that makes the log unreliable,
+// or else the one with the greatest harm. Of equally harmful rows, it returns the latest.
+func findWorst(rows []*pageRow) (index int, ok bool) {
+	for i, row := range rows {
+		if row.level != Bad {
+			continue
+		}
+		if slices.Contains(unreliableLogKinds, row.kind) {
+			return i, true
+		}
+		if !ok || compareHarm(row, rows[index]) >= 0 {
+			index = i
+			ok = true
+		}
+	}
+	return index, ok
+}
+
+// harmfulKinds are ordered by increasing harm: the loss of replicas, of availability, and of records.
+var harmfulKinds = []Kind{DirectoryFailed, PartitionOffline, LeaderUnclean}
+
+// compareHarm compares critical rows by their kind, and then by the number of affected partitions.
+func compareHarm(a, b *pageRow) int {
+	return cmp.Or(
+		cmp.Compare(slices.Index(harmfulKinds, a.kind), slices.Index(harmfulKinds, b.kind)),
+		cmp.Compare(a.count, b.count),
+	)
+}
+
 // findIncident returns the index of the row with which the latest incident began, or -1 if there
 // are no rows. If nothing is alarming, it returns the last row.
 func findIncident(rows []*pageRow, health []Health) int {

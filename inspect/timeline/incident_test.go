@@ -84,3 +84,31 @@ func TestFindIncident(t *testing.T) {
 		t.Errorf("without events: got index %d, want -1", got)
 	}
 }
+
+func TestFindStart(t *testing.T) {
+	row := func(kind Kind, count int) *pageRow {
+		return &pageRow{offset: 10, kind: kind, level: levels[kind], count: count}
+	}
+	harmlessDivergence := &pageRow{kind: HistoryDiverged, level: Warn}
+
+	tests := []struct {
+		name string
+		rows []*pageRow
+		want int
+	}{
+		{"lost records outrank an outage", []*pageRow{row(PartitionOffline, 9), row(LeaderUnclean, 1)}, 1},
+		{"an outage outranks a failed disk", []*pageRow{row(PartitionOffline, 1), row(DirectoryFailed, 2)}, 0},
+		{"most partitions", []*pageRow{row(LeaderUnclean, 1), row(LeaderUnclean, 9), row(LeaderUnclean, 2)}, 1},
+		{"latest of equals", []*pageRow{row(LeaderUnclean, 1), row(LeaderUnclean, 1), row(ISRShrunk, 5)}, 1},
+		{"split brain", []*pageRow{row(LeaderUnclean, 9), row(TwoLeaders, 1), row(Damage, 1)}, 1},
+		{"harmless divergence", []*pageRow{harmlessDivergence, row(PartitionOffline, 1)}, 1},
+		{"only warnings", []*pageRow{row(TopicCreated, 1), row(BrokerFenced, 1), row(ISRShrunk, 5)}, 1},
+		{"no events", nil, -1},
+	}
+	for _, test := range tests {
+		page := &Page{timeline: &Timeline{}, rows: test.rows}
+		if got := page.findStart(); got != test.want {
+			t.Errorf("%s: got row %d, want row %d", test.name, got, test.want)
+		}
+	}
+}

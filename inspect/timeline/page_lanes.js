@@ -220,29 +220,36 @@ function draw() {
 
   drawLanes(ctx, width);
   drawEvents(ctx);
-  drawPlots(ctx, width);
+  const peaks = drawPlots(ctx, width);
   drawAxis(ctx, width);
   drawIdlePeriods(ctx);
   drawSelection(ctx);
-  drawLabels(ctx);
+  drawLabels(ctx, peaks);
 }
 
 function drawSelection(ctx) {
   const time = picked >= 0 ? events[picked][TIME] : 0;
   if (time <= 0) return;
-  ctx.fillStyle = color("mark");
+  ctx.fillStyle = color("fg");
   ctx.fillRect(x(time) - 1, 0, 2, canvasHeight);
 }
 
 // drawLabels names the lanes and plots, and erases whatever was drawn to the left of the chart.
-function drawLabels(ctx) {
+// peaks has the highest value of each plot. At the right edge, it would read as the latest value.
+function drawLabels(ctx, peaks) {
+  const LINE_HEIGHT = 14;
+
   ctx.clearRect(0, 0, LABEL_RIGHT, canvasHeight);
   ctx.fillStyle = color("fg");
   for (const [index, lane] of lanes.entries()) {
     ctx.fillText(fitLabel(ctx, lane.label), LABEL_LEFT, laneTop(index) + LANE_HEIGHT / 2);
   }
   for (const [index, label] of PLOT_LABELS.entries()) {
-    ctx.fillText(label, LABEL_LEFT, plotTop(index) + PLOT_HEIGHT / 2);
+    const middle = plotTop(index) + PLOT_HEIGHT / 2;
+    ctx.fillStyle = color("fg");
+    ctx.fillText(label, LABEL_LEFT, middle - LINE_HEIGHT / 2);
+    ctx.fillStyle = color("soft");
+    ctx.fillText("max " + peaks[index], LABEL_LEFT, middle + LINE_HEIGHT / 2);
   }
 }
 
@@ -289,7 +296,7 @@ function drawLanes(ctx, width) {
   }
   for (const event of twoLeaderEvents) {
     for (const id of event[NODES]) {
-      drawLaneBar(ctx, id, { from: event[TIME], to: event[LAST_TIME], fill: "bad", alpha: 0.9 });
+      drawLaneBar(ctx, id, { from: event[TIME], to: event[LAST_TIME], fill: "split", alpha: 0.9 });
     }
   }
 }
@@ -302,13 +309,13 @@ function drawHistory(ctx, index, history) {
     return;
   }
 
-  drawLaneBar(ctx, id, { from: history.time, to: history.end, fill: "bad", alpha: 0.35 });
+  drawLaneBar(ctx, id, { from: history.time, to: history.end, fill: "split", alpha: 0.35 });
   if (history.time <= 0) return;
 
   const divergedAt = history.left > 0 ? history.left : history.time;
   const middle = laneTop(index) + LANE_HEIGHT / 2;
-  drawBar(ctx, { from: divergedAt, to: divergedAt, top: 3, height: middle - 3, fill: "bad" });
-  drawBar(ctx, { from: divergedAt, to: history.time, top: middle, height: 1, fill: "bad" });
+  drawBar(ctx, { from: divergedAt, to: divergedAt, top: 3, height: middle - 3, fill: "split" });
+  drawBar(ctx, { from: divergedAt, to: history.time, top: middle, height: 1, fill: "split" });
 }
 
 // drawEvents draws at most one tick per lane and pixel, with the highest severity, so the cost
@@ -340,24 +347,17 @@ function drawEvents(ctx) {
   }
 }
 
-// drawPlots draws the plots in the order of PLOT_LABELS.
+// drawPlots draws the plots in the order of PLOT_LABELS, and returns the highest value of each.
 function drawPlots(ctx, width) {
   const underReplicated = DATA.health.map((sample) => ({ time: sample.time, value: sample.underReplicated }));
   const offline = DATA.health.map((sample) => ({ time: sample.time, value: sample.offline }));
 
-  drawEpochs(ctx, width, plotTop(0));
-  drawSteps(ctx, width, plotTop(1), { points: underReplicated, until: period.to, fill: "warn" });
-  drawSteps(ctx, width, plotTop(2), { points: offline, until: period.to, fill: "bad" });
-  drawDensity(ctx, width, plotTop(3));
-}
-
-// drawPeakLabel labels a plot with its highest value.
-function drawPeakLabel(ctx, width, top, peak) {
-  ctx.strokeStyle = color("bg");
-  ctx.lineWidth = 4;
-  ctx.strokeText(String(peak), width - 40, top + 12);
-  ctx.fillStyle = color("fg");
-  ctx.fillText(String(peak), width - 40, top + 12);
+  return [
+    drawEpochs(ctx, width, plotTop(0)),
+    drawSteps(ctx, width, plotTop(1), { points: underReplicated, until: period.to, fill: "warn" }),
+    drawSteps(ctx, width, plotTop(2), { points: offline, until: period.to, fill: "bad" }),
+    drawDensity(ctx, width, plotTop(3)),
+  ];
 }
 
 // drawColumn draws one pixel of a plot. fraction is 1 for the plot's highest value.
@@ -367,14 +367,14 @@ function drawColumn(ctx, pixel, top, fraction) {
 }
 
 // drawSteps plots points, each of whose values lasts until the next point. It returns the value
-// that the full height of the plot represents.
-function drawSteps(ctx, width, top, { points, until, fill }) {
+// that the full height of the plot represents, which is at least minPeak.
+function drawSteps(ctx, width, top, { points, until, fill, minPeak = 0 }) {
   const NO_POINT = -1;
 
   const highestValues = new Float64Array(Math.ceil(width)).fill(NO_POINT); // by pixel
   const lastValues = new Float64Array(Math.ceil(width)); // by pixel
   let current = 0;
-  let peak = 0;
+  let peak = minPeak;
   for (const { time, value } of points) {
     peak = Math.max(peak, value);
     const pixel = Math.round(x(time));
@@ -397,27 +397,28 @@ function drawSteps(ctx, width, top, { points, until, fill }) {
     drawColumn(ctx, pixel, top, Math.max(highestValues[pixel], current) / fullScale);
     if (highestValues[pixel] >= 0) current = lastValues[pixel];
   }
-
-  drawPeakLabel(ctx, width, top, peak);
-  return fullScale;
+  return peak;
 }
 
 // drawEpochs plots the epochs of the main history, and those of diverged histories as lines.
+// It returns the highest epoch of all histories.
 function drawEpochs(ctx, width, top) {
   const mainTerms = terms.filter((term) => term.history === 0);
   const points = mainTerms.map((term) => ({ time: term.from, value: term.epoch }));
   const until = mainTerms.length > 0 ? mainTerms[mainTerms.length - 1].to : period.to;
-  const fullScale = drawSteps(ctx, width, top, { points, until, fill: "info" });
+  const peak = terms.reduce((highest, term) => Math.max(highest, term.epoch), 0);
+  drawSteps(ctx, width, top, { points, until, fill: "info", minPeak: peak });
 
   for (const term of terms) {
     if (term.history === 0) continue;
-    const lineTop = top + PLOT_HEIGHT - 2 - Math.min(1, term.epoch / fullScale) * PEAK_HEIGHT;
-    drawBar(ctx, { from: term.from, to: term.to, top: lineTop, height: 3, fill: "bad" });
+    const lineTop = top + PLOT_HEIGHT - 2 - term.epoch / Math.max(peak, 1) * PEAK_HEIGHT;
+    drawBar(ctx, { from: term.from, to: term.to, top: lineTop, height: 3, fill: "split" });
   }
-  drawPeakLabel(ctx, width, top, fullScale); // again, because the lines may cover the label
+  return peak;
 }
 
-// drawDensity plots the number of events per pixel. A group is spread evenly over its time range.
+// drawDensity plots the number of events per pixel, and returns the highest. A group is spread
+// evenly over its time range.
 function drawDensity(ctx, width, top) {
   const counts = new Float64Array(Math.ceil(width)); // by pixel
   for (const index of shown) {
@@ -431,12 +432,13 @@ function drawDensity(ctx, width, top) {
     }
   }
 
-  const fullScale = Math.max(1, ...counts);
+  const peak = Math.max(...counts);
+  const fullScale = Math.max(peak, 1);
   ctx.fillStyle = color("info");
   for (const [pixel, count] of counts.entries()) {
     drawColumn(ctx, pixel, top, count / fullScale);
   }
-  drawPeakLabel(ctx, width, top, Math.ceil(fullScale));
+  return Math.ceil(peak);
 }
 
 // The possible intervals between the marks of the axis.

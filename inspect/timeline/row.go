@@ -23,6 +23,7 @@ type pageRow struct {
 	topics             []string
 	copies             []string
 	history            int
+	count              int
 
 	absorbed int    // the number of events in addition to the first
 	ranges   string // the values of [Event.Partitions] in the order of topics, separated by spaces
@@ -43,6 +44,7 @@ func rowOf(e *Event) pageRow {
 		topics:     e.Topics,
 		copies:     e.Copies,
 		history:    e.History,
+		count:      e.Count,
 	}
 }
 
@@ -66,6 +68,7 @@ func (e *Event) rangesOfTopics() string {
 // absorb merges other into r.
 func (r *pageRow) absorb(other *pageRow) {
 	r.absorbed += 1 + other.absorbed
+	r.count += other.count
 	r.lastOffset = max(r.lastOffset, other.lastOffset)
 	r.lastTime = max(r.lastTime, other.lastTime)
 
