@@ -114,7 +114,7 @@ func (r *Report) compareStatesAt(
 		}
 
 		difference := StateDifference{Copy: c.Name, SameOffset: offset != image.End, Offset: min(offset, c.End)}
-		for change := range tree.Changes(expected, state) {
+		for change := range tree.Disagreements(expected, state) {
 			difference.add(change, showSecrets)
 		}
 		if len(difference.Changes) > 0 {
@@ -197,7 +197,7 @@ func stateMatchesLog(load stateLoader, log *metalog.Log, offset int64) (bool, er
 		other.Configs = nil
 	}
 
-	for range tree.Changes(&trimmed, other) {
+	for range tree.Disagreements(&trimmed, other) {
 		return false, nil // one change is enough
 	}
 	return true, nil

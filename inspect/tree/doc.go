@@ -3,7 +3,8 @@
 // has changed, are built on it.
 //
 // [Root] returns the tree of an image, [Diff] and [Changes] compare two images, and
-// [AffectedPaths] returns the paths that a record affects.
+// [AffectedPaths] returns the paths that a record affects. [Disagreements] compares two
+// images that different Kafka versions may have written.
 //
 // # Paths
 //

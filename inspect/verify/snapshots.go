@@ -3,6 +3,7 @@ package verify
 import (
 	"errors"
 	"io/fs"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -117,7 +118,7 @@ func compareSnapshot(
 	img.Leader = state.Leader
 
 	result.Compared = true
-	result.Changes = tree.Diff(state, img)
+	result.Changes = slices.Collect(tree.Disagreements(state, img))
 	for _, change := range result.Changes {
 		opts.OnProblem(image.Problem{
 			Offset:  snapshot.Offset - 1, // the last record that the snapshot covers

@@ -38,6 +38,17 @@ func (c ResourceConfigs) KnownToAnyRelease(name string) bool {
 	})
 }
 
+// Removed returns the names that an older release has, but [Newest] does not.
+func (c ResourceConfigs) Removed() []string {
+	var names []string
+	for _, row := range c {
+		if !row.Contains(Newest()) {
+			names = append(names, strings.Fields(row.names)...)
+		}
+	}
+	return names
+}
+
 // The configurations of resources other than brokers. None of them is a secret. They were
 // read by reflection from LogConfig, GroupConfig and ClientMetricsConfigs.
 var (
