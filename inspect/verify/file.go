@@ -32,18 +32,18 @@ func (n OptionalInt) IsZero() bool { return n < 0 }
 
 // The kinds of problems that this package adds to those of package metalog.
 const (
-	BadIndexEntry    = "index-entry"      // an index entry is out of order or contradicts the segment
-	Unreadable       = "unreadable"       // the file cannot be read or parsed
-	NoHeader         = "snapshot-header"  // a snapshot does not begin with its header
-	NoFooter         = "snapshot-footer"  // a snapshot lacks its footer, or repeats its header or footer
-	WrongSnapshotID  = "snapshot-id"      // a snapshot's offset or epoch contradicts the log
-	WrongEpochs      = "leader-epochs"    // leader-epoch-checkpoint is unordered or contradicts the log
-	NoLeaderChange   = "no-leader-change" // an epoch has no LeaderChange record
-	StaleQuorumEpoch = "quorum-epoch"     // the epoch in quorum-state is behind the log
-	WrongTopicID     = "topic-id"         // partition.metadata has the wrong topic ID
-	BadIdentity      = "identity"         // meta.properties has a missing or invalid ID
-	MissingStart     = "log-start"        // no snapshot covers the offsets before the log
-	InvalidText      = "invalid-text"     // a string is not valid UTF-8
+	BadIndexEntry    metalog.DamageKind = "index-entry"      // an index entry is unordered or contradicts the segment
+	Unreadable       metalog.DamageKind = "unreadable"       // the file cannot be read or parsed
+	NoHeader         metalog.DamageKind = "snapshot-header"  // a snapshot does not begin with its header
+	NoFooter         metalog.DamageKind = "snapshot-footer"  // a snapshot has no footer, or a second header or footer
+	WrongSnapshotID  metalog.DamageKind = "snapshot-id"      // a snapshot's offset or epoch contradicts the log
+	WrongEpochs      metalog.DamageKind = "leader-epochs"    // the epoch checkpoint is unordered or contradicts the log
+	NoLeaderChange   metalog.DamageKind = "no-leader-change" // an epoch has no LeaderChange record
+	StaleQuorumEpoch metalog.DamageKind = "quorum-epoch"     // the epoch in quorum-state is behind the log
+	WrongTopicID     metalog.DamageKind = "topic-id"         // partition.metadata has the wrong topic ID
+	BadIdentity      metalog.DamageKind = "identity"         // meta.properties has a missing or invalid ID
+	MissingStart     metalog.DamageKind = "log-start"        // no snapshot covers the offsets before the log
+	InvalidText      metalog.DamageKind = "invalid-text"     // a string is not valid UTF-8
 )
 
 // A Problem is a fault in a file.

@@ -112,7 +112,7 @@ func damageFix(r *survey.Result, o survey.Obstacle) finding.Fix {
 	case name == "leader-epoch-checkpoint":
 		return finding.Advice("Rename the corrupt file so that Kafka rebuilds it from the metadata log.").Run(rename).
 			Risky(risky.RenameMetadataEpochs, facts)
-	case name == "partition.metadata" && (o.Type != verify.WrongTopicID || r.Reads.Records > 0):
+	case name == "partition.metadata" && (o.Type != string(verify.WrongTopicID) || r.Reads.Records > 0):
 		// Without metadata records, another topic ID can mean that the segments belong to that topic.
 		return finding.Advice("Rename the corrupt file so that Kafka recreates it.").Run(rename).
 			Risky(risky.RenameMetadataTopicID, facts)
