@@ -114,6 +114,8 @@ func (d *dumper) pollSegment(
 		// Show where the existing records end, but hold back later no-op records until another
 		// record ends their run. An idle controller writes two every second.
 		if pass == backlogPass {
+			// New records cannot refer to a deleted topic, and the node may delete the older files.
+			d.opts.TopicNames.dropFallback()
 			if err := d.flushNoOps(); err != nil {
 				return nil, err
 			}

@@ -76,7 +76,7 @@ func TestTopicIsNotLearnedFromCorruptBatch(t *testing.T) {
 // dumpWithNotes returns the dump of log, including the damage and the omitted fields.
 func dumpWithNotes(t *testing.T, log *metalog.Log, opts Options) string {
 	t.Helper()
-	opts.TopicNames = TopicNames{}
+	opts.TopicNames = new(TopicNames)
 	opts.Omitted = new(metalog.Extensions)
 
 	open := func(names []metalog.Name) (files []*metalog.File) {

@@ -116,8 +116,8 @@ func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
 	f.Compact = app.Output == outputCompact || compactByDefault
 	f.JSON = app.Output == cli.OutputJSON || app.Output == cli.OutputLines
 	if f.Compact {
-		// The compact format shows topic names, which the dump collects in this map.
-		f.TopicNames = dump.TopicNames{}
+		// The compact format shows topic names, which the dump collects.
+		f.TopicNames = new(dump.TopicNames)
 	}
 	return nil
 }
