@@ -150,6 +150,8 @@ type result struct {
 	ours, other, kafka []usage
 	// systemCalls and otherSystemCalls are 0 if they were not counted.
 	systemCalls, otherSystemCalls int
+	// traffic and otherTraffic are the bytes that the last run received from a controller, or 0.
+	traffic, otherTraffic int64
 	// otherProblem explains why the other build did not finish the job.
 	otherProblem string
 }
@@ -162,8 +164,19 @@ func (b *benchmark) runJob(j *job, dir string) (*result, error) {
 		}
 	}
 
-	ourCommand := slices.Concat([]string{b.build}, expand(j.args, dir))
-	otherCommand := slices.Concat([]string{b.other}, expand(j.args, dir))
+	args := j.args
+	var server *controller
+	if strings.Contains(args, controllerArgument) {
+		var err error
+		if server, err = startController(dir); err != nil {
+			return nil, err
+		}
+		defer server.Close()
+		args = strings.ReplaceAll(args, controllerArgument, "kafka://"+server.Addr().String())
+	}
+
+	ourCommand := slices.Concat([]string{b.build}, expand(args, dir))
+	otherCommand := slices.Concat([]string{b.other}, expand(args, dir))
 	kafkaToolCommand := slices.Concat(b.kafka, expand(j.kafkaArgs, dir))
 	hasKafkaTool := b.kafka != nil && j.kafkaArgs != ""
 
@@ -174,9 +187,11 @@ func (b *benchmark) runJob(j *job, dir string) (*result, error) {
 			return nil, err
 		}
 		r.ours = append(r.ours, used)
+		r.traffic = server.takeTraffic()
 
 		if b.shouldRunOther(r) {
 			r.addOtherRun(j.run(dir, otherCommand, b.otherLimit))
+			r.otherTraffic = server.takeTraffic()
 		}
 
 		// The extra rounds of a short job do not include Kafka's tool.

@@ -29,6 +29,7 @@ type shape struct {
 // job is a command to measure.
 type job struct {
 	// args are the arguments of kraftctl, separated by spaces. DIR stands for the input directory.
+	// See also controllerArgument.
 	args string
 	// label replaces args in the results.
 	label string
@@ -91,6 +92,11 @@ var shapes = []shape{
 			{args: "inspect dump DIR/log -o text --topic " + oneTopic},
 			{args: "inspect dump DIR/log -o jsonl --jq select(.data.leader==1).offset"},
 			{args: "inspect dump DIR/log --grep leader=1"},
+			{args: "inspect dump DIR/log --tail 20", repeat: 5},
+			{args: "inspect dump " + controllerArgument + " --tail 20"},
+			{args: "inspect dump " + controllerArgument + " --from 2330000"}, // the last hours of the full size
+			// The generated log ends too long ago for a match, but the search costs the same.
+			{args: "inspect dump " + controllerArgument + " --from 2h"},
 			{args: "inspect ls DIR/log"},
 			{args: "inspect verify DIR/log"},
 			{label: "`inspect compare` of 3 copies", args: "inspect compare " + agedCopies, mayHaveFindings: true},

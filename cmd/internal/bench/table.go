@@ -29,10 +29,10 @@ type table struct {
 func newTable(out io.Writer, b *benchmark) *table {
 	t := &table{out: out, withOther: b.other != "", withKafka: b.kafka != nil}
 
-	numericColumns := []string{"CPU time", "Elapsed time", "Memory", "System calls"}
+	numericColumns := []string{"CPU time", "Elapsed time", "Memory", "System calls", "Traffic"}
 	if t.withOther {
 		numericColumns = append(numericColumns,
-			"Other CPU time", "Other memory", "Other system calls", "CPU time / other")
+			"Other CPU time", "Other memory", "Other system calls", "Other traffic", "CPU time / other")
 	}
 	if t.withKafka {
 		numericColumns = append(numericColumns, "Kafka CPU time", "Kafka memory", "Speedup")
@@ -53,16 +53,18 @@ func (t *table) addRow(input, command string, r *result) {
 		formatMedianElapsed(r.ours),
 		formatPeakMemory(r.ours),
 		formatCount(r.systemCalls),
+		formatTraffic(r.traffic),
 	}
 
-	// The four columns of the other build.
+	// The five columns of the other build.
 	switch {
 	case r.otherProblem != "":
-		cells = append(cells, r.otherProblem, notMeasured, notMeasured, notMeasured)
+		cells = append(cells, r.otherProblem, notMeasured, notMeasured, notMeasured, notMeasured)
 	case t.withOther:
 		ratio := fmt.Sprintf("%.2f", medianCPURatio(r.ours, r.other))
 		systemCalls := formatCount(r.otherSystemCalls)
-		cells = append(cells, formatMedianCPU(r.other), formatPeakMemory(r.other), systemCalls, ratio)
+		traffic := formatTraffic(r.otherTraffic)
+		cells = append(cells, formatMedianCPU(r.other), formatPeakMemory(r.other), systemCalls, traffic, ratio)
 	}
 
 	// The three columns of Kafka's tool. Not every job has such a tool.
@@ -123,6 +125,14 @@ func formatTime(d time.Duration) string {
 		return fmt.Sprintf("%.0f ms", 1000*d.Seconds())
 	}
 	return fmt.Sprintf("%.1f s", d.Seconds())
+}
+
+// formatTraffic formats a number of bytes. Zero means that the job has no controller.
+func formatTraffic(bytes int64) string {
+	if bytes == 0 {
+		return notMeasured
+	}
+	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
 }
 
 // formatCount formats a number of system calls. Zero means that they were not counted.
