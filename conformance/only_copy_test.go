@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -50,12 +49,10 @@ func TestRandomDamageOfOnlyVoter(t *testing.T) {
 			n.proc.stop(time.Second)
 			after := findBatchesOnDisk(t, n, needed)
 
-			// A segment that only ends early looks like an unfinished write. A deleted one does not.
-			firstMissing := slices.Index(before, false)
-			isTorn := firstMissing >= 0 && !slices.Contains(before[firstMissing:], true) &&
-				!strings.HasSuffix(fault, ".log deleted")
+			// The node was stopped cleanly, so a producer snapshot proves every batch, and no loss
+			// looks like an unfinished write.
 			hasDeleted := !slices.Equal(before, after)
-			lacksRecords := started && firstMissing >= 0 && !isTorn
+			lacksRecords := started && slices.Contains(before, false)
 
 			t.Logf("%s: ensure exited with %d; Kafka started: %t, deleted valid batches: %t, runs without batches: %t",
 				fault, verdict.code, started, hasDeleted, lacksRecords)

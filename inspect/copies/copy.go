@@ -78,8 +78,8 @@ type Copy struct {
 	snapshotHashes map[metalog.Name]uint64
 	// hasDistributionFeature is true if a record mentions the feature of another distribution.
 	hasDistributionFeature bool
-	// missingSegments is evidence that the newest segments were deleted, or nil.
-	missingSegments *metalog.Damage
+	// missingEnd is evidence that the log has lost its end, or nil.
+	missingEnd *metalog.Damage
 	// latestEnd is the log end offset after all copies were read. It can exceed End, because
 	// it includes records after any damage and records that a running node has appended.
 	latestEnd int64

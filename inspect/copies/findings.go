@@ -76,12 +76,12 @@ func (c *Copy) checkLogEnd() {
 	case c.Tail != nil:
 		c.report(Damaged, "the metadata log is corrupt at offset %d", c.End)
 		c.addEvidence("%s", c.describeTail())
+	case c.missingEnd != nil:
+		c.report(Damaged, "metadata records after offset %d may be lost", c.End-1)
+		c.addEvidence("%v", c.missingEnd)
 	case c.Prefix.Truncated:
 		c.report(Truncated, "the batch after offset %d is truncated or corrupt, and it may have been committed",
 			c.End-1)
-	case c.missingSegments != nil:
-		c.report(Damaged, "metadata records after offset %d may be lost", c.End-1)
-		c.addEvidence("%v", c.missingSegments)
 	}
 
 	hasOverlap := c.Damage != nil && c.Damage.Kind == metalog.Overlap

@@ -18,7 +18,7 @@ func (c *Copy) predictStartup() error {
 	if !c.isUsable() {
 		return nil
 	}
-	if c.Damages == 0 && !c.Prefix.Truncated && c.missingSegments == nil {
+	if c.Damages == 0 && !c.Prefix.Truncated && c.missingEnd == nil {
 		c.endAfterStartup = c.logEnd().Resumed(c.Log.Snapshots)
 		return nil
 	}

@@ -91,6 +91,10 @@ func (s *startup) explainMissingSegment(p *Fault) {
 	switch {
 	case s.failure.IsDamage():
 		p.Kafka = "will fail to start: " + s.failure.String()
+	case p.LastOffset >= 0 && int64(p.LastOffset) < s.end:
+		p.Kafka = fmt.Sprintf("will discard the log because the newest snapshot is ahead, and resume at offset %d",
+			s.end)
+		p.Effect = Harmless
 	case s.end == 0:
 		p.Kafka = "will start with an empty metadata log; unless another controller has the records, " +
 			"all topics are lost and brokers mark their partitions as stray"

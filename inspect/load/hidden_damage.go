@@ -6,20 +6,19 @@ package load
 import (
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // checkUnreplayedFiles compares the newest snapshot with the segments before it. hasDamage reports
-// whether those segments may affect log recovery, or the log has lost its newest segments. Kafka
-// checks all segments at every start (seen on 4.3.1). end is the offset after the last record.
+// whether those segments may affect log recovery, or a node would resume before the offset that the log
+// reached. Kafka checks all segments at every start (seen on 4.3.1). end is the offset of [metalog.Log.End].
 func checkUnreplayedFiles(log *metalog.Log, end int64) (fault *metalog.SnapshotFault, hasDamage bool, err error) {
 	fault, err = log.FindSnapshotFault(func(d *metalog.Damage) {
 		// Recovery also fails on an offset that is out of range for its segment.
 		hasDamage = hasDamage || d.Truncates() || d.HasWrongOffset()
 	})
 	wereSegmentsSkipped := fault.Is(metalog.OtherHistory)
-	return fault, hasDamage || wereSegmentsSkipped || verify.FindMissingSegments(log, end) != nil, err
+	return fault, hasDamage || wereSegmentsSkipped || log.Reach().Offset > end, err
 }
 
 // describeEarlierRecords returns [Prediction.EarlierRecords] for a log without records.
@@ -28,11 +27,5 @@ func describeEarlierRecords(log *metalog.Log, files stateFiles) string {
 	if epoch := files.lastEpoch; epoch != nil {
 		return fmt.Sprintf("leader-epoch-checkpoint shows that the metadata log had records of epoch %d", epoch.Epoch)
 	}
-	for _, name := range log.Files {
-		// Kafka names a producer snapshot after the end offset of the log.
-		if name.Kind == metalog.ProducerState && name.Offset > 0 {
-			return fmt.Sprintf("%s shows that the metadata log reached offset %d", name.Base, name.Offset-1)
-		}
-	}
-	return ""
+	return log.Reach().Evidence
 }

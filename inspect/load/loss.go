@@ -12,8 +12,8 @@ import (
 // A Loss describes records that a node needs and will not have after a start, although its log
 // proves that they were written. The loss is permanent unless another voter has the records.
 //
-// Damage that no valid batch follows is not a loss. It is normal after a power failure, and a
-// voter acknowledges only the records that it has flushed.
+// Damage that no valid batch follows is not a loss, unless [metalog.Log.Reach] proves its records. It is
+// normal after a power failure, and a voter acknowledges only the records that it has flushed.
 type Loss struct {
 	// File is the path of the segment with the damage that causes the loss.
 	File string `json:"file"`
@@ -40,6 +40,11 @@ func findLoss(log *metalog.Log, s *startup) (*Loss, error) {
 	validEnd, err := endOfValidBatches(log, s.end)
 	if err != nil {
 		return nil, err
+	}
+
+	// Without a lost end, the proved records after the last valid batch are in corrupt batches.
+	if !s.missingSegments {
+		validEnd = max(validEnd, log.Reach().Offset)
 	}
 
 	// Kafka truncates the log before it reads any record, so a later failure saves nothing.

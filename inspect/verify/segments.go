@@ -4,7 +4,6 @@ package verify
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -58,7 +57,7 @@ func (v *verifier) checkSegment(name metalog.Name) {
 // records before the first segment must be in a snapshot.
 func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
 	previousLast := v.endOffset - 1
-	lacksStart := isFirst && base > 0 && !v.snapshotCovers(base)
+	missingStart := v.log.MissingStart()
 	switch {
 	case base < v.endOffset:
 		p := segment.addProblemAt(metalog.Overlap, base, previousLast,
@@ -66,9 +65,8 @@ func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
 		p.Position = 0
 	case v.isTopicLog:
 		// The offsets of a topic may have gaps.
-	case lacksStart:
-		p := segment.addProblemAt(MissingStart, 0, base-1,
-			"the log starts at offset %d, but no snapshot covers the earlier offsets", base)
+	case isFirst && missingStart != nil:
+		p := segment.addProblemAt(MissingStart, 0, base-1, "%v", missingStart.Err)
 		p.Lost = fmt.Sprintf("the metadata before offset %d", base)
 	case v.endOffset != unknown && base > v.endOffset:
 		lost := fmt.Sprintf("offsets %d to %d", v.endOffset, base-1)
@@ -77,9 +75,4 @@ func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
 		p.Position = 0
 		p.Lost = lost
 	}
-}
-
-// snapshotCovers reports whether a snapshot contains all records before offset.
-func (v *verifier) snapshotCovers(offset int64) bool {
-	return slices.ContainsFunc(v.log.Snapshots, func(s metalog.Name) bool { return s.Offset >= offset })
 }

@@ -37,13 +37,16 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	b := image.NewBuilder(opts)
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
+	lacksRecords := false // the replayed state is incomplete, so an intact snapshot would differ
 	span := metalog.Since(0)
 	span.NeedsBase = true
 	for r, readErr := range log.Records(span, metalog.SkipNoOps(covered...)) {
 		damage, isDamage := errors.AsType[*metalog.Damage](readErr)
 		switch {
 		case isDamage && opts.Damaged != nil:
-			opts.Damaged(damage)
+			b.Skip(damage)
+			isInSegment := metalog.ParseName(damage.File).Kind == metalog.Segment
+			lacksRecords = lacksRecords || (isInSegment && damage.HidesRecords())
 			continue
 		case isDamage && damage.Tail:
 			continue
@@ -61,7 +64,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 		for ; next < len(checked) && log.Snapshots[next].Offset <= r.Offset; next++ {
 			// A snapshot before the first log record is the start of the replay or is
 			// older, so there is no state to compare it with.
-			if !sawLogRecord {
+			if !sawLogRecord || lacksRecords {
 				continue
 			}
 			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), opts)
@@ -79,7 +82,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	// The loop does not reach a snapshot that was taken at the very end of the log.
 	endOffset := state.Provenance.Offset + 1
 	hasSnapshotAtEnd := next < len(checked) && log.Snapshots[next].Offset == endOffset
-	if sawLogRecord && hasSnapshotAtEnd {
+	if sawLogRecord && !lacksRecords && hasSnapshotAtEnd {
 		result, err := compareSnapshot(log, log.Snapshots[next], state, opts)
 		if err != nil {
 			return state, checked, err

@@ -108,7 +108,7 @@ func (v *verifier) compareEpochs(f *File, entries []metalog.EpochStart) {
 	// After a snapshot, Kafka can move the log start offset into the first segment.
 	// The checkpoint then starts at that offset too.
 	logStart := v.startOffset
-	if len(entries) > 0 && v.snapshotCovers(entries[0].Offset) {
+	if len(entries) > 0 && v.log.SnapshotCovers(entries[0].Offset) {
 		logStart = max(logStart, entries[0].Offset)
 	}
 

@@ -183,12 +183,22 @@ func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64) (*I
 	return b.Image(), nil
 }
 
+// Skip passes damage that the replay continues after to [Options.Damaged], which must not be nil. If
+// Kafka would not continue, later records are no longer reported as inconsistent.
+func (b *Builder) Skip(damage *metalog.Damage) {
+	if damage.HidesLaterRecords() {
+		b.applyPendingChanges() // they precede the damage
+		b.isPastCorruption = true
+	}
+	b.opts.Damaged(damage)
+}
+
 // reportDamage passes damage to [Options.Damaged]. It returns err if the replay must stop.
 func (b *Builder) reportDamage(err error) error {
 	damage, isDamage := errors.AsType[*metalog.Damage](err)
 	switch {
 	case isDamage && b.opts.Damaged != nil:
-		b.opts.Damaged(damage)
+		b.Skip(damage)
 		return nil
 	case isDamage && damage.Tail:
 		return nil

@@ -74,8 +74,9 @@ func (b *Builder) reportApplied(kind ProblemKind, path, format string, args ...a
 // report adds the offset and the consequence to p and passes it to OnProblem, which must
 // not be nil.
 func (b *Builder) report(p Problem) {
-	// An unknown record may have created what a later record refers to.
-	if p.Kind != UnknownFeatureLevel && p.Kind != UnfinishedTransaction && b.img.IsIncomplete() {
+	// An unknown or corrupt record may have created what a later record refers to.
+	lacksRecords := b.img.IsIncomplete() || b.isPastCorruption
+	if p.Kind != UnknownFeatureLevel && p.Kind != UnfinishedTransaction && lacksRecords {
 		return
 	}
 

@@ -11,7 +11,7 @@ import (
 // Options configures a replay.
 type Options struct {
 	// Damaged receives all damage that [States.Before] and [LoadFile] read, and they then continue.
-	// Without it, they fail as [Load] does. A [Builder] reads no files, and does not use it.
+	// Without it, they fail as [Load] does. A [Builder] uses it only in [Builder.Skip].
 	Damaged func(*metalog.Damage)
 
 	OnProblem func(Problem)   // if not nil, called for records that contradict the state
@@ -55,6 +55,8 @@ type Builder struct {
 	snapshotTime *int64            // the timestamp in the snapshot header, or nil
 	failed       bool              // stops [States.loadOptimistically] at the first fault
 	interned     map[string]string // see [Builder.intern]
+
+	isPastCorruption bool // see [Builder.Skip]
 
 	futureLevels []levelAt // see [Builder.checkLevel]
 

@@ -51,6 +51,9 @@ type Damage struct {
 
 	newerMagic bool // the only fault is a magic byte greater than 2
 	isBypassed bool // the file is a snapshot that the replay does not use
+
+	// endNote is set for the gap of [Log.MissingEnd]. It follows the missing offsets in a description.
+	endNote string
 }
 
 // newGap returns the damage for the offsets first to last (inclusive), which are missing
@@ -63,6 +66,9 @@ func newGap(path string, pos, first, last int64) *Damage {
 
 // missingOffsets returns a clause such as "offsets 3 to 5 are missing".
 func (d *Damage) missingOffsets() string {
+	if d.LastOffset == unknownOffset {
+		return fmt.Sprintf("any records from offset %d on are missing", d.FirstOffset)
+	}
 	if d.FirstOffset == d.LastOffset {
 		return fmt.Sprintf("offset %d is missing", d.FirstOffset)
 	}
@@ -102,6 +108,12 @@ func (d *Damage) HidesRecords() bool {
 	return false
 }
 
+// HidesLaterRecords reports whether Kafka applies no record after the damage, because it truncates the log
+// there or stops. It does continue after a mere gap.
+func (d *Damage) HidesLaterRecords() bool {
+	return d.HidesRecords() && d.Kind != Gap && !d.isBypassed
+}
+
 // HasWrongOffset reports whether a batch does not begin at the offset that comes next.
 func (d *Damage) HasWrongOffset() bool {
 	return d.Kind == Gap || d.Kind == Overlap || d.Kind == BadOffset
@@ -109,6 +121,9 @@ func (d *Damage) HasWrongOffset() bool {
 
 // Error returns the damage in a compact form, with the location as FILE@POSITION.
 func (d *Damage) Error() string {
+	if d.endNote != "" {
+		return fmt.Sprintf("%s%s: %v", d.File, d.offsetSuffix(), d.Err)
+	}
 	return fmt.Sprintf("%s@%d%s: %v", d.File, d.Position, d.offsetSuffix(), d.Err)
 }
 
@@ -119,6 +134,10 @@ func (d *Damage) Unwrap() error { return d.Err }
 func (d *Damage) Describe() string {
 	if d.Kind == OtherHistory {
 		return fmt.Sprintf("file %s belongs to a history that the log has replaced: %v", d.File, d.Err)
+	}
+
+	if d.endNote != "" {
+		return d.missingOffsets() + " " + d.endNote
 	}
 
 	// The file that follows a gap is intact.

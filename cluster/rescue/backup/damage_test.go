@@ -132,6 +132,9 @@ func TestIncompleteLastBatchIsOmitted(t *testing.T) {
 	data := fsys[name].Data
 	lastBatch := lastBatchPosition(t, data)
 
+	// A node that dies during a write leaves no producer snapshot of its last batch.
+	delete(fsys, path.Join(dir, "00000000000000001780.snapshot"))
+
 	const step = 7 // sampling the sizes keeps the test fast
 	for size := lastBatch + 1; size < len(data); size += step {
 		t.Run(fmt.Sprintf("segment of %d bytes", size), func(t *testing.T) {

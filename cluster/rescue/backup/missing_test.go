@@ -18,6 +18,16 @@ func TestNewestSegmentDeleted(t *testing.T) {
 	checkArchivedAsIs(t, fsys, dir, "segment is missing")
 }
 
+// TestSegmentCutInsideBatch checks that a cut is no unfinished write if a producer snapshot proves the batch.
+func TestSegmentCutInsideBatch(t *testing.T) {
+	fsys, dir := loadNode(t)
+	name := path.Join(dir, lastSegment)
+	data := fsys[name].Data
+	fsys[name] = &fstest.MapFile{Data: data[:len(data)-1], Mode: 0o644}
+
+	checkArchivedAsIs(t, fsys, dir, "reached offset 1779")
+}
+
 func TestAllSegmentsDeleted(t *testing.T) {
 	fsys, dir := loadNode(t)
 	for _, name := range openLog(t, fsys, dir).Files {

@@ -32,7 +32,8 @@ type examinedLog struct {
 // segment nor a snapshot, only the damage is set.
 func examineLog(node *nodeReader, files *logFiles) (*examinedLog, error) {
 	if !node.hasRecordFiles() {
-		return &examinedLog{damage: findMissingSegments(node, 0)}, nil
+		damage, err := findMissingEnd(node, 0)
+		return &examinedLog{damage: damage}, err
 	}
 
 	log, err := openAsLog(node, files.snapshots, files.segments)
@@ -44,7 +45,11 @@ func examineLog(node *nodeReader, files *logFiles) (*examinedLog, error) {
 		return nil, err
 	}
 
-	examined := &examinedLog{extent: extents[0], damage: findDamage(node, log, extents[0])}
+	damage, err := findDamage(node, log, extents[0])
+	if err != nil {
+		return nil, err
+	}
+	examined := &examinedLog{extent: extents[0], damage: damage}
 	err = examined.replay()
 
 	// The records of another distribution can look corrupt, and must not be cut off.
@@ -98,9 +103,9 @@ func openAsLog(node *nodeReader, snapshots, segments archive.Files) (*metalog.Lo
 
 // findDamage returns the corruption or the gap that limits log to its valid part, extent.
 // It returns nil if there is neither.
-func findDamage(node *nodeReader, log *metalog.Log, extent *copies.Copy) *metalog.Damage {
+func findDamage(node *nodeReader, log *metalog.Log, extent *copies.Copy) (*metalog.Damage, error) {
 	if extent.Damage != nil {
-		return extent.Damage
+		return extent.Damage, nil
 	}
 
 	var validEnd int64
@@ -108,15 +113,9 @@ func findDamage(node *nodeReader, log *metalog.Log, extent *copies.Copy) *metalo
 		validEnd = extent.End
 	}
 	if gap := findLeadingGap(log, validEnd); gap != nil {
-		return gap
+		return gap, nil
 	}
-
-	// If the last batch is incomplete, the node was still writing to this segment, so no
-	// later segment can be missing.
-	if hasValidRecords(extent) && extent.Prefix.Truncated {
-		return nil
-	}
-	return findMissingSegments(node, extent.End)
+	return findMissingEnd(node, extent.End)
 }
 
 // findLeadingGap returns the gap between validEnd, the end offset of the valid records,

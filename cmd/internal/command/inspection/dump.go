@@ -126,6 +126,9 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 	out := cli.NewStream(app, "records", scope)
 	damage := &damageReporter{app: app}
 	opts.Omitted = new(metalog.Extensions)
+	if err := checkEnds(targets, &opts.Filter, damage); err != nil {
+		return err
+	}
 	if flags.follow {
 		app.Progress.Stop() // the command is mostly idle, waiting for new records
 		err = followLog(targets, paths, opts, dump.Sink{Out: out, Flush: out.Flush, Damaged: damage.report})
@@ -159,6 +162,18 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		noteUnknownTopic(app, topic.String())
 	}
 	return cli.Verdict(err, !damage.foundCorruption)
+}
+
+// checkEnds reports the selected offsets that the logs of the targets have lost at their start or end.
+func checkEnds(targets *source.Targets, filter *dump.Filter, damage *damageReporter) error {
+	for _, target := range targets.List {
+		for _, log := range target.Logs {
+			if err := dump.CheckEnds(log, filter, damage.report); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // narrowToTail moves the start of flags.within, to which opts refers, to the first record of --tail.
