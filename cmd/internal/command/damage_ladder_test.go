@@ -74,6 +74,15 @@ var damageLadder = []rung{
 	}},
 }
 
+// misnamedSegment has valid batches that continue the previous segment, but Kafka fails to load them.
+var misnamedSegment = []rung{
+	{"renamed to the next offset", func(s ladderSegment) {
+		delete(s.files, s.name)
+		s.name = path.Join(path.Dir(s.name), metalog.SegmentName(metalog.ParseName(s.name).Offset+1))
+		s.write(s.data)
+	}},
+}
+
 // unfinishedWrites lists what a running or killed node leaves in its last segment.
 var unfinishedWrites = []rung{
 	{"intact", func(ladderSegment) {}},
@@ -110,6 +119,7 @@ func TestDamageLadder(t *testing.T) {
 		{name: "last segment", files: withSnapshots, segment: last, rungs: damageLadder, wantReport: true},
 		{name: "no snapshot", files: withoutSnapshots, segment: last, rungs: damageLadder, wantReport: true},
 		{name: "first segment", files: withoutSnapshots, segment: first, rungs: damageLadder, wantReport: true},
+		{name: "misnamed", files: withoutSnapshots, segment: last, rungs: misnamedSegment, wantReport: true},
 		{name: "unfinished write", files: withoutSnapshots, segment: last, rungs: unfinishedWrites},
 	}
 	for _, test := range tests {
