@@ -63,7 +63,9 @@ func replayLog(fsys fsx.FS, dir, subdir string, scope replayScope) (*localMetada
 	var corruption error
 	states := image.States{Log: log}
 	states.Damaged = func(damage *metalog.Damage) {
-		if !damage.Tail {
+		// The records that remain still show whose disk this is. Whether the node may start without
+		// the others is a question for the checks of ensure and preflight.
+		if !damage.Tail && !damage.IsMissingEnd() {
 			corruption = damage
 		}
 	}

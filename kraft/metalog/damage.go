@@ -119,9 +119,12 @@ func (d *Damage) HasWrongOffset() bool {
 	return d.Kind == Gap || d.Kind == Overlap || d.Kind == BadOffset
 }
 
+// IsMissingEnd reports whether d is the result of [Log.MissingEnd]. The records before it are intact.
+func (d *Damage) IsMissingEnd() bool { return d.endNote != "" }
+
 // Error returns the damage in a compact form, with the location as FILE@POSITION.
 func (d *Damage) Error() string {
-	if d.endNote != "" {
+	if d.IsMissingEnd() {
 		return fmt.Sprintf("%s%s: %v", d.File, d.offsetSuffix(), d.Err)
 	}
 	return fmt.Sprintf("%s@%d%s: %v", d.File, d.Position, d.offsetSuffix(), d.Err)
@@ -136,7 +139,7 @@ func (d *Damage) Describe() string {
 		return fmt.Sprintf("file %s belongs to a history that the log has replaced: %v", d.File, d.Err)
 	}
 
-	if d.endNote != "" {
+	if d.IsMissingEnd() {
 		return d.missingOffsets() + " " + d.endNote
 	}
 
