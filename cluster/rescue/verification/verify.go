@@ -411,7 +411,8 @@ func (v *verifier) checkStrays() CheckResult {
 
 // passNodesFix is the fix for a check that needs the disks of some nodes.
 func passNodesFix(nodes string) finding.Fix {
-	return finding.Fixf("Run this command again with the configuration file, ssh:// address or k8s:// address of %s.",
+	return finding.Fixf(
+		"Run 'kraftctl recover verify' again with the configuration file, ssh:// address or k8s:// address of %s.",
 		nodes)
 }
 
