@@ -173,6 +173,10 @@ linters:
       - path: ^cmd/internal/command/cli/subcommands\.go$
         linters: [forbidigo]
         text: source\.(LooksLikePath|IsRecordFile)
+      # This file tells a source from the rest of a password, before any argument can be printed.
+      - path: ^cmd/internal/command/cli/secrets\.go$
+        linters: [forbidigo]
+        text: source\.MayBeSource
       - path: ^cluster/collect/
         linters: [forbidigo]
         text: only collect reads

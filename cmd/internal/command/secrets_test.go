@@ -104,8 +104,11 @@ func TestNoCommandPrintsAPassword(t *testing.T) {
 // misplacedPasswords returns arguments that pass a password to cmd and to each of its flags.
 func misplacedPasswords(cmd *cobra.Command) [][]string {
 	lists := [][]string{
-		{canarySetting}, {"data", canarySetting}, {"ssl.keystore.password:" + canary},
-		{"--password=" + canary}, {"-D" + canarySetting},
+		{canarySetting},
+		{"data", canarySetting},
+		{"ssl.keystore.password:" + canary},
+		{"--password=" + canary},
+		{"-D" + canarySetting},
 	}
 	for _, flag := range flagsOf(cmd) {
 		// docs/reference/guarantees.md states that these values are not examined.
@@ -137,10 +140,11 @@ func passwordsInFlags(cmd *cobra.Command) [][]string {
 			}
 		}
 		for _, spelling := range spellings {
+			flags := slices.Concat(usualFlags(cmd), spelling)
 			lists = append(lists,
-				slices.Concat([]string{"empty-disk.properties"}, usualFlags(cmd), spelling),
-				slices.Concat([]string{"missing.properties"}, usualFlags(cmd), spelling),
-				slices.Concat([]string{"empty-disk.properties"}, usualFlags(cmd), spelling, []string{"--kafka-version="}))
+				slices.Concat([]string{"empty-disk.properties"}, flags),
+				slices.Concat([]string{"missing.properties"}, flags),
+				slices.Concat([]string{"empty-disk.properties"}, flags, []string{"--kafka-version="}))
 		}
 	}
 	return lists
