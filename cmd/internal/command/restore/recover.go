@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/rescue/planning"
+	"github.com/kraftctl/kraftctl/cluster/rescue/inputs"
 	"github.com/kraftctl/kraftctl/cluster/rescue/plantext"
 	"github.com/kraftctl/kraftctl/cluster/rescue/pods"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
@@ -68,7 +68,7 @@ const recoveryGCPercent = 100
 // directory with the recovered metadata log.
 type recoverOptions struct {
 	paths outputPaths
-	planning.Request
+	inputs.Request
 
 	// These flag values are parsed into Options by prepare.
 	dead      []string
@@ -254,7 +254,7 @@ func (o *recoverOptions) withPlan(
 	}
 	logArgs = append(logArgs, pods.OtherArguments(o.SelectSources(args, configs))...)
 
-	env := &planning.Env{
+	env := &inputs.Env{
 		Opener:       app.Opener,
 		Collections:  app.Collections,
 		Now:          app.Now,
@@ -263,7 +263,7 @@ func (o *recoverOptions) withPlan(
 		CheckOutside: o.paths.checkOutside,
 	}
 	o.KeepLocks = o.hash != ""
-	plan, unlock, err := planning.Open(env, o.Request, logArgs)
+	plan, unlock, err := inputs.Open(env, o.Request, logArgs)
 	if err != nil {
 		// Planning may have failed because pods that lost their data are not in --dead.
 		return workloads.ExplainUndeclaredLosses(err, o.Dead)

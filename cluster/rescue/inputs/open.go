@@ -1,7 +1,7 @@
-// Package planning opens and locks the inputs of a recovery, and decides what each of them is evidence
+// Package inputs opens and locks the inputs of a recovery, and decides what each of them is evidence
 // of: a node's final metadata log, an older copy of that log, or the replicas on a broker's disks. Package
 // recovery creates the plan from that evidence.
-package planning
+package inputs
 
 import (
 	"errors"

@@ -1,7 +1,7 @@
 // This file identifies the log directories of a quorum's only voter if they have lost meta.properties.
 // That file cannot be recreated first, because it would let the voter start a new, empty cluster.
 
-package planning
+package inputs
 
 import (
 	"slices"

@@ -1,6 +1,6 @@
 // This file has the checks of recover that apply only if a source is a backup.
 
-package planning
+package inputs
 
 import (
 	"context"

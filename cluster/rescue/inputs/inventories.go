@@ -1,7 +1,7 @@
 // This file lists the replicas in the brokers' log directories on this machine, which a
 // recovery plan compares with the metadata.
 
-package planning
+package inputs
 
 import (
 	"cmp"
