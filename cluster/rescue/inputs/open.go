@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/rescue/planfile"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
@@ -151,7 +150,7 @@ func (r *Request) createPlan(env *Env, args []string, locks *nodeLocks) (*recove
 
 // isOutTaken reports whether out holds a seed, or has a plan file, that is not for the given hash.
 func isOutTaken(out, hash string) bool {
-	if saved, _, err := planfile.Read(out); err == nil {
+	if saved, _, err := recovery.ReadPlan(out); err == nil {
 		return saved.Hash != hash
 	}
 	_, err := fsx.OS{}.Lstat(metaprops.FileIn(out))
@@ -251,7 +250,7 @@ func holderIn(result error) (holder string, err error) {
 // hintAtExistingSeed adds a hint to the error for an unreadable metadata log if --out
 // already contains a recovered log. The operator probably wants to continue that recovery.
 func (r *Request) hintAtExistingSeed(err error) error {
-	plan, _, planErr := planfile.Read(r.Out)
+	plan, _, planErr := recovery.ReadPlan(r.Out)
 	if planErr != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/kraftctl/kraftctl/cluster/rescue/planfile"
 	"github.com/kraftctl/kraftctl/cluster/rescue/plantext"
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -35,7 +34,7 @@ func ReadSaved(out, hash string) (*recovery.Plan, error) {
 		return nil, nil
 	}
 
-	plan, _, err := planfile.Read(out)
+	plan, _, err := recovery.ReadPlan(out)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +48,7 @@ func ReadSaved(out, hash string) (*recovery.Plan, error) {
 // Save writes the seed to out and the plan next to it. Afterward, the plan no longer refers to its
 // sources, which can be closed. If Save succeeds, [ReadSaved] accepts the result.
 func Save(ctx context.Context, plan *recovery.Plan, out string) error {
-	if err := planfile.CheckWriters(out); err != nil {
+	if err := recovery.CheckPlanWriters(out); err != nil {
 		return err
 	}
 
@@ -62,7 +61,7 @@ func Save(ctx context.Context, plan *recovery.Plan, out string) error {
 	}
 
 	// Some file systems ignore the requested permissions, or give new files to another user.
-	return planfile.CheckWriters(out)
+	return recovery.CheckPlanWriters(out)
 }
 
 // leaderReceipt is the file in the seed's directory for [recovery.Receipts.HadLeader].

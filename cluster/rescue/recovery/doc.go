@@ -23,7 +23,7 @@
 //   - Building the seed: recovered_log.go, then tail.go, advance.go and snapshot.go.
 //   - Planning without any metadata log: rebuild.go, then rebuild_*.go and strays.go.
 //   - Reviewing: metadata_loss.go, warnings.go, steps.go and consent.go. planfile.go hashes and
-//     parses the plan, and package plantext prints it.
+//     parses the plan, saved_plan.go reads it from disk, and package plantext prints it.
 //   - Applying: machine.go, node_state.go, contradiction.go, decide.go, install.go and outcome.go.
 //   - Verifying: cluster.go, and package verification.
 //

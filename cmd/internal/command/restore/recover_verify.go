@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/rescue/planfile"
+	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/cluster/rescue/verification"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -117,7 +117,7 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*verificati
 	if len(names) == 0 {
 		return nil, cli.UsageError(errors.New("recover verify requires a seed and at least one node or address"), hint)
 	}
-	plan, _, err := planfile.Read(seed)
+	plan, _, err := recovery.ReadPlan(seed)
 	if err != nil {
 		return nil, err
 	}

@@ -1,10 +1,11 @@
-// Package planfile locates and reads the plan files that 'recover apply' writes. A plan file
+// This file locates and reads the plan files that 'recover apply' writes. A plan file
 // is the JSON report next to the seed, which is the directory with the recovered metadata log.
 //
 // The --hash of 'recover apply' protects the plan's decisions and the content of the seed. It cannot
 // protect the receipts in the seed's directory or the arguments that printed commands repeat, and
-// 'recover verify' takes no hash. One rule covers those: see [CheckWriters].
-package planfile
+// 'recover verify' takes no hash. One rule covers those: see [CheckPlanWriters].
+
+package recovery
 
 import (
 	"bytes"
@@ -15,7 +16,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -28,28 +28,28 @@ const maxPlanSize = 1 << 30
 // errBrokenLink reports that the plan file is a symbolic link whose target does not exist.
 var errBrokenLink = errors.New("a broken symbolic link")
 
-// Read reads a plan, and verifies its hash and its writers. name is either the plan file or the seed
+// ReadPlan reads a plan, and verifies its hash and its writers. name is either the plan file or the seed
 // directory next to it. seedDir is the path of that directory, which need not exist.
-func Read(name string) (plan *recovery.Plan, seedDir string, err error) {
-	if err := CheckWriters(name); err != nil {
+func ReadPlan(name string) (plan *Plan, seedDir string, err error) {
+	if err := CheckPlanWriters(name); err != nil {
 		return nil, "", err
 	}
 
 	path, seedDir := locatePlan(name)
 	data, err := readPlanData(path)
 	if err != nil {
-		return nil, "", explain(err)
+		return nil, "", explainPlanError(err)
 	}
-	plan, err = recovery.ParsePlan(data)
+	plan, err = ParsePlan(data)
 	if err != nil {
-		return nil, "", explain(fmt.Errorf("%s: %w", path, err))
+		return nil, "", explainPlanError(fmt.Errorf("%s: %w", path, err))
 	}
 	return plan, seedDir, nil
 }
 
-// CheckWriters returns a conflict if another user can change the plan file or the seed directory. Neither
-// needs to exist. name is as for [Read].
-func CheckWriters(name string) error {
+// CheckPlanWriters returns a conflict if another user can change the plan file or the seed directory.
+// Neither needs to exist. name is as for [ReadPlan].
+func CheckPlanWriters(name string) error {
 	planFile, seedDir := locatePlan(name)
 	for _, path := range []string{planFile, seedDir} {
 		info, err := os.Stat(path)
@@ -57,7 +57,7 @@ func CheckWriters(name string) error {
 			continue // what cannot be examined cannot be used either
 		}
 		if err := fsx.CheckWriters(path, info, parentOwner(planFile)...); err != nil {
-			return explain(err)
+			return explainPlanError(err)
 		}
 	}
 	return nil
@@ -105,8 +105,8 @@ func readPlanData(path string) ([]byte, error) {
 	return data.Bytes(), err
 }
 
-// explain adds the kind and the fix to an error that keeps a plan from being used.
-func explain(err error) error {
+// explainPlanError adds the kind and the fix to an error that keeps a plan from being used.
+func explainPlanError(err error) error {
 	if untrusted, isUntrusted := errors.AsType[*fsx.UntrustedError](err); isUntrusted {
 		return &fault.Error{Code: fault.Conflict, Err: err, Hint: untrusted.Hint}
 	}
@@ -123,7 +123,7 @@ func planHint(err error) string {
 		return "give the user who runs kraftctl permission to read the file"
 	case errors.Is(err, errBrokenLink):
 		return "restore the link's target, or replace the link with a copy of the plan"
-	case errors.Is(err, recovery.ErrUnsupportedPlan):
+	case errors.Is(err, ErrUnsupportedPlan):
 		return "use the version of kraftctl that wrote the plan"
 	default:
 		return "use an unmodified copy of the " + stage.JSONReportSuffix + " file that 'kraftctl recover apply' " +
