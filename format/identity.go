@@ -156,7 +156,7 @@ func (m *localMetadata) assignedDirectories(nodeID int32, partitions []datadir.P
 		if !exists {
 			continue
 		}
-		if i := slices.Index(partition.Replicas, nodeID); i >= 0 {
+		if i := slices.Index(partition.Replicas, nodeID); i >= 0 && i < len(partition.Directories) {
 			ids = append(ids, partition.Directories[i])
 		}
 	}

@@ -91,3 +91,33 @@ func TestOlderPartitionHasNoLeaderEpoch(t *testing.T) {
 		"to [3,4]; the previous value is unknown",
 		"changed from [3,4] to [4]")
 }
+
+// A malformed log can assign more or fewer directories than the partition has replicas.
+func TestDirectoriesDoNotMatchReplicas(t *testing.T) {
+	setDirectories := func(dirs ...metadata.UUID) *metadata.PartitionChangeRecord {
+		return ledgerChange(func(r *metadata.PartitionChangeRecord) { r.Directories = dirs })
+	}
+	setReplicas := func(brokers ...int32) *metadata.PartitionChangeRecord {
+		return ledgerChange(func(r *metadata.PartitionChangeRecord) { r.Replicas = brokers })
+	}
+
+	node := newSingleVoter()
+	for _, r := range []metadata.Record{
+		&metadata.TopicRecord{Name: "ledger", TopicId: ledgerID},
+		&metadata.PartitionRecord{
+			TopicId: ledgerID, Replicas: []int32{1, 2}, Isr: []int32{1}, Leader: 1,
+			Directories: []metadata.UUID{{1}, {2}},
+		},
+		setReplicas(1),
+		setDirectories(metadata.UUID{3}, metadata.UUID{4}),
+		setDirectories(metadata.UUID{5}, metadata.UUID{6}),
+		setReplicas(1, 2, 3),
+		setDirectories(metadata.UUID{7}),
+		setLeader(2),
+	} {
+		appendWithELR(node, r)
+	}
+
+	events := readEvents(t, ledgerOptions("ledger"), node.Log(t))
+	checkContains(t, events.String(), "changed from broker 1 to broker 2")
+}

@@ -67,7 +67,8 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 		return
 	}
 
-	for i := range min(len(before.Directories), len(after.Directories)) {
+	// A record that sets only the directories can list more or fewer of them than there are replicas.
+	for i := range min(len(before.Directories), len(after.Directories), len(after.Replicas)) {
 		from := before.Directories[i]
 		to := after.Directories[i]
 		if from == to {

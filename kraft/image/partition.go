@@ -32,7 +32,8 @@ type Partition struct {
 	LastKnownELR []int32 // former eligible leader replicas
 
 	// Directories has the log directory of each replica, in the order of Replicas. An
-	// unassigned directory is the zero ID (KIP-858).
+	// unassigned directory is the zero ID (KIP-858). After a malformed PartitionChangeRecord,
+	// the two lists can differ in length.
 	Directories []metadata.UUID
 }
 
