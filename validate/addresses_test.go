@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // The findings about addresses, as "severity rule".
@@ -239,7 +240,7 @@ func TestAddressesOfTwoServices(t *testing.T) {
 `
 	runAddressTests(t, valid, []addressTest{
 		{"valid", "", "", ""},
-		{"host of the peer", "//second => //kafka", "error " + validate.AdvertisedCollision.Slug, ""},
+		{"host of the peer", "//second => //kafka", "error " + rules.AdvertisedCollision.Slug, ""},
 		{"host port of the peer", "localhost:9094 => localhost:9092", badPublished, ""},
 		{"service name for the host", "localhost:9094 => second:9094", badPublished, ""},
 		{"no name for the host", "localhost:9094 => :9092", badPublished, ""},

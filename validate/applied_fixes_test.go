@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // edits are the forms in which a fix names a value. Each function changes lines of the form NAME=VALUE.
@@ -150,7 +151,7 @@ func deployAs(publisher, settings string) []exampleFile {
 // TestFixesOfExamples follows the fixes that name a value, in the bad example of each rule.
 func TestFixesOfExamples(t *testing.T) {
 	followed := 0
-	for _, rule := range validate.Rules() {
+	for _, rule := range rules.All() {
 		opts := validate.Options{Release: rule.Until, Profile: rule.Profile}
 		files := filesOf(rule.Bad)
 		before := checkFiles(t, files, opts).Findings

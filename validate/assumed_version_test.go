@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // TestOnlyClustersWithErrorsAreRechecked verifies that when the Kafka version is
@@ -26,7 +27,7 @@ log.dirs=/var/lib/kafka
 	)
 
 	// The nodes have different hosts, so each one is a cluster of its own.
-	sources := []validate.Source{
+	sources := []find.Source{
 		{Path: brokenPath, Text: []byte(strings.ReplaceAll(template, "HOST", "broken") + "num.partitions=many\n")},
 		{Path: validPath, Text: []byte(strings.ReplaceAll(template, "HOST", "valid"))},
 	}

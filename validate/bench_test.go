@@ -6,6 +6,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/model"
 )
 
 // Templates for the nodes of generateFleet.
@@ -38,7 +40,7 @@ broker.rack=r%[2]d
 
 // generateFleet returns a cluster of n nodes, of which the first 3 are controllers. Every
 // hundredth node has mistakes that several cluster rules detect.
-func generateFleet(n int) []validate.Source {
+func generateFleet(n int) []find.Source {
 	const (
 		voters          = "1@c1.example.net:9093,2@c2.example.net:9093,3@c3.example.net:9093"
 		controllers     = 3
@@ -46,7 +48,7 @@ func generateFleet(n int) []validate.Source {
 		mistakeInterval = 100
 	)
 
-	sources := make([]validate.Source, 0, n)
+	sources := make([]find.Source, 0, n)
 	for id := 1; id <= n; id++ {
 		var text []byte
 		if id <= controllers {
@@ -61,7 +63,7 @@ func generateFleet(n int) []validate.Source {
 		} else {
 			text = fmt.Appendf(text, "controller.quorum.voters=%s\n", voters)
 		}
-		sources = append(sources, validate.Source{Path: fmt.Sprintf("fleet/%06d.properties", id), Text: text})
+		sources = append(sources, find.Source{Path: fmt.Sprintf("fleet/%06d.properties", id), Text: text})
 	}
 	return sources
 }
@@ -73,7 +75,7 @@ func BenchmarkCheck(b *testing.B) {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				validate.Check(sources, validate.Options{Release: release.Newest(), Profile: validate.Production})
+				validate.Check(sources, validate.Options{Release: release.Newest(), Profile: model.Production})
 			}
 			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N)/float64(n), "µs/node")
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 const staticVoters = "controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093"
@@ -143,13 +144,13 @@ func findChanges(t *testing.T, base, head memoryFS) []finding.Finding {
 func reviewChange(t *testing.T, base, head memoryFS) *validate.Report {
 	t.Helper()
 	files := base.below("base", head.below("head", nil)).fs()
-	found, err := validate.Find(files, nil, nil, []string{"head"})
+	found, err := find.Sources(files, nil, nil, []string{"head"})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	opts := validate.Options{Release: release.V4_1, Metas: found.Metas, NotChecked: found.NotChecked}
-	opts.Base, err = validate.FindBase(files, files, nil, "base", []string{"head"})
+	opts.Base, err = find.ReadBase(files, files, nil, "base", []string{"head"})
 	if err != nil {
 		t.Fatal(err)
 	}

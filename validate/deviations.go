@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/model"
 )
 
 // This file finds the values that differ from those of a node's peers. Such a value is only a
@@ -16,40 +17,42 @@ import (
 // A deviation is one value of a key that some nodes have, and that most of their peers do not.
 type deviation struct {
 	key      string
-	nodes    []*node
-	expected []string // for each of nodes, the value that would match the peers
-	peer     *node    // one of the majority
+	nodes    []*model.Node
+	expected []string    // for each of nodes, the value that would match the peers
+	peer     *model.Node // one of the majority
 }
 
-// deviations returns the deviations in the cluster. A node's peers are the nodes with the same roles.
-func (c *cluster) deviations() []deviation {
+// deviationsOf returns the deviations in the cluster. A node's peers are the nodes with the same roles.
+func deviationsOf(c *model.Cluster) []deviation {
 	var deviations []deviation
-	for _, peers := range sliceutil.GroupBy(c.nodes, func(n *node) string { return asSet(n.list(rolesKey)) }) {
+	rolesOf := func(n *model.Node) string { return model.AsSet(n.KnownList(config.RolesKey)) }
+	for _, peers := range sliceutil.GroupBy(c.Nodes, rolesOf) {
 		keys := map[string]bool{}
 		for _, n := range peers {
-			for _, e := range n.entries {
+			for _, e := range n.Entries {
 				keys[e.Key] = true
 			}
 		}
-		delete(keys, rolesKey)
+		delete(keys, config.RolesKey)
 		for _, key := range sliceutil.SortedKeys(keys) {
 			deviations = append(deviations, findDeviations(peers, key)...)
 		}
 	}
 
 	// All roles list the same controllers, which helps if a role has too few nodes for a majority.
-	for _, d := range slices.Concat(findDeviations(c.nodes, votersKey), findDeviations(c.nodes, bootstrapKey)) {
+	ofVoters := findDeviations(c.Nodes, config.VotersKey)
+	for _, d := range slices.Concat(ofVoters, findDeviations(c.Nodes, config.BootstrapKey)) {
 		if !slices.ContainsFunc(deviations, d.equals) {
 			deviations = append(deviations, d)
 		}
 	}
 
 	// The roles themselves are compared between the nodes that have the same listeners.
-	listenerNames := func(n *node) string {
-		return asSet(sliceutil.Map(n.listeners, func(e config.Endpoint) string { return e.Name }))
+	listenerNames := func(n *model.Node) string {
+		return model.AsSet(sliceutil.Map(n.ValidListeners, func(e config.Endpoint) string { return e.Name }))
 	}
-	for _, peers := range groupByTrait(c.nodes, listenerNames) {
-		deviations = append(deviations, findDeviations(peers, rolesKey)...)
+	for _, peers := range model.GroupByTrait(c.Nodes, listenerNames) {
+		deviations = append(deviations, findDeviations(peers, config.RolesKey)...)
 	}
 	return deviations
 }
@@ -58,11 +61,11 @@ var digits = regexp.MustCompile(`\d+`)
 
 // numberings are the ways to tell which number distinguishes a node from its peers, such as the 2
 // in kafka2:9092. A numbering returns "" if the node has no such number.
-var numberings = []func(*node) string{
-	func(*node) string { return "" }, // for the values that are equal on all peers
-	func(n *node) string { return n.text(n.idKey()) },
-	func(n *node) string { return lastNumber(n.src.Path) },
-	func(n *node) string { return lastNumber(strings.Join(n.hosts(), ",")) },
+var numberings = []func(*model.Node) string{
+	func(*model.Node) string { return "" }, // for the values that are equal on all peers
+	func(n *model.Node) string { return n.KnownText(n.IDKey()) },
+	func(n *model.Node) string { return lastNumber(n.Source.Path) },
+	func(n *model.Node) string { return lastNumber(strings.Join(n.Hosts(), ",")) },
 }
 
 func lastNumber(s string) string {
@@ -76,19 +79,13 @@ func lastNumber(s string) string {
 // numberMark stands for the node's own number in the pattern of a value.
 const numberMark = "\x00"
 
-// writtenValue returns the value that the node sets for key, or "" if it sets none.
-func (n *node) writtenValue(key string) string {
-	value, _ := n.ExplicitValue(key)
-	return java.Trim(value)
-}
-
 // findDeviations returns the values of key that break a pattern which most of peers follow.
-func findDeviations(peers []*node, key string) []deviation {
+func findDeviations(peers []*model.Node, key string) []deviation {
 	var deviations []deviation
 	for _, numberOf := range numberings {
-		patternOf := func(n *node) string {
+		patternOf := func(n *model.Node) string {
 			own := numberOf(n)
-			return digits.ReplaceAllStringFunc(n.writtenValue(key), func(number string) string {
+			return digits.ReplaceAllStringFunc(n.WrittenValue(key), func(number string) string {
 				if number == own {
 					return numberMark
 				}
@@ -96,7 +93,7 @@ func findDeviations(peers []*node, key string) []deviation {
 			})
 		}
 
-		usual, hasMajority := sliceutil.Find(groupByTrait(peers, patternOf), func(group []*node) bool {
+		usual, hasMajority := sliceutil.Find(model.GroupByTrait(peers, patternOf), func(group []*model.Node) bool {
 			return 2*len(group) > len(peers)
 		})
 		if !hasMajority || len(usual) == len(peers) {
@@ -104,16 +101,16 @@ func findDeviations(peers []*node, key string) []deviation {
 		}
 
 		pattern := patternOf(usual[0])
-		odd := sliceutil.Filter(peers, func(n *node) bool {
+		odd := sliceutil.Filter(peers, func(n *model.Node) bool {
 			canFollow := numberOf(n) != "" || !strings.Contains(pattern, numberMark)
 			return canFollow && patternOf(n) != pattern
 		})
-		for _, nodes := range sliceutil.GroupBy(odd, func(n *node) string { return n.writtenValue(key) }) {
+		for _, nodes := range sliceutil.GroupBy(odd, func(n *model.Node) string { return n.WrittenValue(key) }) {
 			d := deviation{key: key, nodes: nodes, peer: usual[0]}
 			for _, n := range nodes {
 				d.expected = append(d.expected, strings.ReplaceAll(pattern, numberMark, numberOf(n)))
 			}
-			if d.expected[0] != nodes[0].writtenValue(key) && !slices.ContainsFunc(deviations, d.equals) {
+			if d.expected[0] != nodes[0].WrittenValue(key) && !slices.ContainsFunc(deviations, d.equals) {
 				deviations = append(deviations, d)
 			}
 		}
@@ -127,7 +124,7 @@ func (d deviation) equals(other deviation) bool {
 
 // onlyAddsEntries reports whether the value is a list with all entries of the peers, and more.
 func (d deviation) onlyAddsEntries() bool {
-	entries := java.List(d.nodes[0].writtenValue(d.key), ",")
+	entries := java.List(d.nodes[0].WrittenValue(d.key), ",")
 	isMissing := func(entry string) bool { return !slices.Contains(entries, entry) }
 	return !slices.ContainsFunc(java.List(d.expected[0], ","), isMissing)
 }

@@ -9,7 +9,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // TestFindingsPointToTheManifest verifies that findings in properties that were generated
@@ -19,7 +22,7 @@ func TestFindingsPointToTheManifest(t *testing.T) {
 		firstLine = 7
 		lastLine  = 9
 	)
-	source := validate.Source{
+	source := find.Source{
 		Path: "compose.yaml#kafka",
 		Text: []byte("process.roles=broker,controller\nlog.dirs=/tmp/x\nlog.dirs=/tmp/y\n"),
 		Container: manifest.Node{Lines: []finding.Place{
@@ -28,7 +31,7 @@ func TestFindingsPointToTheManifest(t *testing.T) {
 			{File: "compose.yaml", Line: lastLine, Column: 9, Excerpt: "KAFKA_LOG_DIRS: /tmp/y"},
 		}},
 	}
-	report := validate.Check([]validate.Source{source}, validate.Options{Release: release.V4_3})
+	report := validate.Check([]find.Source{source}, validate.Options{Release: release.V4_3})
 
 	for _, f := range report.Findings {
 		if f.File != "compose.yaml" || f.Line < firstLine {
@@ -48,7 +51,7 @@ func TestFindingsPointToTheManifest(t *testing.T) {
 func TestSourceOrderDoesNotAffectFindings(t *testing.T) {
 	const fleetSize = 200
 	sources := generateFleet(fleetSize)
-	opts := validate.Options{Release: release.V4_3, Profile: validate.Production}
+	opts := validate.Options{Release: release.V4_3, Profile: model.Production}
 	want := validate.Check(sources, opts).Findings
 
 	slices.Reverse(sources)
@@ -59,7 +62,7 @@ func TestSourceOrderDoesNotAffectFindings(t *testing.T) {
 
 func TestUpgradeAddsOnlyTheChangedDefaults(t *testing.T) {
 	const text = broker + "log.segment.bytes=1000\n" // rejected only after the upgrade
-	sources := []validate.Source{
+	sources := []find.Source{
 		{Path: "a/server.properties", Text: []byte(text + "num.recovery.threads.per.data.dir=4\n")},
 		{Path: "b/server.properties", Text: []byte(text)},
 	}
@@ -106,7 +109,7 @@ listener.name.nope.ssl.kye.pasword=SECRET
 		{Name: "a.properties", Text: strings.ReplaceAll(template, "SECRET", secret)},
 		{Name: "b.properties", Text: strings.ReplaceAll(template, "SECRET", "other")},
 	}
-	report := checkFiles(t, files, validate.Options{Release: release.V4_3, Profile: validate.Production})
+	report := checkFiles(t, files, validate.Options{Release: release.V4_3, Profile: model.Production})
 
 	// The test is only meaningful if rules report on the lines with secrets.
 	for _, rule := range []string{"delegation-secret-differs", "duplicate-key"} {
@@ -144,7 +147,7 @@ func TestNonASCIINamesTheCharacter(t *testing.T) {
 		text = "broker.rack=zürich\n"
 		want = "contains the non-ASCII character U+00FC"
 	)
-	sources := []validate.Source{{Path: "server.properties", Text: []byte(text)}}
+	sources := []find.Source{{Path: "server.properties", Text: []byte(text)}}
 	report := validate.Check(sources, validate.Options{Release: release.V4_3, Partial: true})
 
 	namesCharacter := func(f finding.Finding) bool { return strings.Contains(f.Message, want) }
@@ -157,21 +160,21 @@ func TestNonASCIINamesTheCharacter(t *testing.T) {
 // and a valid location. Each text is used as the configuration of one node and as the
 // meta.properties file of the other.
 func FuzzCheck(f *testing.F) {
-	for _, rule := range validate.Rules() {
+	for _, rule := range rules.All() {
 		for _, file := range filesOf(rule.Bad) {
 			f.Add(file.Text, controller, byte(rule.Until))
 		}
 	}
 
 	f.Fuzz(func(t *testing.T, textA, textB string, releaseIndex byte) {
-		sources := []validate.Source{
+		sources := []find.Source{
 			{Path: "a", Text: []byte(textA)},
 			{Path: "b", Text: []byte(textB)},
 		}
 		report := validate.Check(sources, validate.Options{
 			Release: release.Release(int(releaseIndex) % len(release.All())),
-			Profile: validate.Production,
-			Metas: []validate.Meta{
+			Profile: model.Production,
+			Metas: []find.Meta{
 				{Path: "meta-a", Text: []byte(textB), Owner: "a"},
 				{Path: "meta-b", Text: []byte(textA), Owner: "b"},
 			},

@@ -7,12 +7,13 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // TestExamples verifies that each rule reports its bad example and accepts its good
 // example, in the last Kafka version to which the rule applies.
 func TestExamples(t *testing.T) {
-	for _, rule := range validate.Rules() {
+	for _, rule := range rules.All() {
 		t.Run(rule.Slug, func(t *testing.T) {
 			opts := validate.Options{Release: rule.Until, Profile: rule.Profile}
 			if rule.Slug == "default-changed" {
@@ -44,7 +45,7 @@ func TestExamples(t *testing.T) {
 // TestRulesAreDocumented verifies that every rule has a unique slug and a complete page.
 func TestRulesAreDocumented(t *testing.T) {
 	seen := map[string]bool{}
-	for _, rule := range validate.Rules() {
+	for _, rule := range rules.All() {
 		if seen[rule.Slug] {
 			t.Errorf("slug %s is used twice", rule.Slug)
 		}
@@ -63,7 +64,7 @@ func TestRulesAreDocumented(t *testing.T) {
 			}
 		}
 
-		if found, ok := validate.Lookup(rule.Slug); !ok || found != rule {
+		if found, ok := rules.Lookup(rule.Slug); !ok || found != rule {
 			t.Errorf("Lookup(%q) = %v, %t; want the rule", rule.Slug, found, ok)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // propertiesTree mixes node configurations, meta.properties files and unrelated files.
@@ -26,7 +26,7 @@ var propertiesTree = memoryFS{
 // configuration each meta.properties file is assigned.
 func TestFindPaths(t *testing.T) {
 	args := []string{"etc", "elsewhere/named-otherwise.anything", "elsewhere"}
-	found, err := validate.Find(propertiesTree.fs(), nil, nil, args)
+	found, err := find.Sources(propertiesTree.fs(), nil, nil, args)
 	if err != nil {
 		t.Fatalf("Find(%q): %v", args, err)
 	}
@@ -69,7 +69,7 @@ func TestFindPaths(t *testing.T) {
 
 func TestFindReadsStandardInput(t *testing.T) {
 	const input = "node.id=9\n"
-	found, err := validate.Find(propertiesTree.fs(), nil, strings.NewReader(input), []string{validate.Stdin})
+	found, err := find.Sources(propertiesTree.fs(), nil, strings.NewReader(input), []string{find.Stdin})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestFindRejectsUnusablePatterns(t *testing.T) {
 		"etc/[.properties", // is malformed
 	}
 	for _, pattern := range patterns {
-		if _, err := validate.Find(propertiesTree.fs(), nil, nil, []string{pattern}); err == nil {
+		if _, err := find.Sources(propertiesTree.fs(), nil, nil, []string{pattern}); err == nil {
 			t.Errorf("Find(%q) succeeded, want an error", pattern)
 		}
 	}
@@ -104,7 +104,7 @@ func TestEnvFileCalledDash(t *testing.T) {
 		"compose.yaml": "services: {k: {image: apache/kafka, env_file: '-'}}\n",
 		"-":            "KAFKA_NODE_ID=7\n",
 	}
-	found, err := validate.Find(tree.fs(), nil, nil, []string{"compose.yaml"})
+	found, err := find.Sources(tree.fs(), nil, nil, []string{"compose.yaml"})
 	if err != nil {
 		t.Fatalf("Find(compose.yaml): %v", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // writeFile writes a file, and creates its directory if necessary.
@@ -75,7 +76,7 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 		}
 	}
 
-	found, err := validate.Find(fsx.OS{}, nil, nil, []string{dir})
+	found, err := find.Sources(fsx.OS{}, nil, nil, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +90,7 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 	}
 
 	var notes string
-	for _, entry := range validate.GroupSkipped(found.NotChecked) {
+	for _, entry := range find.GroupSkipped(found.NotChecked) {
 		notes += entry.What + ": " + entry.Because + "\n"
 	}
 	for name, reason := range wantReasons {
@@ -124,7 +125,7 @@ func TestReadMetasOnDiskSkipsFoundFiles(t *testing.T) {
 		writeFile(t, filepath.Join(dir, name, "meta.properties"), "version=0")
 	}
 
-	found, err := validate.Find(fsx.OS{}, nil, nil, []string{dir})
+	found, err := find.Sources(fsx.OS{}, nil, nil, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +158,7 @@ func (e *emptyDirs) ReadDir(name string) ([]os.DirEntry, error) {
 
 func TestFindInRootDirectory(t *testing.T) {
 	fsys := &emptyDirs{}
-	if _, err := validate.Find(fsys, nil, nil, []string{"/"}); err != nil {
+	if _, err := find.Sources(fsys, nil, nil, []string{"/"}); err != nil {
 		t.Fatal(err)
 	}
 	if !slices.Equal(fsys.listed, []string{"/"}) {

@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // yamlTree holds manifests next to YAML files that are unrelated, invalid or templates.
@@ -21,10 +22,10 @@ var yamlTree = MapFiles{Files: fstest.MapFS{
 }}
 
 // findInYAMLTree calls Find on yamlTree, with threeNodeCompose as the standard input.
-func findInYAMLTree(t *testing.T, lookupEnv func(string) (string, bool), paths ...string) *Found {
+func findInYAMLTree(t *testing.T, lookupEnv func(string) (string, bool), paths ...string) *find.Found {
 	t.Helper()
 
-	found, err := Find(yamlTree, lookupEnv, strings.NewReader(threeNodeCompose), paths)
+	found, err := find.Sources(yamlTree, lookupEnv, strings.NewReader(threeNodeCompose), paths)
 	if err != nil {
 		t.Fatalf("Find(%q): %v", paths, err)
 	}
@@ -52,7 +53,7 @@ func TestFindYAMLInDirectory(t *testing.T) {
 	if len(found.Notes) != 1 {
 		t.Errorf("Notes = %q, want only the detected Kafka version", found.Notes)
 	}
-	skipped := GroupSkipped(found.NotChecked)
+	skipped := find.GroupSkipped(found.NotChecked)
 	if len(skipped) != 2 {
 		t.Fatalf("GroupSkipped() = %+v, want 2 entries", skipped)
 	}
@@ -95,7 +96,7 @@ func TestFindNamedYAMLFiles(t *testing.T) {
 }
 
 func TestFindYAMLOnStandardInput(t *testing.T) {
-	found := findInYAMLTree(t, nil, Stdin)
+	found := findInYAMLTree(t, nil, find.Stdin)
 	if len(found.Sources) != 3 {
 		t.Fatalf("got sources %+v, want the 3 nodes of threeNodeCompose", found.Sources)
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/model"
 )
 
 // expectation is the content of a case's expect.json.
@@ -125,8 +127,8 @@ func (c *fleetCase) check(t testing.TB) *validate.Report {
 		t.Fatal(err)
 	}
 
-	profile := validate.Profile(c.expect.Profile)
-	found, err := validate.Find(c.files.fs(), nil, nil, []string{"fleet"})
+	profile := model.Profile(c.expect.Profile)
+	found, err := find.Sources(c.files.fs(), nil, nil, []string{"fleet"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +198,7 @@ func TestManyClusters(t *testing.T) {
 		}
 	}
 
-	found, err := validate.Find(all.fs(), nil, nil, []string{"fleet"})
+	found, err := find.Sources(all.fs(), nil, nil, []string{"fleet"})
 	if err != nil {
 		t.Fatal(err)
 	}

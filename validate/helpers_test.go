@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // broker and controller are minimal valid configurations. Tests add settings to them, and
@@ -80,14 +81,14 @@ func checkFiles(t *testing.T, files []exampleFile, opts validate.Options) *valid
 		return strings.HasPrefix(name, "base/") && tree[strings.TrimPrefix(name, "base/")] != ""
 	})
 	if len(paths) < len(tree) {
-		base, err := validate.FindBase(tree.fs(), tree.fs(), nil, "base", paths)
+		base, err := find.ReadBase(tree.fs(), tree.fs(), nil, "base", paths)
 		if err != nil {
 			t.Fatalf("FindBase(%q): %v", paths, err)
 		}
 		opts.Base = base
 	}
 
-	found, err := validate.Find(tree.fs(), nil, nil, paths)
+	found, err := find.Sources(tree.fs(), nil, nil, paths)
 	if err != nil {
 		t.Fatalf("Find(%q): %v", paths, err)
 	}

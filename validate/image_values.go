@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/model"
 )
 
 // This file completes the fixes for settings that an image provides. The user has no such value to
@@ -23,18 +24,18 @@ var (
 )
 
 // withImageValues returns fix with the values of the image that following the fix would discard.
-func (n *node) withImageValues(fix finding.Fix) finding.Fix {
-	if n.src.Container.Prefix == "" {
+func withImageValues(n *model.Node, fix finding.Fix) finding.Fix {
+	if n.Source.Container.Prefix == "" {
 		return fix
 	}
-	isProvided := func(key string) bool { return n.isImageDefault(key) && n.text(key) != "" }
+	isProvided := func(key string) bool { return n.IsImageDefault(key) && n.KnownText(key) != "" }
 
 	fix = fix.MapText(func(step string) string {
 		match := addedEntry().FindStringSubmatch(step)
 		if match == nil || !isProvided(match[2]) {
 			return step
 		}
-		return fmt.Sprintf("Set %s=%s,%s%s", match[2], n.text(match[2]), match[1], step[len(match[0]):])
+		return fmt.Sprintf("Set %s=%s,%s%s", match[2], n.KnownText(match[2]), match[1], step[len(match[0]):])
 	})
 
 	var keys []string
@@ -42,20 +43,20 @@ func (n *node) withImageValues(fix finding.Fix) finding.Fix {
 	for _, match := range editedKey().FindAllStringSubmatch(fix.Text, -1) {
 		keys = append(keys, match[1])
 	}
-	if n.src.Container.UsesDefaultFile && manifest.ReplaceKeys(fix.Text, nil, n.src.spelling) != fix.Text {
+	if n.Source.Container.UsesDefaultFile && manifest.ReplaceKeys(fix.Text, nil, n.Source.Spelling) != fix.Text {
 		reason = "Setting any property disables the image's default configuration"
-		for _, e := range n.entries {
+		for _, e := range n.Entries {
 			keys = append(keys, e.Key)
 		}
 	}
 
-	keys = slices.DeleteFunc(sortedSet(keys), func(key string) bool {
+	keys = slices.DeleteFunc(sliceutil.SortedSet(keys), func(key string) bool {
 		isSetByFix := strings.Contains(fix.Text, " "+key+"=") || strings.Contains(fix.Text, "Set "+key+" to ")
 		return isSetByFix || !isProvided(key)
 	})
 	if len(keys) == 0 {
 		return fix
 	}
-	values := sliceutil.Map(keys, func(key string) string { return key + "=" + n.text(key) })
+	values := sliceutil.Map(keys, func(key string) string { return key + "=" + n.KnownText(key) })
 	return finding.Fixf("%s, so first add: %s", reason, strings.Join(values, " ")).Then(fix)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -276,7 +277,7 @@ func TestFaultsInDeployExample(t *testing.T) {
 	}
 	for _, namespace := range []string{"", "  namespace: prod\n"} {
 		valid := strings.ReplaceAll(example, "\nmetadata:\n", "\nmetadata:\n"+namespace)
-		found, err := validate.Find(memoryFS{"kafka.yaml": valid}.fs(), nil, nil, []string{"kafka.yaml"})
+		found, err := find.Sources(memoryFS{"kafka.yaml": valid}.fs(), nil, nil, []string{"kafka.yaml"})
 		if err != nil {
 			t.Fatal(err)
 		}

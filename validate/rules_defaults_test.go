@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
 )
 
 // filesWithDefaults returns a cluster with a file for each of names, in which c1 to c3 are controllers,
@@ -163,7 +164,7 @@ func TestTopicDefaults(t *testing.T) {
 
 func TestDefaultReplicationOneOnLaterController(t *testing.T) {
 	files := filesWithDefaults("c1 c2 c3 b1 b2 b3", map[string]string{"c1": "default.replication.factor=3"})
-	report := checkFiles(t, files, validate.Options{Release: release.V4_4, Profile: validate.Production})
+	report := checkFiles(t, files, validate.Options{Release: release.V4_4, Profile: model.Production})
 	if got := lastFindingOfRule(t, report, "default-replication-one").File; got != "c2.properties" {
 		t.Errorf("got a finding in %s, want c2.properties", got)
 	}

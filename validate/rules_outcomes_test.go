@@ -9,6 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // combined is a valid single-node cluster.
@@ -23,7 +25,7 @@ const combined = "process.roles=broker,controller\n" +
 // empty if the rule must not report anything.
 func mustHaveSeverity(t *testing.T, files memoryFS, rule, want string) {
 	t.Helper()
-	found, err := validate.Find(files.fs(), nil, nil, []string{"."})
+	found, err := find.Sources(files.fs(), nil, nil, []string{"."})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +149,7 @@ func TestRegisteredLocalListener(t *testing.T) {
 			{Name: "LOCAL", Host: "localhost", Port: 9094},
 		}}
 	}
-	if faults := validate.CompareEndpoints(metadata, "INTERNAL"); len(faults) > 0 {
+	if faults := rules.CompareEndpoints(metadata, "INTERNAL"); len(faults) > 0 {
 		t.Errorf("CompareEndpoints = %v, want no faults", faults)
 	}
 }
@@ -200,7 +202,7 @@ func TestSCRAMNeedsSeveralControllers(t *testing.T) {
 }
 
 func TestDataInPodWithEitherQuorum(t *testing.T) {
-	rule, _ := validate.Lookup("data-in-pod")
+	rule, _ := rules.Lookup("data-in-pod")
 	static := filesOf(rule.Bad)[0].Text
 	dynamic := strings.NewReplacer("QUORUM_VOTERS", "QUORUM_BOOTSTRAP_SERVERS", "0@", "", "1@", "", "2@", "").
 		Replace(static)

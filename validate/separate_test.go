@@ -7,6 +7,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // localNode returns the file of a node whose only voter is controller 1 at localhost:9093.
@@ -92,22 +94,22 @@ func TestTemporaryDirectoryOfSamples(t *testing.T) {
 	for _, test := range tests {
 		files := []exampleFile{{Name: test.file, Text: test.text}}
 		report := checkFiles(t, files, validate.Options{Release: release.V3_9})
-		if got := hasFinding(report, validate.LogDirInTmp.Slug); got != test.wantWarning {
+		if got := hasFinding(report, rules.LogDirInTmp.Slug); got != test.wantWarning {
 			t.Errorf("%s: log-dir-in-tmp reported = %t, want %t", test.name, got, test.wantWarning)
 		}
 	}
 
 	// A sample is in use once its directory is being formatted.
-	source := validate.Source{Path: "server.properties", Text: []byte(sample + local)}
+	source := find.Source{Path: "server.properties", Text: []byte(sample + local)}
 	findings := validate.CheckBeforeFormatting(source.Text, config.Options{File: source.Path, Release: release.V3_9})
-	if len(findingsOfRule(findings, validate.LogDirInTmp.Slug)) == 0 {
+	if len(findingsOfRule(findings, rules.LogDirInTmp.Slug)) == 0 {
 		t.Errorf("got findings %+v before formatting, want log-dir-in-tmp", findings)
 	}
 
-	meta := validate.Meta{Owner: source.Path, Text: []byte("version=1\nnode.id=1\ncluster.id=x9Vr5NUKQf6WNMfuo6_ETQ\n")}
-	opts := validate.Options{Release: release.V3_9, Metas: []validate.Meta{meta}}
-	report := validate.Check([]validate.Source{source}, opts)
-	if !hasFinding(report, validate.LogDirInTmp.Slug) {
+	meta := find.Meta{Owner: source.Path, Text: []byte("version=1\nnode.id=1\ncluster.id=x9Vr5NUKQf6WNMfuo6_ETQ\n")}
+	opts := validate.Options{Release: release.V3_9, Metas: []find.Meta{meta}}
+	report := validate.Check([]find.Source{source}, opts)
+	if !hasFinding(report, rules.LogDirInTmp.Slug) {
 		t.Errorf("got findings %+v after formatting, want log-dir-in-tmp", report.Findings)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // ignoreMark starts a comment that suppresses a rule in its file: "# kraftctl:ignore RULE reason".
@@ -107,7 +108,7 @@ func (r *Report) moveSuppressed(lookup func(f *finding.Finding) (suppression, bo
 }
 
 // commentsIn returns the ignore comments of properties files and manifests, by file.
-func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
+func commentsIn(texts map[string][]byte, sources []find.Source) map[string][]Ignore {
 	comments := map[string][]Ignore{}
 	for file, text := range texts {
 		comments[file] = ignoresIn(text, propertiesSyntax)
@@ -115,7 +116,7 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 
 	// Origins holds the lines of all manifests that were read together. All nodes share the same
 	// map, so it is enough to read it from one of them.
-	hasOrigins := func(s Source) bool { return s.Container.Origins != nil }
+	hasOrigins := func(s find.Source) bool { return s.Container.Origins != nil }
 	if i := slices.IndexFunc(sources, hasOrigins); i >= 0 {
 		for file, lines := range sources[i].Container.Origins {
 			syntax := yamlSyntax
@@ -129,10 +130,10 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 }
 
 // textsOf returns the contents of the properties and meta.properties files, by path.
-func textsOf(sources []Source, metas []Meta) map[string][]byte {
+func textsOf(sources []find.Source, metas []find.Meta) map[string][]byte {
 	texts := map[string][]byte{}
 	for _, src := range sources {
-		if !src.isGenerated() {
+		if !src.IsGenerated() {
 			texts[src.Path] = src.Text
 		}
 	}

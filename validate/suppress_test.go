@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // tmpDirConfig is a broker with two findings: log-dir-in-tmp and unknown-key.
@@ -15,7 +16,7 @@ const tmpDirConfig = "process.roles=broker\nlog.dirs=/tmp/x\nnum.netwrok.threads
 
 // checkDevFile checks text as the file dev/a.properties.
 func checkDevFile(text string, settings *validate.Settings) *validate.Report {
-	sources := []validate.Source{{Path: "dev/a.properties", Text: []byte(text)}}
+	sources := []find.Source{{Path: "dev/a.properties", Text: []byte(text)}}
 	return validate.Check(sources, validate.Options{Release: release.V4_3, Partial: true, Settings: settings})
 }
 
@@ -224,7 +225,7 @@ func TestCommentInAnotherFile(t *testing.T) {
 		"k.env":        "# kraftctl:ignore unknown-key for our plugin\nKAFKA_NUM_NETWERK_THREADS=3\n",
 	}
 
-	found, err := validate.Find(files.fs(), nil, nil, []string{"."})
+	found, err := find.Sources(files.fs(), nil, nil, []string{"."})
 	if err != nil {
 		t.Fatal(err)
 	}

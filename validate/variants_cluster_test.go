@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // threeVoters is the voter list of the controllers that quorumFiles returns.
@@ -168,7 +169,7 @@ func TestSuperUsersWithOnlyASeparator(t *testing.T) {
 	const node = "process.roles=broker\n" +
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n" +
 		"super.users="
-	sources := []validate.Source{{Path: "a", Text: []byte(node + "User:admin")}, {Path: "b", Text: []byte(node + ";")}}
+	sources := []find.Source{{Path: "a", Text: []byte(node + "User:admin")}, {Path: "b", Text: []byte(node + ";")}}
 	report := validate.Check(sources, validate.Options{Release: release.V4_3, OneCluster: true})
 	if !hasFinding(report, "super-users-differ") {
 		t.Errorf("got findings %+v, want super-users-differ", report.Findings)

@@ -7,18 +7,17 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
-// diskRootSlug names the rule that reports a log directory that may contain lost+found.
-const diskRootSlug = "disk-root-as-log-dir"
-
 // workloadOf returns [finding.Finding.Workload] for the duplicates of one finding.
-func workloadOf(duplicates []*draft) string {
-	if rule := duplicates[0].Rule; rule != diskRootSlug && rule != manifest.BindMountOwner {
+func workloadOf(duplicates []*model.Draft) string {
+	if rule := duplicates[0].Rule; rule != rules.DiskRootSlug && rule != manifest.BindMountOwner {
 		return ""
 	}
-	paths := sliceutil.Map(duplicates, func(d *draft) string { return d.node.src.Path })
-	return strings.Join(sortedSet(paths), "\n")
+	paths := sliceutil.Map(duplicates, func(d *model.Draft) string { return d.Node.Source.Path })
+	return strings.Join(sliceutil.SortedSet(paths), "\n")
 }
 
 // MergeVolumeFindings combines each workload's findings about the owner of its volume and about
@@ -44,7 +43,7 @@ func (r *Report) MergeVolumeFindings() {
 // mergeVolumePair returns the more severe of two findings, extended by the other one.
 func mergeVolumePair(a, b finding.Finding) finding.Finding {
 	// The fix for lost+found has conditions that do not apply to the owner, so it comes last.
-	if a.Rule == diskRootSlug {
+	if a.Rule == rules.DiskRootSlug {
 		a, b = b, a
 	}
 	fix := a.Fix.Then(b.Fix)

@@ -7,6 +7,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // TestFindingsNameTheirKey verifies that the text of every finding names its key, because a
@@ -15,8 +17,8 @@ func TestFindingsNameTheirKey(t *testing.T) {
 	// Advice for a container names the environment variable instead of the key.
 	asVariable := func(s string) string { return strings.ToUpper(strings.ReplaceAll(s, ".", "_")) }
 
-	for _, rule := range validate.Rules() {
-		opts := validate.Options{Release: rule.Until, Profile: validate.Production}
+	for _, rule := range rules.All() {
+		opts := validate.Options{Release: rule.Until, Profile: model.Production}
 		for _, f := range checkFiles(t, filesOf(rule.Bad), opts).Findings {
 			printed := f.MessageWithEvidence() + " fix: " + f.Fix.Text
 			if !strings.Contains(asVariable(printed), asVariable(f.Key)) {
@@ -96,7 +98,7 @@ func TestAdviceForUnknownKeys(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			opts := validate.Options{Release: release.Newest(), Profile: validate.Production}
+			opts := validate.Options{Release: release.Newest(), Profile: model.Production}
 			report := checkFiles(t, filesOf(test.config), opts)
 
 			got := lastFindingOfRule(t, report, test.rule).Fix.Text

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/find"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -83,7 +84,7 @@ func editCompose(t *testing.T, edits ...composeEdit) string {
 }
 
 // readYAML returns the nodes that one manifest defines.
-func readYAML(t *testing.T, name, text string) *Found {
+func readYAML(t *testing.T, name, text string) *find.Found {
 	t.Helper()
 
 	files := []manifest.File{{Name: name, Data: []byte(text)}}
@@ -92,8 +93,8 @@ func readYAML(t *testing.T, name, text string) *Found {
 		t.Fatalf("reading %s: %v\n%s", name, result.Err, text)
 	}
 
-	found := &Found{}
-	found.addNodes(result)
+	found := &find.Found{}
+	found.AddNodes(result)
 	return found
 }
 

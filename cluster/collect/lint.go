@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // runLinter lints all configurations. dynamicByFile maps the path of a configuration file
@@ -55,18 +56,18 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.
 
 // linterInput returns the configurations that were found in the targets, together with
 // those that were passed. For a file that is in both, the passed text is used.
-func (c *collector) linterInput() *validate.Found {
+func (c *collector) linterInput() *find.Found {
 	input := c.set.Lint
 	input.Sources = slices.Clone(input.Sources)
 
 	for _, file := range c.set.AllConfigs() {
 		path := file.Name
-		isSameFile := func(other validate.Source) bool { return other.Path == path }
+		isSameFile := func(other find.Source) bool { return other.Path == path }
 		if slices.Contains(c.set.CopiedConfigs, file) && slices.ContainsFunc(input.Sources, isSameFile) {
 			continue // the source that was found has the limits on the file's ${...} references
 		}
 		input.Sources = slices.DeleteFunc(input.Sources, isSameFile)
-		input.Sources = append(input.Sources, validate.Source{Path: path, Text: file.Text})
+		input.Sources = append(input.Sources, find.Source{Path: path, Text: file.Text})
 	}
 	return &input
 }

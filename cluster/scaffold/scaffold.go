@@ -22,6 +22,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // The values of [Request.SASL].
@@ -162,28 +165,28 @@ func Plan(r Request) ([]File, error) {
 // flagHints replaces the fix of a finding in the generated files, which names
 // configuration keys, with a hint that names the flags of init.
 var flagHints = map[string]string{
-	validate.EvenQuorum.Slug:        "pass --controllers 3 or --controllers 5",
-	validate.QuorumTooLarge.Slug:    "pass --controllers 3 or --controllers 5",
-	validate.RackUnbalanced.Slug:    "list at least 3 racks in --racks, each only once, or omit --racks",
-	validate.LogDirInTmp.Slug:       "set --log-dir and --metadata-dir to directories on persistent storage",
-	validate.LogDirOverlap.Slug:     "set --log-dir and --metadata-dir so that neither is inside the other",
-	validate.MetadataDirShared.Slug: "set --log-dir and --metadata-dir to different directories",
+	rules.EvenQuorum.Slug:        "pass --controllers 3 or --controllers 5",
+	rules.QuorumTooLarge.Slug:    "pass --controllers 3 or --controllers 5",
+	rules.RackUnbalanced.Slug:    "list at least 3 racks in --racks, each only once, or omit --racks",
+	rules.LogDirInTmp.Slug:       "set --log-dir and --metadata-dir to directories on persistent storage",
+	rules.LogDirOverlap.Slug:     "set --log-dir and --metadata-dir so that neither is inside the other",
+	rules.MetadataDirShared.Slug: "set --log-dir and --metadata-dir to different directories",
 }
 
 // lint returns the first unacceptable finding in files as an error. A production cluster
 // must have no findings. A local cluster may have warnings, for example about a temporary
 // directory.
 func (r *Request) lint(files []File) error {
-	options := validate.Options{Release: r.Release, Profile: validate.Production}
+	options := validate.Options{Release: r.Release, Profile: model.Production}
 	failLevel := finding.Info
 	if r.Local {
-		options.Profile = validate.DefaultProfile
+		options.Profile = model.DefaultProfile
 		failLevel = finding.Error
 	}
 
-	sources := make([]validate.Source, len(files))
+	sources := make([]find.Source, len(files))
 	for i, file := range files {
-		sources[i] = validate.Source{Path: file.Name, Text: []byte(file.Text)}
+		sources[i] = find.Source{Path: file.Name, Text: []byte(file.Text)}
 	}
 	for _, f := range validate.Check(sources, options).Findings {
 		if f.Severity < failLevel {

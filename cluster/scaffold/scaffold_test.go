@@ -11,6 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/model"
 )
 
 // drawRequest generates a random valid request.
@@ -79,13 +81,13 @@ func TestGeneratedFilesPassValidation(t *testing.T) {
 			t.Fatalf("Plan(%+v) failed: %v", r, err)
 		}
 
-		var sources []validate.Source
+		var sources []find.Source
 		for _, f := range files {
-			sources = append(sources, validate.Source{Path: f.Name, Text: []byte(f.Text)})
+			sources = append(sources, find.Source{Path: f.Name, Text: []byte(f.Text)})
 		}
-		profile := validate.Production
+		profile := model.Production
 		if r.Local {
-			profile = validate.DefaultProfile
+			profile = model.DefaultProfile
 		}
 		report := validate.Check(sources, validate.Options{Release: r.Release, Profile: profile})
 

@@ -19,7 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -117,7 +117,7 @@ func (b *setBuilder) addEmptyArguments() {
 		if b.isConfiguredDirectory(dir) {
 			continue // the checks of its node cover it
 		}
-		switch found, err := validate.Find(fsx.OS{}, b.opener.env.LookupEnv, nil, []string{dir}); {
+		switch found, err := find.Sources(fsx.OS{}, b.opener.env.LookupEnv, nil, []string{dir}); {
 		case err != nil:
 			b.addUnusable(dir, Unreadable, err)
 		case len(found.Sources) == 0 && len(found.NotChecked) == 0:
@@ -221,7 +221,7 @@ func (b *setBuilder) addStdin() error {
 	if _, isLog := explain.ReadLog(string(data)); isLog {
 		b.set.ServerLogs = append(b.set.ServerLogs, NewServerLog("standard input", string(data)))
 	} else {
-		b.lintPaths = append(b.lintPaths, validate.Stdin)
+		b.lintPaths = append(b.lintPaths, find.Stdin)
 	}
 	return nil
 }
@@ -348,7 +348,7 @@ func (b *setBuilder) addIfServerLog(path string) bool {
 
 // addLintSources reads the configurations in b.lintPaths and b.manifests.
 func (b *setBuilder) addLintSources() error {
-	found, err := validate.Find(fsx.OS{}, b.opener.env.LookupEnv, b.stdin, b.lintPaths)
+	found, err := find.Sources(fsx.OS{}, b.opener.env.LookupEnv, b.stdin, b.lintPaths)
 	if err != nil {
 		return fault.AsUsage(err, "")
 	}

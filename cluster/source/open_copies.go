@@ -15,8 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/filekind"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // This file matches copied disks with their configurations, whose log.dirs still has the paths on the
@@ -109,7 +109,7 @@ func (b *setBuilder) noteOtherNodeID(settings *config.Node, disks []*Node) {
 
 // checkCopiedPairs returns an error if a disk and a configuration were copied from one node, as their paths
 // show, but have different node IDs. Matching by node ID would hide that mistake.
-func (b *setBuilder) checkCopiedPairs(found *validate.Found) error {
+func (b *setBuilder) checkCopiedPairs(found *find.Found) error {
 	storedIDs := map[string][]int32{} // by configuration file
 	dirs := map[string]string{}
 	for _, meta := range found.Metas {
@@ -280,23 +280,23 @@ func (b *setBuilder) matchFoundConfigs() error {
 }
 
 // searchDirectories returns the configurations and meta.properties files in the directories among names.
-func (b *setBuilder) searchDirectories(names []string) *validate.Found {
+func (b *setBuilder) searchDirectories(names []string) *find.Found {
 	if !b.args.OnlyNodes {
 		return &b.set.Lint // such a command has already searched them
 	}
 
 	dirs := sliceutil.Filter(names, func(name string) bool { return ClassifyPath(name) == Directory })
-	found, err := validate.Find(fsx.OS{}, nil, nil, dirs)
+	found, err := find.Sources(fsx.OS{}, nil, nil, dirs)
 	if err != nil {
 		b.opener.env.Console.WarnAbout(err, "The configuration files in the directories are not used.")
-		return &validate.Found{}
+		return &find.Found{}
 	}
 	return found
 }
 
 // readFoundConfigs returns the properties files of nodes among sources, except for the files that are
 // also arguments.
-func (b *setBuilder) readFoundConfigs(sources []validate.Source) (files []*ConfigFile, unreadable []string) {
+func (b *setBuilder) readFoundConfigs(sources []find.Source) (files []*ConfigFile, unreadable []string) {
 	for _, found := range sources {
 		isPassed := slices.ContainsFunc(b.configs, func(name string) bool {
 			return fsx.Same(fsx.OS{}, name, found.Path)

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // A Set is everything that the arguments of a command refer to; see [Open]. Its files and
@@ -40,7 +40,7 @@ type Set struct {
 
 	// Lint holds the configurations in directories, Compose files and Kubernetes manifests. Its
 	// Partial field is false only if they can be expected to describe a whole cluster.
-	Lint validate.Found
+	Lint find.Found
 
 	// InstallationPaths may belong to a Kafka installation, and so reveal its version.
 	InstallationPaths []string

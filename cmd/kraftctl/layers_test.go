@@ -30,6 +30,13 @@ var layers = [][]string{
 	{"cluster/remote"},
 
 	{"format", "inspect", "validate"},
+	{"validate/internal/changes"},
+	{"validate/rules"},
+	{"validate/internal/group"},
+	{"validate/model"},
+	{"validate/find"},
+	{"validate/catalogue", "validate/filekind", "validate/manifest"},
+	{"validate/packaging"},
 
 	{"kraft"},
 	{"metaprops"},

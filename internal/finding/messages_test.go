@@ -41,8 +41,8 @@ var maySearchMessages = map[string]string{
 	"cluster/check/health/server_log.go":       "does not repeat the time in Kafka's message",
 	"internal/finding/fix.go":                  "does not repeat a warning",
 	"cluster/source/pods.go":                   "does not repeat the name of a pod",
-	"validate/refusal.go":                      "does not repeat a key",
-	"validate/rule.go":                         "does not repeat a caution",
+	"validate/rules/refusal.go":                "does not repeat a key",
+	"validate/model/rule.go":                   "does not repeat a caution",
 
 	// This file rewords a fix, and decides nothing else.
 	"validate/image_values.go": "the keys that a fix names, to complete only its text",

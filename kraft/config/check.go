@@ -203,22 +203,22 @@ func (c *checker) readSkippedFields() {
 	// rejects is still worth showing to the user.
 	c.unparsable = nil
 
-	c.Roles = parseRoles(c.List(rolesKey))
+	c.Roles = parseRoles(c.List(RolesKey))
 	c.ControllerListenerNames = c.parseControllerListenerNames()
 	_ = c.readProtocolMap()
 	c.Voters, _ = parseList(c, VotersKey, c.parseVoter)
-	c.Listeners, _ = parseList(c, listenersKey, c.parseEndpoint)
+	c.Listeners, _ = parseList(c, ListenersKey, c.parseEndpoint)
 
 	c.Advertised = c.Listeners
-	c.hasAdvertised = c.isConfigured(advertisedKey)
+	c.hasAdvertised = c.isConfigured(AdvertisedKey)
 	if c.hasAdvertised {
-		c.Advertised, _ = parseList(c, advertisedKey, c.parseEndpoint)
+		c.Advertised, _ = parseList(c, AdvertisedKey, c.parseEndpoint)
 	}
 
-	name, ok := c.Text(interBrokerKey)
+	name, ok := c.Text(InterBrokerKey)
 	if !ok {
 		// By default, the listener is named after its protocol.
-		name = c.value(interBrokerProtocolKey)
+		name = c.value(InterBrokerProtocolKey)
 	}
 	c.InterBrokerListenerName = strings.ToUpper(name)
 }
@@ -236,7 +236,7 @@ func (c *checker) readRemainingFields() {
 	if id, ok := c.Int("node.id"); ok {
 		c.NodeID = int32(id)
 	}
-	c.BootstrapServers = c.List(bootstrapKey)
+	c.BootstrapServers = c.List(BootstrapKey)
 	c.AdvertisedListeners = c.advertisedToClients()
 	c.AdvertisedControllerListeners = c.controllerEndpoints()
 
@@ -246,7 +246,7 @@ func (c *checker) readRemainingFields() {
 
 	c.hasImageLogDirs = c.opts.HasImageLogDirs
 	c.LogDirs, _ = c.effectiveLogDirs()
-	if dir, ok := c.Text(metadataDirKey); ok {
+	if dir, ok := c.Text(MetadataDirKey); ok {
 		c.MetadataLogDir = dir
 	} else if len(c.LogDirs) > 0 {
 		c.MetadataLogDir = c.LogDirs[0]

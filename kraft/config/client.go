@@ -65,7 +65,7 @@ func isSecuritySetting(key string) bool {
 // Source: ChannelBuilders.clientChannelBuilder and JaasContext.loadServerContext.
 func (n *Node) ClientProperties(listener string) (settings, sourceKeys map[string]string, err error) {
 	// Controller listeners have their own key for the SASL mechanism.
-	mechanismSource := mechanismKey
+	mechanismSource := BrokerMechanismKey
 	if n.IsControllerListener(listener) {
 		mechanismSource = "sasl.mechanism.controller.protocol"
 	}

@@ -140,7 +140,7 @@ type Unresolved struct {
 // Anchor returns the position at which to report a key that is missing from the file:
 // the line of process.roles, node.id or broker.id, or else the first line.
 func Anchor(props *Properties) Position {
-	for _, key := range []string{rolesKey, "node.id", "broker.id"} {
+	for _, key := range []string{RolesKey, "node.id", "broker.id"} {
 		if entry, ok := props.Lookup(key); ok && !entry.KeyPos.IsZero() {
 			return entry.KeyPos
 		}

@@ -10,10 +10,10 @@ import (
 // configured none. That is Kafka's /tmp/kafka-logs, or the default of a container image.
 func (n *Node) DefaultLogDir() (dir string, found bool) {
 	// A dedicated controller needs a formatted log.dirs, but writes only to metadata.log.dir.
-	isUnused := !n.IsBroker() && n.IsSet(metadataDirKey)
+	isUnused := !n.IsBroker() && n.IsSet(MetadataDirKey)
 
-	isConfigured := n.IsSet(logDirsKey) || n.IsSet(logDirKey)
-	if entry, _ := n.Props.Lookup(logDirsKey); n.hasImageLogDirs {
+	isConfigured := n.IsSet(LogDirsKey) || n.IsSet(LogDirKey)
+	if entry, _ := n.Props.Lookup(LogDirsKey); n.hasImageLogDirs {
 		isConfigured = entry.KeyPos.IsZero() // only an override can replace the image's default
 	}
 	if isUnused || isConfigured || len(n.LogDirs) == 0 {
@@ -37,11 +37,11 @@ func (n *Node) MisspelledDirectoryKey(dir string) (Misspelling, bool) {
 			continue
 		}
 		switch similar := n.similarKey(entry.Key); {
-		case similar == logDirsKey, similar == logDirKey:
+		case similar == LogDirsKey, similar == LogDirKey:
 			// log.dirs accepts every value of log.dir, and also replaces an image's default.
-			return Misspelling{Key: entry.Key, Intended: logDirsKey}, true
-		case similar == metadataDirKey && !n.IsSet(metadataDirKey):
-			return Misspelling{Key: entry.Key, Intended: metadataDirKey}, true
+			return Misspelling{Key: entry.Key, Intended: LogDirsKey}, true
+		case similar == MetadataDirKey && !n.IsSet(MetadataDirKey):
+			return Misspelling{Key: entry.Key, Intended: MetadataDirKey}, true
 		}
 	}
 	return Misspelling{}, false

@@ -131,7 +131,7 @@ func (c *checker) findEndpointConflict(key string, endpoints []Endpoint) *Proble
 		}
 		seenNames[endpoint.Name] = true
 	}
-	if key != listenersKey {
+	if key != ListenersKey {
 		return nil
 	}
 
@@ -180,7 +180,7 @@ func (c *checker) findPortConflict(group []Endpoint) *Problem {
 // portConflictMessage returns Kafka's message for a port that is shared by the given
 // numbers of host names and IP addresses.
 func (c *checker) portConflictMessage(port, hostNameCount, ipCount int) string {
-	listeners := c.formatListeners(listenersKey)
+	listeners := c.formatListeners(ListenersKey)
 	switch {
 	case hostNameCount > 1:
 		return "Each listener must have a different port, listeners: " + listeners

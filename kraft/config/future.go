@@ -15,7 +15,7 @@ var choiceName = text.LazyRegexp(`^[A-Za-z][\w-]*$`)
 // of key. If so, it adds the key to [Verdict.Uncertain].
 func (c *checker) tolerateNewChoice(key, value, hint string) bool {
 	// Without its roles and its protocol, a node can be neither formatted nor checked.
-	isEssential := key == rolesKey || key == interBrokerProtocolKey
+	isEssential := key == RolesKey || key == InterBrokerProtocolKey
 	if !c.Release.IsFuture() || isEssential || !choiceName().MatchString(value) {
 		return false
 	}

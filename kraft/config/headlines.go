@@ -48,5 +48,5 @@ func (c *checker) headline(problem *Problem) string {
 
 // unmappedHeadline returns the headline for a listener that has no security protocol.
 func unmappedHeadline(listener string) string {
-	return "listener " + listener + " is not in " + protocolMapKey
+	return "listener " + listener + " is not in " + ProtocolMapKey
 }

@@ -100,7 +100,7 @@ func (n *Node) emptyValueHint(def *release.ConfigKey) string {
 // and directories rarely work, and may put its data in /tmp.
 func (n *Node) canUseDefault(def *release.ConfigKey) bool {
 	switch def.Name {
-	case listenersKey, advertisedKey, logDirsKey, logDirKey:
+	case ListenersKey, AdvertisedKey, LogDirsKey, LogDirKey:
 		return false
 	case "remote.log.storage.manager.class.name", RemoteMetadataListenerKey:
 		return !n.Bool(tieredKey)

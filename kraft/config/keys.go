@@ -2,8 +2,11 @@ package config
 
 // Configuration keys that identify a node and its quorum.
 const (
-	rolesKey     = "process.roles"
-	bootstrapKey = "controller.quorum.bootstrap.servers"
+	NodeIDKey    = "node.id"
+	BrokerIDKey  = "broker.id"
+	RackKey      = "broker.rack"
+	RolesKey     = "process.roles"
+	BootstrapKey = "controller.quorum.bootstrap.servers"
 )
 
 // VotersKey lists the voters of a static quorum.
@@ -14,16 +17,19 @@ const AutoJoinKey = "controller.quorum.auto.join.enable"
 
 // Configuration keys for listeners and their security.
 const (
-	listenersKey           = "listeners"
-	advertisedKey          = "advertised.listeners"
-	protocolMapKey         = "listener.security.protocol.map"
-	controllerNamesKey     = "controller.listener.names"
+	ListenersKey           = "listeners"
+	AdvertisedKey          = "advertised.listeners"
+	ProtocolMapKey         = "listener.security.protocol.map"
+	ControllerNamesKey     = "controller.listener.names"
 	controlPlaneKey        = "control.plane.listener.name"
 	earlyStartKey          = "early.start.listeners"
-	interBrokerKey         = "inter.broker.listener.name"
-	interBrokerProtocolKey = "security.inter.broker.protocol"
-	mechanismKey           = "sasl.mechanism.inter.broker.protocol"
-	enabledMechanismsKey   = "sasl.enabled.mechanisms"
+	InterBrokerKey         = "inter.broker.listener.name"
+	InterBrokerProtocolKey = "security.inter.broker.protocol"
+	BrokerMechanismKey     = "sasl.mechanism.inter.broker.protocol"
+	ControllerMechanismKey = "sasl.mechanism.controller.protocol"
+	EnabledMechanismsKey   = "sasl.enabled.mechanisms"
+	AuthorizerKey          = "authorizer.class.name"
+	SuperUsersKey          = "super.users"
 	principalBuilderKey    = "principal.builder.class"
 )
 
@@ -39,9 +45,9 @@ const (
 
 // Configuration keys for storage and replication.
 const (
-	logDirsKey        = "log.dirs"
-	logDirKey         = "log.dir"
-	metadataDirKey    = "metadata.log.dir"
+	LogDirsKey        = "log.dirs"
+	LogDirKey         = "log.dir"
+	MetadataDirKey    = "metadata.log.dir"
 	cordonedKey       = "cordoned.log.dirs"
 	dedupeBufferKey   = "log.cleaner.dedupe.buffer.size"
 	cleanerThreadsKey = "log.cleaner.threads"
@@ -53,9 +59,9 @@ const (
 
 // Configuration keys for ZooKeeper mode and the migration to KRaft.
 const (
-	zookeeperKey = "zookeeper.connect"
-	migrationKey = "zookeeper.metadata.migration.enable"
-	ibpKey       = "inter.broker.protocol.version"
+	ZooKeeperKey = "zookeeper.connect"
+	MigrationKey = "zookeeper.metadata.migration.enable"
+	IBPKey       = "inter.broker.protocol.version"
 )
 
 // Configuration keys for the group and share coordinators.

@@ -103,7 +103,7 @@ func (n *Node) oauthFailure(listener string) (LateFailure, bool) {
 func (n *Node) missingOAuthSettings(listener string) []oauthRequirement {
 	// Kafka reads these two keys with the listener's prefix, but not with that of the mechanism.
 	listenerSettings, _ := n.securitySettings(listener, "")
-	mechanisms := java.List(listenerSettings[enabledMechanismsKey], ",")
+	mechanisms := java.List(listenerSettings[EnabledMechanismsKey], ",")
 	validator, hasValidator := listenerSettings["sasl.oauthbearer.jwt.validator.class"]
 	if !hasValidator {
 		validator = defaultJWTValidator

@@ -19,7 +19,7 @@ import (
 // The hints describe an edit instead of a new value, because the value may come from a template.
 
 // listenerKeys are the keys whose values have listener names.
-var listenerKeys = []string{protocolMapKey, listenersKey, advertisedKey, controllerNamesKey, interBrokerKey}
+var listenerKeys = []string{ProtocolMapKey, ListenersKey, AdvertisedKey, ControllerNamesKey, InterBrokerKey}
 
 // A listenerMistake is the cause of some of Kafka's errors about listeners.
 type listenerMistake struct {
@@ -79,7 +79,7 @@ var wrongSeparator = text.LazyRegexp(`:\w+(\s*[;|]\s*|\s+)([A-Za-z][\w-]*):`)
 
 // findWrongSeparator finds two entries that Kafka reads as one.
 func (c *checker) findWrongSeparator() *listenerMistake {
-	for _, key := range []string{listenersKey, advertisedKey, protocolMapKey} {
+	for _, key := range []string{ListenersKey, AdvertisedKey, ProtocolMapKey} {
 		match := wrongSeparator().FindStringSubmatch(c.original(key))
 		if match == nil {
 			continue
@@ -107,8 +107,8 @@ func (c *checker) findWrongName(problem *Problem, spellings []spelling) *listene
 	}
 
 	// An entry that cannot be parsed would look like a missing listener.
-	hasAllEntries := len(c.Listeners) == len(c.listItems(listenersKey)) &&
-		(!c.hasAdvertised || len(c.Advertised) == len(c.listItems(advertisedKey)))
+	hasAllEntries := len(c.Listeners) == len(c.listItems(ListenersKey)) &&
+		(!c.hasAdvertised || len(c.Advertised) == len(c.listItems(AdvertisedKey)))
 	if !hasAllEntries || slices.ContainsFunc(listenerKeys, c.isUnknown) {
 		return nil
 	}
@@ -141,7 +141,7 @@ func renameListener(wrong spelling, right string) *listenerMistake {
 // in key. The name that the remaining keys support is right.
 func (c *checker) renameLessUsed(bound, other, key string) *listenerMistake {
 	support := func(name string) int {
-		isAdvertised := key != advertisedKey && c.hasAdvertised && c.advertises(name)
+		isAdvertised := key != AdvertisedKey && c.hasAdvertised && c.advertises(name)
 		count := 0
 		for _, isUsed := range []bool{c.ProtocolMap[name] != "", name == c.InterBrokerListenerName, isAdvertised} {
 			if isUsed {
@@ -151,7 +151,7 @@ func (c *checker) renameLessUsed(bound, other, key string) *listenerMistake {
 		return count
 	}
 	if support(other) > support(bound) {
-		return renameListener(spelling{name: bound, keys: []string{listenersKey}}, other)
+		return renameListener(spelling{name: bound, keys: []string{ListenersKey}}, other)
 	}
 	return renameListener(spelling{name: other, keys: []string{key}}, bound)
 }
@@ -163,11 +163,11 @@ func (c *checker) advertises(name string) bool {
 // addListener returns the mistake that listeners lacks a listener of another key.
 func (c *checker) addListener(name string, port int, key string) *listenerMistake {
 	isTaken := slices.ContainsFunc(c.Listeners, func(e Endpoint) bool { return e.Port == port })
-	if isTaken || !c.IsSet(listenersKey) {
+	if isTaken || !c.IsSet(ListenersKey) {
 		return nil
 	}
 	return &listenerMistake{
-		key:      listenersKey,
+		key:      ListenersKey,
 		headline: fmt.Sprintf("listener %s is in %s but not in listeners", name, key),
 		hint:     fmt.Sprintf("add %s://:%d to listeners", name, port),
 	}
@@ -187,16 +187,16 @@ func (c *checker) findWrongControllerName() *listenerMistake {
 		return nil
 	case name == "" && isBound:
 		return &listenerMistake{
-			key:      controllerNamesKey,
+			key:      ControllerNamesKey,
 			headline: fixedHeadlines[ControllerNamesMissing],
-			hint:     "set " + controllerNamesKey + "=" + listener.Name,
+			hint:     "set " + ControllerNamesKey + "=" + listener.Name,
 		}
 	case name == "":
 		return nil
 	case isBound:
-		return c.renameLessUsed(listener.Name, name, controllerNamesKey)
+		return c.renameLessUsed(listener.Name, name, ControllerNamesKey)
 	default:
-		return c.addListener(name, port, controllerNamesKey)
+		return c.addListener(name, port, ControllerNamesKey)
 	}
 }
 
@@ -218,24 +218,24 @@ func (c *checker) controllerPort() (port int, isKnown bool) {
 // findWrongAdvertisedName compares advertised.listeners with listeners.
 func (c *checker) findWrongAdvertisedName() *listenerMistake {
 	unbound, found := sliceutil.Find(c.Advertised, func(e Endpoint) bool { return !c.hasListener(e.Name) })
-	if !found || !c.IsSet(listenersKey) || c.isControllerEndpoint(unbound) {
+	if !found || !c.IsSet(ListenersKey) || c.isControllerEndpoint(unbound) {
 		return nil
 	}
 
 	// The same port identifies the listener. Behind a port mapping, a name that no other key has does too.
 	unadvertised := sliceutil.Reject(c.Listeners, func(e Endpoint) bool { return c.advertises(e.Name) })
 	if same, found := sliceutil.Find(unadvertised, func(e Endpoint) bool { return e.Port == unbound.Port }); found {
-		return c.renameLessUsed(same.Name, unbound.Name, advertisedKey)
+		return c.renameLessUsed(same.Name, unbound.Name, AdvertisedKey)
 	}
 	unadvertised = sliceutil.Reject(unadvertised, c.isControllerEndpoint)
 	if len(unadvertised) == 1 && (unbound.Protocol == "" || unadvertised[0].Protocol == "") {
-		return c.renameLessUsed(unadvertised[0].Name, unbound.Name, advertisedKey)
+		return c.renameLessUsed(unadvertised[0].Name, unbound.Name, AdvertisedKey)
 	}
 
 	if unbound.Protocol == "" || !isAnyBroker(c) {
 		return nil
 	}
-	mistake := c.addListener(unbound.Name, unbound.Port, advertisedKey)
+	mistake := c.addListener(unbound.Name, unbound.Port, AdvertisedKey)
 	if mistake != nil {
 		mistake.hint += c.offerToUnadvertise(unbound.Name)
 	}
@@ -245,17 +245,17 @@ func (c *checker) findWrongAdvertisedName() *listenerMistake {
 // findWrongInterBrokerName compares the inter-broker listener with the broker's listeners.
 func (c *checker) findWrongInterBrokerName() *listenerMistake {
 	name := c.InterBrokerListenerName
-	if !isAnyBroker(c) || c.advertises(name) || c.isControllerName(name) || c.isConfigured(interBrokerProtocolKey) {
+	if !isAnyBroker(c) || c.advertises(name) || c.isControllerName(name) || c.isConfigured(InterBrokerProtocolKey) {
 		return nil
 	}
 
 	// Choosing another listener would separate the broker from its peers.
 	if listener, found := sliceutil.Find(c.Listeners, func(e Endpoint) bool { return e.Name == name }); found {
 		return &listenerMistake{
-			key:      advertisedKey,
-			headline: fmt.Sprintf("the inter-broker listener %s is not in %s", name, advertisedKey),
+			key:      AdvertisedKey,
+			headline: fmt.Sprintf("the inter-broker listener %s is not in %s", name, AdvertisedKey),
 			hint: fmt.Sprintf("add %s://HOST:%d to %s, where HOST is the name by which brokers reach this node",
-				name, listener.Port, advertisedKey),
+				name, listener.Port, AdvertisedKey),
 		}
 	}
 
@@ -272,12 +272,12 @@ func (c *checker) findWrongInterBrokerName() *listenerMistake {
 			sliceutil.CompareTrueFirst(isInternalName(a.Name), isInternalName(b.Name)))
 	})
 
-	mistake := &listenerMistake{hint: "set " + interBrokerKey + "=" + choices[0].Name}
+	mistake := &listenerMistake{hint: "set " + InterBrokerKey + "=" + choices[0].Name}
 	if len(choices) > 1 {
 		mistake.hint += ", unless the brokers should connect to each other through another listener"
 	}
-	if c.IsSet(interBrokerKey) {
-		mistake.key = interBrokerKey
+	if c.IsSet(InterBrokerKey) {
+		mistake.key = InterBrokerKey
 		mistake.headline = fmt.Sprintf("the inter-broker listener %s is not in listeners", name)
 	}
 	return mistake
@@ -293,13 +293,13 @@ func (c *checker) findUnmappedNames() *listenerMistake {
 	names := slices.Concat(endpointNames(c.Listeners), endpointNames(c.Advertised), c.ControllerListenerNames)
 	isUnmapped := func(name string) bool { return c.ProtocolMap[name] == "" }
 	isMalformed := func(name string) bool { return name == "" || name != strings.ToUpper(java.Trim(name)) }
-	if !slices.ContainsFunc(names, isUnmapped) || slices.ContainsFunc(names, isMalformed) || c.failed[protocolMapKey] {
+	if !slices.ContainsFunc(names, isUnmapped) || slices.ContainsFunc(names, isMalformed) || c.failed[ProtocolMapKey] {
 		return nil
 	}
 
 	// A map replaces the default entries, so a new one needs every listener.
 	format := "set %[2]s=%[1]s"
-	if c.IsSet(protocolMapKey) {
+	if c.IsSet(ProtocolMapKey) {
 		format = "add %s to %s"
 		names = sliceutil.Filter(names, isUnmapped)
 	}
@@ -310,7 +310,7 @@ func (c *checker) findUnmappedNames() *listenerMistake {
 		return name + ":" + plaintext
 	})
 	const otherProtocols = "; for a secured listener, use SSL, SASL_PLAINTEXT or SASL_SSL"
-	return &listenerMistake{hint: fmt.Sprintf(format, strings.Join(entries, ","), protocolMapKey) + otherProtocols}
+	return &listenerMistake{hint: fmt.Sprintf(format, strings.Join(entries, ","), ProtocolMapKey) + otherProtocols}
 }
 
 // conventionalListeners are names that are never mistaken for a misspelling.
@@ -335,7 +335,7 @@ func (c *checker) listenerSpellings() []spelling {
 		if HasReference(value) {
 			return nil
 		}
-		if key == protocolMapKey && !isSet {
+		if key == ProtocolMapKey && !isSet {
 			value = "PLAINTEXT,SASL_PLAINTEXT,SASL_SSL" // of the default map
 		}
 

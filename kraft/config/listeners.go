@@ -15,7 +15,7 @@ import (
 // nonRoutableHost is valid in listeners, but Kafka refuses to advertise it.
 const nonRoutableHost = "0.0.0.0"
 
-const emptyControllerNameHint = "remove the extra comma from " + controllerNamesKey +
+const emptyControllerNameHint = "remove the extra comma from " + ControllerNamesKey +
 	", or add the missing listener name"
 
 // ListenerPrefix returns the prefix of the keys that apply to only one listener.
@@ -25,9 +25,9 @@ func ListenerPrefix(name string) string { return "listener.name." + strings.ToLo
 // a comma are part of the names, and an empty name counts as an entry.
 func (c *checker) parseControllerListenerNames() []string {
 	if c.since(release.V4_1) {
-		return c.List(controllerNamesKey)
+		return c.List(ControllerNamesKey)
 	}
-	if names := c.value(controllerNamesKey); names != "" {
+	if names := c.value(ControllerNamesKey); names != "" {
 		return java.Split(names, ",")
 	}
 	return nil
@@ -42,29 +42,29 @@ func (c *checker) readInterBrokerListener() bool {
 		return true
 	}
 
-	value, ok := c.Text(interBrokerKey)
+	value, ok := c.Text(InterBrokerKey)
 	if !ok {
 		// By default, the listener is named after its protocol.
-		c.interBrokerProtocol = c.value(interBrokerProtocolKey)
+		c.interBrokerProtocol = c.value(InterBrokerProtocolKey)
 		c.InterBrokerListenerName = c.interBrokerProtocol
 		return true
 	}
-	if c.isConfigured(interBrokerProtocolKey) {
-		c.fail(interBrokerProtocolKey,
+	if c.isConfigured(InterBrokerProtocolKey) {
+		c.fail(InterBrokerProtocolKey,
 			"Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.",
 			"remove security.inter.broker.protocol; listener.security.protocol.map sets the listener's protocol")
-		c.failed[interBrokerKey] = true // later steps cannot rely on either key
+		c.failed[InterBrokerKey] = true // later steps cannot rely on either key
 		return false
 	}
 
-	name, problem := c.normalizeListenerName(value, "set "+interBrokerKey+" to the name of a broker listener")
+	name, problem := c.normalizeListenerName(value, "set "+InterBrokerKey+" to the name of a broker listener")
 	if problem == nil && c.ProtocolMap[name] == "" {
 		problem = c.unmappedListenerProblem(name,
-			fmt.Sprintf("Listener with name %s defined in %s not found in %s.", name, interBrokerKey, protocolMapKey))
+			fmt.Sprintf("Listener with name %s defined in %s not found in %s.", name, InterBrokerKey, ProtocolMapKey))
 	}
 	if problem != nil {
 		problem.Code = InterBrokerListenerMissing
-		c.report(interBrokerKey, problem)
+		c.report(InterBrokerKey, problem)
 		return false
 	}
 
@@ -100,7 +100,7 @@ func (c *checker) resolveControllerEndpoints() (endpoints []Endpoint, ok bool) {
 	for _, writtenName := range c.ControllerListenerNames {
 		name, problem := c.normalizeListenerName(writtenName, emptyControllerNameHint)
 		if problem != nil {
-			c.report(controllerNamesKey, problem)
+			c.report(ControllerNamesKey, problem)
 			return nil, false
 		}
 

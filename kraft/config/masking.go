@@ -14,8 +14,8 @@ import (
 
 // addressKeys are the settings for which [IsAddressKey] is true.
 var addressKeys = []string{
-	"node.id", "broker.id", logDirKey, logDirsKey, metadataDirKey,
-	listenersKey, advertisedKey, VotersKey, bootstrapKey,
+	"node.id", "broker.id", LogDirKey, LogDirsKey, MetadataDirKey,
+	ListenersKey, AdvertisedKey, VotersKey, BootstrapKey,
 }
 
 // IsAddressKey reports whether a setting identifies the node, or locates it or its directories.
@@ -75,7 +75,7 @@ func (c *checker) hideSecrets(problem *Problem) {
 // [release.HideJoinedSecrets] has removed a secret, as unresolved. Kafka accepts such a path, but
 // the redacted path names another directory, which must not be read or formatted.
 func (c *checker) reportJoinedDirectories(keys []string) {
-	for _, key := range []string{logDirKey, logDirsKey, metadataDirKey} {
+	for _, key := range []string{LogDirKey, LogDirsKey, MetadataDirKey} {
 		entry, _ := c.Props.Lookup(key)
 		isOverridden := entry.KeyPos.IsZero()
 		if !slices.Contains(keys, key) || isOverridden {

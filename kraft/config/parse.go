@@ -76,8 +76,8 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 		}
 		return c.requireNoProblem(VotersKey, problem)
 	case release.CheckBootstrap:
-		_, problem := parseList(c, bootstrapKey, c.parseBootstrapServer)
-		return c.requireNoProblem(bootstrapKey, problem)
+		_, problem := parseList(c, BootstrapKey, c.parseBootstrapServer)
+		return c.requireNoProblem(BootstrapKey, problem)
 	}
 
 	reason, hint := c.runValidator(def, parsed)
@@ -93,8 +93,8 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 
 // valueAdvice completes the phrase "set KEY" for required keys.
 var valueAdvice = map[string]string{
-	rolesKey:           ` to "broker", "controller" or "broker,controller"`,
-	controllerNamesKey: " to the name of the controllers' listener, such as CONTROLLER",
+	RolesKey:           ` to "broker", "controller" or "broker,controller"`,
+	ControllerNamesKey: " to the name of the controllers' listener, such as CONTROLLER",
 }
 
 // failMissing reports that a required key is not set.
@@ -104,9 +104,9 @@ func (c *checker) failMissing(key string) {
 		fmt.Sprintf("set %s%s; Kafka %s will not start without this setting", key, valueAdvice[key], c.Release))
 
 	switch key {
-	case rolesKey:
+	case RolesKey:
 		problem.Code = RolesMissing
-	case controllerNamesKey:
+	case ControllerNamesKey:
 		problem.Code = ControllerNamesMissing
 	}
 }

@@ -67,12 +67,12 @@ var relevantKeys = map[Code][]string{
 	QuorumMissing:              {VotersKey},
 	BrokerIsVoter:              {VotersKey},
 	ControllerIsNoVoter:        {VotersKey},
-	ControllerNamesMissing:     {controllerNamesKey},
-	ControllerListenerMissing:  {controllerNamesKey},
-	ControllerPortShared:       {listenersKey},
-	ListenerUnmapped:           {protocolMapKey, listenersKey},
-	InterBrokerListenerMissing: {interBrokerKey, listenersKey},
-	SASLMechanismDisabled:      {mechanismKey, enabledMechanismsKey},
+	ControllerNamesMissing:     {ControllerNamesKey},
+	ControllerListenerMissing:  {ControllerNamesKey},
+	ControllerPortShared:       {ListenersKey},
+	ListenerUnmapped:           {ProtocolMapKey, ListenersKey},
+	InterBrokerListenerMissing: {InterBrokerKey, ListenersKey},
+	SASLMechanismDisabled:      {BrokerMechanismKey, EnabledMechanismsKey},
 }
 
 // newProblem returns a problem that has no key or position yet.

@@ -28,7 +28,7 @@ func isSSLOrSASL(name string) bool { return name != plaintext && securityProtoco
 // Like the other methods in this file, it continues after a problem, so that the map is as
 // complete as possible even for a file that Kafka rejects.
 func (c *checker) readProtocolMap() *Problem {
-	entries, firstProblem := c.parseMap(protocolMapKey)
+	entries, firstProblem := c.parseMap(ProtocolMapKey)
 
 	// If a name is repeated, its last entry wins.
 	lastEntry := make(map[string]mapEntry, len(entries))
@@ -48,8 +48,8 @@ func (c *checker) readProtocolMap() *Problem {
 		entry := lastEntry[name]
 		problem := c.addProtocol(name, entry.value)
 		if problem != nil && firstProblem == nil {
-			problem.Key = protocolMapKey
-			problem.Pos = c.valuePosAt(protocolMapKey, entry.offset)
+			problem.Key = ProtocolMapKey
+			problem.Pos = c.valuePosAt(ProtocolMapKey, entry.offset)
 			firstProblem = problem
 		}
 	}
@@ -58,7 +58,7 @@ func (c *checker) readProtocolMap() *Problem {
 	}
 
 	// Only a KRaft node that uses the default map gets implicit entries.
-	if c.isConfigured(protocolMapKey) || isZooKeeperBroker(c) {
+	if c.isConfigured(ProtocolMapKey) || isZooKeeperBroker(c) {
 		return nil
 	}
 	return c.addImplicitProtocols()
@@ -66,7 +66,7 @@ func (c *checker) readProtocolMap() *Problem {
 
 // addProtocol adds one entry to c.ProtocolMap, or returns why it is invalid.
 func (c *checker) addProtocol(listener, protocol string) *Problem {
-	name, problem := c.normalizeListenerName(listener, "write each entry of "+protocolMapKey+" as NAME:PROTOCOL")
+	name, problem := c.normalizeListenerName(listener, "write each entry of "+ProtocolMapKey+" as NAME:PROTOCOL")
 	if problem != nil {
 		return problem
 	}
@@ -74,11 +74,11 @@ func (c *checker) addProtocol(listener, protocol string) *Problem {
 	upper := strings.ToUpper(protocol)
 	if !securityProtocols[upper] {
 		// The masker does not split values at colons, so it would miss this half of an entry.
-		written, isResolved := c.AsWritten(protocolMapKey)
+		written, isResolved := c.AsWritten(ProtocolMapKey)
 		if isResolved && !c.opts.ShowResolved && !strings.Contains(written, ":"+protocol) {
 			protocol = written
 		}
-		return newProblem(fmt.Sprintf("Invalid security protocol `%s` defined in %s", protocol, protocolMapKey),
+		return newProblem(fmt.Sprintf("Invalid security protocol `%s` defined in %s", protocol, ProtocolMapKey),
 			"map each listener in listener.security.protocol.map to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
 	}
 	if earlier, ok := c.ProtocolMap[name]; ok && c.since(release.V4_1) {
@@ -117,11 +117,11 @@ func (c *checker) addImplicitProtocols() *Problem {
 // protocol. The search ends at such an entry. It also returns a problem for the first
 // visited entry whose name cannot be parsed.
 func (c *checker) findSecureListener() (found bool, firstProblem *Problem) {
-	for _, item := range c.listItems(listenersKey) {
+	for _, item := range c.listItems(ListenersKey) {
 		name, ok := c.parseListenerName(item.text)
 		if !ok && firstProblem == nil {
 			message := "Unable to parse a listener name from " + item.text
-			firstProblem = c.problemAt(listenersKey, item.offset, message, endpointFormHint)
+			firstProblem = c.problemAt(ListenersKey, item.offset, message, endpointFormHint)
 		}
 		if isSSLOrSASL(name) {
 			return true, firstProblem
@@ -142,7 +142,7 @@ func (c *checker) mapControllerListenersToPlaintext() *Problem {
 		isRepeated := slices.Contains(c.ControllerListenerNames[:i], name)
 		if isRepeated && c.since(release.V4_1) && firstProblem == nil {
 			firstProblem = duplicateListenerProblem(name, plaintext, plaintext)
-			firstProblem.Key = controllerNamesKey
+			firstProblem.Key = ControllerNamesKey
 		}
 
 		// Kafka keeps the case of the name here, although it looks names up in uppercase.
@@ -186,7 +186,7 @@ func (c *checker) unmappedListenerProblem(name, message string) *Problem {
 		problem.Code = ControllerListenerMissing
 		problem.Hint = fmt.Sprintf("change %q to %s in controller.listener.names; the name must match exactly",
 			misspelling, name)
-	case lacksControllerNames && !c.isConfigured(protocolMapKey):
+	case lacksControllerNames && !c.isConfigured(ProtocolMapKey):
 		problem.Code = ControllerNamesMissing
 		problem.Hint = "set controller.listener.names to the name of the controllers' listener"
 	default:
@@ -194,7 +194,7 @@ func (c *checker) unmappedListenerProblem(name, message string) *Problem {
 		problem.Headline = unmappedHeadline(name)
 		problem.Hint = fmt.Sprintf(
 			"add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s, or use a listener name that is already mapped",
-			name, protocolMapKey)
+			name, ProtocolMapKey)
 	}
 	return problem
 }

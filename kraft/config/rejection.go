@@ -93,9 +93,9 @@ func threadCountJump(current, wanted valueFunc) *Rejection {
 // unknownCordon rejects the first cordoned directory that is not a log directory, or
 // returns nil.
 func unknownCordon(wanted valueFunc) *Rejection {
-	logDirs, hasLogDirs := wanted(logDirsKey)
+	logDirs, hasLogDirs := wanted(LogDirsKey)
 	if !hasLogDirs {
-		logDirs, _ = wanted(logDirKey)
+		logDirs, _ = wanted(LogDirKey)
 	}
 
 	cordoned, _ := wanted(cordonedKey)

@@ -26,7 +26,7 @@ var allSteps = sync.OnceValue(func() []step {
 	checkedLast := release.Range{Since: release.V3_5, Until: release.V3_8}
 
 	return slices.Concat(
-		[]step{{releases: always, needs: []string{rolesKey}, run: (*checker).checkRoles}},
+		[]step{{releases: always, needs: []string{RolesKey}, run: (*checker).checkRoles}},
 		groupSteps(),
 		fieldSteps(),
 		valueSteps(),
@@ -43,7 +43,7 @@ func (c *checker) runStep(s step) {
 		return
 	}
 	if s.onlyIf != nil {
-		hasValidRoles := !c.failed[rolesKey]
+		hasValidRoles := !c.failed[RolesKey]
 		if !hasValidRoles || !s.onlyIf(c) {
 			return
 		}

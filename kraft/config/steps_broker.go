@@ -17,38 +17,38 @@ func brokerSteps() []step {
 		{
 			releases: always,
 			onlyIf:   isAnyBroker,
-			needs:    []string{derivedAdvertised, controllerNamesKey},
+			needs:    []string{derivedAdvertised, ControllerNamesKey},
 			run:      (*checker).checkHasBrokerListener,
 		},
 		{
 			releases: always,
 			onlyIf:   isAnyBroker,
-			needs:    []string{derivedAdvertised, interBrokerKey, interBrokerProtocolKey, controllerNamesKey},
+			needs:    []string{derivedAdvertised, InterBrokerKey, InterBrokerProtocolKey, ControllerNamesKey},
 			code:     InterBrokerListenerMissing,
 			run:      (*checker).checkInterBrokerListenerIsAdvertised,
 		},
 		{
 			releases: always,
 			onlyIf:   isAnyBroker,
-			needs:    []string{derivedAdvertised, controllerNamesKey},
+			needs:    []string{derivedAdvertised, ControllerNamesKey},
 			run:      (*checker).checkAdvertisedListenersExist,
 		},
 		{
 			releases: since43,
 			onlyIf:   hasBrokerRole,
-			needs:    []string{cordonedKey, logDirsKey, logDirKey},
+			needs:    []string{cordonedKey, LogDirsKey, LogDirKey},
 			run:      (*checker).checkCordonedLogDirs,
 		},
 		{
 			releases: always,
-			needs:    []string{derivedAdvertised, controllerNamesKey},
+			needs:    []string{derivedAdvertised, ControllerNamesKey},
 			code:     AdvertisedUnroutable,
 			run:      (*checker).checkAdvertisedHostsAreRoutable,
 		},
 		{
 			releases: always,
 			needs: []string{
-				interBrokerKey, interBrokerProtocolKey, derivedListeners, mechanismKey, enabledMechanismsKey,
+				InterBrokerKey, InterBrokerProtocolKey, derivedListeners, BrokerMechanismKey, EnabledMechanismsKey,
 			},
 			code: SASLMechanismDisabled,
 			run:  (*checker).checkInterBrokerMechanism,
@@ -100,7 +100,7 @@ func (c *checker) checkHasBrokerListener() {
 		message += " Perhaps all listeners appear in controller.listener.names?"
 	}
 
-	problem := c.fail(c.firstSetKey(advertisedKey, listenersKey), message,
+	problem := c.fail(c.firstSetKey(AdvertisedKey, ListenersKey), message,
 		"add a broker listener to listeners, with a name that is not in controller.listener.names")
 	if c.Roles.Controller {
 		// On a combined node, the broker has only the controller's listeners.
@@ -124,16 +124,16 @@ func (c *checker) checkInterBrokerListenerIsAdvertised() {
 
 	hint := fmt.Sprintf("the inter-broker listener %s is not advertised; set inter.broker.listener.name to one of %s",
 		c.InterBrokerListenerName, strings.Join(names, ", "))
-	if c.isConfigured(interBrokerProtocolKey) {
-		hint += ", and remove " + interBrokerProtocolKey // Kafka allows only one of the two keys
+	if c.isConfigured(InterBrokerProtocolKey) {
+		hint += ", and remove " + InterBrokerProtocolKey // Kafka allows only one of the two keys
 	}
-	c.fail(c.firstSetKey(interBrokerKey, interBrokerProtocolKey),
+	c.fail(c.firstSetKey(InterBrokerKey, InterBrokerProtocolKey),
 		"inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options "+
 			"based on currently configured listeners are "+strings.Join(names, ","),
 		hint)
 
 	// Skip the later checks of the inter-broker listener, whichever key was reported.
-	c.failed[interBrokerKey] = true
+	c.failed[InterBrokerKey] = true
 }
 
 // checkAdvertisedListenersExist requires each advertised listener to be in listeners.
@@ -144,7 +144,7 @@ func (c *checker) checkAdvertisedListenersExist() {
 		return
 	}
 
-	problem := c.failAt(advertisedKey, unknown.Pos,
+	problem := c.failAt(AdvertisedKey, unknown.Pos,
 		fmt.Sprintf("advertised.listeners listener names must be equal to or a subset of the ones defined in "+
 			"listeners. Found %s. The valid options based on the current configuration are %s",
 			strings.Join(endpointNames(advertised), ","), strings.Join(endpointNames(c.Listeners), ",")),
@@ -159,7 +159,7 @@ func (c *checker) offerToUnadvertise(name string) string {
 	if name == c.InterBrokerListenerName || len(c.advertisedToClients()) == 1 {
 		return ""
 	}
-	return ", or remove " + name + " from " + advertisedKey
+	return ", or remove " + name + " from " + AdvertisedKey
 }
 
 // checkCordonedLogDirs requires either a list of log directories or a single *, which
@@ -203,12 +203,12 @@ func (c *checker) checkAdvertisedHostsAreRoutable() {
 	// Some versions advertise the wildcard host of a controller listener by mistake.
 	isExplicit := c.hasAdvertised && slices.Contains(c.Advertised, endpoint)
 	if c.isControllerEndpoint(endpoint) && !isExplicit {
-		c.failAt(listenersKey, endpoint.Pos, message,
+		c.failAt(ListenersKey, endpoint.Pos, message,
 			fmt.Sprintf("use %s://:%d (without 0.0.0.0) in listeners, or upgrade to Kafka %s",
 				endpoint.Name, endpoint.Port, release.AdvertisesWildcardController.FixedIn()))
 		return
 	}
-	c.failAt(c.firstSetKey(advertisedKey, listenersKey), endpoint.Pos, message,
+	c.failAt(c.firstSetKey(AdvertisedKey, ListenersKey), endpoint.Pos, message,
 		"set advertised.listeners to a host name or address that other nodes can reach; use 0.0.0.0 "+
 			"only in listeners")
 }
@@ -224,28 +224,28 @@ func (c *checker) checkInterBrokerMechanism() {
 	}
 
 	// The listener's own setting, if there is one, overrides the general key.
-	listenerKey := ListenerPrefix(c.InterBrokerListenerName) + enabledMechanismsKey
+	listenerKey := ListenerPrefix(c.InterBrokerListenerName) + EnabledMechanismsKey
 	if c.failed[listenerKey] {
 		return
 	}
 
-	key := enabledMechanismsKey
-	enabled := c.List(enabledMechanismsKey)
+	key := EnabledMechanismsKey
+	enabled := c.List(EnabledMechanismsKey)
 	if c.isConfigured(listenerKey) {
 		key = listenerKey
 		enabled = itemTexts(splitOnCommas(c.original(listenerKey)))
 	}
 
-	mechanism := c.value(mechanismKey)
+	mechanism := c.value(BrokerMechanismKey)
 	if slices.Contains(enabled, mechanism) {
 		return
 	}
 
 	// The default is GSSAPI. Enabling it would satisfy this check, but the broker would then
 	// fail for lack of a Kerberos login.
-	hint := fmt.Sprintf("add %s to %s, or set %s to an enabled mechanism", mechanism, key, mechanismKey)
-	if !c.isConfigured(mechanismKey) && len(enabled) > 0 {
-		hint = fmt.Sprintf("set %s to %s, because its default is %s", mechanismKey, text.Or(enabled), mechanism)
+	hint := fmt.Sprintf("add %s to %s, or set %s to an enabled mechanism", mechanism, key, BrokerMechanismKey)
+	if !c.isConfigured(BrokerMechanismKey) && len(enabled) > 0 {
+		hint = fmt.Sprintf("set %s to %s, because its default is %s", BrokerMechanismKey, text.Or(enabled), mechanism)
 	}
 	c.fail(key, "sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL is "+
 		"used for inter-broker communication", hint)

@@ -15,12 +15,12 @@ func fieldSteps() []step {
 	return []step{
 		{
 			releases: always,
-			needs:    []string{controllerNamesKey},
+			needs:    []string{ControllerNamesKey},
 			run:      (*checker).readControllerListenerNames,
 		},
 		{
 			releases: always,
-			needs:    []string{rolesKey, controllerNamesKey, listenersKey, protocolMapKey},
+			needs:    []string{RolesKey, ControllerNamesKey, ListenersKey, ProtocolMapKey},
 			run:      (*checker).readListeners,
 		},
 		{
@@ -36,12 +36,12 @@ func fieldSteps() []step {
 		{
 			releases: release.Until(release.V3_9),
 			onlyIf:   inKRaftMode,
-			needs:    []string{ibpKey},
+			needs:    []string{IBPKey},
 			run:      (*checker).checkProtocolSupportsKRaft,
 		},
 		{
 			releases: release.Since(release.V3_7),
-			needs:    []string{rolesKey, rebalanceProtocolsKey},
+			needs:    []string{RolesKey, rebalanceProtocolsKey},
 			run:      (*checker).checkRebalanceProtocols,
 		},
 		{
@@ -56,7 +56,7 @@ func fieldSteps() []step {
 // checkRoles sets c.Roles. Up to Kafka 4.1 a repeated role is an error; later versions
 // remove duplicates when they parse the list.
 func (c *checker) checkRoles() {
-	roles := c.List(rolesKey)
+	roles := c.List(RolesKey)
 	c.Roles = parseRoles(roles)
 
 	// Kafka 3.3 prints the names of its role objects instead of the configured names.
@@ -65,7 +65,7 @@ func (c *checker) checkRoles() {
 		printed = strings.NewReplacer("broker", "BrokerRole", "controller", "ControllerRole").Replace(printed)
 	}
 	areDistinct := len(unique(roles)) == len(roles)
-	c.require(areDistinct, rolesKey,
+	c.require(areDistinct, RolesKey,
 		"Duplicate role names found in `process.roles`: ArrayBuffer("+printed+")",
 		"list each role only once in process.roles")
 }
@@ -78,12 +78,12 @@ func (c *checker) readControllerListenerNames() {
 func (c *checker) readListeners() {
 	if problem := c.readProtocolMap(); problem != nil {
 		c.report(problem.Key, problem)
-		c.failed[protocolMapKey] = true
+		c.failed[ProtocolMapKey] = true
 		return
 	}
 
-	c.Listeners = c.parseEndpoints(listenersKey)
-	c.failed[derivedListeners] = c.failed[listenersKey]
+	c.Listeners = c.parseEndpoints(ListenersKey)
+	c.failed[derivedListeners] = c.failed[ListenersKey]
 }
 
 // checkEarlyStartListeners requires each early-start listener to exist. Kafka does not
@@ -123,15 +123,15 @@ func (c *checker) checkIPOverrideLimits() {
 
 // checkProtocolSupportsKRaft rejects an inter.broker.protocol.version that predates KRaft.
 func (c *checker) checkProtocolSupportsKRaft() {
-	c.require(!c.isConfigured(ibpKey) || c.protocolAtLeast(release.LevelKRaft), ibpKey,
-		fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(ibpKey), ibpKey),
-		"remove "+ibpKey+"; KRaft mode does not use it")
+	c.require(!c.isConfigured(IBPKey) || c.protocolAtLeast(release.LevelKRaft), IBPKey,
+		fmt.Sprintf("A non-KRaft version %s given for %s. The minimum version is 3.0-IV1", c.value(IBPKey), IBPKey),
+		"remove "+IBPKey+"; KRaft mode does not use it")
 }
 
 // protocolAtLeast reports whether inter.broker.protocol.version, or its default, is at
 // least the given feature level of metadata.version.
 func (c *checker) protocolAtLeast(level int16) bool {
-	value, ok := c.Text(ibpKey)
+	value, ok := c.Text(IBPKey)
 	if !ok {
 		return true
 	}

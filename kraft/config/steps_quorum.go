@@ -17,13 +17,13 @@ func quorumSteps() []step {
 	return []step{
 		{
 			releases: always,
-			needs:    []string{derivedListeners, advertisedKey},
+			needs:    []string{derivedListeners, AdvertisedKey},
 			run:      (*checker).readAdvertisedListeners,
 		},
 		{
 			releases: always,
 			onlyIf:   inKRaftMode,
-			needs:    []string{VotersKey, bootstrapKey},
+			needs:    []string{VotersKey, BootstrapKey},
 			code:     QuorumMissing,
 			run:      (*checker).checkQuorumIsConfigured,
 		},
@@ -36,7 +36,7 @@ func quorumSteps() []step {
 		{
 			releases: release.Until(release.V3_8),
 			onlyIf:   hasBrokerRole,
-			needs:    []string{derivedAdvertised, controllerNamesKey},
+			needs:    []string{derivedAdvertised, ControllerNamesKey},
 			run:      (*checker).checkControllerListenerNotAdvertised,
 		},
 		{
@@ -49,21 +49,21 @@ func quorumSteps() []step {
 		{
 			releases: always,
 			onlyIf:   isBrokerOnly,
-			needs:    []string{controllerNamesKey},
+			needs:    []string{ControllerNamesKey},
 			code:     ControllerNamesMissing,
 			run:      (*checker).checkBrokerHasControllerNames,
 		},
 		{
 			releases: always,
 			onlyIf:   isBrokerOnly,
-			needs:    []string{controllerNamesKey, derivedListeners},
+			needs:    []string{ControllerNamesKey, derivedListeners},
 			code:     ControllerListenerOnBroker,
 			run:      (*checker).checkBrokerHasNoControllerListener,
 		},
 		{
 			releases: always,
 			onlyIf:   isBrokerOnly,
-			needs:    []string{controllerNamesKey, derivedListeners},
+			needs:    []string{ControllerNamesKey, derivedListeners},
 			code:     ListenerUnmapped,
 			run:      (*checker).checkControllerNamesAreMapped,
 		},
@@ -81,13 +81,13 @@ func quorumSteps() []step {
 		{
 			releases: always,
 			onlyIf:   isControllerOnly,
-			needs:    []string{controllerNamesKey, derivedListeners, derivedAdvertised},
+			needs:    []string{ControllerNamesKey, derivedListeners, derivedAdvertised},
 			run:      (*checker).checkOnlyControllerListeners,
 		},
 		{
 			releases: since40,
 			onlyIf:   isControllerOnly,
-			needs:    []string{controllerNamesKey, interBrokerKey, derivedListeners},
+			needs:    []string{ControllerNamesKey, InterBrokerKey, derivedListeners},
 			run:      (*checker).checkInterBrokerIsNotControllerListener,
 		},
 		{
@@ -100,13 +100,13 @@ func quorumSteps() []step {
 		{
 			releases: always,
 			onlyIf:   hasControllerRole,
-			needs:    []string{controllerNamesKey, derivedListeners, derivedAdvertised},
+			needs:    []string{ControllerNamesKey, derivedListeners, derivedAdvertised},
 			run:      (*checker).checkHasControllerListener,
 		},
 		{
 			releases: always,
 			onlyIf:   hasControllerRole,
-			needs:    []string{controllerNamesKey, derivedListeners},
+			needs:    []string{ControllerNamesKey, derivedListeners},
 			code:     ControllerListenerMissing,
 			run:      (*checker).checkAllControllerListenersExist,
 		},
@@ -114,7 +114,7 @@ func quorumSteps() []step {
 			releases: release.Until(release.V3_9),
 			onlyIf:   inZooKeeperMode,
 			needs: []string{
-				controllerNamesKey, migrationKey, VotersKey, bootstrapKey, logDirsKey, ibpKey, "broker.id",
+				ControllerNamesKey, MigrationKey, VotersKey, BootstrapKey, LogDirsKey, IBPKey, "broker.id",
 			},
 			run: (*checker).checkZooKeeperQuorumKeys,
 		},
@@ -124,11 +124,11 @@ func quorumSteps() []step {
 // readAdvertisedListeners sets c.Advertised, which defaults to the listeners.
 func (c *checker) readAdvertisedListeners() {
 	c.Advertised = c.Listeners
-	c.hasAdvertised = c.hasValue(advertisedKey)
+	c.hasAdvertised = c.hasValue(AdvertisedKey)
 	if c.hasAdvertised {
-		c.Advertised = c.parseEndpoints(advertisedKey)
+		c.Advertised = c.parseEndpoints(AdvertisedKey)
 	}
-	c.failed[derivedAdvertised] = c.failed[advertisedKey]
+	c.failed[derivedAdvertised] = c.failed[AdvertisedKey]
 }
 
 // checkQuorumIsConfigured requires voters or, since Kafka 3.9, bootstrap servers.
@@ -143,7 +143,7 @@ func (c *checker) checkQuorumIsConfigured() {
 			"add controller.quorum.voters=id@host:port,... and list every controller")
 		return
 	}
-	c.require(len(c.List(bootstrapKey)) > 0, bootstrapKey,
+	c.require(len(c.List(BootstrapKey)) > 0, BootstrapKey,
 		"If using process.roles, either controller.quorum.bootstrap.servers must contain the set of bootstrap "+
 			"controllers or controller.quorum.voters must contain a parseable set of controllers.",
 		"add controller.quorum.bootstrap.servers=host:port,... (dynamic quorum) or "+
@@ -164,7 +164,7 @@ func (c *checker) checkNoControlPlaneListener() {
 	case problem != nil:
 		c.report(controlPlaneKey, problem)
 	case c.ProtocolMap[name] == "":
-		message := fmt.Sprintf("Listener with %s defined in %s not found in %s.", name, controlPlaneKey, protocolMapKey)
+		message := fmt.Sprintf("Listener with %s defined in %s not found in %s.", name, controlPlaneKey, ProtocolMapKey)
 		c.fail(controlPlaneKey, message, hint)
 	default:
 		c.fail(controlPlaneKey, controlPlaneKey+" is not supported in KRaft mode.", hint)
@@ -178,7 +178,7 @@ func (c *checker) checkControllerListenerNotAdvertised() {
 		return
 	}
 	if endpoint, found := sliceutil.Find(c.Advertised, c.isControllerEndpoint); found {
-		c.failAt(advertisedKey, endpoint.Pos,
+		c.failAt(AdvertisedKey, endpoint.Pos,
 			"The advertised.listeners config must not contain KRaft controller listeners from "+
 				"controller.listener.names when process.roles contains the broker role because Kafka clients that "+
 				"send requests via advertised listeners do not send requests to KRaft controllers -- they only "+
@@ -198,7 +198,7 @@ func (c *checker) checkBrokerIsNotVoter() {
 }
 
 func (c *checker) checkBrokerHasControllerNames() {
-	c.require(len(c.ControllerListenerNames) > 0, controllerNamesKey,
+	c.require(len(c.ControllerListenerNames) > 0, ControllerNamesKey,
 		"controller.listener.names must contain at least one value when running KRaft with just the broker role",
 		"add controller.listener.names with the name of the controllers' listener, such as CONTROLLER")
 }
@@ -215,7 +215,7 @@ func (c *checker) checkBrokerHasNoControllerListener() {
 	if len(c.Listeners) == 1 {
 		hint = fmt.Sprintf("replace %s in listeners with a broker listener; only controllers use %[1]s", listener.Name)
 	}
-	c.failAt(listenersKey, listener.Pos,
+	c.failAt(ListenersKey, listener.Pos,
 		"controller.listener.names must not contain a value appearing in the 'listeners' configuration when "+
 			"running KRaft with just the broker role",
 		hint)
@@ -228,17 +228,17 @@ func (c *checker) checkBrokerHasNoControllerListener() {
 func (c *checker) checkControllerNamesAreMapped() {
 	for _, written := range c.ControllerListenerNames {
 		name, problem := c.normalizeListenerName(written, emptyControllerNameHint)
-		if !c.requireNoProblem(controllerNamesKey, problem) {
+		if !c.requireNoProblem(ControllerNamesKey, problem) {
 			return
 		}
 
 		if c.ProtocolMap[name] == "" {
-			problem = c.fail(controllerNamesKey,
+			problem = c.fail(ControllerNamesKey,
 				fmt.Sprintf("Controller listener with name %s defined in controller.listener.names not found in "+
 					"listener.security.protocol.map  (an explicit security mapping for each controller listener is "+
 					"required if listener.security.protocol.map is non-empty, or if there are security protocols "+
 					"other than PLAINTEXT in use)", name),
-				fmt.Sprintf("add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s", name, protocolMapKey))
+				fmt.Sprintf("add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s", name, ProtocolMapKey))
 			problem.Headline = unmappedHeadline(name)
 			return
 		}
@@ -252,7 +252,7 @@ func (c *checker) checkBrokerDoesNotAutoJoin() {
 }
 
 func (c *checker) checkControllerAdvertisesNothing() {
-	c.require(!c.isConfigured(advertisedKey), advertisedKey,
+	c.require(!c.isConfigured(AdvertisedKey), AdvertisedKey,
 		"The advertised.listeners config must be empty when process.roles=controller",
 		"remove advertised.listeners; up to Kafka 3.8, a controller's address comes from controller.quorum.voters")
 }
@@ -273,7 +273,7 @@ func (c *checker) checkOnlyControllerListeners() {
 		return
 	}
 
-	problem := c.fail(listenersKey,
+	problem := c.fail(ListenersKey,
 		"The listeners config must only contain KRaft controller listeners from controller.listener.names when "+
 			"process.roles=controller",
 		"keep only the controller listeners in listeners, or add broker to process.roles")
@@ -293,13 +293,13 @@ func (c *checker) checkOnlyControllerListeners() {
 // checkInterBrokerIsNotControllerListener forbids an explicit inter.broker.listener.name
 // that is also a controller listener.
 func (c *checker) checkInterBrokerIsNotControllerListener() {
-	if !c.hasValue(interBrokerKey) {
+	if !c.hasValue(InterBrokerKey) {
 		return
 	}
 	if !c.readInterBrokerListener() {
 		return
 	}
-	c.require(!c.isControllerName(c.InterBrokerListenerName), interBrokerKey,
+	c.require(!c.isControllerName(c.InterBrokerListenerName), InterBrokerKey,
 		"controller.listener.names must not contain an explicitly set inter.broker.listener.name configuration "+
 			"value when process.roles=controller'",
 		"remove inter.broker.listener.name from the controller, or set it to the brokers' listener")
@@ -334,7 +334,7 @@ func (c *checker) checkHasControllerListener() {
 		return
 	}
 
-	problem := c.fail(controllerNamesKey,
+	problem := c.fail(ControllerNamesKey,
 		"controller.listener.names must contain at least one value appearing in the 'listeners' configuration "+
 			"when running the KRaft controller role",
 		"add a controller listener to listeners, and put its exact uppercase name in controller.listener.names")
@@ -346,7 +346,7 @@ func (c *checker) checkHasControllerListener() {
 func (c *checker) checkAllControllerListenersExist() {
 	missing := sliceutil.Reject(c.ControllerListenerNames, c.hasListener)
 	if len(missing) > 0 {
-		c.fail(controllerNamesKey,
+		c.fail(ControllerNamesKey,
 			"controller.listener.names must only contain values appearing in the 'listeners' configuration when "+
 				"running the KRaft controller role",
 			fmt.Sprintf("remove %q from controller.listener.names or add it to listeners; use uppercase names and, "+

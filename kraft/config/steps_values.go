@@ -21,7 +21,7 @@ func valueSteps() []step {
 		{
 			releases: release.Until(release.V3_9),
 			needs: []string{
-				rolesKey, zookeeperKey, migrationKey,
+				RolesKey, ZooKeeperKey, MigrationKey,
 				"broker.id", "node.id", "broker.id.generation.enable", "reserved.broker.max.id",
 			},
 			run: (*checker).checkModeRequirements,
@@ -43,12 +43,12 @@ func valueSteps() []step {
 		},
 		{
 			releases: always,
-			needs:    []string{logDirsKey, logDirKey},
+			needs:    []string{LogDirsKey, LogDirKey},
 			run:      (*checker).checkHasLogDir,
 		},
 		{
 			releases: release.Range{Since: release.V3_6, Until: release.V3_7},
-			needs:    []string{logDirsKey, logDirKey, tieredKey},
+			needs:    []string{LogDirsKey, LogDirKey, tieredKey},
 			run:      (*checker).checkTieredStorageLogDirs,
 		},
 		{
@@ -101,8 +101,8 @@ func (c *checker) checkModeRequirements() {
 				"(i.e. when running in KRaft mode).",
 			"add node.id=N, where N is 0 or more and unique in the cluster")
 
-	case c.Bool(migrationKey) && !c.hasValue(zookeeperKey):
-		problem := c.failAt(zookeeperKey, c.valuePos(migrationKey),
+	case c.Bool(MigrationKey) && !c.hasValue(ZooKeeperKey):
+		problem := c.failAt(ZooKeeperKey, c.valuePos(MigrationKey),
 			"If using `zookeeper.metadata.migration.enable` in KRaft mode, `zookeeper.connect` must also be set.",
 			"add zookeeper.connect, or remove zookeeper.metadata.migration.enable once the migration is done")
 		problem.Code = MigrationIncomplete
@@ -143,10 +143,10 @@ func (n *Node) durationKey(keys ...string) string {
 
 // effectiveLogDirs returns the log directories and the key that they come from.
 func (c *checker) effectiveLogDirs() (dirs []string, key string) {
-	if c.hasValue(logDirsKey) {
-		return c.List(logDirsKey), logDirsKey
+	if c.hasValue(LogDirsKey) {
+		return c.List(LogDirsKey), LogDirsKey
 	}
-	return c.List(logDirKey), logDirKey
+	return c.List(LogDirKey), LogDirKey
 }
 
 func (c *checker) checkHasLogDir() {

@@ -30,24 +30,24 @@ func (c *checker) blameZooKeeperMode() {
 // migration, a file that names controllers is rather a KRaft node that lacks its roles.
 func (c *checker) isMeantForZooKeeper() bool {
 	// Kafka 4 does not define the ZooKeeper keys, so only their text is available.
-	namesControllers := c.original(VotersKey) != "" || c.original(bootstrapKey) != ""
-	isMigrating := strings.EqualFold(c.original(migrationKey), "true")
-	return c.original(zookeeperKey) != "" && c.original(rolesKey) == "" && (isMigrating || !namesControllers)
+	namesControllers := c.original(VotersKey) != "" || c.original(BootstrapKey) != ""
+	isMigrating := strings.EqualFold(c.original(MigrationKey), "true")
+	return c.original(ZooKeeperKey) != "" && c.original(RolesKey) == "" && (isMigrating || !namesControllers)
 }
 
 // checkZooKeeperMode checks zookeeper.connect and the range of broker.id.
 func (c *checker) checkZooKeeperMode() {
-	if c.hasValue(zookeeperKey) {
+	if c.hasValue(ZooKeeperKey) {
 		c.checkZooKeeperBrokerID()
 		return
 	}
 
-	problem := c.fail(zookeeperKey,
+	problem := c.fail(ZooKeeperKey,
 		"Missing required configuration `zookeeper.connect` which has no default value.",
 		"to run in KRaft mode, set process.roles to broker, controller or both; for a ZooKeeper broker, set "+
 			"zookeeper.connect")
 	problem.Code = RolesMissing
-	if c.Bool(migrationKey) {
+	if c.Bool(MigrationKey) {
 		problem.Code = MigrationIncomplete
 	}
 }
@@ -62,7 +62,7 @@ func (c *checker) checkZooKeeperBrokerID() {
 		c.require(id >= 0, "broker.id", "broker.id must be greater than or equal to 0", "set broker.id to 0 or more")
 		return
 	}
-	if c.Bool(migrationKey) && c.lacksMigrationBrokerID() {
+	if c.Bool(MigrationKey) && c.lacksMigrationBrokerID() {
 		c.failMigrationBrokerID()
 		return
 	}
@@ -76,13 +76,13 @@ func (c *checker) checkZooKeeperBrokerID() {
 // checkZooKeeperQuorumKeys requires a migrating broker to have the KRaft settings, and
 // forbids controller listeners on any other ZooKeeper broker.
 func (c *checker) checkZooKeeperQuorumKeys() {
-	if c.Bool(migrationKey) {
+	if c.Bool(MigrationKey) {
 		c.checkMigration()
 		return
 	}
 
 	if len(c.ControllerListenerNames) > 0 {
-		problem := c.fail(controllerNamesKey,
+		problem := c.fail(ControllerNamesKey,
 			"controller.listener.names must be empty when not running in KRaft mode: "+
 				javaList(c.ControllerListenerNames),
 			"add process.roles to run in KRaft mode, or remove controller.listener.names")
@@ -105,14 +105,14 @@ func (c *checker) checkMigration() {
 		return
 	}
 
-	usesBootstrapServers := c.since(release.V3_9) && len(c.List(bootstrapKey)) > 0
+	usesBootstrapServers := c.since(release.V3_9) && len(c.List(BootstrapKey)) > 0
 	if len(c.Voters) == 0 && !usesBootstrapServers {
 		c.failMigrationQuorum()
 		return
 	}
 
 	if len(c.ControllerListenerNames) == 0 {
-		problem := c.fail(controllerNamesKey,
+		problem := c.fail(ControllerNamesKey,
 			"controller.listener.names must not be empty when running in ZooKeeper migration mode: []",
 			"set controller.listener.names to the name of the controllers' listener")
 		problem.Code = MigrationIncomplete
@@ -120,7 +120,7 @@ func (c *checker) checkMigration() {
 	}
 
 	if !c.protocolAtLeast(release.LevelMigration) {
-		problem := c.fail(ibpKey,
+		problem := c.fail(IBPKey,
 			"Cannot enable ZooKeeper migration without setting 'inter.broker.protocol.version' to 3.4 or higher",
 			"set inter.broker.protocol.version to 3.4 or later before you migrate")
 		problem.Code = MigrationProtocolOld
@@ -172,7 +172,7 @@ func (c *checker) checkMigrationLogDirs() {
 			"upgrade to Kafka 3.7 or later before you migrate a broker with multiple directories in log.dirs")
 		return
 	}
-	c.require(c.protocolAtLeast(release.LevelDirectories), ibpKey,
+	c.require(c.protocolAtLeast(release.LevelDirectories), IBPKey,
 		"Cannot enable ZooKeeper migration with multiple log directories (aka JBOD) without setting "+
 			"'inter.broker.protocol.version' to 3.7-IV2 or higher",
 		"set inter.broker.protocol.version to 3.7 or later before you migrate")

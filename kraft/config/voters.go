@@ -62,19 +62,19 @@ func (c *checker) parseVoter(entry string, pos Position) (Voter, *Problem) {
 //
 // Source: QuorumConfig.parseBootstrapServer.
 func (c *checker) parseBootstrapServer(entry string, _ Position) (string, *Problem) {
-	subject := entry + " for the configuration " + bootstrapKey
+	subject := entry + " for the configuration " + BootstrapKey
 	if c.until(release.V3_8) {
 		// Kafka 3.8 does not fill in the placeholders of its message.
 		subject = "{} for the configuration {}"
 	}
 
-	hint := fmt.Sprintf("write %q as host:port in %s, with commas between entries", entry, bootstrapKey)
+	hint := fmt.Sprintf("write %q as host:port in %s, with commas between entries", entry, BootstrapKey)
 	if strings.Contains(entry, "@") {
-		hint = "remove the node ID and the @ from each entry of " + bootstrapKey
+		hint = "remove the node ID and the @ from each entry of " + BootstrapKey
 	}
 	malformed := newProblem(
 		"Failed to parse host name from "+subject+`. Each entry should be in the form "{host}:{port}"`, hint)
-	_, problem := c.parseAddress(bootstrapKey, entry, malformed)
+	_, problem := c.parseAddress(BootstrapKey, entry, malformed)
 	return entry, problem
 }
 

@@ -15,17 +15,17 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var brokersLockedOut = finding.Register(finding.Rule{
 	Slug:     "acl-locks-out-brokers",
 	Severity: finding.Error,
 	Impact:   finding.Outage,
-	Effects:  finding.Effects{InCluster: []*finding.Rule{&validate.NotAuthorized.Rule}},
+	Effects:  finding.Effects{InCluster: []*finding.Rule{&rules.NotAuthorized.Rule}},
 	What:     "The ACLs of a running cluster deny ClusterAction to the principal that the brokers use.",
 	Why:      "Brokers without ClusterAction cannot replicate partitions or send heartbeats to the controllers.",
-	Fix:      validate.AddSuperUsersFix + "\nRestart the nodes, unless you revert the ACL change instead.",
+	Fix:      rules.AddSuperUsersFix + "\nRestart the nodes, unless you revert the ACL change instead.",
 })
 
 var brokerPermissionsCheck = &check.Check{
@@ -53,7 +53,7 @@ func checkBrokerPermissions(p *check.Pass) {
 func findLockout(p *check.Pass) (denied []string, firstServer *check.Node) {
 	// Without any ACL, the fault is in the configuration, which the simulated start reports.
 	metadata, _ := lastKnownMetadata(p)
-	if metadata == nil || len(metadata.ACLs) == 0 && p.Predicts(&validate.NotAuthorized.Rule) {
+	if metadata == nil || len(metadata.ACLs) == 0 && p.Predicts(&rules.NotAuthorized.Rule) {
 		return nil, nil
 	}
 
@@ -119,7 +119,7 @@ func lockoutFinding(principal string, server *check.Node, place finding.Place) f
 func lockoutFix(denied []string, metadata *image.Image) finding.Fix {
 	// An ACL for this principal would let every unauthenticated client act as a broker.
 	if slices.Contains(denied, config.Anonymous) {
-		return finding.Lines(validate.SuperUsersFix(denied)).
+		return finding.Lines(rules.SuperUsersFix(denied)).
 			Thenf("Restart the nodes to apply the changes.").Does(finding.Restart())
 	}
 

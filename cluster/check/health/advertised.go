@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var advertisedAddress = finding.Register(finding.Rule{
@@ -20,7 +20,7 @@ var advertisedAddress = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	Impact:   finding.Outage,
 	Causes: finding.Causes{
-		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, &validate.SecurityProtocolDiffers.Rule},
+		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, &rules.SecurityProtocolDiffers.Rule},
 		AnyError: finding.OfSameNode,
 	},
 	What: "A broker is unreachable at the address in its advertised.listeners.",
@@ -175,7 +175,7 @@ func reportSharedAddress(p *check.Pass, first, second *facts.AdvertisedBroker) {
 		other = second
 	}
 
-	f := validate.AdvertisedCollision.Finding(advertisedPlace(p, suspect.NodeID, suspect.Address),
+	f := rules.AdvertisedCollision.Finding(advertisedPlace(p, suspect.NodeID, suspect.Address),
 		"brokers %d and %d both advertise %s", other.NodeID, suspect.NodeID, suspect.Address)
 	f.Fix = finding.Fixf("Correct advertised.listeners on the broker that does not listen at %s.", suspect.Address).
 		Thenf("Restart that broker.").Does(finding.Restart(first.NodeID, second.NodeID))

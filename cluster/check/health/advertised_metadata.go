@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var controllerAddressUnusable = finding.Register(finding.Rule{
@@ -24,9 +24,9 @@ var controllerAddressUnusable = finding.Register(finding.Rule{
 
 // replicationRules report settings with which a broker becomes ready, but cannot replicate.
 var replicationRules = []*finding.Rule{
-	&validate.SecurityProtocolDiffers.Rule,
-	&validate.InterBrokerListenerDiffers.Rule,
-	&validate.AdvertisedLocalhost.Rule,
+	&rules.SecurityProtocolDiffers.Rule,
+	&rules.InterBrokerListenerDiffers.Rule,
+	&rules.AdvertisedLocalhost.Rule,
 }
 
 var registeredEndpointsCheck = &check.Check{
@@ -38,7 +38,7 @@ var registeredEndpointsCheck = &check.Check{
 }
 
 // endpointFaults compares the endpoints in the metadata, as validate compares those in files.
-func endpointFaults(p *check.Pass) []validate.EndpointFault {
+func endpointFaults(p *check.Pass) []rules.EndpointFault {
 	metadata, _ := p.ObservedMetadata()
 	if metadata == nil || p.Cluster.BrokerView != nil {
 		return nil // a broker's view has only the listener that checkAdvertisedAddresses connects to
@@ -48,7 +48,7 @@ func endpointFaults(p *check.Pass) []validate.EndpointFault {
 	if n, found := sliceutil.Find(check.Configured(p.GivenNodes), (*check.Node).IsBroker); found {
 		interBroker = n.InterBrokerListenerName
 	}
-	return validate.CompareEndpoints(metadata, interBroker)
+	return rules.CompareEndpoints(metadata, interBroker)
 }
 
 // checkRegisteredEndpoints reports the [endpointFaults].
@@ -67,7 +67,7 @@ func checkRegisteredEndpoints(p *check.Pass) {
 		isPredicted := slices.ContainsFunc(p.Predictions(), func(other finding.Finding) bool {
 			return other.Rule == f.Rule && other.Severity >= f.Severity
 		})
-		isShared := check.HasRule(f, &validate.AdvertisedCollision.Rule) && hasAddressFault(p, sharedAddress)
+		isShared := check.HasRule(f, &rules.AdvertisedCollision.Rule) && hasAddressFault(p, sharedAddress)
 		isUnreachable := check.HasRule(f, advertisingRules...) && hasAddressFault(p, wrongAddress)
 		if !isPredicted && !isShared && !isUnreachable {
 			f.Place = source

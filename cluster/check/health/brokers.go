@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var brokerDown = finding.Register(finding.Rule{
@@ -52,8 +52,8 @@ var ReplicasNotInSync = finding.Register(finding.Rule{
 	Causes: finding.Causes{
 		InCluster: []*finding.Rule{
 			quorum.TwoLeaders, brokersLockedOut, start.BrokerLoginRefused, connectionRejected,
-			leaderUnreachable, &validate.AdvertisedCollision.Rule, &validate.SecurityProtocolDiffers.Rule,
-			&validate.InterBrokerListenerDiffers.Rule, &validate.AdvertisedLocalhost.Rule,
+			leaderUnreachable, &rules.AdvertisedCollision.Rule, &rules.SecurityProtocolDiffers.Rule,
+			&rules.InterBrokerListenerDiffers.Rule, &rules.AdvertisedLocalhost.Rule,
 		},
 		OnNode:   []*finding.Rule{nodeStopped, nodeLog, notReady, repeatedFencing, repeatedISRChanges},
 		AnyError: finding.OfSameNode,

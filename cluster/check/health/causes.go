@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // causeAnalysis relates findings to each other through their rules and their nodes.
@@ -224,7 +224,7 @@ func (a causeAnalysis) repeats(x, y finding.Finding) bool {
 	if x.Rule != y.Rule {
 		return false
 	}
-	if check.HasRule(x, &validate.ClusterIDDiffers.Rule) && a.areOnSameNode(x, y) {
+	if check.HasRule(x, &rules.ClusterIDDiffers.Rule) && a.areOnSameNode(x, y) {
 		return true
 	}
 

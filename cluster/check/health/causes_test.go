@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 func TestGroupByCause(t *testing.T) {
@@ -41,7 +41,7 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(disks.LastReplica, finding.Warning, "a"),
 				newFinding(notReady, finding.Error, "b"),
 				newFinding(notReady, finding.Error, "a"),
-				newFinding(&validate.ClusterIDDiffers.Rule, finding.Error, "b"),
+				newFinding(&rules.ClusterIDDiffers.Rule, finding.Error, "b"),
 			},
 			want: []string{
 				"cluster-id-differs in b", "node-not-ready in a", "node-not-ready in b", "last-replica-lost in a",
@@ -274,9 +274,9 @@ func TestClusterIDOfNodeIsReportedOnce(t *testing.T) {
 	settings := facts.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
 	n := &facts.Node{Config: facts.Observe(settings), Directories: []*facts.Directory{{Path: "/data"}}}
 
-	observed := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data"}, "observed")
+	observed := rules.ClusterIDDiffers.Finding(finding.Place{File: "/data"}, "observed")
 	observed.Fix = finding.Advice("Mount the correct disk.")
-	linted := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data/meta.properties"}, "linted")
+	linted := rules.ClusterIDDiffers.Finding(finding.Place{File: "/data/meta.properties"}, "linted")
 
 	got := (causeAnalysis{nodes: []*facts.Node{n}}).group([]finding.Finding{linted, observed})
 	if len(got) != 1 || got[0].Message != "observed" {
@@ -315,7 +315,7 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 	unknown := at(repeatedLogMessage, "1.log")
 	unknown.IsSymptom = true
 	unknown.Impact = finding.Latent
-	collision := at(&validate.AdvertisedCollision.Rule, "node1")
+	collision := at(&rules.AdvertisedCollision.Rule, "node1")
 	collision.Severity = finding.Error
 
 	tests := []struct {

@@ -16,7 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var controllersUnavailable = finding.Register(finding.Rule{
@@ -279,7 +279,7 @@ func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding
 	f.Why = "Until a leader is elected, StandardAuthorizer cannot load the ACLs and accepts requests only from " +
 		"super users. The controllers therefore reject each other's vote requests with AuthorizerNotReadyException " +
 		"and cannot elect a leader."
-	f.Fix = finding.Lines(validate.AddSuperUsersFix).
+	f.Fix = finding.Lines(rules.AddSuperUsersFix).
 		Thenf("Start or restart the nodes.").Does(finding.Restart(controllers...))
 	f.Key = "super.users"
 	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but super.users does not list " +

@@ -19,7 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var controllerUnregistered = finding.Register(finding.Rule{
@@ -177,7 +177,7 @@ func checkSharedHistory(p *check.Pass) {
 
 	// Two leaders, and these predictions, have findings that know which side is wrong.
 	isPredicted := slices.ContainsFunc(p.Predictions(), func(f finding.Finding) bool {
-		isAboutHistory := check.HasRule(f, start.MetadataLost, start.StaleLeader, &validate.ClusterIDDiffers.Rule)
+		isAboutHistory := check.HasRule(f, start.MetadataLost, start.StaleLeader, &rules.ClusterIDDiffers.Rule)
 		return f.Severity == finding.Error && (isAboutHistory || f.Key == config.VotersKey)
 	})
 	if hasTwoLeaders(p) || isPredicted {

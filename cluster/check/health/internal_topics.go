@@ -9,14 +9,15 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // tooFewBrokersRules report a replication factor that exceeds the number of brokers. The linter
 // counts the brokers in the files, and checkInternalTopics counts the registered ones.
 var tooFewBrokersRules = []*finding.Rule{
-	&validate.ConsumerGroupsCannotWork.Rule,
-	&validate.ReplicationFactorExceedsBrokers.Rule,
+	&rules.ConsumerGroupsCannotWork.Rule,
+	&rules.ReplicationFactorExceedsBrokers.Rule,
 }
 
 var internalTopicsCheck = &check.Check{
@@ -33,7 +34,7 @@ type internalTopic struct {
 	name      string
 	factorKey string // the broker setting for the topic's replication factor
 	feature   string // what fails without the topic
-	rule      *validate.Rule
+	rule      *model.Rule
 
 	// isOptional is true if many clusters never use the feature, and keep a default that is too high.
 	isOptional bool
@@ -43,14 +44,14 @@ var offsetsTopic = internalTopic{
 	name:      "__consumer_offsets",
 	factorKey: "offsets.topic.replication.factor",
 	feature:   "Consumer groups",
-	rule:      validate.ConsumerGroupsCannotWork,
+	rule:      rules.ConsumerGroupsCannotWork,
 }
 
 var transactionsTopic = internalTopic{
 	name:      "__transaction_state",
 	factorKey: "transaction.state.log.replication.factor",
 	feature:   "Transactions",
-	rule:      validate.ReplicationFactorExceedsBrokers,
+	rule:      rules.ReplicationFactorExceedsBrokers,
 
 	isOptional: true,
 }

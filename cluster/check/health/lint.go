@@ -13,8 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // LintCheck reports the results of the linter.
@@ -27,14 +27,14 @@ var LintCheck = &check.Check{
 
 // advertisingRules concern only clients, so they never explain why a node is not running.
 var advertisingRules = []*finding.Rule{
-	&validate.AdvertisedCollision.Rule,
-	&validate.AdvertisedLocalhost.Rule,
-	&validate.AdvertisedMissing.Rule,
-	&validate.AdvertisedUnroutable.Rule,
+	&rules.AdvertisedCollision.Rule,
+	&rules.AdvertisedLocalhost.Rule,
+	&rules.AdvertisedMissing.Rule,
+	&rules.AdvertisedUnroutable.Rule,
 }
 
 // internalTopicRules break consumer groups or transactions, but never keep a node from running.
-var internalTopicRules = append([]*finding.Rule{&validate.InternalTopicSegmentTooSmall.Rule}, tooFewBrokersRules...)
+var internalTopicRules = append([]*finding.Rule{&rules.InternalTopicSegmentTooSmall.Rule}, tooFewBrokersRules...)
 
 // checkLint reports the errors and warnings of the linter.
 func checkLint(p *check.Pass) {
@@ -50,13 +50,13 @@ func checkLint(p *check.Pass) {
 		p.Skip(what, skipped.Because)
 	}
 
-	hasComparedClusterIDs := p.Predicts(&validate.ClusterIDDiffers.Rule)
+	hasComparedClusterIDs := p.Predicts(&rules.ClusterIDDiffers.Rule)
 	for _, f := range lint.Findings {
 		isOnDisk := slices.ContainsFunc(p.Cluster.Nodes, func(n *facts.Node) bool { return n.Owns(f.File) })
-		if check.HasRule(f, &validate.ClusterIDDiffers.Rule) && hasComparedClusterIDs && isOnDisk {
+		if check.HasRule(f, &rules.ClusterIDDiffers.Rule) && hasComparedClusterIDs && isOnDisk {
 			continue // the linter only counts the IDs, so it may blame the node that has the data
 		}
-		if check.HasRule(f, &validate.NotAuthorized.Rule) && knowsACLs(p, f.File) {
+		if check.HasRule(f, &rules.NotAuthorized.Rule) && knowsACLs(p, f.File) {
 			continue // the linter assumes that there are no ACLs
 		}
 		if cannotExplainOutage(p, f) {
@@ -75,7 +75,7 @@ func checkLint(p *check.Pass) {
 }
 
 // ephemeralDataRules report that Kafka's data is not on a volume.
-var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.Slug, validate.LogDirInTmp.Slug}
+var ephemeralDataRules = []string{manifest.DataNotOnVolume, rules.DataInPod.Slug, rules.LogDirInTmp.Slug}
 
 // deployedFix returns the fix for a finding of the linter about an object that was read from Kubernetes.
 // The linter's own fix is meant for a manifest that has yet to be applied.
@@ -143,7 +143,7 @@ func hasLaggingReplica(p *check.Pass, broker int32) bool {
 // attributeLintFinding makes a finding of the linter point to the dynamic config that
 // overrides its key, if there is one. Findings about the text of the file stay unchanged.
 func attributeLintFinding(p *check.Pass, f finding.Finding) finding.Finding {
-	if rule, ok := validate.Lookup(f.Rule); ok && rule.Textual {
+	if rule, ok := rules.Lookup(f.Rule); ok && rule.Textual {
 		return f
 	}
 

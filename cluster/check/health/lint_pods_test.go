@@ -7,7 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/source/podstatus"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 func TestWarnsBeforeReplacingPodsWithEphemeralData(t *testing.T) {
@@ -27,7 +27,7 @@ func TestWarnsBeforeReplacingPodsWithEphemeralData(t *testing.T) {
 	for _, test := range tests {
 		lint := facts.Lint{Files: []string{deployed, local}, FromKubernetes: []string{deployed}}
 		place := finding.Place{File: test.file}
-		lint.Findings = []finding.Finding{validate.LogDirInTmp.At(place, "log.dirs is in /tmp")}
+		lint.Findings = []finding.Finding{rules.LogDirInTmp.At(place, "log.dirs is in /tmp")}
 		cluster := &facts.Cluster{}
 		cluster.Lint = facts.Observe(lint)
 		cluster.Pods = []*facts.Pod{{Status: podstatus.Status{Name: "kafka-0", State: test.state}}}

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var leaderUnreachable = finding.Register(finding.Rule{
@@ -18,8 +18,8 @@ var leaderUnreachable = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	Causes: finding.Causes{
 		InCluster: []*finding.Rule{
-			&validate.SecurityProtocolDiffers.Rule, &validate.InterBrokerListenerDiffers.Rule,
-			&validate.AdvertisedLocalhost.Rule,
+			&rules.SecurityProtocolDiffers.Rule, &rules.InterBrokerListenerDiffers.Rule,
+			&rules.AdvertisedLocalhost.Rule,
 		},
 	},
 	What: "All partitions with out-of-sync replicas are led by the same broker. That broker's inter-broker " +
@@ -34,8 +34,8 @@ var leaderUnreachable = finding.Register(finding.Rule{
 // report those faults, so there is no need to suspect another one.
 func isReplicationBlocked(p *check.Pass) bool {
 	denied, _ := findLockout(p)
-	isCollision := func(fault validate.EndpointFault) bool {
-		return !fault.IsController && check.HasRule(fault.Finding, &validate.AdvertisedCollision.Rule)
+	isCollision := func(fault rules.EndpointFault) bool {
+		return !fault.IsController && check.HasRule(fault.Finding, &rules.AdvertisedCollision.Rule)
 	}
 	return len(denied) > 0 || p.Predicts(start.BrokerLoginRefused) ||
 		hasAddressFault(p, rejectedLogin, sharedAddress) ||

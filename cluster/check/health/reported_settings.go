@@ -17,6 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 const (
@@ -42,12 +44,12 @@ func checkReportedSettings(p *check.Pass) {
 		return
 	}
 
-	var sources []validate.Source
+	var sources []find.Source
 	idByPath := map[string]int32{}
 	secretsByPath := map[string][]string{}
 	for _, id := range sliceutil.SortedKeys(p.Cluster.RemoteConfigs) {
 		if running := p.Cluster.RemoteConfigs[id]; running.Known() {
-			source := validate.Source{Path: fmt.Sprintf("broker %d", id)}
+			source := find.Source{Path: fmt.Sprintf("broker %d", id)}
 			source.Text, secretsByPath[source.Path] = remote.AsProperties(running.Value)
 			idByPath[source.Path] = id
 			sources = append(sources, source)
@@ -68,8 +70,8 @@ func checkReportedSettings(p *check.Pass) {
 	registered := endpointFaults(p)
 	for _, linted := range report.Findings {
 		id := idByPath[linted.File]
-		rule, _ := validate.Lookup(linted.Rule)
-		isRegistered := slices.ContainsFunc(registered, func(fault validate.EndpointFault) bool {
+		rule, _ := rules.Lookup(linted.Rule)
+		isRegistered := slices.ContainsFunc(registered, func(fault rules.EndpointFault) bool {
 			return !fault.IsController && fault.Finding.Rule == linted.Rule
 		})
 		if !showsEffect(p, linted, id) || p.Predicts(&rule.Rule) || isRegistered {
@@ -89,10 +91,10 @@ func checkReportedSettings(p *check.Pass) {
 // showsEffect reports whether the cluster has the symptom that a finding of the linter about a broker predicts.
 func showsEffect(p *check.Pass, f finding.Finding, broker int32) bool {
 	switch {
-	case check.HasRule(f, &validate.SecurityProtocolDiffers.Rule, &validate.InterBrokerListenerDiffers.Rule,
-		&validate.SASLMechanismDiffers.Rule):
+	case check.HasRule(f, &rules.SecurityProtocolDiffers.Rule, &rules.InterBrokerListenerDiffers.Rule,
+		&rules.SASLMechanismDiffers.Rule):
 		return f.Severity == finding.Error && hasLaggingReplica(p, broker)
-	case check.HasRule(f, &validate.InternalTopicSegmentTooSmall.Rule):
+	case check.HasRule(f, &rules.InternalTopicSegmentTooSmall.Rule):
 		return f.Key == offsetsSegmentKey && lacksTopic(p, coordinator.OffsetsTopic)
 	default:
 		return false

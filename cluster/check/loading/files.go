@@ -12,12 +12,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 func describeRejectedConfig(r *survey.Result, o survey.Obstacle) finding.Finding {
-	if o.Type == validate.ZooKeeperUnsupported.Slug {
-		return validate.ZooKeeperUnsupported.Finding(placeOf(o), "%s", o.Headline)
+	if o.Type == rules.ZooKeeperUnsupported.Slug {
+		return rules.ZooKeeperUnsupported.Finding(placeOf(o), "%s", o.Headline)
 	}
 
 	// Package validate registers and documents the rules for configurations.

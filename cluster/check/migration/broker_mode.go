@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // brokerModeChecks are the checks for switching brokers from ZooKeeper to KRaft mode.
@@ -18,7 +18,7 @@ var brokerModeChecks = []ruleCheck{
 	{only(zkmigration.DualWrite), brokerOnZooKeeperRule, checkRemainingBrokers},
 	{only(zkmigration.Finalised), brokerLeftBehindRule, checkStrandedBrokers},
 	{afterTransfer, ConfigOnZooKeeper, checkUnconvertedConfigs},
-	{afterStart, &validate.ZooKeeperAuthorizer.Rule, checkZooKeeperAuthorizer},
+	{afterStart, &rules.ZooKeeperAuthorizer.Rule, checkZooKeeperAuthorizer},
 	{afterTransfer, brokerFencedRule, checkFencedBrokers},
 }
 
@@ -93,7 +93,7 @@ func checkUnconvertedConfigs(p *check.Pass, s *zkmigration.State) {
 func checkZooKeeperAuthorizer(p *check.Pass, s *zkmigration.State) {
 	for _, c := range s.ConfigsInMode(zkmigration.KRaft, zkmigration.KRaftMigrating) {
 		if c.Value(zkmigration.AuthorizerKey) == zkmigration.ZooKeeperAuthorizer {
-			f := validate.ZooKeeperAuthorizer.Finding(c.PlaceOf(zkmigration.AuthorizerKey),
+			f := rules.ZooKeeperAuthorizer.Finding(c.PlaceOf(zkmigration.AuthorizerKey),
 				"AclAuthorizer reads ACLs from ZooKeeper, but KRaft stores ACLs in the metadata log")
 			f.Fix = finding.Fixf("Set authorizer.class.name=%s.", zkmigration.KRaftAuthorizer)
 			reportForNode(p, c.ID, f)

@@ -9,17 +9,17 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // brokerChecks examine whether the brokers can register with the KRaft controllers.
 var brokerChecks = []ruleCheck{
 	{beforeTransfer, brokerIDGeneratedRule, checkGeneratedIDs},
-	{beforeTransfer, &validate.MigrationIBPTooLow.Rule, checkMinimumProtocol},
+	{beforeTransfer, &rules.MigrationIBPTooLow.Rule, checkMinimumProtocol},
 	{duringMigration, ibpDiffersRule, checkProtocolMatches},
 	{beforeTransfer, jbodRule, checkJBOD},
 	{duringMigration, brokerNotPreparedRule, checkBrokersPrepared},
-	{duringMigration, &validate.ListenerUnmapped.Rule, checkListenerMap},
+	{duringMigration, &rules.ListenerUnmapped.Rule, checkListenerMap},
 	{duringMigration, brokerNotRegisteredRule, checkBrokersRegistered},
 }
 
@@ -44,7 +44,7 @@ func checkMinimumProtocol(p *check.Pass, s *zkmigration.State) {
 		if !ok || protocol.Level >= release.LevelMigration {
 			continue
 		}
-		f := validate.MigrationIBPTooLow.Finding(c.PlaceOf(zkmigration.IBPKey),
+		f := rules.MigrationIBPTooLow.Finding(c.PlaceOf(zkmigration.IBPKey),
 			"inter.broker.protocol.version is %s, but must be 3.4 or later", protocol.Name)
 		f.Fix = finding.Advice("Before the migration, upgrade all brokers.",
 			"Increase inter.broker.protocol.version on each broker.")
@@ -177,7 +177,7 @@ func mapsControllerListener(s *zkmigration.State, broker *zkmigration.Config) bo
 func checkListenerMap(p *check.Pass, s *zkmigration.State) {
 	for _, c := range s.ConfigsInMode(zkmigration.ZooKeeperMigrating) {
 		for _, name := range sliceutil.Reject(c.Settings().List(zkmigration.ListenerNamesKey), c.HasProtocolFor) {
-			f := validate.ListenerUnmapped.Finding(c.PlaceOf(zkmigration.ProtocolMapKey),
+			f := rules.ListenerUnmapped.Finding(c.PlaceOf(zkmigration.ProtocolMapKey),
 				"listener.security.protocol.map has no entry for controller listener %s", name)
 			f = f.WithEvidence(`the broker will fail with "No enum constant ` +
 				`org.apache.kafka.common.security.auth.SecurityProtocol.` + strings.ToUpper(name) + `"`)

@@ -13,7 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // clusterChecks concern the whole cluster or compare several nodes.
@@ -21,9 +22,9 @@ var clusterChecks = []ruleCheck{
 	{untilFinalised, releaseCannotMigrateRule, checkKafkaVersion},
 	{only(zkmigration.None), start.BornInKRaft, checkCreatedInKRaft},
 	{beforeTransfer, metadataVersionTooLowRule, checkMetadataVersion},
-	{untilFinalised, &validate.ClusterIDDiffers.Rule, checkClusterIDs},
-	{untilFinalised, &validate.DuplicateNodeID.Rule, checkNodeIDConflicts},
-	{untilFinalised, &validate.MigrationZooKeeperDiffers.Rule, checkZooKeeperConnect},
+	{untilFinalised, &rules.ClusterIDDiffers.Rule, checkClusterIDs},
+	{untilFinalised, &rules.DuplicateNodeID.Rule, checkNodeIDConflicts},
+	{untilFinalised, &rules.MigrationZooKeeperDiffers.Rule, checkZooKeeperConnect},
 	{only(zkmigration.PreMigration), copyUnfinishedRule, checkUnfinishedTransfer},
 	{duringMigration, replicasOnUnknownBrokerRule, checkUnregisteredReplicas},
 }
@@ -104,7 +105,7 @@ func checkClusterIDs(p *check.Pass, s *zkmigration.State) {
 		if !identity.ClustersDiffer(id, s.ClusterID) {
 			continue
 		}
-		f := validate.ClusterIDDiffers.Finding(finding.Place{File: dir.Path},
+		f := rules.ClusterIDDiffers.Finding(finding.Place{File: dir.Path},
 			"cluster.id is %s, but %s has %s", id, s.Directories[0].Path, s.ClusterID)
 		f.Fix = finding.Fixf("Check that all log directories belong to this cluster.").
 			Then(reformatFix(s, "with the brokers' cluster ID (kraftctl format -t ID)"))
@@ -113,7 +114,7 @@ func checkClusterIDs(p *check.Pass, s *zkmigration.State) {
 
 	for _, broker := range s.Input.Brokers {
 		if identity.ClustersDiffer(broker.ClusterID, s.ClusterID) {
-			f := validate.ClusterIDDiffers.Finding(finding.Place{File: broker.Address},
+			f := rules.ClusterIDDiffers.Finding(finding.Place{File: broker.Address},
 				"the broker's cluster ID is %s, but the other arguments have %s", broker.ClusterID, s.ClusterID)
 			f.Fix = finding.Fixf("Check that all arguments belong to this cluster.").
 				Then(reformatFix(s, "with the brokers' cluster ID (kraftctl format -t ID)"))
@@ -127,7 +128,7 @@ func checkClusterIDs(p *check.Pass, s *zkmigration.State) {
 func checkNodeIDConflicts(p *check.Pass, s *zkmigration.State) {
 	for _, broker := range firstOfEachNode(locateZooKeeperBrokers(s), func(b brokerLocation) int32 { return b.id }) {
 		if isControllerID(s, broker.id) {
-			f := validate.DuplicateNodeID.Finding(broker.place, "broker %d and a controller have the same ID",
+			f := rules.DuplicateNodeID.Finding(broker.place, "broker %d and a controller have the same ID",
 				broker.id)
 			f.Fix = finding.Fixf("The brokers must keep their IDs.").
 				Then(reformatFix(s, "with node IDs that no broker uses"))
@@ -183,11 +184,11 @@ func checkZooKeeperConnect(p *check.Pass, s *zkmigration.State) {
 	}
 
 	first := configs[0]
-	expected := validate.ZooKeeperServers(first.Value(zkmigration.ConnectKey))
+	expected := model.ZooKeeperServers(first.Value(zkmigration.ConnectKey))
 
 	for _, c := range configs[1:] {
-		if !slices.Equal(validate.ZooKeeperServers(c.Value(zkmigration.ConnectKey)), expected) {
-			f := validate.MigrationZooKeeperDiffers.Finding(c.PlaceOf(zkmigration.ConnectKey),
+		if !slices.Equal(model.ZooKeeperServers(c.Value(zkmigration.ConnectKey)), expected) {
+			f := rules.MigrationZooKeeperDiffers.Finding(c.PlaceOf(zkmigration.ConnectKey),
 				"zookeeper.connect differs from the value in %s", first.PlaceOf(zkmigration.ConnectKey))
 			f.Fix = finding.Advice(
 				"Set zookeeper.connect to the same ensemble and chroot path on all brokers and controllers.")

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // controllerChecks are the checks for the KRaft controllers.
@@ -22,7 +22,7 @@ var controllerChecks = []ruleCheck{
 	{only(zkmigration.DualWrite), finalisingHasBegunRule, checkPendingFinalization},
 	{beforeTransfer, encoderSecretMissingRule, checkEncoderSecret},
 	{untilFinalised, controllerAuthorizerMissingRule, checkControllerAuthorizer},
-	{afterTransfer, &validate.ZooKeeperLeftover.Rule, checkLeftoverSettings},
+	{afterTransfer, &rules.ZooKeeperLeftover.Rule, checkLeftoverSettings},
 }
 
 // checkMigrationEnabled reports controllers whose files do not enable the migration.
@@ -229,14 +229,14 @@ func checkLeftoverSettings(p *check.Pass, s *zkmigration.State) {
 		// Controllers write to ZooKeeper until the migration is finalized.
 		needsZooKeeper := c.Controller && s.Stage != zkmigration.Finalised
 		if c.IsSet(zkmigration.ConnectKey) && !needsZooKeeper {
-			f := validate.ZooKeeperLeftover.Finding(c.PlaceOf(zkmigration.ConnectKey),
+			f := rules.ZooKeeperLeftover.Finding(c.PlaceOf(zkmigration.ConnectKey),
 				"zookeeper.connect is no longer needed")
 			f.Fix = finding.Advice("Remove zookeeper.connect.")
 			reportForNode(p, c.ID, f)
 		}
 
 		if c.IsSet(zkmigration.MigrationKey) && s.Stage == zkmigration.Finalised {
-			f := validate.ZooKeeperLeftover.Finding(c.PlaceOf(zkmigration.MigrationKey),
+			f := rules.ZooKeeperLeftover.Finding(c.PlaceOf(zkmigration.MigrationKey),
 				zkmigration.MigrationKey+" is ignored because the migration is finalized")
 			f.Fix = finding.Fixf("Remove %s.", zkmigration.MigrationKey)
 			reportForNode(p, c.ID, f)

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // inputChecks report problems in the given logs and configuration files. They are listed
@@ -17,7 +17,7 @@ import (
 var inputChecks = []ruleCheck{
 	{zkmigration.Stages, loading.Damage, checkLogDamage},
 	{zkmigration.Stages, copiesDisagreeRule, checkLogConflicts},
-	{zkmigration.Stages, &validate.KafkaRejects.Rule, checkRejectedConfigs},
+	{zkmigration.Stages, &rules.KafkaRejects.Rule, checkRejectedConfigs},
 	{zkmigration.Stages, configUnresolvedRule, checkUnresolvedConfigs},
 	{duringMigration, copyGivenUpRule, checkAbortedTransfers},
 }
@@ -63,7 +63,7 @@ func checkRejectedConfigs(p *check.Pass, s *zkmigration.State) {
 			if c.IsUnresolved(problem.Key) {
 				continue // reported by checkUnresolvedConfigs
 			}
-			f := validate.KafkaRejects.Finding(finding.Place{File: c.File, Line: problem.Pos.Line},
+			f := rules.KafkaRejects.Finding(finding.Place{File: c.File, Line: problem.Pos.Line},
 				"%s", problem.Headline).
 				WithEvidence(fmt.Sprintf("Kafka %s rejects the configuration: %s", s.Input.Release, problem.Message))
 			f.Fix = finding.Advice(problem.Hint)

@@ -9,12 +9,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var authorizationCheck = &check.Check{
 	Subject:  "the authorizer",
-	Rules:    []*finding.Rule{&validate.NotAuthorized.Rule},
+	Rules:    []*finding.Rule{&rules.NotAuthorized.Rule},
 	Needs:    facts.KindConfig | facts.KindVoters,
 	Wants:    facts.KindMetadataLog,
 	Optional: facts.KindDirectories | facts.KindLiveMetadata | facts.KindStores,
@@ -40,10 +40,10 @@ func checkAuthorization(p *check.Pass, controller *check.Node) {
 		}
 
 		f := deniedFinding(client, controller, principal)
-		f.Fix = finding.Lines(validate.AddSuperUsersFix)
+		f.Fix = finding.Lines(rules.AddSuperUsersFix)
 		if principal != "" {
 			denied := append(deniedPrincipals(p.Nodes, controller), principal)
-			f.Fix = finding.Lines(validate.SuperUsersFix(denied))
+			f.Fix = finding.Lines(rules.SuperUsersFix(denied))
 		}
 		if principal == config.Anonymous {
 			f.Fix = f.Fix.Casef("If you do not need ACLs").Thenf("Remove authorizer.class.name instead.")
@@ -92,10 +92,10 @@ func deniedFinding(client, controller *check.Node, principal string) finding.Fin
 
 	var f finding.Finding
 	if principal == "" {
-		f = validate.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (super.users is not set)",
+		f = rules.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (super.users is not set)",
 			controller.Title(), requests)
 	} else {
-		f = validate.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (principal %s)",
+		f = rules.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (principal %s)",
 			controller.Title(), requests, principal)
 	}
 	f.Key = "super.users"
@@ -221,7 +221,7 @@ func voteAuthorizationFailure(candidate, voter *check.Node) *check.ConnectionFai
 		Why: "Until a leader is elected, StandardAuthorizer accepts requests only from super users, even if ACLs or " +
 			"allow.everyone.if.no.acl.found would allow them. The controllers therefore reject each other's vote " +
 			"requests.",
-		Fix: validate.AddSuperUsersFix,
+		Fix: rules.AddSuperUsersFix,
 	}
 }
 

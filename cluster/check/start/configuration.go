@@ -10,14 +10,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // This check does not need facts.KindVersion. If kraftctl has to guess the version, it
 // picks one that accepts the file, so a rejection means that every version rejects it.
 var configurationIsAcceptedCheck = &check.Check{
 	Subject:  "the configuration",
-	Rules:    []*finding.Rule{&validate.KafkaRejects.Rule, &validate.ZooKeeperUnsupported.Rule},
+	Rules:    []*finding.Rule{&rules.KafkaRejects.Rule, &rules.ZooKeeperUnsupported.Rule},
 	Needs:    facts.KindConfig,
 	Optional: facts.KindVersion,
 	Linted:   true,
@@ -71,7 +71,7 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 		Fix: finding.Advice(problem.Hint).Or(validateFix(n)),
 	}
 	if problem.Code == config.ZooKeeperUnsupported {
-		f = validate.ZooKeeperUnsupported.Finding(n.Place("zookeeper.connect"), "%s", problem.Headline).
+		f = rules.ZooKeeperUnsupported.Finding(n.Place("zookeeper.connect"), "%s", problem.Headline).
 			WithEvidence(f.Evidence...)
 		f.Key = "zookeeper.connect"
 	}
@@ -94,7 +94,7 @@ func checkDuplicateLogDirs(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	f := validate.LogDirOverlap.Finding(n.Place("log.dirs"), "log.dirs lists the same directory twice")
+	f := rules.LogDirOverlap.Finding(n.Place("log.dirs"), "log.dirs lists the same directory twice")
 	f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.Version)
 	f.Fix = finding.Advice("Remove the duplicate entry from log.dirs.")
 	p.Exit(n, f, "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
@@ -105,7 +105,7 @@ func checkDuplicateLogDirs(p *check.Pass, n *check.Node) {
 // component rejects when it starts.
 func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
 	for _, problem := range n.LateFailures() {
-		f := validate.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Headline).
+		f := rules.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Headline).
 			WithEvidence("Kafka's error: " + problem.Message)
 		f.Key = problem.Key
 		f.Fix = finding.Advice(problem.Hint)

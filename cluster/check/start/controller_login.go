@@ -7,7 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/scram"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // These checks find the authentication failures that a node's own files reveal. If the other
@@ -60,7 +60,7 @@ func checkSCRAMBetweenVoters(p *check.Pass, n *check.Node) {
 	}
 
 	const key = "sasl.mechanism.controller.protocol"
-	f := validate.SCRAMBetweenControllers.Finding(n.Place(key),
+	f := rules.SCRAMBetweenControllers.Finding(n.Place(key),
 		"no leader can be elected because the controllers authenticate to each other with %s", controllerMechanism(n))
 	f.Key = key
 	p.Report(f)

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/testkit/scenario"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // healthyNode returns the facts about one node of a healthy cluster.
@@ -115,7 +115,7 @@ func TestDecideStartWithAcceptedLosses(t *testing.T) {
 func TestDecideStartWithOverrideToken(t *testing.T) {
 	stray := hazardReport(StrayReplica, check.FixOrOverride, "orders-0")
 	waiting := hazardReport(emptyDisk, check.WaitOrOverride)
-	foreign := hazardReport(&validate.ClusterIDDiffers.Rule, check.FixOnly)
+	foreign := hazardReport(&rules.ClusterIDDiffers.Rule, check.FixOnly)
 	both := check.Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}
 
 	// The tokens are issued for the healthy node, before a test changes the facts.

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var diskOwnersCheck = &check.Check{
@@ -26,7 +26,7 @@ var diskOwnersCheck = &check.Check{
 // cannot be read, so this check does not need facts.KindDirectories.
 var directoryOwnersCheck = &check.Check{
 	Subject:       "the log directories",
-	Rules:         []*finding.Rule{&validate.ClusterIDDiffers.Rule, &validate.MetaNodeIDDiffers.Rule},
+	Rules:         []*finding.Rule{&rules.ClusterIDDiffers.Rule, &rules.MetaNodeIDDiffers.Rule},
 	Needs:         facts.KindDisks,
 	Wants:         facts.KindDirectories,
 	Optional:      facts.KindIntent | facts.KindReplicas | facts.KindMetadataLog | facts.KindVersion,
@@ -99,7 +99,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	place := finding.Place{File: metaprops.FileIn(dir.Path)}
 
 	if expected := p.Cluster.Intent.ClusterID; expected != "" {
-		f := validate.ClusterIDDiffers.Finding(place, "the log directory belongs to another cluster")
+		f := rules.ClusterIDDiffers.Finding(place, "the log directory belongs to another cluster")
 		f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
 			identity.ShowClusterID(meta.ClusterID), expected))
 		f.Why = "The node would not join the intended cluster."
@@ -122,7 +122,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	}
 
 	stored := storedClusterIDs(n.Facts)
-	f := validate.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
+	f := rules.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
 	f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
 		dir.Path, identity.ShowClusterID(meta.ClusterID), stored.Prevailing()))
 	f.Fix = replaceDirectoryFix(n, dir)
@@ -139,7 +139,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *facts.Directory) {
 // imageClusterIDFinding describes a directory that has another cluster ID than the node's image uses.
 func imageClusterIDFinding(n *check.Node, dir *facts.Directory) finding.Finding {
 	stored := identity.ShowClusterID(dir.Meta.Value.ClusterID)
-	f := validate.ClusterIDDiffers.Finding(finding.Place{File: metaprops.FileIn(dir.Path)},
+	f := rules.ClusterIDDiffers.Finding(finding.Place{File: metaprops.FileIn(dir.Path)},
 		"the cluster ID of the log directory does not match CLUSTER_ID")
 	f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but the image will use %s",
 		stored, n.Facts.ImageClusterID))
@@ -186,7 +186,7 @@ func checkClusterMembership(p *check.Pass, n *check.Node) {
 
 // hasForeignDisk reports whether an earlier check has found that a disk of n belongs to another cluster.
 func hasForeignDisk(p *check.Pass, n *check.Node) bool {
-	_, found := earlierFinding(p, n, &validate.ClusterIDDiffers.Rule)
+	_, found := earlierFinding(p, n, &rules.ClusterIDDiffers.Rule)
 	return found
 }
 
@@ -210,7 +210,7 @@ func checkDiskOwners(p *check.Pass) {
 		return
 	}
 
-	f := validate.ClusterIDDiffers.Finding(finding.Place{File: slices.Min(suspects)},
+	f := rules.ClusterIDDiffers.Finding(finding.Place{File: slices.Min(suspects)},
 		"the log directories have different cluster IDs")
 	f.Fix = finding.Forbidf(finding.Format(), "Do not format the disks.").
 		Thenf("If these directories should belong to one cluster, find the disk that belongs to another " +
@@ -241,7 +241,7 @@ func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
 	}
 
 	expected := stated.Prevailing()
-	f := validate.ClusterIDDiffers.Finding(finding.Place{File: n.MetadataLogDir},
+	f := rules.ClusterIDDiffers.Finding(finding.Place{File: n.MetadataLogDir},
 		"%s has cluster ID %s, but %s have %s", n.Title(), own, others, expected)
 	f.Fix = finding.Fixf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
 		n.Title())
@@ -283,7 +283,7 @@ func withFormatAgain(fix finding.Fix, n *check.Node, clusterID string) finding.F
 func rejectOtherNode(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	stored := dir.Meta.Value.NodeID
 	file := metaprops.FileIn(dir.Path)
-	f := validate.MetaNodeIDDiffers.Finding(finding.Place{File: file},
+	f := rules.MetaNodeIDDiffers.Finding(finding.Place{File: file},
 		"the log directory belongs to node %d, but %s has node.id=%d", *stored, n.File, n.NodeID)
 	f.Fix = finding.Fixf("Mount the disk of node %d, or correct node.id.", n.NodeID).
 		Casef("If Kafka is started with --override node.id=%d", *stored).
@@ -326,7 +326,7 @@ func checkDirectoryIDs(p *check.Pass, n *check.Node) {
 		}
 		if other, isTaken := paths[*id]; isTaken {
 			place := finding.Place{File: metaprops.FileIn(dir.Path)}
-			f := validate.DirectoryIDDuplicate.Finding(place,
+			f := rules.DirectoryIDDuplicate.Finding(place,
 				"directory.id=%s is also used by log directory %s", id, other)
 			f.Fix = n.ForbidStart().Thenf("List only the original or only the cloned disk in log.dirs.")
 			p.Exit(n, f, fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s",

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var loginMissing = finding.Register(finding.Rule{
@@ -63,7 +63,7 @@ func checkJAASEntry(p *check.Pass, n *check.Node, listener, mechanism string) {
 
 	case isSet:
 		if _, err := config.ParseLogin(entry); err != nil {
-			f := validate.LoginUnreadable.Finding(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
+			f := rules.LoginUnreadable.Finding(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
 			f.Key = key
 			f.Fix = finding.Advice(`Write the JAAS entry as MODULE required username="..." password="..."; ` +
 				`including the semicolon. Escape quotation marks in a value as \".`)

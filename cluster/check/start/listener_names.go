@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // Since KIP-853, a node finds the leader's address by looking up the name of its own first
@@ -116,7 +116,7 @@ func checkBrokerListenerName(p *check.Pass, n *check.Node) {
 
 func unknownListenerFinding(n *check.Node, controllers []int32) finding.Finding {
 	const key = "controller.listener.names"
-	f := validate.ControllerListenerNameDiffers.Finding(n.Place(key),
+	f := rules.ControllerListenerNameDiffers.Finding(n.Place(key),
 		"%s uses controller listener %s, which does not exist on %s",
 		n.Title(), n.ControllerListenerName(), text.Nodes("controller", controllers))
 	f.Key = key

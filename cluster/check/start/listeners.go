@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var cannotListen = finding.Register(finding.Rule{
@@ -74,7 +74,7 @@ func checkPortConflicts(p *check.Pass, n *check.Node) {
 			continue
 		}
 		listener := listeners[index]
-		f := validate.PortConflict.Finding(n.Place("listeners"), "%s and %s both listen on port %d",
+		f := rules.PortConflict.Finding(n.Place("listeners"), "%s and %s both listen on port %d",
 			earlier.Title(), n.Title(), listener.Port)
 		p.Exit(n, attributeListener(p, n, f, listener), bindErrorMessage(listener, addressInUse))
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // MetadataLost is the rule for a running quorum that lacks metadata which the cluster once had.
@@ -27,7 +27,7 @@ var MetadataLost = finding.Register(finding.Rule{
 	Causes:   finding.Causes{InCluster: []*finding.Rule{loading.VotersChanged}},
 	Effects: finding.Effects{
 		InCluster: append([]*finding.Rule{
-			&validate.ConsumerGroupsCannotWork.Rule, &validate.ReplicationFactorExceedsBrokers.Rule,
+			&rules.ConsumerGroupsCannotWork.Rule, &rules.ReplicationFactorExceedsBrokers.Rule,
 		}, quorum.VoterRules...),
 	},
 	What: "The controllers have started a new metadata history, or have lost topics that a node still has. This " +

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var disksShareNodeIDCheck = &check.Check{
@@ -44,7 +44,7 @@ func checkDuplicateNodeID(p *check.Pass, n *check.Node) {
 		}
 		f := sharedNodeIDFinding(n.Place("node.id", "broker.id"), n.NodeID)
 		f = f.WithEvidence("the other node's configuration file is " + first.File)
-		f.Why = validate.EffectOfSharedID(first.Roles, n.Roles)
+		f.Why = rules.EffectOfSharedID(first.Roles, n.Roles)
 		p.NeverReady(n, f)
 	}
 }
@@ -74,7 +74,7 @@ func checkDisksShareNodeID(p *check.Pass) {
 }
 
 func sharedNodeIDFinding(place finding.Place, id int32) finding.Finding {
-	f := validate.DuplicateNodeID.Finding(place, "node.id %d is used by two nodes", id)
+	f := rules.DuplicateNodeID.Finding(place, "node.id %d is used by two nodes", id)
 	f.Key = "node.id"
 	f.Fix = finding.Advice("Give the new node an unused node.id and newly formatted log directories, " +
 		"never a copy of another node's disks.")
@@ -89,7 +89,7 @@ func checkBrokerHasVoterID(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	f := validate.DuplicateNodeID.Finding(n.Place("node.id", "broker.id"),
+	f := rules.DuplicateNodeID.Finding(n.Place("node.id", "broker.id"),
 		"node.id %d belongs to a voter, but this node does not have the controller role", n.NodeID)
 	f.Key = "node.id"
 	f.Why = "The broker will exit or will never register with the controllers."

@@ -7,12 +7,12 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 var quorumListsCheck = &check.Check{
 	Subject:  "the controller addresses",
-	Rules:    []*finding.Rule{&validate.BootstrapEndpointMismatch.Rule, &validate.VoterEndpointMismatch.Rule},
+	Rules:    []*finding.Rule{&rules.BootstrapEndpointMismatch.Rule, &rules.VoterEndpointMismatch.Rule},
 	Needs:    facts.KindConfig | facts.KindVoters,
 	Wants:    facts.KindMetadataLog | facts.KindDirectories,
 	Linted:   true,
@@ -51,7 +51,7 @@ func checkQuorumLists(p *check.Pass, n *check.Node) {
 	}
 }
 
-type quorumListFaults []validate.QuorumListFault
+type quorumListFaults []rules.QuorumListFault
 
 // findQuorumListFaults compares the configurations of all nodes, including the running ones.
 func findQuorumListFaults(p *check.Pass) quorumListFaults {
@@ -71,5 +71,5 @@ func findQuorumListFaults(p *check.Pass) quorumListFaults {
 	voters := knownVoters(p)
 	isUnseen := func(id int32) bool { return !slices.Contains(controllers, id) }
 	mayLackControllers := len(voters) == 0 || slices.ContainsFunc(voters, isUnseen)
-	return validate.CheckQuorumLists(configs, validate.Options{Partial: mayLackControllers})
+	return rules.CheckQuorumLists(configs, mayLackControllers)
 }

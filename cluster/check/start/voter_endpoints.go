@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // The voters' endpoints in the metadata log of a dynamic quorum can be outdated even
@@ -46,7 +46,7 @@ func checkRecordedListenerName(p *check.Pass, n *check.Node) {
 
 		configured := n.ControllerListenerName()
 		recorded := endpoints[0].Name
-		f := validate.ControllerListenerNameDiffers.Finding(n.Place("controller.listener.names"),
+		f := rules.ControllerListenerNameDiffers.Finding(n.Place("controller.listener.names"),
 			"controller.listener.names is %s on %s, but the metadata log has %s", configured, n.Title(), recorded)
 		f.Why = "The node will exit as soon as it tries to contact another controller."
 		f.Fix = finding.Advice("Rename the controller listener back to " + recorded + ".")

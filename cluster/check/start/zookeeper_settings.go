@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // These checks find settings that were left over from ZooKeeper mode.
@@ -31,13 +31,13 @@ var migrationFlagCheck = &check.Check{
 func checkZooKeeperAuthorizer(p *check.Pass, n *check.Node) {
 	const key = "authorizer.class.name"
 	class, _ := n.Text(key)
-	name, needsZooKeeper := validate.ZooKeeperAuthorizerName(class)
+	name, needsZooKeeper := rules.ZooKeeperAuthorizerName(class)
 	hasKRaftRole := n.IsBroker() || n.IsController()
 	if !needsZooKeeper || !hasKRaftRole {
 		return
 	}
 
-	f := validate.ZooKeeperAuthorizer.Finding(n.Place(key),
+	f := rules.ZooKeeperAuthorizer.Finding(n.Place(key),
 		"%s stores ACLs in ZooKeeper and does not work on a KRaft node", name)
 	f.Key = key
 	p.Exit(n, f, "")

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // healthChecks returns the checks of doctor, except the linter's. A recovery does not change the
@@ -70,8 +70,8 @@ func (v *verifier) findProblems() []finding.Finding {
 // isClusterError reports whether f is an error that the recovered cluster must not have. A recovery does
 // not change the settings, so a wrong one counts only if no consumer group can work.
 func isClusterError(f finding.Finding) bool {
-	_, isAboutSetting := validate.Lookup(f.Rule)
-	stopsGroups := check.HasRule(f, &validate.ConsumerGroupsCannotWork.Rule)
+	_, isAboutSetting := rules.Lookup(f.Rule)
+	stopsGroups := check.HasRule(f, &rules.ConsumerGroupsCannotWork.Rule)
 	return f.Severity == finding.Error && (!isAboutSetting || stopsGroups)
 }
 

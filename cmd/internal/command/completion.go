@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // flagValues maps the name of a flag to a function that lists the values that the shell
@@ -23,7 +23,7 @@ var flagValues = map[string]func() []string{
 	"upgrade-from":    kafkaVersions,
 	"type":            recordTypes,
 	"kind":            eventKinds,
-	"ignore":          validate.Slugs,
+	"ignore":          rules.Slugs,
 }
 
 func kafkaVersions() []string { return text.Strings(release.All()) }

@@ -10,7 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 const projectURL = "https://github.com/kraftctl/kraftctl"
@@ -33,11 +34,11 @@ type RuleInfo struct {
 	*finding.Rule
 
 	// This group of fields is set only for the rules of "kraftctl validate".
-	Scope          validate.Scope   `json:"scope,omitempty"`
-	Profile        validate.Profile `json:"profile,omitempty"`
-	*release.Range                  // the Kafka versions to which the rule applies
-	Bad            string           `json:"bad,omitempty"`  // a configuration that violates the rule
-	Good           string           `json:"good,omitempty"` // the corrected configuration
+	Scope          model.Scope   `json:"scope,omitempty"`
+	Profile        model.Profile `json:"profile,omitempty"`
+	*release.Range               // the Kafka versions to which the rule applies
+	Bad            string        `json:"bad,omitempty"`  // a configuration that violates the rule
+	Good           string        `json:"good,omitempty"` // the corrected configuration
 
 	Messages []string `json:"kafkaMessages,omitempty"` // the Kafka errors that the rule prevents
 	Page     string   `json:"page"`                    // the URL of the documentation
@@ -46,7 +47,7 @@ type RuleInfo struct {
 // NewRuleInfo collects the information about a rule.
 func NewRuleInfo(rule *finding.Rule) RuleInfo {
 	info := RuleInfo{Rule: rule, Page: RulePage(rule.Slug)}
-	if lintRule, ok := validate.Lookup(rule.Slug); ok {
+	if lintRule, ok := rules.Lookup(rule.Slug); ok {
 		info.Scope = lintRule.Scope
 		info.Profile = lintRule.Profile
 		info.Range = &lintRule.Range
@@ -75,7 +76,7 @@ func (r RuleInfo) Applicability() string {
 	} else if r.Until != r.Since {
 		description += " to " + r.Until.String()
 	}
-	if r.Profile == validate.Production {
+	if r.Profile == model.Production {
 		description += ", with --profile production"
 	}
 	return description
@@ -104,9 +105,9 @@ func (e *Explanation) Text(out io.Writer, colored bool) error {
 }
 
 // scopeDescriptions describes what the rules of each scope examine.
-var scopeDescriptions = map[validate.Scope]string{
-	validate.ScopeFile:    "checks each node's configuration",
-	validate.ScopeCluster: "compares the nodes of a cluster",
+var scopeDescriptions = map[model.Scope]string{
+	model.ScopeFile:    "checks each node's configuration",
+	model.ScopeCluster: "compares the nodes of a cluster",
 }
 
 // writeRule writes the description of a rule, with its examples and related Kafka errors.

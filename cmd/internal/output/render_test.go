@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files testdata/report.*")
@@ -53,7 +54,7 @@ sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule require
 // sampleReport returns a report with findings, a suppressed finding, an unreadable file and
 // a setting that was not checked.
 func sampleReport() *validate.Report {
-	sources := []validate.Source{
+	sources := []find.Source{
 		{Path: "conf/b1.properties", Text: []byte(brokerWithDuplicateKey)},
 		{Path: "conf/b2, 100%: old.properties", Text: []byte(brokerWithOtherVoters)},
 		{Path: "conf/b3.properties", Text: []byte(brokerWithSecrets)},

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // Limits that keep a report about many files readable.
@@ -43,7 +44,7 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 	for _, note := range report.Notes {
 		t.printf("note: %s\n", plain(note))
 	}
-	t.b.WriteString(Renderer{Verbose: true}.NotChecked(validate.GroupSkipped(report.NotChecked)))
+	t.b.WriteString(Renderer{Verbose: true}.NotChecked(find.GroupSkipped(report.NotChecked)))
 	t.writeNodeTable(report, o.TableWidth)
 	if o.Verbose {
 		t.writeClusterTable(report.Clusters, o.TableWidth)

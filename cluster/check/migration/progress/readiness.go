@@ -6,7 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // Readiness describes whether the cluster can be upgraded to Kafka 4.0 or later.
@@ -70,7 +70,7 @@ func findConfigObstacles(configs []*zkmigration.Config) []finding.Finding {
 				"the broker is configured for ZooKeeper, which Kafka 4 does not support")
 			f.Fix = finding.Advice("Migrate the broker to KRaft on Kafka 3.9.")
 		case refusal != nil:
-			f = validate.KafkaRejects.Finding(finding.Place{File: c.File, Line: refusal.Pos.Line},
+			f = rules.KafkaRejects.Finding(finding.Place{File: c.File, Line: refusal.Pos.Line},
 				"%s", refusal.Headline).WithEvidence("Kafka 4.0 rejects the configuration: " + refusal.Message)
 			f.Fix = finding.Advice(refusal.Hint)
 		default:

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // applyBaseline suppresses the findings of report that the baseline file accepts.
@@ -61,7 +62,7 @@ func namesInBaseline(baseline string) func(file string) string {
 	return func(file string) string {
 		path := filepath.Join(realDirectory(filepath.Dir(file)), filepath.Base(file))
 		relative, err := filepath.Rel(base, path)
-		if err != nil || file == validate.Stdin {
+		if err != nil || file == find.Stdin {
 			return file
 		}
 		return filepath.ToSlash(relative)

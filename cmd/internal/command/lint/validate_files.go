@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // fileSystem is [fsx.Confined], or [fsx.OS] if the user passed --resolve-references.
@@ -24,14 +25,14 @@ type fileSystem interface {
 	Resolve(name string) (string, error)
 }
 
-// filesUnder returns the file system for the given arguments; see [validate.Confine]. The
+// filesUnder returns the file system for the given arguments; see [find.Confine]. The
 // files in alsoReadable are added without their directories.
 func (o *validateOptions) filesUnder(paths []string, alsoReadable ...string) (fileSystem, error) {
 	if o.resolve {
 		return fsx.OS{}, nil
 	}
 
-	confined, err := validate.Confine(paths)
+	confined, err := find.Confine(paths)
 	if err != nil {
 		return nil, cli.UsageError(err, "")
 	}
@@ -58,7 +59,7 @@ func settingsInPaths(files fileSystem, paths []string) string {
 		return ""
 	}
 
-	name := filepath.Join(validate.CommonDir(files, paths), validate.SettingsName)
+	name := filepath.Join(find.CommonDir(files, paths), validate.SettingsName)
 	if info, err := files.Stat(name); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}

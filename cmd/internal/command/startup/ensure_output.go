@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // decisionJSON holds the keys that every JSON report of ensure has. A blocker is a finding
@@ -118,5 +118,5 @@ func (n ensureNotes) Diagnose(report finding.Report) {
 // canWait reports whether the advice of a warning would only distract from a refused start. The
 // evidence, which describes what a damaged log has lost, is still printed.
 func canWait(f finding.Finding) bool {
-	return check.HasRule(f, loading.Damage, &validate.DuplicateNodeID.Rule) && len(f.Procedures) == 0
+	return check.HasRule(f, loading.Damage, &rules.DuplicateNodeID.Rule) && len(f.Procedures) == 0
 }

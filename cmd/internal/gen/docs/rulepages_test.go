@@ -20,7 +20,8 @@ import (
 	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // reporters lists which commands report the rules outside package validate, and when.
@@ -132,13 +133,13 @@ func reportedByValidate(rule output.RuleInfo) string {
 	}
 
 	text := "`kraftctl validate` and `kraftctl doctor`, when they check a node's configuration."
-	if rule.Scope == validate.ScopeCluster {
+	if rule.Scope == model.ScopeCluster {
 		text = "`kraftctl validate` and `kraftctl doctor`, when they check the configuration of a cluster."
 	}
 	if listsRule(start.NodeChecks(), rule.Slug) {
 		text += " `kraftctl preflight` and `kraftctl ensure` also report it before you start a node."
 	}
-	if rule.Profile == validate.Production {
+	if rule.Profile == model.Production {
 		text += " The rule is enabled only in the production profile (`kraftctl validate --profile production`)."
 	}
 
@@ -189,7 +190,7 @@ type codeBlock struct {
 
 // newRuleExample returns the example of a rule, or nil if the rule has none.
 func newRuleExample(info output.RuleInfo) *ruleExample {
-	rule, ok := validate.Lookup(info.Slug)
+	rule, ok := rules.Lookup(info.Slug)
 	if !ok {
 		return nil
 	}
@@ -241,7 +242,7 @@ func TestValidateRulePagesHaveExamples(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, rule := range validate.Rules() {
+	for _, rule := range rules.All() {
 		if rule.ExampleNote == "" {
 			t.Errorf("catalogue/%s.txtar has no \"Example:\" paragraph", rule.Slug)
 		}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // settingsSchemaPage is the path of the JSON Schema that editors use for the settings file.
@@ -27,7 +29,7 @@ func addSettingsSchema(pages map[string][]byte) error {
 
 	severityByRule := object{}
 	slugs := []string{"*"}
-	for _, rule := range validate.Rules() {
+	for _, rule := range rules.All() {
 		severityByRule[rule.Slug] = object{"description": rule.What, "enum": severities}
 		slugs = append(slugs, rule.Slug)
 	}
@@ -51,7 +53,7 @@ func addSettingsSchema(pages map[string][]byte) error {
 		},
 		"profile": object{
 			"description": "which rules apply",
-			"enum":        []validate.Profile{validate.DefaultProfile, validate.Production},
+			"enum":        []model.Profile{model.DefaultProfile, model.Production},
 		},
 		"severities":        closedObject(severityByRule),
 		"fail-on-unchecked": object{"description": "fail if a node was not checked", "type": "boolean"},

@@ -1,0 +1,97 @@
+package find
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// This file controls what a configuration can make the linter read as root. The limits that
+// apply to every user are those of the file system; see [Confine].
+//
+// If root checks a Compose file that another user can write, that user must not be able to
+// pull root's variables or private files into the report. The fsx.Authority of a file
+// identifies the users who can write to it. Once the finder has read a file with a
+// restricted authority, it hides all variables, and reads a referenced file only if those
+// users could read it themselves.
+
+// restrict records the authority of a file that can refer to variables and other files.
+// Compose files include and override each other, so a restriction applies to all of them.
+func (f *finder) restrict(authority fsx.Authority) {
+	if authority.Restricted() && !slices.Contains(f.restrictions, authority) {
+		f.restrictions = append(f.restrictions, authority)
+	}
+}
+
+// lookupEnv looks up a variable that a Compose file refers to. If there is any restriction,
+// all variables appear to be unset.
+func (f *finder) lookupEnv(name string) (string, bool) {
+	if len(f.restrictions) > 0 {
+		f.envWithheld = true
+		return "", false
+	}
+	return f.env(name)
+}
+
+// readReferenced reads a file that a Compose file refers to. It adds the file's authority to
+// the restrictions, and marks the file as covered.
+func (f *finder) readReferenced(name string) ([]byte, error) {
+	if err := f.budget.Err(); err != nil {
+		return nil, err
+	}
+	text, fileAuthority, err := ReadFile(f.fsys, name)
+	if err != nil {
+		return nil, err
+	}
+
+	// Every user who could have written the reference must own the file or be able to read it.
+	for _, authority := range f.restrictions {
+		ownsFile := authority == fileAuthority && !fileAuthority.Shared()
+		if ownsFile {
+			continue
+		}
+
+		// Read the file again with the permissions of those users. Equal contents show
+		// that the file was not swapped between the two reads.
+		permitted, err := authority.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Equal(permitted, text) {
+			return nil, errors.New("the file changed while it was being read")
+		}
+	}
+
+	if err := f.budget.Spend(name, manifest.TextCost(text), 0); err != nil {
+		return nil, err
+	}
+	f.restrict(fileAuthority)
+	f.cover(name)
+	return text, nil
+}
+
+// missingDirOwner is the owner that [finder.owner] reports for a directory that does not exist.
+const missingDirOwner = -1
+
+// owner returns the user ID of the owner of a directory that a Compose file mounts, or
+// missingDirOwner. ok is false if its owner cannot be determined, or if any user can write
+// to it.
+func (f *finder) owner(dir string) (uid int, ok bool) {
+	info, err := f.fsys.Stat(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return missingDirOwner, true
+	}
+	if err != nil {
+		return 0, false
+	}
+
+	const writableByOthers = 0o002
+	if info.Mode().Perm()&writableByOthers != 0 {
+		return 0, false
+	}
+	return fsx.OwnerOf(info)
+}

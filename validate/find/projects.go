@@ -1,0 +1,86 @@
+package find
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/packaging"
+)
+
+// This file handles projects, which are Helm charts and Kustomize overlays. The members of a
+// project are its input files. A member that is consumed is not read on its own, and a member
+// that is covered is not listed as unchecked.
+
+// listProjects lists the charts and overlays among the found files as not checked. A plain project
+// is not listed, because its members can be checked without rendering.
+func (f *finder) listProjects() {
+	yamlFiles := sliceutil.SortedSet(sliceutil.Filter(f.allNames(), manifest.IsYAML))
+	for _, p := range packaging.Discover(f.fsys, yamlFiles) {
+		for _, name := range p.Members {
+			// The files that the user named are checked as they are.
+			if !f.isCompleteManifest(p, name) && f.named[name] == nil {
+				f.consumed[name] = true
+			}
+		}
+		if !p.Plain {
+			f.coverProject(p)
+			f.NotChecked = append(f.NotChecked, uncheckedProject(p))
+		}
+	}
+}
+
+// isCompleteManifest reports whether a file of a project can be checked without rendering.
+func (f *finder) isCompleteManifest(p packaging.Project, name string) bool {
+	if p.Tool == packaging.Kustomize {
+		return true // Kustomize has no template syntax
+	}
+	if !strings.Contains("/"+name, "/templates/") {
+		return false // the other files of a chart, such as values.yaml, are not manifests
+	}
+
+	data, err := f.fsys.ReadFile(name)
+	if err != nil {
+		return true // keep the file, so that the error is reported
+	}
+	return !strings.Contains(string(data), "{{")
+}
+
+// coverProject keeps the files of a project out of the list of unchecked files, because the
+// project is listed as a whole.
+func (f *finder) coverProject(p packaging.Project) {
+	for _, name := range p.Members {
+		f.cover(name)
+	}
+
+	if p.Tool != packaging.Helm {
+		return
+	}
+
+	// The candidates are sorted, so the files of each chart directory are adjacent.
+	for _, dir := range []string{"templates", "charts", "files"} {
+		prefix := path.Join(p.Dir(), dir) + "/"
+		i, _ := slices.BinarySearch(f.candidates, prefix)
+		for ; i < len(f.candidates) && strings.HasPrefix(f.candidates[i], prefix); i++ {
+			f.cover(f.candidates[i])
+		}
+	}
+}
+
+// uncheckedProject describes a chart or overlay, with the command that renders and checks it.
+func uncheckedProject(p packaging.Project) finding.Skipped {
+	advice := "Run:"
+	if p.Tool == packaging.Helm {
+		advice = "Run this command, with the release name, --namespace and --values that you deploy:"
+	}
+	command := p.Command().PipeTo(finding.NewCommand("kraftctl", "validate", "-"))
+	return finding.Skipped{
+		File:    p.File,
+		What:    p.Noun() + " " + p.Dir(),
+		Kind:    p.Noun(),
+		Because: "the manifests must be generated first",
+	}.WithFix(finding.Advice(advice).Run(command))
+}

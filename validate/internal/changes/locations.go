@@ -1,0 +1,107 @@
+package changes
+
+// This file locates the data of both versions. pairs.go pairs their nodes, and changes.go compares
+// the pairs.
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+// setPositions sets the position of each node of the version in root.
+func setPositions(b *find.Base, nodes []*model.Node, root string) {
+	if root == "" {
+		return
+	}
+	currentRoot := find.AbsolutePath(b.CurrentRoot)
+	for _, n := range nodes {
+		file := find.RelativePath(root, n.DefiningFile())
+		n.Position = model.Position{File: file, DirName: path.Base(path.Join(currentRoot, path.Dir(file)))}
+	}
+}
+
+// namespacesOf returns the sorted namespaces to which the node is deployed. An unknown one is "".
+func namespacesOf(n *model.Node) []string {
+	container := n.Source.Container
+	names := []string{container.Workload.Namespace}
+	if len(container.Overlays) > 0 {
+		names = sliceutil.Map(container.Overlays, func(o manifest.Overlay) string {
+			return cmp.Or(o.Namespace, container.Workload.Namespace)
+		})
+	}
+
+	for i, name := range names {
+		if strings.Contains(name, "$") || manifest.TemplateMarker(name) != "" {
+			names[i] = ""
+		}
+	}
+	return sliceutil.SortedSet(names)
+}
+
+// qualify completes a location with the facts that are outside of the node's manifest.
+func qualify(n *model.Node, location manifest.Location) manifest.Location {
+	switch {
+	case location.Kind == manifest.Claim:
+		location.Scope = "" // [comparison.checkNamespaces] compares several namespaces
+		if namespaces := namespacesOf(n); len(namespaces) == 1 {
+			location.Scope = namespaces[0]
+		}
+	case !n.Source.Container.InPod && n.Position.File != "":
+		return location.InDirectory(path.Dir(n.Position.File), n.Position.DirName)
+	}
+	return location
+}
+
+// locations returns the locations of the data directories that are not ephemeral.
+func locations(n *model.Node) []manifest.Location {
+	return sliceutil.Map(persistentDirs(n), func(dir string) manifest.Location { return locationOf(n, dir) })
+}
+
+// locationOf returns where the data in a directory of the node persists.
+func locationOf(n *model.Node, dir string) manifest.Location {
+	unknown := manifest.Location{Kind: manifest.UnknownLocation}
+
+	// A stray backslash joins the next line, which may be a secret, to the directory.
+	hasJoinedLine := strings.Contains(dir, "=")
+	if dir == "" || hasJoinedLine || strings.Contains(dir, "$") || manifest.TemplateMarker(dir) != "" {
+		return unknown
+	}
+
+	if !n.IsPropertiesFile() {
+		volume, isKnown := n.Source.Container.Storage[dir]
+		if !isKnown {
+			return unknown
+		}
+		return qualify(n, volume.Location)
+	}
+
+	if model.IsVolatile(dir) {
+		return manifest.Location{}
+	}
+	return manifest.Location{Kind: manifest.HostDirectory, Name: dir}
+}
+
+// dataDirs returns the log directories and the metadata directory.
+func dataDirs(n *model.Node) []string {
+	if slices.Contains(n.LogDirs, n.MetadataLogDir) {
+		return n.LogDirs
+	}
+	return append(slices.Clone(n.LogDirs), n.MetadataLogDir)
+}
+
+// keepsData reports whether the node may have data that outlives a restart.
+func keepsData(n *model.Node) bool {
+	if !n.IsPropertiesFile() && !n.Source.Container.HasPersistentMount {
+		return false
+	}
+	return slices.ContainsFunc(dataDirs(n), func(dir string) bool {
+		return locationOf(n, dir).Kind != manifest.Ephemeral
+	})
+}

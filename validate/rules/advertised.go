@@ -1,0 +1,91 @@
+package rules
+
+import (
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+// This file has the rules about the addresses that nodes advertise.
+
+// AdvertisedUnroutable reports a node that advertises a wildcard address.
+var AdvertisedUnroutable = &model.Rule{Rule: failure("advertised-unroutable"), CheckNode: checkAdvertisedUnroutable}
+
+// checkAdvertisedUnroutable reports advertised wildcard addresses, to which no client can
+// connect. Only 0.0.0.0 is an error; other wildcards are warnings.
+func checkAdvertisedUnroutable(n *model.Node, r *model.Rule) {
+	reportWildcardControllerListener(n, r)
+	if !n.ServesClients() && !n.HasAdvertised {
+		return // a dedicated controller has no broker listeners to advertise
+	}
+
+	// A controller listener counts only if it is in advertised.listeners, in a version that
+	// allows it there.
+	endpoints := n.ValidAdvertised
+	if !n.HasAdvertised || !n.AdvertisesControllers() {
+		endpoints = brokerEndpoints(n, endpoints)
+	}
+
+	for _, e := range endpoints {
+		// An empty host stands for the machine's own host name; see advertised-missing.
+		if e.Host != "" && config.IsWildcard(e.Host) {
+			f := r.Report(n, n.AdvertisedBy, "this node advertises the wildcard address %s", e).
+				PointAt(listenerEntry(e.Name)).
+				SeverityIf(e.Host != "0.0.0.0", finding.Warning)
+			if fix := adviseInsteadOfWildcards(n); fix != "" {
+				f.Advise("%s", fix)
+			}
+		}
+	}
+}
+
+// reportWildcardControllerListener reports controller listeners that bind to 0.0.0.0 and are
+// missing from advertised.listeners. Some patch releases advertise that address, and then
+// reject it.
+func reportWildcardControllerListener(n *model.Node, r *model.Rule) {
+	defect := release.AdvertisesWildcardController
+	if !defect.Affects(n.Release, n.Patch) || n.IsUnknown(config.AdvertisedKey) {
+		return
+	}
+
+	for _, l := range n.ValidListeners {
+		_, isAdvertised := model.FindEndpoint(n.ValidAdvertised, l.Name)
+		isWildcardController := l.Host == "0.0.0.0" && n.IsControllerName(l.Name)
+		isExplicitlyAdvertised := isAdvertised && n.HasAdvertised
+		if !isWildcardController || isExplicitlyAdvertised {
+			continue
+		}
+		r.Report(n, config.ListenersKey, "controller listener %s binds to 0.0.0.0, which Kafka %s.0 rejects",
+			l.Name, n.Release).
+			PointAt(listenerEntry(l.Name)).
+			Because("The node will fail to start, because a bug in this version ("+defect.Issue+") "+
+				"uses 0.0.0.0 as the advertised address, which is not allowed.").
+			Advise("Use %s://:%d (without 0.0.0.0) in listeners, or upgrade to Kafka %s.",
+				l.Name, l.Port, defect.FixedIn())
+	}
+}
+
+// AdvertisedMissing reports a broker that listens on all interfaces and does not set advertised.listeners.
+var AdvertisedMissing = &model.Rule{Rule: advice("advertised-missing"), CheckCluster: checkAdvertisedMissing}
+
+// checkAdvertisedMissing reports brokers that rely on Java to detect the host name that
+// they advertise.
+func checkAdvertisedMissing(c *model.Cluster, r *model.Rule) {
+	if len(c.Nodes) < 2 {
+		return
+	}
+
+	for _, n := range c.Brokers {
+		if n.HasAdvertised {
+			continue
+		}
+		for _, e := range brokerEndpoints(n, n.ValidListeners) {
+			if e.Host == "" {
+				r.Report(n, config.ListenersKey,
+					"advertised.listeners is not set, so listener %s advertises an auto-detected host name", e.Name).
+					PointAt(listenerEntry(e.Name))
+			}
+		}
+	}
+}

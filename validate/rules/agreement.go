@@ -1,0 +1,193 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+// This file has the rules about settings that should agree between nodes.
+
+// uniformBrokerSettings lists the settings that should be equal on all brokers. Each
+// setting is a list of alternative keys, in order of precedence.
+var uniformBrokerSettings = [][]string{
+	{"min.insync.replicas"},
+	{"unclean.leader.election.enable"},
+	{autoCreateKey},
+	{"message.max.bytes"},
+	{"compression.type"},
+	{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
+	{"log.retention.bytes"},
+	{"log.cleanup.policy"},
+	{"offsets.topic.num.partitions"},
+	{"offsets.topic.replication.factor"},
+	{"transaction.state.log.num.partitions"},
+	{"transaction.state.log.replication.factor"},
+}
+
+// quorumTimeouts lists the settings that should be equal on all controllers.
+var quorumTimeouts = [][]string{
+	{"controller.quorum.election.timeout.ms"},
+	{"controller.quorum.fetch.timeout.ms"},
+	{"controller.quorum.election.backoff.max.ms"},
+	{"controller.quorum.request.timeout.ms"},
+}
+
+// millisecondsPerUnit holds the unit of each key that sets the retention time.
+var millisecondsPerUnit = map[string]int64{
+	"log.retention.ms":      1,
+	"log.retention.minutes": 60_000,
+	"log.retention.hours":   3_600_000,
+}
+
+var brokerDefaultsDifferRule = &model.Rule{
+	Rule:         warning("broker-defaults-differ"),
+	CheckCluster: checkBrokerDefaultsDiffer,
+}
+
+// checkBrokerDefaultsDiffer reports brokers that disagree on one of [uniformBrokerSettings].
+func checkBrokerDefaultsDiffer(c *model.Cluster, r *model.Rule) {
+	compareSettings(r, c.Brokers, uniformBrokerSettings, "brokers")
+}
+
+var quorumTimeoutsDifferRule = &model.Rule{
+	Rule:         warning("quorum-timeouts-differ"),
+	CheckCluster: checkQuorumTimeoutsDiffer,
+}
+
+// checkQuorumTimeoutsDiffer reports controllers that disagree on one of [quorumTimeouts].
+func checkQuorumTimeoutsDiffer(c *model.Cluster, r *model.Rule) {
+	compareSettings(r, c.Controllers, quorumTimeouts, "controllers")
+}
+
+// compareSettings reports the nodes that disagree with the majority on a setting that at
+// least one node sets. role is the plural noun for the nodes in messages.
+func compareSettings(r *model.Rule, nodes []*model.Node, settings [][]string, role string) {
+	for _, keys := range settings {
+		isSetOn := func(n *model.Node) bool { return slices.ContainsFunc(keys, n.IsSet) }
+		if !slices.ContainsFunc(nodes, isSetOn) {
+			continue
+		}
+
+		valueOf := func(n *model.Node) string { return normalizedValue(n, keys) }
+		forEachDeviating(nodes, nodes, valueOf, nil, func(n, ref *model.Node) {
+			// A node that relies on the default is told to set the key that the majority uses.
+			refKey := ref.FirstSetKey(keys...)
+			key := refKey
+			if isSetOn(n) {
+				key = n.FirstSetKey(keys...)
+			}
+			r.Report(n, key, "%s differs from other %s", key, role).
+				AddEvidence("this node: %s", describeSetting(n, key)).
+				AddEvidence("other %s: %s", role, describeSetting(ref, refKey)).
+				Because(effectOfDifference(r, key)).
+				Advise("Set %s to the same value on all %s.", key, role).
+				WarnOfDeletion(key).
+				CompareWith(ref, refKey, "one of the other %s, for comparison", role)
+		})
+	}
+}
+
+// normalizedValue returns the effective value of a setting as a [trait], so that different
+// spellings and units of one value are equal. keys are the setting's alternative keys.
+func normalizedValue(n *model.Node, keys []string) string {
+	key := n.FirstSetKey(keys...)
+	value, ok := n.Text(key)
+	if !ok || n.IsUnknown(key) {
+		return ""
+	}
+
+	if unit, isDuration := millisecondsPerUnit[key]; isDuration {
+		number, isNumber := n.Int(key)
+		if !isNumber {
+			return ""
+		}
+
+		// All negative values mean that retention is unlimited, whatever their unit.
+		const unlimited = -1
+		return strconv.FormatInt(max(number*unit, unlimited), 10)
+	}
+
+	definition, _ := release.LookupConfigKey(n.Release, key) // an unknown key is not a list
+	if definition.Type == release.TypeList {
+		return cmp.Or(model.AsSet(java.List(value, ",")), none)
+	}
+	return cmp.Or(strings.ToLower(value), none)
+}
+
+// describeSetting returns a phrase that states the configured or default value of key.
+func describeSetting(n *model.Node, key string) string {
+	if !n.IsSet(key) {
+		return key + " defaults to " + cmp.Or(n.KnownText(key), none)
+	}
+	return key + " is " + n.KnownText(key)
+}
+
+// effectOfDifference describes what happens when nodes disagree on key. For most keys, that
+// is the rule's general explanation.
+func effectOfDifference(r *model.Rule, key string) string {
+	if key == autoCreateKey {
+		return "Whether a topic is created automatically depends on which broker the client contacts."
+	}
+	if strings.HasPrefix(key, "offsets.topic.") || strings.HasPrefix(key, "transaction.state.log.") {
+		return "The internal topic gets the value of whichever broker happens to create it."
+	}
+	return r.Why
+}
+
+// A controller fences a broker whose heartbeats are missing for the session timeout.
+const (
+	sessionKey   = "broker.session.timeout.ms"
+	heartbeatKey = "broker.heartbeat.interval.ms"
+)
+
+var sessionTimeoutTooShortRule = &model.Rule{
+	Rule:         warning("session-timeout-too-short"),
+	CheckCluster: checkSessionTimeoutTooShort,
+}
+
+// checkSessionTimeoutTooShort reports a session timeout that is shorter than two heartbeat
+// intervals. Any controller can become the leader, so the worst pair of nodes counts.
+func checkSessionTimeoutTooShort(c *model.Cluster, r *model.Rule) {
+	intervals := knownValues(c.Brokers, heartbeatKey)
+	timeouts := knownValues(c.Controllers, sessionKey)
+	if len(intervals) == 0 || len(timeouts) == 0 {
+		return
+	}
+
+	byValue := func(a, b nodeValue) int { return cmp.Compare(a.value, b.value) }
+	interval := slices.MaxFunc(intervals, byValue)
+	timeout := slices.MinFunc(timeouts, byValue)
+	if timeout.value >= 2*interval.value {
+		return
+	}
+
+	r.Report(interval.node, heartbeatKey,
+		"broker.heartbeat.interval.ms=%d is too long for broker.session.timeout.ms=%d",
+		interval.value, timeout.value).
+		SeverityIf(timeout.value <= interval.value, finding.Error).
+		CompareWith(timeout.node, sessionKey, "the controller with the shortest session timeout")
+}
+
+// nodeValue is the value of a numeric key on one node.
+type nodeValue struct {
+	node  *model.Node
+	value int64
+}
+
+// knownValues returns the value of a numeric key on each node where it is known.
+func knownValues(nodes []*model.Node, key string) []nodeValue {
+	var values []nodeValue
+	for _, n := range nodes {
+		if value, ok := n.Int(key); ok {
+			values = append(values, nodeValue{node: n, value: value})
+		}
+	}
+	return values
+}

@@ -1,0 +1,145 @@
+package rules
+
+import (
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+// This file has the rules about the topic defaults that Kafka takes from the active controller.
+// Any controller can become active, so each one is compared.
+
+// controllerDefault is a numeric key whose value on the active controller applies to topics.
+type controllerDefault string
+
+// valueOn is the [trait] that holds the configured or default value.
+func (d controllerDefault) valueOn(n *model.Node) string {
+	if value, isKnown := n.Int(string(d)); isKnown {
+		return strconv.FormatInt(value, 10)
+	}
+	return ""
+}
+
+func (d controllerDefault) isSetOn(n *model.Node) bool { return n.IsSet(string(d)) }
+
+// isLowerOn reports whether n has a lower value than ref. Both values must be known.
+func (d controllerDefault) isLowerOn(n, ref *model.Node) bool {
+	value, _ := n.Int(string(d))
+	refValue, _ := ref.Int(string(d))
+	return value < refValue
+}
+
+// deviatingControllers returns the controllers whose value differs from that of ref, grouped by
+// their value. ref is the [majorityNode] of brokers. Without such brokers, the controllers only need
+// to agree with each other.
+func (d controllerDefault) deviatingControllers(
+	c *model.Cluster, brokers []*model.Node,
+) (groups [][]*model.Node, ref *model.Node) {
+	peers := brokers
+	if len(peers) == 0 {
+		peers = sliceutil.Filter(c.Controllers, d.isSetOn)
+	}
+
+	ref = model.MajorityNode(peers, d.valueOn, d.isSetOn)
+	if ref == nil {
+		return nil, nil
+	}
+	agrees := func(n *model.Node) bool { return d.valueOn(n) == d.valueOn(ref) }
+	return model.GroupByTrait(sliceutil.Reject(c.Controllers, agrees), d.valueOn), ref
+}
+
+// reportControllers records one finding for controllers that have the same value, which differs
+// from that of ref.
+func (d controllerDefault) reportControllers(r *model.Rule, controllers []*model.Node, ref *model.Node) *model.Draft {
+	other := "a broker"
+	if ref.Controller {
+		other = "another controller"
+	}
+
+	n := controllers[0]
+	f := r.Report(n, string(d), "%s is %s on this controller but %s on %s", d, d.valueOn(n), d.valueOn(ref), other)
+	if len(controllers) > 1 {
+		paths := sliceutil.Map(controllers[1:], func(n *model.Node) string { return n.Source.Path })
+		f.AddEvidence("%s is also %s in %s", d, d.valueOn(n), text.FirstFew(paths, find.MaxListedNodes))
+	}
+	f.CompareWith(ref, string(d), "%s, for comparison", other)
+
+	// A higher value is probably deliberate, so the advice never lowers one.
+	if d.isLowerOn(n, ref) {
+		return f.Advise("Set %s=%s on all controllers.", d, d.valueOn(ref))
+	}
+	return f.Advise("Set %s to the same value on all controllers and brokers.", d)
+}
+
+var topicDefaultsDifferRule = &model.Rule{
+	Rule:         warning("topic-defaults-differ"),
+	CheckCluster: checkTopicDefaultsDiffer,
+}
+
+// checkTopicDefaultsDiffer reports a cluster in which the number of partitions or replicas of a new
+// topic depends on the node that creates it.
+func checkTopicDefaultsDiffer(c *model.Cluster, r *model.Rule) {
+	for _, d := range []controllerDefault{"num.partitions", defaultFactorKey} {
+		brokers := sliceutil.Filter(c.Brokers, d.isUsedByBroker)
+		groups, ref := d.deviatingControllers(c, brokers)
+		for _, controllers := range groups {
+			f := d.reportControllers(r, controllers, ref)
+			if !d.isSetOn(ref) {
+				f.Because("Before Kafka 4.3, a broker creates topics automatically with its own default value.").
+					Advise("Set %s=%s on all brokers, or set %s=false.", d, d.valueOn(controllers[0]), autoCreateKey)
+			}
+		}
+
+		if len(groups) == 0 {
+			d.reportBrokers(r, c, brokers)
+		}
+	}
+}
+
+// reportBrokers records a finding for each of brokers that differs from the controllers, which must
+// agree with each other.
+func (d controllerDefault) reportBrokers(r *model.Rule, c *model.Cluster, brokers []*model.Node) {
+	forEachDeviating(brokers, c.Controllers, d.valueOn, nil, func(n, ref *model.Node) {
+		r.Report(n, string(d), "%s is %s on this broker but %s on the controllers", d, d.valueOn(n), d.valueOn(ref)).
+			Advise("Set %s to the same value on all controllers and brokers.", d).
+			CompareWith(ref, string(d), "a controller, for comparison")
+	})
+}
+
+// isUsedByBroker reports whether the value on broker n counts. A broker passes its own value to the
+// controller when it creates a topic automatically. Since Kafka 4.3, it does so only if the key is
+// set (seen on 3.9.2, 4.2.2, 4.3.1 and 4.4.0).
+func (d controllerDefault) isUsedByBroker(n *model.Node) bool {
+	return d.isSetOn(n) || n.Release < release.V4_3 && n.Bool(autoCreateKey)
+}
+
+var minISRFromControllerRule = &model.Rule{
+	Rule:         warning("min-isr-from-controller"),
+	Range:        release.Since(release.V4_1),
+	CheckCluster: checkMinISRFromController,
+}
+
+// checkMinISRFromController reports controllers whose min.insync.replicas would override another
+// value. Kafka copies the active controller's value to the metadata once, when it enables eligible
+// leader replicas. That dynamic config can be changed, but not deleted.
+func checkMinISRFromController(c *model.Cluster, r *model.Rule) {
+	const d controllerDefault = minISRKey
+	groups, ref := d.deviatingControllers(c, sliceutil.Filter(c.Brokers, d.isSetOn))
+	for _, controllers := range groups {
+		value := "VALUE"
+		if d.isLowerOn(controllers[0], ref) {
+			value = d.valueOn(ref)
+		}
+		command := kafkatool.AnyBroker.AlterConfigs(kafkatool.DefaultEntity("brokers")).
+			With(kafkatool.AddConfig(kafkatool.Setting(minISRKey, value))...)
+
+		f := d.reportControllers(r, controllers, ref)
+		f.Fix = f.Fix.Thenf("If the cluster has already run, also set the cluster-wide value, " +
+			"because editing the files does not change it.").Run(command)
+	}
+}

@@ -1,0 +1,42 @@
+package rules
+
+import (
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+const maxPort = 65535
+
+// isPort reports whether a client can connect to port.
+func isPort(port int) bool { return port > 0 && port <= maxPort }
+
+// usesSASL reports whether a listener authenticates its clients with SASL.
+func usesSASL(n *model.Node, listener string) bool {
+	return strings.HasPrefix(n.Protocol(listener), "SASL_")
+}
+
+// brokerEndpoints returns the endpoints that are not controller listeners.
+func brokerEndpoints(n *model.Node, endpoints []config.Endpoint) []config.Endpoint {
+	return sliceutil.Filter(endpoints, func(e config.Endpoint) bool { return !n.IsControllerName(e.Name) })
+}
+
+// listenerSetting returns the effective key and value of a setting for one listener.
+// listener.name.NAME.KEY takes precedence over KEY.
+func listenerSetting(n *model.Node, listener, key string) (effectiveKey, value string) {
+	prefixedKey := config.ListenerPrefix(listener) + key
+	effectiveKey = n.FirstSetKey(prefixedKey, key)
+
+	if explicit, ok := n.ExplicitValue(effectiveKey); ok {
+		return effectiveKey, explicit
+	}
+	return effectiveKey, n.KnownText(effectiveKey)
+}
+
+// listsSeveralControllers reports whether the voters or the bootstrap servers have several
+// entries. A node may list the same controller in both.
+func listsSeveralControllers(n *model.Node) bool {
+	return len(n.Voters) > 1 || len(n.BootstrapServers) > 1
+}

@@ -1,0 +1,209 @@
+package rules
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+// This file has the rules about the syntax of a properties file.
+
+var duplicateKeyRule = &model.Rule{
+	Rule:             warning("duplicate-key"),
+	Textual:          true,
+	CheckNode:        checkDuplicateKey,
+	BeforeFormatting: true,
+}
+
+// checkDuplicateKey reports keys that are set twice with different values. Java keeps the last.
+func checkDuplicateKey(n *model.Node, r *model.Rule) {
+	for _, earlier := range n.WrittenProps.OverriddenEntries() {
+		last, _ := n.WrittenProps.Lookup(earlier.Key)
+		isSameValue := java.Trim(last.Value) == java.Trim(earlier.Value)
+		hasLineToShow := !last.KeyPos.IsZero() && !n.SecretLines[last.KeyPos.Line]
+		if isSameValue || !hasLineToShow {
+			continue
+		}
+		r.Report(n, earlier.Key, "duplicate key %s overrides the value on line %d", earlier.Key, earlier.KeyPos.Line).
+			Advise("Keep only one %s line.", earlier.Key).
+			WarnOfDeletion(earlier.Key).
+			AddRelated(n.PlaceAt(earlier.KeyPos.Line, earlier.KeyPos.Column), "this earlier value is ignored")
+	}
+}
+
+// settingLine matches a line that looks like a setting, such as "node.id = 1", and captures
+// its key.
+var settingLine = text.LazyRegexp(`^[ \t\f]*([A-Za-z][A-Za-z0-9._-]*)[ \t\f]*[=:]`)
+
+var trailingBackslashRule = &model.Rule{
+	Rule:             warning("trailing-backslash"),
+	Textual:          true,
+	CheckNode:        checkTrailingBackslash,
+	BeforeFormatting: true,
+}
+
+// checkTrailingBackslash reports a backslash that joins a setting, a comment or the end of
+// the file to a value. Other continuation lines are assumed to be intentional.
+func checkTrailingBackslash(n *model.Node, r *model.Rule) {
+	for i, line := range n.Lines {
+		if !line.Continues {
+			continue
+		}
+		joined, isMistake := describeJoinedText(n.Lines[i+1:])
+		if !isMistake {
+			continue
+		}
+		r.ReportLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", joined, line.Key).
+			Advise("Remove the backslash at the end of line %d.", i+1).
+			SeverityIf(isRejectedFor(n, line.Key), finding.Error)
+	}
+}
+
+// describeJoinedText describes the text that a trailing backslash joins to a value, given the
+// lines after the backslash. isMistake is false if the text looks like part of the value.
+func describeJoinedText(following []java.Line) (description string, isMistake bool) {
+	if len(following) == 0 {
+		return "the end of the file", true
+	}
+
+	next := bytes.TrimLeft(following[0].Text, " \t\f")
+	if bytes.HasPrefix(next, []byte("#")) {
+		return "the following comment", true
+	}
+	if match := settingLine().FindSubmatch(next); match != nil {
+		if key := string(match[1]); find.IsKafkaKey(key) || release.IsReadOutsideConfigDef(key) {
+			return "the " + key + " line", true
+		}
+	}
+	return "", false
+}
+
+var byteOrderMarkRule = &model.Rule{Rule: warning("byte-order-mark"), Textual: true, CheckNode: checkByteOrderMark}
+
+// checkByteOrderMark reports a byte order mark, which Java reads as part of the first key.
+func checkByteOrderMark(n *model.Node, r *model.Rule) {
+	key := java.KeyHiddenByBOM(n.Source.Text)
+	if key == "" {
+		return
+	}
+
+	r.ReportLine(n, 1, key, "Kafka ignores %s because the file starts with a byte order mark", key).
+		Advise("Save the file without a byte order mark (BOM) so that Kafka reads %s.", key)
+}
+
+var nonASCIIRule = &model.Rule{
+	Rule:             warning("non-ascii"),
+	Textual:          true,
+	CheckNode:        checkNonASCII,
+	BeforeFormatting: true,
+}
+
+// checkNonASCII reports the first non-ASCII character on each line that is not a comment.
+func checkNonASCII(n *model.Node, r *model.Rule) {
+	for i, line := range n.Lines {
+		if i == 0 { // a byte order mark has its own rule
+			line.Text = bytes.TrimPrefix(line.Text, []byte(java.ByteOrderMark))
+			line.Key = strings.TrimPrefix(line.Key, java.ByteOrderMark)
+		}
+
+		// Java does not recognize a comment after a byte order mark or a trailing backslash.
+		isMeantAsComment := line.Comment || bytes.HasPrefix(line.Text, []byte("#"))
+		offset := bytes.IndexFunc(line.Text, func(c rune) bool { return c > unicode.MaxASCII })
+		if isMeantAsComment || offset < 0 || n.IsOverridden(line.Key) {
+			continue
+		}
+
+		description := "a non-ASCII character"
+		if !release.LooksSecret(line.Key) {
+			c, _ := utf8.DecodeRune(line.Text[offset:])
+			description = fmt.Sprintf("the non-ASCII character %U", c)
+		}
+		r.ReportLine(n, line.First, line.Key, "%s contains %s", line.Key, description)
+	}
+}
+
+// drivePath matches a drive letter that is followed by a single backslash, as in
+// log.dirs=C:\kafka.
+var drivePath = text.LazyRegexp(`[=:\s,][A-Za-z]:\\[^\\]`)
+
+// singleBackslash matches an unescaped backslash before a name, as in C:/kafka\data. It does not
+// match the escapes that Java writes in a path, such as \: and \u00E9.
+var singleBackslash = text.LazyRegexp(`[^\\](\\\\)*\\[0-9A-Za-tv-z_]`)
+
+var windowsPathRule = &model.Rule{
+	Rule:             warning("windows-path"),
+	Textual:          true,
+	CheckNode:        checkWindowsPath,
+	BeforeFormatting: true,
+}
+
+// checkWindowsPath reports Windows paths whose backslashes Java reads as escapes.
+func checkWindowsPath(n *model.Node, r *model.Rule) {
+	for _, line := range n.Lines {
+		if line.Comment || !bytes.Contains(line.Text, []byte(`\`)) || n.IsOverridden(line.Key) {
+			continue
+		}
+
+		// Other values have legitimate escapes, so only a drive letter shows that they are paths.
+		losesBackslash := drivePath().Match(line.Text) ||
+			(model.IsDataDirKey(line.Key) && singleBackslash().Match(line.Text))
+
+		// The message quotes the value, so secrets are skipped.
+		if losesBackslash && !release.LooksSecret(line.Key) {
+			value, _ := n.WrittenProps.Get(line.Key)
+			r.ReportLine(n, line.First, line.Key, "Kafka drops the single backslashes in %s and reads the value as %q",
+				line.Key, value)
+		}
+	}
+}
+
+var inlineCommentRule = &model.Rule{
+	Rule:             warning("inline-comment"),
+	Textual:          true,
+	CheckNode:        checkInlineComment,
+	BeforeFormatting: true,
+}
+
+// checkInlineComment reports comments after a value, which properties files do not support.
+func checkInlineComment(n *model.Node, r *model.Rule) {
+	for _, e := range n.Entries {
+		start := model.InlineCommentIndex(e.Value)
+		if start < 0 || e.KeyPos.IsZero() {
+			continue
+		}
+		f := r.Report(n, e.Key, "the inline # comment becomes part of the value of %s", e.Key).
+			SeverityIf(isRejectedFor(n, e.Key), finding.Error)
+
+		// Point at the comment, unless it is on another line or the user never sees this text.
+		if pos := e.PositionAt(start + 1); pos.Line == f.Line && !n.Source.IsGenerated() {
+			f.Column = pos.Column
+		}
+	}
+}
+
+var quotedValueRule = &model.Rule{
+	Rule:             warning("quoted-value"),
+	Textual:          true,
+	CheckNode:        checkQuotedValue,
+	BeforeFormatting: true,
+}
+
+// checkQuotedValue reports quotes around a value, which Java does not remove.
+func checkQuotedValue(n *model.Node, r *model.Rule) {
+	for _, e := range n.Entries {
+		if value := java.Trim(e.Value); model.IsQuoted(value) && !e.KeyPos.IsZero() {
+			r.Report(n, e.Key, "the quotes become part of the value of %s", e.Key).
+				Advise("Remove the quotes around the value of %s.", e.Key).
+				SeverityIf(isRejectedFor(n, e.Key), finding.Error)
+		}
+	}
+}

@@ -1,0 +1,118 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+// This file has the rules about values that Kafka cannot use as written.
+
+// placeholder matches "${NAME}", "${provider:key}" and "{{ name }}".
+var placeholder = text.LazyRegexp(`\$\{[^}]*\}|\{\{.*?\}\}`)
+
+var unresolvedPlaceholderRule = &model.Rule{
+	Rule:             warning(manifest.UnresolvedPlaceholder),
+	CheckNode:        checkUnresolvedPlaceholder,
+	BeforeFormatting: true,
+}
+
+// checkUnresolvedPlaceholder reports placeholders that Kafka reads literally.
+func checkUnresolvedPlaceholder(n *model.Node, r *model.Rule) {
+	for _, e := range n.Entries {
+		shown := firstUnresolvable(n, e.Value)
+		if shown == "" || slices.Contains(n.Source.Container.Unknown, e.Key) {
+			continue
+		}
+
+		if release.SensitiveValue(e.Key, e.Value) {
+			shown = "a placeholder" // the text may be a password that only looks like one
+		}
+		r.Report(n, e.Key, "no config provider resolves %s in %s", shown, e.Key)
+	}
+}
+
+// firstUnresolvable returns the first placeholder in value that does not refer to a
+// declared config provider, or "" if there is none.
+func firstUnresolvable(n *model.Node, value string) string {
+	for _, match := range placeholder().FindAllString(value, -1) {
+		reference, isReference := strings.CutPrefix(match, "${")
+		provider, _, namesProvider := strings.Cut(reference, ":")
+		if !isReference || !namesProvider {
+			return match
+		}
+		if !declaresProvider(n, provider) {
+			return match
+		}
+	}
+	return ""
+}
+
+// declaresProvider reports whether the node lists a config provider and sets its class.
+func declaresProvider(n *model.Node, name string) bool {
+	providers, _ := n.WrittenProps.Get("config.providers")
+	return slices.Contains(java.List(providers, ","), name) && n.IsSet("config.providers."+name+".class")
+}
+
+// nullLiterals are the strings that template engines print for an undefined variable.
+var nullLiterals = []string{"null", "<no value>", "<nil>", "None", "undefined"}
+
+var nullValueRule = &model.Rule{Rule: warning("null-value"), CheckNode: checkNullValue}
+
+// checkNullValue reports values that are one of [nullLiterals].
+func checkNullValue(n *model.Node, r *model.Rule) {
+	for _, e := range n.Entries {
+		value := java.Trim(e.Value)
+		if !slices.Contains(nullLiterals, value) || e.KeyPos.IsZero() {
+			continue
+		}
+		if isRejectedFor(n, e.Key) || strings.HasSuffix(e.Key, hostCheckKey) {
+			continue // another rule reports the value
+		}
+
+		f := r.Report(n, e.Key, "%s is set to the literal string %q", e.Key, value).
+			Because("A template variable was probably undefined. Kafka uses the string as the value.")
+
+		if e.Key == config.AuthorizerKey || isActiveTLSKey(n, e.Key) {
+			f.Severity = finding.Error
+			f.Because("Kafka treats the string as a real name and will not find it, so the node will exit " +
+				"or TLS connections will fail.")
+		}
+	}
+}
+
+// isActiveTLSKey reports whether key is a TLS setting, and the node has a TLS listener.
+func isActiveTLSKey(n *model.Node, key string) bool {
+	_, setting := splitListenerKey(n, key)
+	usesTLS := func(l config.Endpoint) bool { return strings.HasSuffix(l.Protocol, "SSL") }
+	return strings.HasPrefix(setting, "ssl.") && slices.ContainsFunc(n.ValidListeners, usesTLS)
+}
+
+// RefusedAtStart reports a value that Kafka rejects only when it first uses the setting.
+var RefusedAtStart = &model.Rule{Rule: failure("value-rejected-at-startup"), CheckNode: checkRefusedAtStart}
+
+// checkRefusedAtStart reports values that pass Kafka's configuration check, but fail when
+// a component uses them.
+func checkRefusedAtStart(n *model.Node, r *model.Rule) {
+	// A container whose image tag names no version may run one that still accepts the value.
+	isVersionGuessed := n.Source.Deployment != nil && n.Source.Release == nil
+	for _, late := range n.LateFailures() {
+		f := r.Report(n, late.Key, "%s", late.Headline).
+			AddEvidence("Kafka's error: %s", late.Message).
+			Advise("%s", text.Sentence(late.Hint))
+		if late.Stops {
+			f.SeverityIf(late.WorkedBefore && isVersionGuessed, finding.Warning)
+		} else {
+			f.Because("The node will start, but clients will not be able to use this listener.")
+		}
+	}
+
+	checkURLNotAllowed(n, r)
+}
