@@ -18,14 +18,14 @@ func (a Assumption) Affects(name string) bool {
 	return a.Only == nil || slices.Contains(a.Only, name)
 }
 
-// assumeFamily records the assumption that the container's image, which kraftctl does not
-// know, interprets its variables like the images of c.family.
-func (c *container) assumeFamily() {
-	image := "image " + c.image.name
-	if c.Image == "" {
+// familyAssumption returns the assumption that the container's image, which kraftctl does not
+// know, interprets its variables like the images of l.family.
+func (l *launch) familyAssumption() Assumption {
+	image := "image " + l.image.name
+	if l.Image == "" {
 		image = "the container's image"
 	}
-	c.Assumptions = append(c.Assumptions, Assumption{
-		Text: image + " handles environment variables exactly as " + c.family.names[0] + " does",
-	})
+	return Assumption{
+		Text: image + " handles environment variables exactly as " + l.family.names[0] + " does",
+	}
 }

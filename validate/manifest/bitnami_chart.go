@@ -33,27 +33,27 @@ func (c *container) isFromBitnamiChart() bool {
 	return found
 }
 
-// completeLikeBitnamiChart edits the node's text as the init container of Bitnami's chart
-// does: it fills in the host name and numbers the nodes from firstID. It returns the other
-// properties that the init container sets, whose values are unknown.
-func (c *container) completeLikeBitnamiChart(firstID int) settings {
-	p := c.pod
+// completeLikeBitnamiChart edits a file as the init container of Bitnami's chart does: it fills
+// in the host name, numbers the nodes from firstID, and adds properties whose values are unknown.
+func (p pod) completeLikeBitnamiChart(file *configFile, firstID int) {
 	host := p.name + "." + p.text("spec", "serviceName")
-	c.Text = []byte(strings.ReplaceAll(string(c.Text), "advertised-address-placeholder", host))
+	file.text = []byte(strings.ReplaceAll(string(file.text), "advertised-address-placeholder", host))
 	nodeID := firstID
 	if p.inStatefulSet() {
 		nodeID += p.ordinal
 	}
-	c.appendProperty(setting{name: "node.id", value: strconv.Itoa(nodeID), place: p.Place})
+	file.unknown = p.keysSetByBitnamiChart()
+
+	edited := Node{Text: file.text, Lines: file.lines}
+	edited.appendProperty(setting{name: "node.id", value: strconv.Itoa(nodeID), place: p.Place})
+	for _, property := range file.unknown {
+		edited.appendProperty(setting{name: property.name, value: unknownValue, place: property.place})
+	}
+	file.text = edited.Text
+	file.lines = edited.Lines
 
 	// The chart always writes logs.dir, which Kafka ignores, so it is not the user's mistake.
-	c.Extensions = append(c.Extensions, "logs.dir")
-
-	unknown := p.keysSetByBitnamiChart()
-	for _, property := range unknown {
-		c.appendProperty(setting{name: property.name, value: unknownValue, place: property.place})
-	}
-	return unknown
+	file.extensions = []string{"logs.dir"}
 }
 
 // bitnamiSetKey captures the key in a call of the shell functions with which Bitnami's

@@ -125,38 +125,38 @@ func (p pod) initContainersOf(volume string) []*node {
 }
 
 // mayCleanUp reports whether an unknown program can change a volume before Kafka starts.
-func (c *container) mayCleanUp(m mount) bool {
-	isBitnami := c.family.is(bitnamiFamily)
-	hasUnknownScript := !c.hasKnownImage || c.hasCustomScript || isBitnami
-	if hasUnknownScript && !c.startsDirectly {
+func (l *launch) mayCleanUp(m mount) bool {
+	isBitnami := l.family.is(bitnamiFamily)
+	hasUnknownScript := !l.hasKnownImage || l.hasCustomScript || isBitnami
+	if hasUnknownScript && !l.startsDirectly {
 		return true
 	}
-	return slices.ContainsFunc(c.pod.initContainersOf(m.name), func(spec *node) bool { return !isKraftctl(spec) })
+	return slices.ContainsFunc(l.pod.initContainersOf(m.name), func(spec *node) bool { return !isKraftctl(spec) })
 }
 
 // unprivilegedUser returns the ID of Kafka's user in a pod. It returns false if that user is
 // unknown, or if Kafka or an init container may be able to change the owner of the mount.
-func (c *container) unprivilegedUser(dataMount mount) (user int, ok bool) {
-	p := c.pod
-	if p.mayRunAsRoot(c.spec) || slices.ContainsFunc(p.initContainersOf(dataMount.name), p.mayRunAsRoot) {
+func (l *launch) unprivilegedUser(dataMount mount) (user int, ok bool) {
+	p := l.pod
+	if p.mayRunAsRoot(l.spec) || slices.ContainsFunc(p.initContainersOf(dataMount.name), p.mayRunAsRoot) {
 		return 0, false
 	}
-	if user, isSet := p.runAsUser(c.spec); isSet {
+	if user, isSet := p.runAsUser(l.spec); isSet {
 		return user, true
 	}
-	return c.family.user, c.hasKnownImage
+	return l.family.user, l.hasKnownImage
 }
 
 // claimOwnerFault describes a claim to which Kafka's user cannot write without an fsGroup, or
 // returns nil.
-func (c *container) claimOwnerFault(dataMount mount) *finding.Finding {
-	user, ok := c.unprivilegedUser(dataMount)
-	if !ok || c.pod.spec.get("securityContext", "fsGroup") != nil {
+func (l *launch) claimOwnerFault(dataMount mount) *finding.Finding {
+	user, ok := l.unprivilegedUser(dataMount)
+	if !ok || l.pod.spec.get("securityContext", "fsGroup") != nil {
 		return nil
 	}
 
 	likelihood := dataMount.claim.ownedByRoot
-	if _, isUserSet := c.pod.runAsUser(c.spec); !isUserSet {
+	if _, isUserSet := l.pod.runAsUser(l.spec); !isUserSet {
 		// OpenShift adds an fsGroup to the pods for which it chooses the user.
 		likelihood = min(likelihood, Likely)
 	}
@@ -174,8 +174,8 @@ func (c *container) claimOwnerFault(dataMount mount) *finding.Finding {
 
 // hostPathOwnerFault describes a host directory that the kubelet creates as root, or returns nil.
 // The fault is a warning, because the directory may already exist with another owner.
-func (c *container) hostPathOwnerFault(dataMount mount, key string) *finding.Finding {
-	user, ok := c.unprivilegedUser(dataMount)
+func (l *launch) hostPathOwnerFault(dataMount mount, key string) *finding.Finding {
+	user, ok := l.unprivilegedUser(dataMount)
 	if !ok {
 		return nil
 	}

@@ -174,7 +174,7 @@ func (res resource) readClients() []*Client {
 	var clients []*Client
 	for _, spec := range p.containers() {
 		c := container{
-			Node:       Node{Name: kind + "/" + res.name()},
+			Name:       kind + "/" + res.name(),
 			place:      spec.Place,
 			pod:        &p,
 			spec:       spec,

@@ -21,38 +21,41 @@ const ClusterIDEmpty = "cluster-id-empty"
 // runs "ub ensure", which only tests whether the variable exists.
 //
 // Source: confluentinc/kafka-images, tags v8.0.4 and v8.1.0.
-func (c *container) checkEmptyClusterID() {
-	if !c.isReleaseCertain || !slices.Contains(c.family.mayBeEmpty, "CLUSTER_ID") {
-		return
+func (l *launch) checkEmptyClusterID() []finding.Finding {
+	if !l.isReleaseCertain || !slices.Contains(l.family.mayBeEmpty, "CLUSTER_ID") {
+		return nil
 	}
-	if isKRaft(c.env) && !c.env.isSet("CLUSTER_ID") {
-		c.addFault(ClusterIDEmpty, "CLUSTER_ID", c.place, "CLUSTER_ID is not set, so the cluster ID will be empty", "")
+	if isKRaft(l.env) && !l.env.isSet("CLUSTER_ID") {
+		return oneFault(ClusterIDEmpty, "CLUSTER_ID", l.place,
+			"CLUSTER_ID is not set, so the cluster ID will be empty", "")
 	}
+	return nil
 }
 
 // checkGeneratedClusterID reports a container that starts only once, because its image does not
-// find the generated cluster ID again and tries to format the disk with another ID.
-func (c *container) checkGeneratedClusterID() {
-	variable := c.MissingClusterIDVariable
-	searched := c.family.clusterIDDir
-	if variable == "" || searched == "" || c.hasCustomScript || !c.persistsData() || c.hasUnknownDirs() {
-		return
+// find the generated cluster ID again and tries to format the disk with another ID. The variable is
+// [Node.MissingClusterIDVariable].
+func (d *deployment) checkGeneratedClusterID(variable string) []finding.Finding {
+	searched := d.family.clusterIDDir
+	generatesID := variable != "" && d.config.IsSet("process.roles")
+	if !generatesID || searched == "" || d.hasCustomScript || !d.persistsData() || d.hasUnknownDirs() {
+		return nil
 	}
-	for dir := range c.Storage {
+	for dir := range d.storage {
 		if path.Clean(dir) == searched {
-			return
+			return nil
 		}
 	}
 
-	c.Faults = append(c.Faults, finding.Finding{
+	return []finding.Finding{{
 		Rule:    ContainerExits,
 		Key:     variable,
-		Place:   c.place,
+		Place:   d.place,
 		Message: "the container will exit at its second start because " + variable + " is not set",
 		Why:     "The image looks for an existing cluster ID only in " + searched + ", and otherwise generates one.",
 		Fix: finding.Fixf("Set %s to the cluster ID in the node's meta.properties. For a new cluster, generate "+
 			"the ID with kraftctl random-uuid.", variable),
-	})
+	}}
 }
 
 // isStorageFormat reports whether a command is "kafka-storage format".
@@ -60,13 +63,17 @@ func isStorageFormat(args []string) bool {
 	return len(args) > 1 && strings.TrimSuffix(path.Base(args[0]), ".sh") == "kafka-storage" && args[1] == "format"
 }
 
-// readScriptClusterID records the cluster ID with which the container's command or an init
+// findScriptClusterID returns the cluster ID with which the container's command or an init
 // container formats the storage, if the manifest shows it.
-func (c *container) readScriptClusterID(r *Result) {
-	formatters := []container{*c}
-	if c.pod != nil {
-		for _, spec := range c.pod.spec.list("initContainers") {
-			formatters = append(formatters, c.pod.newContainer(spec, c.Name))
+func (l *launch) findScriptClusterID(r *Result) (clusterID string, at finding.Place) {
+	// The command may itself export the variable that holds the ID.
+	started := *l.container
+	started.env = l.env
+
+	formatters := []*container{&started}
+	if l.pod != nil {
+		for _, spec := range l.pod.spec.list("initContainers") {
+			formatters = append(formatters, l.pod.newContainer(spec, l.Name))
 		}
 	}
 
@@ -85,12 +92,13 @@ func (c *container) readScriptClusterID(r *Result) {
 			continue
 		}
 
-		c.ScriptClusterID = id
-		c.ScriptClusterIDPlace = formatter.place
+		clusterID = id
+		at = formatter.place
 		if variable, found := sliceutil.Find(formatter.env, func(s setting) bool { return s.value == id }); found {
-			c.ScriptClusterIDPlace = variable.place
-		} else if c.pod != nil {
-			c.ScriptClusterIDPlace = c.pod.placeOf(id, cmd.sources, formatter.place)
+			at = variable.place
+		} else if l.pod != nil {
+			at = l.pod.placeOf(id, cmd.sources, formatter.place)
 		}
 	}
+	return clusterID, at
 }

@@ -134,11 +134,10 @@ func (p *project) addReplicas(s service) {
 	count := min(max(s.replicas, 1), maxReplicas)
 	for i := range count {
 		replica := s.container
-		replica.env = slices.Clone(s.env)
 		if i > 0 {
 			replica.Name = fmt.Sprintf("%s[%d]", replica.Name, i)
 		}
-		p.addContainer(p.result, replica)
+		p.addContainer(p.result, &replica)
 	}
 }
 

@@ -18,6 +18,8 @@ type configFile struct {
 	lines   []finding.Place // the position of each line of text
 	unknown settings        // the properties whose values are not in the files
 
+	extensions []string // see [Node.Extensions]
+
 	sources    []*node // the YAML values that the file comes from
 	hostPath   string  // the path of a file that Compose mounts from the host
 	configMap  string  // the name of the ConfigMap that holds the file
@@ -44,14 +46,14 @@ func (file *configFile) properties() settings {
 }
 
 // configMount returns the first mount that may provide a server.properties to Kafka, or nil.
-func (c *container) configMount() *mount {
-	if c.family.fileUse == ignoresFile && c.runsImageCommand() {
+func (l *launch) configMount() *mount {
+	if l.family.fileUse == ignoresFile && l.runsImageCommand() {
 		return nil
 	}
-	for _, m := range c.mounts {
+	for _, m := range l.mounts {
 		dir := strings.TrimSuffix(m.target, "/server.properties")
 		dir = strings.TrimSuffix(dir, "/kafka.properties")
-		if !m.isEmpty && slices.Contains(c.family.configDirs, dir) {
+		if !m.isEmpty && slices.Contains(l.family.configDirs, dir) {
 			return &m
 		}
 	}
@@ -59,47 +61,47 @@ func (c *container) configMount() *mount {
 }
 
 // runsImageCommand reports whether the container runs the default command of its image.
-func (c *container) runsImageCommand() bool {
-	line := c.commandLine()
-	return line == "" || strings.Contains(line, c.family.scripts[0])
+func (l *launch) runsImageCommand() bool {
+	line := l.commandLine()
+	return line == "" || strings.Contains(line, l.family.scripts[0])
 }
 
 // findConfigFile returns the file that is mounted for the container's image, or nil if the
 // files do not contain one. An error means that too little is known about its content.
-func (w *workspace) findConfigFile(c *container, cmd *command) (*configFile, error) {
-	if c.family.fileUse == ignoresFile {
+func (w *workspace) findConfigFile(l *launch, cmd *command) (*configFile, error) {
+	if l.family.fileUse == ignoresFile {
 		return nil, nil
 	}
-	if c.pod == nil {
-		return w.composeConfigFile(c, c.family.mountedFile), nil
+	if l.pod == nil {
+		return w.composeConfigFile(l, l.family.mountedFile), nil
 	}
-	if !c.hasKnownImage {
+	if !l.hasKnownImage {
 		return nil, nil // the ConfigMap is checked by itself
 	}
-	if file, err := w.preparedConfigFile(c, cmd); file != nil || err != nil {
+	if file, err := w.preparedConfigFile(l, cmd); file != nil || err != nil {
 		return file, err
 	}
-	return c.configMapConfigFile(), nil
+	return l.configMapConfigFile(), nil
 }
 
 // skipIgnoredConfigMaps keeps a file that the pod's image ignores from counting as a second node.
-func (w *workspace) skipIgnoredConfigMaps(c *container) {
-	if c.pod == nil || c.family.fileUse != ignoresFile {
+func (w *workspace) skipIgnoredConfigMaps(l *launch) {
+	if l.pod == nil || l.family.fileUse != ignoresFile {
 		return
 	}
 	for _, name := range []string{"/etc/kafka/server.properties", confluentConfigFile} {
-		if file := c.configMapFile(name); file != nil {
+		if file := l.configMapFile(name); file != nil {
 			w.used[file] = true
 		}
 	}
 }
 
 // composeConfigFile returns the properties file that Compose mounts at a path, or nil.
-func (w *workspace) composeConfigFile(c *container, name string) *configFile {
-	if c.composeFile == nil || !path.IsAbs(name) || c.PrecedesOldestRelease {
+func (w *workspace) composeConfigFile(l *launch, name string) *configFile {
+	if l.composeFile == nil || !path.IsAbs(name) || l.precedesOldestRelease {
 		return nil
 	}
-	source := c.composeFile(name)
+	source := l.composeFile(name)
 	if source == nil {
 		return nil
 	}
@@ -126,39 +128,39 @@ func (w *workspace) composeConfigFile(c *container, name string) *configFile {
 }
 
 // writeConfig sets the node's text, and notes the unknown values in r.
-func (w *workspace) writeConfig(r *Result, c *container, config imageConfig) {
-	c.UsesDefaultFile = config.isDefault
+func (w *workspace) writeConfig(r *Result, l *launch, n *Node, config imageConfig) {
+	n.UsesDefaultFile = config.isDefault
 	file := config.file
 	if file == nil {
-		title := c.Name
-		if c.Image != "" {
-			title += " (" + c.Image + ")"
+		title := l.Name
+		if l.Image != "" {
+			title += " (" + l.Image + ")"
 		}
-		c.writeProperties(title, c.place, config.generated, r)
+		n.writeProperties(title, l.place, config.generated, r)
 		return
 	}
 
-	c.Text = file.text
-	c.Lines = file.lines
-	c.HostFile = file.hostPath
+	n.Text = file.text
+	n.Lines = file.lines
+	n.HostFile = file.hostPath
 	w.markUsed(file.sources)
 
 	// A setting that takes effect in the file must also be corrected there.
-	c.Variables = map[string]string{}
+	n.Variables = map[string]string{}
 	for _, property := range file.properties() {
 		if config.generated.has(property.name) {
 			continue
 		}
-		c.Variables[property.name] = property.name
+		n.Variables[property.name] = property.name
 		if property.whyUnknown != "" {
-			c.markUnknown(property, r)
+			n.markUnknown(property, r)
 		}
 	}
-	c.checkLiteralVariables()
+	n.addFaults(l.checkLiteralVariables(n))
 
 	// KafkaDockerWrapper first writes a line break, which ends a continued last line.
-	if len(config.generated) > 0 && bytes.HasSuffix(c.Text, []byte("\\\n")) {
-		c.Text = append(c.Text, '\n')
+	if len(config.generated) > 0 && bytes.HasSuffix(n.Text, []byte("\\\n")) {
+		n.Text = append(n.Text, '\n')
 	}
-	c.appendProperties(config.generated, r)
+	n.appendProperties(config.generated, r)
 }

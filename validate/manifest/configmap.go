@@ -13,9 +13,9 @@ import (
 
 // configMapConfigFile returns the server.properties that the container's image reads from a
 // ConfigMap, or nil if the files contain no such ConfigMap.
-func (c *container) configMapConfigFile() *configFile {
-	p := c.pod
-	configMount := c.configMount()
+func (l *launch) configMapConfigFile() *configFile {
+	p := l.pod
+	configMount := l.configMount()
 	if configMount == nil {
 		return nil
 	}
@@ -23,7 +23,7 @@ func (c *container) configMapConfigFile() *configFile {
 	// In Bitnami's Helm chart, an init container copies the file, so the ConfigMap may be
 	// in any volume of the pod.
 	firstID, isBitnamiChart := p.bitnamiFirstNodeID()
-	hasRolesVariable := c.family.fileUse == extendsFile && isKRaft(c.env)
+	hasRolesVariable := l.family.fileUse == extendsFile && isKRaft(l.env)
 	configMap, file := p.findServerProperties(hasRolesVariable, func(volume string) bool {
 		return isBitnamiChart || volume == configMount.name
 	})
@@ -31,19 +31,16 @@ func (c *container) configMapConfigFile() *configFile {
 		return nil
 	}
 
-	scratch := container{Node: Node{Text: []byte(file.value), Lines: p.textLines(file)}, pod: p}
-	var unknown settings
-	if isBitnamiChart {
-		unknown = scratch.completeLikeBitnamiChart(firstID)
-		c.Extensions = scratch.Extensions
-	}
-	return &configFile{
-		text:      scratch.Text,
-		lines:     scratch.Lines,
-		unknown:   unknown,
+	mounted := &configFile{
+		text:      []byte(file.value),
+		lines:     p.textLines(file),
 		sources:   []*node{file},
 		configMap: configMap.name(),
 	}
+	if isBitnamiChart {
+		p.completeLikeBitnamiChart(mounted, firstID)
+	}
+	return mounted
 }
 
 // findServerProperties returns the first server.properties in the ConfigMaps of the volumes

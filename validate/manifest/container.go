@@ -5,17 +5,26 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// container describes a container independently of the file format that defines it. The
-// reader of each format fills it in, and readContainer completes the embedded Node.
+// container is the definition of a container, independent of the file format. The reader of
+// each format returns one, and it does not change afterward.
 type container struct {
-	Node
+	// These fields are copied to the fields of [Node] with the same names.
+	Name         string
+	Image        string
+	Profile      string
+	Network      Network
+	After        map[string]finding.Place
+	Workload     Workload
+	Ordered      finding.Place
+	ProbedPorts  []int
+	ProbesQuorum bool
+
 	place      finding.Place // the definition of the container
 	imagePlace finding.Place // the reference to the image
 
+	// env has the variables before the command runs. Kafka gets [launch.env].
 	env settings
 	// serviceLinks are the variables that Kubernetes adds for Services. The value of each
 	// is the name of the Service.
@@ -25,6 +34,8 @@ type container struct {
 	whyEnvIncomplete string
 	// unexpanded are the references that Kubernetes leaves in env.
 	unexpanded []unexpandedReference
+	// typeFaults are the variables that Kubernetes rejects because their values are not strings.
+	typeFaults []finding.Finding
 
 	entrypoint []string // replaces the image's ENTRYPOINT unless nil
 	command    []string // replaces the image's CMD unless nil
@@ -54,47 +65,35 @@ type container struct {
 
 	pod  *pod  // nil outside of Kubernetes
 	spec *node // the container's entry in the pod specification
-
-	// The remaining fields are set by readContainer.
-	image            image
-	family           *family // nil if the container is not configured like a known image
-	hasKnownImage    bool    // the image belongs to family; otherwise the family is a guess
-	isReleaseCertain bool    // the tag is a supported version, or the image is the latest one
-	// hasCustomScript is true if the command does more than run the image's start script.
-	hasCustomScript bool
-	// startsDirectly is true if the container runs kafka-server-start and no unknown
-	// program before it.
-	startsDirectly bool
 }
 
 // readContainer adds the Kafka node of a container to r, or the reason why the node cannot
 // be checked. It adds nothing if the container does not run Kafka.
-func (w *workspace) readContainer(r *Result, c container) {
+func (w *workspace) readContainer(r *Result, c *container) {
 	if r.Err != nil {
 		return
 	}
 
-	c.identifyImage()
-	if c.PrecedesOldestRelease {
-		c.addOutdated(r)
+	l := newLaunch(c)
+	if l.precedesOldestRelease {
+		l.addOutdated(r)
 	}
-	c.Templates = templatesOf(c.env)
-	cmd := c.interpret(r, c.startsKafka)
+	cmd := c.interpret(r, l.startsKafka)
 
 	// The command may pass a file to kafka-server-start, which works with any image.
-	if w.tryAddServer(r, c, cmd) || w.tryAddHostFileServer(r, c, cmd) {
+	if w.tryAddServer(r, l, cmd) || w.tryAddHostFileServer(r, l, cmd) {
 		return
 	}
-	if c.family == nil {
+	if l.family == nil {
 		c.reportUnclearServerStart(r, cmd)
 		return
 	}
 
 	// Kafka's images are also used to run tools, which are not nodes. A node whose start
 	// script does not exist is kept, so that the missing script is reported.
-	mayBeTool := c.hasKnownImage && c.missingScript == nil
-	if mayBeTool && !c.mayStartKafka(cmd) {
-		c.reportUnknownStartScript(r, cmd)
+	mayBeTool := l.hasKnownImage && c.missingScript == nil
+	if mayBeTool && !l.mayStartKafka(cmd) {
+		l.reportUnknownStartScript(r, cmd)
 		return
 	}
 
@@ -102,40 +101,24 @@ func (w *workspace) readContainer(r *Result, c container) {
 		r.Err = errTooLarge
 		return
 	}
-	w.addFromImage(r, &c, cmd)
-}
-
-// identifyImage derives the family and the Kafka release from the container's image.
-func (c *container) identifyImage() {
-	c.image = parseImage(c.Image)
-	c.VersionPlace = c.imagePlace
-	c.family, c.hasKnownImage = familyOf(c.image, c.env)
-	if !c.hasKnownImage {
-		return
-	}
-	c.Release, c.PrecedesOldestRelease = c.family.releaseOf(c.image.tag)
-	c.Patch = release.PatchOf(c.image.tag)
-
-	// A digest pins whichever version was the latest at some time.
-	isLatest := (c.image.tag == "latest" || c.image.tag == "") && !c.image.hasDigest
-	c.isReleaseCertain = c.Release != nil || isLatest
+	w.addFromImage(r, l, cmd)
 }
 
 // addOutdated records a node that is too old to be checked, because it may be the base of an upgrade.
-func (c *container) addOutdated(r *Result) {
+func (l *launch) addOutdated(r *Result) {
 	mode := "process.roles=" + unknownValue
-	if !isKRaft(c.env) {
-		if !c.env.isSet(VariableName(c.family.prefix, "zookeeper.connect")) {
+	if !isKRaft(l.env) {
+		if !l.env.isSet(VariableName(l.family.prefix, "zookeeper.connect")) {
 			return // the container runs a tool
 		}
 		mode = "zookeeper.connect=" + unknownValue
 	}
 
-	n := c.Node
+	n := l.newNode()
 	n.Text = []byte(mode + "\n")
-	n.Lines = []finding.Place{{File: c.place.File, Line: c.place.Line}}
-	n.HasPersistentMount = c.hasPersistentMount()
-	r.Outdated = append(r.Outdated, n)
+	n.Lines = []finding.Place{{File: l.place.File, Line: l.place.Line}}
+	n.HasPersistentMount = l.hasPersistentMount()
+	r.Outdated = append(r.Outdated, *n)
 }
 
 // reportUnclearServerStart leaves out a container that appears to run kafka-server-start
@@ -156,53 +139,16 @@ func (c *container) reportUnclearServerStart(r *Result, cmd *command) {
 
 // reportUnknownStartScript leaves out a container that has the variables of a KRaft node
 // but runs a script whose content is not available.
-func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
-	if !isKRaft(c.env) {
+func (l *launch) reportUnknownStartScript(r *Result, cmd *command) {
+	if !isKRaft(l.env) {
 		return
 	}
-	if c.isRunning {
+	if l.isRunning {
 		script := strings.TrimSpace("start script " + cmd.unknownStartScript()) // the name may be empty
-		r.leaveOutBecause(c.Name, needsGeneratedFile("kraftctl cannot read the container's %s", script))
+		r.leaveOutBecause(l.Name, needsGeneratedFile("kraftctl cannot read the container's %s", script))
 	} else if script := cmd.unknownStartScript(); script != "" {
-		r.leaveOutBecause(c.Name, needsGeneratedFile("the start script %s is not in the given files", script))
+		r.leaveOutBecause(l.Name, needsGeneratedFile("the start script %s is not in the given files", script))
 	}
-}
-
-// addNode checks how a container with a known configuration is deployed, and adds its node
-// to r.
-func (w *workspace) addNode(r *Result, c *container) {
-	node := c.checkDeployment()
-	w.checkWritable(c, node)
-	if node.IsSet("process.roles") {
-		c.checkGeneratedClusterID()
-	}
-	c.checkEnsureVersions(r, node)
-	if c.pod != nil && c.hasKnownImage {
-		c.pod.checkRollingUpdate(c)
-	}
-
-	for _, variable := range c.env {
-		if release.LooksSecret(variable.name) {
-			c.secrets = append(c.secrets, variable.value)
-		}
-	}
-	r.addNode(c.Node)
-}
-
-// checkDeployment compares the container's properties with the way it is deployed. It
-// records the JVM options and storage, and reports faults of health checks and
-// volumes. It returns the parsed properties.
-func (c *container) checkDeployment() *config.Node {
-	verdict := config.Check(c.Text, config.Options{Release: c.effectiveRelease(), Unknown: c.Unknown})
-	node := verdict.Node
-	c.checkReferences(verdict.Problems)
-	c.BlockedProbe = c.findBlockedProbe(node)
-	c.JavaOptions = c.javaOptions()
-	c.HasNoJAASFile = c.hasNoJAASFile()
-	c.checkProbeBootstrapPort(node)
-	c.checkHealth(node)
-	c.checkStorage(node)
-	return node
 }
 
 // words returns the entry point followed by the command.

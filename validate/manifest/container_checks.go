@@ -4,9 +4,11 @@ package manifest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -14,58 +16,77 @@ import (
 // withdrawnImage matches the image name that Bitnami has withdrawn from Docker Hub.
 var withdrawnImage = text.LazyRegexp(`^((index\.|registry-1\.)?docker\.io/)?bitnami/kafka$`)
 
-// checkKnownImage records the faults of a container whose image is known. The config is
-// empty if the container does not run the image's start script.
-func (c *container) checkKnownImage(config imageConfig) {
+// checkKnownImage returns the faults of a container whose image is known, and whether the container
+// exits before Kafka reads the properties. The config is empty if the container does not run the
+// image's start script.
+func (l *launch) checkKnownImage(
+	config imageConfig, clusterID string, clusterIDPlace finding.Place,
+) (faults []finding.Finding, exits bool) {
 	props := config.effective()
-	if withdrawnImage().MatchString(c.image.name) {
-		replacement := strings.Replace(c.Image, "bitnami/", "bitnamilegacy/", 1)
-		fix := "Use " + replacement + " as a temporary replacement (it receives no updates), " +
-			"or switch to another image."
-		if c.isFromBitnamiChart() {
-			// Some versions of the chart refuse to render another image without the second value.
-			fix += " In the chart's values, set image.repository and global.security.allowInsecureImages=true."
-		}
-		c.addFault(ImageGone, "image", c.imagePlace, "image "+c.Image+" is no longer available on Docker Hub", fix)
+	faults = l.checkImageWithdrawn()
+
+	// After such a fault, the container exits before the remaining problems could occur, so
+	// those are not reported.
+	if fatal := l.checkEarlyExit(props); len(fatal) > 0 {
+		return append(faults, fatal...), true
 	}
 
-	// After either of the next two faults, the container exits before the remaining
-	// problems could occur, so those are not reported.
-	if c.runsKafka4() && usesZooKeeperOnly(props) {
-		c.addFault(ZooKeeperGone, "zookeeper.connect", props.get("zookeeper.connect").place,
-			c.Image+" runs Kafka 4, which does not support zookeeper.connect",
-			"Pin "+c.image.name+":"+c.family.lastZooKeeperTag+", and migrate the cluster to KRaft before you "+
-				"upgrade; see 'kraftctl help upgrade'. Only a cluster without data can skip the migration.")
-		c.ExitsBeforeKafka = true
-		return
+	faults = append(faults, l.checkProbePortConflict()...)
+	if !l.image.is("apache/kafka-native") { // the native image has no JVM, and ignores KAFKA_HEAP_OPTS
+		faults = slices.Concat(faults, l.checkHeap(), l.checkJavaOptions())
 	}
-	if c.missingScript != nil {
-		c.addFault(ContainerExits, "command", c.missingScript.place,
-			"the container will exit because its start script "+c.missingScript.source+" does not exist",
-			"Create the script or correct its path. Docker mounts an empty directory in place of a missing file.")
-		c.ExitsBeforeKafka = true
-		return
-	}
-
-	c.checkProbePortConflict()
-	if !c.image.is("apache/kafka-native") { // the native image has no JVM, and ignores KAFKA_HEAP_OPTS
-		c.checkHeap()
-		c.checkJavaOptions()
-	}
-	c.checkConfluentClasses(config.generated)
+	faults = append(faults, l.checkConfluentClasses(config.generated)...)
 
 	// A custom script may set the variables that the image's own script requires.
-	readsVariables := config.file == nil || c.family.fileUse != prefersFile
-	if !c.hasCustomScript && readsVariables && len(c.family.requirements) > 0 {
-		c.checkScriptRequirements(props)
-		c.checkEmptyClusterID()
+	readsVariables := config.file == nil || l.family.fileUse != prefersFile
+	if !l.hasCustomScript && readsVariables && len(l.family.requirements) > 0 {
+		// A configuration that was written for another image violates many requirements at once,
+		// so only the common cause is reported.
+		violations := l.checkForeignConfig(props)
+		exits = len(violations) > 0
+		if !exits {
+			violations = l.checkScriptRequirements(props)
+		}
+		faults = slices.Concat(faults, violations, l.checkEmptyClusterID())
 	}
-	c.checkClusterIDFormat()
+	return append(faults, l.checkClusterIDFormat(clusterID, clusterIDPlace)...), exits
+}
+
+// checkImageWithdrawn reports an image that can no longer be pulled.
+func (l *launch) checkImageWithdrawn() []finding.Finding {
+	if !withdrawnImage().MatchString(l.image.name) {
+		return nil
+	}
+	replacement := strings.Replace(l.Image, "bitnami/", "bitnamilegacy/", 1)
+	fix := "Use " + replacement + " as a temporary replacement (it receives no updates), " +
+		"or switch to another image."
+	if l.isFromBitnamiChart() {
+		// Some versions of the chart refuse to render another image without the second value.
+		fix += " In the chart's values, set image.repository and global.security.allowInsecureImages=true."
+	}
+	return oneFault(ImageGone, "image", l.imagePlace,
+		"image "+l.Image+" is no longer available on Docker Hub", fix)
+}
+
+// checkEarlyExit reports ZooKeeper mode on Kafka 4, or else a start script that does not exist.
+func (l *launch) checkEarlyExit(props settings) []finding.Finding {
+	if l.runsKafka4() && usesZooKeeperOnly(props) {
+		return oneFault(ZooKeeperGone, "zookeeper.connect", props.get("zookeeper.connect").place,
+			l.Image+" runs Kafka 4, which does not support zookeeper.connect",
+			"Pin "+l.image.name+":"+l.family.lastZooKeeperTag+", and migrate the cluster to KRaft before you "+
+				"upgrade; see 'kraftctl help upgrade'. Only a cluster without data can skip the migration.")
+	}
+	if l.missingScript != nil {
+		return oneFault(ContainerExits, "command", l.missingScript.place,
+			"the container will exit because its start script "+l.missingScript.source+" does not exist",
+			"Create the script or correct its path. Docker mounts an empty directory in place of a missing file.")
+	}
+	return nil
 }
 
 // runsKafka4 reports whether the image certainly contains Kafka 4.0 or later.
-func (c *container) runsKafka4() bool {
-	return c.isReleaseCertain && c.effectiveRelease() >= release.V4_0
+func (l *launch) runsKafka4() bool {
+	return l.isReleaseCertain && l.effectiveRelease() >= release.V4_0
 }
 
 // usesZooKeeperOnly reports whether props configure ZooKeeper mode and not KRaft.
@@ -74,31 +95,34 @@ func usesZooKeeperOnly(props settings) bool {
 }
 
 // checkConfluentClasses reports properties that name a class that only cp-server contains.
-func (c *container) checkConfluentClasses(props settings) {
-	if c.image.is("confluentinc/cp-server") || c.env.isSet("CLASSPATH") {
-		return
+func (l *launch) checkConfluentClasses(props settings) []finding.Finding {
+	if l.image.is("confluentinc/cp-server") || l.env.isSet("CLASSPATH") {
+		return nil
 	}
+	var faults []finding.Finding
 	for _, property := range props {
-		_, isKafkaKey := release.LookupConfigKey(c.effectiveRelease(), property.name)
+		_, isKafkaKey := release.LookupConfigKey(l.effectiveRelease(), property.name)
 		if isKafkaKey && strings.HasPrefix(property.value, "io.confluent.") {
-			c.addFault(ContainerExits, property.name, property.place,
-				"image "+c.image.name+" does not contain the class "+property.value,
-				"Remove "+property.name+", or use the image confluentinc/cp-server, which contains the class.")
+			faults = append(faults, oneFault(ContainerExits, property.name, property.place,
+				"image "+l.image.name+" does not contain the class "+property.value,
+				"Remove "+property.name+", or use the image confluentinc/cp-server, which contains the class.")...)
 		}
 	}
+	return faults
 }
 
 // checkClusterIDFormat reports a cluster ID that is not a UUID if the release requires one.
-func (c *container) checkClusterIDFormat() {
-	requiresUUID := c.isReleaseCertain && release.FormatsByName.Contains(c.effectiveRelease())
-	if c.ClusterID == "" || !requiresUUID {
-		return
+func (l *launch) checkClusterIDFormat(id string, at finding.Place) []finding.Finding {
+	requiresUUID := l.isReleaseCertain && release.FormatsByName.Contains(l.effectiveRelease())
+	if id == "" || !requiresUUID {
+		return nil
 	}
-	if _, err := clusterid.Parse(c.ClusterID); err != nil {
-		c.addFault(ClusterIDRefused, "cluster.id", c.ClusterIDPlace,
-			fmt.Sprintf("Kafka %s requires cluster.id to be a UUID, but it is %q", c.effectiveRelease(), c.ClusterID),
+	if _, err := clusterid.Parse(id); err != nil {
+		return oneFault(ClusterIDRefused, "cluster.id", at,
+			fmt.Sprintf("Kafka %s requires cluster.id to be a UUID, but it is %q", l.effectiveRelease(), id),
 			"Generate a cluster ID with kraftctl random-uuid.")
 	}
+	return nil
 }
 
 var (
@@ -114,26 +138,26 @@ var (
 // checkProbePortConflict reports a health check that runs a Kafka tool while a variable
 // opens a metrics port. The tool inherits the variable and cannot bind the port, because
 // Kafka already has it.
-func (c *container) checkProbePortConflict() {
-	command := strings.Join(c.probe, " ")
+func (l *launch) checkProbePortConflict() []finding.Finding {
+	command := strings.Join(l.probe, " ")
 	match := toolCall().FindStringSubmatch(command)
 	if match == nil {
-		return
+		return nil
 	}
 	tool := match[1]
 
 	for _, name := range []string{"JMX_PORT", "KAFKA_OPTS", "KAFKA_JMX_OPTS"} {
-		variable := c.env.get(name)
+		variable := l.env.get(name)
 		isOverridden := strings.Contains(command, name) // as in "env -u JMX_PORT"
 		if variable.value == "" || isOverridden {
 			continue
 		}
 		if name == "JMX_PORT" || metricsPortOption().MatchString(variable.value) {
-			c.addFault(NeverReady, name, variable.place,
+			return oneFault(NeverReady, name, variable.place,
 				fmt.Sprintf("%s will never become healthy because %s makes %s bind a port that Kafka uses",
-					c.Name, name, tool),
+					l.Name, name, tool),
 				fmt.Sprintf("Unset the variable in the health check: env -u %s %s", name, tool))
-			return
 		}
 	}
+	return nil
 }

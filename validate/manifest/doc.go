@@ -14,6 +14,10 @@
 //  3. The container's command is interpreted to see whether and how it starts Kafka.
 //  4. The variables and a mounted file become properties, as in the image's start script.
 //
+// Three types hold what is known along the way. A container is what a reader returns, and does not
+// change. A launch adds the image's family, the release and the variables that Kafka is started with.
+// A deployment adds the properties and their volumes. Checks read these types and return their faults.
+//
 // The outcome is a [Node]. It holds the properties text and, for each line of that text,
 // the position in the YAML file or env_file that the line came from. Problems of the
 // container itself, such as a health check that cannot succeed, are in [Node.Faults].
@@ -35,6 +39,7 @@
 //   - From a container to a node: container.go chooses between server*.go, for a command
 //     that runs kafka-server-start, and variables.go and config_file.go, for an image's
 //     start script. unchecked.go and mounted_doubt.go account for all other containers.
+//     launch.go and deployment.go define the types that are derived from a container.
 //   - Commands: command.go, start.go, effects.go, files.go and init_containers.go.
 //   - Images: images*.go, local.go, requirements.go, variable_names.go and runtime.go.
 //   - Storage: storage*.go, location.go, claims.go, hidden_mounts.go and writable.go.

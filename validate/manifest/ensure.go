@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
@@ -29,11 +28,11 @@ func (c *container) onlyEnsuresFromEnv() bool {
 	return flagValue(words, "--from-env") != "" && isEnsure(words)
 }
 
-// readClusterIDOfEnsure sets the cluster ID to the one with which an init container formats
+// findClusterIDOfEnsure returns the cluster ID with which an init container formats
 // the storage, if the manifest shows it.
-func (c *container) readClusterIDOfEnsure(r *Result) {
+func (c *container) findClusterIDOfEnsure(r *Result) (clusterID string, at finding.Place) {
 	if c.pod == nil {
-		return
+		return "", finding.Place{}
 	}
 	for _, spec := range c.pod.spec.list("initContainers") {
 		initContainer := c.pod.newContainer(spec, c.Name)
@@ -45,10 +44,11 @@ func (c *container) readClusterIDOfEnsure(r *Result) {
 		isExplicit := id != "" && id != "auto"
 		isConcrete := shell.IsKnown(id) && anyMarker(id) == ""
 		if isExplicit && isConcrete {
-			c.ClusterID = id
-			c.ClusterIDPlace = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)
+			clusterID = id
+			at = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)
 		}
 	}
+	return clusterID, at
 }
 
 // EnsureVersionDiffers is the rule about a "kraftctl ensure" for another Kafka version than the image's.
@@ -56,13 +56,15 @@ const EnsureVersionDiffers = "ensure-version-differs"
 
 // checkEnsureVersions reports each "kraftctl ensure" that prepares the node's storage for another
 // Kafka version than the one in the node's image.
-func (c *container) checkEnsureVersions(r *Result, node *config.Node) {
-	if c.Release == nil || !c.isReleaseCertain {
-		return
+func (d *deployment) checkEnsureVersions(r *Result) []finding.Finding {
+	if d.release == nil || !d.isReleaseCertain {
+		return nil
 	}
-	for _, other := range c.ensureContainers() {
+
+	var faults []finding.Finding
+	for _, other := range d.ensureContainers() {
 		for _, start := range other.interpret(r, isEnsure).starts {
-			version, fix := c.conflictingVersion(start)
+			version, fix := d.conflictingVersion(start)
 			if version == nil {
 				continue
 			}
@@ -70,39 +72,40 @@ func (c *container) checkEnsureVersions(r *Result, node *config.Node) {
 			fault := finding.Finding{
 				Rule:  EnsureVersionDiffers,
 				Key:   "image",
-				Place: c.imagePlace,
+				Place: d.imagePlace,
 				Message: fmt.Sprintf("kraftctl ensure is set to Kafka %s, but the image has Kafka %s",
-					*version, *c.Release),
+					*version, *d.release),
 				Fix: finding.Advice(fix),
 			}
 			usesDefaultLevel := flagValue(start.Args, "--release-version") == ""
-			if *version > *c.Release && usesDefaultLevel && node.Roles.Controller {
+			if *version > *d.release && usesDefaultLevel && d.config.Roles.Controller {
 				fault.Severity = finding.Error
 				fault.Why = "Kafka will not start on a disk that was formatted with a newer metadata.version."
 			}
-			c.Faults = append(c.Faults, fault)
+			faults = append(faults, fault)
 		}
 	}
+	return faults
 }
 
 // ensureContainers returns the containers that mention "ensure" and mount the node's data.
-func (c *container) ensureContainers() []container {
-	var found []container
+func (d *deployment) ensureContainers() []*container {
+	var found []*container
 	consider := func(other *container) {
-		sharesData := func(m mount) bool { return c.storesDataOn(m) && other.mountsSourceOf(m) }
-		if strings.Contains(other.commandLine(), "ensure") && slices.ContainsFunc(c.mounts, sharesData) {
-			found = append(found, *other)
+		sharesData := func(m mount) bool { return d.storesDataOn(m) && other.mountsSourceOf(m) }
+		if strings.Contains(other.commandLine(), "ensure") && slices.ContainsFunc(d.mounts, sharesData) {
+			found = append(found, other)
 		}
 	}
 
-	for i := range c.services {
-		consider(&c.services[i].container)
+	for i := range d.services {
+		consider(&d.services[i].container)
 	}
-	if c.pod != nil {
+	if d.pod != nil {
 		// Each call of ensure is judged on its own, so omitting some cannot cause a false finding.
-		specs := c.pod.spec.list("initContainers")
+		specs := d.pod.spec.list("initContainers")
 		for _, spec := range specs[:min(len(specs), maxInitContainers)] {
-			consider(new(c.pod.newContainer(spec, c.Name)))
+			consider(d.pod.newContainer(spec, d.Name))
 		}
 	}
 	return found
@@ -110,10 +113,10 @@ func (c *container) ensureContainers() []container {
 
 // conflictingVersion returns the Kafka version of a call of ensure and the fix for it, or nil if
 // that version is unknown or matches the container's image.
-func (c *container) conflictingVersion(ensure shell.Start) (version *release.Release, fix string) {
+func (l *launch) conflictingVersion(ensure shell.Start) (version *release.Release, fix string) {
 	launcher, _ := LauncherOf(flagValue(ensure.Args, "--from-env"))
-	if launcher.Release != nil && *launcher.Release != *c.Release {
-		return launcher.Release, "Pass --from-env=" + c.Image + " to kraftctl ensure."
+	if launcher.Release != nil && *launcher.Release != *l.release {
+		return launcher.Release, "Pass --from-env=" + l.Image + " to kraftctl ensure."
 	}
 
 	name := "--kafka-version"
@@ -122,8 +125,8 @@ func (c *container) conflictingVersion(ensure shell.Start) (version *release.Rel
 		name = "KRAFTCTL_KAFKA_VERSION"
 		value = ensure.Env[name]
 	}
-	if explicit, err := release.Parse(value); err == nil && explicit != *c.Release {
-		return &explicit, fmt.Sprintf("Set %s=%s for kraftctl ensure.", name, *c.Release)
+	if explicit, err := release.Parse(value); err == nil && explicit != *l.release {
+		return &explicit, fmt.Sprintf("Set %s=%s for kraftctl ensure.", name, *l.release)
 	}
 	return nil, ""
 }

@@ -61,44 +61,44 @@ var (
 )
 
 // checkHealth reports a health check whose first command always fails.
-func (c *container) checkHealth(node *config.Node) {
-	command := decisiveCommand(c.health.script)
+func (d *deployment) checkHealth() []finding.Finding {
+	command := decisiveCommand(d.health.script)
 	words := strings.Fields(command)
 	if len(words) == 0 {
-		return
+		return nil
 	}
 	program := words[0]
-	if replacement, isMissing := c.replacementForMissingTool(program); isMissing {
-		c.addHealthFault("the healthcheck runs "+program+", which is not found in image "+c.image.name,
-			"Use "+replacement+" in the health check.")
-		return
+	if replacement, isMissing := d.replacementForMissingTool(program); isMissing {
+		message := "the healthcheck runs " + program + ", which is not found in image " + d.image.name
+		return []finding.Finding{d.healthFault(message, "Use "+replacement+" in the health check.")}
 	}
-	c.checkHealthAddress(node, path.Base(program), command)
+	return d.checkHealthAddress(path.Base(program), command)
 }
 
 // checkHealthAddress reports a command that cannot reach Kafka at the loopback address to
 // which it connects. The program is the command's name without a directory.
-func (c *container) checkHealthAddress(node *config.Node, program, command string) {
-	knowsListeners := node.IsSet("listeners") && !slices.Contains(c.Unknown, "listeners")
-	if !knowsListeners || c.Network.Host {
-		return
+func (d *deployment) checkHealthAddress(program, command string) []finding.Finding {
+	knowsListeners := d.config.IsSet("listeners") && !slices.Contains(d.unknown, "listeners")
+	if !knowsListeners || d.Network.Host {
+		return nil
 	}
 	target, found := localTarget(program, command)
 	if !found {
-		return
+		return nil
 	}
 
-	listeners := sliceutil.Filter(node.Listeners, func(l config.Endpoint) bool { return l.Port == target.Port })
+	listeners := sliceutil.Filter(d.config.Listeners, func(l config.Endpoint) bool { return l.Port == target.Port })
 	switch {
 	case len(listeners) == 0:
-		c.checkHealthPort(target.Port)
+		return d.checkHealthPort(target.Port)
 	case len(listeners) > 1:
 		// It is unclear which of the listeners the check reaches.
-	case c.isOwnAddress(listeners[0].Host):
-		c.reportHealthBinding(command, target, listeners[0])
+	case d.isOwnAddress(listeners[0].Host):
+		return []finding.Finding{d.healthBindingFault(command, target, listeners[0])}
 	case strings.HasPrefix(program, "kafka-topics"):
-		c.checkHealthRedirect(node, listeners[0])
+		return d.checkHealthRedirect(listeners[0])
 	}
+	return nil
 }
 
 // decisiveCommand returns the first command of a script if its failure makes the script
@@ -126,23 +126,23 @@ func localTarget(program, command string) (config.HostPort, bool) {
 	return config.HostPort{Host: host, Port: port}, true
 }
 
-// reportHealthBinding reports that command connects to the loopback address target, but
+// healthBindingFault describes a command that connects to the loopback address target, although
 // the listener on that port binds only to the container's network address.
-func (c *container) reportHealthBinding(command string, target config.HostPort, listener config.Endpoint) {
+func (l *launch) healthBindingFault(command string, target config.HostPort, listener config.Endpoint) finding.Finding {
 	message := fmt.Sprintf("the healthcheck connects to %s, but listener %s binds only to host %s",
 		target, listener.Name, listener.Host)
 	fix := fmt.Sprintf("Use %s://:%d in listeners to bind to all interfaces, "+
 		"or connect to %s in the health check.",
 		listener.Name, target.Port, listener.HostPort)
-	fault := c.healthFault(message, fix)
+	fault := l.healthFault(message, fix)
 
 	// The fault is an error only if something waits for the check and the check certainly
 	// fails. The status of a pipeline is that of its last command, which may succeed.
 	isPipeline := strings.Contains(command, "|")
-	if c.health.awaited && c.hasKnownImage && !isPipeline {
+	if l.health.awaited && l.hasKnownImage && !isPipeline {
 		fault.Severity = finding.Error
 	}
-	c.Faults = append(c.Faults, fault)
+	return fault
 }
 
 // isOwnAddress reports whether host certainly stands for the container's address in a Docker network.
@@ -154,25 +154,26 @@ func (c *container) isOwnAddress(host string) bool {
 
 // checkHealthPort reports a health check that connects to a port without a listener, unless
 // something else in the container may open that port.
-func (c *container) checkHealthPort(port int) {
+func (l *launch) checkHealthPort(port int) []finding.Finding {
 	// checkProbeBootstrapPort already reports a wrong port in --bootstrap-server.
-	if c.mayOpenOtherPort(port) || localBootstrapPort().MatchString(c.health.script) {
-		return
+	if l.mayOpenOtherPort(port) || localBootstrapPort().MatchString(l.health.script) {
+		return nil
 	}
-	c.addHealthFault(fmt.Sprintf("the healthcheck connects to port %d, which has no listener", port),
-		"Use a port from listeners in the health check. "+
-			"The check runs inside the container, so it cannot use a port that is published on the host.")
+	message := fmt.Sprintf("the healthcheck connects to port %d, which has no listener", port)
+	fix := "Use a port from listeners in the health check. " +
+		"The check runs inside the container, so it cannot use a port that is published on the host."
+	return []finding.Finding{l.healthFault(message, fix)}
 }
 
 // mayOpenOtherPort reports whether the container may open a port that is not a listener.
-func (c *container) mayOpenOtherPort(port int) bool {
-	hasHTTPServer := c.image.is("confluentinc/cp-server")
-	if !c.hasKnownImage || hasHTTPServer || c.hasCustomScript {
+func (l *launch) mayOpenOtherPort(port int) bool {
+	hasHTTPServer := l.image.is("confluentinc/cp-server")
+	if !l.hasKnownImage || hasHTTPServer || l.hasCustomScript {
 		return true
 	}
 
 	// A variable that mentions the port may configure an agent such as JMX.
-	return slices.ContainsFunc(c.env, func(v setting) bool {
+	return slices.ContainsFunc(l.env, func(v setting) bool {
 		return !strings.HasSuffix(v.name, "ADVERTISED_LISTENERS") && strings.Contains(v.value, strconv.Itoa(port))
 	})
 }
@@ -180,24 +181,27 @@ func (c *container) mayOpenOtherPort(port int) bool {
 // checkHealthRedirect reports a listener that advertises a loopback port that exists only on
 // the host. The admin client uses the bootstrap address only to look up the advertised
 // addresses, so a tool in the container then connects to that port.
-func (c *container) checkHealthRedirect(node *config.Node, listener config.Endpoint) {
-	if slices.Contains(c.Unknown, "advertised.listeners") {
-		return
+func (d *deployment) checkHealthRedirect(listener config.Endpoint) []finding.Finding {
+	if slices.Contains(d.unknown, "advertised.listeners") {
+		return nil
 	}
-	for _, advertised := range node.Advertised {
+
+	var faults []finding.Finding
+	for _, advertised := range d.config.Advertised {
 		isLoopback := advertised.Host == "localhost" || advertised.Host == "127.0.0.1"
 		if advertised.Name != listener.Name || !isLoopback {
 			continue
 		}
-		if slices.ContainsFunc(node.Listeners, func(l config.Endpoint) bool { return l.Port == advertised.Port }) {
+		if slices.ContainsFunc(d.config.Listeners, func(l config.Endpoint) bool { return l.Port == advertised.Port }) {
 			continue
 		}
 		message := fmt.Sprintf("the health check cannot reach %[2]s, which listener %[1]s advertises",
 			advertised.Name, advertised.HostPort)
-		c.addHealthFault(message,
-			"In the health check, connect to a listener that advertises the container's own name and port. "+
-				"The check runs inside the container, where nothing listens on the port that is advertised now.")
+		fix := "In the health check, connect to a listener that advertises the container's own name and port. " +
+			"The check runs inside the container, where nothing listens on the port that is advertised now."
+		faults = append(faults, d.healthFault(message, fix))
 	}
+	return faults
 }
 
 // replacementForMissingTool reports whether program is a Kafka tool that the image does not
@@ -205,23 +209,23 @@ func (c *container) checkHealthRedirect(node *config.Node, listener config.Endpo
 //
 // Source: docker/jvm/Dockerfile and docker/native/Dockerfile of apache/kafka. Confluent's
 // packages install the tools without the extension .sh.
-func (c *container) replacementForMissingTool(program string) (replacement string, isMissing bool) {
+func (l *launch) replacementForMissingTool(program string) (replacement string, isMissing bool) {
 	tool := path.Base(program)
-	mayBeCustom := c.env.has("PATH") || c.mountOf(program).target != ""
-	if !c.hasKnownImage || !commonTool().MatchString(tool) || mayBeCustom {
+	mayBeCustom := l.env.has("PATH") || l.mountOf(program).target != ""
+	if !l.hasKnownImage || !commonTool().MatchString(tool) || mayBeCustom {
 		return "", false
 	}
 
 	name, hasExtension := strings.CutSuffix(tool, ".sh")
 	switch {
-	case c.image.is("apache/kafka-native"):
+	case l.image.is("apache/kafka-native"):
 		return "nc -z localhost PORT", true // the image has no tools
-	case c.image.is("apache/kafka"):
+	case l.image.is("apache/kafka"):
 		// The tools are not on the PATH of this image.
 		hasDirectory := tool != program
 		exists := hasExtension && hasDirectory && !strings.Contains(program, "/bitnami/")
 		return "/opt/kafka/bin/" + name + ".sh", !exists
-	case c.family.isConfluent:
+	case l.family.isConfluent:
 		return name, hasExtension
 	default:
 		return name + ".sh", !hasExtension
@@ -237,9 +241,4 @@ func (c *container) healthFault(message, fix string) finding.Finding {
 		Message: message,
 		Fix:     finding.Advice(fix),
 	}
-}
-
-// addHealthFault records a fault of the health check with the severity of its rule.
-func (c *container) addHealthFault(message, fix string) {
-	c.Faults = append(c.Faults, c.healthFault(message, fix))
 }

@@ -14,22 +14,22 @@ import (
 
 // findHiddenMount returns a fault for the first data directory whose persistent volume is
 // hidden from Kafka, or from an init container that formats the storage.
-func (c *container) findHiddenMount() (fault finding.Finding, found bool) {
+func (d *deployment) findHiddenMount() (fault finding.Finding, found bool) {
 	const (
 		dataIsLost   = "Kafka's data is lost whenever the container is recreated."
 		formatIsLost = "the init container formats a temporary directory, so Kafka will not find meta.properties."
 	)
-	for _, dir := range slices.Sorted(maps.Keys(c.Storage)) {
-		if c.isMountHidden(dir) {
-			return c.hiddenMountFault(dir, dataIsLost), true
+	for _, dir := range slices.Sorted(maps.Keys(d.storage)) {
+		if d.isMountHidden(dir) {
+			return d.hiddenMountFault(dir, dataIsLost), true
 		}
 
 		// The init containers matter only without a start script, because a start script
 		// would format the storage again.
-		if !c.startsDirectly {
+		if !d.startsDirectly {
 			continue
 		}
-		for _, formatter := range c.formattersOf(dir) {
+		for _, formatter := range d.formattersOf(dir) {
 			if formatter.isMountHidden(dir) {
 				return formatter.hiddenMountFault(dir, formatIsLost), true
 			}
@@ -40,11 +40,10 @@ func (c *container) findHiddenMount() (fault finding.Finding, found bool) {
 
 // formattersOf returns the init containers that mount the volume of dir and run
 // kafka-storage. Unknown images are omitted, because their VOLUME directories are unknown.
-func (c *container) formattersOf(dir string) []container {
-	var formatters []container
-	for _, spec := range c.pod.initContainersOf(c.mountOf(dir).name) {
-		initContainer := c.pod.newContainer(spec, c.Name)
-		initContainer.family, initContainer.hasKnownImage = familyOf(parseImage(initContainer.Image), nil)
+func (l *launch) formattersOf(dir string) []*launch {
+	var formatters []*launch
+	for _, spec := range l.pod.initContainersOf(l.mountOf(dir).name) {
+		initContainer := newLaunch(l.pod.newContainer(spec, l.Name))
 		if initContainer.hasKnownImage && strings.Contains(initContainer.commandLine(), "kafka-storage") {
 			formatters = append(formatters, initContainer)
 		}
@@ -54,20 +53,20 @@ func (c *container) formattersOf(dir string) []container {
 
 // isMountHidden reports whether dir is below the mount of a persistent volume, but ends up
 // in a VOLUME of the image.
-func (c *container) isMountHidden(dir string) bool {
-	m := c.mountOf(dir)
+func (l *launch) isMountHidden(dir string) bool {
+	m := l.mountOf(dir)
 	isPersistent := m.source != ""
-	return isPersistent && c.anonymousVolumeBetween(m.target, dir) != ""
+	return isPersistent && l.anonymousVolumeBetween(m.target, dir) != ""
 }
 
 // hiddenMountFault describes the hidden mount of dir and its consequence.
-func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
+func (l *launch) hiddenMountFault(dir, consequence string) finding.Finding {
 	// A manifest does not show which runtime the nodes use, so the fault is only a warning.
 	const assumption = "By default, containerd mounts a temporary volume at each VOLUME, on top of your volume. " +
 		"If your container runtime does the same, "
 
-	m := c.mountOf(dir)
-	imageVolume := c.anonymousVolumeBetween(m.target, dir)
+	m := l.mountOf(dir)
+	imageVolume := l.anonymousVolumeBetween(m.target, dir)
 
 	// With this subPath, the files stay where the other containers of the pod expect them.
 	subPath := strings.TrimPrefix(m.pathInVolume(imageVolume), "/")

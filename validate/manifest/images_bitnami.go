@@ -154,11 +154,11 @@ func bitnamiListenerProperties(props, env settings, listener, protocol string, a
 // bitnamiScriptsDir holds the scripts that Bitnami's image runs after it has written the configuration.
 const bitnamiScriptsDir = "/docker-entrypoint-initdb.d"
 
-// assumeNoBitnamiScripts records an assumption if the container mounts such scripts.
-func (c *container) assumeNoBitnamiScripts() {
+// bitnamiScriptAssumptions returns an assumption if the container mounts such scripts.
+func (l *launch) bitnamiScriptAssumptions() []Assumption {
 	hasScripts := func(m mount) bool { return strings.HasPrefix(m.target, bitnamiScriptsDir) }
-	if c.family.is(bitnamiFamily) && slices.ContainsFunc(c.mounts, hasScripts) {
-		c.Assumptions = append(c.Assumptions,
-			Assumption{Text: "no script in " + bitnamiScriptsDir + " changes the configuration"})
+	if !l.family.is(bitnamiFamily) || !slices.ContainsFunc(l.mounts, hasScripts) {
+		return nil
 	}
+	return []Assumption{{Text: "no script in " + bitnamiScriptsDir + " changes the configuration"}}
 }

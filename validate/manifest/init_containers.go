@@ -43,7 +43,7 @@ func (c *container) runInitContainers(cmd *command) {
 			continue // kraftctl does not change the configuration
 		}
 		initContainer := c.pod.newContainer(spec, c.Name)
-		cmd.applyInitContainer(&initContainer)
+		cmd.applyInitContainer(initContainer)
 	}
 }
 
@@ -74,8 +74,8 @@ func (cmd *command) applyInitContainer(initContainer *container) {
 
 // preparedConfigFile returns the server.properties that an init container has written for the
 // container's image, or nil if there is none. An error means that too little of it is known.
-func (w *workspace) preparedConfigFile(c *container, cmd *command) (*configFile, error) {
-	content, found := c.readPreparedConfig(cmd)
+func (w *workspace) preparedConfigFile(l *launch, cmd *command) (*configFile, error) {
+	content, found := l.readPreparedConfig(cmd)
 
 	// If an init container loads an unknown script with "source", that script may have added
 	// settings that are missing from content. readPreparedConfig has set cmd.initEffects.
@@ -83,18 +83,13 @@ func (w *workspace) preparedConfigFile(c *container, cmd *command) (*configFile,
 		return nil, nil
 	}
 
-	scratch := container{place: c.place}
-	unknown, err := w.writeServerConfig(&scratch, cmd, content, nil)
+	file, err := w.decodeConfigFile(cmd, content, nil, l.place)
 	if err != nil {
 		return nil, err
 	}
-	return &configFile{
-		text:       scratch.Text,
-		lines:      scratch.Lines,
-		unknown:    unknown,
-		sources:    cmd.sources,
-		isPrepared: true,
-	}, nil
+	file.sources = cmd.sources
+	file.isPrepared = true
+	return file, nil
 }
 
 // readPreparedConfig returns the KRaft configuration that the init containers leave where
@@ -102,11 +97,11 @@ func (w *workspace) preparedConfigFile(c *container, cmd *command) (*configFile,
 //
 // Reading the file can run [container.runInitContainers], which sets cmd.prepared and adds to
 // cmd.sources and cmd.initEffects. Those changes remain even if found is false.
-func (c *container) readPreparedConfig(cmd *command) (content string, found bool) {
+func (l *launch) readPreparedConfig(cmd *command) (content string, found bool) {
 	// These cases are rejected before the file is read, so they leave cmd unchanged.
-	configMount := c.configMount()
-	_, isBitnamiChart := c.pod.bitnamiFirstNodeID() // configMapConfigFile handles that chart
-	hasOwnCommand := len(c.words()) > 0
+	configMount := l.configMount()
+	_, isBitnamiChart := l.pod.bitnamiFirstNodeID() // configMapConfigFile handles that chart
+	hasOwnCommand := len(l.words()) > 0
 	if configMount == nil || isBitnamiChart || hasOwnCommand {
 		return "", false
 	}
@@ -115,7 +110,7 @@ func (c *container) readPreparedConfig(cmd *command) (content string, found bool
 	if path.Ext(name) != ".properties" {
 		name = path.Join(name, "server.properties")
 	}
-	content, _ = c.readFile(cmd, name) // a missing file is empty, and has no roles
+	content, _ = l.readFile(cmd, name) // a missing file is empty, and has no roles
 
 	// cmd.prepared is nil until a read needs the init containers, which is not the case if a
 	// ConfigMap provides the file. It can therefore be tested only after readFile.

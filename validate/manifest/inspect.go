@@ -13,11 +13,12 @@ func (w *workspace) readDockerInspect(r *Result, doc *node) {
 }
 
 // inspectedContainer converts one element of the output of "docker inspect".
-func inspectedContainer(item *node) container {
+func inspectedContainer(item *node) *container {
 	config := item.get("Config")
 	name := strings.TrimPrefix(item.text("Name"), "/")
-	c := container{
-		Node:       Node{Name: "container " + name, Image: config.text("Image")},
+	c := &container{
+		Name:       "container " + name,
+		Image:      config.text("Image"),
 		place:      item.Place,
 		imagePlace: config.at("Image"),
 		isRunning:  true,

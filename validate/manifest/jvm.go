@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -40,35 +41,36 @@ func parseBytes(size string) int {
 
 // checkExplicitHeap checks the heap of an unknown image. Kafka's own start script reads
 // KAFKA_HEAP_OPTS in any image, but the image may have a different default.
-func (c *container) checkExplicitHeap() {
-	if c.env.isSet("KAFKA_HEAP_OPTS") {
-		c.checkHeap()
+func (l *launch) checkExplicitHeap() []finding.Finding {
+	if l.env.isSet("KAFKA_HEAP_OPTS") {
+		return l.checkHeap()
 	}
+	return nil
 }
 
 // checkHeap reports a heap that does not fit into the container's memory limit.
-func (c *container) checkHeap() {
+func (l *launch) checkHeap() []finding.Finding {
 	options := "-Xmx1G" // the default of Kafka's start script
-	if c.env.has("KAFKA_HEAP_OPTS") {
-		options = c.env.value("KAFKA_HEAP_OPTS")
+	if l.env.has("KAFKA_HEAP_OPTS") {
+		options = l.env.value("KAFKA_HEAP_OPTS")
 	}
 
 	match := heapSize().FindStringSubmatch(options)
 	if match == nil {
-		return
+		return nil
 	}
 	heap := match[1]
-	limit := parseBytes(c.memory.text())
+	limit := parseBytes(l.memory.text())
 	if limit == 0 || parseBytes(heap) < limit {
-		return
+		return nil
 	}
 
 	where := "KAFKA_HEAP_OPTS"
-	if c.isFromBitnamiChart() {
+	if l.isFromBitnamiChart() {
 		where = "the chart's controller.heapOpts or broker.heapOpts"
 	}
-	c.addFault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place,
-		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap, c.memory.value),
+	return oneFault(HeapTooLarge, "KAFKA_HEAP_OPTS", l.memory.Place,
+		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap, l.memory.value),
 		"Set the heap in "+where+" to half of the memory limit (-Xmx512m -Xms512m for 1Gi), or raise the limit.")
 }
 
@@ -87,10 +89,10 @@ var removedJavaOption = text.LazyRegexp(`-XX:[+-]?(UseConcMarkSweepGC|UseParNewG
 
 // javaOptions returns the JVM options from the container's variables. A variable with an
 // unknown value appears as ${NAME}.
-func (c *container) javaOptions() string {
+func (l *launch) javaOptions() string {
 	options := make([]string, len(javaVariables))
 	for i, name := range javaVariables {
-		variable := c.env.get(name)
+		variable := l.env.get(name)
 		options[i] = variable.value
 		if variable.whyUnknown != "" {
 			options[i] = "${" + name + "}"
@@ -101,39 +103,38 @@ func (c *container) javaOptions() string {
 
 // hasNoJAASFile reports whether nothing can pass a JAAS file to Kafka. Bitnami's start script
 // uses a mounted file without a variable, and a custom script can set any variable.
-func (c *container) hasNoJAASFile() bool {
-	isKnown := c.hasKnownImage && !c.hasCustomScript && c.whyEnvIncomplete == ""
-	if !isKnown || c.family.prefix != apacheFamily.prefix || config.HasReference(c.javaOptions()) {
+func (l *launch) hasNoJAASFile() bool {
+	isKnown := l.hasKnownImage && !l.hasCustomScript && l.whyEnvIncomplete == ""
+	if !isKnown || l.family.prefix != apacheFamily.prefix || config.HasReference(l.javaOptions()) {
 		return false
 	}
 
 	// Further variables have JVM options, such as JAVA_TOOL_OPTIONS and JDK_JAVA_OPTIONS.
-	return !slices.ContainsFunc(c.env, func(variable setting) bool {
+	return !slices.ContainsFunc(l.env, func(variable setting) bool {
 		hasUnknownOptions := variable.whyUnknown != "" && strings.HasSuffix(variable.name, "_OPTIONS")
 		return hasUnknownOptions || strings.Contains(variable.value, "java.security.")
 	})
 }
 
 // checkJavaOptions reports the first variable whose value prevents Java from starting.
-func (c *container) checkJavaOptions() {
+func (l *launch) checkJavaOptions() []finding.Finding {
 	for _, name := range javaVariables {
-		variable := c.env.get(name)
+		variable := l.env.get(name)
 		if startsWithQuote(variable.value) {
-			c.addFault(ContainerExits, name, variable.place,
+			return oneFault(ContainerExits, name, variable.place,
 				"Java will not start because the value of "+name+" contains literal quotes",
 				"Remove the quotes, or quote the whole entry: - \""+name+"=...\".")
-			return
 		}
 
 		removed := removedJavaOption().FindString(variable.value)
 		ignoresUnknownOptions := strings.Contains(variable.value, "-XX:+IgnoreUnrecognizedVMOptions")
-		if removed != "" && c.runsKafka4() && !ignoresUnknownOptions {
-			c.addFault(ContainerExits, name, variable.place,
+		if removed != "" && l.runsKafka4() && !ignoresUnknownOptions {
+			return oneFault(ContainerExits, name, variable.place,
 				"Kafka 4 requires Java 17 or later, which will not start with "+removed,
 				"Remove "+removed+" from "+name+". To configure GC logging, use -Xlog:gc*.")
-			return
 		}
 	}
+	return nil
 }
 
 func startsWithQuote(value string) bool {

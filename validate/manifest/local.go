@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -34,14 +33,13 @@ var localDefaults = []struct{ name, value string }{
 }
 
 // applyLocalDefaults adds localDefaults to the variables if the image is confluent-local.
-func (c *container) applyLocalDefaults() {
-	if !c.image.is(confluentLocal) {
+func (l *launch) applyLocalDefaults() {
+	if !l.image.is(confluentLocal) {
 		return
 	}
-	c.env = slices.Clone(c.env) // copies of the container share the slice
 	for _, d := range localDefaults {
-		if !c.env.isSet(d.name) {
-			c.env.set(setting{name: d.name, value: d.value, place: c.imagePlace})
+		if !l.env.isSet(d.name) {
+			l.env.set(setting{name: d.name, value: d.value, place: l.imagePlace})
 		}
 	}
 }

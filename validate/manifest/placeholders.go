@@ -114,39 +114,43 @@ func (res resource) replicas() (count int, isKnown bool) {
 	return res.number(1, "spec", "replicas"), anyMarker(res.text("spec", "replicas")) == ""
 }
 
-// markSubstitutedVariables makes the variables that contain a placeholder unknown.
-func (w *workspace) markSubstitutedVariables(c *container) {
-	if c.isRunning || w.around.AreDeployed {
-		return
+// markSubstitutedVariables makes the variables that contain a placeholder unknown. It also returns
+// the faults of checkShellSyntax, which must see each variable before that change.
+func (w *workspace) markSubstitutedVariables(l *launch) []finding.Finding {
+	if l.isRunning || w.around.AreDeployed {
+		return nil
 	}
 
-	c.env = slices.Clone(c.env) // the replicas of a Compose service may share their variables
-	for i := range c.env {
-		variable := &c.env[i]
-		if c.pod == nil {
+	var faults []finding.Finding
+	for i := range l.env {
+		variable := &l.env[i]
+		if l.pod == nil {
 			// Compose has replaced its own variables, so any that remain are literal text.
 			variable.markSubstituted(anyToken().FindString(variable.value))
 			continue
 		}
 
 		variable.value = withDefaults(variable.value) // the value may come from a ConfigMap
-		c.checkShellSyntax(*variable)
+		if len(l.typeFaults)+len(faults) < maxVariables {
+			faults = append(faults, l.checkShellSyntax(*variable)...)
+		}
 		variable.markSubstituted(anyPlaceholder().FindString(variable.value))
 	}
+	return faults
 }
 
 // checkShellSyntax reports a ${NAME} in a Kafka setting if NAME is a variable of the container.
 // The author then probably expects Kubernetes to expand it.
-func (c *container) checkShellSyntax(variable setting) {
-	isProperty := strings.HasPrefix(variable.name, c.family.prefix) &&
+func (l *launch) checkShellSyntax(variable setting) []finding.Finding {
+	isProperty := strings.HasPrefix(variable.name, l.family.prefix) &&
 		!slices.Contains(launcherVariables, variable.name)
-	if !isProperty || variable.whyUnknown != "" || len(c.Faults) >= maxVariables {
-		return
+	if !isProperty || variable.whyUnknown != "" {
+		return nil
 	}
 
 	for _, match := range shellVariable().FindAllStringSubmatch(variable.value, maxReferences) {
 		name := match[1]
-		isDefined := name != variable.name && c.env.has(name)
+		isDefined := name != variable.name && l.env.has(name)
 		if !isDefined && name != "HOSTNAME" {
 			continue
 		}
@@ -166,7 +170,7 @@ func (c *container) checkShellSyntax(variable setting) {
 		if release.LooksSecret(variable.name) || release.ContainsSecret(variable.value) {
 			fault.Excerpt = "" // an unknown value would not be masked
 		}
-		c.Faults = append(c.Faults, fault)
-		return
+		return []finding.Finding{fault}
 	}
+	return nil
 }

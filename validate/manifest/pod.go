@@ -42,9 +42,10 @@ func (p pod) containers() []*node {
 }
 
 // newContainer converts the specification of one of the pod's containers.
-func (p pod) newContainer(spec *node, title string) container {
-	c := container{
-		Node:       Node{Name: title, Image: spec.text("image"), InPod: true},
+func (p pod) newContainer(spec *node, title string) *container {
+	c := &container{
+		Name:       title,
+		Image:      spec.text("image"),
 		place:      spec.Place,
 		imagePlace: spec.at("image"),
 		pod:        &p,
@@ -74,7 +75,7 @@ func (p pod) newContainer(spec *node, title string) container {
 	c.Network.HasSidecar = len(p.spec.list("containers")) > 1
 
 	c.serviceLinks = p.serviceLinks()
-	p.readVariables(&c)
+	p.readVariables(c)
 	return c
 }
 
@@ -128,7 +129,7 @@ func (p pod) readEnvFrom(entry *node, c *container) {
 	for _, f := range configMap.pairs("data") {
 		variable := setting{name: entry.text("prefix") + f.key.value, value: f.value.value, place: f.key.Place}
 		variable.isFromSharedSource = true
-		c.checkVariableType(variable.name, f.value)
+		c.typeFaults = append(c.typeFaults, c.checkVariableType(variable.name, f.value)...)
 		c.recordConfigMapReferences(variable)
 		c.env.set(variable)
 	}
@@ -150,7 +151,7 @@ func (p pod) readEnv(entry *node, c *container) {
 		variable.place = value.Place
 		variable.template = value.value
 		variable.value, variable.whyUnknown = c.expandVariable(variable, value.value)
-		c.checkVariableType(variable.name, value)
+		c.typeFaults = append(c.typeFaults, c.checkVariableType(variable.name, value)...)
 	}
 	c.env.set(variable)
 }

@@ -80,27 +80,29 @@ func (c *container) declaresVariable(name string) bool {
 }
 
 // checkVariableType reports a number or a Boolean as the value of a variable.
-func (c *container) checkVariableType(name string, value *node) {
-	if value.isTyped && len(c.Faults) < maxVariables {
+func (c *container) checkVariableType(name string, value *node) []finding.Finding {
+	if value.isTyped && len(c.typeFaults) < maxVariables {
 		at := value.Place
 		at.Excerpt = "" // a secret would not be masked if the conversion has changed its spelling
-		c.addFault(VariableNotString, name, at, "the value of "+name+" must be quoted", "")
+		return oneFault(VariableNotString, name, at, "the value of "+name+" must be quoted", "")
 	}
+	return nil
 }
 
 // checkReferences reports the unexpanded references that are still there when Kafka starts.
 // The problems are Kafka's errors for the node.
-func (c *container) checkReferences(problems []*config.Problem) {
-	if len(c.unexpanded) == 0 {
-		return
+func (d *deployment) checkReferences(problems []*config.Problem) []finding.Finding {
+	if len(d.unexpanded) == 0 {
+		return nil
 	}
 
-	props, _ := java.ParseProperties(c.Text) // the linter reports malformed escapes
+	props, _ := java.ParseProperties(d.written.text) // the linter reports malformed escapes
 	entries := props.EffectiveEntries()
-	for _, reference := range c.unexpanded {
+	var faults []finding.Finding
+	for _, reference := range d.unexpanded {
 		name := referencedName(reference.text)
-		isDeclared := name != reference.variable && c.declaresVariable(name)
-		key := c.keyWithReference(entries, reference)
+		isDeclared := name != reference.variable && d.declaresVariable(name)
+		key := d.keyWithReference(entries, reference)
 		fault := reference.fault(isDeclared)
 
 		if release.LooksSecret(reference.variable) || release.LooksSecret(key) || release.Sensitive(key) {
@@ -116,29 +118,30 @@ func (c *container) checkReferences(problems []*config.Problem) {
 			if isDeclared || isRejected {
 				fault.Severity = finding.Error
 			}
-			c.Faults = append(c.Faults, fault)
+			faults = append(faults, fault)
 			continue
 		}
 
 		// Outside of the properties, the text may be meant for a script that evaluates it.
-		remains := !c.hasCustomScript && strings.Contains(c.env.value(reference.variable), reference.text)
+		remains := !d.hasCustomScript && strings.Contains(d.env.value(reference.variable), reference.text)
 		if remains && (isDeclared || upperCaseName().MatchString(name)) {
-			c.Faults = append(c.Faults, fault)
+			faults = append(faults, fault)
 		}
 	}
+	return faults
 }
 
 // keyWithReference returns the property that a reference ends up in, or "" if there is none.
 // Several variables can have the same reference, so the variable's own property is preferred.
-func (c *container) keyWithReference(entries []java.Entry, reference unexpandedReference) string {
-	if !strings.Contains(c.env.value(reference.variable), reference.text) {
+func (d *deployment) keyWithReference(entries []java.Entry, reference unexpandedReference) string {
+	if !strings.Contains(d.env.value(reference.variable), reference.text) {
 		return "" // a later entry or the command has replaced the value
 	}
 	matches := sliceutil.Filter(entries, func(e java.Entry) bool {
-		return strings.Contains(e.Value, strings.TrimSpace(c.env.value(reference.variable)))
+		return strings.Contains(e.Value, strings.TrimSpace(d.env.value(reference.variable)))
 	})
 	for _, entry := range matches {
-		if line := entry.KeyPos.Line; line <= len(c.Lines) && c.Lines[line-1] == reference.place {
+		if line := entry.KeyPos.Line; line <= len(d.written.lines) && d.written.lines[line-1] == reference.place {
 			return entry.Key
 		}
 	}

@@ -68,21 +68,21 @@ var localBootstrapPort = text.LazyRegexp(`--bootstrap-server[ =](?:localhost|127
 
 // checkProbeBootstrapPort reports a probe or health check that runs a Kafka tool against a
 // local port on which the node does not listen.
-func (c *container) checkProbeBootstrapPort(node *config.Node) {
-	command := strings.Join(c.probe, " ")
+func (d *deployment) checkProbeBootstrapPort() []finding.Finding {
+	command := strings.Join(d.probe, " ")
 	match := localBootstrapPort().FindStringSubmatch(command)
 	hasAlternative := strings.Contains(orFail().ReplaceAllString(command, ""), "||")
-	if match == nil || hasAlternative || slices.Contains(c.Unknown, "listeners") {
-		return
+	if match == nil || hasAlternative || slices.Contains(d.unknown, "listeners") {
+		return nil
 	}
 	port, _ := strconv.Atoi(match[1]) // the pattern matches only digits
-	if slices.ContainsFunc(node.Listeners, func(listener config.Endpoint) bool { return listener.Port == port }) {
-		return
+	if slices.ContainsFunc(d.config.Listeners, func(listener config.Endpoint) bool { return listener.Port == port }) {
+		return nil
 	}
 
-	c.addFault(NeverReady, "listeners", c.place,
+	return oneFault(NeverReady, "listeners", d.place,
 		fmt.Sprintf("%s will never become healthy because its healthcheck uses port %d, which has no listener",
-			c.Name, port),
+			d.Name, port),
 		"Use a port from listeners in the healthcheck. For a dedicated controller, check only "+
 			"that the port is open: nc -z localhost 9093.")
 }
@@ -131,20 +131,20 @@ func probeTool(words []string) (tool string, bootstrap config.HostPort, ok bool)
 
 // findBlockedProbe follows the probes to their bootstrap addresses, and from there to the
 // advertised addresses. It returns nil unless one of them works only once the pod is ready.
-func (c *container) findBlockedProbe(node *config.Node) *BlockedProbe {
+func (d *deployment) findBlockedProbe() *BlockedProbe {
 	for _, kind := range readinessProbes {
-		tool, bootstrap, ok := probeTool(c.spec.texts(kind, "exec", "command"))
+		tool, bootstrap, ok := probeTool(d.spec.texts(kind, "exec", "command"))
 		if !ok || !strings.HasPrefix(tool, "kafka-") {
 			continue
 		}
 
-		probe := BlockedProbe{Place: c.spec.field(kind).key.Place, Kind: kind, Tool: tool, Address: bootstrap}
+		probe := BlockedProbe{Place: d.spec.field(kind).key.Place, Kind: kind, Tool: tool, Address: bootstrap}
 		probe.Excerpt = "" // the command may contain a password
-		if advertised, found := c.advertisedAt(node, bootstrap); found && redirectedTool().MatchString(tool) {
+		if advertised, found := d.advertisedAt(bootstrap); found && redirectedTool().MatchString(tool) {
 			probe.Address = advertised.HostPort
 			probe.Listener = advertised.Name
 		}
-		probe.Service = c.serviceAwaitingReadiness(probe.Address.Host)
+		probe.Service = d.serviceAwaitingReadiness(probe.Address.Host)
 		if probe.Service != nil {
 			return &probe
 		}
@@ -154,14 +154,15 @@ func (c *container) findBlockedProbe(node *config.Node) *BlockedProbe {
 
 // advertisedAt returns the endpoint that the node advertises to a tool that connects to
 // address from inside the container. It returns false if address is not a listener of the node.
-func (c *container) advertisedAt(node *config.Node, address config.HostPort) (config.Endpoint, bool) {
-	ownHosts := []string{"localhost", "127.0.0.1", "0.0.0.0", "$HOSTNAME", "${HOSTNAME}", "$(hostname)", c.hostname}
-	isUnknown := slices.Contains(c.Unknown, "listeners") || slices.Contains(c.Unknown, "advertised.listeners")
-	listener, found := sliceutil.Find(node.Listeners, func(l config.Endpoint) bool { return l.Port == address.Port })
+func (d *deployment) advertisedAt(address config.HostPort) (config.Endpoint, bool) {
+	ownHosts := []string{"localhost", "127.0.0.1", "0.0.0.0", "$HOSTNAME", "${HOSTNAME}", "$(hostname)", d.hostname}
+	isUnknown := slices.Contains(d.unknown, "listeners") || slices.Contains(d.unknown, "advertised.listeners")
+	hasPort := func(listener config.Endpoint) bool { return listener.Port == address.Port }
+	listener, found := sliceutil.Find(d.config.Listeners, hasPort)
 	if isUnknown || !found || !slices.Contains(ownHosts, address.Host) {
 		return config.Endpoint{}, false
 	}
-	return sliceutil.Find(node.Advertised, func(e config.Endpoint) bool { return e.Name == listener.Name })
+	return sliceutil.Find(d.config.Advertised, func(e config.Endpoint) bool { return e.Name == listener.Name })
 }
 
 // serviceAwaitingReadiness returns the Service through which host leads to the container's

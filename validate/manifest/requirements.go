@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -200,78 +201,78 @@ func usesClientCertificates(env settings) bool {
 	return advertisesSSL(env) && asksForCertificate
 }
 
-// appliesTo reports whether the start script of c's image enforces the requirement. A
+// appliesTo reports whether the start script of l's image enforces the requirement. A
 // requirement of specific releases applies only if the image's release is certain.
-func (req requirement) appliesTo(c *container, values settings) bool {
+func (req requirement) appliesTo(l *launch, values settings) bool {
 	if req.when != nil && !req.when(values) {
 		return false
 	}
 	if req.releases == nil {
 		return true
 	}
-	return c.isReleaseCertain && req.releases(c.effectiveRelease())
+	return l.isReleaseCertain && req.releases(l.effectiveRelease())
+}
+
+// checkForeignConfig reports a container that is configured as another image would be.
+func (l *launch) checkForeignConfig(props settings) []finding.Finding {
+	if m := l.ignoredConfigMount(); m != nil && len(props) == 0 {
+		return oneFault(ContainerExits, "volumes", m.place,
+			"the container will exit because "+l.image.name+" ignores the mounted server.properties",
+			"Replace the file with variables, such as KAFKA_PROCESS_ROLES and KAFKA_NODE_ID.")
+	}
+
+	bitnamiRoles := l.env.get("KAFKA_CFG_PROCESS_ROLES")
+	selectsMode := props.isSet("process.roles") || props.isSet("zookeeper.connect")
+	if bitnamiRoles.name != "" && !selectsMode && !l.family.is(bitnamiFamily) {
+		return oneFault(ContainerExits, bitnamiRoles.name, bitnamiRoles.place,
+			"image "+l.image.name+" does not support Bitnami's KAFKA_CFG_ variables",
+			"Replace the prefix KAFKA_CFG_ with KAFKA_ in "+bitnamiRoles.name+" and similar variables.")
+	}
+	return nil
 }
 
 // checkScriptRequirements reports the variables that make the image's start script exit.
-func (c *container) checkScriptRequirements(props settings) {
-	if m := c.ignoredConfigMount(); m != nil && len(props) == 0 {
-		c.addFault(ContainerExits, "volumes", m.place,
-			"the container will exit because "+c.image.name+" ignores the mounted server.properties",
-			"Replace the file with variables, such as KAFKA_PROCESS_ROLES and KAFKA_NODE_ID.")
-		c.ExitsBeforeKafka = true
-		return
-	}
-
-	// Variables that were written for another image violate many requirements at once, so
-	// only the common cause is reported.
-	bitnamiRoles := c.env.get("KAFKA_CFG_PROCESS_ROLES")
-	selectsMode := props.isSet("process.roles") || props.isSet("zookeeper.connect")
-	if bitnamiRoles.name != "" && !selectsMode && !c.family.is(bitnamiFamily) {
-		c.addFault(ContainerExits, bitnamiRoles.name, bitnamiRoles.place,
-			"image "+c.image.name+" does not support Bitnami's KAFKA_CFG_ variables",
-			"Replace the prefix KAFKA_CFG_ with KAFKA_ in "+bitnamiRoles.name+" and similar variables.")
-		c.ExitsBeforeKafka = true
-		return
-	}
-
-	for _, req := range c.family.requirements {
-		values := c.env
+func (l *launch) checkScriptRequirements(props settings) []finding.Finding {
+	var faults []finding.Finding
+	for _, req := range l.family.requirements {
+		values := l.env
 		if req.key != "" {
 			values = props
 		}
-		if req.appliesTo(c, values) {
-			c.checkRequirement(req, values)
+		if req.appliesTo(l, values) {
+			faults = append(faults, l.checkRequirement(req, values)...)
 		}
 	}
+	return faults
 }
 
 // checkRequirement reports a required variable that is missing, or a forbidden one that is set.
-func (c *container) checkRequirement(req requirement, values settings) {
+func (l *launch) checkRequirement(req requirement, values settings) []finding.Finding {
 	const exits = "the container will exit because "
 	name := req.variable
 	subject := cmp.Or(req.key, name)
 	if !req.forbidden {
-		isValidlyEmpty := values.has(subject) && slices.Contains(c.family.mayBeEmpty, name)
+		isValidlyEmpty := values.has(subject) && slices.Contains(l.family.mayBeEmpty, name)
 		if !values.isSet(subject) && !isValidlyEmpty {
-			c.addFault(ContainerExits, name, c.place, exits+c.image.name+" requires "+name, req.fix)
+			return oneFault(ContainerExits, name, l.place, exits+l.image.name+" requires "+name, req.fix)
 		}
-		return
+		return nil
 	}
 
 	if values.isSet(subject) {
-		message := exits + c.image.name + " does not allow " + name
+		message := exits + l.image.name + " does not allow " + name
 		if req.value != "" {
 			message = exits + name + " has " + req.value
 		}
-		c.addFault(ContainerExits, name, values.get(subject).place, message, req.fix)
-		return
+		return oneFault(ContainerExits, name, values.get(subject).place, message, req.fix)
 	}
 
 	// The container's own variable overrides that of a Service, even with an empty value.
-	if c.serviceLinks.has(name) && !c.env.has(name) {
+	if l.serviceLinks.has(name) && !slices.Contains(l.unset, name) && !l.env.has(name) {
 		message := fmt.Sprintf(exits+"Kubernetes sets %s for Service %s, which %s does not allow",
-			name, c.serviceLinks.value(name), c.image.name)
-		c.addFault(ContainerExits, name, c.place, message,
+			name, l.serviceLinks.value(name), l.image.name)
+		return oneFault(ContainerExits, name, l.place, message,
 			"Set enableServiceLinks: false in the pod's spec, or rename the Service.")
 	}
+	return nil
 }

@@ -75,7 +75,7 @@ func newServerCall(start shell.Start) serverCall {
 // tryAddServer adds the node of a container that runs kafka-server-start, or the reason why
 // the node cannot be checked. It adds nothing and returns false if the container's
 // configuration must be looked for elsewhere.
-func (w *workspace) tryAddServer(r *Result, c container, cmd *command) bool {
+func (w *workspace) tryAddServer(r *Result, l *launch, cmd *command) bool {
 	if len(cmd.starts) != 1 || !isServerStart(cmd.starts[0].Args) {
 		return false
 	}
@@ -83,83 +83,89 @@ func (w *workspace) tryAddServer(r *Result, c container, cmd *command) bool {
 
 	// An unknown file is reported even without a sign of KRaft if the image is unfamiliar,
 	// because there is then no other place to look for the configuration.
-	hasNoOtherSource := call.content == shell.Computed && c.family == nil
+	hasNoOtherSource := call.content == shell.Computed && l.family == nil
 	if !cmd.configuresKRaft(call.content, call.args.overrides) && !hasNoOtherSource {
 		return false
 	}
 
-	unknownProps, err := w.configureFromCall(&c, cmd, call)
+	file, err := w.configFileOfCall(l, cmd, call)
 	if err != nil {
 		effects := slices.Concat(cmd.initEffects, call.start.Effects)
-		r.leaveOutBecause(c.Name, c.whyServerUnchecked(err, effects))
+		r.leaveOutBecause(l.Name, l.whyServerUnchecked(err, effects))
 		return true
 	}
-	for _, property := range unknownProps {
-		c.markUnknown(property, r)
+
+	n := l.newNode()
+	n.Text = file.text
+	n.Lines = file.lines
+	for _, property := range file.unknown {
+		n.markUnknown(property, r)
 	}
 	w.markUsed(cmd.sources)
-	c.applyServerStart(r, cmd, call.start)
-	c.checkLiteralVariables()
-	w.addNode(r, &c)
+	l.applyServerStart(r, n, cmd, call.start)
+	n.addFaults(l.checkLiteralVariables(n))
+	w.addNode(r, l, n)
 	return true
 }
 
 // tryAddHostFileServer adds the node of a Compose service with a known image whose whole command
 // is "kafka-server-start FILE". It returns false unless that file is mounted and can be read.
-func (w *workspace) tryAddHostFileServer(r *Result, c container, cmd *command) bool {
-	if !c.hasKnownImage || !c.onlyStartsServer() || len(cmd.starts) != 1 {
+func (w *workspace) tryAddHostFileServer(r *Result, l *launch, cmd *command) bool {
+	if !l.hasKnownImage || !l.onlyStartsServer() || len(cmd.starts) != 1 {
 		return false
 	}
-	file := w.composeConfigFile(&c, c.words()[1])
+	file := w.composeConfigFile(l, l.words()[1])
 	if file == nil {
 		return false
 	}
 
-	w.writeConfig(r, &c, imageConfig{file: file})
-	c.applyServerStart(r, cmd, cmd.starts[0])
-	w.addNode(r, &c)
+	n := l.newNode()
+	w.writeConfig(r, l, n, imageConfig{file: file})
+	l.applyServerStart(r, n, cmd, cmd.starts[0])
+	w.addNode(r, l, n)
 	return true
 }
 
-// configureFromCall sets the node's text to the configuration that call passes to Kafka. It
-// returns the properties whose values are unknown, or an error if the node cannot be checked.
-func (w *workspace) configureFromCall(c *container, cmd *command, call serverCall) (settings, error) {
+// configFileOfCall returns the configuration that call passes to Kafka, or an error if the node
+// cannot be checked.
+func (w *workspace) configFileOfCall(l *launch, cmd *command, call serverCall) (*configFile, error) {
 	switch {
 	case call.content == shell.Computed:
 		return nil, fmt.Errorf("kafka-server-start reads the file %s, whose content is unknown",
 			showPath(call.args.file))
-	case c.PrecedesOldestRelease:
-		return nil, errors.New(c.describeOldImage())
+	case l.precedesOldestRelease:
+		return nil, errors.New(l.describeOldImage())
 	case call.argsErr != nil:
 		return nil, call.argsErr
 	}
 
-	unknownProps, err := w.writeServerConfig(c, cmd, call.content, call.args.overrides)
+	file, err := w.decodeConfigFile(cmd, call.content, call.args.overrides, l.place)
 	if err != nil {
 		return nil, err
 	}
 	mayBeEdited := runsUnknownProgram(call.start) || len(cmd.initEffects) > 0
-	written := configFile{text: c.Text}
-	if mayBeEdited && !hasNodeID(written.properties()) {
+	if mayBeEdited && !hasNodeID(file.properties()) {
 		return nil, errors.New("the properties file has no node.id, " +
 			"so a program in the container probably adds more settings")
 	}
-	return unknownProps, nil
+	return file, nil
 }
 
 // applyServerStart records the variables and the cluster ID of a container that runs
 // kafka-server-start, and runs the checks that do not concern the image's start script.
-func (c *container) applyServerStart(r *Result, cmd *command, start shell.Start) {
-	c.applyEnvironment(cmd, start)
-	c.hasCustomScript = true // the requirements of the image's start script do not apply
-	c.startsDirectly = !runsUnknownProgram(start)
-	c.readClusterIDOfEnsure(r)
-	c.readScriptClusterID(r)
-	if c.hasKnownImage {
-		c.checkKnownImage(imageConfig{})
+func (l *launch) applyServerStart(r *Result, n *Node, cmd *command, start shell.Start) {
+	l.applyEnvironment(cmd, start)
+	l.hasCustomScript = true // the requirements of the image's start script do not apply
+	l.startsDirectly = !runsUnknownProgram(start)
+	n.ClusterID, n.ClusterIDPlace = l.findClusterIDOfEnsure(r)
+	n.ScriptClusterID, n.ScriptClusterIDPlace = l.findScriptClusterID(r)
+	if l.hasKnownImage {
+		faults, exits := l.checkKnownImage(imageConfig{}, n.ClusterID, n.ClusterIDPlace)
+		n.addFaults(faults)
+		n.ExitsBeforeKafka = exits
 	} else {
-		c.checkExplicitHeap()
-		c.family = &family{} // no directories or volumes are known for the image
+		n.addFaults(l.checkExplicitHeap())
+		l.family = &family{} // no directories or volumes are known for the image
 	}
 }
 
@@ -176,9 +182,9 @@ func (cmd *command) configuresKRaft(content string, overrides []string) bool {
 
 // whyServerUnchecked returns the obstacle for a node that cannot be checked because of err.
 // The effects are the commands that run before kafka-server-start.
-func (c *container) whyServerUnchecked(err error, effects [][]string) obstacle {
+func (l *launch) whyServerUnchecked(err error, effects [][]string) obstacle {
 	reason := err.Error()
-	if c.PrecedesOldestRelease {
+	if l.precedesOldestRelease {
 		return obstacle{reason: reason, advice: tooOldToCheck} // the generated file could not be checked either
 	}
 	if program := lastUnknownProgram(effects); program != nil {

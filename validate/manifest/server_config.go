@@ -24,27 +24,34 @@ type encodedLine struct {
 	place finding.Place // where the line comes from
 }
 
-// writeServerConfig sets the node's text to the content of the configuration file, followed
-// by the overrides (KEY=VALUE). It returns the properties whose values are unknown.
-func (w *workspace) writeServerConfig(
-	c *container, cmd *command, content string, overrides []string,
-) (settings, error) {
+// decodeConfigFile returns the content of a configuration file, followed by the overrides
+// (KEY=VALUE). A line that is not in the sources of cmd gets the fallback position.
+func (w *workspace) decodeConfigFile(
+	cmd *command, content string, overrides []string, fallback finding.Place,
+) (*configFile, error) {
 	const maxLines = 10 * maxVariables
 	if strings.Count(content, "\n")+len(overrides) > maxLines {
 		return nil, shell.ErrTooComplex
 	}
 
+	file := &configFile{}
 	reasons := map[int]string{} // why a value is unknown, by line number
-	for _, encoded := range w.configLines(content, overrides, cmd.sources, c.place) {
+	for _, encoded := range w.configLines(content, overrides, cmd.sources, fallback) {
 		line, whyUnknown := cmd.decode(encoded.text)
 		if whyUnknown != "" {
 			line = shell.ReplacePlaceholders(encoded.text, func(string) string { return unknownValue })
-			reasons[len(c.Lines)+1] = whyUnknown
+			reasons[len(file.lines)+1] = whyUnknown
 		}
-		c.Text = append(c.Text, strings.ReplaceAll(line, "\n", " ")+"\n"...)
-		c.Lines = append(c.Lines, encoded.place)
+		file.text = append(file.text, strings.ReplaceAll(line, "\n", " ")+"\n"...)
+		file.lines = append(file.lines, encoded.place)
 	}
-	return unknownSettings(c.Text, reasons)
+
+	unknown, err := unknownSettings(file.text, reasons)
+	if err != nil {
+		return nil, err
+	}
+	file.unknown = unknown
+	return file, nil
 }
 
 // configLines returns the lines of content, followed by a line for each override. Each line
@@ -135,29 +142,31 @@ const UnresolvedPlaceholder = "unresolved-placeholder"
 
 // checkLiteralVariables reports a ${NAME} that remains in the configuration although NAME is a
 // variable of the container. Such a placeholder is meant for the shell, not for a deployment tool.
-func (c *container) checkLiteralVariables() {
-	props, _ := java.ParseProperties(c.Text) // the linter reports malformed escapes
+func (l *launch) checkLiteralVariables(n *Node) []finding.Finding {
+	var faults []finding.Finding
+	props, _ := java.ParseProperties(n.Text) // the linter reports malformed escapes
 	for _, entry := range props.EffectiveEntries() {
-		if !slices.Contains(c.Unknown, entry.Key) || entry.KeyPos.Line > len(c.Lines) {
+		if !slices.Contains(n.Unknown, entry.Key) || entry.KeyPos.Line > len(n.Lines) {
 			continue // the linter examines known values
 		}
-		i := slices.IndexFunc(c.env, func(v setting) bool { return strings.Contains(entry.Value, "${"+v.name+"}") })
+		i := slices.IndexFunc(l.env, func(v setting) bool { return strings.Contains(entry.Value, "${"+v.name+"}") })
 		if i < 0 {
 			continue
 		}
 
-		at := c.Lines[entry.KeyPos.Line-1]
+		at := n.Lines[entry.KeyPos.Line-1]
 		at.Excerpt = "" // an unknown value would not be masked
-		c.Faults = append(c.Faults, finding.Finding{
+		faults = append(faults, finding.Finding{
 			Rule:     UnresolvedPlaceholder,
 			Key:      entry.Key,
 			Place:    at,
-			Message:  "the start command does not expand ${" + c.env[i].name + "} in " + entry.Key,
+			Message:  "the start command does not expand ${" + l.env[i].name + "} in " + entry.Key,
 			Evidence: []string{"this finding assumes that no other program replaces the placeholder"},
 			Fix: finding.Advice("Let a shell expand the variable, for example in a here-document " +
 				"with an unquoted delimiter (<<EOF)."),
 		})
 	}
+	return faults
 }
 
 // markUsed keeps the files that a container reads from being checked again as separate nodes.

@@ -13,21 +13,21 @@ import (
 )
 
 // startsKafka reports whether a command is kafka-server-start or a start script of the image.
-func (c *container) startsKafka(args []string) bool {
+func (l *launch) startsKafka(args []string) bool {
 	if isServerStart(args) {
 		return true
 	}
-	if c.family == nil {
+	if l.family == nil {
 		return false
 	}
 
 	// Manifests also start Bitnami's image through these short names of its scripts.
-	isBitnami := c.hasKnownImage && c.family.is(bitnamiFamily)
+	isBitnami := l.hasKnownImage && l.family.is(bitnamiFamily)
 	usesShortName := args[0] == "/run.sh" || slices.Equal(args, []string{"/entrypoint.sh", "/run.sh"})
 	if isBitnami && usesShortName {
 		return true
 	}
-	return c.family.startedBy(args[0])
+	return l.family.startedBy(args[0])
 }
 
 // startedBy reports whether command contains one of the family's start scripts.
@@ -37,13 +37,13 @@ func (f *family) startedBy(command string) bool {
 
 // mayStartKafka reports whether the container may be a Kafka node, as opposed to a tool
 // that runs in Kafka's image.
-func (c *container) mayStartKafka(cmd *command) bool {
-	line := c.commandLine()
+func (l *launch) mayStartKafka(cmd *command) bool {
+	line := l.commandLine()
 	usesDefaultCommand := line == ""
 	if len(cmd.starts) > 0 || usesDefaultCommand {
 		return true
 	}
-	namesStartScript := func(text string) bool { return mentionsServerStart(text) || c.family.startedBy(text) }
+	namesStartScript := func(text string) bool { return mentionsServerStart(text) || l.family.startedBy(text) }
 	return namesStartScript(line) || cmd.mentions(namesStartScript)
 }
 
@@ -51,21 +51,21 @@ func (c *container) mayStartKafka(cmd *command) bool {
 // start script, such as export KAFKA_NODE_ID=${HOSTNAME##*-}. If the command may also
 // change the configuration in a way that cannot be followed, the result describes that
 // change. Otherwise the result is empty.
-func (c *container) applyCommand(cmd *command) (change string) {
+func (l *launch) applyCommand(cmd *command) (change string) {
 	if len(cmd.starts) == 1 {
 		start := cmd.starts[0]
-		c.applyEnvironment(cmd, start)
+		l.applyEnvironment(cmd, start)
 		if len(start.Effects) > 0 {
-			c.hasCustomScript = true
+			l.hasCustomScript = true
 		}
 		return configChangeByStart(start)
 	}
 
-	c.hasCustomScript = len(c.words()) > 0
+	l.hasCustomScript = len(l.words()) > 0
 	if len(cmd.starts) > 1 {
 		return "it starts Kafka in several ways, depending on a condition"
 	}
-	if cmd.readsFiles || mayReconfigure(c.words()) {
+	if cmd.readsFiles || mayReconfigure(l.words()) {
 		return cmd.whyStartNotFound()
 	}
 	return ""
@@ -82,14 +82,11 @@ func (cmd *command) whyStartNotFound() string {
 	return "kraftctl cannot determine how the command starts Kafka"
 }
 
-// applyEnvironment replaces the container's variables with those that Kafka is started with.
-func (c *container) applyEnvironment(cmd *command, start shell.Start) {
-	// Copies of the container share these slices.
-	c.env = slices.Clone(c.env)
-	c.serviceLinks = slices.Clone(c.serviceLinks)
+// applyEnvironment changes l.env to the variables that Kafka is started with.
+func (l *launch) applyEnvironment(cmd *command, start shell.Start) {
+	l.unset = start.Unset
 	for _, name := range start.Unset {
-		c.env.remove(name)
-		c.serviceLinks.remove(name)
+		l.env.remove(name)
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(start.Env)) {
@@ -97,14 +94,14 @@ func (c *container) applyEnvironment(cmd *command, start shell.Start) {
 		if before, existed := cmd.env[name]; existed && before == encoded {
 			continue
 		}
-		v := setting{name: name, place: c.place}
+		v := setting{name: name, place: l.place}
 		v.value, v.whyUnknown = cmd.decode(encoded)
-		c.env.set(v)
+		l.env.set(v)
 
 		// A computed value may come from an assignment under an unknown condition, in
 		// which case the variable may not be set at all.
 		if encoded == shell.Computed {
-			c.hasCustomScript = true
+			l.hasCustomScript = true
 		}
 	}
 }

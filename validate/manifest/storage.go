@@ -77,8 +77,8 @@ func (m mount) pathInVolume(name string) string {
 }
 
 // storesDataOn reports whether a data directory of the node is on m.
-func (c *container) storesDataOn(m mount) bool {
-	for _, volume := range c.Storage {
+func (d *deployment) storesDataOn(m mount) bool {
+	for _, volume := range d.storage {
 		if volume.Place == m.place && volume.Source != "" {
 			return true
 		}
@@ -98,10 +98,10 @@ func (c *container) mountOf(name string) mount {
 }
 
 // volumeOf returns where a directory of the container is stored.
-func (c *container) volumeOf(dir string) Volume {
-	m := c.mountOf(dir)
-	if c.anonymousVolumeBetween(cmp.Or(m.target, "/"), dir) != "" {
-		return Volume{Place: m.place, IsAnonymous: c.pod == nil && c.hasKnownImage}
+func (l *launch) volumeOf(dir string) Volume {
+	m := l.mountOf(dir)
+	if l.anonymousVolumeBetween(cmp.Or(m.target, "/"), dir) != "" {
+		return Volume{Place: m.place, IsAnonymous: l.pod == nil && l.hasKnownImage}
 	}
 
 	subdirectory := strings.TrimPrefix(path.Clean(dir), m.target)
@@ -119,7 +119,7 @@ func (c *container) volumeOf(dir string) Volume {
 	}
 	if volume.Root {
 		volume.LostAndFound = m.claim.lostAndFound
-		if c.mayCleanUp(m) {
+		if l.mayCleanUp(m) {
 			volume.LostAndFound = min(volume.LostAndFound, Likely)
 		}
 	}
@@ -128,30 +128,30 @@ func (c *container) volumeOf(dir string) Volume {
 
 // imageDirInside returns the image's data directory if it appears inside dir, or else "". A bind
 // mount or a claim hides the image's directories, but the runtime creates each VOLUME on top of it.
-func (c *container) imageDirInside(dir string) (inner string, isCertain bool) {
-	inner = c.family.dataDir
-	if !c.hasKnownImage || c.hasUnknownLayout || inner == "" || path.Dir(inner) != path.Clean(dir) {
+func (l *launch) imageDirInside(dir string) (inner string, isCertain bool) {
+	inner = l.family.dataDir
+	if !l.hasKnownImage || l.hasUnknownLayout || inner == "" || path.Dir(inner) != path.Clean(dir) {
 		return "", false
 	}
-	if slices.Contains(c.family.volumes, inner) {
-		return inner, c.pod == nil
+	if slices.Contains(l.family.volumes, inner) {
+		return inner, l.pod == nil
 	}
-	if m := c.mountOf(dir); m.target == "" || m.isNew {
+	if m := l.mountOf(dir); m.target == "" || m.isNew {
 		return inner, false
 	}
 	return "", false
 }
 
 // logDirAt returns dir, or a subdirectory on the same volume if dir may contain other directories.
-func (c *container) logDirAt(dir string) string {
-	dataDir := c.family.dataDir
-	hasImageVolume := slices.ContainsFunc(c.family.volumes, func(inner string) bool {
+func (l *launch) logDirAt(dir string) string {
+	dataDir := l.family.dataDir
+	hasImageVolume := slices.ContainsFunc(l.family.volumes, func(inner string) bool {
 		return inner != dir && fsx.Within(inner, dir)
 	})
 	switch {
 	case !hasImageVolume && dataDir != "" && dataDir != dir && fsx.Within(dataDir, dir):
 		return dataDir
-	case hasImageVolume || c.mountOf(dir).isDisk:
+	case hasImageVolume || l.mountOf(dir).isDisk:
 		return path.Join(dir, "kraft")
 	}
 	return dir
@@ -160,8 +160,8 @@ func (c *container) logDirAt(dir string) string {
 // anonymousVolumeBetween returns the VOLUME of the image that is below target and contains
 // dir, or "" if there is none. Docker and containerd create an anonymous volume for each
 // VOLUME at which nothing is mounted, and that volume hides the mount at target.
-func (c *container) anonymousVolumeBetween(target, dir string) string {
-	for _, inner := range c.family.volumes {
+func (l *launch) anonymousVolumeBetween(target, dir string) string {
+	for _, inner := range l.family.volumes {
 		if inner != path.Clean(target) && fsx.Within(inner, target) && fsx.Within(dir, inner) {
 			return inner
 		}

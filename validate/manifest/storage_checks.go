@@ -5,76 +5,87 @@ package manifest
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// checkStorage records the volume of each data directory. It reports a container that has
-// a volume for data but stores no data on any volume.
-func (c *container) checkStorage(node *config.Node) {
-	c.Mounts = map[string]Location{}
+// mountLocations returns [Node.Mounts].
+func (c *container) mountLocations() map[string]Location {
+	locations := map[string]Location{}
 	for _, m := range c.mounts {
-		c.Mounts[m.target] = m.location
+		locations[m.target] = m.location
 	}
-	c.HasPersistentMount = c.hasPersistentMount()
+	return locations
+}
 
+// dataVolumes returns the volume of each data directory, or nil if the directories are unknown.
+func (l *launch) dataVolumes(node *config.Node) map[string]Volume {
 	// The default data directory of an unknown image is unknown, too.
-	if !c.hasKnownImage && !node.IsSet("log.dirs") {
-		return
+	if !l.hasKnownImage && !node.IsSet("log.dirs") {
+		return nil
 	}
-	c.Storage = map[string]Volume{}
+	volumes := map[string]Volume{node.MetadataLogDir: l.volumeOf(node.MetadataLogDir)}
 	for _, dir := range node.LogDirs {
-		c.Storage[dir] = c.volumeOf(dir)
+		volumes[dir] = l.volumeOf(dir)
 	}
-	c.Storage[node.MetadataLogDir] = c.volumeOf(node.MetadataLogDir)
-	c.HasPersistentMount = c.HasPersistentMount || c.persistsData()
+	return volumes
+}
 
-	// The advice for one directory depends on the volumes of all directories.
-	for dir, volume := range c.Storage {
-		volume.ImageDir, volume.IsImageDirCertain = c.imageDirInside(dir)
+// storageWithAdvice returns [Node.Storage]. The advice for one directory depends on the volumes
+// of all directories.
+func (d *deployment) storageWithAdvice() map[string]Volume {
+	storage := maps.Clone(d.storage)
+	for dir, volume := range d.storage {
+		volume.ImageDir, volume.IsImageDirCertain = d.imageDirInside(dir)
 		if volume.ImageDir != "" {
-			volume.UseInstead = c.logDirAt(path.Clean(dir))
+			volume.UseInstead = d.logDirAt(path.Clean(dir))
 		}
 		if volume.Source == "" {
-			volume.MountAdvice = c.adviseMounts(node)
+			volume.MountAdvice = d.adviseMounts()
 		}
-		c.Storage[dir] = volume
+		storage[dir] = volume
+	}
+	return storage
+}
+
+// checkStorage reports a container that has a volume for data but stores no data on any volume.
+func (d *deployment) checkStorage() []finding.Finding {
+	if d.storage == nil || slices.Contains(d.unknown, "log.dirs") {
+		return nil // the data may be on any volume
+	}
+	if d.pod != nil && !slices.Contains(d.unknown, "log.dir") {
+		if fault, found := d.findHiddenMount(); found {
+			return []finding.Finding{fault}
+		}
 	}
 
-	if slices.Contains(c.Unknown, "log.dirs") {
-		return // the data may be on any volume
+	if d.persistsData() || len(d.config.LogDirs) == 0 {
+		return nil
 	}
-	if c.pod != nil && !slices.Contains(c.Unknown, "log.dir") {
-		if fault, found := c.findHiddenMount(); found {
-			c.Faults = append(c.Faults, fault)
-			return
-		}
+	if dataMount, found := sliceutil.Find(d.mounts, d.family.isDataMount); found {
+		return d.reportUnusedVolume(dataMount)
 	}
-
-	if c.persistsData() || len(node.LogDirs) == 0 {
-		return
-	}
-	if dataMount, found := sliceutil.Find(c.mounts, c.family.isDataMount); found {
-		c.reportUnusedVolume(dataMount, node)
-	}
+	return nil
 }
 
 // hasPersistentMount reports whether a mount that looks like a place for data outlives the container.
-func (c *container) hasPersistentMount() bool {
-	return slices.ContainsFunc(c.mounts, func(m mount) bool {
-		return m.location.Kind != Ephemeral && c.family != nil && c.family.isDataMount(m)
+func (l *launch) hasPersistentMount() bool {
+	return slices.ContainsFunc(l.mounts, func(m mount) bool {
+		return m.location.Kind != Ephemeral && l.family != nil && l.family.isDataMount(m)
 	})
 }
 
 // persistsData reports whether any data directory outlives the container.
-func (c *container) persistsData() bool {
-	for _, volume := range c.Storage {
+func (d *deployment) persistsData() bool {
+	for _, volume := range d.storage {
 		if volume.Source != "" {
 			return true
 		}
@@ -111,36 +122,36 @@ func (f *family) isDataMount(m mount) bool {
 }
 
 // reportUnusedVolume reports that no directory of the node is stored on the data volume m.
-func (c *container) reportUnusedVolume(m mount, node *config.Node) {
-	logDir := node.LogDirs[0]
+func (d *deployment) reportUnusedVolume(m mount) []finding.Finding {
+	logDir := d.config.LogDirs[0]
 	message := "Kafka writes to " + logDir + ", but the volume is mounted at " + m.target
-	hiding := c.anonymousVolumeBetween(m.target, logDir)
+	hiding := d.anonymousVolumeBetween(m.target, logDir)
 	if hiding != "" {
 		message = describeHiddenMount(hiding, m.target)
 	}
 
-	dir := c.logDirAt(m.target)
+	dir := d.logDirAt(m.target)
 	fix := "Set log.dirs=" + dir + ". If the volume already has a directory with meta.properties, use that directory."
 	switch {
-	case hiding != "" && len(c.Storage) == 1:
+	case hiding != "" && len(d.storage) == 1:
 		fix = "Mount the volume at " + hiding + " so that it holds log.dirs."
-	case !c.hasOnlyLogDir(node):
-		fix = "Remove the mount at " + m.target + ", and reuse its volume. " + c.adviseMounts(node)
-	case c.isNewVolumeUnwritable(m, dir) && c.canMountAtDataDir(node):
-		fix = adviseRemount(c.family.dataDir, "log.dirs", c.family.dataDir)
-	case c.isNewVolumeUnwritable(m, dir):
-		fix += " " + c.adviseOwnerService(m.target)
+	case !d.hasOnlyLogDir():
+		fix = "Remove the mount at " + m.target + ", and reuse its volume. " + d.adviseMounts()
+	case d.isNewVolumeUnwritable(m, dir) && d.canMountAtDataDir():
+		fix = adviseRemount(d.family.dataDir, "log.dirs", d.family.dataDir)
+	case d.isNewVolumeUnwritable(m, dir):
+		fix += " " + d.adviseOwnerService(m.target)
 	}
-	c.addFault(DataNotOnVolume, "log.dirs", m.place, message, fix)
+	return oneFault(DataNotOnVolume, "log.dirs", m.place, message, fix)
 }
 
 // adviseMounts returns the fix that puts each temporary directory of the node on a writable volume.
 // If the node has several directories, their paths stay, because a new path could be inside another.
-func (c *container) adviseMounts(node *config.Node) string {
+func (d *deployment) adviseMounts() string {
 	var targets []string
-	for _, dir := range sliceutil.SortedKeys(c.Storage) {
-		if c.Storage[dir].Source == "" {
-			targets = append(targets, cmp.Or(c.anonymousVolumeBetween(cmp.Or(c.mountOf(dir).target, "/"), dir), dir))
+	for _, dir := range sliceutil.SortedKeys(d.storage) {
+		if d.storage[dir].Source == "" {
+			targets = append(targets, cmp.Or(d.anonymousVolumeBetween(cmp.Or(d.mountOf(dir).target, "/"), dir), dir))
 		}
 	}
 
@@ -148,40 +159,45 @@ func (c *container) adviseMounts(node *config.Node) string {
 	for _, target := range slices.Compact(targets) {
 		step := "Mount a persistent volume at " + target
 		switch {
-		case c.pod != nil:
+		case d.pod != nil:
 			step += ", with 'subPath: kraft'."
-		case !c.lacksOwnedDir(target, target):
+		case !d.lacksOwnedDir(target, target):
 			step += "."
-		case c.canMountAtDataDir(node):
-			step = fmt.Sprintf("Mount a persistent volume at %s, and set log.dirs to %[1]s.", c.family.dataDir)
+		case d.canMountAtDataDir():
+			step = fmt.Sprintf("Mount a persistent volume at %s, and set log.dirs to %[1]s.", d.family.dataDir)
 		default:
-			step += ". " + c.adviseOwnerService(target)
+			step += ". " + d.adviseOwnerService(target)
 		}
 		steps = append(steps, step)
 	}
-	if c.pod != nil && c.runsAsImageUser() {
-		steps = append(steps, fmt.Sprintf("If the pod's securityContext has no fsGroup, set it to %d.", c.family.user))
+	if d.pod != nil && d.runsAsImageUser() {
+		steps = append(steps, fmt.Sprintf("If the pod's securityContext has no fsGroup, set it to %d.", d.family.user))
 	}
 	return strings.Join(steps, " ")
 }
 
 // checkRollingUpdate reports a Deployment whose updates hang. By default, Kubernetes stops
 // the old pod only after the new pod is ready, but the old pod holds the disk.
-func (p *pod) checkRollingUpdate(c *container) {
-	mayStopOldPodFirst := p.get("spec", "strategy", "rollingUpdate", "maxUnavailable") != nil ||
-		p.text("spec", "strategy", "type") == "Recreate"
-	hasProbe := c.spec.get("readinessProbe") != nil || c.spec.get("startupProbe") != nil
-	if p.text("kind") != "Deployment" || mayStopOldPodFirst || !hasProbe {
-		return
+func (d *deployment) checkRollingUpdate() []finding.Finding {
+	p := d.pod
+	if p == nil || !d.hasKnownImage {
+		return nil
 	}
 
-	for _, dir := range sliceutil.SortedKeys(c.Storage) {
-		source := c.Storage[dir].Source
+	mayStopOldPodFirst := p.get("spec", "strategy", "rollingUpdate", "maxUnavailable") != nil ||
+		p.text("spec", "strategy", "type") == "Recreate"
+	hasProbe := d.spec.get("readinessProbe") != nil || d.spec.get("startupProbe") != nil
+	if p.text("kind") != "Deployment" || mayStopOldPodFirst || !hasProbe {
+		return nil
+	}
+
+	for _, dir := range sliceutil.SortedKeys(d.storage) {
+		source := d.storage[dir].Source
 		if strings.HasPrefix(source, claimSourcePrefix) {
-			c.addFault(NeverReady, "strategy", p.at("spec"),
+			return oneFault(NeverReady, "strategy", p.at("spec"),
 				"rolling updates will hang because the old pod holds "+source+" until the new pod is ready",
 				"Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet.")
-			return
 		}
 	}
+	return nil
 }

@@ -61,7 +61,7 @@ func (res resource) checkStrimziCluster(n *Node) {
 		if key := f.key.value; res.dropsKey(key) {
 			at := f.key.Place
 			at.Excerpt = "" // the value is not part of the node, so it would not be masked
-			n.addFault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", "")
+			n.addFaults(oneFault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", ""))
 		}
 	}
 	res.checkStrimziReferences(n)
@@ -107,7 +107,8 @@ func (res resource) checkStrimziReferences(n *Node) {
 		if isReference && !res.dropsKey(key) && requiresLiteral(n.effectiveRelease(), key) {
 			at := f.key.Place
 			at.Excerpt = "" // the value may not be part of the node, so it would not be masked
-			n.addFault(StrimziReference, key, at, "Strimzi does not accept a config provider's value for "+key, "")
+			n.addFaults(oneFault(StrimziReference, key, at,
+				"Strimzi does not accept a config provider's value for "+key, ""))
 		}
 	}
 }
@@ -150,8 +151,8 @@ func (res resource) checkMetadataVersion(n *Node) {
 	if n.Release != nil {
 		fix = "Set metadataVersion to " + n.Release.LatestStableMetadataVersion().Name + ", or remove the field."
 	}
-	n.addFault(StrimziMetadataVersion, "metadataVersion", field.Place,
-		fmt.Sprintf("invalid metadataVersion %q: %s", field.value, problem), fix)
+	n.addFaults(oneFault(StrimziMetadataVersion, "metadataVersion", field.Place,
+		fmt.Sprintf("invalid metadataVersion %q: %s", field.value, problem), fix))
 }
 
 // metadataVersionProblem returns why the operator rejects a metadata version, or "" if it may
@@ -199,7 +200,7 @@ func (res resource) checkStrimziHeap(n *Node, pool resource) {
 	if !isLimitUsable || parseBytes(heap.text()) < limitBytes {
 		return
 	}
-	n.addFault(HeapTooLarge, "-Xmx", heap.Place,
+	n.addFaults(oneFault(HeapTooLarge, "-Xmx", heap.Place,
 		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap.value, limit.value),
-		"Set -Xmx in jvmOptions to half of the memory limit, or raise the limit.")
+		"Set -Xmx in jvmOptions to half of the memory limit, or raise the limit."))
 }

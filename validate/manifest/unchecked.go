@@ -24,7 +24,7 @@ type Mounted struct {
 
 // addContainer puts a container in the result if it is a Kafka node. A node that cannot be
 // checked is reported with the reason; it is never dropped.
-func (w *workspace) addContainer(r *Result, c container) {
+func (w *workspace) addContainer(r *Result, c *container) {
 	// A container that runs "kraftctl ensure --from-env" has Kafka's variables, but is not a node.
 	if c.onlyEnsuresFromEnv() {
 		return
@@ -55,7 +55,7 @@ func (w *workspace) addContainer(r *Result, c container) {
 
 	mayChangeMount := len(r.Mounted) > mountedBefore && r.Mounted[mountedBefore].Doubt != ""
 	if len(r.LeftOut) > leftOutBefore || mayChangeMount {
-		r.doubtHostFiles(&c)
+		r.doubtHostFiles(c)
 	}
 }
 
@@ -155,7 +155,7 @@ func (c *container) hasServerImage() bool {
 // reportMisplacedContainer reports a pod specification that has the fields of a Kafka container
 // in place of a list of containers.
 func (res resource) reportMisplacedContainer(title string, spec *node) {
-	c := container{Node: Node{Image: spec.text("image")}, spec: spec}
+	c := container{Image: spec.text("image"), spec: spec}
 	if len(spec.list("containers")) == 0 && c.hasServerImage() {
 		res.result.leaveOutBecause(title, obstacle{
 			reason: "the pod specification has an image but no containers",

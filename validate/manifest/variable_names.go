@@ -72,25 +72,25 @@ type MisprefixedVariable struct {
 }
 
 // findMisprefixed returns [Node.Misprefixed]. It omits a variable whose value is in effect anyway.
-func (c *container) findMisprefixed(props settings) []MisprefixedVariable {
-	if !c.hasKnownImage {
+func (l *launch) findMisprefixed(props settings) []MisprefixedVariable {
+	if !l.hasKnownImage {
 		return nil
 	}
 
 	var found []MisprefixedVariable
-	for _, variable := range c.env {
+	for _, variable := range l.env {
 		suffix, isIgnored := strings.CutPrefix(variable.name, bitnamiFamily.prefix)
-		if c.family.is(bitnamiFamily) {
+		if l.family.is(bitnamiFamily) {
 			// In Bitnami's image, KAFKA_LOG_DIR is the directory of the server log.
 			suffix, isIgnored = strings.CutPrefix(variable.name, VariablePrefix)
 			isIgnored = isIgnored && bitnamiVariable(variable.name) == "" && suffix != "LOG_DIR"
 		}
-		if !isIgnored || strings.Contains(c.commandLine(), variable.name) {
+		if !isIgnored || strings.Contains(l.commandLine(), variable.name) {
 			continue
 		}
 
 		key := bitnamiKey(suffix)
-		_, isKafkaKey := release.LookupConfigKey(c.effectiveRelease(), key)
+		_, isKafkaKey := release.LookupConfigKey(l.effectiveRelease(), key)
 		isInEffect := props.has(key) && props.value(key) == variable.value
 		if !isKafkaKey || isInEffect {
 			continue

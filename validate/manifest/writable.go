@@ -14,25 +14,26 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // publicDirs are writable for all users in every image.
 var publicDirs = []string{"/tmp", "/var/tmp", "/dev/shm"}
 
-// checkWritable reports the log directories to which Kafka's user cannot write.
-func (w *workspace) checkWritable(c *container, node *config.Node) {
+// checkWritable reports the log directories to which Kafka's user cannot write. The storageFaults
+// are the result of [deployment.checkStorage].
+func (w *workspace) checkWritable(d *deployment, storageFaults []finding.Finding) []finding.Finding {
 	// An existing container has already started.
-	if c.isRunning || c.ExitsBeforeKafka || c.hasUnknownDirs() {
-		return
+	if d.isRunning || d.hasUnknownDirs() {
+		return nil
 	}
 
-	for _, dir := range sliceutil.SortedKeys(c.Storage) {
+	var faults []finding.Finding
+	for _, dir := range sliceutil.SortedKeys(d.storage) {
 		key := "log.dirs"
-		if !slices.Contains(node.LogDirs, dir) {
+		if !slices.Contains(d.config.LogDirs, dir) {
 			key = "metadata.log.dir"
 		}
-		fault := w.whyUnwritable(c, node, key, path.Clean(dir))
+		fault := w.whyUnwritable(d, key, path.Clean(dir), storageFaults)
 		if fault == nil {
 			continue
 		}
@@ -40,12 +41,12 @@ func (w *workspace) checkWritable(c *container, node *config.Node) {
 		fault.Key = key
 
 		// A line gets only one finding for each key, so that finding must cover all directories.
-		i := slices.IndexFunc(c.Faults, func(f finding.Finding) bool {
+		i := slices.IndexFunc(faults, func(f finding.Finding) bool {
 			return f.Rule == fault.Rule && f.Key == key && f.File == fault.File && f.Line == fault.Line
 		})
 		if i < 0 {
-			c.Faults = append(c.Faults, *fault)
-		} else if first := &c.Faults[i]; first.Message != fault.Message || first.Fix.Text != fault.Fix.Text {
+			faults = append(faults, *fault)
+		} else if first := &faults[i]; first.Message != fault.Message || first.Fix.Text != fault.Fix.Text {
 			first.Severity = max(first.Severity, fault.Severity)
 			first.Evidence = append(first.Evidence, "directory "+dir+" is not writable either")
 			if first.Fix.Text != fault.Fix.Text {
@@ -53,21 +54,22 @@ func (w *workspace) checkWritable(c *container, node *config.Node) {
 			}
 		}
 	}
+	return faults
 }
 
 // hasUnknownDirs reports whether a setting for the log directories is not in the files.
-func (c *container) hasUnknownDirs() bool {
-	return slices.ContainsFunc(c.Unknown, func(key string) bool {
+func (d *deployment) hasUnknownDirs() bool {
+	return slices.ContainsFunc(d.unknown, func(key string) bool {
 		return key == "log.dirs" || key == "log.dir" || key == "metadata.log.dir"
 	})
 }
 
 // whyUnwritable returns the fault of a directory that the setting key names, or nil if Kafka may
 // be able to write there.
-func (w *workspace) whyUnwritable(c *container, node *config.Node, key, dir string) *finding.Finding {
-	m := c.mountOf(dir)
+func (w *workspace) whyUnwritable(d *deployment, key, dir string, storageFaults []finding.Finding) *finding.Finding {
+	m := d.mountOf(dir)
 	switch {
-	case !path.IsAbs(dir) || hasPlaceholder(dir) || c.anonymousVolumeBetween(m.target, dir) != "":
+	case !path.IsAbs(dir) || hasPlaceholder(dir) || d.anonymousVolumeBetween(m.target, dir) != "":
 		return nil
 	case m.isReadOnly:
 		return &finding.Finding{
@@ -77,60 +79,60 @@ func (w *workspace) whyUnwritable(c *container, node *config.Node, key, dir stri
 			Fix:      finding.Fixf("Remove the read-only option from the mount at %s.", m.target),
 		}
 	case m.claim != nil:
-		return c.claimOwnerFault(m)
+		return d.claimOwnerFault(m)
 	case m.isCreatedByKubelet:
-		return c.hostPathOwnerFault(m, key)
+		return d.hostPathOwnerFault(m, key)
 	case m.isRelativeBind():
-		return w.bindMountFault(c, m, dir)
-	case c.isNewVolumeUnwritable(m, dir):
-		return c.newVolumeFault(node, m, key, dir)
-	case m.isNew && slices.Contains(c.family.ownedDirs, m.target) && c.runsAsForeignUser() && !c.mayBePrepared(m):
+		return w.bindMountFault(d.launch, m, dir)
+	case d.isNewVolumeUnwritable(m, dir):
+		return d.newVolumeFault(m, key, dir)
+	case m.isNew && slices.Contains(d.family.ownedDirs, m.target) && d.runsAsForeignUser() && !d.mayBePrepared(m):
 		return &finding.Finding{
 			Severity: finding.Warning,
 			Place:    m.place,
-			Message:  fmt.Sprintf("user %s cannot write to a new volume for %s", c.user, key),
-			Evidence: []string{"Docker copies the owner of " + m.target + " from " + c.image.name},
-			Fix: finding.Fixf("Remove 'user: %s', so that Kafka runs as user %d.", c.user, c.family.user).
-				Thenf("If the volume already has data, make user %d the owner of the files.", c.family.user),
+			Message:  fmt.Sprintf("user %s cannot write to a new volume for %s", d.user, key),
+			Evidence: []string{"Docker copies the owner of " + m.target + " from " + d.image.name},
+			Fix: finding.Fixf("Remove 'user: %s', so that Kafka runs as user %d.", d.user, d.family.user).
+				Thenf("If the volume already has data, make user %d the owner of the files.", d.family.user),
 		}
-	case m.target == "" && c.lacksOwnedDir("/", dir):
-		return c.imageDirFault(node, key, dir)
+	case m.target == "" && d.lacksOwnedDir("/", dir):
+		return d.imageDirFault(key, dir, storageFaults)
 	}
 	return nil
 }
 
 // runsAsImageUser reports whether Kafka certainly runs as the user of a known image.
-func (c *container) runsAsImageUser() bool {
-	if !c.hasKnownImage {
+func (l *launch) runsAsImageUser() bool {
+	if !l.hasKnownImage {
 		return false
 	}
-	if c.pod != nil {
-		user, isSet := c.pod.runAsUser(c.spec)
-		return !isSet || user == c.family.user
+	if l.pod != nil {
+		user, isSet := l.pod.runAsUser(l.spec)
+		return !isSet || user == l.family.user
 	}
-	user, _, _ := strings.Cut(c.user, ":")
-	return user == "" || user == "appuser" || user == strconv.Itoa(c.family.user)
+	user, _, _ := strings.Cut(l.user, ":")
+	return user == "" || user == "appuser" || user == strconv.Itoa(l.family.user)
 }
 
 // runsAsForeignUser reports whether Kafka certainly runs neither as root, nor as the user of a known
 // image, nor in group 0, which can write to the image's data directory.
-func (c *container) runsAsForeignUser() bool {
+func (l *launch) runsAsForeignUser() bool {
 	var user, group int
-	_, err := fmt.Sscanf(c.user, "%d:%d", &user, &group) // without a group, Docker uses group 0
-	isKnown := err == nil && c.hasKnownImage && !c.hasUnknownLayout && !c.hasExtraGroups
-	return isKnown && user != 0 && user != c.family.user && group != 0
+	_, err := fmt.Sscanf(l.user, "%d:%d", &user, &group) // without a group, Docker uses group 0
+	isKnown := err == nil && l.hasKnownImage && !l.hasUnknownLayout && !l.hasExtraGroups
+	return isKnown && user != 0 && user != l.family.user && group != 0
 }
 
 // lacksOwnedDir reports whether the image certainly has no directory between top and dir, both
 // inclusive, to which Kafka's user can write.
-func (c *container) lacksOwnedDir(top, dir string) bool {
+func (l *launch) lacksOwnedDir(top, dir string) bool {
 	hasUnknownTarget := func(m mount) bool { return !path.IsAbs(m.target) || hasPlaceholder(m.target) }
-	isLayoutKnown := c.family.ownedDirs != nil && !c.hasUnknownLayout &&
-		!slices.ContainsFunc(c.mounts, hasUnknownTarget)
-	if !isLayoutKnown || !c.runsAsImageUser() {
+	isLayoutKnown := l.family.ownedDirs != nil && !l.hasUnknownLayout &&
+		!slices.ContainsFunc(l.mounts, hasUnknownTarget)
+	if !isLayoutKnown || !l.runsAsImageUser() {
 		return false
 	}
-	return !slices.ContainsFunc(slices.Concat(c.family.ownedDirs, publicDirs), func(owned string) bool {
+	return !slices.ContainsFunc(slices.Concat(l.family.ownedDirs, publicDirs), func(owned string) bool {
 		return fsx.Within(owned, top) && fsx.Within(dir, owned)
 	})
 }
@@ -138,8 +140,8 @@ func (c *container) lacksOwnedDir(top, dir string) bool {
 // isNewVolumeUnwritable reports whether m is a Docker volume in which Kafka cannot write to dir.
 // Docker copies the image's directory at the mount point into a new volume, with its owners. If
 // the image has no such directory, root owns the volume.
-func (c *container) isNewVolumeUnwritable(m mount, dir string) bool {
-	return m.isNew && c.lacksOwnedDir(m.target, dir) && !c.mayBePrepared(m)
+func (l *launch) isNewVolumeUnwritable(m mount, dir string) bool {
+	return m.isNew && l.lacksOwnedDir(m.target, dir) && !l.mayBePrepared(m)
 }
 
 // mayBePrepared reports whether another Compose service may change the owner of m's source.
@@ -159,72 +161,70 @@ func (c *container) mountsSourceOf(m mount) bool {
 }
 
 // hasOnlyLogDir reports whether changing one entry of log.dirs moves all of the node's data.
-func (c *container) hasOnlyLogDir(node *config.Node) bool {
-	return len(c.Storage) == 1 && !node.IsSet("metadata.log.dir")
+func (d *deployment) hasOnlyLogDir() bool {
+	return len(d.storage) == 1 && !d.config.IsSet("metadata.log.dir")
 }
 
 // canMountAtDataDir reports whether the image's data directory is free to hold all of the node's data.
-func (c *container) canMountAtDataDir(node *config.Node) bool {
-	dataDir := c.family.dataDir
-	return dataDir != "" && c.hasOnlyLogDir(node) && c.mountOf(dataDir).target != dataDir
+func (d *deployment) canMountAtDataDir() bool {
+	dataDir := d.family.dataDir
+	return dataDir != "" && d.hasOnlyLogDir() && d.mountOf(dataDir).target != dataDir
 }
 
 func adviseRemount(target, key, dir string) string {
 	return fmt.Sprintf("Mount the volume at %s, and set %s to %s.", target, key, dir)
 }
 
-func (c *container) adviseOwnerService(target string) string {
+func (l *launch) adviseOwnerService(target string) string {
 	return fmt.Sprintf("Add a service that mounts the same named volume and runs 'chown %d %s' as root "+
-		"before Kafka starts.", c.family.user, target)
+		"before Kafka starts.", l.family.user, target)
 }
 
 // newVolumeFault describes a Docker volume that root will own.
-func (c *container) newVolumeFault(node *config.Node, m mount, key, dir string) *finding.Finding {
-	fix := c.adviseOwnerService(m.target)
-	if c.canMountAtDataDir(node) {
+func (d *deployment) newVolumeFault(m mount, key, dir string) *finding.Finding {
+	fix := d.adviseOwnerService(m.target)
+	if d.canMountAtDataDir() {
 		// The path within the volume stays the same, in case the volume already has data.
-		fix = adviseRemount(c.family.dataDir, key, path.Join(c.family.dataDir, m.pathInVolume(dir)))
+		fix = adviseRemount(d.family.dataDir, key, path.Join(d.family.dataDir, m.pathInVolume(dir)))
 	}
 	return &finding.Finding{
 		Severity: finding.Warning,
 		Place:    m.place,
 		Message: fmt.Sprintf("a new volume for %s will be owned by root, but Kafka runs as user %d",
-			key, c.family.user),
-		Evidence: []string{c.image.name + " has no writable directory " + m.target + " whose owner Docker could copy"},
+			key, d.family.user),
+		Evidence: []string{d.image.name + " has no writable directory " + m.target + " whose owner Docker could copy"},
 		Fix:      finding.Advice(fix),
 	}
 }
 
 // imageDirFault describes a directory outside all mounts that only root can create.
-func (c *container) imageDirFault(node *config.Node, key, dir string) *finding.Finding {
-	fix := finding.Advice(c.adviseMounts(node))
-	if c.hasOnlyLogDir(node) {
-		owned := cmp.Or(c.family.dataDir, path.Join(c.family.ownedDirs[0], "data"))
+func (d *deployment) imageDirFault(key, dir string, storageFaults []finding.Finding) *finding.Finding {
+	fix := finding.Advice(d.adviseMounts())
+	if d.hasOnlyLogDir() {
+		owned := cmp.Or(d.family.dataDir, path.Join(d.family.ownedDirs[0], "data"))
 		fix = finding.Fixf("In %s, replace %s with %s.", key, dir, owned)
 	}
 
 	// If the container has an unused volume, both findings must lead there.
-	isUnusedVolume := func(f finding.Finding) bool { return f.Rule == DataNotOnVolume }
-	if unused, found := sliceutil.Find(c.Faults, isUnusedVolume); found && c.hasOnlyLogDir(node) {
-		fix = unused.Fix
+	if len(storageFaults) > 0 && d.hasOnlyLogDir() {
+		fix = storageFaults[0].Fix
 	}
 
-	written := configFile{text: c.Text, lines: c.Lines}
 	return &finding.Finding{
 		Severity: finding.Warning,
-		Place:    written.properties().firstSet(setting{place: c.place}, key, "log.dir").place,
-		Message:  fmt.Sprintf("user %d cannot create the %s directory %s", c.family.user, key, dir),
-		Evidence: []string{"the directory is not on a volume, and root owns its parent in " + c.image.name},
+		Place:    d.written.properties().firstSet(setting{place: d.place}, key, "log.dir").place,
+		Message:  fmt.Sprintf("user %d cannot create the %s directory %s", d.family.user, key, dir),
+		Evidence: []string{"the directory is not on a volume, and root owns its parent in " + d.image.name},
 		Fix:      fix,
 	}
 }
 
 // bindMountFault describes a directory of the host that the image's user does not own, or returns nil.
-func (w *workspace) bindMountFault(c *container, m mount, dir string) *finding.Finding {
-	if w.around.Owner == nil || !c.runsAsImageUser() || c.mayBePrepared(m) {
+func (w *workspace) bindMountFault(l *launch, m mount, dir string) *finding.Finding {
+	if w.around.Owner == nil || !l.runsAsImageUser() || l.mayBePrepared(m) {
 		return nil
 	}
-	user := c.family.user
+	user := l.family.user
 	owner, known := w.around.Owner(path.Join(path.Dir(m.place.File), m.source))
 	if !known || owner == user {
 		return nil
@@ -237,7 +237,7 @@ func (w *workspace) bindMountFault(c *container, m mount, dir string) *finding.F
 	message := fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, ownership, user)
 
 	advice := "Use a named volume, or create the directory before the first start."
-	if c.lacksOwnedDir(m.target, dir) {
+	if l.lacksOwnedDir(m.target, dir) {
 		advice = "Create the directory before the first start." // root would own a named volume too
 	}
 	create := finding.NewCommand("mkdir", "-p", m.source)
