@@ -98,7 +98,7 @@ func (in *interpreter) declareVariable(arg *syntax.Assign, options declaration) 
 	if options.exports {
 		// The variable is created even if it is unset, so that a later assignment is exported.
 		v := in.variables[name]
-		v.exported = true
+		v.export = exported
 		in.variables[name] = v
 	}
 }

@@ -93,18 +93,26 @@ func (in *interpreter) exit() {
 // parameters.
 func (in *interpreter) setOptions(args []string) {
 	for i, arg := range args {
-		// "-" turns an option on and "+" turns it off, as in "set -a" and "set +o allexport".
 		togglesOptions := strings.HasPrefix(arg, "-") || strings.HasPrefix(arg, "+")
 		switch {
 		case arg == "--":
 			in.params = args[i+1:]
 			return
 		case arg == "allexport" && i > 0:
-			in.exportAll = strings.HasPrefix(args[i-1], "-")
+			in.exportAll = exportAfter(args[i-1])
 		case togglesOptions && strings.Contains(arg, "a"):
-			in.exportAll = strings.HasPrefix(arg, "-")
+			in.exportAll = exportAfter(arg)
 		}
 	}
+}
+
+// exportAfter returns the effect of an option of "set" that refers to allexport. "-" turns an
+// option on and "+" turns it off, as in "set -a" and "set +o allexport".
+func exportAfter(option string) export {
+	if strings.HasPrefix(option, "-") {
+		return exported
+	}
+	return notExported
 }
 
 // source interprets a script in the current shell. An unknown script may set any variable.

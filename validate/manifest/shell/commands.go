@@ -80,13 +80,13 @@ func isShellScript(content string) bool {
 func (in *interpreter) childShell(text string, params []string) status {
 	return in.subshell(func() status {
 		for name, v := range in.variables {
-			if !v.exported && name != "HOSTNAME" { // the container runtime exports HOSTNAME
-				in.variables[name] = variable{}
+			if name != "HOSTNAME" { // the container runtime exports HOSTNAME
+				in.variables[name] = v.inherited()
 			}
 		}
 		clear(in.functions)
 		in.params = params
-		in.exportAll = false
+		in.exportAll = notExported
 		return in.script(text)
 	})
 }

@@ -22,7 +22,7 @@ func (c Container) merge(a, b state) state {
 		inA, foundInA := a.variables[name]
 		inB, foundInB := b.variables[name]
 		if inA != inB || foundInA != foundInB {
-			a.variables[name] = variable{value: Computed, set: true, exported: inA.exported || inB.exported}
+			a.variables[name] = variable{value: Computed, set: true, export: mergeExport(inA.export, inB.export)}
 		}
 	}
 	for name := range keysOfBoth(a.files, b.files) {
@@ -31,6 +31,7 @@ func (c Container) merge(a, b state) state {
 	if a.stdout != b.stdout {
 		a.stdout = mergeText(a.stdout, b.stdout)
 	}
+	a.exportAll = mergeExport(a.exportAll, b.exportAll)
 	if a.dir != b.dir {
 		a.dir = Computed
 	}
@@ -43,6 +44,14 @@ func (c Container) merge(a, b state) state {
 	// A function that only one path defines is assumed to exist.
 	maps.Copy(a.functions, b.functions)
 	a.hasMoreEnv = a.hasMoreEnv || b.hasMoreEnv
+	return a
+}
+
+// mergeExport returns whether a variable is exported after either of two paths was taken.
+func mergeExport(a, b export) export {
+	if a != b {
+		return maybeExported
+	}
 	return a
 }
 

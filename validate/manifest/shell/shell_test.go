@@ -151,6 +151,40 @@ func TestInterpretPassesOnlyExportedVariables(t *testing.T) {
 	}
 }
 
+func TestInterpretMergesAllExport(t *testing.T) {
+	// want is the variable A in the environment of the target: "?" if unknown, and "" if absent.
+	tests := []struct{ script, want string }{
+		{`if check; then set -a; fi; A=1; target`, "?"},
+		{`if check; then :; else set -a; fi; A=1; target`, "?"},
+		{`set -a; check && set +a; A=1; target`, "?"},
+		{`set -a; check || set +o allexport; A=1; target`, "?"},
+		{`while check; do set -a; done; A=1; target`, "?"},
+		{`check && set -a; if other; then :; fi; A=1; target`, "?"},
+		{`check && set -a; A=1; A=2; target`, "?"},
+		{`check && set -a; A=1; sh -c target`, "?"},
+		{`check && export A=0; A=1; target`, "?"},
+		{`check && set -a; A=1; export A; target`, "1"},
+		{`check && set -a; export A=1; target`, "1"},
+		{`check && set -a; A=1 target`, "1"},
+		{`check && set -a; B=1; export A=$B; target`, "1"},
+		{`export A=0; check && set -a; A=1; target`, "1"},
+		{`check && set -a; set -a; A=1; target`, "1"},
+		{`check && set -a; set +a; A=1; target`, ""},
+		{`check && set -a; sh -c 'A=1; target'`, ""},
+		{`if check; then set -a; else set -o allexport; fi; A=1; target`, "1"},
+		{`if check; then set -a; B=1; set +a; fi; A=1; target`, ""},
+	}
+	for _, test := range tests {
+		start := startOf(t, test.script)
+		if got := showUnknown(start.Env["A"]); got != test.want {
+			t.Errorf("script %q: got A=%q, want %q", test.script, got, test.want)
+		}
+		if test.want != "" && slices.Contains(start.Unset, "A") {
+			t.Errorf("script %q: A is reported as certainly unset, want %q", test.script, test.want)
+		}
+	}
+}
+
 func TestInterpretRejectsHostileScripts(t *testing.T) {
 	tests := []struct {
 		name   string

@@ -8,12 +8,33 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
+// export tells whether child processes get a variable. The values are in ascending order.
+type export int
+
+const (
+	notExported   export = iota
+	maybeExported        // it depends on a condition whose result is unknown
+	exported
+)
+
 // variable is a shell variable. The zero value is a variable that is known to be unset.
 type variable struct {
-	value    string
-	set      bool
-	exported bool
-	isArray  bool // see [variable.elements]
+	value   string
+	set     bool
+	export  export
+	isArray bool // see [variable.elements]
+}
+
+// inherited returns the variable as a child process gets it.
+func (v variable) inherited() variable {
+	switch v.export {
+	case notExported:
+		return variable{}
+	case maybeExported:
+		return variable{value: Computed, set: true, export: maybeExported}
+	default:
+		return v
+	}
 }
 
 // state is everything that a statement can change, on one path through the script.
@@ -22,7 +43,7 @@ type state struct {
 	functions map[string]*syntax.Stmt
 	params    []string // $1, $2 and so on
 	dir       string   // the working directory
-	exportAll bool     // set -a
+	exportAll export   // what an assignment does to its variable; see "set -a"
 	// hasMoreEnv is true if a variable that is missing from the map may have any value.
 	hasMoreEnv bool
 
@@ -40,7 +61,7 @@ func newState(container Container) state {
 		dir:        WorkingDirectory,
 	}
 	for name, value := range container.Env {
-		s.variables[name] = variable{value: value, set: true, exported: true}
+		s.variables[name] = variable{value: value, set: true, export: exported}
 	}
 	return s
 }
@@ -59,13 +80,13 @@ func (s *state) assign(name, value string) {
 	if len(value) > maxValue {
 		value = Computed
 	}
-	s.variables[name] = variable{value: value, set: true, exported: s.exportAll || s.variables[name].exported}
+	s.variables[name] = variable{value: value, set: true, export: max(s.exportAll, s.variables[name].export)}
 }
 
 // export marks a variable as exported. It ignores a variable that the state does not have.
 func (s *state) export(name string) {
 	if v, found := s.variables[name]; found {
-		v.exported = true
+		v.export = exported
 		s.variables[name] = v
 	}
 }
@@ -74,8 +95,8 @@ func (s *state) export(name string) {
 func (s state) environment() map[string]string {
 	env := map[string]string{}
 	for name, v := range s.variables {
-		if v.set && v.exported && !v.isArray {
-			env[name] = v.value
+		if inChild := v.inherited(); inChild.set && !inChild.isArray {
+			env[name] = inChild.value
 		}
 	}
 	return env
@@ -86,7 +107,7 @@ func (s state) environment() map[string]string {
 func (s state) unexported() []string {
 	var names []string
 	for name, v := range s.variables {
-		if !v.set || !v.exported {
+		if !v.inherited().set {
 			names = append(names, name)
 		}
 	}
