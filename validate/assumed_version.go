@@ -78,7 +78,7 @@ func sourcesWithVersion(nodes []*model.Node, version release.Release) []find.Sou
 }
 
 // hasAssumedVersion reports whether the node's Kafka version is a guess: either
-// [Found.AssumeZooKeeperVersion] has selected it, or the node has no version of its own and
+// [find.Found.AssumeZooKeeperVersion] has selected it, or the node has no version of its own and
 // uses the default one. Call it only if [Options.ReleaseAssumed] marks that default as a guess.
 func hasAssumedVersion(n *model.Node) bool {
 	if n.Source.ReleaseAssumed {

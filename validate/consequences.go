@@ -60,7 +60,7 @@ func mergeConsequences(c *model.Cluster, comments map[string][]Ignore, opts Opti
 		for _, f := range cause.consequences {
 			isMerged[f] = true
 		}
-		merge(c, cause, opts)
+		mergeCause(c, cause, opts)
 	}
 }
 
@@ -127,12 +127,12 @@ func checkCopy(c *model.Cluster, nodes []*model.Node, opts Options) {
 	rules.CheckCluster(alternative)
 }
 
-// merge replaces the consequences of a cause with one finding for each of its nodes.
-func merge(c *model.Cluster, cause cause, opts Options) {
+// mergeCause replaces the consequences of a cause with one finding for each of its nodes.
+func mergeCause(c *model.Cluster, cause cause, opts Options) {
 	elsewhere := sliceutil.Reject(cause.consequences, func(f *model.Draft) bool {
 		return slices.Contains(cause.nodes, f.Node)
 	})
-	mirrored := mirror(c, cause.deviation, elsewhere, opts)
+	mirrored := mirrorFindings(c, cause.deviation, elsewhere, opts)
 
 	merged := map[*model.Node]*model.Draft{}
 	for i, n := range cause.nodes {
@@ -165,9 +165,9 @@ func merge(c *model.Cluster, cause cause, opts Options) {
 	}
 }
 
-// mirror returns findings as they read from the side of the deviating nodes. Of two nodes with the
+// mirrorFindings returns findings as they read from the side of the deviating nodes. Of two nodes with the
 // same ID or address, the rules report the later one, so it checks the deviating nodes last.
-func mirror(c *model.Cluster, d deviation, findings []*model.Draft, opts Options) []*model.Draft {
+func mirrorFindings(c *model.Cluster, d deviation, findings []*model.Draft, opts Options) []*model.Draft {
 	if len(findings) == 0 {
 		return nil
 	}
@@ -236,7 +236,7 @@ func moveTo(f *model.Draft, n *model.Node, d deviation, expected string) {
 	f.Advise("Set %s=%s.", d.key, expected)
 	switch d.key {
 	case config.VotersKey:
-		f.Fix = finding.Advice(model.Cautions["voters"]).Then(f.Fix)
+		f.Fix = finding.Advice(model.VotersCaution).Then(f.Fix)
 	case config.NodeIDKey, config.RolesKey:
 		f.Advise("If the node has never run, set %s=%s. Otherwise, use the %[1]s that the node last ran with, "+
 			"and correct the other settings to match.", d.key, expected)

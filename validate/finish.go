@@ -26,9 +26,9 @@ func subjectOf(f *model.Draft) subject {
 	return s
 }
 
-// finish returns the finding in the form in which it is reported. maskAll is the result of
+// finishDraft returns the finding in the form in which it is reported. maskAll is the result of
 // [newValueMasker] for all nodes.
-func finish(f *model.Draft, maskAll func(string) string) finding.Finding {
+func finishDraft(f *model.Draft, maskAll func(string) string) finding.Finding {
 	softenAssumed(&f.Finding, involvedNodes(f))
 
 	// No line of the file is at fault for the value of an override.

@@ -11,7 +11,7 @@ import (
 )
 
 // CheckBeforeFormatting returns the findings about the syntax and the directories of one
-// properties file, and those of the extra rules, which must have [ScopeFile]. It honors the
+// properties file, and those of the extra rules, which must have [model.ScopeFile]. It honors the
 // file's ignore comments. Unlike [Check], it does not report Kafka's own errors, and it loads
 // only the rules that it runs.
 func CheckBeforeFormatting(text []byte, reading config.Options, extra ...*model.Rule) []finding.Finding {

@@ -33,7 +33,7 @@ type Options struct {
 	// Base, if not nil, is the previous version of the sources. Changes that would harm a cluster
 	// that runs it are reported as warnings.
 	Base *find.Base
-	// NotChecked is [Found.NotChecked]. A node of Base that may be among them is not reported as removed.
+	// NotChecked is [find.Found.NotChecked]. A node of Base that may be among them is not reported as removed.
 	NotChecked []finding.Skipped
 
 	Settings *Settings // the project's severities and ignores, or nil

@@ -107,7 +107,7 @@ func finishChange(change changes.Change, maskAll func(string) string) finding.Fi
 			ignoreMark, first.Rule, oldValueMark, change.OldValue)
 	}
 
-	f := finish(first, maskAll)
+	f := finishDraft(first, maskAll)
 	f.NodeNames = nodeNames(change.Drafts)
 	return f
 }

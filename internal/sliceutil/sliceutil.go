@@ -5,6 +5,7 @@ package sliceutil
 import (
 	"cmp"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 )
@@ -75,6 +76,20 @@ func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
 	return keys
 }
 
+// SortedSet returns a sorted copy of list without duplicates.
+func SortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+// CountTrue returns the number of conditions that are true.
+func CountTrue(conditions ...bool) int {
+	count := 0
+	for _, isTrue := range conditions {
+		if isTrue {
+			count++
+		}
+	}
+	return count
+}
+
 // CompareTrueFirst is a comparison function that orders true before false.
 func CompareTrueFirst(a, b bool) int {
 	switch {
@@ -100,4 +115,9 @@ func ForEachConcurrently[T any](items []T, limit int, visit func(i int, item T))
 		})
 	}
 	group.Wait()
+}
+
+// ForEachInParallel calls visit for each item, on all CPUs, and waits for the calls.
+func ForEachInParallel[T any](items []T, visit func(i int, item T)) {
+	ForEachConcurrently(items, runtime.GOMAXPROCS(0), visit)
 }

@@ -19,18 +19,18 @@ import (
 type Base struct {
 	Found
 
-	// The files below root correspond to those below currentRoot. Both are empty if either
+	// The files below Root correspond to those below CurrentRoot. Both are empty if either
 	// version is a single file or standard input, whose name means nothing.
 	Root        string
 	CurrentRoot string
-	Hint        string // a note for the report if root seems to be the wrong directory
+	Hint        string // a note for the report if Root seems to be the wrong directory
 
 	ChangedFiles []ChangedFile
 
 	OldSettings, NewSettings SettingsFile // see [Base.ReadSettings]
 }
 
-// SettingsFile is a [SettingsName] file. Its text is empty if the file cannot be read.
+// SettingsFile is a project's settings file. Its text is empty if the file cannot be read.
 type SettingsFile struct {
 	Name string
 	Text []byte
@@ -69,9 +69,9 @@ func (b *Base) ReadSettings(fsys fsx.Reader, name string) {
 
 // ReadBase reads the previous version of paths from name, which is a file or a directory in fsys.
 // A directory is the previous version of the [CommonDir] of paths, and only the files that
-// correspond to paths are read from it. current is the file system of paths. For env, see [Find].
+// correspond to paths are read from it. current is the file system of paths. For env, see [Sources].
 //
-// An empty file or directory is a base without nodes. FindBase fails if name cannot be read.
+// An empty file or directory is a base without nodes. ReadBase fails if name cannot be read.
 func ReadBase(fsys, current fsx.Reader, env func(string) (string, bool), name string, paths []string) (*Base, error) {
 	info, err := fsys.Stat(name)
 	if err != nil {
@@ -170,13 +170,13 @@ func (b *Base) CurrentName(file string) string {
 	return path.Join(b.CurrentRoot, RelativePath(b.Root, file))
 }
 
-// A changedFile is one version of a YAML file that was added, edited or deleted.
+// A ChangedFile is one version of a YAML file that was added, edited or deleted.
 type ChangedFile struct {
 	Name string // relative to the root of the version
 	manifest.ComposeLinks
 }
 
-// findChangedFiles sets b.changedFiles if the base has a Compose service.
+// findChangedFiles sets b.ChangedFiles if the base has a Compose service.
 func (b *Base) findChangedFiles(fsys, current fsx.Reader, basePaths, paths []string) {
 	isService := func(s Source) bool { return s.Deployment != nil && !s.Container.InPod }
 	if b.Root == "" || !slices.ContainsFunc(b.Sources, isService) {
@@ -201,7 +201,7 @@ func (b *Base) findChangedFiles(fsys, current fsx.Reader, basePaths, paths []str
 func yamlFilesIn(fsys fsx.Reader, root string, paths []string) []string {
 	f := &finder{fsys: fsys, named: map[string]*inputFile{}}
 	for _, p := range paths {
-		_ = f.addPath(p) // Find reports an invalid path
+		_ = f.addPath(p) // Sources reports an invalid path
 	}
 	names := sliceutil.Filter(f.allNames(), manifest.IsYAML)
 	return sliceutil.Map(names, func(name string) string { return RelativePath(root, name) })

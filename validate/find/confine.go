@@ -12,7 +12,7 @@ import (
 // contains the directories among the paths, and the directory of each file or pattern.
 //
 // Confine fails for a path that a link in the working directory leads out of it. It
-// ignores paths that do not exist, which [Find] reports.
+// ignores paths that do not exist, which [Sources] reports.
 func Confine(paths []string) (*fsx.Confined, error) {
 	confined := fsx.NewConfined()
 	for _, name := range paths {

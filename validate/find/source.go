@@ -22,7 +22,7 @@ type Source struct {
 	// For a properties file, it is empty except for its Assumptions.
 	Container manifest.Node
 	// Release is the Kafka version that the source specifies, for example in an image tag.
-	// If it is nil, [Options.Release] applies.
+	// If it is nil, the version in the options of the check applies.
 	Release *release.Release
 	// Deployment is the file that starts the node, or nil for a properties file.
 	Deployment *Deployment
@@ -30,7 +30,7 @@ type Source struct {
 	Err error
 
 	ReleaseAssumed bool              // Release is a guess
-	Trial          []config.Property // replaces settings of Text; see [cluster.tryCorrection]
+	Trial          []config.Property // replaces settings of Text, to test whether a correction removes findings
 }
 
 // IsGenerated reports whether Text was generated from a manifest, rather than read from a

@@ -131,7 +131,7 @@ func displayName(file string) string {
 	return file
 }
 
-// GroupSkipped shortens [Report.NotChecked] for a terminal, by merging similar entries. The
+// GroupSkipped shortens a list of unchecked items for a terminal, by merging similar entries. The
 // What of each result names its files.
 func GroupSkipped(skipped []finding.Skipped) []finding.Skipped {
 	// IsNode is true both for a whole file and for one node of a file that was read.

@@ -17,10 +17,10 @@ type Cluster struct {
 	Why        string           // the reason for grouping these nodes
 	Nodes      []*Node          // sorted by path
 	Neighbours map[string]*Node // the nodes with properties files in all clusters, by host
-	Separated  [][]*Node        // all groups that [separate] returned with this one
-	Mismatches []Mismatch       // the faults of the connections; set by check
+	Separated  [][]*Node        // the groups, including this one, into which the same files were divided
+	Mismatches []Mismatch       // the faults of the connections; set and reported by package rules
 
-	// The remaining fields are set by survey.
+	// The remaining fields are set by Survey.
 	Release      release.Release // the oldest version among the nodes
 	Profile      Profile
 	ClusterID    string          // the ID that the caller expects, or ""

@@ -11,10 +11,11 @@ import (
 // This file has the helpers with which rules find nodes that disagree with the majority.
 
 // Trait returns the value by which nodes are compared. It returns "" if the value is
-// unknown, which excludes the node from the comparison, and [none] if the setting is
+// unknown, which excludes the node from the comparison, and a placeholder if the setting is
 // absent.
 type Trait func(*Node) string
 
+// OtherNodeLabel labels the place in the node that a finding compares its own node with.
 const OtherNodeLabel = "one of the other nodes, for comparison"
 
 // AsSet returns the trait value of a list whose order does not matter.

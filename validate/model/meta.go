@@ -21,7 +21,7 @@ func (m *MetaFile) Place(key string) finding.Place {
 	}
 
 	position := java.Position{Line: 1, Column: 1}
-	props, _ := java.ParseProperties(m.Text) // readNodes has parsed the file successfully
+	props, _ := java.ParseProperties(m.Text) // the file is known to be valid
 	if entry, ok := props.Lookup(key); ok {
 		position = entry.Place()
 	}

@@ -17,6 +17,9 @@ import (
 // Node holds what could be parsed of one configuration, even if Kafka rejects it. Values
 // appear as their author intended them, without surrounding quotes or inline comments.
 // Those mistakes have their own rules, and must not cause further findings.
+//
+// No member may have the name of a member of [config.Node], which it would silently hide. That is
+// why the lists that survive a rejection are named ValidVoters, ValidListeners and so on.
 type Node struct {
 	*config.Node // the settings as intended
 
@@ -28,12 +31,12 @@ type Node struct {
 	Peers       []*Node         // the nodes of the cluster, including this node
 	Drafts      []*Draft        // what the rules have reported so far
 
-	// isIgnored means that the user ignores every rule for the node's file, as for a spare copy.
+	// IsIgnored means that the user ignores every rule for the node's file, as for a spare copy.
 	IsIgnored bool
 
-	IsBeingFormatted bool // see [CheckBeforeFormatting]
+	IsBeingFormatted bool // only the rules that matter before formatting are applied
 
-	// versionAssumption is a phrase such as "the node runs Kafka 4.3". It is set if the
+	// VersionAssumption is a phrase such as "the node runs Kafka 4.3". It is set if the
 	// version is a guess, and another version would accept the configuration.
 	VersionAssumption string
 
@@ -42,7 +45,7 @@ type Node struct {
 	Lines        []java.Line      // the physical lines; nil unless the source is a properties file
 
 	// If a multi-line secret lacks a trailing backslash, Java parses its remaining lines as
-	// properties. Such lines must never be shown, so entries and lines omit them.
+	// properties. Such lines must never be shown, so Entries and Lines omit them.
 	SecretLines    map[int]bool // the numbers of those lines
 	SecretLineKeys []string     // the keys that Java finds on those lines
 
@@ -63,11 +66,22 @@ type Node struct {
 	ValidAdvertised []config.Endpoint // defaults to the listeners
 
 	HasAdvertised   bool   // advertised.listeners is set
-	AdvertisedBy    string // the key that advertised comes from
+	AdvertisedBy    string // the key that ValidAdvertised comes from
 	ControllerNames []string
 	InterBroker     string // the name of the inter-broker listener; empty if unknown
 
-	Position Position // set only for a comparison with a [Base]
+	Position Position // set only for a comparison with a [find.Base]
+}
+
+// Options are the fields of validate.Options that affect how nodes are parsed and grouped.
+type Options struct {
+	Release    release.Release
+	Patch      release.Patch
+	Profile    Profile
+	Reading    func(path string) config.Options
+	ClusterID  string
+	OneCluster bool
+	Partial    bool
 }
 
 // NewNode parses src. It cannot fail, because Kafka's errors are recorded in the verdict.
@@ -94,8 +108,17 @@ func NewNode(src *find.Source, opts Options) *Node {
 		n.Node = config.Check(content, reading).Node
 	}
 
-	n.ParseIdentity()
-	n.ParseAddresses()
+	n.parseIdentity()
+	n.parseAddresses()
+	return n
+}
+
+// NewParsedNode returns the node for settings that were parsed elsewhere. It has only the identity
+// and the addresses, and no verdict.
+func NewParsedNode(settings *config.Node) *Node {
+	n := &Node{Node: settings, Source: &find.Source{Path: settings.File}, WrittenProps: settings.Props}
+	n.parseIdentity()
+	n.parseAddresses()
 	return n
 }
 
@@ -169,8 +192,8 @@ func IntendedValue(value string) string {
 	return value
 }
 
-// ParseIdentity sets the roles and the ID of the node.
-func (n *Node) ParseIdentity() {
+// parseIdentity sets the roles and the ID of the node.
+func (n *Node) parseIdentity() {
 	roles := n.KnownList(config.RolesKey)
 	n.KRaft = len(roles) > 0
 	n.Broker = slices.Contains(roles, "broker")
@@ -191,10 +214,13 @@ func (n *Node) ValidRoles() config.Roles {
 	return config.Roles{Broker: n.Broker, Controller: n.Controller}
 }
 
+// HasControllerRole reports whether process.roles has controller, even if Kafka rejects the node.
 func HasControllerRole(n *Node) bool { return n.Controller }
 
+// IsMigrating reports whether the node takes part in a ZooKeeper migration.
 func IsMigrating(n *Node) bool { return n.Migrating }
 
+// IsPropertiesFile reports whether a properties file defines the node, rather than a manifest.
 func (n *Node) IsPropertiesFile() bool { return n.Source.Deployment == nil }
 
 // IsCombined reports whether the node is both a broker and a controller.
@@ -281,17 +307,6 @@ func (n *Node) PlaceAt(line, column int) finding.Place {
 	return n.Source.Container.Lines[line-1]
 }
 
-// Options are the fields of validate.Options that affect how nodes are parsed and grouped.
-type Options struct {
-	Release    release.Release
-	Patch      release.Patch
-	Profile    Profile
-	Reading    func(path string) config.Options
-	ClusterID  string
-	OneCluster bool
-	Partial    bool
-}
-
 // DefiningFile returns the name of the file that defines the node.
 func (n *Node) DefiningFile() string {
 	if n.IsPropertiesFile() {
@@ -300,11 +315,24 @@ func (n *Node) DefiningFile() string {
 	return n.Source.Deployment.File
 }
 
-// A position is the place of a node's file, in terms that are equal for both versions. It is
+// A Position is the place of a node's file, in terms that are equal for both versions. It is
 // the zero value unless the base is a directory.
 type Position struct {
 	File    string // relative to the root of the version
 	DirName string // the name of the file's directory; the base's root has that of the current root
+}
+
+// Written returns the value of a key as it is written, or "" if a script provides it.
+func (n *Node) Written(key string) string {
+	value := n.KnownText(key)
+	if template := n.Source.Container.Templates[value]; template != "" {
+		return template
+	}
+	if !n.Source.IsGenerated() || n.IsImageDefault(key) || key == config.ListenersKey && !n.IsSet(key) ||
+		strings.Contains(n.Place(key).Excerpt, value) {
+		return value
+	}
+	return ""
 }
 
 // WrittenValue returns the value that the node sets for key, or "" if it sets none.
@@ -313,6 +341,7 @@ func (n *Node) WrittenValue(key string) string {
 	return java.Trim(value)
 }
 
+// ComparePaths orders nodes by the paths of their sources.
 func ComparePaths(a, b *Node) int { return cmp.Compare(a.Source.Path, b.Source.Path) }
 
 // IsIncomplete reports whether the node lacks a configuration that could be compared with others.

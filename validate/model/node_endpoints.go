@@ -9,8 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// ParseAddresses sets the quorum addresses and the listeners of the node.
-func (n *Node) ParseAddresses() {
+// parseAddresses sets the quorum addresses and the listeners of the node.
+func (n *Node) parseAddresses() {
 	if !n.IsUnknown(config.VotersKey) {
 		for _, voter := range n.Voters {
 			if address, ok := ParseHostPort(voter.Text); ok {
@@ -95,7 +95,7 @@ func (n *Node) ControllerEndpoint() (key string, endpoint config.Endpoint, ok bo
 	return n.ControllerEndpointOf(n.ControllerName())
 }
 
-// ControllerEndpointOf is like controllerEndpoint for any of the controller listeners.
+// ControllerEndpointOf is like ControllerEndpoint for any of the controller listeners.
 func (n *Node) ControllerEndpointOf(listener string) (key string, endpoint config.Endpoint, ok bool) {
 	if n.HasAdvertised && n.AdvertisesControllers() {
 		if advertised, found := FindEndpoint(n.ValidAdvertised, listener); found {

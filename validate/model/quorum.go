@@ -67,7 +67,7 @@ func MostCommonID(metas []*MetaFile) string {
 // QuorumKey returns the key with which the node finds the quorum.
 func QuorumKey(n *Node) string { return n.FirstSetKey(config.VotersKey, config.BootstrapKey) }
 
-// VoterMap returns controller.quorum.voters as a [trait]. As in Kafka, the last entry for
+// VoterMap returns controller.quorum.voters as a [Trait]. As in Kafka, the last entry for
 // an ID wins.
 func VoterMap(n *Node) string {
 	if len(n.ValidVoters) != len(n.KnownList(config.VotersKey)) { // some entries are invalid

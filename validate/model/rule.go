@@ -52,10 +52,10 @@ type Rule struct {
 	// caution ends every fix of the rule, if the fix is safe only before the first start.
 	caution string
 
-	// beforeFormatting selects the rule for [CheckBeforeFormatting].
+	// BeforeFormatting means that the rule also runs before a node is formatted.
 	BeforeFormatting bool `json:"-"`
 
-	completed sync.Once // see [Rule.complete]
+	completed sync.Once // see [Rule.Complete]
 
 	// At most one of the check functions is set. A rule without one is reported by package
 	// config or package manifest.
@@ -99,13 +99,19 @@ func (r *Rule) loadPage() {
 	r.setExamples(page.Files)
 }
 
-// Cautions holds the last step of a fix, for each value of a page's "Changes" paragraph.
-// The linter cannot observe whether a node has run, so it refers to the tested procedure.
-var Cautions = map[string]string{
-	"voters": "Before you change the voters of a cluster that has already run, read 'kraftctl help static-voters'.",
-	"log directories": "If the node has already run, first read 'kraftctl help move-log-directory', " +
-		"because Kafka does not move its data.",
-}
+// A caution is the last step of a fix that is safe only before the first start. The linter cannot
+// observe whether a node has run, so it refers to the tested procedure.
+const (
+	// VotersCaution belongs to a fix that changes the voters.
+	VotersCaution = "Before you change the voters of a cluster that has already run, " +
+		"read 'kraftctl help static-voters'."
+
+	logDirsCaution = "If the node has already run, first read 'kraftctl help move-log-directory', " +
+		"because Kafka does not move its data."
+)
+
+// cautions holds the caution for each value of a page's "Changes" paragraph.
+var cautions = map[string]string{"voters": VotersCaution, "log directories": logDirsCaution}
 
 // WithCaution returns fix, followed by the rule's caution if the fix lacks it.
 func (r *Rule) WithCaution(fix finding.Fix) finding.Fix {
@@ -127,7 +133,7 @@ func (r *Rule) setDescription(comment string) {
 		} else if note, found := strings.CutPrefix(paragraph, "Example: "); found {
 			r.ExampleNote = note
 		} else if changed, found := strings.CutPrefix(paragraph, "Changes: "); found {
-			r.caution = Cautions[changed]
+			r.caution = cautions[changed]
 		} else {
 			r.What = strings.TrimSpace(r.What + " " + paragraph)
 		}

@@ -27,7 +27,7 @@ func clientsOf(nodes []*model.Node) []*manifest.Client {
 	var clients []*manifest.Client
 	seen := map[*manifest.Client]bool{}
 	for _, n := range nodes {
-		for _, client := range site(n).Clients() {
+		for _, client := range siteOf(n).Clients() {
 			if !seen[client] {
 				seen[client] = true
 				clients = append(clients, client)
@@ -201,7 +201,9 @@ func (v visit) checkPort() model.Mismatch {
 
 	broker := v.node
 	if !broker.ServesClients() {
-		peer, _ := sliceutil.Find(broker.Peers, func(n *model.Node) bool { return n.ServesClients() && site(n) != nil })
+		peer, _ := sliceutil.Find(broker.Peers, func(n *model.Node) bool {
+			return n.ServesClients() && siteOf(n) != nil
+		})
 		broker = cmp.Or(peer, broker)
 	}
 
@@ -235,7 +237,7 @@ func (v visit) isMeantFor(broker *model.Node) bool {
 		return !v.client.MayBeUnused // programs on the host may read the same file
 	case route.Service != nil:
 		isReported := slices.ContainsFunc(broker.ValidAdvertised, func(e config.Endpoint) bool {
-			service := resolve(broker, e.Host).Service
+			service := resolveFrom(broker, e.Host).Service
 			return service != nil && service.Place == route.Service.Place
 		})
 		return !isReported && !sharesFaultWithVoters(broker, route) && route.Service.SelectsNothing()
@@ -250,7 +252,7 @@ func (v visit) isMeantFor(broker *model.Node) bool {
 		name := broker.Source.Container.Workload.Name
 		host := trimNamespace(v.address.Host, broker.Source.Container.Workload.Namespace)
 		suffix, hasName := strings.CutPrefix(host, name)
-		hasServices := len(site(broker).HostsFrom(v.client.Site, "")) > 0
+		hasServices := len(siteOf(broker).HostsFrom(v.client.Site, "")) > 0
 		isGuess := name != "" && hasName && !strings.Contains(suffix, ".") && !strings.HasSuffix(suffix, "-bootstrap")
 		return hasServices && (isGuess || manifest.Resembles(host, name))
 	}

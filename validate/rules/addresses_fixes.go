@@ -134,7 +134,7 @@ func (s *server) adviseNewListener(from manifest.Site, like string) (string, con
 	n := s.Node
 	listeners := n.Written(config.ListenersKey)
 	advertised := n.Written(config.AdvertisedKey)
-	hosts := site(n).HostsFrom(from, like)
+	hosts := siteOf(n).HostsFrom(from, like)
 	isSimple := !n.Source.Container.InPod && s.Protocol == "PLAINTEXT" && n.Protocol(name) == ""
 	if !isSimple || isRejectedFor(n, config.ListenersKey) || listeners == "" || advertised == "" || len(hosts) == 0 {
 		return "", config.HostPort{}
@@ -178,14 +178,14 @@ func (s *server) servesMachine() bool {
 
 // servesOnlyOwnContainer reports whether the listener advertises a loopback address that is not published.
 func (s *server) servesOnlyOwnContainer() bool {
-	return site(s.Node) != nil && model.IsLoopback(s.advertised.Host) && !s.servesMachine() && !s.worksFromMachine()
+	return siteOf(s.Node) != nil && model.IsLoopback(s.advertised.Host) && !s.servesMachine() && !s.worksFromMachine()
 }
 
 // adviseOtherInterBroker returns the fix for an inter-broker listener that advertises a loopback address
 // to the clients on the machine, which must keep that address. For any other listener, it returns "".
 func (s *server) adviseOtherInterBroker() string {
 	n := s.Node
-	if n == nil || site(n) == nil || !s.servesMachine() {
+	if n == nil || siteOf(n) == nil || !s.servesMachine() {
 		return ""
 	}
 
@@ -193,7 +193,7 @@ func (s *server) adviseOtherInterBroker() string {
 	reachableOn := func(listener string) []*model.Node {
 		return sliceutil.Filter(brokers, func(broker *model.Node) bool {
 			other := newServer(broker, listener, listener)
-			reached := follow(resolve(n, other.advertised.Host), other.advertised.Port, broker)
+			reached := follow(resolveFrom(n, other.advertised.Host), other.advertised.Port, broker)
 			isCompatible := other.Protocol == s.Protocol || other.Protocol == "PLAINTEXT"
 			return model.IsNamed(other.advertised.Host) && reached.listener == listener && isCompatible
 		})
@@ -211,7 +211,7 @@ func (s *server) adviseOtherInterBroker() string {
 			return switchTo(l.Name)
 		}
 	}
-	if steps, _ := s.adviseNewListener(site(n), ""); steps != "" && len(reachableOn(s.Listener)) == 0 {
+	if steps, _ := s.adviseNewListener(siteOf(n), ""); steps != "" && len(reachableOn(s.Listener)) == 0 {
 		return steps + "\n" + switchTo(containersListener)
 	}
 	return fmt.Sprintf("In %s, give listener %s a host name that the other brokers can reach.\n"+
@@ -289,7 +289,7 @@ func (s *server) adviseVoterPort() string {
 // adviseInsteadOfWildcards returns the fix for a container that advertises wildcard addresses. It
 // returns "" if such a listener is published, because the files do not show where its clients run.
 func adviseInsteadOfWildcards(n *model.Node) string {
-	if site(n) == nil || n.Source.Container.InPod {
+	if siteOf(n) == nil || n.Source.Container.InPod {
 		return ""
 	}
 
@@ -299,7 +299,7 @@ func adviseInsteadOfWildcards(n *model.Node) string {
 			continue
 		}
 		s := newServer(n, e.Name, e.Name)
-		correct, ok := s.addressFrom(site(n), config.HostPort{Port: e.Port})
+		correct, ok := s.addressFrom(siteOf(n), config.HostPort{Port: e.Port})
 		if !ok || !n.HasAdvertised || slices.Contains(n.Source.Container.Network.Published, s.bound.Port) {
 			return ""
 		}

@@ -94,7 +94,7 @@ func compareSettings(r *model.Rule, nodes []*model.Node, settings [][]string, ro
 	}
 }
 
-// normalizedValue returns the effective value of a setting as a [trait], so that different
+// normalizedValue returns the effective value of a setting as a [model.Trait], so that different
 // spellings and units of one value are equal. keys are the setting's alternative keys.
 func normalizedValue(n *model.Node, keys []string) string {
 	key := n.FirstSetKey(keys...)

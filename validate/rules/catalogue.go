@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
@@ -206,14 +205,6 @@ func Slugs() []string {
 // Lookup returns the rule with the given slug, and reports whether it exists.
 func Lookup(slug string) (*model.Rule, bool) {
 	return sliceutil.Find(All(), func(r *model.Rule) bool { return r.Slug == slug })
-}
-
-// appliesTo reports whether the rule is active for a Kafka version and a profile.
-func appliesTo(r *model.Rule, rel release.Release, profile model.Profile) bool {
-	if r.Profile == model.Production && profile != model.Production {
-		return false
-	}
-	return r.Contains(rel)
 }
 
 // failure returns a rule whose findings are errors by default.

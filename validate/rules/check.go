@@ -5,22 +5,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
-// isCompleteCluster reports whether the cluster certainly has no other brokers: one file starts
-// all nodes, and no controller is missing.
-func isCompleteCluster(c *model.Cluster) bool {
-	deployment := c.Deployment()
-	if deployment == nil || c.Partial {
-		return false
-	}
-
-	hasAllNodes := !deployment.Scattered && !deployment.LeftOut
-	return hasAllNodes && model.HasAllVoters(c.Nodes)
-}
-
-// CheckNode records the faults that the manifest reader found, and applies the rules of [ScopeFile].
+// CheckNode records the faults that the manifest reader found, and applies the rules of [model.ScopeFile].
 func CheckNode(n *model.Node, profile model.Profile) {
 	for _, fault := range n.Source.Container.Faults {
 		addFault(n, fault)
@@ -55,7 +44,15 @@ func CheckNode(n *model.Node, profile model.Profile) {
 	}
 }
 
-// canBeCheckedBy reports whether the node's source is suitable for a rule of [ScopeFile].
+// appliesTo reports whether the rule is active for a Kafka version and a profile.
+func appliesTo(r *model.Rule, rel release.Release, profile model.Profile) bool {
+	if r.Profile == model.Production && profile != model.Production {
+		return false
+	}
+	return r.Contains(rel)
+}
+
+// canBeCheckedBy reports whether the node's source is suitable for a rule of [model.ScopeFile].
 func canBeCheckedBy(n *model.Node, rule *model.Rule) bool {
 	if rule.Textual {
 		return n.Source.HasPropertiesFile() // the user did not write the generated syntax
@@ -67,7 +64,7 @@ func canBeCheckedBy(n *model.Node, rule *model.Rule) bool {
 	return !isMalformed
 }
 
-// CheckCluster applies the rules of [ScopeCluster], and then reports those of Kafka's own errors
+// CheckCluster applies the rules of [model.ScopeCluster], and then reports those of Kafka's own errors
 // that no rule has explained.
 func CheckCluster(c *model.Cluster) {
 	for _, n := range c.Nodes {
@@ -86,7 +83,8 @@ func CheckCluster(c *model.Cluster) {
 	}
 }
 
-// checkFragment reports the values that Kafka rejects whatever the other settings are.
+// checkFragment reports the values that Kafka rejects whatever the other settings are. A fragment has
+// only some settings of a template that a start script completes, and belongs to no cluster.
 func checkFragment(n *model.Node) {
 	n.Verdict.Problems = sliceutil.Filter(n.Verdict.Problems, func(problem *config.Problem) bool {
 		return problem.Single && n.IsSet(problem.Key)

@@ -8,7 +8,7 @@ import (
 // none is the value of a trait for a setting that is absent.
 const none = "(none)"
 
-// valueTrait returns the value of key as a [trait].
+// valueTrait returns the value of key as a [model.Trait].
 func valueTrait(n *model.Node, key string) string {
 	if n.IsUnknown(key) {
 		return ""
@@ -20,7 +20,7 @@ func valueTrait(n *model.Node, key string) string {
 }
 
 // forEachDeviating calls visit for each of nodes whose trait is known and differs from that of
-// ref, the [majorityNode] of peers. Often nodes and peers are the same, but a rule may also
+// ref, the [model.MajorityNode] of peers. Often nodes and peers are the same, but a rule may also
 // compare all nodes with the controllers. isPreferred breaks ties, and may be nil.
 func forEachDeviating(
 	nodes, peers []*model.Node, valueOf model.Trait, isPreferred func(*model.Node) bool, visit func(n, ref *model.Node),

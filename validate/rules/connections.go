@@ -22,8 +22,8 @@ type topology struct {
 	clients []*client
 
 	contacts   []config.HostPort      // the distinct addresses in all voter and bootstrap server lists
-	hostOwners map[string]*model.Node // see [hostOwners]
-	neighbours map[string]*model.Node // see [cluster]
+	hostOwners map[string]*model.Node // see [model.HostOwners]
+	neighbours map[string]*model.Node // see [model.Cluster]
 
 	isPartial        bool // the cluster may have further nodes
 	hasSeveralNodes  bool // the cluster has, or may have, more than one node
@@ -129,7 +129,7 @@ func (s *server) acceptsPort(port int) bool {
 }
 
 // findQuorumChannel returns the channel of the controller listener to which the ports in the node's
-// voters or bootstrap servers lead. If they lead to none or to several, it returns quorumChannel.
+// voters or bootstrap servers lead. If they lead to none or to several, it returns [model.QuorumChannel].
 func findQuorumChannel(n *model.Node, servers []*server) string {
 	var reached []string
 	n.ForEachQuorumAddress(func(_ string, address config.HostPort) {
@@ -193,7 +193,7 @@ func serverEndsOf(n *model.Node, usualListener string) []*server {
 }
 
 // quorumServersOf returns the listeners on which a controller serves voters and brokers. The one on
-// quorumChannel is usualListener if the node has it, and otherwise the node's first.
+// [model.QuorumChannel] is usualListener if the node has it, and otherwise the node's first.
 func quorumServersOf(n *model.Node, usualListener string) []*server {
 	if !n.Controller {
 		return nil

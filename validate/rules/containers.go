@@ -169,7 +169,7 @@ type podAddress struct {
 // They merely suggest the host of a controller that advertises none.
 func addressOfPod(c *model.Cluster, n *model.Node) podAddress {
 	at := func(key string, entry func(string) bool, host string) podAddress {
-		return podAddress{pod: n, key: key, entry: entry, host: host, route: resolve(n, host)}
+		return podAddress{pod: n, key: key, entry: entry, host: host, route: resolveFrom(n, host)}
 	}
 
 	if c.VoterSource != nil {

@@ -17,7 +17,7 @@ import (
 // controllerDefault is a numeric key whose value on the active controller applies to topics.
 type controllerDefault string
 
-// valueOn is the [trait] that holds the configured or default value.
+// valueOn is the [model.Trait] that holds the configured or default value.
 func (d controllerDefault) valueOn(n *model.Node) string {
 	if value, isKnown := n.Int(string(d)); isKnown {
 		return strconv.FormatInt(value, 10)
@@ -35,7 +35,7 @@ func (d controllerDefault) isLowerOn(n, ref *model.Node) bool {
 }
 
 // deviatingControllers returns the controllers whose value differs from that of ref, grouped by
-// their value. ref is the [majorityNode] of brokers. Without such brokers, the controllers only need
+// their value. ref is the [model.MajorityNode] of brokers. Without such brokers, the controllers only need
 // to agree with each other.
 func (d controllerDefault) deviatingControllers(
 	c *model.Cluster, brokers []*model.Node,

@@ -150,7 +150,7 @@ func reportUnreachableListeners(n *model.Node, r *model.Rule, mayHaveProxies boo
 func reportForeignHostNames(n *model.Node, r *model.Rule) {
 	var edits []model.AddressEdit
 	for _, l := range n.ValidListeners {
-		route := resolve(n, l.Host)
+		route := resolveFrom(n, l.Host)
 		isClusterIP := route.Service != nil && !route.Service.Headless && route.Pod == ""
 		if model.IsNamed(l.Host) && !route.InOwnHostsFile && (route.WhyUnresolvable != "" || isClusterIP) {
 			anyHost := config.HostPort{Port: l.Port}
@@ -162,7 +162,7 @@ func reportForeignHostNames(n *model.Node, r *model.Rule) {
 	}
 
 	first := edits[0]
-	route := resolve(n, first.From.Host)
+	route := resolveFrom(n, first.From.Host)
 	r.Report(n, config.ListenersKey, "a listener binds to %s, which is not a name of the container", first.From.Host).
 		AddEvidence("%s", cmp.Or(route.WhyUnresolvable, "the name resolves to the cluster IP of a Service")).
 		PointAt(first.Entry).
@@ -186,7 +186,7 @@ func reportRefusedLoopback(c *model.Cluster, n *model.Node, r *model.Rule) {
 		isOnlyBroker := l.Name == n.InterBroker && len(c.Brokers) == 1
 		remote := remoteAddress(n, l.Name)
 		usesLoopback := (isOnlyVoter || isOnlyBroker) && model.IsLoopback(remote.Host) && remote.Port == l.Port
-		if usesLoopback && model.IsNamed(l.Host) && follow(resolve(n, l.Host), l.Port, n).node != nil {
+		if usesLoopback && model.IsNamed(l.Host) && follow(resolveFrom(n, l.Host), l.Port, n).node != nil {
 			anyHost := config.HostPort{Port: l.Port}
 			edits = append(edits, model.AddressEdit{Entry: listenerEntry(l.Name), From: l.HostPort, To: anyHost})
 			failsToStart = failsToStart || isOnlyVoter

@@ -41,7 +41,7 @@ func checkMigrationInconsistent(c *model.Cluster, r *model.Rule) {
 	}
 }
 
-// migrationEnsemble returns the ZooKeeper servers and chroot of a migrating node as a [trait].
+// migrationEnsemble returns the ZooKeeper servers and chroot of a migrating node as a [model.Trait].
 func migrationEnsemble(n *model.Node) string {
 	if !n.Migrating {
 		return ""

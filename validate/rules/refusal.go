@@ -212,7 +212,7 @@ func resolvesOnlyOnHost(n *model.Node, key string) bool {
 }
 
 // isRejectedFor reports whether the value of key may be the reason why Kafka rejects the node.
-// Any of the [structuralKeys] may be, whichever key Kafka's error names.
+// Any of the [find.StructuralKeys] may be, whichever key Kafka's error names.
 func isRejectedFor(n *model.Node, key string) bool {
 	isRejected := n.Verdict.Refusal != nil
 	if isRejected && slices.Contains(find.StructuralKeys, key) {

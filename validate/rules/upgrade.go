@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
-// defaultChangedRule is reported only if [Options.UpgradeFrom] is set.
+// defaultChangedRule is reported only by [ReportChangedDefaults].
 var defaultChangedRule = &model.Rule{Rule: advice("default-changed")}
 
 // defaultChange is a key whose default value differs between two Kafka versions.
@@ -54,7 +54,3 @@ func changedDefaults(from, to release.Release) []defaultChange {
 	}
 	return changes
 }
-
-// UnsafeChange reports the changes that no rule about a single version describes. Its checks are in
-// package changes, which imports this package.
-var UnsafeChange = &model.Rule{Rule: warning("unsafe-change")}

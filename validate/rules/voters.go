@@ -89,7 +89,7 @@ func checkVoterNotAController(c *model.Cluster, r *model.Rule) {
 		if ref.Source.Deployment != nil && model.IsIP(v.Host) {
 			continue // another file may start the voter on that machine
 		}
-		if ref.Source.Container.InPod && resolve(ref, v.Host).IsCertain {
+		if ref.Source.Container.InPod && resolveFrom(ref, v.Host).IsCertain {
 			continue // reported by voter-address-has-no-controller
 		}
 		if c.NodesByID[v.ID] == nil && !slices.Contains(missing, v.ID) {

@@ -45,8 +45,8 @@ func namespacesOf(n *model.Node) []string {
 	return sliceutil.SortedSet(names)
 }
 
-// qualify completes a location with the facts that are outside of the node's manifest.
-func qualify(n *model.Node, location manifest.Location) manifest.Location {
+// qualifyLocation completes a location with the facts that are outside of the node's manifest.
+func qualifyLocation(n *model.Node, location manifest.Location) manifest.Location {
 	switch {
 	case location.Kind == manifest.Claim:
 		location.Scope = "" // [comparison.checkNamespaces] compares several namespaces
@@ -59,8 +59,8 @@ func qualify(n *model.Node, location manifest.Location) manifest.Location {
 	return location
 }
 
-// locations returns the locations of the data directories that are not ephemeral.
-func locations(n *model.Node) []manifest.Location {
+// locationsOf returns the locations of the data directories that are not ephemeral.
+func locationsOf(n *model.Node) []manifest.Location {
 	return sliceutil.Map(persistentDirs(n), func(dir string) manifest.Location { return locationOf(n, dir) })
 }
 
@@ -79,7 +79,7 @@ func locationOf(n *model.Node, dir string) manifest.Location {
 		if !isKnown {
 			return unknown
 		}
-		return qualify(n, volume.Location)
+		return qualifyLocation(n, volume.Location)
 	}
 
 	if model.IsVolatile(dir) {
@@ -88,8 +88,8 @@ func locationOf(n *model.Node, dir string) manifest.Location {
 	return manifest.Location{Kind: manifest.HostDirectory, Name: dir}
 }
 
-// dataDirs returns the log directories and the metadata directory.
-func dataDirs(n *model.Node) []string {
+// dataDirsOf returns the log directories and the metadata directory.
+func dataDirsOf(n *model.Node) []string {
 	if slices.Contains(n.LogDirs, n.MetadataLogDir) {
 		return n.LogDirs
 	}
@@ -101,7 +101,7 @@ func keepsData(n *model.Node) bool {
 	if !n.IsPropertiesFile() && !n.Source.Container.HasPersistentMount {
 		return false
 	}
-	return slices.ContainsFunc(dataDirs(n), func(dir string) bool {
+	return slices.ContainsFunc(dataDirsOf(n), func(dir string) bool {
 		return locationOf(n, dir).Kind != manifest.Ephemeral
 	})
 }

@@ -31,7 +31,7 @@ func (r *review) changedOverlays(before []*model.Node) []finding.Skipped {
 			return slices.Contains(file.Includes, n.Position.File) || mayBeOverlay && mayOverride(file, n)
 		})
 		if found {
-			reason := "the file may affect " + title(old) + " of " + r.base.CurrentName(old.DefiningFile()) +
+			reason := "the file may affect " + titleOf(old) + " of " + r.base.CurrentName(old.DefiningFile()) +
 				", but kraftctl does not merge the two files"
 			skipped = append(skipped, uncompared(path.Join(r.base.CurrentRoot, file.Name), "the change", reason))
 		}
@@ -42,6 +42,6 @@ func (r *review) changedOverlays(before []*model.Node) []finding.Skipped {
 // mayOverride reports whether the file refers to the service of n, and is in or below its directory.
 func mayOverride(f find.ChangedFile, n *model.Node) bool {
 	isService := !n.IsPropertiesFile() && !n.Source.Container.InPod
-	return isService && (f.IsProjectWide || slices.Contains(f.Services, title(n))) &&
+	return isService && (f.IsProjectWide || slices.Contains(f.Services, titleOf(n))) &&
 		filepath.IsLocal(find.RelativePath(path.Dir(n.Position.File), f.Name))
 }

@@ -1,6 +1,6 @@
 package changes
 
-// This file finds the current node that succeeds each node of a [Base].
+// This file finds the current node that succeeds each node of a [find.Base].
 
 import (
 	"fmt"

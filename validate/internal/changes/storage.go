@@ -19,12 +19,13 @@ import (
 
 // mayUse reports whether a data directory of the node may be at a location.
 func mayUse(n *model.Node, location manifest.Location) bool {
-	return slices.ContainsFunc(dataDirs(n), func(dir string) bool { return locationOf(n, dir).MayEqual(location) })
+	return slices.ContainsFunc(dataDirsOf(n), func(dir string) bool { return locationOf(n, dir).MayEqual(location) })
 }
 
 // persistentDirs returns the data directories that are not ephemeral.
 func persistentDirs(n *model.Node) []string {
-	return sliceutil.Reject(dataDirs(n), func(dir string) bool { return locationOf(n, dir).Kind == manifest.Ephemeral })
+	isEphemeral := func(dir string) bool { return locationOf(n, dir).Kind == manifest.Ephemeral }
+	return sliceutil.Reject(dataDirsOf(n), isEphemeral)
 }
 
 // sharesDisk reports whether the node may still use one of its old directories.
@@ -66,10 +67,10 @@ func (c *comparison) checkAnonymousVolume(p nodePair) {
 	oldName, _, _ := strings.Cut(before.Name, "[") // without the index of a replica
 	newName, _, _ := strings.Cut(after.Name, "[")
 	isRenamed := oldName != newName
-	abandoned := sliceutil.Filter(dataDirs(p.before), func(dir string) bool {
+	abandoned := sliceutil.Filter(dataDirsOf(p.before), func(dir string) bool {
 		return before.Storage[dir].IsAnonymous && (isRenamed || !after.Storage[dir].IsAnonymous)
 	})
-	newDir, found := sliceutil.Find(dataDirs(p.after), func(dir string) bool {
+	newDir, found := sliceutil.Find(dataDirsOf(p.after), func(dir string) bool {
 		return locationOf(p.after, dir).IsKnownToPersist() && !mayUse(p.before, locationOf(p.after, dir))
 	})
 	if len(abandoned) == 0 || !found && !isRenamed {
@@ -100,7 +101,7 @@ func (c *comparison) checkNamespaces(p nodePair) bool {
 	left := sliceutil.Reject(before, func(name string) bool { return name == "" || slices.Contains(after, name) })
 	entered := sliceutil.Reject(after, func(name string) bool { return slices.Contains(before, name) })
 	isClaim := func(l manifest.Location) bool { return l.Kind == manifest.Claim }
-	if len(left) == 0 || slices.Contains(entered, "") || !slices.ContainsFunc(locations(p.before), isClaim) {
+	if len(left) == 0 || slices.Contains(entered, "") || !slices.ContainsFunc(locationsOf(p.before), isClaim) {
 		return false
 	}
 
@@ -128,7 +129,7 @@ func keepStorage(old manifest.Location, name string, current *model.Node) findin
 	isInOtherProject := func(l manifest.Location) bool {
 		return l.InProject && l.FullName() == old.FullName() && !l.MayEqual(old)
 	}
-	if old.InProject && slices.ContainsFunc(locations(current), isInOtherProject) {
+	if old.InProject && slices.ContainsFunc(locationsOf(current), isInOtherProject) {
 		return finding.Fixf("Set 'name: %s' at the top level of the Compose file, and do not override it with "+
 			"COMPOSE_PROJECT_NAME.", old.Scope)
 	}
@@ -159,9 +160,9 @@ func (c *comparison) reportAbandoned(p nodePair, abandoned []string) {
 
 	// The successor is the same directory on another volume, or else the first new directory.
 	newDir := oldDir
-	hasSuccessor := slices.Contains(dataDirs(p.after), oldDir)
+	hasSuccessor := slices.Contains(dataDirsOf(p.after), oldDir)
 	if !hasSuccessor {
-		newDir, hasSuccessor = sliceutil.Find(dataDirs(p.after), func(dir string) bool {
+		newDir, hasSuccessor = sliceutil.Find(dataDirsOf(p.after), func(dir string) bool {
 			return !mayUse(p.before, locationOf(p.after, dir))
 		})
 	}
@@ -228,7 +229,7 @@ func (c *comparison) reportAbandoned(p nodePair, abandoned []string) {
 func (c *comparison) explainForeignDisk(ch *change, p nodePair, dir string) {
 	current := locationOf(p.after, dir)
 	owner, found := sliceutil.Find(c.before, func(n *model.Node) bool {
-		return n != p.before && current.IsKnownToPersist() && slices.Contains(locations(n), current)
+		return n != p.before && current.IsKnownToPersist() && slices.Contains(locationsOf(n), current)
 	})
 	if !found {
 		return
@@ -263,7 +264,7 @@ func (p nodePair) dirsWithOldData(key string) string {
 func dirAt(n *model.Node, location manifest.Location) string {
 	mounts := n.Source.Container.Mounts
 	for _, target := range sliceutil.SortedKeys(mounts) {
-		mounted := qualify(n, mounts[target])
+		mounted := qualifyLocation(n, mounts[target])
 		rest, isBelow := strings.CutPrefix(location.ID()+"/", mounted.ID()+"/")
 		if isBelow && mounted.IsKnownToPersist() {
 			return path.Join(target, rest)
@@ -324,7 +325,7 @@ func (c *comparison) checkMetadataDir(p nodePair) {
 		return
 	}
 
-	keptDir, _ := sliceutil.Find(dataDirs(p.after), func(dir string) bool {
+	keptDir, _ := sliceutil.Find(dataDirsOf(p.after), func(dir string) bool {
 		return locationOf(p.after, dir).MayEqual(old)
 	})
 	key := p.after.FirstSetKey(config.MetadataDirKey, p.after.DataDirsKey())

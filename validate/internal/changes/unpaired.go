@@ -1,6 +1,6 @@
 package changes
 
-// This file accounts for everything in a [Base] that has no counterpart. It is either reported
+// This file accounts for everything in a [find.Base] that has no counterpart. It is either reported
 // as removed, or listed as not checked.
 
 import (
@@ -113,11 +113,11 @@ func uncompared(file, what, reason string) finding.Skipped {
 
 // uncomparedNode returns the entry for a node of the base that could not be compared.
 func (r *review) uncomparedNode(old *model.Node, reason string) finding.Skipped {
-	return uncompared(r.base.CurrentName(old.DefiningFile()), "the change to "+title(old), reason)
+	return uncompared(r.base.CurrentName(old.DefiningFile()), "the change to "+titleOf(old), reason)
 }
 
-// title returns a phrase that identifies the node within its file.
-func title(n *model.Node) string {
+// titleOf returns a phrase that identifies the node within its file.
+func titleOf(n *model.Node) string {
 	if n.IsPropertiesFile() {
 		return "the node"
 	}
@@ -140,7 +140,7 @@ func (r *review) doubtAboutRemoval(old *model.Node, peers []*model.Node) string 
 		return "the number of replicas is unknown"
 	case r.isPartial && !slices.ContainsFunc(r.nodes, isInOldManifest):
 		return "the node of the base may now be defined outside the checked paths"
-	case keepsData(old) && !slices.ContainsFunc(locations(old), manifest.Location.IsKnownToPersist):
+	case keepsData(old) && !slices.ContainsFunc(locationsOf(old), manifest.Location.IsKnownToPersist):
 		return "the node of the base was not found, and its storage is unknown"
 	case slices.ContainsFunc(r.counterparts.unpaired(r.nodes), mayInheritDisk):
 		return "cannot determine which node now uses the storage of the base"
@@ -161,7 +161,7 @@ func mayPassDiskTo(n *model.Node, current *model.Node) bool {
 // checkRemoved reports the storage of nodes that no longer exist.
 func (c *comparison) checkRemoved(removed []*model.Node) {
 	for _, old := range removed {
-		for _, location := range locations(old) {
+		for _, location := range locationsOf(old) {
 			if location.IsKnownToPersist() && !c.isStillUsed(old, location) {
 				c.reportUnused(old, location)
 			}
@@ -176,7 +176,7 @@ func (c *comparison) isStillUsed(old *model.Node, location manifest.Location) bo
 	return slices.ContainsFunc(c.nodes, func(n *model.Node) bool {
 		isNearby := dirMark(n) == dirMark(old) || slices.Contains(c.after, n)
 		hasLocation := func(l manifest.Location) bool { return l.ID() == location.ID() }
-		return isNearby && slices.ContainsFunc(locations(n), hasLocation) && mayPassDiskTo(old, n)
+		return isNearby && slices.ContainsFunc(locationsOf(n), hasLocation) && mayPassDiskTo(old, n)
 	})
 }
 
@@ -202,7 +202,7 @@ func (c *comparison) reportUnused(old *model.Node, location manifest.Location) {
 	}
 
 	if current := ch.Node; current != old && c.counterparts[current] == nil {
-		if added, exists := sliceutil.Find(locations(current), manifest.Location.IsKnownToPersist); exists {
+		if added, exists := sliceutil.Find(locationsOf(current), manifest.Location.IsKnownToPersist); exists {
 			ch.AddEvidence("the new node uses %s", added)
 		}
 	}
@@ -234,14 +234,14 @@ func (c *comparison) addRemoval(old *model.Node, oldValue, message string) *chan
 // listUnknownValues lists the values of a node that could not be compared.
 func (c *comparison) listUnknownValues(p nodePair) {
 	skip := func(what, reason string) {
-		skipped := uncompared(p.after.DefiningFile(), "the change to the "+what+" of "+title(p.after), reason)
+		skipped := uncompared(p.after.DefiningFile(), "the change to the "+what+" of "+titleOf(p.after), reason)
 		skipped.Kind = "" // the rest of the node was compared
 		c.notChecked = append(c.notChecked, skipped)
 	}
 
 	isOnlyPossiblyKept := func(old manifest.Location) bool {
 		isSame := func(l manifest.Location) bool { return l.IsKnownToPersist() && l.ID() == old.ID() }
-		return mayUse(p.after, old) && !slices.ContainsFunc(locations(p.after), isSame)
+		return mayUse(p.after, old) && !slices.ContainsFunc(locationsOf(p.after), isSame)
 	}
 	oldNamespaces := namespacesOf(p.before)
 	newNamespaces := namespacesOf(p.after)
@@ -251,13 +251,13 @@ func (c *comparison) listUnknownValues(p nodePair) {
 		skip("storage", "no kustomization includes the file any more")
 	case !keepsNamespaces && slices.Contains(slices.Concat(oldNamespaces, newNamespaces), ""):
 		skip("storage", "the namespace is set in only one of the two versions")
-	case keepsNamespaces && slices.ContainsFunc(locations(p.before), isOnlyPossiblyKept):
+	case keepsNamespaces && slices.ContainsFunc(locationsOf(p.before), isOnlyPossiblyKept):
 		skip("storage", "the files do not show whether both versions use the same volume or directory")
 	}
 
 	const reason = "the value is known in only one of the two versions"
-	oldID, _ := clusterID(p.before)
-	newID, _ := clusterID(p.after)
+	oldID, _ := clusterIDOf(p.before)
+	newID, _ := clusterIDOf(p.after)
 	if (oldID == "") != (newID == "") {
 		skip("cluster ID", reason)
 	}

@@ -14,7 +14,7 @@ import (
 // This file has the steps of [separate] that divide ZooKeeper brokers into clusters. Each
 // step returns all nodes as one group if it finds no reason to divide them.
 
-// Ensemble returns the [ZooKeeperServers] of a node, or nil if zookeeper.connect is not set or
+// Ensemble returns the [model.ZooKeeperServers] of a node, or nil if zookeeper.connect is not set or
 // not known.
 func Ensemble(n *model.Node) []string {
 	connect, _ := n.ExplicitValue(config.ZooKeeperKey)
@@ -125,7 +125,7 @@ func splitRepeatedBrokers(nodes []*model.Node) [][]*model.Node {
 	return [][]*model.Node{nodes}
 }
 
-// portsOf returns the listener ports of a node as a [trait].
+// portsOf returns the listener ports of a node as a [model.Trait].
 func portsOf(n *model.Node) string {
 	return model.AsSet(sliceutil.Map(n.ValidListeners, func(e config.Endpoint) string { return strconv.Itoa(e.Port) }))
 }
