@@ -64,6 +64,26 @@ linters:
             - { pkg: github.com/kraftctl/kraftctl/internal/fsx, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/inputfs, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/stage, desc: *noIO }
+        # These stages of the linter work only on the sources that package find has read.
+        stages:
+          list-mode: lax
+          files:
+            - "${base-path}/validate/model/**"
+            - "${base-path}/validate/rules/**"
+            - "${base-path}/validate/internal/**"
+            - "!$test"
+          deny:
+            - { pkg: os, desc: &onlyFind "this stage performs no I/O; read the file in package find" }
+            - { pkg: io, desc: *onlyFind }
+            - { pkg: net$, desc: *onlyFind }
+            - { pkg: net/http, desc: *onlyFind }
+            - { pkg: github.com/kraftctl/kraftctl/internal/inputfs, desc: *onlyFind }
+        # The stages of the linter are in lower layers than format and inspect, so TestLayers allows these imports.
+        jobs:
+          list-mode: lax
+          files: ["${base-path}/format/**", "${base-path}/inspect/**", "!$test"]
+          deny:
+            - { pkg: github.com/kraftctl/kraftctl/validate, desc: "format, inspect and validate never import each other" }
         # Outside cmd, only the packages below source use programs, such as the ssh and kubectl of the user.
         processes:
           list-mode: lax
