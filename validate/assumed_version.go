@@ -2,11 +2,9 @@ package validate
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/find"
 	"github.com/kraftctl/kraftctl/validate/internal/group"
@@ -84,15 +82,7 @@ func hasAssumedVersion(n *model.Node) bool {
 	if n.Source.ReleaseAssumed {
 		return true
 	}
-	return n.Source.Release == nil && !isLatestImage(n.Source.Container.Image)
-}
-
-// isLatestImage reports whether a container image has the tag "latest" or no tag. Such an
-// image is known to run the latest Kafka version.
-func isLatestImage(image string) bool {
-	name := text.AfterLast(image, '/')
-	isUntagged := name != "" && !strings.ContainsAny(name, ":@$") // no tag, digest or variable
-	return isUntagged || strings.HasSuffix(name, ":latest")
+	return n.Source.Release == nil && !n.Source.Container.IsReleaseCertain
 }
 
 // errorsOf returns the findings of the node that are errors.

@@ -5,10 +5,12 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // TestOnlyClustersWithErrorsAreRechecked verifies that when the Kafka version is
@@ -48,5 +50,58 @@ log.dirs=/var/lib/kafka
 	}
 	if got := reads[brokenPath].Load(); int(got) < len(release.All()) {
 		t.Errorf("the broken node was read %d times, want at least %d (once per version)", got, len(release.All()))
+	}
+}
+
+// TestOnlyKnownImagesProveTheLatestVersion uses a value that only Kafka 4 rejects. The tag of
+// another image does not show which Kafka version the image contains.
+func TestOnlyKnownImagesProveTheLatestVersion(t *testing.T) {
+	const template = `services:
+  kafka:
+    image: "IMAGE"
+    command:
+      - sh
+      - -c
+      - |
+        cat > /tmp/server.properties <<EOF
+        process.roles=broker,controller
+        node.id=1
+        controller.quorum.voters=1@kafka:9093
+        listeners=PLAINTEXT://kafka:9092,CONTROLLER://kafka:9093
+        controller.listener.names=CONTROLLER
+        log.segment.bytes=1000
+        EOF
+        exec kafka-server-start.sh /tmp/server.properties
+`
+	tests := []struct {
+		image string
+		want  finding.Severity
+	}{
+		{"apache/kafka", finding.Error},
+		{"registry:5000/apache/kafka:latest", finding.Error},
+		{"apache/kafka:latest@sha256:ab", finding.Warning},
+		{"apache/kafka:${TAG}", finding.Warning},
+		{"example/kafka:latest", finding.Warning},
+		{"my-kafka", finding.Warning},
+		{"IMAGE_PLACEHOLDER", finding.Warning},
+	}
+	for _, test := range tests {
+		file := manifest.File{Name: "compose.yaml", Data: []byte(strings.ReplaceAll(template, "IMAGE", test.image))}
+		nodes := manifest.Read([]manifest.File{file}, manifest.Surroundings{})[0].Nodes
+		if len(nodes) != 1 {
+			t.Fatalf("image %s: got %d nodes, want 1", test.image, len(nodes))
+		}
+		sources := []find.Source{{Path: file.Name, Text: nodes[0].Text, Container: nodes[0]}}
+		report := validate.Check(sources, validate.Options{Release: release.Newest(), ReleaseAssumed: true})
+
+		var got []finding.Severity
+		for _, f := range report.Findings {
+			if f.Rule == "kafka-rejects" {
+				got = append(got, f.Severity)
+			}
+		}
+		if len(got) != 1 || got[0] != test.want {
+			t.Errorf("image %s: got the severities %v for kafka-rejects, want only %v", test.image, got, test.want)
+		}
 	}
 }

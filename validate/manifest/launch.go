@@ -17,7 +17,7 @@ type launch struct {
 	release               *release.Release // nil if unknown
 	patch                 release.Patch
 	precedesOldestRelease bool
-	isReleaseCertain      bool // the tag is a supported version, or the image is the latest one
+	isReleaseCertain      bool // see [Node.IsReleaseCertain]
 
 	// env has the variables that Kafka is started with. It begins as a copy of the container's
 	// env, and hides that field so that a check cannot miss a change by the command or the image.
@@ -56,6 +56,7 @@ func (l *launch) newNode() *Node {
 		Name:                  l.Name,
 		Image:                 l.Image,
 		Release:               l.release,
+		IsReleaseCertain:      l.isReleaseCertain,
 		Patch:                 l.patch,
 		PrecedesOldestRelease: l.precedesOldestRelease,
 		VersionPlace:          l.imagePlace,
