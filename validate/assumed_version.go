@@ -94,7 +94,7 @@ func errorsOf(n *model.Node) []*model.Draft {
 // alternative, which is the same node in another Kafka version. originalErrors are all errors
 // that n has in the assumed version. It does nothing if alternative has any other error.
 //
-// If the other version accepts the configuration, it also sets n.versionAssumption, so that
+// If the other version accepts the configuration, it also sets n.VersionAssumption, so that
 // the report shows Kafka's rejection as uncertain.
 func softenErrorsAbsentFrom(n *model.Node, alternative *model.Node, originalErrors []*model.Draft) {
 	isAmong := func(f *model.Draft, all []*model.Draft) bool {

@@ -58,7 +58,7 @@ type Rule struct {
 	completed sync.Once // see [Rule.Complete]
 
 	// At most one of the check functions is set. A rule without one is reported by package
-	// config or package manifest.
+	// config, manifest or changes.
 	CheckNode    func(n *Node, r *Rule)    `json:"-"`
 	CheckCluster func(c *Cluster, r *Rule) `json:"-"`
 }

@@ -71,7 +71,7 @@ func reportRefusals(n *model.Node) {
 		return
 	}
 
-	ruleFindings := n.Drafts // the loop below appends to n.findings
+	ruleFindings := n.Drafts // the loop below appends to n.Drafts
 	hasError := slices.ContainsFunc(ruleFindings, func(f *model.Draft) bool { return f.Severity == finding.Error })
 
 	for i, problem := range n.Verdict.Problems {
