@@ -171,3 +171,24 @@ func TestInterpolate(t *testing.T) {
 		}
 	}
 }
+
+// A fix must keep the ${...} references of a value, even if the command moves it to another variable.
+func TestTemplateOfUnsetVariable(t *testing.T) {
+	result := mustRead(t, `services:
+  kafka:
+    image: apache/kafka:4.1.0
+    command: [sh, -c, 'export KAFKA_ADVERTISED_LISTENERS=$$ADDRESS; unset ADDRESS; exec /etc/kafka/docker/run']
+    environment:
+      KAFKA_NODE_ID: 1
+      KAFKA_PROCESS_ROLES: broker
+      ADDRESS: PLAINTEXT://${HOST:-kafka}:9092
+`)
+	if len(result.Nodes) != 1 {
+		t.Fatalf("got %d nodes, want 1", len(result.Nodes))
+	}
+
+	const want = "PLAINTEXT://${HOST:-kafka}:9092"
+	if got := result.Nodes[0].Templates["PLAINTEXT://kafka:9092"]; got != want {
+		t.Errorf("got the template %q, want %q", got, want)
+	}
+}

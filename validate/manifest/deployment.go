@@ -29,7 +29,7 @@ func (w *workspace) addNode(r *Result, l *launch, n *Node) {
 		storage: l.dataVolumes(verdict.Node),
 	}
 
-	n.Templates = templatesOf(l.env)
+	n.Templates = templatesOf(l.container.env) // the command may copy a variable and then unset it
 	n.JavaOptions = l.javaOptions()
 	n.HasNoJAASFile = l.hasNoJAASFile()
 	n.BlockedProbe = d.findBlockedProbe()
