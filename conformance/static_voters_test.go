@@ -191,11 +191,13 @@ func (q *growingQuorum) fixCaughtUpLeader(t *testing.T) {
 	q.handOver(t)
 	f := q.awaitFix(t, q.nodes[:1], "voters-changed", "Keep the new controller.quorum.voters. ")
 
-	// The other commands must give the same advice.
+	// The other commands must give the same advice. Only doctor judges the health of the running quorum,
+	// and it adds a prohibition once the leader has missed node 1 for several seconds.
+	want := strings.TrimPrefix(f.Fix, "Do not stop another controller until all voters have caught up. ")
 	for _, args := range [][]string{{"preflight"}, {"ensure", "-t", "auto"}} {
 		got := printedFixes(t, q.first.kafka, append(args, "-c", q.first.conf)...)
-		if !slices.ContainsFunc(got, func(fix finding.Fix) bool { return strings.Contains(fix.Text, f.Fix) }) {
-			t.Errorf("%s does not print the fix %q: %v", args[0], f.Fix, got)
+		if !slices.ContainsFunc(got, func(fix finding.Fix) bool { return strings.Contains(fix.Text, want) }) {
+			t.Errorf("%s does not print the fix %q: %v", args[0], want, got)
 		}
 	}
 
