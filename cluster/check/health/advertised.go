@@ -55,7 +55,7 @@ func advertisedPlace(p *check.Pass, id int32, address string) finding.Place {
 	return p.PlaceOfNode(id, finding.Place{File: remote.Scheme + address}, "advertised.listeners", "listeners")
 }
 
-// explainsFailure reports whether checkNodeStates covers a failed connection to a broker.
+// explainsFailure reports whether checkDownNodes covers a failed connection to a broker.
 func explainsFailure(states nodestate.Table, id int32) bool {
 	node := states.Node(id)
 	return states.NoContact != nil || node.State == nodestate.Unreachable || node.HasProblem()
