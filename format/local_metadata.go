@@ -60,12 +60,19 @@ func replayLog(fsys fsx.FS, dir, subdir string, scope replayScope) (*localMetada
 		return nil, err
 	}
 
+	end, err := log.End()
+	if err != nil {
+		return nil, err
+	}
+	hasRecords := end.Offset > 0
+
 	var corruption error
 	states := image.States{Log: log}
 	states.Damaged = func(damage *metalog.Damage) {
 		// The records that remain still show whose disk this is. Whether the node may start without
 		// the others is a question for the checks of ensure and preflight.
-		if !damage.Tail && !damage.IsMissingEnd() {
+		isShortened := damage.IsMissingEnd() && hasRecords
+		if !damage.Tail && !isShortened {
 			corruption = damage
 		}
 	}
@@ -80,11 +87,7 @@ func replayLog(fsys fsx.FS, dir, subdir string, scope replayScope) (*localMetada
 		return nil, corruption
 	}
 
-	end, err := log.End()
-	if err != nil {
-		return nil, err
-	}
-	return &localMetadata{Image: state, hasRecords: end.Offset > 0}, nil
+	return &localMetadata{Image: state, hasRecords: hasRecords}, nil
 }
 
 // metadataVersion returns the level of metadata.version, or 0 if it is not set.
