@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -141,8 +142,8 @@ func (e explainer) mechanism() Explanation {
 			Cause: "authentication will fail",
 			Detail: fmt.Sprintf("%s authenticates with %s, but SCRAM credentials are stored in the metadata log and "+
 				"are unavailable until a leader is elected", e.client, mechanism.Value),
-			Fix: fmt.Sprintf("On every controller, set %s=PLAIN, and add PLAIN to %s.\nOn every controller, set %s",
-				mechanism.Key, enabled.Key, loginExample(e.Server.Listener, "PLAIN")),
+			Fix: strings.TrimSpace(fmt.Sprintf("On every controller, set %s=PLAIN.\n%s",
+				mechanism.Key, EnableMechanismFix(e.Server, "PLAIN", "every controller"))),
 		}
 	}
 
@@ -165,18 +166,25 @@ func (e explainer) mechanism() Explanation {
 // node exits if an enabled mechanism has no JAAS entry, and the key without a prefix applies to all
 // listeners. The steps therefore use the listener's own key, and include the entry.
 func EnableMechanismFix(s *connection.Server, mechanism, node string) string {
-	key := config.ListenerPrefix(s.Listener) + config.EnabledMechanismsKey
-	mechanisms := []string{mechanism}
+	var mechanisms, steps []string
 	if s.Mechanisms.IsSet {
-		mechanisms = append(s.Mechanisms.List(), mechanism)
+		mechanisms = s.Mechanisms.List()
 	}
-
-	fix := fmt.Sprintf("On %s, set %s=%s.", node, key, strings.Join(mechanisms, ","))
+	if !slices.Contains(mechanisms, mechanism) {
+		key := config.ListenerPrefix(s.Listener) + config.EnabledMechanismsKey
+		steps = append(steps, fmt.Sprintf("On %s, set %s=%s.", node, key, strings.Join(append(mechanisms, mechanism), ",")))
+	}
 	if !s.Node.IsSet(connection.LoginKey(s.Listener, mechanism)) {
-		fix += "\nUnless a JAAS file has the entry, also set " + loginExample(s.Listener, mechanism)
+		steps = append(steps, "Unless a JAAS file has the entry, also set "+loginExample(s.Listener, mechanism))
 	}
-	return fix
+	if connection.IsSCRAM(mechanism) {
+		steps = append(steps, fmt.Sprintf("Create the %s user if it does not exist. %s", mechanism, addSCRAMAdvice))
+	}
+	return strings.Join(steps, "\n")
 }
+
+// addSCRAMAdvice is needed because no client can create a SCRAM user while the nodes cannot connect.
+const addSCRAMAdvice = "For a new cluster, pass --add-scram to 'kraftctl format' on every controller."
 
 // loginExample returns a line with the JAAS entry for a mechanism of a listener, with placeholders for
 // the credentials. For a mechanism without a password, it returns only the key.
@@ -229,8 +237,8 @@ func (e explainer) credentials() Explanation {
 	case o.Reason == connection.UnknownUser && isSCRAM:
 		x.Detail = fmt.Sprintf("%s authenticates as %s user %s, which does not exist in the cluster metadata",
 			e.client, mechanism, user)
-		x.Fix = fmt.Sprintf("Create the %s user %s, or correct the username in %s on %s.",
-			mechanism, user, o.Key, e.client)
+		x.Fix = fmt.Sprintf("Create the %s user %s, or correct the username in %s on %s.\n%s",
+			mechanism, user, o.Key, e.client, addSCRAMAdvice)
 
 	case o.Reason == connection.UnknownUser:
 		x.Detail = fmt.Sprintf("%s authenticates as user %s, which is not defined on %s", e.client, user, e.server)
