@@ -101,19 +101,7 @@ func (r *Result) FailsAt(step Step) bool { return r.Failure != nil && r.Failure.
 // does not hide the certain failure of a later step.
 func Connect(client *Client, server *Server, kind Kind, facts Facts) Result {
 	r := Result{Client: client, Server: server, Kind: kind}
-
-	switch {
-	case server.IsMissing:
-		r.fail(StepListener, ListenerMissing, &client.End, listenerKey(kind))
-		return r
-	case client.Protocol.Value == "":
-		r.doubt(StepProtocol, UnknownValue, &client.End, client.Protocol.Key)
-		return r
-	case server.Protocol.Value == "":
-		r.doubt(StepProtocol, UnknownValue, &server.End, server.Protocol.Key)
-		return r
-	case client.Protocol.Value != server.Protocol.Value:
-		r.fail(StepProtocol, ProtocolDiffers, &client.End, client.Protocol.Key)
+	if !r.checkProtocol() {
 		return r
 	}
 
@@ -130,6 +118,36 @@ func Connect(client *Client, server *Server, kind Kind, facts Facts) Result {
 		r.checkAuthorization(facts)
 	}
 	return r
+}
+
+// Authorize is like [Connect], but assumes that the handshake and the authentication succeed. A fix
+// for super.users can then list every principal, even one whose connection has another fault.
+func Authorize(client *Client, server *Server, kind Kind, facts Facts) Result {
+	r := Result{Client: client, Server: server, Kind: kind}
+	if r.checkProtocol() {
+		r.checkAuthorization(facts)
+	}
+	return r
+}
+
+// checkProtocol reports whether the server has the listener, and both ends certainly use the same protocol.
+func (r *Result) checkProtocol() bool {
+	client := r.Client
+	server := r.Server
+
+	switch {
+	case server.IsMissing:
+		r.fail(StepListener, ListenerMissing, &client.End, listenerKey(r.Kind))
+	case client.Protocol.Value == "":
+		r.doubt(StepProtocol, UnknownValue, &client.End, client.Protocol.Key)
+	case server.Protocol.Value == "":
+		r.doubt(StepProtocol, UnknownValue, &server.End, server.Protocol.Key)
+	case client.Protocol.Value != server.Protocol.Value:
+		r.fail(StepProtocol, ProtocolDiffers, &client.End, client.Protocol.Key)
+	default:
+		return true
+	}
+	return false
 }
 
 func (r *Result) fail(step Step, reason Reason, at *End, key string) {

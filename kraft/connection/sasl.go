@@ -153,6 +153,14 @@ func (r *Result) checkSASL(metadata *image.Image) {
 	}
 }
 
+// LookUpSCRAMUser performs only the credentials step, for a client that uses SCRAM and whose server is
+// unknown. The client's own settings stand for those of the server.
+func LookUpSCRAMUser(client *Client, metadata *image.Image) Result {
+	r := Result{Client: client, Server: NewServer(client.Node, client.Listener)}
+	r.checkCredentials(client.Mechanism.Value, metadata)
+	return r
+}
+
 // checkLogin checks that an end has a JAAS entry for a mechanism.
 func (r *Result) checkLogin(e *End, mechanism string) {
 	switch l := e.logins[mechanism]; {

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
@@ -78,26 +79,19 @@ func findLockout(p *check.Pass) (denied []string, firstServer *check.Node) {
 // deniedPrincipals returns the principals with which the broker client connects to server,
 // and to which server certainly denies ClusterAction.
 func deniedPrincipals(client, server *check.Node, metadata *image.Image) []string {
-	hasUnknownPrincipals := server.IsSet("principal.builder.class") || server.Unresolved("super.users")
-	if !server.UsesStandardAuthorizer() || hasUnknownPrincipals {
+	if !server.UsesStandardAuthorizer() {
 		return nil
 	}
 
 	var denied []string
 	if server.IsController() {
-		controllerPrincipal, isKnown := start.PrincipalOf(client, server)
-		if isKnown && !start.AllowsClusterAction(server, controllerPrincipal, metadata) {
-			denied = append(denied, controllerPrincipal)
-		}
+		denied = start.DeniedPrincipal(client, server, connection.ToController, metadata)
 	}
 
 	// Brokers connect to each other only if there are several. client and server may be the
 	// same node, whose settings then represent those of the brokers that were not given.
 	if server.IsBroker() && len(metadata.Brokers) > 1 {
-		brokerPrincipal, isKnown := start.PrincipalOn(start.BrokerLink(client, server))
-		if isKnown && !start.AllowsClusterAction(server, brokerPrincipal, metadata) {
-			denied = append(denied, brokerPrincipal)
-		}
+		denied = append(denied, start.DeniedPrincipal(client, server, connection.ToBroker, metadata)...)
 	}
 	return denied
 }
@@ -138,11 +132,11 @@ func restoreClusterActionCommands(
 	principals []string, metadata *image.Image,
 ) (advice string, commands []finding.Command) {
 	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
-	connection := controllerConnection(metadata)
+	tool := controllerConnection(metadata)
 	for _, acl := range denyRules(metadata) {
-		isDenied := func(principal string) bool { return start.DeniesClusterAction(acl, principal) }
+		isDenied := func(principal string) bool { return connection.DeniesClusterAction(acl, principal) }
 		if slices.ContainsFunc(principals, isDenied) {
-			commands = append(commands, connection.RemoveACL(toolACL(acl)))
+			commands = append(commands, tool.RemoveACL(toolACL(acl)))
 		}
 	}
 	if len(commands) > 0 {
@@ -158,7 +152,7 @@ func restoreClusterActionCommands(
 			Operation:    "CLUSTER_ACTION",
 			Permission:   "ALLOW",
 		}
-		commands = append(commands, connection.AddACL(grant))
+		commands = append(commands, tool.AddACL(grant))
 	}
 	return "Grant ClusterAction to the brokers.", commands
 }
@@ -200,9 +194,9 @@ func controllerConnection(metadata *image.Image) kafkatool.Connection {
 
 	endpoint := controller.Endpoints[0]
 	address := text.AddressOrPlaceholder(endpoint.Address(), "CONTROLLER:PORT")
-	connection := kafkatool.Connection{Address: address, IsController: true}
+	tool := kafkatool.Connection{Address: address, IsController: true}
 	if endpoint.Protocol != plaintext {
-		connection.ConfigFile = kafkatool.ClientFile
+		tool.ConfigFile = kafkatool.ClientFile
 	}
-	return connection
+	return tool
 }

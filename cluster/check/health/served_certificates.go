@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 )
 
 var servedCertificatesCheck = &check.Check{
@@ -180,8 +181,8 @@ func withRenewalFix(
 // inter-broker listener, Kafka would test a handshake with the old certificate.
 func reloadKeystoreCommand(p *check.Pass, listener *facts.TLSListener) (path string, command finding.Command) {
 	running := p.Cluster.RunningConfigOf(listener.NodeID).Value
-	key := config.ListenerPrefix(listener.Name) + start.KeystoreKey
-	path = cmp.Or(runningValue(running, key), runningValue(running, start.KeystoreKey))
+	key := config.ListenerPrefix(listener.Name) + connection.KeystoreKey
+	path = cmp.Or(runningValue(running, key), runningValue(running, connection.KeystoreKey))
 	if path == "" || isInternalListener(running, listener.Name) || !p.Cluster.LiveMetadata.Known() {
 		return "", finding.Command{}
 	}

@@ -2,12 +2,14 @@ package start
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
@@ -21,16 +23,25 @@ var authorizationCheck = &check.Check{
 	EachNode: checkAuthorization,
 }
 
+var followerAuthorizationCheck = &check.Check{
+	Subject:  "authorization between brokers",
+	Rules:    []*finding.Rule{&rules.NotAuthorized.Rule},
+	Needs:    facts.KindConfig,
+	Optional: facts.KindStores | facts.KindLiveMetadata | facts.KindMetadataLog,
+	Metadata: check.CurrentMetadata,
+	Cluster:  checkFollowerAuthorization,
+}
+
 // checkAuthorization finds the nodes whose requests a voter's authorizer will deny.
 func checkAuthorization(p *check.Pass, controller *check.Node) {
-	if !controller.IsVoter() || !controller.UsesStandardAuthorizer() || controller.Unresolved("super.users") {
+	if !controller.IsVoter() || !controller.UsesStandardAuthorizer() {
 		return
 	}
 
 	for _, client := range p.Nodes {
 		// A controller connects to itself only for its broker role.
 		needsNoConnection := client == controller && !client.IsBroker()
-		if client.Exits() || needsNoConnection {
+		if client.Exits() || needsNoConnection || !areConfigsKnown(client, controller) {
 			continue
 		}
 
@@ -61,24 +72,70 @@ func checkAuthorization(p *check.Pass, controller *check.Node) {
 // predictDenial reports whether a controller will certainly deny the requests of a client.
 // principal is empty if the client's principal is not known.
 func predictDenial(p *check.Pass, client, controller *check.Node) (principal string, isDenied bool) {
-	principal, isKnown := PrincipalOf(client, controller)
-	if isKnown && !controller.IsSet("principal.builder.class") {
-		return principal, !AllowsClusterAction(controller, principal, controller.Log.State.Image)
+	r := authorize(client, controller, connection.ToController, controller.Log.State.Image)
+	if client != controller {
+		listUnknownPrincipal(p, r)
 	}
 
 	// Other controllers may have ACLs that this one has not replicated yet.
-	hasOtherControllers := p.IsPartial || p.Cluster.LiveMetadata.Known()
-	return "", !hasOtherControllers && deniesEveryPrincipal(controller)
+	mayHaveACLs := p.IsPartial || p.Cluster.LiveMetadata.Known() || !controller.Facts.MetadataLog.Known()
+	return r.Principal, r.FailsAt(connection.StepAuthorization) && (r.Principal != "" || !mayHaveACLs)
 }
 
-// deniesEveryPrincipal reports whether a controller certainly has no super users, no ACLs,
-// and no allow.everyone.if.no.acl.found=true.
-func deniesEveryPrincipal(controller *check.Node) bool {
-	const allowKey = "allow.everyone.if.no.acl.found"
-	allowEveryone, _ := controller.ExplicitValue(allowKey)
-	mayAllowEveryone := controller.Unresolved(allowKey) || strings.EqualFold(allowEveryone, "true")
-	mayHaveACLs := !controller.Facts.MetadataLog.Known() || len(controller.Log.State.ACLs) > 0
-	return !controller.IsSet("super.users") && !mayAllowEveryone && !mayHaveACLs
+// listUnknownPrincipal lists the permissions as not checked if they depend on a principal that is not known.
+func listUnknownPrincipal(p *check.Pass, r *connection.Result) {
+	isAboutPrincipal := func(o connection.Obstacle) bool { return o.Reason == connection.UnknownPrincipal }
+	if slices.ContainsFunc(r.Doubts, isAboutPrincipal) {
+		p.Skip("whether the authorizer allows the nodes on listener "+r.Server.Listener,
+			"kraftctl cannot determine their principals")
+	}
+}
+
+// checkFollowerAuthorization finds the brokers whose authorizer will deny the fetch requests of other
+// brokers. For brokers that are all running, doctor reports that from the ACLs.
+func checkFollowerAuthorization(p *check.Pass) {
+	brokers := startingBrokers(p)
+	for _, leader := range brokers {
+		if !leader.UsesStandardAuthorizer() {
+			continue
+		}
+
+		var followers []int32
+		var principals []string
+		for _, follower := range brokers {
+			if follower == leader || follower.Facts.Ready && leader.Facts.Ready {
+				continue
+			}
+			r := authorize(follower, leader, connection.ToBroker, p.Metadata)
+			listUnknownPrincipal(p, r)
+			if r.FailsAt(connection.StepAuthorization) {
+				followers = append(followers, follower.NodeID)
+				if r.Principal != "" && !slices.Contains(principals, r.Principal) {
+					principals = append(principals, r.Principal)
+				}
+			}
+		}
+		if len(followers) > 0 {
+			p.Report(deniedFollowersFinding(leader, followers, principals))
+		}
+	}
+}
+
+// deniedFollowersFinding reports that a broker's authorizer will deny followers. principals has those
+// of their principals that are known.
+func deniedFollowersFinding(leader *check.Node, followers []int32, principals []string) finding.Finding {
+	f := rules.NotAuthorized.Finding(leader.Place(config.SuperUsersKey, config.AuthorizerKey),
+		"the authorizer on %s will not let %s replicate", leader.Title(), text.Nodes("broker", followers))
+	f.Key = config.SuperUsersKey
+	f.Why = "The brokers will start, but followers will fall out of sync, and writes with acks=all can time out."
+	f.Fix = finding.Lines(rules.AddSuperUsersFix)
+	if len(principals) > 0 {
+		f.Fix = finding.Lines(rules.SuperUsersFix(principals))
+	}
+	for _, principal := range principals {
+		f = f.WithEvidence(principal + " is not in super.users, and the ACLs do not allow it ClusterAction")
+	}
+	return f
 }
 
 // deniedFinding reports that a controller's authorizer will deny a client. principal is
@@ -90,97 +147,42 @@ func deniedFinding(client, controller *check.Node, principal string) finding.Fin
 	}
 	place := controller.Place("super.users", "authorizer.class.name")
 
-	var f finding.Finding
-	if principal == "" {
-		f = rules.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (super.users is not set)",
-			controller.Title(), requests)
-	} else {
-		f = rules.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (principal %s)",
-			controller.Title(), requests, principal)
+	cause := "principal " + principal
+	switch {
+	case principal != "":
+	case len(controller.SuperUsers()) == 0:
+		cause = "super.users is not set"
+	default:
+		cause = "super.users has no certificate subject"
 	}
+	f := rules.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (%s)",
+		controller.Title(), requests, cause)
 	f.Key = "super.users"
 	return f
 }
 
 // deniedPrincipals returns the known principals that nodes use on the controller listener or
-// the inter-broker listener, and that the super users and ACLs of controller do not allow. Each
+// the inter-broker listener, and that the super users and the ACLs on controller do not allow. Each
 // broker stands for its peers, which may not have been given.
 func deniedPrincipals(nodes []*check.Node, controller *check.Node) []string {
+	metadata := controller.Log.State.Image
 	var denied []string
-	for _, n := range nodes {
-		if !n.Facts.Config.Known() || n.IsSet("principal.builder.class") {
-			continue
-		}
-
-		links := []Link{controllerLink(n, controller)}
+	for _, n := range check.Configured(nodes) {
+		denied = append(denied, DeniedPrincipal(n, controller, connection.ToController, metadata)...)
 		if n.IsBroker() {
-			links = append(links, BrokerLink(n, n))
-		}
-		for _, link := range links {
-			principal, isKnown := PrincipalOn(link)
-			if isKnown && !AllowsClusterAction(controller, principal, controller.Log.State.Image) {
-				denied = append(denied, principal)
-			}
+			denied = append(denied, DeniedPrincipal(n, n, connection.ToBroker, metadata)...)
 		}
 	}
 	return denied
 }
 
-// PrincipalOf returns the principal with which a node connects to a controller.
-func PrincipalOf(client, controller *check.Node) (principal string, isKnown bool) {
-	return PrincipalOn(controllerLink(client, controller))
-}
-
-// PrincipalOn returns the principal that the server of a link assigns to the client.
-func PrincipalOn(l Link) (principal string, isKnown bool) {
-	principal, usesCertificate := l.client.PrincipalAt(l.clientListener, l.server.Node, l.serverListener)
-	if usesCertificate && !l.server.IsSet("ssl.principal.mapping.rules") {
-		if stores := stores(l.client, l.clientListener); stores != nil {
-			principal = stores.Principal()
-		}
+// DeniedPrincipal returns the principal of client if it is known and server certainly denies it
+// ClusterAction. The result has at most one element.
+func DeniedPrincipal(client, server *check.Node, kind connection.Kind, metadata *image.Image) []string {
+	if r := authorize(client, server, kind, metadata); r.FailsAt(connection.StepAuthorization) && r.Principal != "" {
+		return []string{r.Principal}
 	}
-	return principal, principal != ""
-}
-
-// AllowsClusterAction reports whether a server allows principal the ClusterAction operation.
-// It follows Kafka's StandardAuthorizerData.authorize, and assumes that the client's host
-// matches every ALLOW rule, and no DENY rule for a single host.
-func AllowsClusterAction(server *check.Node, principal string, metadata *image.Image) bool {
-	if server.IsSuperUser(principal) {
-		return true
-	}
-
-	// A DENY rule overrides every ALLOW rule.
-	for _, acl := range metadata.ACLs {
-		if DeniesClusterAction(acl, principal) {
-			return false
-		}
-	}
-
-	hasClusterACL := false
-	for _, acl := range metadata.ACLs {
-		if !coversCluster(acl) {
-			continue
-		}
-		hasClusterACL = true
-		if acl.Permission == "ALLOW" && coversClusterAction(acl) && coversPrincipal(acl, principal) {
-			return true
-		}
-	}
-
-	// This setting applies only to a resource without any ACL.
-	allowEveryone, _ := server.ExplicitValue("allow.everyone.if.no.acl.found")
-	return !hasClusterACL && strings.EqualFold(allowEveryone, "true")
-}
-
-// coversCluster reports whether an ACL applies to the cluster resource.
-func coversCluster(acl *image.ACL) bool {
-	return acl.ResourceType == "CLUSTER" && acl.PatternType == "LITERAL"
-}
-
-// coversPrincipal reports whether an ACL names principal, or all users.
-func coversPrincipal(acl *image.ACL, principal string) bool {
-	return acl.Principal == principal || acl.Principal == "User:*"
+	return nil
 }
 
 // RejectsVotesAtStart reports whether n is one of several controllers and rejects the votes
@@ -189,30 +191,17 @@ func coversPrincipal(acl *image.ACL, principal string) bool {
 func RejectsVotesAtStart(n *check.Node) bool {
 	hasDynamicPeers := len(n.Voters) == 0 && len(n.BootstrapServers) > 1
 	hasPeers := len(n.Voters) > 1 || hasDynamicPeers
-	return n.IsController() && hasPeers && rejectsBeforeLoadingACLs(n, n)
+	return n.IsController() && hasPeers &&
+		authorize(n, n, connection.BetweenVoters, nil).FailsAt(connection.StepAuthorization)
 }
 
-// rejectsBeforeLoadingACLs reports whether a controller that has just started rejects a client.
-// Until there is a leader, StandardAuthorizer cannot load the ACLs and accepts only super
-// users, even with allow.everyone.if.no.acl.found=true (seen on 4.3.1).
-func rejectsBeforeLoadingACLs(controller, client *check.Node) bool {
-	if !controller.UsesStandardAuthorizer() || controller.Unresolved("super.users") {
-		return false
-	}
-	if !controller.IsSet("super.users") {
-		return true
-	}
-	principal, isKnown := PrincipalOf(client, controller)
-	return isKnown && !controller.IsSet("principal.builder.class") && !controller.IsSuperUser(principal)
-}
-
-// voteAuthorizationFailure returns why a voter's authorizer will reject a candidate's vote
-// requests. It returns nil unless the rejection is certain.
+// voteAuthorizationFailure describes that a candidate is not a super user of a voter. It
+// returns nil unless the voter will certainly reject the candidate's vote requests.
 func voteAuthorizationFailure(candidate, voter *check.Node) *check.ConnectionFailure {
 	// A running voter may have loaded the ACLs from an earlier leader.
 	mayHaveLoadedACLs := voter.Facts.Readiness.Value.Listening
 	mayHaveOverrides := voter.Facts.Config.Certainty != facts.Observed
-	if mayHaveLoadedACLs || mayHaveOverrides || !rejectsBeforeLoadingACLs(voter, candidate) {
+	if mayHaveLoadedACLs || mayHaveOverrides {
 		return nil
 	}
 	return &check.ConnectionFailure{
@@ -223,17 +212,4 @@ func voteAuthorizationFailure(candidate, voter *check.Node) *check.ConnectionFai
 			"requests.",
 		Fix: rules.AddSuperUsersFix,
 	}
-}
-
-// DeniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a
-// rule for a single host, because a broker's address is not known.
-func DeniesClusterAction(acl *image.ACL, principal string) bool {
-	deniesAllHosts := acl.Permission == "DENY" && acl.Host == "*"
-	return deniesAllHosts && coversCluster(acl) && coversPrincipal(acl, principal) && coversClusterAction(acl)
-}
-
-// coversClusterAction reports whether an ACL applies to the ClusterAction operation, which
-// brokers need for replication and for requests to the controller.
-func coversClusterAction(acl *image.ACL) bool {
-	return acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
 }

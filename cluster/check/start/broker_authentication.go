@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 )
 
 // BrokerLoginRefused is the rule for a broker that other brokers do not accept.
@@ -57,12 +58,17 @@ func checkBrokerAuthentication(p *check.Pass) {
 	}
 }
 
+// startingBrokers returns the brokers that are running or will start, and whose settings are known.
+func startingBrokers(p *check.Pass) []*check.Node {
+	return sliceutil.Filter(check.Configured(p.AllNodes), func(n *check.Node) bool {
+		return n.IsBroker() && n.Outcome == check.Starts
+	})
+}
+
 // findRejectedBrokers checks the connection from each broker to each other broker. It
 // ignores the brokers that will not start.
 func findRejectedBrokers(p *check.Pass) []rejectedBroker {
-	brokers := sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
-		return n.IsBroker() && n.Outcome == check.Starts
-	})
+	brokers := startingBrokers(p)
 
 	var rejected []rejectedBroker
 	for _, client := range brokers {
@@ -86,39 +92,44 @@ func findRejectedBrokers(p *check.Pass) []rejectedBroker {
 // interBrokerFailure returns why one broker cannot connect to another, or nil. If dynamic
 // configs override mismatched credentials, it lists the credentials as not checked.
 func interBrokerFailure(p *check.Pass, client, server *check.Node) *check.ConnectionFailure {
-	connection := BrokerLink(client, server)
-
-	if failure := authenticationFailure(p, connection, p.Metadata); failure != nil {
-		if !hasDynamicCredentials(client) && !hasDynamicCredentials(server) {
-			return failure
-		}
-		p.Skip("the SASL credentials of "+client.Title(),
-			"the inter-broker credentials in the configuration files do not match, but a dynamic sasl.jaas.config "+
-				"may override them. kraftctl cannot check dynamic credentials, so look for authentication errors "+
-				"in the brokers' server logs")
+	a := connect(client, server, connection.ToBroker, p.Metadata)
+	a.listDoubts(p)
+	if a.Failure == nil {
+		return nil
 	}
-	return handshakeFailure(connection)
+
+	switch a.Failure.Step {
+	case connection.StepLogin, connection.StepAuthorization:
+		return nil // see checkJAAS and checkFollowerAuthorization
+	case connection.StepListener:
+		if _, isDynamic := server.Effective.Applied[config.ListenersKey]; isDynamic {
+			p.Skip("replication from "+server.Title(), "a dynamic config overrides the broker's listeners")
+			return nil
+		}
+	case connection.StepMechanism, connection.StepCredentials:
+		if hasDynamicCredentials(client, a.Client.Listener) || hasDynamicCredentials(server, a.Server.Listener) {
+			p.Skip("the SASL credentials of "+client.Title(),
+				"the inter-broker credentials in the configuration files do not match, but a dynamic sasl.jaas.config "+
+					"may override them. kraftctl cannot check dynamic credentials, so look for authentication errors "+
+					"in the brokers' server logs")
+			return nil
+		}
+	}
+	return a.failure()
 }
 
-// interBrokerLoginPlace returns the most specific setting in a broker's file that determines
-// its credentials for the inter-broker listener.
+// interBrokerLoginPlace returns the setting in a broker's file that determines its credentials for
+// the inter-broker listener.
 func interBrokerLoginPlace(broker *check.Node) finding.Place {
-	const key = "sasl.jaas.config"
-	listener := broker.InterBrokerListenerName
-	mechanism, _ := broker.Text("sasl.mechanism.inter.broker.protocol")
-	return broker.Place(
-		mechanismPrefix(listener, mechanism)+key,
-		config.ListenerPrefix(listener)+key,
-		key,
-		"inter.broker.listener.name",
-	)
+	client := connection.NewClient(broker.Node, connection.ToBroker)
+	return broker.Place(connection.LoginKey(client.Listener, client.Mechanism.Value), config.InterBrokerKey)
 }
 
-// hasDynamicCredentials reports whether a dynamic config sets a JAAS entry of the
-// inter-broker listener. A connection then uses either that entry or the one in the file,
+// hasDynamicCredentials reports whether a dynamic config sets a JAAS entry of a
+// listener. A connection then uses either that entry or the one in the file,
 // depending on when Kafka created the connection.
-func hasDynamicCredentials(n *check.Node) bool {
-	prefix := config.ListenerPrefix(n.InterBrokerListenerName)
+func hasDynamicCredentials(n *check.Node, listener string) bool {
+	prefix := config.ListenerPrefix(listener)
 	for key := range n.Effective.Applied {
 		if strings.HasPrefix(key, prefix) && strings.HasSuffix(key, ".jaas.config") {
 			return true

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 )
 
 // Certificate is the rule for a certificate that a node cannot load, or that others reject.
@@ -36,9 +37,6 @@ var certificatesCheck = &check.Check{
 }
 
 const (
-	// KeystoreKey is the setting that names the keystore.
-	KeystoreKey = "ssl.keystore.location"
-
 	// The consequences of a faulty certificate, for [finding.Finding.Why].
 	HandshakeFailsWhy = "Connections that verify the certificate will fail with \"SSL handshake failed\"."
 	ExpiresSoonWhy    = "After that date, connections that verify the certificate will fail."
@@ -109,7 +107,7 @@ func testsAtStartup(n *check.Node, listener string) bool {
 func startupHandshakeFailure(broker *check.Node) *check.ConnectionFailure {
 	withFileStores := *broker
 	withFileStores.ReplacedStores = nil
-	return handshakeFailure(BrokerLink(&withFileStores, &withFileStores))
+	return handshakeFailure(&withFileStores, &withFileStores, connection.ToBroker)
 }
 
 // checkReplacedStores checks the stores that dynamic configs have put into effect.
@@ -132,8 +130,8 @@ func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact fac
 
 	dynamic := facts.DynamicConfigs(p.Cluster.NewestMetadata(), n.NodeID)
 	origin := "dynamic broker configs override the TLS settings of this listener"
-	if location, ok := dynamic.Broker[config.ListenerPrefix(listener)+KeystoreKey]; ok {
-		origin = "the certificate is in the keystore " + ShownValue(KeystoreKey, location) +
+	if location, ok := dynamic.Broker[config.ListenerPrefix(listener)+connection.KeystoreKey]; ok {
+		origin = "the certificate is in the keystore " + ShownValue(connection.KeystoreKey, location) +
 			", which is set by a dynamic broker config"
 	}
 	checkValidityPeriod(p, n, listener, fact.Value.Opened, origin)
@@ -168,7 +166,7 @@ func checkStoresLoad(p *check.Pass, n *check.Node, listener string) *remote.Stor
 
 // KeystorePlace returns the setting that names the keystore of a listener.
 func KeystorePlace(n *check.Node, listener string) finding.Place {
-	return n.Place(config.ListenerPrefix(listener)+KeystoreKey, KeystoreKey, "listeners")
+	return n.Place(config.ListenerPrefix(listener)+connection.KeystoreKey, connection.KeystoreKey, "listeners")
 }
 
 // RejectedCertificateFinding describes a certificate of owner that another node does not accept.
@@ -183,8 +181,9 @@ func RejectedCertificateFinding(owner *check.Node, listener string, failure *che
 // if Kafka tests that listener at startup.
 func reportMissingCertificate(p *check.Pass, n *check.Node, listener string) {
 	f := Certificate.At(KeystorePlace(n, listener),
-		"listener %s has no certificate because %s is not set", listener, KeystoreKey)
-	f.Fix = finding.Fixf("Set %s to a keystore that contains the certificate for listener %s.", KeystoreKey, listener)
+		"listener %s has no certificate because %s is not set", listener, connection.KeystoreKey)
+	f.Fix = finding.Fixf("Set %s to a keystore that contains the certificate for listener %s.",
+		connection.KeystoreKey, listener)
 	if testsAtStartup(n, listener) {
 		f.Why = failsToStartWhy
 		p.Exit(n, f, "No available authentication scheme")
@@ -296,13 +295,16 @@ func checkAdvertisedHosts(p *check.Pass, n *check.Node, listener string, stores 
 // FirstHandshakeFailure returns why a client cannot connect to the controller listener or,
 // between brokers, to the inter-broker listener of a server. It returns nil if it can.
 func FirstHandshakeFailure(client, server *check.Node) *check.ConnectionFailure {
+	if !areConfigsKnown(client, server) {
+		return nil
+	}
 	if server.IsController() {
-		if failure := controllerHandshakeFailure(controllerLink(client, server)); failure != nil {
+		if failure := handshakeFailure(client, server, connection.ToController); failure != nil {
 			return failure
 		}
 	}
 	if server.IsBroker() && client.IsBroker() {
-		return handshakeFailure(BrokerLink(client, server))
+		return handshakeFailure(client, server, connection.ToBroker)
 	}
 	return nil
 }

@@ -6,7 +6,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 const restoreAddressesFix = "Restore the previous controller addresses, then change them one controller at a time. " +
@@ -29,19 +31,14 @@ func voteRequestFailure(p *check.Pass, candidate, voter *check.Node) *check.Conn
 		}
 	}
 
-	// No metadata is available to authenticate with before there is a leader.
-	if failure := controllerFailure(p, candidate, voter, nil); failure != nil {
-		return failure
-	}
-	if !areConfigsKnown(candidate, voter) {
-		return nil
-	}
-	return voteAuthorizationFailure(candidate, voter)
+	return controllerFailure(p, candidate, voter, connection.BetweenVoters, nil)
 }
 
 // controllerFailure returns why a node cannot connect to a controller, or nil. SCRAM users
-// are looked up in metadata.
-func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *image.Image) *check.ConnectionFailure {
+// are looked up in metadata, which is nil before there is a leader.
+func controllerFailure(
+	p *check.Pass, client, controller *check.Node, kind connection.Kind, metadata *image.Image,
+) *check.ConnectionFailure {
 	// In a dynamic quorum, the leader tells a node where the voters are; see checkQuorumLists.
 	usesVoterList := len(client.Voters) > 0 && !client.HasDynamicQuorum() && !controller.HasDynamicQuorum()
 	lacksAddress := usesVoterList && !slices.ContainsFunc(client.Voters, controller.MayListenAt)
@@ -79,11 +76,19 @@ func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *
 		}
 	}
 
-	connection := controllerLink(client, controller)
-	if failure := authenticationFailure(p, connection, metadata); failure != nil {
-		return failure
+	a := connect(client, controller, kind, metadata)
+	a.listDoubts(p)
+	switch {
+	case a.FailsAt(connection.StepListener) && client.IsVoter():
+		return nil // checkVoterListenerNames chooses the voter to blame
+	case a.FailsAt(connection.StepLogin):
+		return nil // checkJAAS predicts an exit
+	case a.FailsAt(connection.StepAuthorization) && kind == connection.BetweenVoters:
+		return voteAuthorizationFailure(client, controller)
+	case a.FailsAt(connection.StepAuthorization):
+		return nil // see checkAuthorization
 	}
-	return controllerHandshakeFailure(connection)
+	return a.failure()
 }
 
 // areConfigsKnown reports whether the listeners and security settings of two nodes are known.
@@ -92,31 +97,57 @@ func areConfigsKnown(a, b *check.Node) bool {
 	return a.Facts.Config.Known() && b.Facts.Config.Known()
 }
 
-// Link is a connection from one node to a listener of another. The two nodes can use
-// different names for the listener.
-type Link struct {
-	client         *check.Node
-	server         *check.Node
-	clientListener string
-	serverListener string
+// An attempt is the predicted outcome of a connection between two nodes.
+type attempt struct {
+	connection.Result
+	client, server *check.Node
+	stores         *connection.Stores // nil unless the stores of both ends were opened
 }
 
-// controllerLink returns the connection from a node to a controller's listener.
-func controllerLink(client, controller *check.Node) Link {
-	return Link{
-		client:         client,
-		server:         controller,
-		clientListener: client.ControllerListenerName(),
-		serverListener: controller.ControllerListenerName(),
+// connect predicts the outcome of a connection. metadata is nil if it is unknown.
+func connect(client, server *check.Node, kind connection.Kind, metadata *image.Image) *attempt {
+	from, to, stores := ends(client, server, kind)
+	result := connection.Connect(from, to, kind, connection.Facts{Stores: stores, Metadata: metadata})
+	return &attempt{Result: result, client: client, server: server, stores: stores}
+}
+
+// authorize predicts whether the authorizer of server allows the requests of client.
+func authorize(client, server *check.Node, kind connection.Kind, metadata *image.Image) *connection.Result {
+	from, to, stores := ends(client, server, kind)
+	return new(connection.Authorize(from, to, kind, connection.Facts{Stores: stores, Metadata: metadata}))
+}
+
+// ends returns the ends of a connection, with the facts that the configurations do not show.
+func ends(
+	client, server *check.Node, kind connection.Kind,
+) (*connection.Client, *connection.Server, *connection.Stores) {
+	from, to := connection.Ends(client.Node, server.Node, kind)
+	from.Keystore, from.JAASFile = findKeystore(client, &from.End), findJAASFile(client)
+	to.Keystore, to.JAASFile = findKeystore(server, &to.End), findJAASFile(server)
+	return from, to, compareStores(client, server, from.Listener, to.Listener, kind)
+}
+
+// failure describes why the connection fails. It returns nil unless the failure is certain.
+func (a *attempt) failure() *check.ConnectionFailure {
+	switch {
+	case a.Failure == nil:
+		return nil
+	case a.Failure.Reason == connection.CertificateRejected:
+		return a.certificateFailure()
 	}
+	x := rules.Explain(a.Result, *a.Failure, a.client.Title(), a.server.Title())
+	return &check.ConnectionFailure{Cause: x.Cause, Detail: x.Detail, Fix: x.Fix}
 }
 
-// BrokerLink returns the connection between the inter-broker listeners of two brokers.
-func BrokerLink(client, server *check.Node) Link {
-	return Link{
-		client:         client,
-		server:         server,
-		clientListener: client.InterBrokerListenerName,
-		serverListener: server.InterBrokerListenerName,
+// listDoubts lists the client's credentials as not checked if a plugin or an unresolved reference hides
+// them. The checks of the stores, the JAAS entries and the authorizer list the doubts about other steps.
+func (a *attempt) listDoubts(p *check.Pass) {
+	for _, doubt := range a.Doubts {
+		isAboutCredentials := doubt.Step == connection.StepMechanism || doubt.Step == connection.StepCredentials
+		isHidden := doubt.Reason == connection.UsesPlugin || doubt.Reason == connection.UnknownValue
+		if isAboutCredentials && isHidden {
+			x := rules.Explain(a.Result, doubt, a.client.Title(), a.server.Title())
+			p.Skip("the SASL credentials of "+a.client.Title(), x.Detail)
+		}
 	}
 }

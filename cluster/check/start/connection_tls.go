@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 )
 
 // stores returns the key store and truststore of a listener. It returns nil if the listener
@@ -19,39 +20,82 @@ func stores(n *check.Node, listener string) *remote.Stores {
 	return n.Facts.Stores[strings.ToUpper(listener)].Value.Opened
 }
 
-// handshakeFailure returns why the TLS handshake on a link fails. It returns nil if the
-// handshake succeeds, or if that cannot be determined.
-func handshakeFailure(l Link) *check.ConnectionFailure {
-	clientStores := stores(l.client, l.clientListener)
-	serverStores := stores(l.server, l.serverListener)
-	if clientStores == nil || serverStores == nil {
+// findKeystore tells whether an end of n has a certificate, given its opened and its dynamic stores.
+func findKeystore(n *check.Node, end *connection.End) connection.Presence {
+	opened := stores(n, end.Listener)
+	_, isReplaced := n.ReplacedStores[strings.ToUpper(end.Listener)]
+	switch {
+	case opened != nil && len(opened.Own) > 0:
+		return connection.Exists
+	case opened != nil && end.Keystore == connection.Exists:
+		return connection.Missing // the keystore is empty
+	case opened == nil && isReplaced:
+		return connection.MayExist
+	}
+	return end.Keystore
+}
+
+// compareStores verifies the certificate of each end with the truststore of the other. It returns nil
+// if the stores of an end were not opened.
+func compareStores(
+	client, server *check.Node, clientListener, serverListener string, kind connection.Kind,
+) *connection.Stores {
+	clientStores := stores(client, clientListener)
+	serverStores := stores(server, serverListener)
+	if clientStores == nil || serverStores == nil || len(serverStores.Own) == 0 {
 		return nil
 	}
 
-	if len(serverStores.Own) == 0 {
-		return &check.ConnectionFailure{
-			Detail: l.server.Title() + " has no certificate",
-			Fix:    "Set ssl.keystore.location on " + l.server.Title() + ".",
-		}
+	result := &connection.Stores{
+		ServerRejection: clientStores.VerifyPeer(serverStores, x509.ExtKeyUsageServerAuth, client.Now),
 	}
-	clientAuth := l.server.ClientAuth(l.serverListener)
-	if clientAuth == "required" && len(clientStores.Own) == 0 {
-		return &check.ConnectionFailure{
-			Detail: fmt.Sprintf("%s has no certificate, but %s has ssl.client.auth=required",
-				l.client.Title(), l.server.Title()),
-			Fix: "Set ssl.keystore.location on " + l.client.Title() + ".",
-		}
+	if len(clientStores.Own) > 0 {
+		result.ClientRejection = serverStores.VerifyPeer(clientStores, x509.ExtKeyUsageClientAuth, server.Now)
+		result.ClientPrincipal = clientStores.Principal()
 	}
 
-	if err := clientStores.VerifyPeer(serverStores, x509.ExtKeyUsageServerAuth, l.client.Now); err != nil {
-		return untrustedCertificate(err, l.client, l.server, l.serverListener, "server")
-	}
-	if clientAuth != "none" && len(clientStores.Own) > 0 {
-		if err := serverStores.VerifyPeer(clientStores, x509.ExtKeyUsageClientAuth, l.server.Now); err != nil {
-			return untrustedCertificate(err, l.server, l.client, l.clientListener, "client")
+	// checkAdvertisedHosts verifies the host names under which brokers know each other.
+	if result.ServerRejection == nil && kind != connection.ToBroker && !clientStores.AnyName {
+		for _, address := range client.Voters {
+			if address.ID == server.NodeID && !serverStores.MatchesHost(address.Host) {
+				result.ServerRejection = wrongHostError{address.Host}
+			}
 		}
 	}
+	return result
+}
+
+// wrongHostError reports that a certificate does not cover the host that a client connects to.
+type wrongHostError struct{ host string }
+
+func (e wrongHostError) Error() string { return "does not match the host " + e.host }
+
+// handshakeFailure returns why the TLS handshake of a connection fails. It returns nil if the
+// handshake succeeds, or if that cannot be determined.
+func handshakeFailure(client, server *check.Node, kind connection.Kind) *check.ConnectionFailure {
+	if a := connect(client, server, kind, nil); a.FailsAt(connection.StepTLS) || a.FailsAt(connection.StepCertificate) {
+		return a.failure()
+	}
 	return nil
+}
+
+// certificateFailure describes the rejected certificate that makes the connection fail.
+func (a *attempt) certificateFailure() *check.ConnectionFailure {
+	if a.FailsAt(connection.StepCertificate) {
+		return untrustedCertificate(a.stores.ClientRejection, a.server, a.client, a.Client.Listener, "client")
+	}
+
+	wrongHost, isWrongHost := errors.AsType[wrongHostError](a.stores.ServerRejection)
+	if !isWrongHost {
+		return untrustedCertificate(a.stores.ServerRejection, a.client, a.server, a.Server.Listener, "server")
+	}
+	return &check.ConnectionFailure{
+		Detail: fmt.Sprintf("the certificate of %s %v, which %s connects to",
+			a.server.Title(), wrongHost, a.client.Title()),
+		Fix: fmt.Sprintf("Reissue the certificate of %s with %s as a subject alternative name.",
+			a.server.Title(), wrongHost.host),
+		Rejected: &check.RejectedCertificate{Owner: a.server, Listener: a.Server.Listener},
+	}
 }
 
 // untrustedCertificate describes the error with which verifier rejects the certificate that
@@ -72,30 +116,4 @@ func untrustedCertificate(err error, verifier, owner *check.Node, listener, role
 		}
 	}
 	return failure
-}
-
-// controllerHandshakeFailure is like handshakeFailure, and also verifies the host name
-// under which the client knows the controller.
-func controllerHandshakeFailure(l Link) *check.ConnectionFailure {
-	if failure := handshakeFailure(l); failure != nil {
-		return failure
-	}
-
-	clientStores := stores(l.client, l.clientListener)
-	serverStores := stores(l.server, l.serverListener)
-	if clientStores == nil || serverStores == nil || clientStores.AnyName {
-		return nil
-	}
-	for _, address := range l.client.Voters {
-		if address.ID == l.server.NodeID && !serverStores.MatchesHost(address.Host) {
-			return &check.ConnectionFailure{
-				Detail: fmt.Sprintf("the certificate of %s does not match the host %s, which %s connects to",
-					l.server.Title(), address.Host, l.client.Title()),
-				Fix: fmt.Sprintf("Reissue the certificate of %s with %s as a subject alternative name.",
-					l.server.Title(), address.Host),
-				Rejected: &check.RejectedCertificate{Owner: l.server, Listener: l.serverListener},
-			}
-		}
-	}
-	return nil
 }

@@ -1,12 +1,10 @@
 package start
 
 import (
-	"strings"
-
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/scram"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -39,30 +37,31 @@ var scramUserCheck = &check.Check{
 // controllerMechanism returns the SASL mechanism with which the node authenticates to
 // controllers, or "" if its controller listener does not use SASL.
 func controllerMechanism(n *check.Node) string {
-	if !strings.HasPrefix(n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())], "SASL") {
-		return ""
+	if client := connection.NewClient(n.Node, connection.ToController); client.UsesSASL() {
+		return client.Mechanism.Value
 	}
-	mechanism, _ := n.Text("sasl.mechanism.controller.protocol")
-	return mechanism
-}
-
-func authenticatesWithSCRAM(n *check.Node) bool {
-	_, isSCRAM := scram.Mechanisms[controllerMechanism(n)]
-	return isSCRAM
+	return ""
 }
 
 // checkSCRAMBetweenVoters finds voters that cannot authenticate to each other, because they
 // load SCRAM credentials only once a leader is elected (seen on 3.9.2 and 4.3.1).
 func checkSCRAMBetweenVoters(p *check.Pass, n *check.Node) {
 	isOneOfSeveralVoters := n.IsVoter() && len(n.EffectiveVoterIDs()) > 1
-	if !p.IsPartial || !isOneOfSeveralVoters || !authenticatesWithSCRAM(n) {
+	if !p.IsPartial || !isOneOfSeveralVoters {
 		return
 	}
 
-	const key = "sasl.mechanism.controller.protocol"
+	// The node stands for the other voters.
+	a := connect(n, n, connection.BetweenVoters, nil)
+	if a.Failure == nil || a.Failure.Reason != connection.SCRAMWithoutLeader {
+		return
+	}
+
+	key := a.Failure.Key
 	f := rules.SCRAMBetweenControllers.Finding(n.Place(key),
 		"no leader can be elected because the controllers authenticate to each other with %s", controllerMechanism(n))
 	f.Key = key
+	f.Fix = finding.Lines(a.failure().Fix)
 	p.Report(f)
 }
 
@@ -84,12 +83,14 @@ func checkOwnPLAINLogin(p *check.Pass, n *check.Node) {
 	}
 
 	// PLAIN users are defined in the JAAS entry, so no metadata is needed.
-	failure := authenticationFailure(p, controllerLink(n, n), nil)
-	if failure == nil {
+	a := connect(n, n, connection.ToController, nil)
+	a.listDoubts(p)
+	if !a.FailsAt(connection.StepCredentials) {
 		return
 	}
 
-	place := n.Place(mechanismPrefix(n.ControllerListenerName(), "PLAIN")+"sasl.jaas.config", "sasl.jaas.config")
+	failure := a.failure()
+	place := n.Place(a.Failure.Key)
 	f := neverJoins.At(place, "the controller listener of %s rejects the node's own PLAIN credentials", n.Title())
 	f.Severity = finding.Warning
 	f.Why = "If the other controllers define the same users, they will reject the node too."
@@ -102,13 +103,14 @@ func checkOwnPLAINLogin(p *check.Pass, n *check.Node) {
 func checkSCRAMUser(p *check.Pass, n *check.Node) {
 	isLeaderKnown := p.Election.Leader != nil
 	isStartingBroker := n.Outcome == check.Starts && !n.IsController()
-	if isLeaderKnown || !isStartingBroker || !authenticatesWithSCRAM(n) {
+	if isLeaderKnown || !isStartingBroker || !connection.IsSCRAM(controllerMechanism(n)) {
 		return
 	}
 
-	// The controller's settings are not known, so the node serves as both ends of the link.
-	// For SCRAM, only the credentials in the metadata matter.
-	if failure := authenticationFailure(p, controllerLink(n, n), p.Metadata); failure != nil {
+	client := connection.NewClient(n.Node, connection.ToController)
+	a := attempt{Result: connection.LookUpSCRAMUser(client, p.Metadata), client: n, server: n}
+	a.listDoubts(p)
+	if failure := a.failure(); failure != nil {
 		f := failure.Finding(neverJoins, n.QuorumPlace(), n.Title()+" will not join the cluster")
 		f.Severity = finding.Warning
 		f.Why = "Unless the controllers authenticate users with a plugin, the broker will never become ready."

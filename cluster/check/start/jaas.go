@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -29,33 +30,34 @@ var jaasCheck = &check.Check{
 	EachNode: checkJAAS,
 }
 
-// checkJAAS verifies that each mechanism of each SASL listener has a JAAS entry
-// (JaasContext.loadServerContext).
+// checkJAAS verifies that a node has each JAAS entry that it needs to start.
 //
 // A broker creates its listeners from the file and its own snapshot, but takes no key with
 // a listener prefix from the snapshot. A dynamic JAAS entry therefore comes too late.
 func checkJAAS(p *check.Pass, n *check.Node) {
-	initial := n.Effective.Initial
-	for _, listener := range initial.Listeners {
-		if !strings.HasPrefix(listener.Protocol, "SASL") {
-			continue
-		}
-		mechanisms := initial.List("sasl.enabled.mechanisms")
-		if own, ok := n.ExplicitValue(config.ListenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
-			mechanisms = strings.Split(own, ",")
-		}
-		for _, mechanism := range mechanisms {
-			checkJAASEntry(p, n, listener.Name, strings.TrimSpace(mechanism))
-		}
+	for _, login := range connection.RequiredLogins(n.Effective.Initial) {
+		checkJAASEntry(p, n, login)
 	}
 }
 
+// findJAASFile tells whether Kafka is started with a JAAS file. The environment of kraftctl does not
+// show that a node that is already ready lacks one.
+func findJAASFile(n *check.Node) connection.Presence {
+	switch usesFile := n.Facts.UsesJAASFile; {
+	case usesFile.Known() && usesFile.Value:
+		return connection.Exists
+	case usesFile.Known() && !n.Facts.Ready:
+		return connection.Missing
+	}
+	return connection.MayExist
+}
+
 // checkJAASEntry checks the JAAS entry for one mechanism of one listener.
-func checkJAASEntry(p *check.Pass, n *check.Node, listener, mechanism string) {
+func checkJAASEntry(p *check.Pass, n *check.Node, login connection.Login) {
 	subject := "the SASL credentials of " + n.Title()
-	key := mechanismPrefix(listener, mechanism) + "sasl.jaas.config"
+	key := login.Key()
 	entry, isSet := n.ExplicitValue(key)
-	usesJAASFile := n.Facts.UsesJAASFile
+	jaasFile := findJAASFile(n)
 
 	switch {
 	case n.Unresolved(key):
@@ -70,16 +72,16 @@ func checkJAASEntry(p *check.Pass, n *check.Node, listener, mechanism string) {
 			p.Exit(n, f, err.Error())
 		}
 
-	case !usesJAASFile.Known():
+	case jaasFile == connection.MayExist:
 		p.Skip(subject, key+" is not set, so Kafka must be started with a JAAS file (java.security.auth.login.config)")
 
-	case usesJAASFile.Value:
+	case jaasFile == connection.Exists:
 		p.Skip(subject, "the credentials are in the JAAS file that KAFKA_OPTS points to")
 
 	default:
-		f := missingJAASFinding(n, listener, mechanism, key)
+		f := missingJAASFinding(n, login.Listener, login.Mechanism, key)
 		p.Exit(n, f, fmt.Sprintf("Could not find a 'KafkaServer' or '%s.KafkaServer' entry in the JAAS configuration. "+
-			"System property 'java.security.auth.login.config' is not set", strings.ToLower(listener)))
+			"System property 'java.security.auth.login.config' is not set", strings.ToLower(login.Listener)))
 	}
 }
 
@@ -91,7 +93,7 @@ func missingJAASFinding(n *check.Node, listener, mechanism, key string) finding.
 	f.Fix = finding.Advice("Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, " +
 		"run kraftctl with the same KAFKA_OPTS.")
 
-	if !hasListenerInFile(n, listener) {
+	if !hasListenerInFile(n, listener) && !n.IsControllerListener(listener) {
 		f.Place = n.Place()
 		f = f.WithEvidence("listener "+listener+" was added by a dynamic config",
 			"a dynamic JAAS config does not help, because a starting broker loads it only after creating the listener")

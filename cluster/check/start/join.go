@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 )
 
 var neverJoins = finding.Register(finding.Rule{
@@ -58,7 +59,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 	}
 
 	if leader != nil && takesPart(p, leader) {
-		if failure := controllerFailure(p, n, leader, p.Metadata); failure != nil {
+		if failure := controllerFailure(p, n, leader, connection.ToController, p.Metadata); failure != nil {
 			reportJoinFailure(p, n, leader, failure)
 			return
 		}
@@ -72,7 +73,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 		if voter == leader || !voter.IsVoter() || !takesPart(p, voter) {
 			continue
 		}
-		if failure := controllerFailure(p, n, voter, voter.Log.State.Image); failure != nil {
+		if failure := controllerFailure(p, n, voter, connection.ToController, voter.Log.State.Image); failure != nil {
 			headline := fmt.Sprintf("%s will not join the cluster if %s is elected leader", n.Title(), voter.Title())
 			p.Report(failure.Finding(neverJoins, n.QuorumPlace(), headline))
 		}

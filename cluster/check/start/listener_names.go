@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -38,10 +38,6 @@ var brokerListenerNameCheck = &check.Check{
 // not have. It blames only the voters that disagree with the most others, because renaming
 // their listeners is the smallest change.
 func checkVoterListenerNames(p *check.Pass) {
-	if p.Version < release.V3_9 {
-		return
-	}
-
 	// Collect the disagreements first, because a node that exits no longer counts as a voter.
 	votersLackingName := map[*check.Node][]int32{}
 	mostDisagreements := 0
@@ -66,14 +62,16 @@ func checkVoterListenerNames(p *check.Pass) {
 // votersWithoutListenerOf returns the IDs of the voters among nodes that have no controller
 // listener with the name that n uses. It returns nil if n is not a voter.
 func votersWithoutListenerOf(n *check.Node, nodes []*check.Node) []int32 {
-	name := n.ControllerListenerName()
-	if name == "" || !n.IsVoter() {
+	if !n.IsVoter() {
 		return nil
 	}
 
 	var ids []int32
 	for _, other := range nodes {
-		if other.IsVoterFor(n) && !other.IsControllerListener(name) {
+		if !other.IsVoterFor(n) {
+			continue
+		}
+		if _, exists := connection.FindListener(n.Node, other.Node, connection.BetweenVoters); !exists {
 			ids = append(ids, other.NodeID)
 		}
 	}

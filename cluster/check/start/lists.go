@@ -71,10 +71,10 @@ var joinChecks = check.List{
 	brokerKnowsVotersCheck,
 	ownPLAINLoginCheck,
 	scramUserCheck,
+	brokerListenerNameCheck,
 	joinCheck,
 	quorumListsCheck,
 	acceptedLoginCheck,
-	brokerListenerNameCheck,
 	lostHistoryCheck,
 	brokerHasVoterIDCheck,
 	standaloneBootstrapCheck,
@@ -91,6 +91,7 @@ var replicaChecks = check.List{
 
 	// Becoming a leader or a follower.
 	brokerAuthenticationCheck,
+	followerAuthorizationCheck,
 	emptyDiskCheck,
 	lastReplicasCheck,
 	leaderEpochsCheck,
