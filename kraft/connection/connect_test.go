@@ -258,8 +258,9 @@ func TestConnectSASL(t *testing.T) {
 	runConnectTests(t, []connectTest{
 		{name: "PLAIN", both: workingPLAIN, kind: BetweenVoters, principal: "User:kafka"},
 		{
-			name: "prefix disables the mechanism", both: workingPLAIN, server: prefix + "sasl.enabled.mechanisms=GSSAPI",
-			want: fails(StepMechanism, MechanismNotEnabled, "client", mechanismKey),
+			name: "prefix disables the mechanism", both: workingPLAIN,
+			server: prefix + "sasl.enabled.mechanisms=GSSAPI",
+			want:   fails(StepMechanism, MechanismNotEnabled, "client", mechanismKey),
 		},
 		{
 			name: "client's mechanism has no prefix", client: useSASL + prefix + mechanismKey + "=PLAIN",
@@ -317,8 +318,9 @@ func TestConnectSASL(t *testing.T) {
 			want: fails(StepCredentials, WrongPassword, "client", plainKey),
 		},
 		{
-			name: "SCRAM module for PLAIN", both: workingPLAIN, server: plainKey + "=" + ScramLoginModule + " required;",
-			want: fails(StepCredentials, WrongLoginModule, "server", plainKey),
+			name: "SCRAM module for PLAIN", both: workingPLAIN,
+			server: plainKey + "=" + ScramLoginModule + " required;",
+			want:   fails(StepCredentials, WrongLoginModule, "server", plainKey),
 		},
 		{
 			name: "user in a reference", both: workingPLAIN, client: plainEntry(`username="${env:U}" password="pw"`),
@@ -466,10 +468,14 @@ func TestFindListener(t *testing.T) {
 	}{
 		{name: "same name", want: "CTL"},
 		{name: "broker of a static quorum", client: broker + otherName, want: "CTL"},
-		{name: "broker of a dynamic quorum", client: broker + otherName, isDynamic: true, want: "OTHER", isMissing: true},
+		{
+			name: "broker of a dynamic quorum", client: broker + otherName, isDynamic: true, want: "OTHER", isMissing: true,
+		},
 		{name: "controller", client: otherName, want: "OTHER", isMissing: true},
 		{name: "controller of Kafka 3.8", client: otherName, isBeforeKIP853: true, want: "CTL"},
-		{name: "port selects", client: broker + "controller.quorum.voters=1@c1:9094", server: twoListeners, want: "NEW"},
+		{
+			name: "port selects", client: broker + "controller.quorum.voters=1@c1:9094", server: twoListeners, want: "NEW",
+		},
 		{
 			name: "port of another voter", client: broker + "controller.quorum.voters=2@c2:9094,1@c1:9093",
 			server: twoListeners, want: "CTL",
