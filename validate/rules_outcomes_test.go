@@ -50,17 +50,18 @@ func TestNotAuthorized(t *testing.T) {
 		mutualTLS = tls + "ssl.client.auth=required\n"
 	)
 	tests := map[string]string{
-		combined + authorizer:                                        "error",
-		combined + authorizer + tls:                                  "error",
-		combined + authorizer + mutualTLS:                            "",
-		combined + authorizer + mutualTLS + "super.users=\n":         "error",
-		combined + authorizer + everyone:                             "",
-		combined + authorizer + "super.users=User:ANONYMOUS\n":       "",
-		combined + authorizer + "super.users=${env:USERS}\n":         "",
-		combined + authorizer + "principal.builder.class=acme.Own\n": "",
-		combined + authorizer + "authorizer.class.name=acme.Own\n":   "",
-		controller + authorizer:                                      "error",
-		broker + authorizer:                                          "",
+		combined + authorizer:                                          "error",
+		combined + authorizer + tls:                                    "error",
+		combined + authorizer + mutualTLS:                              "error",
+		combined + authorizer + mutualTLS + "super.users=User:CN=c1\n": "",
+		combined + authorizer + mutualTLS + "super.users=\n":           "error",
+		combined + authorizer + everyone:                               "",
+		combined + authorizer + "super.users=User:ANONYMOUS\n":         "",
+		combined + authorizer + "super.users=${env:USERS}\n":           "",
+		combined + authorizer + "principal.builder.class=acme.Own\n":   "",
+		combined + authorizer + "authorizer.class.name=acme.Own\n":     "",
+		controller + authorizer:                                        "error",
+		broker + authorizer:                                            "warning",
 
 		combined + authorizer + everyone + "controller.quorum.voters=1@c1:9093,2@c2:9093\n": "error",
 	}

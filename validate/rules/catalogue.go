@@ -105,6 +105,7 @@ var catalogue = []*model.Rule{
 	// Security protocols and SASL mechanisms
 	SecurityProtocolDiffers,
 	SASLMechanismDiffers,
+	saslCredentialsDifferRule,
 	SCRAMBetweenControllers,
 	NotAuthorized,
 	securitySettingMissingRule,

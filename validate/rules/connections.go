@@ -1,13 +1,12 @@
 package rules
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
@@ -35,8 +34,8 @@ type topology struct {
 // A client is a node that connects to the controllers, or a follower that connects to leaders.
 type client struct {
 	model.End
-	mechanism string
-	voters    []config.Voter // the client's routes to the controllers of a static quorum
+	settings *connection.Client // nil if the end comes from the metadata
+	voters   []config.Voter     // the client's routes to the controllers of a static quorum
 }
 
 // A server is a listener of a node.
@@ -45,8 +44,8 @@ type server struct {
 	bound         config.HostPort
 	advertised    config.HostPort
 	advertisedKey string
-	listed        config.HostPort // the node's own entry in a static voter list
-	mechanisms    []string
+	listed        config.HostPort    // the node's own entry in a static voter list
+	settings      *connection.Server // nil if the end comes from the metadata
 
 	isHidden    bool // the listener is known not to be advertised
 	isStatic    bool // the node is a controller of a static quorum
@@ -101,9 +100,11 @@ func newTopology(c *model.Cluster) *topology {
 		t.servers = append(t.servers, serverEndsOf(n, usualListener)...)
 	}
 
-	quorumServers := sliceutil.Filter(t.servers, (*server).ServesQuorum)
+	furtherServers := sliceutil.Filter(t.servers, func(s *server) bool {
+		return s.ServesQuorum() && s.Channel != model.QuorumChannel
+	})
 	for _, n := range c.Nodes {
-		t.clients = append(t.clients, clientEndsOf(n, findQuorumChannel(n, quorumServers))...)
+		t.clients = append(t.clients, clientEndsOf(n, findQuorumChannel(n, furtherServers))...)
 		n.ForEachQuorumAddress(func(_ string, address config.HostPort) {
 			if !slices.Contains(t.contacts, address) {
 				t.contacts = append(t.contacts, address)
@@ -128,29 +129,28 @@ func (s *server) acceptsPort(port int) bool {
 	return isPort(port) && (port == s.bound.Port || port == s.advertised.Port)
 }
 
-// findQuorumChannel returns the channel of the controller listener to which the ports in the node's
-// voters or bootstrap servers lead. If they lead to none or to several, it returns [model.QuorumChannel].
-func findQuorumChannel(n *model.Node, servers []*server) string {
-	var reached []string
-	n.ForEachQuorumAddress(func(_ string, address config.HostPort) {
-		for _, s := range servers {
-			if s.acceptsPort(address.Port) {
-				reached = append(reached, s.Channel)
-			}
+// findQuorumChannel returns the channel on which n reaches the controllers. furtherServers are their
+// listeners besides the usual one. It returns [model.QuorumChannel] unless n arrives at the same
+// further listener on all controllers that have it.
+func findQuorumChannel(n *model.Node, furtherServers []*server) string {
+	for _, servers := range sliceutil.GroupBy(furtherServers, func(s *server) string { return s.Channel }) {
+		isBypassed := slices.ContainsFunc(servers, func(s *server) bool {
+			listener, _ := connection.FindListener(n.Node, s.Node.Node, connection.ToController)
+			return !strings.EqualFold(listener, s.Listener)
+		})
+		if !isBypassed {
+			return servers[0].Channel
 		}
-	})
-
-	if reached = sliceutil.SortedSet(reached); len(reached) == 1 {
-		return reached[0]
 	}
 	return model.QuorumChannel
 }
 
 // clientEndsOf returns the ends from which the node connects to other nodes.
 func clientEndsOf(n *model.Node, channelToQuorum string) []*client {
-	toQuorum := &client{End: newEnd(n, channelToQuorum, n.ControllerName())}
-	toQuorum.mechanism = valueTrait(n, config.ControllerMechanismKey)
-	toQuorum.MechanismKey = config.ControllerMechanismKey
+	toQuorum := &client{
+		End:      newEnd(n, channelToQuorum, n.ControllerName()),
+		settings: clientSettings(n, connection.ToController),
+	}
 	if model.VoterMap(n) != "" {
 		toQuorum.voters = n.ValidVoters
 	}
@@ -158,19 +158,10 @@ func clientEndsOf(n *model.Node, channelToQuorum string) []*client {
 		return []*client{toQuorum}
 	}
 
-	follower := &client{End: newEnd(n, n.InterBroker, n.InterBroker)}
-	follower.MechanismKey = config.BrokerMechanismKey
-
-	// A broker that does not enable its own mechanism is reported by sasl-mechanism-not-enabled.
-	if enablesMechanism(n, n.InterBroker, n.KnownText(config.BrokerMechanismKey)) {
-		follower.mechanism = valueTrait(n, config.BrokerMechanismKey)
-	}
-
-	// Without a listener name, Kafka uses security.inter.broker.protocol as both the name and
-	// the protocol, and does not consult the protocol map.
-	if !n.IsSet(config.InterBrokerKey) && follower.Protocol != "" && follower.Protocol != n.InterBroker {
-		follower.Protocol = n.InterBroker
-		follower.ProtocolKey = config.InterBrokerProtocolKey
+	follower := &client{End: newEnd(n, n.InterBroker, n.InterBroker), settings: clientSettings(n, connection.ToBroker)}
+	if protocol := follower.settings.Protocol; protocol.Key == config.InterBrokerProtocolKey {
+		follower.Protocol = protocol.Value
+		follower.ProtocolKey = protocol.Key
 	}
 	return []*client{toQuorum, follower}
 }
@@ -232,13 +223,8 @@ func newServer(n *model.Node, channel, listener string) *server {
 		bound:         bound.HostPort,
 		advertised:    advertised.HostPort,
 		advertisedKey: n.AdvertisedBy,
+		settings:      serverSettings(n, listener),
 		isHidden:      !isAdvertised && len(n.ValidAdvertised) > 0,
-	}
-
-	key, enabled := listenerSetting(n, listener, config.EnabledMechanismsKey)
-	s.MechanismKey = key
-	if !config.HasReference(enabled) {
-		s.mechanisms = java.List(cmp.Or(enabled, none), ",")
 	}
 
 	// Connections to a container's own name bypass the published ports. A loopback address is

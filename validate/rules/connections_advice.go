@@ -172,7 +172,8 @@ func EnableMechanismFix(s *connection.Server, mechanism, node string) string {
 	}
 	if !slices.Contains(mechanisms, mechanism) {
 		key := config.ListenerPrefix(s.Listener) + config.EnabledMechanismsKey
-		steps = append(steps, fmt.Sprintf("On %s, set %s=%s.", node, key, strings.Join(append(mechanisms, mechanism), ",")))
+		value := strings.Join(append(mechanisms, mechanism), ",")
+		steps = append(steps, fmt.Sprintf("On %s, set %s=%s.", node, key, value))
 	}
 	if !s.Node.IsSet(connection.LoginKey(s.Listener, mechanism)) {
 		steps = append(steps, "Unless a JAAS file has the entry, also set "+loginExample(s.Listener, mechanism))

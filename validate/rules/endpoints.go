@@ -23,18 +23,6 @@ func brokerEndpoints(n *model.Node, endpoints []config.Endpoint) []config.Endpoi
 	return sliceutil.Filter(endpoints, func(e config.Endpoint) bool { return !n.IsControllerName(e.Name) })
 }
 
-// listenerSetting returns the effective key and value of a setting for one listener.
-// listener.name.NAME.KEY takes precedence over KEY.
-func listenerSetting(n *model.Node, listener, key string) (effectiveKey, value string) {
-	prefixedKey := config.ListenerPrefix(listener) + key
-	effectiveKey = n.FirstSetKey(prefixedKey, key)
-
-	if explicit, ok := n.ExplicitValue(effectiveKey); ok {
-		return effectiveKey, explicit
-	}
-	return effectiveKey, n.KnownText(effectiveKey)
-}
-
 // listsSeveralControllers reports whether the voters or the bootstrap servers have several
 // entries. A node may list the same controller in both.
 func listsSeveralControllers(n *model.Node) bool {

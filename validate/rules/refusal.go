@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/find"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -120,6 +121,16 @@ func explainRefusal(f *model.Draft, problem *config.Problem) {
 
 	if problem.Hint != "" {
 		f.Fix = finding.Advice(text.Sentence(release.HideSecrets(problem.Hint)))
+	}
+
+	// Kafka's check does not cover the JAAS entry, without which the broker would exit next.
+	if problem.Code == config.SASLMechanismDisabled {
+		client := clientSettings(f.Node, connection.ToBroker)
+		server := serverSettings(f.Node, client.Listener)
+		r := connection.Connect(client, server, connection.ToBroker, connection.Facts{})
+		if r.FailsAt(connection.StepMechanism) {
+			f.Fix = finding.Lines(Explain(r, *r.Failure, "this node", "this node").Fix)
+		}
 	}
 
 	if fix := adviseSharedPort(f.Node); fix != "" && problem.Key == config.ListenersKey {
