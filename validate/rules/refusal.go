@@ -128,7 +128,7 @@ func explainRefusal(f *model.Draft, problem *config.Problem) {
 		client := clientSettings(f.Node, connection.ToBroker)
 		server := serverSettings(f.Node, client.Listener)
 		r := connection.Connect(client, server, connection.ToBroker, connection.Facts{})
-		if r.FailsAt(connection.StepMechanism) {
+		if r.FailsAt(connection.StepMechanism) && client.Mechanism.IsSet {
 			f.Fix = finding.Lines(Explain(r, *r.Failure, "this node", "this node").Fix)
 		}
 	}
