@@ -124,13 +124,19 @@ func (e explainer) handshake() Explanation {
 	x := Explanation{
 		Cause:  "a keystore is missing",
 		Detail: fmt.Sprintf("%s has no certificate for listener %s", e.at, o.At.Listener),
-		Fix: fmt.Sprintf("On %s, set ssl.keystore.location, ssl.keystore.type and ssl.keystore.password with the "+
-			"prefix %s\nFor a PEM keystore, omit the password.", e.at, config.ListenerPrefix(o.At.Listener)),
+		Fix:    keystoreFix(e.at, o.At.Listener),
 	}
 	if o.Step == connection.StepCertificate {
 		x.Detail += fmt.Sprintf(", but %s has %s=required", e.server, e.Server.ClientAuth().Key)
 	}
 	return x
+}
+
+// keystoreFix returns the steps that give a listener of the named node a keystore. The node exits if a
+// JKS or PKCS12 keystore has no password, or if a PEM keystore has one.
+func keystoreFix(node, listener string) string {
+	return fmt.Sprintf("On %s, set ssl.keystore.location, ssl.keystore.type and ssl.keystore.password with the "+
+		"prefix %s\nFor a PEM keystore, omit the password.", node, config.ListenerPrefix(listener))
 }
 
 func (e explainer) mechanism() Explanation {
