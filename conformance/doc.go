@@ -31,6 +31,9 @@
 //
 //	go test -tags conformance ./conformance -run 'TestSets$' -v -artifacts -outputdir /tmp
 //
+// TestConnectionFixes breaks each step of a connection between nodes, follows the fixes that
+// validate prints, and starts the cluster. If you reword such a fix, update its instructions.
+//
 // TestLifecycle runs ensure before every start of a node while a cluster goes through
 // random operations and failures. Whenever ensure blocks a node, the test starts Kafka anyway,
 // and fails unless that start causes harm. lifecycle_test.go lists the environment variables
