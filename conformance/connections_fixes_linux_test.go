@@ -238,10 +238,11 @@ func (c *securedCluster) follow(t *testing.T, f doctorFinding) {
 	t.Logf("node %d: %s [%s]\nfix: %s", nodes[0].id, f.Message, f.Rule, f.Fix)
 
 	for _, step := range f.FixOptions[0].Steps {
-		if match := nodesPattern.FindStringSubmatch(step.Text); match != nil {
+		text := strings.ReplaceAll(step.Text, "this node", f.File)
+		if match := nodesPattern.FindStringSubmatch(text); match != nil {
 			nodes = c.named(match[1])
 		}
-		apply, args := parseStep(t, step.Text)
+		apply, args := parseStep(t, text)
 		for _, n := range nodes {
 			apply(c, n, args)
 		}
