@@ -27,10 +27,10 @@ func readAuthorizer(n *config.Node) authorizer {
 	}
 }
 
-// MayAllowEveryone reports whether the server's authorizer allows all access to a resource without
-// ACLs, or whether that is unknown.
-func (s *Server) MayAllowEveryone() bool {
-	return s.authorizer.allowEveryone.IsUnknown || strings.EqualFold(s.authorizer.allowEveryone.Value, "true")
+// mayAllowEveryone reports whether the authorizer allows all access to a resource without ACLs, or
+// whether that is unknown.
+func (a authorizer) mayAllowEveryone() bool {
+	return a.allowEveryone.IsUnknown || strings.EqualFold(a.allowEveryone.Value, "true")
 }
 
 // findPrincipal returns the principal that the server assigns to the client, or "" if it is unknown.
@@ -60,11 +60,9 @@ func findPrincipal(client *Client, server *Server, stores *Stores) (principal st
 	switch {
 	case isMapped || clientAuth == "":
 		return "", false
-	case stores != nil:
+	case stores != nil && !mayConnectAnonymously(server, stores):
 		return stores.ClientPrincipal, true
 	}
-
-	// A client does not send a certificate that is merely requested if the server would not trust it.
 	return "", clientAuth == "required"
 }
 
@@ -114,7 +112,7 @@ func (r *Result) checkACLs(metadata *image.Image) {
 	server := &r.Server.End
 	if metadata == nil {
 		reason := NotSuperUser
-		if r.Server.MayAllowEveryone() {
+		if r.Server.authorizer.mayAllowEveryone() {
 			reason = NeedsMetadata
 		}
 		r.doubt(StepAuthorization, reason, server, config.SuperUsersKey)
@@ -134,7 +132,7 @@ func (r *Result) checkACLs(metadata *image.Image) {
 	switch {
 	case !hasClusterACL && r.Server.authorizer.allowEveryone.IsUnknown:
 		r.doubt(StepAuthorization, UnknownValue, server, AllowEveryoneKey)
-	case !hasClusterACL && r.Server.MayAllowEveryone():
+	case !hasClusterACL && r.Server.authorizer.mayAllowEveryone():
 	case !hasClusterACL:
 		r.fail(StepAuthorization, NotSuperUser, server, config.SuperUsersKey)
 	case r.Principal == "":

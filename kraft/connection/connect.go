@@ -1,6 +1,8 @@
 package connection
 
 import (
+	"crypto/x509"
+	"errors"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -43,7 +45,7 @@ const (
 	ProtocolDiffers
 	KeystoreMissing
 	NoCommonTLSVersion
-	CertificateRejected // see [Stores] for the cause; the end is the certificate's owner
+	CertificateRejected // see [Stores] for the cause; the end is the owner; only a doubt if it may be omitted
 	MechanismNotEnabled
 	SCRAMWithoutLeader // voters load the SCRAM credentials only after they have elected a leader
 	LoginMissing       // only a doubt if the end may have a JAAS file
@@ -201,7 +203,18 @@ func (r *Result) checkClientCertificate(stores *Stores) {
 		r.fail(StepCertificate, KeystoreMissing, client, client.key(KeystoreKey))
 	case clientAuth.Value == "none" || client.Keystore == Missing:
 		// The client sends no certificate.
-	case stores != nil && stores.ClientRejection != nil:
+	case stores == nil || stores.ClientRejection == nil:
+	case mayConnectAnonymously(r.Server, stores):
+		r.doubt(StepCertificate, CertificateRejected, client, client.key(KeystoreKey))
+	default:
 		r.fail(StepCertificate, CertificateRejected, client, client.key(KeystoreKey))
 	}
+}
+
+// mayConnectAnonymously reports whether the handshake can succeed without the client's certificate. Java
+// sends a certificate only if the server lists the name of its issuer, and a server that merely requests
+// one continues without it (seen with DefaultSslEngineFactory of 4.4.0 on Java 17).
+func mayConnectAnonymously(server *Server, stores *Stores) bool {
+	_, hasUnknownIssuer := errors.AsType[x509.UnknownAuthorityError](stores.ClientRejection)
+	return hasUnknownIssuer && server.ClientAuth().Value == "requested"
 }

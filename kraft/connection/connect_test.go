@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -181,6 +182,10 @@ func TestConnectProtocol(t *testing.T) {
 func TestConnectTLS(t *testing.T) {
 	trusted := Facts{Stores: &Stores{ClientPrincipal: "User:CN=c1"}}
 	untrustedClient := Facts{Stores: &Stores{ClientRejection: errors.New("untrusted")}}
+	unknownIssuer := Facts{
+		Stores: &Stores{ClientRejection: x509.UnknownAuthorityError{}, ClientPrincipal: "User:CN=c1"},
+	}
+	const requested = "ssl.client.auth=requested\n"
 	const withoutKeystore = prefix + KeystoreKey + "=\n"
 
 	runConnectTests(t, []connectTest{
@@ -231,6 +236,24 @@ func TestConnectTLS(t *testing.T) {
 		},
 		{
 			name: "untrusted client", both: useMTLS, facts: untrustedClient,
+			want: fails(StepCertificate, CertificateRejected, "client", KeystoreKey),
+		},
+		{
+			name: "requested certificate has an unknown issuer", both: useMTLS + requested, facts: unknownIssuer,
+			want: doubt(StepCertificate, CertificateRejected, "client", KeystoreKey),
+		},
+		{
+			name: "unknown issuer hides the principal", both: useMTLS + requested + useAuthorizer, facts: unknownIssuer,
+			server: "super.users=User:ANONYMOUS", kind: BetweenVoters,
+			want: slices.Concat(doubt(StepCertificate, CertificateRejected, "client", KeystoreKey),
+				doubt(StepAuthorization, UnknownPrincipal, "server", config.SuperUsersKey)),
+		},
+		{
+			name: "required certificate has an unknown issuer", both: useMTLS, facts: unknownIssuer,
+			want: fails(StepCertificate, CertificateRejected, "client", KeystoreKey),
+		},
+		{
+			name: "requested certificate is invalid", both: useMTLS + requested, facts: untrustedClient,
 			want: fails(StepCertificate, CertificateRejected, "client", KeystoreKey),
 		},
 		{name: "untrusted client is not asked", both: useTLS + keystore, facts: untrustedClient},
@@ -447,6 +470,76 @@ func TestConnectAuthorization(t *testing.T) {
 		{name: "denied", both: plain, facts: withACLs(allowAll, clusterACL("DENY", "User:kafka", "*")), want: denied},
 		{name: "denied on one host", both: plain, facts: withACLs(allowAll, clusterACL("DENY", "User:kafka", "::1"))},
 	})
+}
+
+func TestAuthorizeIgnoresEarlierFailures(t *testing.T) {
+	n := parse(usePLAIN + plainEntry(`username="kafka" password="old" user_kafka="new"`) + useAuthorizer)
+	client, server := Ends(n, n, BetweenVoters)
+	if r := Connect(client, server, BetweenVoters, Facts{}); !r.FailsAt(StepCredentials) {
+		t.Fatalf("Connect = %v, want a wrong password", outcomesOf(r))
+	}
+
+	r := Authorize(client, server, BetweenVoters, Facts{})
+	want := fails(StepAuthorization, NotSuperUser, "server", config.SuperUsersKey)
+	if got := outcomesOf(r); !slices.Equal(got, want) || r.Principal != "User:kafka" {
+		t.Errorf("Authorize = %v as %q, want %v as User:kafka", got, r.Principal, want)
+	}
+}
+
+func TestLookUpSCRAMUser(t *testing.T) {
+	// A broker need not enable the mechanism with which it authenticates to the controllers.
+	const broker = useSASL + "sasl.mechanism.controller.protocol=SCRAM-SHA-256\n"
+	for entry, want := range map[string][]outcome{
+		scramEntry("kafka", "pw"):        nil,
+		scramEntry("kafka", "other"):     fails(StepCredentials, WrongPassword, "client", scramKey),
+		scramEntry("other", "pw"):        fails(StepCredentials, UnknownUser, "client", scramKey),
+		scramEntry("kafka", "${env:PW}"): doubt(StepCredentials, UnknownValue, "client", scramKey),
+	} {
+		r := LookUpSCRAMUser(NewClient(parse(broker+entry), ToController), metadataWith(t))
+		if got := outcomesOf(r); !slices.Equal(got, want) {
+			t.Errorf("LookUpSCRAMUser with %q = %v, want %v", entry, got, want)
+		}
+	}
+}
+
+// TestFingerprint requires another fingerprint for each setting that can change the result of Connect.
+func TestFingerprint(t *testing.T) {
+	base := workingPLAIN + useBoth + keystore + "super.users=User:CN=a b\n"
+	tests := []struct {
+		line           string
+		client, server bool // whether the fingerprint of that end changes
+	}{
+		{line: "node.id=2\ncontroller.quorum.voters=2@c1:9093"},
+		{line: useSASL, client: true, server: true},
+		{line: KeystoreKey + "=", client: true, server: true},
+		{line: prefix + TLSVersionsKey + "=TLSv1.2", client: true, server: true},
+		{line: plainKey + "=${env:JAAS}", client: true, server: true},
+		{line: config.ControllerMechanismKey + "=GSSAPI", client: true},
+		{line: plainEntry(`username="other" password="pw" user_kafka="pw"`), client: true},
+		{line: plainEntry(`username="kafka" password="other" user_kafka="pw"`), client: true},
+		{line: clientHandlerKey + "=com.example.Handler", client: true},
+		{line: plainEntry(`username="kafka" password="pw" user_kafka="other"`), server: true},
+		{line: prefix + "plain." + serverHandlerKey + "=com.example.Handler", server: true},
+		{line: config.EnabledMechanismsKey + "=PLAIN,GSSAPI", server: true},
+		{line: prefix + ClientAuthKey + "=required", server: true},
+		{line: prefix + mappingRulesKey + "=RULE:^CN=(.*)$/$1/", server: true},
+		{line: prefix + principalBuilderKey + "=com.example.Builder", server: true},
+		{line: useAuthorizer, server: true},
+		{line: "super.users=User:CN=a;b", server: true},
+		{line: AllowEveryoneKey + "=true", server: true},
+	}
+
+	oldClient, oldServer := Ends(parse(base), parse(base), ToController)
+	for _, tt := range tests {
+		n := parse(base + tt.line)
+		client, server := Ends(n, n, ToController)
+		clientChanges := client.Fingerprint() != oldClient.Fingerprint()
+		serverChanges := server.Fingerprint() != oldServer.Fingerprint()
+		if clientChanges != tt.client || serverChanges != tt.server {
+			t.Errorf("%q changes the client: %t, and the server: %t; want %t and %t",
+				tt.line, clientChanges, serverChanges, tt.client, tt.server)
+		}
+	}
 }
 
 func TestFindListener(t *testing.T) {

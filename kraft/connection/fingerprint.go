@@ -10,7 +10,8 @@ import (
 )
 
 // A Fingerprint is equal for ends that [Connect] cannot tell apart without [Facts]. A caller with many
-// nodes needs to connect only one end of each group.
+// nodes needs to connect only one end of each group. The results differ at most in the
+// listener prefix of an [Obstacle]'s key.
 type Fingerprint [sha256.Size]byte
 
 // Fingerprint returns the fingerprint of the client.
@@ -28,7 +29,8 @@ func (s *Server) Fingerprint() Fingerprint {
 
 // fingerprint hashes the end and the settings of its role. isRead selects the JAAS options of that role.
 func (e *End) fingerprint(isRead func(option string) bool, settings ...any) Fingerprint {
-	data := fmt.Appendln(nil, e.Listener, e.Protocol, e.Keystore, e.JAASFile, e.tlsVersions, settings)
+	// Strings are quoted, because a principal in super.users can contain spaces.
+	data := fmt.Appendf(nil, "%#v\n", []any{e.Listener, e.Protocol, e.Keystore, e.JAASFile, e.tlsVersions, settings})
 	for _, mechanism := range sliceutil.SortedKeys(e.logins) {
 		l := e.logins[mechanism]
 		data = fmt.Appendln(data, l.key, l.isSet, l.hasReference, l.handlerKey)

@@ -92,9 +92,6 @@ func readLogins(e *End, mechanisms []string, handlerKey string) map[string]login
 	return logins
 }
 
-// HasInlineLogin reports whether the end's configuration has the JAAS entry for one of its mechanisms.
-func (e *End) HasInlineLogin(mechanism string) bool { return e.logins[mechanism].isSet }
-
 // Username returns the user as which the client authenticates with PLAIN or SCRAM, or "" if it is
 // unknown. It is safe to print. Other mechanisms get the user from a ticket or a token.
 func (c *Client) Username() string {
