@@ -241,9 +241,14 @@ func (c *checker) checkInterBrokerMechanism() {
 		return
 	}
 
+	// A broker exits if any listener enables a mechanism without a JAAS entry, so the hint names the
+	// listener's own key and the entry.
+	loginKey := ListenerPrefix(c.InterBrokerListenerName) + strings.ToLower(mechanism) + ".sasl.jaas.config"
+	hint := fmt.Sprintf("set %s to an enabled mechanism, or enable %s in %s and put its JAAS entry in %s",
+		BrokerMechanismKey, mechanism, listenerKey, loginKey)
+
 	// The default is GSSAPI. Enabling it would satisfy this check, but the broker would then
 	// fail for lack of a Kerberos login.
-	hint := fmt.Sprintf("add %s to %s, or set %s to an enabled mechanism", mechanism, key, BrokerMechanismKey)
 	if !c.isConfigured(BrokerMechanismKey) && len(enabled) > 0 {
 		hint = fmt.Sprintf("set %s to %s, because its default is %s", BrokerMechanismKey, text.Or(enabled), mechanism)
 	}

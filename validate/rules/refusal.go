@@ -123,7 +123,7 @@ func explainRefusal(f *model.Draft, problem *config.Problem) {
 		f.Fix = finding.Advice(text.Sentence(release.HideSecrets(problem.Hint)))
 	}
 
-	// Kafka's check does not cover the JAAS entry, without which the broker would exit next.
+	// The hint only names the keys. The linter's fix also has their values, and covers a SCRAM user.
 	if problem.Code == config.SASLMechanismDisabled {
 		client := clientSettings(f.Node, connection.ToBroker)
 		server := serverSettings(f.Node, client.Listener)
