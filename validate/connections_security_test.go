@@ -86,7 +86,7 @@ func TestSecuredConnections(t *testing.T) {
 		},
 		"no client certificate": {
 			ids: "123", edits: []string{"listener.name.controller.ssl.client.auth=required"},
-			want: "error security-setting-missing", blamed: "45", wantFix: "listener.name.controller.",
+			want: "error ssl-keystore-missing", blamed: "45", wantFix: "listener.name.controller.",
 		},
 		"a mechanism that the controllers lack": {
 			ids: "45", edits: []string{"sasl.mechanism.controller.protocol=SCRAM-SHA-512"},
@@ -98,11 +98,11 @@ func TestSecuredConnections(t *testing.T) {
 		},
 		"a mechanism without a JAAS entry": {
 			ids: "2", edits: []string{"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512"},
-			want: "warning security-setting-missing", blamed: "2", wantFix: "controller.scram-sha-512.sasl.jaas.config",
+			want: "warning jaas-config-missing", blamed: "2", wantFix: "controller.scram-sha-512.sasl.jaas.config",
 		},
 		"a broker without a JAAS entry for the controllers": {
 			ids: "5", edits: []string{controllerLoginKey},
-			want: "warning security-setting-missing", blamed: "5", wantFix: controllerLoginKey,
+			want: "warning jaas-config-missing", blamed: "5", wantFix: controllerLoginKey,
 		},
 		"another password": {
 			ids: "5", edits: []string{controllerLoginKey + plainLogin("kafka", "second-secret")},

@@ -87,8 +87,8 @@ func TestContainerWithoutJAASConfiguration(t *testing.T) {
 		{variables: []string{plain, "KAFKA_OPTS: -Djava.security.auth.login.config=/etc/kafka/jaas.conf"}},
 		{variables: []string{plain, "KAFKA_OPTS: ${OPTIONS}"}},
 		{variables: []string{plain, "JAVA_TOOL_OPTIONS: ${OPTIONS}"}},
-		{variables: []string{plain}, wantRule: "security-setting-missing", wantFix: "MY__APP_PLAIN_SASL_JAAS_CONFIG"},
-		{variables: []string{jaas}, wantRule: "security-setting-missing", wantFix: "KAFKA_SASL_ENABLED_MECHANISMS"},
+		{variables: []string{plain}, wantRule: "jaas-config-missing", wantFix: "MY__APP_PLAIN_SASL_JAAS_CONFIG"},
+		{variables: []string{jaas}, wantRule: "jaas-config-missing", wantFix: "KAFKA_SASL_ENABLED_MECHANISMS"},
 		{variables: []string{plain, misspelled}, wantRule: "unknown-key", wantFix: "MY__APP_PLAIN_SASL_JAAS_CONFIG"},
 	}
 	for _, test := range tests {

@@ -108,7 +108,7 @@ var catalogue = []*model.Rule{
 	saslCredentialsDifferRule,
 	SCRAMBetweenControllers,
 	NotAuthorized,
-	securitySettingMissingRule,
+	LoginMissing,
 
 	// Node and cluster IDs
 	DuplicateNodeID,

@@ -66,7 +66,7 @@ func ruleFor(failure *connection.Obstacle) *model.Rule {
 	case failure.Reason == connection.NoCommonTLSVersion:
 		return SecurityProtocolDiffers
 	case failure.Step == connection.StepCertificate:
-		return securitySettingMissingRule
+		return sslKeystoreMissingRule
 	case failure.Reason == connection.MechanismNotEnabled:
 		return SASLMechanismDiffers
 	case failure.Step == connection.StepCredentials:

@@ -12,18 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
-var loginMissing = finding.Register(finding.Rule{
-	Slug:     "jaas-config-missing",
-	Severity: finding.Error,
-	What: "A SASL listener has no JAAS configuration, either in the configuration file or in the file " +
-		"named by java.security.auth.login.config.",
-	Why: "The node will fail to start.",
-	Fix: "Set listener.name.NAME.MECHANISM.sasl.jaas.config. If KAFKA_OPTS points Kafka to a JAAS file, run " +
-		"kraftctl with the same KAFKA_OPTS.",
-})
-
 var jaasCheck = &check.Check{
 	Subject:  "the SASL credentials",
+	Rules:    []*finding.Rule{&rules.LoginMissing.Rule, &rules.LoginUnreadable.Rule},
 	Needs:    facts.KindConfig,
 	Wants:    facts.KindMetadataLog,
 	Optional: facts.KindLiveMetadata,
@@ -87,7 +78,7 @@ func checkJAASEntry(p *check.Pass, n *check.Node, login connection.Login) {
 
 // missingJAASFinding reports that key, the JAAS entry for a mechanism of a listener, is not set.
 func missingJAASFinding(n *check.Node, listener, mechanism, key string) finding.Finding {
-	f := loginMissing.At(n.Place("listener.security.protocol.map", "listeners"),
+	f := rules.LoginMissing.Finding(n.Place("listener.security.protocol.map", "listeners"),
 		"listener %s has no JAAS configuration for SASL mechanism %s", listener, mechanism)
 	f.Key = key
 	f.Fix = finding.Advice("Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, " +

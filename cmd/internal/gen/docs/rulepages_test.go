@@ -78,7 +78,7 @@ var reporters = []struct {
 		commands: "`kraftctl preflight` and `kraftctl ensure`, before you start a node, and `kraftctl doctor`",
 		rules: []string{
 			"broker-authentication-failed", "certificate-invalid", "directory-not-formatted", "disk-full",
-			"file-owner-differs", "foreign-directory", "foreign-file", "jaas-config-missing", "last-replica-lost",
+			"file-owner-differs", "foreign-directory", "foreign-file", "last-replica-lost",
 			"leader-epoch-ahead", "leader-lacks-metadata", "log-directory-offline", "meta-properties-invalid",
 			"metadata-log-elsewhere", "metadata-log-unidentified", "node-cannot-join", "partition-file-corrupt",
 			"partition-in-two-directories",
