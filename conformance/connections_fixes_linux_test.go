@@ -54,7 +54,7 @@ var connectionFaults = []connectionFault{
 		c.combined.set(controllerPrefix+"ssl.enabled.protocols", "TLSv1.3")
 		c.broker.set("ssl.enabled.protocols", "TLSv1.2")
 	}},
-	{name: "client certificate", rule: "security-setting-missing", apply: func(c *securedCluster) {
+	{name: "client certificate", rule: "ssl-keystore-missing", apply: func(c *securedCluster) {
 		c.broker.unset(controllerPrefix + "ssl.keystore.")
 	}},
 	{name: "default mechanism", rule: "sasl-mechanism-differs", apply: func(c *securedCluster) {
@@ -63,7 +63,7 @@ var connectionFaults = []connectionFault{
 	{name: "mechanism", rule: "sasl-mechanism-differs", apply: func(c *securedCluster) {
 		c.combined.useSCRAM("internal", config.BrokerMechanismKey)
 	}},
-	{name: "JAAS entry", rule: "security-setting-missing", apply: func(c *securedCluster) {
+	{name: "JAAS entry", rule: "jaas-config-missing", apply: func(c *securedCluster) {
 		c.broker.replaceAll(controllerPrefix+plainEntry, "sasl.jaas.config")
 	}},
 	{name: "PLAIN password", rule: "sasl-credentials-differ", apply: func(c *securedCluster) {
