@@ -93,8 +93,8 @@ func TestChangesToSecurity(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			first := securedCluster(tt.stages[0])
-			last := securedCluster(tt.stages[len(tt.stages)-1])
+			first := clusterWithLines(tt.stages[0])
+			last := clusterWithLines(tt.stages[len(tt.stages)-1])
 			changes := findChanges(t, first, last)
 			printed, err := json.Marshal(changes)
 			if err != nil {
@@ -108,7 +108,8 @@ func TestChangesToSecurity(t *testing.T) {
 			}
 
 			for i, stage := range tt.stages[1:] {
-				if changes := findChanges(t, securedCluster(tt.stages[i]), securedCluster(stage)); len(changes) > 0 {
+				changes := findChanges(t, clusterWithLines(tt.stages[i]), clusterWithLines(stage))
+				if len(changes) > 0 {
 					t.Errorf("restart %d: got %q, want no finding", i+1, changes[0].Message)
 				}
 			}
@@ -116,9 +117,9 @@ func TestChangesToSecurity(t *testing.T) {
 	}
 }
 
-// securedCluster adds lines to every file of propertiesCluster. The brokers do not get the lines between the
+// clusterWithLines adds lines to every file of propertiesCluster. The brokers do not get the lines between the
 // comments #controllers and #brokers, or after the former if the latter is missing.
-func securedCluster(lines string) memoryFS {
+func clusterWithLines(lines string) memoryFS {
 	common, rest, _ := strings.Cut(lines, "#controllers\n")
 	_, brokerLines, _ := strings.Cut(rest, "#brokers\n")
 

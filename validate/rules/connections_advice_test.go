@@ -60,7 +60,7 @@ func TestExplain(t *testing.T) {
 		},
 		{
 			name: "SCRAM between voters", client: useSCRAM, server: useSCRAM, kind: connection.BetweenVoters,
-			detail: "until a leader is elected", fix: "set listener.name.ctl.plain.sasl.jaas.config=",
+			detail: "until a leader is elected", fix: "ctl.sasl.enabled.mechanisms=SCRAM-SHA-256,PLAIN.",
 		},
 		{
 			name: "invalid entry", server: plain + `user_kafka="hunter1" hunter2;`,
