@@ -107,3 +107,31 @@ func TestContainerWithoutJAASConfiguration(t *testing.T) {
 		}
 	}
 }
+
+func TestRenamedListenerKeyIsRead(t *testing.T) {
+	const compose = `services:
+  kafka:
+    image: apache/kafka:4.1.0
+    command: /opt/kafka/bin/kafka-server-start.sh /etc/kafka/server.properties
+    configs:
+      - source: server
+        target: /etc/kafka/server.properties
+configs:
+  server:
+    content: |
+      node.id=1
+      process.roles=broker,controller
+      controller.quorum.voters=1@localhost:9093
+      controller.listener.names=CONTROLLER
+      listeners=PLAINTEXT://kafka:9092,CONTROLLER://:9093
+      offsets.topic.replication.factor=1
+      listener.name.%s.sasl.login.refresh.buffer.seconds=60
+`
+	const wantFix = "Rename the key to listener.name.plaintext.scram-sha-512.sasl.login.refresh.buffer.seconds."
+	for _, prefix := range []string{"PLAINTEXT.SCRAM-SHA-512", "plaintext.SCRAM-SHA-512", "PLAINTEXT.scram-sha-512"} {
+		faults, got := faultsIn(t, fmt.Sprintf(compose, prefix))
+		if got != "warning listener-prefix-case" || faults[0].Fix.Text != wantFix {
+			t.Errorf("%s: got findings %v, want only listener-prefix-case with the fix %q", prefix, faults, wantFix)
+		}
+	}
+}
