@@ -115,7 +115,8 @@ func (s *security) loadTruststore(properties map[string]string) error {
 	s.trust.anchors, err = truststore.certificates()
 	if err != nil {
 		return unusable(truststore.settingName,
-			"check that the truststore is valid and that ssl.truststore.password is correct", err)
+			"check that ssl.truststore.password is correct, and that the certificates were added with "+
+				"keytool -importcert", err)
 	}
 	s.trust.hasTruststore = true
 	return nil
