@@ -84,6 +84,15 @@ func missingJAASFinding(n *check.Node, listener, mechanism, key string) finding.
 	f.Fix = finding.Advice("Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, " +
 		"run kraftctl with the same KAFKA_OPTS.")
 
+	// A mechanism that is only the default was not chosen, so the node has no credentials for it.
+	client := connection.NewClient(n.Node, connection.ToController)
+	server := connection.NewServer(n.Node, listener)
+	own := connection.Connect(client, server, connection.ToController, connection.Facts{})
+	isUnwantedDefault := !client.Mechanism.IsSet && key == connection.LoginKey(client.Listener, client.Mechanism.Value)
+	if isUnwantedDefault && own.FailsAt(connection.StepMechanism) {
+		f.Fix = finding.Lines(rules.Explain(own, *own.Failure, n.Title(), n.Title()).Fix)
+	}
+
 	if !hasListenerInFile(n, listener) && !n.IsControllerListener(listener) {
 		f.Place = n.Place()
 		f = f.WithEvidence("listener "+listener+" was added by a dynamic config",
