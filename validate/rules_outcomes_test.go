@@ -131,6 +131,16 @@ func TestFileThatScriptEdits(t *testing.T) {
 		{name: "a/start.sh", script: "# " + setID + "server.properties", want: "error"},
 		{name: "a/start.sh", script: setID + "other.properties", want: "error"},
 		{name: "b/c/start.sh", script: setID + "server.properties", want: "error"},
+
+		// A message edits nothing, but the commands around it may.
+		{name: "a/start.sh", script: `echo "usage: $0 <server.properties> --override K=V" >&2`, want: "error"},
+		{name: "a/start.sh", script: `[ "$1" ] || { printf 'try sed -i on server.properties'; exit; }`, want: "error"},
+		{name: "a/start.sh", script: `echo "add it with >> server.properties"`, want: "error"},
+		{name: "a/start.sh", script: "cat <<END\nusage: $0 server.properties [--override K=V]\nEND", want: "error"},
+		{name: "a/start.sh", script: "echo editing && " + setID + "server.properties", want: "warning"},
+		{name: "a/start.sh", script: `echo "$(sed -i s/0/1/ server.properties)"`, want: "warning"},
+		{name: "a/start.sh", script: `echo "node.id=1" | tee -a server.properties`, want: "warning"},
+		{name: "a/start.sh", script: `echo "start server.properties --override node.id=1" | sh`, want: "warning"},
 	}
 	for _, test := range tests {
 		files := memoryFS{

@@ -46,6 +46,11 @@ var (
 		`|services\.apache-kafka\b` + // the NixOS module
 		`|^kafka_controller:|^\[kafka_controller\]`) // a group in an Ansible inventory
 
+	// searchTerm matches a KRaft key that a script only looks for: the pattern of grep, or a
+	// variable that holds the key without a value. It is applied to a whole file.
+	searchTerm = text.LazyRegexp(`(?m)\bgrep\s+(-\w+\s+)*["']?\^?` + keyPattern +
+		`|=["']\^?` + keyPattern + `=["']\s*$`)
+
 	// namesResource matches the kind of an operator's KRaft resource anywhere in a line.
 	namesResource = text.LazyRegexp(resourcePattern)
 
@@ -287,7 +292,8 @@ var setsKeyWords = []string{"roles", "quorum", "kraft", "apache-kafka", "kafka_c
 
 // setsNodeKey reports whether a line sets a key that only a KRaft node has.
 func setsNodeKey(lower []byte) bool {
-	return containsAny(lower, setsKeyWords) && hasLine(lower, setsKey())
+	mentionsKey := containsAny(lower, setsKeyWords) && hasLine(lower, setsKey())
+	return mentionsKey && hasLine(searchTerm().ReplaceAll(lower, nil), setsKey())
 }
 
 // formatsOrStartsNode reports whether a line runs a command that only a KRaft node needs.

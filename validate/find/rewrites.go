@@ -107,7 +107,7 @@ func editedKeys(script, name string) (keys []string, isEdited bool) {
 	// Join continued lines, and remove the backslashes from keys in regular expressions.
 	script = strings.NewReplacer("\\\r\n", " ", "\\\n", " ", `\.`, ".").Replace(script)
 	for line := range strings.Lines(script) {
-		line = strings.TrimSpace(line)
+		line = strings.TrimSpace(filekind.WithoutMessages(strings.TrimSpace(line)))
 		if strings.HasPrefix(line, "#") || !mentionsFile(line, names) {
 			continue
 		}
