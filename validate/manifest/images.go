@@ -69,6 +69,8 @@ type family struct {
 	volumes []string
 	// lastZooKeeperTag is the tag of the last release line that supports ZooKeeper.
 	lastZooKeeperTag string
+	// finalTags holds the version that "latest" stands for in the images that receive no updates, by name.
+	finalTags map[string]string
 
 	// variants are the images that differ from the fields above. All matching rows apply.
 	variants []variant
@@ -97,7 +99,7 @@ func (v variant) matches(img image, kafka release.Release) bool {
 // forImage returns a copy of the family to which the variants of an image have been applied.
 func (f *family) forImage(img image) *family {
 	kafka := release.Newest()
-	if tagged, _ := f.releaseOf(img.tag); tagged != nil {
+	if tagged, _ := f.releaseOf(f.versionTag(img)); tagged != nil {
 		kafka = *tagged
 	}
 
@@ -140,6 +142,20 @@ func parseImage(reference string) image {
 // is reports whether the image has one of the names, in any registry or mirror.
 func (i image) is(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix("/"+i.name, "/"+name) })
+}
+
+// isLatest reports whether the reference follows the tag "latest". A digest pins whichever version
+// was the latest at some time.
+func (i image) isLatest() bool { return (i.tag == "latest" || i.tag == "") && !i.hasDigest }
+
+// versionTag returns the tag of an image, or the version that "latest" stands for if it no longer changes.
+func (f *family) versionTag(img image) string {
+	for name, tag := range f.finalTags {
+		if img.is(name) && img.isLatest() {
+			return tag
+		}
+	}
+	return img.tag
 }
 
 // familyOf returns the family of an image. For an unknown image, known is false and the

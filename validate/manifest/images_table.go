@@ -86,6 +86,7 @@ var bitnamiFamily = &family{
 	},
 	prefix:           "KAFKA_CFG_",
 	translate:        bitnamiProperties,
+	finalTags:        map[string]string{"bitnami/kafka": "4.0.0", "bitnamilegacy/kafka": "4.0.0"},
 	lastZooKeeperTag: "3.9",
 	user:             1001,
 	mountedFile:      "/bitnami/kafka/config/server.properties",

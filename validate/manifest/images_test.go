@@ -52,7 +52,11 @@ func TestReleaseOfImage(t *testing.T) {
 		"confluentinc/cp-server:8.0.0":                      "4.0",
 		"docker.io/bitnami/kafka:3.7":                       "3.7",
 		"bitnamilegacy/kafka:4.0.0-debian-12-r10":           "4.0",
+		"bitnamilegacy/kafka:latest":                        "4.0",
+		"docker.io/bitnami/kafka":                           "4.0",
 
+		"bitnamisecure/kafka:latest":  "",
+		"bitnami/kafka@sha256:00":     "",
 		"apache/kafka":                "",
 		"apache/kafka:latest":         "",
 		"apache/kafka:2.8.0":          "",
@@ -70,7 +74,7 @@ func TestReleaseOfImage(t *testing.T) {
 				t.Fatalf("familyOf(%q) does not know the image", reference)
 			}
 			got := ""
-			if r, _ := f.releaseOf(img.tag); r != nil {
+			if r, _ := f.releaseOf(f.versionTag(img)); r != nil {
 				got = r.String()
 			}
 			if got != want {

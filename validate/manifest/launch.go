@@ -38,12 +38,11 @@ func newLaunch(c *container) *launch {
 	if !l.hasKnownImage {
 		return l
 	}
-	l.release, l.precedesOldestRelease = l.family.releaseOf(l.image.tag)
-	l.patch = release.PatchOf(l.image.tag)
 
-	// A digest pins whichever version was the latest at some time.
-	isLatest := (l.image.tag == "latest" || l.image.tag == "") && !l.image.hasDigest
-	l.isReleaseCertain = l.release != nil || isLatest
+	tag := l.family.versionTag(l.image)
+	l.release, l.precedesOldestRelease = l.family.releaseOf(tag)
+	l.patch = release.PatchOf(tag)
+	l.isReleaseCertain = l.release != nil || l.image.isLatest()
 	return l
 }
 
