@@ -100,6 +100,24 @@ func TestTopicDefaults(t *testing.T) {
 		},
 
 		{
+			"deletion disabled on brokers", release.V4_4, dedicated,
+			settings{"b": "delete.topic.enable=false"},
+			"c1 topic-defaults-differ", "Set delete.topic.enable=false on all controllers.",
+		},
+		{
+			"rebalancing enabled on one combined node", release.V3_9, combined,
+			settings{"k1": "auto.leader.rebalance.enable=false", "k2": "auto.leader.rebalance.enable=FALSE"},
+			"k3 topic-defaults-differ", "Set auto.leader.rebalance.enable=false on all controllers.",
+		},
+		{
+			"deletion enabled on brokers", release.V4_4, dedicated,
+			settings{"b": "delete.topic.enable=true", "c": "delete.topic.enable=false"},
+			"c1 topic-defaults-differ", "to the same value",
+		},
+		{"switch only on controllers", release.V3_9, dedicated, settings{"c": "delete.topic.enable=false"}, "", ""},
+		{"default on brokers", release.V3_9, dedicated, settings{"b": "delete.topic.enable=true"}, "", ""},
+
+		{
 			"minimum only on brokers", release.V4_4, dedicated,
 			settings{"b": minimum},
 			"c1 min-isr-from-controller",

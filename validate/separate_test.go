@@ -2,6 +2,7 @@ package validate_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -72,6 +73,54 @@ func TestSeparateSamplesAndDirectories(t *testing.T) {
 				t.Errorf("duplicate-node-id reported = %t, want %t", got, test.wantDuplicateID)
 			}
 		})
+	}
+}
+
+func TestControllersThatListOnlyThemselves(t *testing.T) {
+	const combined = "broker,controller"
+	tests := []struct {
+		name  string
+		roles string
+		ids   map[string]int // by file name
+		want  string         // the severity of voters-differ
+	}{
+		{"combined nodes", combined, map[string]int{"k1": 1, "k2": 2, "k3": 3}, "warning"},
+		{"dedicated controllers", "controller", map[string]int{"c1": 1, "c2": 2}, "warning"},
+		{"next to a spare file", combined, map[string]int{"k1": 1, "k2": 2, "k3": 3, "spare": 1}, "warning"},
+		{"one ID", combined, map[string]int{"k1": 1, "k2": 1}, ""},
+		{"separate directories", combined, map[string]int{"east/k": 1, "west/k": 2}, ""},
+		{"environments", combined, map[string]int{"dev": 1, "prod": 2}, ""},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			files := memoryFS{}
+			for name, id := range test.ids {
+				text := localNode(name, test.roles, id, "/data").Text
+				files[name+".properties"] = strings.Replace(text, "1@localhost", fmt.Sprintf("%d@h%[1]d", id), 1)
+			}
+			mustHaveSeverity(t, files, "voters-differ", test.want)
+		})
+	}
+}
+
+func TestListenerMissingOnSeveralBrokers(t *testing.T) {
+	const (
+		bound = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT " +
+			"listeners=PLAINTEXT://:9092,EXTERNAL://:9094 advertised.listeners=PLAINTEXT://"
+		rule = "listener-not-advertised"
+	)
+	files := filesWithDefaults("b1 b2 b3", map[string]string{
+		"b1": bound + "b1:9092,EXTERNAL://b1:9094",
+		"b2": bound + "b2:9092",
+		"b3": bound + "b3:9092",
+	})
+
+	var got []string
+	for _, f := range findingsOfRule(checkFiles(t, files, validate.Options{Release: release.V4_4}).Findings, rule) {
+		got = append(got, f.File)
+	}
+	if want := "b2.properties b3.properties"; strings.Join(got, " ") != want {
+		t.Errorf("got %s in %v, want it in %s", rule, got, want)
 	}
 }
 

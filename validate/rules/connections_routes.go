@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/internal/group"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
@@ -36,7 +38,29 @@ func (r route) differs(ref *model.Node, format string, args ...any) model.Mismat
 	}
 }
 
-var votersDifferRule = &model.Rule{Rule: failure("voters-differ"), CheckCluster: reportMismatches}
+var votersDifferRule = &model.Rule{Rule: failure("voters-differ"), CheckCluster: checkVotersDiffer}
+
+// checkVotersDiffer reports the differences within the cluster, and controllers in one directory that
+// each form their own quorum. Those may be separate on purpose, so they get one warning, on the first file.
+func checkVotersDiffer(c *model.Cluster, r *model.Rule) {
+	reportMismatches(c, r)
+
+	n := c.Nodes[0]
+	voters := group.SoleVoters(c)
+	if len(voters) == 0 || voters[0].ID != n.ID {
+		return
+	}
+
+	ids := sliceutil.Map(voters, func(voter *model.Node) int32 { return voter.ID })
+	slices.Sort(ids)
+	f := r.Report(n, config.VotersKey, "%s each list only themselves in %s",
+		text.Nodes("controller", ids), config.VotersKey).
+		Because("Each controller will elect itself, so the nodes will form separate clusters.")
+	f.CompareWith(voters[1], config.VotersKey, "%s", model.OtherNodeLabel)
+	f.Severity = finding.Warning
+	f.Fix = finding.Advice("If the nodes should form one cluster, list all of them in " + config.VotersKey +
+		" in each file. If they are separate clusters, move each file to its own directory.")
+}
 
 // compareRoutes finds the voter lists whose IDs differ from those of most nodes, and the
 // addresses that differ without an explanation.

@@ -1,7 +1,9 @@
 package rules
 
 import (
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -14,13 +16,30 @@ import (
 // This file has the rules about the topic defaults that Kafka takes from the active controller.
 // Any controller can become active, so each one is compared.
 
-// controllerDefault is a numeric key whose value on the active controller applies to topics.
+// controllerDefault is a numeric or boolean key whose value on the active controller applies to topics.
 type controllerDefault string
+
+// controllerSwitches are the boolean keys that only the active controller reads. A broker reports its
+// own value to clients, but that value has no effect (seen on 3.9.2 and 4.4.0).
+var controllerSwitches = []controllerDefault{"delete.topic.enable", "auto.leader.rebalance.enable"}
+
+func (d controllerDefault) isSwitch() bool { return slices.Contains(controllerSwitches, d) }
+
+// why returns the consequence of different values.
+func (d controllerDefault) why(r *model.Rule) string {
+	if d.isSwitch() {
+		return "Only the active controller reads " + string(d) + ", so the value on any other node has no effect."
+	}
+	return r.Why
+}
 
 // valueOn is the [model.Trait] that holds the configured or default value.
 func (d controllerDefault) valueOn(n *model.Node) string {
 	if value, isKnown := n.Int(string(d)); isKnown {
 		return strconv.FormatInt(value, 10)
+	}
+	if value := strings.ToLower(n.KnownText(string(d))); d.isSwitch() && (value == "true" || value == "false") {
+		return value
 	}
 	return ""
 }
@@ -68,9 +87,11 @@ func (d controllerDefault) reportControllers(r *model.Rule, controllers []*model
 		f.AddEvidence("%s is also %s in %s", d, d.valueOn(n), text.FirstFew(paths, find.MaxListedNodes))
 	}
 	f.CompareWith(ref, string(d), "%s, for comparison", other)
+	f.Because(d.why(r))
 
-	// A higher value is probably deliberate, so the advice never lowers one.
-	if d.isLowerOn(n, ref) {
+	// A higher value is probably deliberate, so the advice never lowers one. Nor does it change a
+	// switch that the controller sets.
+	if d.isLowerOn(n, ref) || d.isSwitch() && !d.isSetOn(n) {
 		return f.Advise("Set %s=%s on all controllers.", d, d.valueOn(ref))
 	}
 	return f.Advise("Set %s to the same value on all controllers and brokers.", d)
@@ -82,9 +103,9 @@ var topicDefaultsDifferRule = &model.Rule{
 }
 
 // checkTopicDefaultsDiffer reports a cluster in which the number of partitions or replicas of a new
-// topic depends on the node that creates it.
+// topic depends on the node that creates it, or in which one of [controllerSwitches] is set in vain.
 func checkTopicDefaultsDiffer(c *model.Cluster, r *model.Rule) {
-	for _, d := range []controllerDefault{"num.partitions", defaultFactorKey} {
+	for _, d := range append([]controllerDefault{"num.partitions", defaultFactorKey}, controllerSwitches...) {
 		brokers := sliceutil.Filter(c.Brokers, d.isUsedByBroker)
 		groups, ref := d.deviatingControllers(c, brokers)
 		for _, controllers := range groups {
@@ -106,6 +127,7 @@ func checkTopicDefaultsDiffer(c *model.Cluster, r *model.Rule) {
 func (d controllerDefault) reportBrokers(r *model.Rule, c *model.Cluster, brokers []*model.Node) {
 	forEachDeviating(brokers, c.Controllers, d.valueOn, nil, func(n, ref *model.Node) {
 		r.Report(n, string(d), "%s is %s on this broker but %s on the controllers", d, d.valueOn(n), d.valueOn(ref)).
+			Because(d.why(r)).
 			Advise("Set %s to the same value on all controllers and brokers.", d).
 			CompareWith(ref, string(d), "a controller, for comparison")
 	})
@@ -115,7 +137,7 @@ func (d controllerDefault) reportBrokers(r *model.Rule, c *model.Cluster, broker
 // controller when it creates a topic automatically. Since Kafka 4.3, it does so only if the key is
 // set (seen on 3.9.2, 4.2.2, 4.3.1 and 4.4.0).
 func (d controllerDefault) isUsedByBroker(n *model.Node) bool {
-	return d.isSetOn(n) || n.Release < release.V4_3 && n.Bool(autoCreateKey)
+	return d.isSetOn(n) || !d.isSwitch() && n.Release < release.V4_3 && n.Bool(autoCreateKey)
 }
 
 var minISRFromControllerRule = &model.Rule{
