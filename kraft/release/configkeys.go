@@ -133,14 +133,14 @@ func IsReadOutsideConfigDef(name string) bool {
 
 // SimilarConfigKey returns the key of r that name most likely misspells. The comparison
 // ignores case and the kind of separator, and allows up to two edits, or fewer for a
-// short name.
+// short name. A word with a meaning of its own is not a typo; see distinctWords.
 func SimilarConfigKey(r Release, name string) (string, bool) {
 	const (
 		maxEdits     = 2
 		bytesPerEdit = 4 // a name must have this many bytes for each edit
 	)
 
-	normalized := NormalizeName(name)
+	normalized := spellOutUnit(NormalizeName(name))
 	candidates := otherBrokerConfigs.Names(r)
 	for _, key := range ConfigKeys(r) {
 		candidates = append(candidates, key.Name)
@@ -149,12 +149,53 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 	best := ""
 	allowedEdits := min(maxEdits, len(normalized)/bytesPerEdit)
 	for _, candidate := range candidates {
-		if distance, isClose := editsTo(candidate, normalized, allowedEdits); isClose {
+		distance, isClose := editsTo(candidate, normalized, allowedEdits)
+		if isClose && !differsInMeaning(normalized, candidate) {
 			best = candidate
 			allowedEdits = distance - 1 // a later candidate must be strictly closer
 		}
 	}
 	return best, best != ""
+}
+
+// distinctWords has groups of words that are spelled alike, but mean different things. A value
+// that was chosen for one of them is wrong for the others: the consumer's fetch.min.bytes=1 stops
+// a broker as fetch.max.bytes, and log.retention.gb=100 deletes its records as log.retention.ms.
+var distinctWords = [][]string{
+	{"min", "max"},
+	{"clean", "unclean"},
+	{"id", "ip"},
+	{"ms", "d", "kb", "mb", "gb", "tb"},
+	{"bytes", "kbytes", "mbytes", "gbytes"},
+}
+
+// differsInMeaning reports whether a normalized name has one of the distinctWords where key has
+// another word of the same group.
+func differsInMeaning(normalized, key string) bool {
+	words := strings.Split(normalized, ".")
+	keyWords := strings.Split(key, ".")
+	for i := range min(len(words), len(keyWords)) {
+		for _, group := range distinctWords {
+			if words[i] != keyWords[i] && slices.Contains(group, words[i]) && slices.Contains(group, keyWords[i]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// spellOutUnit replaces an abbreviated unit of time at the end of a normalized name. Otherwise,
+// log.retention.mins would be closer to log.retention.ms than to log.retention.minutes.
+func spellOutUnit(normalized string) string {
+	unitStart := strings.LastIndexByte(normalized, '.') + 1
+	switch normalized[unitStart:] {
+	case "min", "mins":
+		return normalized[:unitStart] + "minutes"
+	case "h", "hr", "hrs":
+		return normalized[:unitStart] + "hours"
+	default:
+		return normalized
+	}
 }
 
 // editsTo returns the edit distance between a key and a normalized name, if it is at most limit.

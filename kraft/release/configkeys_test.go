@@ -115,6 +115,27 @@ func TestSimilarConfigKey(t *testing.T) {
 		"num.netwrok.threads": "num.network.threads",
 		"super.user":          "super.users",
 		"my.plugin.url":       "",
+
+		// Another word is not a typo.
+		"fetch.min.bytes":              "",
+		"FETCH_MIN_BYTES":              "",
+		"max.insync.replicas":          "",
+		"message.min.bytes":            "",
+		"clean.leader.election.enable": "",
+		"node.ip":                      "",
+		"log.retention.gb":             "",
+		"log.segment.mbytes":           "",
+
+		// A typo in or next to such a word is still found.
+		"fetch.max.byte":          "fetch.max.bytes",
+		"mni.insync.replicas":     "min.insync.replicas",
+		"replica.fetch.min.byte":  "replica.fetch.min.bytes",
+		"replica.fetch.mni.bytes": "replica.fetch.min.bytes",
+
+		// The suggestion keeps the unit.
+		"log.retention.mins": "log.retention.minutes",
+		"log.retention.hr":   "log.retention.hours",
+		"log.retention.sm":   "log.retention.ms",
 	}
 	for name, want := range tests {
 		if got, _ := SimilarConfigKey(V4_4, name); got != want {
