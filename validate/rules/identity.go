@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/identity"
@@ -96,10 +97,24 @@ func compareClusterIDs(c *model.Cluster, r *model.Rule) {
 			continue
 		}
 		f := r.ReportMeta(m, "cluster.id", "cluster.id is %s, %s %s", m.ClusterID, contrast, want)
+		if m.ClusterIDPlace != nil {
+			f.Advise("Set %s to %s, so that all nodes have the same ID.", clusterIDSetting(m.Node), want)
+			f.Fix = f.Fix.Thenf("If the node has already run, first check which cluster its data belongs to. " +
+				"Its disk keeps the old ID, and Kafka rejects a disk with another ID.")
+		}
 		if hasExample && c.ClusterID == "" {
-			f.AddRelated(example.Place("cluster.id"), "a log directory with cluster ID "+want)
+			holder := "a log directory"
+			if example.ClusterIDPlace != nil {
+				holder = "a container"
+			}
+			f.AddRelated(example.Place("cluster.id"), holder+" with cluster ID "+want)
 		}
 	}
+}
+
+// clusterIDSetting names the setting from which the container of n takes its cluster ID.
+func clusterIDSetting(n *model.Node) string {
+	return cmp.Or(n.Source.Container.ClusterIDVariable, "the container's cluster ID")
 }
 
 // reportDiskOfOtherCluster reports a container whose configured cluster ID differs from the ID on
@@ -117,7 +132,7 @@ func reportDiskOfOtherCluster(n *model.Node, r *model.Rule) bool {
 			r.ReportMeta(configured, "cluster.id", "cluster.id is %s, but the node's disk has %s",
 				configured.ClusterID, m.ClusterID).
 				Because("Kafka's storage tool will reject the disk, and the container will exit.").
-				Advise("To keep the data, set the container's cluster ID to %s.", m.ClusterID).
+				Advise("To keep the data, set %s to %s.", clusterIDSetting(n), m.ClusterID).
 				AddRelated(m.Place("cluster.id"), "the cluster ID on the disk")
 			return true
 		}

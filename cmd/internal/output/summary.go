@@ -91,6 +91,22 @@ func (t *textReport) writeClusterTable(clusters []validate.ClusterSummary, width
 	t.b.WriteByte('\n')
 }
 
+// writeClusterFiles lists the files of each cluster. It does so even for a single cluster, where
+// a spare file may have been mistaken for a node.
+func (t *textReport) writeClusterFiles(clusters []validate.ClusterSummary) {
+	for _, c := range clusters {
+		if len(clusters) == 1 {
+			t.b.WriteString("Checked as one cluster:\n")
+		} else {
+			t.printf("Cluster %s:\n", plain(c.Name))
+		}
+		for _, file := range c.Files {
+			t.printf("  %s\n", plain(file))
+		}
+		t.b.WriteByte('\n')
+	}
+}
+
 // writeSummary writes the closing lines. They end with the number of findings, so that the last
 // line explains the exit code, unless the run fails for another reason, which then follows.
 func (t *textReport) writeSummary(report *validate.Report) {
@@ -127,7 +143,7 @@ func (t *textReport) writeSummary(report *validate.Report) {
 type fileCounts struct {
 	read       int
 	unreadable int
-	rejected   int // files that were read, and that Kafka would certainly reject
+	rejected   int // files that are not ignored, and that Kafka would certainly reject
 }
 
 func countFiles(files []validate.File) fileCounts {
@@ -138,6 +154,9 @@ func countFiles(files []validate.File) fileCounts {
 			continue
 		}
 		counts.read++
+		if file.IsIgnored {
+			continue
+		}
 
 		// A rejection that rests on an assumption is not certain.
 		if verdict := file.Kafka; verdict != nil && !verdict.Accepted && verdict.Assumption == "" {

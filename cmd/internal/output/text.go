@@ -48,6 +48,7 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 	t.writeNodeTable(report, o.TableWidth)
 	if o.Verbose {
 		t.writeClusterTable(report.Clusters, o.TableWidth)
+		t.writeClusterFiles(report.Clusters)
 	}
 	t.writeSummary(report)
 
