@@ -143,6 +143,7 @@ func (c *checker) check() *Verdict {
 		c.readSkippedFields()
 	}
 	c.readRemainingFields()
+	c.readInvalidListenerValues()
 	c.blameListenerMistake()
 	c.blameZooKeeperMode()
 	return c.verdict()

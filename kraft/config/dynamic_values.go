@@ -61,7 +61,7 @@ func isIgnored(version release.Release, setting Setting) bool {
 	case isStoreKey(baseKey):
 		return true // it must be set for a specific listener
 	default:
-		return isInvalidValue(version, setting.Key, setting.Value)
+		return findInvalidValue(version, setting.Key, setting.Value) != nil
 	}
 }
 
@@ -72,20 +72,22 @@ func isStoreKey(key string) bool {
 		strings.HasPrefix(key, "ssl.truststore.")
 }
 
-// isInvalidValue reports whether the value of a broker key has the wrong type or is out of range.
-// Secrets and references are not checked.
-func isInvalidValue(version release.Release, key, value string) bool {
+// findInvalidValue returns a problem if the value of a broker key has the wrong type or is out of
+// range, and nil otherwise. Secrets and references are not checked.
+func findInvalidValue(version release.Release, key, value string) *Problem {
 	definition, isDefined := release.LookupConfigKey(version, key)
 	if !isDefined || isOpaque(value) || release.Sensitive(key) {
-		return false
+		return nil
 	}
 
 	// Check the value as if it were the only entry of a file.
 	props := &Properties{}
 	props.Add(java.Entry{Key: key, Value: value})
 	c := newChecker(props, Options{Release: version})
-	isValid := c.parseKey(definition)
-	return !isValid && len(c.problems) > 0
+	if isValid := c.parseKey(definition); isValid || len(c.problems) == 0 {
+		return nil
+	}
+	return c.problems[0]
 }
 
 // SameValue reports whether Kafka parses a and b to the same value of key. A provider

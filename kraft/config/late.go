@@ -35,21 +35,32 @@ func (n *Node) LateFailures() []LateFailure {
 		found = append(found, LateFailure{Problem: problem, Stops: true})
 	}
 
-	// A broker connects to the controller listener, although it does not listen on it.
-	names := endpointNames(n.Listeners)
-	if len(n.ControllerListenerNames) > 0 {
-		names = append(names, strings.ToUpper(n.ControllerListenerName()))
-	}
-	slices.Sort(names)
-
-	for _, name := range slices.Compact(names) {
-		found = append(found, n.listenerFailures(name)...)
+	// A listener parses its values before it uses them, so one key needs only the first failure.
+	found = append(found, n.invalidListenerValues...)
+	for _, name := range n.usedListenerNames() {
+		for _, failure := range n.listenerFailures(name) {
+			hasSameKey := func(other LateFailure) bool { return other.Key == failure.Key }
+			if !slices.ContainsFunc(n.invalidListenerValues, hasSameKey) {
+				found = append(found, failure)
+			}
+		}
 	}
 
 	for _, failure := range found {
 		failure.Headline = failure.headline()
 	}
 	return found
+}
+
+// usedListenerNames returns the sorted names of the listeners whose settings the node reads.
+func (n *Node) usedListenerNames() []string {
+	// A broker connects to the controller listener, although it does not listen on it.
+	names := endpointNames(n.Listeners)
+	if len(n.ControllerListenerNames) > 0 {
+		names = append(names, strings.ToUpper(n.ControllerListenerName()))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // headline returns the headline that the check has set, or else a general one.

@@ -7,7 +7,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file finds the SASL and TLS settings that fail only when a listener uses them.
@@ -36,7 +35,7 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 }
 
 // saslFailure returns a failure for the first setting of a listener that names a Kafka
-// class that does not exist, or else for missing OAuth settings, and whether there is one.
+// login module that does not exist, or else for missing OAuth settings, and whether there is one.
 func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 	prefix := ListenerPrefix(listener)
 	for _, key := range sliceutil.SortedKeys(n.originals) {
@@ -44,18 +43,7 @@ func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 			continue
 		}
 
-		value := n.originals[key]
-		if n.Release >= release.V4_0 && strings.HasPrefix(value, removedOAuthPackage) {
-			problem := &Problem{
-				Key:      key,
-				Headline: missingClassHeadline(key),
-				Message:  classNotFound(value),
-				Pos:      n.Pos(key),
-				Hint:     movedOAuthClassHint(value),
-			}
-			return LateFailure{Problem: problem, Listener: listener, Stops: true, WorkedBefore: true}, true
-		}
-		if problem := findUnknownLoginModule(key, value); problem != nil {
+		if problem := findUnknownLoginModule(key, n.originals[key]); problem != nil {
 			problem.Pos = n.Pos(key)
 			return LateFailure{Problem: problem, Listener: listener, Stops: true}, true
 		}

@@ -153,7 +153,8 @@ func TestLateFailures(t *testing.T) {
 				"listener.name.ext.oauthbearer.sasl.server.callback.handler.class=" +
 				kafkaSecurity + "oauthbearer.secured.OAuthBearerValidatorCallbackHandler\n",
 			key: "listener.name.ext.oauthbearer.sasl.server.callback.handler.class",
-			want: "stops: Class " +
+			want: "stops: Invalid value " + kafkaSecurity + "oauthbearer.secured.OAuthBearerValidatorCallbackHandler " +
+				"for configuration sasl.server.callback.handler.class: Class " +
 				kafkaSecurity + "oauthbearer.secured.OAuthBearerValidatorCallbackHandler could not be found.",
 		},
 		{

@@ -81,6 +81,8 @@ type Node struct {
 	unresolvedRefs map[string]string // for each key, a reference that its provider did not resolve
 	resolved       map[string]string // see Verdict.Resolved
 
+	invalidListenerValues []LateFailure // see checker.readInvalidListenerValues
+
 	hasImageLogDirs bool // see Options.HasImageLogDirs
 
 	readFile func(name string) ([]byte, error) // see Options.ReadFile

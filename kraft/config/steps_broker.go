@@ -47,6 +47,11 @@ func brokerSteps() []step {
 		},
 		{
 			releases: always,
+			needs:    []string{InterBrokerKey, InterBrokerProtocolKey, derivedListeners},
+			run:      (*checker).checkInterBrokerValues,
+		},
+		{
+			releases: always,
 			needs: []string{
 				InterBrokerKey, InterBrokerProtocolKey, derivedListeners, BrokerMechanismKey, EnabledMechanismsKey,
 			},
