@@ -222,12 +222,16 @@ func resolvesOnlyOnHost(n *model.Node, key string) bool {
 	return config.HasReference(value) && firstUnresolvable(n, value) == ""
 }
 
-// isRejectedFor reports whether the value of key may be the reason why Kafka rejects the node.
-// Any of the [find.StructuralKeys] may be, whichever key Kafka's error names.
+// isRejectedFor reports whether the value of key may be the reason why Kafka rejects the node,
+// or why a component fails later. Any of the [find.StructuralKeys] may be, whichever key Kafka's
+// error names.
 func isRejectedFor(n *model.Node, key string) bool {
 	isRejected := n.Verdict.Refusal != nil
 	if isRejected && slices.Contains(find.StructuralKeys, key) {
 		return true
 	}
-	return n.Verdict.ProblemOf(key) != nil
+
+	// The verdict's node has the values as written, whereas n has no quotes or inline comments.
+	hasKey := func(late config.LateFailure) bool { return late.Key == key }
+	return n.Verdict.ProblemOf(key) != nil || slices.ContainsFunc(n.Verdict.Node.LateFailures(), hasKey)
 }
