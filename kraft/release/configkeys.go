@@ -135,6 +135,18 @@ func IsReadOutsideConfigDef(name string) bool {
 // ignores case and the kind of separator, and allows up to two edits, or fewer for a
 // short name. A word with a meaning of its own is not a typo; see distinctWords.
 func SimilarConfigKey(r Release, name string) (string, bool) {
+	return closestConfigKey(r, name, differsInMeaning)
+}
+
+// ResemblesConfigKey reports whether name is spelled almost like a key of r. Unlike
+// [SimilarConfigKey], it includes keys with another meaning, to which name must not be renamed.
+func ResemblesConfigKey(r Release, name string) bool {
+	_, found := closestConfigKey(r, name, func(_, _ string) bool { return false })
+	return found
+}
+
+// closestConfigKey returns the key of r that is within the fewest edits of name and is not excluded.
+func closestConfigKey(r Release, name string, isExcluded func(normalized, key string) bool) (string, bool) {
 	const (
 		maxEdits     = 2
 		bytesPerEdit = 4 // a name must have this many bytes for each edit
@@ -150,7 +162,7 @@ func SimilarConfigKey(r Release, name string) (string, bool) {
 	allowedEdits := min(maxEdits, len(normalized)/bytesPerEdit)
 	for _, candidate := range candidates {
 		distance, isClose := editsTo(candidate, normalized, allowedEdits)
-		if isClose && !differsInMeaning(normalized, candidate) {
+		if isClose && !isExcluded(normalized, candidate) {
 			best = candidate
 			allowedEdits = distance - 1 // a later candidate must be strictly closer
 		}
