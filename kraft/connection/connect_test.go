@@ -562,19 +562,22 @@ func TestFindListener(t *testing.T) {
 		{name: "same name", want: "CTL"},
 		{name: "broker of a static quorum", client: broker + otherName, want: "CTL"},
 		{
-			name: "broker of a dynamic quorum", client: broker + otherName, isDynamic: true, want: "OTHER", isMissing: true,
+			name: "broker of a dynamic quorum", client: broker + otherName, isDynamic: true,
+			want: "OTHER", isMissing: true,
 		},
 		{name: "controller", client: otherName, want: "OTHER", isMissing: true},
 		{name: "controller of Kafka 3.8", client: otherName, isBeforeKIP853: true, want: "CTL"},
 		{
-			name: "port selects", client: broker + "controller.quorum.voters=1@c1:9094", server: twoListeners, want: "NEW",
+			name: "port selects", client: broker + "controller.quorum.voters=1@c1:9094", server: twoListeners,
+			want: "NEW",
 		},
 		{
 			name: "port of another voter", client: broker + "controller.quorum.voters=2@c2:9094,1@c1:9093",
 			server: twoListeners, want: "CTL",
 		},
 		{
-			name: "name selects behind a forwarded port", server: twoListeners, want: "NEW",
+			name: "name selects behind a forwarded port", server: twoListeners,
+			want: "NEW",
 			client: "controller.listener.names=NEW,CTL\ncontroller.quorum.voters=1@c1:443",
 		},
 		{name: "client's name in a reference", client: "controller.listener.names=${env:N}"},

@@ -77,7 +77,8 @@ func (e explainer) listener() Explanation {
 			e.client, name, e.Server.Node.ControllerListenerName()),
 	}
 	if e.Kind == connection.ToBroker {
-		x.Detail = fmt.Sprintf("%s replicates through listener %s, which %s does not advertise", e.client, name, e.server)
+		x.Detail = fmt.Sprintf("%s replicates through listener %s, which %s does not advertise",
+			e.client, name, e.server)
 		x.Fix = fmt.Sprintf("Set %s to a listener that all brokers advertise.", config.InterBrokerKey)
 	}
 	return x

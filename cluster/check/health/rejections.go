@@ -57,7 +57,8 @@ func reportRejection(p *check.Pass, client *check.Node, listener string, reason 
 		f.Fix = finding.Fixf("Reissue the certificate of %s with that host as a subject alternative name, or use a "+
 			"host name that the certificate contains.", server)
 	case remote.UntrustedClient:
-		f = connectionRejected.At(place(connection.KeystoreKey), "%s does not accept the certificate of %s", server, node)
+		f = connectionRejected.At(place(connection.KeystoreKey),
+			"%s does not accept the certificate of %s", server, node)
 		f.Fix = finding.Fixf("Give %s a valid certificate from a CA in the truststore of %s, or add the CA to that "+
 			"truststore.", node, server).Then(restart)
 	default:
