@@ -52,6 +52,11 @@ func TestMistakesAcrossFiles(t *testing.T) {
 		withAdmin   = twoReplicas +
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,ADMIN:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
 	)
+	const migrating = "zookeeper.metadata.migration.enable=true\nzookeeper.connect=zk1:2181\n"
+	zooKeeperBroker := exampleFile{
+		Name: "z1.properties",
+		Text: "broker.id=11\nzookeeper.connect=zk1:2181\nlisteners=PLAINTEXT://z1:9092\n",
+	}
 	const fromEnvironment = `config.providers=env
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
 process.roles=broker,controller
@@ -212,10 +217,17 @@ func TestRulesReportAffectedNodes(t *testing.T) {
 			want:  "error c3",
 		},
 		"last controller does not migrate": {
-			files: quorumWith(
-				"zookeeper.metadata.migration.enable=true\n", "zookeeper.metadata.migration.enable=true\n", ""),
-			rule: "migration-inconsistent",
-			want: "error c3",
+			files: append(quorumWith(migrating, migrating, ""), zooKeeperBroker),
+			rule:  "migration-inconsistent",
+			want:  "error c3",
+		},
+		"controllers are added before the brokers migrate": {
+			files: append(quorumWith(migrating, migrating, migrating), zooKeeperBroker),
+			rule:  "migration-inconsistent",
+		},
+		"first controller is finalized": {
+			files: append(quorumWith("", migrating, migrating), nodeFile("d1", "broker", 11, voters)),
+			rule:  "migration-inconsistent",
 		},
 		"two controllers on one port": {
 			files: quorumFiles(replaceOn(2, "//c2:", "//c1:")),

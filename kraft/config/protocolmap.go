@@ -189,6 +189,12 @@ func (c *checker) unmappedListenerProblem(name, message string) *Problem {
 	case lacksControllerNames && !c.isConfigured(ProtocolMapKey):
 		problem.Code = ControllerNamesMissing
 		problem.Hint = "set controller.listener.names to the name of the controllers' listener"
+	case isControllerOnly(c) && strings.EqualFold(name, c.value(InterBrokerKey)):
+		// The listener belongs to the brokers, so any other protocol would break a migration.
+		problem.Code = ListenerUnmapped
+		problem.Headline = unmappedHeadline(name)
+		problem.Hint = fmt.Sprintf("add %s to %s, with the protocol that the brokers use for that listener",
+			name, ProtocolMapKey)
 	default:
 		problem.Code = ListenerUnmapped
 		problem.Headline = unmappedHeadline(name)

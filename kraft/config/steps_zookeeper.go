@@ -141,7 +141,7 @@ func (c *checker) failMigrationBrokerID() {
 	c.fail("broker.id",
 		"broker.id generation is incompatible with ZooKeeper migration. Please stop using it before enabling "+
 			"migration (set broker.id to a value greater or equal to 0).",
-		"set broker.id to the ID in the broker's meta.properties")
+		"set broker.id to the ID in the broker's meta.properties, and set broker.id.generation.enable=false")
 }
 
 // failMigrationQuorum reports that a migrating broker has no addresses of KRaft controllers.

@@ -151,6 +151,7 @@ var catalogue = []*model.Rule{
 	// Migration from ZooKeeper
 	migrationInconsistentRule,
 	MigrationZooKeeperDiffers,
+	MigrationBrokerUnreachable,
 	migrationIncompleteSettingsRule,
 	migrationBridgeRule,
 

@@ -19,23 +19,22 @@ var migrationInconsistentRule = &model.Rule{
 	CheckCluster: checkMigrationInconsistent,
 }
 
-// checkMigrationInconsistent reports controllers and ZooKeeper brokers that do not enable
-// a migration that other nodes enable.
+// checkMigrationInconsistent reports controllers that do not enable a migration while ZooKeeper brokers
+// remain. Other differences are normal: the brokers enable the migration after the controllers, and
+// finalization disables it on one controller at a time.
 func checkMigrationInconsistent(c *model.Cluster, r *model.Rule) {
 	migratingNode, found := sliceutil.Find(c.Nodes, func(n *model.Node) bool {
 		isMigratingController := n.Migrating && n.Controller
 		return isMigratingController || n.ZKBroker
 	})
-	if !found {
+	if !found || !slices.ContainsFunc(c.Nodes, func(n *model.Node) bool { return isZooKeeperBroker(n.Node) }) {
 		return
 	}
 
-	for _, n := range c.Nodes {
-		mustMigrate := n.Controller || !n.KRaft
-		isKnown := !n.IsUnknown(config.MigrationKey) && !n.IsUnknown(config.RolesKey)
-		if mustMigrate && isKnown && !n.Migrating {
+	for _, n := range c.Controllers {
+		if !n.IsUnknown(config.MigrationKey) && !n.Migrating {
 			r.Report(n, config.MigrationKey,
-				"zookeeper.metadata.migration.enable is true on other nodes but not on this node").
+				"zookeeper.metadata.migration.enable is not true on this controller, but ZooKeeper brokers remain").
 				CompareWith(migratingNode, config.MigrationKey, "a node with the migration enabled")
 		}
 	}
@@ -126,7 +125,7 @@ func checkProcessRolesMissing(c *model.Cluster, r *model.Rule) {
 			continue
 		}
 		if hasMigration && n.IsSet(config.ZooKeeperKey) {
-			continue // reported by migration-inconsistent
+			continue // the broker has yet to enable the migration
 		}
 		f := r.Report(n, config.RolesKey, "process.roles is not set on this node but is set on other nodes")
 		if n.Release < release.V4_0 {

@@ -119,9 +119,20 @@ func restartInKRaftFix(s *zkmigration.State, c *zkmigration.Config, id int32) fi
 	return conversionFix(s, c).Thenf("Restart the broker in KRaft mode.").Does(finding.Restart(id))
 }
 
-// conversionFix converts a broker's configuration to KRaft mode. If c is a ZooKeeper
-// configuration, the steps refer to its lines. Otherwise, or if c is nil, they are generic.
+// conversionFix converts a broker's configuration to KRaft mode, and then checks it. The edits do not
+// cover every setting that KRaft rejects, such as the listener that served as the control plane.
 func conversionFix(s *zkmigration.State, c *zkmigration.Config) finding.Fix {
+	fix := conversionEdits(s, c)
+	if c == nil || c.IsReported {
+		return fix.Thenf("Check the edited file with 'kraftctl preflight', and fix any errors.")
+	}
+	return fix.Thenf("Check the edited file, and fix any errors.").
+		Run(finding.NewCommand("kraftctl", "preflight", c.File))
+}
+
+// conversionEdits lists the edits for KRaft mode. If c is a ZooKeeper configuration, the steps
+// refer to its lines. Otherwise, or if c is nil, they are generic.
+func conversionEdits(s *zkmigration.State, c *zkmigration.Config) finding.Fix {
 	fix := finding.Advice("Add process.roles=broker.")
 	if c == nil || !c.IsZooKeeperBroker() {
 		fix = fix.Thenf("Rename broker.id to node.id.").Thenf("Remove zookeeper.* and inter.broker.protocol.version.")

@@ -53,7 +53,8 @@ var brokerIDGeneratedRule = finding.Register(finding.Rule{
 		"automatically generated ID.",
 	Why: "The broker cannot be migrated until its configuration file sets broker.id.",
 	Fix: "Look up broker.id in the meta.properties file in the broker's log directory, and set broker.id " +
-		"to that value in the configuration file.",
+		"to that value in the configuration file. Also set broker.id.generation.enable=false, because Kafka " +
+		"otherwise rejects an ID above reserved.broker.max.id.",
 })
 
 var ibpDiffersRule = finding.Register(finding.Rule{

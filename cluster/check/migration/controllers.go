@@ -22,6 +22,7 @@ var controllerChecks = []ruleCheck{
 	{only(zkmigration.DualWrite), finalisingHasBegunRule, checkPendingFinalization},
 	{beforeTransfer, encoderSecretMissingRule, checkEncoderSecret},
 	{untilFinalised, controllerAuthorizerMissingRule, checkControllerAuthorizer},
+	{untilFinalised, &rules.MigrationBrokerUnreachable.Rule, checkBrokersReachable},
 	{afterTransfer, &rules.ZooKeeperLeftover.Rule, checkLeftoverSettings},
 }
 
@@ -220,6 +221,22 @@ func checkControllerAuthorizer(p *check.Pass, s *zkmigration.State) {
 		f.Fix = finding.Advice("Set authorizer.class.name=" + zkmigration.KRaftAuthorizer +
 			" and copy super.users from the brokers.")
 		reportForNode(p, c.ID, f)
+	}
+}
+
+// checkBrokersReachable reports controllers that cannot connect to the ZooKeeper brokers.
+func checkBrokersReachable(p *check.Pass, s *zkmigration.State) {
+	// A running broker does not report its secrets, so only its file can be compared.
+	files := sliceutil.Reject(s.ZooKeeperBrokerConfigs(), func(c *zkmigration.Config) bool { return c.IsReported })
+	brokers := sliceutil.Map(files, (*zkmigration.Config).Settings)
+
+	for _, c := range s.ControllerConfigs() {
+		f, found := rules.FindUnreachableBroker(
+			rules.MigrationBrokerUnreachable, c.Settings(), brokers, rules.ConnectByFiles)
+		if found {
+			f.Place = c.PlaceOf(f.Key)
+			reportForNode(p, c.ID, f)
+		}
 	}
 }
 

@@ -45,6 +45,7 @@ var ownFileChecks = check.List{
 	voterDirectoryIDCheck,
 	zooKeeperAuthorizerCheck,
 	migrationFlagCheck,
+	zooKeeperBrokersCheck,
 }
 
 // voterChecks decide which controllers can take part in an election.

@@ -8,6 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -24,6 +26,33 @@ var migrationFlagCheck = &check.Check{
 	Needs:    facts.KindConfig | facts.KindMetadataLog | facts.KindVersion,
 	EachNode: checkMigrationFlag,
 	Rules:    []*finding.Rule{BornInKRaft},
+}
+
+var zooKeeperBrokersCheck = &check.Check{
+	Subject:  "the connections to ZooKeeper brokers",
+	Rules:    []*finding.Rule{&rules.MigrationBrokerUnreachable.Rule},
+	Needs:    facts.KindConfig,
+	Optional: facts.KindStores,
+	Linted:   true,
+	Cluster:  checkZooKeeperBrokers,
+}
+
+// checkZooKeeperBrokers reports the migrating controllers that cannot connect to the ZooKeeper brokers.
+func checkZooKeeperBrokers(p *check.Pass) {
+	nodes := check.Configured(p.AllNodes)
+	settings := sliceutil.Map(nodes, func(n *check.Node) *config.Node { return n.Node })
+	connectNodes := func(controller, broker *config.Node) connection.Result {
+		from, to := nodes[slices.Index(settings, controller)], nodes[slices.Index(settings, broker)]
+		return connect(from, to, connection.ToBroker, nil).Result // the users and ACLs are in ZooKeeper
+	}
+
+	for _, n := range nodes {
+		f, found := rules.FindUnreachableBroker(rules.MigrationBrokerUnreachable, n.Node, settings, connectNodes)
+		if found {
+			f.Place = n.Place(f.Key)
+			p.ReportAbout(n.NodeID, f)
+		}
+	}
 }
 
 // checkZooKeeperAuthorizer finds an authorizer that fails with a NullPointerException on

@@ -91,7 +91,7 @@ func TestConversionAdviceWithoutConfig(t *testing.T) {
 
 	logWithACL := atStage(t, zkmigration.DualWrite).add(aclRecord())
 	withACLs := conversionFix(t, examineLog(t, logWithACL))
-	assertEqual(t, "fix with ACLs", withACLs, strings.Replace(withoutACLs, "Restart", setAuthorizer+". Restart", 1))
+	assertEqual(t, "fix with ACLs", withACLs, strings.Replace(withoutACLs, "Check", setAuthorizer+". Check", 1))
 }
 
 func TestConversionAdviceForConvertedConfig(t *testing.T) {

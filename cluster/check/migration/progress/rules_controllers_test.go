@@ -6,6 +6,8 @@
 
 package progress_test
 
+import "slices"
+
 // controllerCases covers the rules about the settings and registrations of controllers.
 var controllerCases = map[string]ruleCases{
 	"migration-controller-flag-missing": {
@@ -43,6 +45,25 @@ var controllerCases = map[string]ruleCases{
 				configs: []configSpec{{plainController}},
 			},
 			{name: "a broker", stages: atPreMigration, configs: []configSpec{{kraftBroker}}},
+		},
+	},
+	"migration-broker-unreachable": {
+		raised: []situation{
+			{
+				name:   "the brokers lack the controller's inter-broker listener",
+				stages: slices.Concat(atNone, duringMigration),
+				configs: []configSpec{{migratingBroker}, {
+					migratingController, "inter.broker.listener.name=OTHER",
+					"listener.security.protocol.map=CONTROLLER:PLAINTEXT,OTHER:PLAINTEXT",
+				}},
+			},
+		},
+		notRaised: []situation{
+			{
+				name:    "same listener",
+				stages:  atPreMigration,
+				configs: []configSpec{{migratingBroker}, {migratingController}},
+			},
 		},
 	},
 	"migration-controller-combined": {

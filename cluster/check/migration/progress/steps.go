@@ -85,10 +85,17 @@ func startControllersStep(clusterID string) Step {
 			"upgrade all brokers to Kafka 3.9 with inter.broker.protocol.version=3.9, and start all of them",
 			"format the controllers with the cluster ID of the brokers" + clusterIDHint +
 				" and with node IDs that no broker uses",
+			"give the controllers the brokers' " + config.InterBrokerKey + ", and the same protocol for that " +
+				"listener in " + zkmigration.ProtocolMapKey + "; for SASL, also copy " + config.BrokerMechanismKey +
+				" and the listener's " + config.EnabledMechanismsKey + " and JAAS entry; for TLS, add a truststore, " +
+				"and a keystore if the brokers require client certificates",
 			"set " + zkmigration.MigrationKey + "=true and zookeeper.connect on the controllers " +
 				"before you start them for the first time",
 		},
 		Notes: []string{
+			"if an earlier attempt was rolled back, run 'zookeeper-shell.sh ZOOKEEPER_CONNECT delete /migration' " +
+				"before you start the controllers, with the brokers' zookeeper.connect including its chroot. " +
+				"If that znode remains, the controllers skip the copy and can delete the topics from ZooKeeper",
 			"do not change inter.broker.protocol.version or metadata.version until the migration is finalized",
 		},
 	}
