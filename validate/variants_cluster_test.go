@@ -52,11 +52,6 @@ func TestMistakesAcrossFiles(t *testing.T) {
 		withAdmin   = twoReplicas +
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,ADMIN:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
 	)
-	const migrating = "zookeeper.metadata.migration.enable=true\nzookeeper.connect=zk1:2181\n"
-	zooKeeperBroker := exampleFile{
-		Name: "z1.properties",
-		Text: "broker.id=11\nzookeeper.connect=zk1:2181\nlisteners=PLAINTEXT://z1:9092\n",
-	}
 	const fromEnvironment = `config.providers=env
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
 process.roles=broker,controller
@@ -201,6 +196,11 @@ func TestRulesReportAffectedNodes(t *testing.T) {
 		}
 	}
 
+	const migrating = "zookeeper.metadata.migration.enable=true\nzookeeper.connect=zk1:2181\n"
+	zooKeeperBroker := exampleFile{
+		Name: "z1.properties",
+		Text: "broker.id=11\nzookeeper.connect=zk1:2181\nlisteners=PLAINTEXT://z1:9092\n",
+	}
 	tests := map[string]struct {
 		files []exampleFile
 		rule  string
