@@ -577,7 +577,7 @@ func TestFindListener(t *testing.T) {
 		},
 		{
 			name: "name selects behind a forwarded port", server: twoListeners,
-			want: "NEW",
+			want:   "NEW",
 			client: "controller.listener.names=NEW,CTL\ncontroller.quorum.voters=1@c1:443",
 		},
 		{name: "client's name in a reference", client: "controller.listener.names=${env:N}"},
