@@ -86,7 +86,8 @@ func TestAuthentication(t *testing.T) {
 		"--timeout=20s",
 	}
 	withJAAS.expect(t, exitOK, "controller ready", append([]string{"ready", "-c", n.conf}, configFlags...)...)
-	withJAAS.expect(t, exitOK, "partitions", append([]string{"doctor", broker}, configFlags...)...)
+	withJAAS.expect(t, exitOK, "partitions", "doctor", broker, "--timeout=20s",
+		"--command-config=broker.properties", "--controller-command-config=controller.properties")
 
 	// The user's credentials must not stand in for those of a node.
 	const rejected = "error: node 2 will not join the cluster: it cannot authenticate"

@@ -104,6 +104,11 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 		return result
 	}
 
+	// Kafka 4 may load the logs of a cluster that still needs ZooKeeper, but cannot run that cluster.
+	if result.Version <= release.V3_9 && needsZooKeeper(set, needs.Overrides) {
+		return result
+	}
+
 	// The first guess rests on the configuration files, and usually fits the logs too.
 	newest, found := result.newestLoadingVersion()
 	if found && newest != result.Version {

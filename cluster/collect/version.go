@@ -34,9 +34,13 @@ func assumeVersion(version release.Release) facts.Fact[release.Release] {
 // guessVersion returns the Kafka version to assume if none was detected: the newest known version
 // that accepts all files in set, or [release.Next] if the files need a newer one and a node has
 // registered as such. If no version fits, it returns the newest known version.
+//
+// Kafka 4 accepts the file of a migrating controller, but ignores its ZooKeeper settings. For files
+// that need ZooKeeper, Kafka 3.9 therefore counts as the newest version, unless a log rules it out.
 func guessVersion(set *source.Set, overrides []config.Property) release.Release {
 	files := set.AllConfigs()
-	if acceptsAll(release.Newest(), files, overrides) {
+	usesZooKeeper := needsZooKeeper(set, overrides)
+	if !usesZooKeeper && acceptsAll(release.Newest(), files, overrides) {
 		return release.Newest()
 	}
 
@@ -55,12 +59,23 @@ func guessVersion(set *source.Set, overrides []config.Property) release.Release 
 		level = max(level, prediction.State.Features[release.MetadataVersionFeature])
 	}
 
+	newest := release.Newest()
+	if usesZooKeeper && level <= release.V3_9.LatestMetadataVersion().Level {
+		newest = release.V3_9
+	}
 	for _, version := range slices.Backward(release.All()) {
-		if version.LatestMetadataVersion().Level >= level && acceptsAll(version, files, overrides) {
+		if version <= newest && version.LatestMetadataVersion().Level >= level && acceptsAll(version, files, overrides) {
 			return version
 		}
 	}
-	return release.Newest()
+	return newest
+}
+
+// needsZooKeeper reports whether [config.NeedsZooKeeper] is true for any configuration in set.
+func needsZooKeeper(set *source.Set, overrides []config.Property) bool {
+	return slices.ContainsFunc(set.AllConfigs(), func(file *source.ConfigFile) bool {
+		return config.NeedsZooKeeper(file.Check(release.V3_9, overrides...).Node.ExplicitValue)
+	})
 }
 
 // acceptsAll reports whether version accepts each of the files.

@@ -106,6 +106,19 @@ func (k *Kafka) clientFileFor(role remote.Role) clientFile {
 	return clientFile{}
 }
 
+// requireClientFileFor returns a usage error if the flags do not tell which client file applies to a
+// kafka:// address. A server shows whether it is a broker or a controller only after authentication.
+func (k *Kafka) requireClientFileFor(address string) error {
+	common, broker, controller := k.clientFiles()
+	if common.name != "" || broker.name == "" || controller.name == "" || broker.name == controller.name {
+		return nil
+	}
+	hint := "for a broker's address, replace " + broker.flag + " with " + common.flag +
+		"; for a controller's address, replace " + controller.flag + " with " + common.flag
+	return fault.New(fault.Usage, hint, "cannot tell whether %s or %s applies to %s",
+		broker.flag, controller.flag, address)
+}
+
 // applyClientFiles replaces the security settings in opts with those that the flags select.
 func (k *Kafka) applyClientFiles(opts *remote.Options) error {
 	roleFile := k.clientFileFor(opts.Role)

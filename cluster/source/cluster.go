@@ -77,7 +77,7 @@ func (o *Opener) optionsFor(address string, role remote.Role) (remote.Options, e
 	if err != nil {
 		return remote.Options{}, err
 	}
-	return remote.Options{Servers: servers}, nil
+	return remote.Options{Servers: servers}, o.Kafka.requireClientFileFor(address)
 }
 
 // ConnectTo is like [Kafka.Connect], but takes an address such as kafka://controller1:9093.

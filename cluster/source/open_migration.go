@@ -26,7 +26,7 @@ func (o *Opener) OpenMigration(configs, paths []string, backup string) *Set {
 		}
 		node, err := open(name)
 		if server, ok := errors.AsType[*remote.NotKRaftError](err); ok && server.Kind == remote.ZooKeeperBroker {
-			options := remote.Options{Servers: []string{server.Server}}
+			options := remote.Options{Servers: []string{server.Server}, Role: remote.Broker}
 			set.Clusters = append(set.Clusters, &Cluster{Address: name, Options: options})
 			continue
 		}

@@ -62,8 +62,7 @@ type Config struct {
 	// IsReported is true if these are the settings of a running broker. File is then its address.
 	IsReported bool
 
-	Verdict       *config.Verdict // result of the check for the node's Kafka version
-	Kafka4Verdict *config.Verdict // result of the check for Kafka 4.0
+	Verdict *config.Verdict // result of the check for the node's Kafka version
 }
 
 // ReadConfig parses a server.properties file as the Kafka version in opts would. It
@@ -74,10 +73,6 @@ func ReadConfig(data []byte, opts config.Options) (*Config, error) {
 	if refusal := c.Verdict.Refusal; refusal != nil && refusal.Code == config.BadEscape {
 		return nil, fmt.Errorf("%s: %s", finding.Place{File: opts.File, Line: refusal.Pos.Line}, refusal.Message)
 	}
-
-	kafka4Opts := opts
-	kafka4Opts.Release = release.V4_0
-	c.Kafka4Verdict = config.Check(data, kafka4Opts)
 
 	usesZooKeeper := c.Value(RolesKey) == ""
 	c.ID = c.Settings().NodeID

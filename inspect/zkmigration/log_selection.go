@@ -19,6 +19,69 @@ type CopyRead struct {
 	Relation  compare.Relation `json:"relation"`
 }
 
+// selectCurrentLogs returns the logs that can show the present stage.
+//
+// A rollback removes the controllers' logs, but Kafka leaves each broker's copy on its disk. The log of
+// a broker in ZooKeeper mode therefore counts only if the broker is known to take part in a migration,
+// and there is no other log. isInDoubt is true if a log was left out because its broker's mode is unknown.
+func selectCurrentLogs(input Input) (logs []*metalog.Log, isInDoubt bool, err error) {
+	var ofMigratingBrokers []*metalog.Log
+	for _, log := range input.Logs {
+		properties, err := log.LogDir().Properties()
+		if err != nil || !properties.IsFromZooKeeper() {
+			logs = append(logs, log)
+			continue
+		}
+		history, err := readHistory(log, input.Release)
+		if err != nil {
+			return nil, false, err
+		}
+
+		mode := input.brokerMode(properties.NodeID)
+		ranInKRaftMode := slices.Contains(history.KRaftBrokers(), properties.NodeID)
+		switch {
+		case history.CurrentStage() == Finalised: // no rollback can follow
+			logs = append(logs, log)
+		case mode == ZooKeeper:
+		case ranInKRaftMode:
+			logs = append(logs, log)
+		case mode == "":
+			isInDoubt = true
+		default:
+			ofMigratingBrokers = append(ofMigratingBrokers, log)
+		}
+	}
+
+	if len(logs) == 0 {
+		return ofMigratingBrokers, isInDoubt, nil
+	}
+	return logs, isInDoubt, nil
+}
+
+// brokerMode returns the mode that a broker reports, or else that of its file, or "" if neither is known.
+func (in Input) brokerMode(id int32) Mode {
+	for _, broker := range in.Brokers {
+		if broker.ID == id && broker.Mode != "" {
+			return broker.Mode
+		}
+	}
+
+	// A file without an ID may belong to any broker whose ID was generated.
+	var mode Mode
+	for _, c := range in.Configs {
+		if !c.Broker || c.IsUnresolved(MigrationKey) {
+			continue
+		}
+		if c.ID == id {
+			return c.Mode
+		}
+		if !c.HasID() && mode != ZooKeeper {
+			mode = c.Mode
+		}
+	}
+	return mode
+}
+
 // selectLatestLog compares logs, and returns the most recent one and the comparison.
 func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
 	logCopies, err := copies.ReadIfSupported(logs)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -66,9 +65,6 @@ type State struct {
 	Copies            []CopyRead
 	ConflictingCopies []CopyRead
 
-	// Kafka4Survey is how Kafka 4.0 would load Log. It is nil if there are no records, the
-	// migration has not started, or the cluster has reached Kafka 4.
-	Kafka4Survey *survey.Result
 	// Backup is the replay of the most recent log in Input.Backup, or nil if there is none.
 	Backup *History
 }
@@ -83,10 +79,15 @@ func Read(input Input) (*State, error) {
 		Copies:      []CopyRead{},
 	}
 
+	logs, isInDoubt, err := selectCurrentLogs(input)
+	if err != nil {
+		return nil, err
+	}
+
 	// Without a log, the cluster ID and the voters come from the other files.
 	var votersInLogs []int32
-	if len(input.Logs) > 0 {
-		log, comparison, err := selectLatestLog(input.Logs)
+	if len(logs) > 0 {
+		log, comparison, err := selectLatestLog(logs)
 		if err != nil {
 			return nil, err
 		}
@@ -109,18 +110,11 @@ func Read(input Input) (*State, error) {
 
 	// The explanation comes last, because it depends on the stage and the directories.
 	s.Stage = s.CurrentStage()
-	if s.Log == nil && slices.ContainsFunc(input.Brokers, (*Broker).takesPart) {
+	if s.Log == nil && (isInDoubt || slices.ContainsFunc(input.Brokers, (*Broker).takesPart)) {
 		s.Stage = Unknown
 	}
 	s.Origin, s.Explanation = s.explainStage()
 
-	var err error
-	if s.HasRecords() && !s.IsNotStarted() && !s.HasReachedKafka4() {
-		s.Kafka4Survey, _, err = survey.Take(s.Log, survey.Options{Release: release.V4_0})
-		if err != nil {
-			return nil, err
-		}
-	}
 	if len(input.Backup) > 0 {
 		s.Backup, err = s.readBackup()
 		if err != nil {
@@ -196,11 +190,6 @@ func (s *State) IsDone() bool {
 	}
 	createdInKRaft := s.Stage == None && s.Origin == FromKRaft
 	return createdInKRaft || s.RunsKafka4()
-}
-
-// HasReachedKafka4 reports whether the cluster runs Kafka 4 and has nothing left to migrate.
-func (s *State) HasReachedKafka4() bool {
-	return s.RunsKafka4() && s.IsDone()
 }
 
 // IsNotStarted reports whether the cluster uses ZooKeeper and has not begun to migrate.

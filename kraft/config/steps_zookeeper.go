@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -15,7 +16,7 @@ import (
 // logs, and gives it the actual cause. Kafka's errors ask for the KRaft settings, but a broker
 // that gets them without a migration marks all of its replicas as stray.
 func (c *checker) blameZooKeeperMode() {
-	if len(c.problems) == 0 || !c.since(release.V4_0) || !c.isMeantForZooKeeper() {
+	if len(c.problems) == 0 || !c.since(release.V4_0) || !c.IsZooKeeperBroker() {
 		return
 	}
 
@@ -26,13 +27,23 @@ func (c *checker) blameZooKeeperMode() {
 	problem.Hint = "this broker uses ZooKeeper, so migrate the cluster to KRaft on Kafka 3.9 before you upgrade"
 }
 
-// isMeantForZooKeeper reports whether the file is meant for a broker in ZooKeeper mode. Outside a
-// migration, a file that names controllers is rather a KRaft node that lacks its roles.
-func (c *checker) isMeantForZooKeeper() bool {
-	// Kafka 4 does not define the ZooKeeper keys, so only their text is available.
-	namesControllers := c.original(VotersKey) != "" || c.original(BootstrapKey) != ""
-	isMigrating := strings.EqualFold(c.original(MigrationKey), "true")
-	return c.original(ZooKeeperKey) != "" && c.original(RolesKey) == "" && (isMigrating || !namesControllers)
+// NeedsZooKeeper reports whether a configuration is meant for a broker in ZooKeeper mode, or for a node
+// that migrates. Outside a migration, a file that names controllers is rather a KRaft node that lacks
+// its roles. lookup returns the text of a key, because Kafka 4 does not define the ZooKeeper keys.
+func NeedsZooKeeper(lookup func(key string) (string, bool)) bool {
+	value := func(key string) string {
+		text, _ := lookup(key)
+		return java.Trim(text)
+	}
+	hasKRaftKeys := value(RolesKey) != "" || value(VotersKey) != "" || value(BootstrapKey) != ""
+	isMigrating := strings.EqualFold(value(MigrationKey), "true")
+	return value(ZooKeeperKey) != "" && (isMigrating || !hasKRaftKeys)
+}
+
+// IsZooKeeperBroker reports whether the node is meant to be a broker in ZooKeeper mode, with or
+// without the migration enabled.
+func (n *Node) IsZooKeeperBroker() bool {
+	return n.original(RolesKey) == "" && NeedsZooKeeper(n.ExplicitValue)
 }
 
 // checkZooKeeperMode checks zookeeper.connect and the range of broker.id.

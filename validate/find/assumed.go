@@ -2,7 +2,6 @@ package find
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -66,8 +65,5 @@ func (f *Found) AssumeZooKeeperVersion() {
 // needsZooKeeper reports whether a file configures a ZooKeeper broker or a node that migrates.
 func needsZooKeeper(content []byte) bool {
 	props, _ := java.ParseProperties(content) // the linter reports malformed escapes
-	migration, _ := props.Get(config.MigrationKey)
-	migrates := strings.EqualFold(java.Trim(migration), "true")
-	return hasAnyKey(props, config.ZooKeeperKey) &&
-		(migrates || !hasAnyKey(props, config.RolesKey, config.VotersKey, config.BootstrapKey))
+	return config.NeedsZooKeeper(props.Get)
 }

@@ -222,7 +222,7 @@ var TopicConfig = finding.Register(finding.Rule{
 	Slug:     "topic-config-invalid",
 	Severity: finding.Error,
 	What: "A topic's segment.bytes is too low for the Kafka version that you plan to run. Kafka 4.1 raised the " +
-		"minimum to 1048576.",
+		"minimum to 1048576. A topic config that the version does not define, and therefore ignores, is a warning.",
 	Why: "On Kafka 4.1 or later, every broker will exit during startup, even if it has no replica of the topic.",
 	Fix: "If the brokers are already upgraded, they cannot start, so roll them back first.\n" +
 		"Raise segment.bytes with kafka-configs.sh before you upgrade.",

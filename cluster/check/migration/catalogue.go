@@ -295,16 +295,3 @@ var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer, and set " +
 		"super.users to the same value as on the brokers.",
 })
-
-// Rules about the upgrade to Kafka 4 (progress/readiness.go).
-
-// NotMigrated is the rule for a cluster that has not begun to migrate.
-var NotMigrated = finding.Register(finding.Rule{
-	Slug:     "migration-not-started",
-	Severity: finding.Error,
-	What: "The cluster still runs in ZooKeeper mode and has not started a migration to KRaft. 'kraftctl " +
-		"migration' reports this when it checks whether the cluster is ready for Kafka 4.",
-	Why: "You cannot upgrade the cluster to Kafka 4, which does not support ZooKeeper.",
-	Fix: "Migrate the cluster to KRaft on Kafka 3.9 before you upgrade to Kafka 4. 'kraftctl migration' " +
-		"lists the steps.",
-})

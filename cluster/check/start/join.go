@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/connection"
 )
 
@@ -30,7 +31,9 @@ var joinCheck = &check.Check{
 // checkJoin predicts whether a node can connect and authenticate to the leader and, for a
 // broker, to the voters that may become leader later.
 func checkJoin(p *check.Pass, n *check.Node) {
-	if !takesPart(p, n) {
+	// A ZooKeeper broker contacts the controllers only during a migration.
+	ignoresControllers := n.IsZooKeeperBroker() && !n.Bool(config.MigrationKey)
+	if ignoresControllers || !takesPart(p, n) {
 		return
 	}
 	leader := p.Election.Leader

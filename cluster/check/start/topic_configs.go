@@ -1,12 +1,18 @@
 package start
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/disks"
 	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 var topicConfigsCheck = &check.Check{
@@ -35,6 +41,10 @@ func checkTopicConfigs(p *check.Pass) {
 	mayTargetOtherVersion := p.Cluster.Premises.VersionMayChange && len(p.AllNodes) > 0
 	if len(starting) == 0 && !mayTargetOtherVersion {
 		return
+	}
+
+	if mayTargetOtherVersion {
+		reportIgnoredTopicConfigs(p)
 	}
 
 	invalid := survey.FindInvalidTopics(p.Metadata, p.Version)
@@ -66,4 +76,32 @@ func checkTopicConfigs(p *check.Pass) {
 	for _, n := range starting {
 		p.Exit(n, f, invalid.KafkaMessage)
 	}
+}
+
+// reportIgnoredTopicConfigs warns of topic configs that only other Kafka versions define.
+func reportIgnoredTopicConfigs(p *check.Pass) {
+	known := release.TopicConfigs.Names(p.Version)
+	var ignored []string
+	for resource, configs := range p.Metadata.Configs {
+		if resource.Type != image.TopicConfig || p.Metadata.Topics.ByName(resource.Name) == nil {
+			continue
+		}
+		for key := range configs {
+			if !slices.Contains(known, key) && release.TopicConfigs.KnownToAnyRelease(key) {
+				ignored = append(ignored, fmt.Sprintf("topic %s has %s", resource.Name, key))
+			}
+		}
+	}
+	if len(ignored) == 0 {
+		return
+	}
+	slices.Sort(ignored)
+
+	f := loading.TopicConfig.At(finding.Place{File: p.AllNodes[0].File}, "Kafka %s ignores %s",
+		p.Version, text.Count(len(ignored), "topic config"))
+	f.Severity = finding.Warning
+	f.Why = "The brokers will start, but these configs will have no effect."
+	f.Fix = finding.Advice("Check that no application relies on these configs, and remove them with " +
+		"kafka-configs.sh before you change the Kafka version.")
+	p.Report(f.WithEvidence(text.JoinFirstTen(ignored)))
 }

@@ -67,7 +67,7 @@ func checkQuorumIsDown(env *Env, original *recovery.OriginalQuorum) error {
 		return nil
 	}
 
-	cluster, err := env.Opener.Kafka.Connect(remote.Options{Servers: original.Addresses})
+	cluster, err := env.Opener.Kafka.Connect(remote.Options{Servers: original.Addresses, Role: remote.Controller})
 	if err != nil {
 		return err
 	}

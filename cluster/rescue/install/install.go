@@ -212,7 +212,7 @@ func (r *run) askFromHere(ctx context.Context) quorumAnswer {
 				"To check whether the quorum has a leader, pass the controllers' configuration files.")
 			return quorumAnswer{}
 		}
-		return r.local.askControllers(ctx, remote.Options{Servers: addresses})
+		return r.local.askControllers(ctx, remote.Options{Servers: addresses, Role: remote.Controller})
 	}
 
 	for _, node := range r.Pods.Nodes {

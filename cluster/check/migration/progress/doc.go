@@ -1,7 +1,6 @@
 // Package progress reports the progress of a migration from ZooKeeper to KRaft
 // (KIP-866). The report contains the current stage, the records that were copied from
-// ZooKeeper, the mode of each node, the blockers for the next stage, the rollback steps
-// and the readiness for Kafka 4.0.
+// ZooKeeper, the mode of each node, the blockers for the next stage, and the rollback steps.
 //
 // [Examine] works on the facts from metadata logs, configuration files and running brokers.
 // ZooKeeper is never queried, so brokers and metadata that exist only there are not seen.

@@ -243,7 +243,7 @@ func assertNodeIDs(t *testing.T, findings []finding.Finding, want ...int32) {
 // assertActionable checks that each finding has a location and a fix, and reveals no secret.
 func assertActionable(t *testing.T, report *progress.Report) {
 	t.Helper()
-	for _, f := range slices.Concat(report.Blockers(), report.Warnings(), report.Kafka4.Obstacles) {
+	for _, f := range slices.Concat(report.Blockers(), report.Warnings()) {
 		fixes.Check(t, f)
 		required := map[string]string{
 			"rule": f.Rule, "message": f.Message, "fix": f.Fix.Text, "location": f.Place.String(),

@@ -13,7 +13,7 @@ import (
 )
 
 // Each node has its own copy of the metadata log. The report is based on the most recent
-// copy, even if it belongs to an observer.
+// copy, except that a ZooKeeper broker's copy never overrules a controller's.
 func TestMostRecentCopyIsUsed(t *testing.T) {
 	fsys := migrationCorpus(t)
 
@@ -24,11 +24,11 @@ func TestMostRecentCopyIsUsed(t *testing.T) {
 		assertEqual(t, "len(Copies)", len(report.Copies), 3)
 	})
 
-	t.Run("observer ahead of the controller", func(t *testing.T) {
+	t.Run("ZooKeeper broker ahead of the controller", func(t *testing.T) {
 		report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
-		assertSuffix(t, report.Log.Name, "broker1-stage2-dual-write")
-		const brokerLastOffset = 94 // The controller's log ends one record earlier.
-		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, brokerLastOffset)
+		assertSuffix(t, report.Log.Name, "controller3000-stage2-dual-write")
+		const controllerLastOffset = 93 // The broker's log ends one record later.
+		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, controllerLastOffset)
 	})
 }
 
@@ -119,5 +119,36 @@ func assertRelations(t *testing.T, report *progress.Report, want map[string]stri
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("relations = %v, want %v", got, want)
+	}
+}
+
+// Kafka leaves the metadata log on a broker's disk after a rollback.
+func TestLogOfZooKeeperBrokerMayBeLeftOver(t *testing.T) {
+	const broker = corpusRoot + "broker1-stage2-dual-write"
+	tests := map[string]struct {
+		dirs    []string
+		configs []configSpec
+		want    zkmigration.Stage
+	}{
+		"rolled back":           {[]string{broker}, []configSpec{{zkBroker}}, zkmigration.None},
+		"mode unknown":          {[]string{broker}, nil, zkmigration.Unknown},
+		"migrating":             {[]string{broker}, []configSpec{{migratingBroker}}, zkmigration.DualWrite},
+		"formatted again":       {[]string{broker, stage0}, nil, zkmigration.None},
+		"second attempt":        {[]string{broker, stage1}, []configSpec{{migratingBroker}}, zkmigration.PreMigration},
+		"controller dual-write": {[]string{broker, stage2}, []configSpec{{zkBroker}}, zkmigration.DualWrite},
+		"finalized": {
+			[]string{corpusRoot + "broker1-stage4-finalised"}, []configSpec{{zkBroker}}, zkmigration.Finalised,
+		},
+	}
+
+	fsys := migrationCorpus(t)
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			report := examine(t, zkmigration.Input{
+				Logs:    openLogs(t, fsys, test.dirs...),
+				Configs: readConfigs(t, fsys, test.configs...),
+			})
+			assertEqual(t, "Stage", report.Stage, test.want)
+		})
 	}
 }

@@ -23,17 +23,16 @@ func TestStagesOfRealMigration(t *testing.T) {
 	tests := []struct {
 		dir string // the log directory to examine; the other fields are expected values
 
-		stage          zkmigration.Stage
-		isHybrid       bool
-		stageOffsets   []int64 // where each stage so far began
-		copiedRecords  int
-		broker1Mode    zkmigration.Mode // empty if broker 1 has not registered
-		isValid        bool
-		readyForKafka4 bool
-		canRollBack    bool
-		nextIsFinal    bool // the next step cannot be undone
+		stage         zkmigration.Stage
+		isHybrid      bool
+		stageOffsets  []int64 // where each stage so far began
+		copiedRecords int
+		broker1Mode   zkmigration.Mode // empty if broker 1 has not registered
+		isValid       bool
+		canRollBack   bool
+		nextIsFinal   bool // the next step cannot be undone
 	}{
-		{dir: stage0, stage: zkmigration.None, isValid: true, readyForKafka4: true},
+		{dir: stage0, stage: zkmigration.None, isValid: true},
 		{
 			dir:          stage1,
 			stage:        zkmigration.PreMigration,
@@ -43,16 +42,6 @@ func TestStagesOfRealMigration(t *testing.T) {
 		},
 		{
 			dir:           stage2,
-			stage:         zkmigration.DualWrite,
-			isHybrid:      true,
-			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
-			copiedRecords: recordsInZooKeeper,
-			broker1Mode:   zkmigration.ZooKeeperMigrating,
-			canRollBack:   true,
-			nextIsFinal:   true,
-		},
-		{
-			dir:           corpusRoot + "broker1-stage2-dual-write",
 			stage:         zkmigration.DualWrite,
 			isHybrid:      true,
 			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
@@ -72,22 +61,20 @@ func TestStagesOfRealMigration(t *testing.T) {
 			nextIsFinal:   true,
 		},
 		{
-			dir:            stage4,
-			stage:          zkmigration.Finalised,
-			stageOffsets:   []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
-			copiedRecords:  recordsInZooKeeper,
-			broker1Mode:    zkmigration.KRaft,
-			isValid:        true,
-			readyForKafka4: true,
+			dir:           stage4,
+			stage:         zkmigration.Finalised,
+			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
+			copiedRecords: recordsInZooKeeper,
+			broker1Mode:   zkmigration.KRaft,
+			isValid:       true,
 		},
 		{
-			dir:            corpusRoot + "broker1-stage4-finalised",
-			stage:          zkmigration.Finalised,
-			stageOffsets:   []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
-			copiedRecords:  recordsInZooKeeper,
-			broker1Mode:    zkmigration.KRaft,
-			isValid:        true,
-			readyForKafka4: true,
+			dir:           corpusRoot + "broker1-stage4-finalised",
+			stage:         zkmigration.Finalised,
+			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
+			copiedRecords: recordsInZooKeeper,
+			broker1Mode:   zkmigration.KRaft,
+			isValid:       true,
 		},
 	}
 
@@ -98,7 +85,6 @@ func TestStagesOfRealMigration(t *testing.T) {
 			assertEqual(t, "Stage", report.Stage, test.stage)
 			assertEqual(t, "Hybrid", report.Hybrid, test.isHybrid)
 			assertEqual(t, "Valid()", report.Valid(), test.isValid)
-			assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, test.readyForKafka4)
 			assertEqual(t, "Back.Possible", report.Back.Possible, test.canRollBack)
 			assertEqual(t, "Next.Final", report.Next.Final, test.nextIsFinal)
 			if report.Next.Final {

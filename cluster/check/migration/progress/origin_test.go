@@ -152,7 +152,6 @@ func TestOriginOnKafka4(t *testing.T) {
 	complete := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "upgrade/3.3.2-to-4.3.1/stage5-4.3.1")})
 	assertEqual(t, "complete.Stage", complete.Stage, zkmigration.None)
 	assertEqual(t, "complete.Origin", complete.Origin, zkmigration.FromKRaft)
-	assertEqual(t, "complete.Kafka4.Ready", complete.Kafka4.Ready, true)
 
 	truncated := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "snapshots/4.3.1")})
 	assertEqual(t, "truncated.Stage", truncated.Stage, zkmigration.None)
@@ -170,7 +169,6 @@ func TestOriginOfDamagedLogIsUnknown(t *testing.T) {
 	assertEqual(t, "Origin", report.Origin, zkmigration.FromUnknown)
 	assertEqual(t, "Done", report.Done, false)
 	assertEqual(t, "Valid()", report.Valid(), false)
-	assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
 	assertEqual(t, "len(Blockers)", len(report.Blockers()), 1)
 	assertContains(t, textOf(t, report), "TO FIX FIRST")
 	assertOmits(t, textOf(t, report), "nothing to migrate")
@@ -194,4 +192,46 @@ func TestClusterCreatedInKRaftMode(t *testing.T) {
 		assertRules(t, report.Blockers(), "migration-not-enabled-at-bootstrap")
 		assertEqual(t, "len(Blockers)", len(report.Blockers()), 2) // one for each configuration
 	})
+}
+
+// A cluster that runs Kafka 4 has nothing left to migrate, so its configurations are not
+// checked against Kafka 3.9.
+func TestClusterOnKafka4IsDone(t *testing.T) {
+	rejectedBy39 := configSpec{
+		kraftBroker,
+		"group.coordinator.rebalance.protocols=classic,consumer,streams",
+		"log.segment.bytes=1",
+	}
+	tests := []struct {
+		log       *logBuilder
+		wantStage string // the JSON value
+		wantLabel string // in the text
+	}{
+		{log: newLog(t).metadataVersion(level41), wantStage: "none", wantLabel: "none"},
+		{
+			log: newLog(t).metadataVersion(level39).state(statePreMigration).
+				state(stateMigration).state(statePostMigration).metadataVersion(level41),
+			wantStage: "finalised",
+			wantLabel: "finalized",
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.wantStage, func(t *testing.T) {
+			report := examineLog(t, test.log, rejectedBy39)
+			assertEqual(t, "string(Stage)", string(report.Stage), test.wantStage)
+			assertEqual(t, "Done", report.Done, true)
+			assertEqual(t, "Valid()", report.Valid(), true)
+			assertEqual(t, "Next.Possible", report.Next.Possible, false)
+			assertRules(t, report.Warnings())
+			assertContains(t, textOf(t, report),
+				"Migration stage: "+test.wantLabel+" (",
+			)
+		})
+	}
+}
+
+// A metadata.version of Kafka 4 is not enough while a node is configured for ZooKeeper.
+func TestNotDoneWithZooKeeperBroker(t *testing.T) {
+	assertEqual(t, "Done", examineLog(t, newLog(t).metadataVersion(level41), configSpec{zkBroker}).Done, false)
 }

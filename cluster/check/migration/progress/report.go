@@ -56,8 +56,6 @@ type Report struct {
 	Back Step `json:"previousStage"`
 	// Done is set if the cluster was created in KRaft mode or already runs Kafka 4.
 	Done bool `json:"done"`
-	// Kafka4 is whether the cluster can be upgraded to Kafka 4.
-	Kafka4 Readiness `json:"kafka4"`
 	// Compared lists the changes since the backup. It is nil if no backup was given.
 	Compared *Comparison `json:"comparison,omitempty"`
 }
@@ -136,7 +134,6 @@ func Examine(cluster *facts.Cluster) (*Report, error) {
 		return nil, err
 	}
 	report.NotChecked = listNotChecked(s)
-	report.Kafka4 = checkKafka4Readiness(s, len(report.Blockers()))
 	if s.Backup != nil {
 		report.Compared = compareWithBackup(s)
 	}
@@ -161,7 +158,7 @@ func listNotChecked(s *zkmigration.State) []finding.Skipped {
 	if s.Stage == zkmigration.Unknown {
 		skipped = append(skipped, finding.Skipped{
 			What:    "the stage and its blockers",
-			Because: "only the metadata log shows the stage; also pass a KRaft controller's address or log directory",
+			Because: "only a KRaft controller's metadata log shows the stage; also pass its address or log directory",
 		})
 	}
 	for _, broker := range s.Input.Brokers {

@@ -61,14 +61,14 @@ func (r *Report) Sections(width int) []finding.Section {
 		writeComparison(&comparison, r.Compared)
 	}
 
-	migration := []finding.Section{
+	return []finding.Section{
 		{Text: state.String()},
 		findingsSection(blockersTitle(r.Next), r.Blockers()),
 		findingsSection("WARNINGS (these do not block the migration)", r.Warnings()),
 		notCheckedSection(r.NotChecked),
 		{Text: steps.String()},
+		{Text: comparison.String()},
 	}
-	return slices.Concat(migration, readinessSections(r.Kafka4), []finding.Section{{Text: comparison.String()}})
 }
 
 // writeList writes the title and up to MaxListItems items, or nothing if there are none.
@@ -352,30 +352,6 @@ func writeStep(out *strings.Builder, title string, step Step) {
 	for i, action := range step.Steps {
 		fmt.Fprintf(out, "  %d. %s\n", i+1, action)
 	}
-}
-
-// readinessSections tell whether the cluster can be upgraded to Kafka 4, and what to check
-// before the upgrade.
-func readinessSections(r Readiness) []finding.Section {
-	var verdict finding.Section
-	switch {
-	case r.Reached:
-		return []finding.Section{{Text: "\nKAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4\n"}}
-	case r.Ready:
-		verdict.Text = "\nKAFKA 4 UPGRADE: ready, based on the files checked\n"
-	case len(r.Obstacles) == 0:
-		verdict.Text = "\nKAFKA 4 UPGRADE: NOT READY until you fix the blockers listed above\n"
-	default:
-		verdict = findingsSection("KAFKA 4 UPGRADE: NOT READY", r.Obstacles)
-	}
-
-	advice := "  before you upgrade, check each node's configuration file and log directory:\n" +
-		"    kraftctl validate CONFIG --kafka-version 4.0\n" +
-		"    kraftctl preflight DIR --kafka-version 4.0\n"
-	if len(r.Obstacles) > 0 {
-		advice = "\n" + advice // it does not belong to the last obstacle
-	}
-	return []finding.Section{verdict, {Text: advice}}
 }
 
 // writeComparison writes the changes to the metadata since the backup.

@@ -18,6 +18,8 @@ const (
 	removeBrokerSettings = "remove " + zkmigration.MigrationKey + ", " + zkmigration.ListenerNamesKey + " and " +
 		config.VotersKey +
 		" (or " + zkmigration.BootstrapKey + ") from the brokers, and restart them one at a time"
+	removeBrokerLogs = "on each broker, move __cluster_metadata-0 out of the log directories, if it exists, " +
+		"so that it is not mistaken for the metadata log of a later migration"
 
 	// The active controller writes to ZooKeeper only after it has committed a change, and the
 	// metadata log does not show how far it has got (KRaftMigrationDriver).
@@ -27,7 +29,9 @@ const (
 
 // rollbackStep returns the instructions for returning the cluster to ZooKeeper.
 func rollbackStep(s *zkmigration.State) Step {
-	fullRollback := []string{removeControllers, deleteControllerZNode, deleteMigrationZNode, removeBrokerSettings}
+	fullRollback := []string{
+		removeControllers, deleteControllerZNode, deleteMigrationZNode, removeBrokerSettings, removeBrokerLogs,
+	}
 	brokersUntouched := len(s.Image.Brokers) == 0 && len(s.ConfigsInMode(zkmigration.ZooKeeperMigrating)) == 0
 	kraftBrokers := s.KRaftBrokers()
 

@@ -336,7 +336,6 @@ func TestFailedMigrations(t *testing.T) {
 		})
 		assertRules(t, report.Blockers(), "migration-broker-left-behind")
 		assertEqual(t, "Stage", report.Stage, zkmigration.Finalised)
-		assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
 	})
 }
 

@@ -174,7 +174,9 @@ func upgradeStep() Step {
 		Possible: true,
 		Steps: []string{
 			"shut down ZooKeeper, unless something else uses it",
-			"fix any problems listed under KAFKA 4 UPGRADE, and upgrade to Kafka 4",
+			"on each node, run 'kraftctl preflight CONFIG --kafka-version VERSION' with the version that you " +
+				"will upgrade to, and fix the problems that it reports",
+			"upgrade to Kafka 4; see 'kraftctl help upgrade'",
 		},
 		Notes: []string{},
 	}

@@ -33,14 +33,16 @@ anything, modify or lock files, or connect to ZooKeeper.
 The report shows:
   - the current stage of the migration, and what blocks the next stage
   - the steps to continue, and the steps to roll back
-  - whether the cluster is ready for an upgrade to Kafka 4
+
+To check whether the cluster is ready for an upgrade to Kafka 4, run 'kraftctl preflight'.
 
 Arguments:
   DIR     a controller's or broker's log directory, a directory or archive that contains several
           log directories, a backup archive, or a running cluster (kafka://HOST:PORT or
           k8s://NAMESPACE/NAME)
-  CONFIG  a node's server.properties, or a directory of such files. If you pass only
-          configuration files, the log directories that they name are read.
+  CONFIG  a node's server.properties, or a directory of such files. If every argument is a
+          configuration file, the log directories that the files name are read. With a directory
+          of files, also pass a DIR.
 
 If you pass a broker in ZooKeeper mode, the command queries all running brokers, and checks their
 settings in place of their files. That requires the DescribeConfigs permission on the cluster. Once a

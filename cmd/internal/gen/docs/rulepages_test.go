@@ -41,7 +41,7 @@ var reporters = []struct {
 			"migration-controller-not-registered", "migration-copy-aborted", "migration-copy-unfinished",
 			"migration-encoder-secret-missing", "migration-finalizing", "migration-finalizing-too-early",
 			"migration-ibp-differs", "migration-jbod-unsupported", "migration-logs-disagree",
-			"migration-metadata-version-too-low", "migration-needs-kafka-3", "migration-not-started",
+			"migration-metadata-version-too-low", "migration-needs-kafka-3",
 			"migration-replicas-on-unknown-broker",
 		},
 	},
