@@ -34,6 +34,9 @@
 // TestConnectionFixes breaks each step of a connection between nodes, follows the fixes that
 // validate prints, and starts the cluster. If you reword such a fix, update its instructions.
 //
+// TestMigrationGuide takes a cluster with SASL and ACLs through the steps that migration prints,
+// including a rollback. If you add a step to the rollback, teach the test to follow it.
+//
 // TestLifecycle runs ensure before every start of a node while a cluster goes through
 // random operations and failures. Whenever ensure blocks a node, the test starts Kafka anyway,
 // and fails unless that start causes harm. lifecycle_test.go lists the environment variables

@@ -32,7 +32,7 @@ type migratingCluster struct {
 
 // migrationStep is a list of instructions in the report of "kraftctl migration".
 type migrationStep struct {
-	Actions        []string
+	Actions, Notes []string
 	RiskyProcedure string
 }
 
@@ -40,6 +40,7 @@ type migrationStep struct {
 type migrationReport struct {
 	Stage                    string
 	NextStage, PreviousStage migrationStep
+	Blockers                 []struct{ Rule, Fix string }
 }
 
 // TestMigrationFixes takes a cluster from ZooKeeper to KRaft, back, and to KRaft again. It
@@ -89,26 +90,31 @@ func startZooKeeperCluster(t *testing.T, k *kafkaRelease) *migratingCluster {
 	t.Helper()
 	c := &migratingCluster{
 		kafka:      k,
+		zooKeeper:  startZooKeeper(t, k),
 		controller: newNode(t, k, 3000, "controller"),
 		broker:     newNode(t, k, 1, "broker"),
 	}
 	allowAging(c.controller)
 	staticQuorum(t, c.controller, c.broker)
 
+	c.broker.set("controlled.shutdown.enable", "false") // there is no other broker to take over
+	c.reconfigure(t, c.broker, c.zooKeeperMode(),
+		"process.roles", "node.id", "controller.listener.names", "controller.quorum.voters")
+	return c
+}
+
+// startZooKeeper starts a ZooKeeper server, and returns its address.
+func startZooKeeper(t *testing.T, k *kafkaRelease) string {
+	t.Helper()
 	dir := t.TempDir()
 	port := freePort(t)
-	c.zooKeeper = loopback(port)
 	settings := filepath.Join(dir, "zookeeper.properties")
 	mustWriteFile(t, settings, fmt.Sprintf(
 		"dataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n", dir, port), 0o644)
 	server := startJVM(t, dir, filepath.Join(dir, "zookeeper.log"), slices.Concat(k.javaFlags(t, "warn"),
 		[]string{"-cp", k.classpath, "org.apache.zookeeper.server.ZooKeeperServerMain", settings}))
 	t.Cleanup(server.kill)
-
-	c.broker.set("controlled.shutdown.enable", "false") // there is no other broker to take over
-	c.reconfigure(t, c.broker, c.zooKeeperMode(),
-		"process.roles", "node.id", "controller.listener.names", "controller.quorum.voters")
-	return c
+	return loopback(port)
 }
 
 // zooKeeperMode returns the settings that the broker has only in ZooKeeper mode.
@@ -120,6 +126,16 @@ func (c *migratingCluster) zooKeeperMode() map[string]string {
 func (c *migratingCluster) reconfigure(t *testing.T, n *node, set map[string]string, remove ...string) {
 	t.Helper()
 	n.stop(t)
+	n.editConf(t, set, remove...)
+	n.start(t)
+
+	// During the migration, a broker gets no metadata until the controller is active.
+	n.waitForLog(t, "Kafka startTimeMs")
+}
+
+// editConf sets and removes some settings, and writes server.properties.
+func (n *node) editConf(t *testing.T, set map[string]string, remove ...string) {
+	t.Helper()
 	for key, value := range set {
 		n.set(key, value)
 	}
@@ -128,10 +144,6 @@ func (c *migratingCluster) reconfigure(t *testing.T, n *node, set map[string]str
 		return slices.Contains(remove, key)
 	})
 	n.writeConf(t)
-	n.start(t)
-
-	// During the migration, a broker gets no metadata until the controller is active.
-	n.waitForLog(t, "Kafka startTimeMs")
 }
 
 // formatController formats the controller with the broker's cluster ID.
@@ -215,15 +227,34 @@ func (c *migratingCluster) rollBack(t *testing.T) {
 			c.controller.stop(t)
 			c.moveControllerAside(t, "rolled-back")
 		case strings.Contains(action, "zookeeper-shell.sh"):
-			for _, quoted := range regexp.MustCompile(`'(\w+) (/\w+)'`).FindAllStringSubmatch(action, -1) {
-				c.kafka.tool(t, "org.apache.zookeeper.ZooKeeperMain", "-server", c.zooKeeper, quoted[1], quoted[2]).
-					mustSucceed(t, quoted[0])
-			}
+			runZooKeeperCommands(t, c.kafka, c.zooKeeper, action)
 		case strings.HasPrefix(action, "remove "+migrationKey):
 			c.reconfigure(t, c.broker, nil, migrationKey, "controller.listener.names", "controller.quorum.voters")
+		case strings.Contains(action, "move __cluster_metadata-0 out of the log directories"):
+			moveMetadataLogsAside(t, c.broker)
 		default:
 			t.Fatalf("the test cannot follow the instruction %q", action)
 		}
+	}
+}
+
+// moveMetadataLogsAside moves the metadata log of each broker out of its log directory.
+func moveMetadataLogsAside(t *testing.T, brokers ...*node) {
+	t.Helper()
+	for _, n := range brokers {
+		err := os.Rename(filepath.Join(n.logDir, "__cluster_metadata-0"), filepath.Join(n.dir, "rolled-back"))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// runZooKeeperCommands runs the quoted commands of an instruction for zookeeper-shell.sh.
+func runZooKeeperCommands(t *testing.T, k *kafkaRelease, address, action string) {
+	t.Helper()
+	for _, quoted := range regexp.MustCompile(`'(\w+) (/\w+)'`).FindAllStringSubmatch(action, -1) {
+		k.tool(t, "org.apache.zookeeper.ZooKeeperMain", "-server", address, quoted[1], quoted[2]).
+			mustSucceed(t, quoted[0])
 	}
 }
 
