@@ -23,9 +23,11 @@ type CopyRead struct {
 //
 // A rollback removes the controllers' logs, but Kafka leaves each broker's copy on its disk. The log of
 // a broker in ZooKeeper mode therefore counts only if the broker is known to take part in a migration,
-// and there is no other log. isInDoubt is true if a log was left out because its broker's mode is unknown.
+// and there is no other log. isInDoubt is true if a log was left out because its broker's mode is unknown,
+// or because another broker has already left the migration.
 func selectCurrentLogs(input Input) (logs []*metalog.Log, isInDoubt bool, err error) {
 	var ofMigratingBrokers []*metalog.Log
+	hasBrokerLeft := false
 	for _, log := range input.Logs {
 		properties, err := log.LogDir().Properties()
 		if err != nil || !properties.IsFromZooKeeper() {
@@ -43,6 +45,7 @@ func selectCurrentLogs(input Input) (logs []*metalog.Log, isInDoubt bool, err er
 		case history.CurrentStage() == Finalised: // no rollback can follow
 			logs = append(logs, log)
 		case mode == ZooKeeper:
+			hasBrokerLeft = true
 		case ranInKRaftMode:
 			logs = append(logs, log)
 		case mode == "":
@@ -52,10 +55,15 @@ func selectCurrentLogs(input Input) (logs []*metalog.Log, isInDoubt bool, err er
 		}
 	}
 
-	if len(logs) == 0 {
+	switch {
+	case len(logs) > 0 || len(ofMigratingBrokers) == 0:
+		return logs, isInDoubt, nil
+	case hasBrokerLeft:
+		// A rollback disables the migration on one broker at a time, after the controllers are gone.
+		return nil, true, nil
+	default:
 		return ofMigratingBrokers, isInDoubt, nil
 	}
-	return logs, isInDoubt, nil
 }
 
 // brokerMode returns the mode that a broker reports, or else that of its file, or "" if neither is known.

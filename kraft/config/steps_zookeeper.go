@@ -46,6 +46,13 @@ func (n *Node) IsZooKeeperBroker() bool {
 	return n.original(RolesKey) == "" && NeedsZooKeeper(n.ExplicitValue)
 }
 
+// IsPlainZooKeeperBroker reports whether the node is a ZooKeeper broker that is known not to have the
+// migration enabled. Such a broker neither connects to a KRaft controller nor reads a metadata log.
+func (n *Node) IsPlainZooKeeperBroker() bool {
+	mayMigrate := strings.EqualFold(n.original(MigrationKey), "true") || n.Unresolved(MigrationKey)
+	return n.IsZooKeeperBroker() && !mayMigrate
+}
+
 // checkZooKeeperMode checks zookeeper.connect and the range of broker.id.
 func (c *checker) checkZooKeeperMode() {
 	if c.hasValue(ZooKeeperKey) {

@@ -7,7 +7,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/connection"
 )
 
@@ -32,8 +31,7 @@ var joinCheck = &check.Check{
 // broker, to the voters that may become leader later.
 func checkJoin(p *check.Pass, n *check.Node) {
 	// A ZooKeeper broker contacts the controllers only during a migration.
-	ignoresControllers := n.IsZooKeeperBroker() && !n.Bool(config.MigrationKey)
-	if ignoresControllers || !takesPart(p, n) {
+	if n.IsPlainZooKeeperBroker() || !takesPart(p, n) {
 		return
 	}
 	leader := p.Election.Leader

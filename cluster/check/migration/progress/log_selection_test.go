@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cluster/check/migration/progress"
@@ -151,4 +152,24 @@ func TestLogOfZooKeeperBrokerMayBeLeftOver(t *testing.T) {
 			assertEqual(t, "Stage", report.Stage, test.want)
 		})
 	}
+}
+
+// The last rolling restart of a rollback has reached broker 2, but not broker 1.
+func TestStageIsUnknownWhileBrokersLeaveTheMigration(t *testing.T) {
+	const broker1, broker2 = corpusRoot + "broker1-stage2-dual-write", "broker2"
+	fsys := maps.Clone(migrationCorpus(t))
+	for name, file := range maps.Clone(fsys) {
+		if rest, ok := strings.CutPrefix(name, broker1+"/"); ok {
+			fsys[broker2+"/"+rest] = file
+		}
+	}
+	meta := *fsys[broker1+"/meta.properties"]
+	meta.Data = []byte(strings.Replace(string(meta.Data), "broker.id=1", "broker.id=2", 1))
+	fsys[broker2+"/meta.properties"] = &meta
+
+	report := examine(t, zkmigration.Input{
+		Logs:    openLogs(t, fsys, broker1, broker2),
+		Configs: readConfigs(t, fsys, configSpec{migratingBroker}, configSpec{zkBroker, "-broker.id", "broker.id=2"}),
+	})
+	assertEqual(t, "Stage", report.Stage, zkmigration.Unknown)
 }

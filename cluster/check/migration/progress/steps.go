@@ -87,8 +87,10 @@ func startControllersStep(clusterID string) Step {
 				" and with node IDs that no broker uses",
 			"give the controllers the brokers' " + config.InterBrokerKey + ", and the same protocol for that " +
 				"listener in " + zkmigration.ProtocolMapKey + "; for SASL, also copy " + config.BrokerMechanismKey +
-				" and the listener's " + config.EnabledMechanismsKey + " and JAAS entry; for TLS, add a truststore, " +
-				"and a keystore if the brokers require client certificates",
+				" and the listener's " + config.EnabledMechanismsKey + " and sasl.jaas.config; for TLS, add a " +
+				"truststore, and a keystore if the brokers require client certificates",
+			"if the brokers use ACLs, set " + zkmigration.AuthorizerKey + "=" + zkmigration.KRaftAuthorizer +
+				" on the controllers, and copy super.users from the brokers",
 			"set " + zkmigration.MigrationKey + "=true and zookeeper.connect on the controllers " +
 				"before you start them for the first time",
 		},
@@ -110,7 +112,9 @@ func registerBrokersStep() Step {
 			"on each broker, set " + zkmigration.MigrationKey + "=true, " + config.VotersKey + " and " +
 				zkmigration.ListenerNamesKey +
 				", and add the controllers' listener to " + zkmigration.ProtocolMapKey +
-				"; then restart the brokers one at a time",
+				"; if that listener uses SASL, also set " + config.ControllerMechanismKey + " and the listener's " +
+				"sasl.jaas.config; for TLS, add a truststore, and a keystore if the controllers require client " +
+				"certificates; then restart the brokers one at a time",
 			"wait until the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\"; " +
 				"the metadata is copied after every broker has registered",
 			"take a backup with 'kraftctl backup', so that 'kraftctl migration --compare' can later show whether any " +
