@@ -88,7 +88,7 @@ func (c *checker) checkZooKeeperBrokerID() {
 	maxID := c.integer("reserved.broker.max.id")
 	c.require(id >= generateID && id <= maxID, "broker.id",
 		"broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id",
-		fmt.Sprintf("set broker.id to a value from 0 to %d, or set broker.id.generation.enable=false", maxID))
+		fmt.Sprintf("set broker.id.generation.enable=false, or give a new broker an ID from 0 to %d", maxID))
 }
 
 // checkZooKeeperQuorumKeys requires a migrating broker to have the KRaft settings, and

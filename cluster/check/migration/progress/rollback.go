@@ -77,11 +77,11 @@ func rollbackStep(s *zkmigration.State) Step {
 // to ZooKeeper mode, and then continues with laterActions.
 func kraftBrokersRollback(brokers []int32, laterActions []string) Step {
 	revertBrokers := fmt.Sprintf("on %s: remove process.roles, rename node.id to broker.id, "+
-		"restore %s, zookeeper.connect and the other zookeeper.* settings, set %s=true, and restart",
-		describeRollingRestart(brokers), zkmigration.IBPKey, zkmigration.MigrationKey)
+		"restore %s, zookeeper.connect, the other zookeeper.* settings and any broker.id.generation.enable; "+
+		"if you use ACLs, set authorizer.class.name back to %s; then set %s=true, and restart",
+		describeRollingRestart(brokers), zkmigration.IBPKey, zkmigration.ZooKeeperAuthorizer, zkmigration.MigrationKey)
 	return newRollback(append([]string{revertBrokers}, laterActions...),
 		"in step 1, each broker deletes its own __cluster_metadata-0 directory when it restarts; this is expected",
-		"if you use ACLs, also set authorizer.class.name back to "+zkmigration.ZooKeeperAuthorizer+" in step 1",
 		writeBehindNote)
 }
 

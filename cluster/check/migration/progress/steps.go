@@ -83,8 +83,6 @@ func startControllersStep(clusterID string) Step {
 		Possible: true,
 		Steps: []string{
 			"upgrade all brokers to Kafka 3.9 with inter.broker.protocol.version=3.9, and start all of them",
-			"format the controllers with the cluster ID of the brokers" + clusterIDHint +
-				" and with node IDs that no broker uses",
 			"give the controllers the brokers' " + config.InterBrokerKey + ", and the same protocol for that " +
 				"listener in " + zkmigration.ProtocolMapKey + "; for SASL, also copy " + config.BrokerMechanismKey +
 				" and the listener's " + config.EnabledMechanismsKey + " and sasl.jaas.config; for TLS, add a " +
@@ -93,11 +91,16 @@ func startControllersStep(clusterID string) Step {
 				" on the controllers, and copy super.users from the brokers",
 			"set " + zkmigration.MigrationKey + "=true and zookeeper.connect on the controllers " +
 				"before you start them for the first time",
+			"copy the topic defaults, such as default.replication.factor and num.partitions, to the controllers",
+			"format the controllers with the cluster ID of the brokers" + clusterIDHint +
+				" and with node IDs that no broker uses, and start the controllers",
 		},
 		Notes: []string{
 			"if an earlier attempt was rolled back, run 'zookeeper-shell.sh ZOOKEEPER_CONNECT delete /migration' " +
 				"before you start the controllers, with the brokers' zookeeper.connect including its chroot. " +
 				"If that znode remains, the controllers skip the copy and can delete the topics from ZooKeeper",
+			"do not use SCRAM on the controllers' own listener; the SCRAM users in ZooKeeper are copied only after " +
+				"the brokers have connected to that listener",
 			"do not change inter.broker.protocol.version or metadata.version until the migration is finalized",
 		},
 	}
