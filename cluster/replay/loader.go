@@ -118,7 +118,9 @@ func Load(env Env, path string, version release.Release, request Request) (*Load
 			return nil, nil, err
 		}
 	}
-	l.addStaticVoters(img)
+	if err := l.addStaticVoters(img, request); err != nil {
+		return nil, nil, err
+	}
 	return l, img, nil
 }
 
@@ -181,14 +183,24 @@ func (l *Loader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
 	return best.Log, nil
 }
 
-// At returns the state at a point in the syntax of [source.ParsePoint]. An empty point means the
-// POINT of DIR@POINT if there was one, and otherwise the end of the log.
+// At returns the state at a point; see [Loader.EndAt]. At the end of the log, the leader is the latest
+// that the node has seen, even if the log has no record from that leader.
 func (l *Loader) At(point string) (*image.Image, error) {
-	end, err := l.Locator().EndAt(l.Log, cmp.Or(point, l.point))
+	end, err := l.EndAt(point)
 	if err != nil {
 		return nil, err
 	}
-	return l.StateBefore(end)
+	img, err := l.StateBefore(end)
+	if err == nil && end == image.End {
+		img.Leader = img.LatestLeader(l.quorumState())
+	}
+	return img, err
+}
+
+// EndAt returns the offset after a point in the syntax of [source.ParsePoint]. An empty point means the
+// POINT of DIR@POINT if there was one, and otherwise the end of the log.
+func (l *Loader) EndAt(point string) (int64, error) {
+	return l.Locator().EndAt(l.Log, cmp.Or(point, l.point))
 }
 
 // Locator returns the locator for the points in the log.

@@ -25,8 +25,11 @@ func (l *Loader) StateBefore(end int64) (*image.Image, error) {
 	}
 	l.reportExtensions(img.Extensions)
 
-	// An offset in the image is negative if no such record was replayed.
-	if hasElection := img.Leader.Offset >= 0; hasElection {
+	// The next replay can continue from the same image, so only a copy may get facts from other files.
+	img = new(*img)
+	hasElection := img.Leader.Offset >= 0 // an offset is negative if no such record was replayed
+	img.Leader = img.LeaderAtOffset(l.quorumState())
+	if hasElection {
 		return img, nil
 	}
 
@@ -42,11 +45,6 @@ func (l *Loader) StateBefore(end int64) (*image.Image, error) {
 		if logEnd, err := l.Log.End(); err == nil && logEnd.Offset == 0 {
 			l.Report("note: the metadata log in %s has no records; showing what the node was formatted with", l.Path)
 		}
-	}
-
-	// The quorum-state file describes only the present, so it is not used for earlier offsets.
-	if end == image.End {
-		l.addStoredLeader(img)
 	}
 	return img, nil
 }
@@ -91,15 +89,6 @@ func (l *Loader) replay(end int64) (*image.Image, error) {
 	return image.LoadFile(f, end, l.Options)
 }
 
-// addStoredLeader sets the leader of img from the quorum-state file, unless the file names no
-// leader or is from an earlier epoch than img.
-func (l *Loader) addStoredLeader(img *image.Image) {
-	if quorum := l.QuorumState(); quorum.LeaderID >= 0 && quorum.LeaderEpoch >= img.Provenance.Epoch {
-		const unknownOffset = -1
-		img.Leader = image.Leader{ID: quorum.LeaderID, Epoch: quorum.LeaderEpoch, Offset: unknownOffset}
-	}
-}
-
 // correctVoters replaces the voters of img, the state at the end of the log, if the newest snapshot has
 // the wrong ones. It then counts and reports the fault. It reads the older segments.
 func (l *Loader) correctVoters(img *image.Image) error {
@@ -114,28 +103,29 @@ func (l *Loader) correctVoters(img *image.Image) error {
 	return err
 }
 
-// addStaticVoters adds the voters of a static quorum to img, because no record lists them. The IDs
-// come from the quorum-state file, and the endpoints from the controllers' registrations.
-func (l *Loader) addStaticVoters(img *image.Image) {
-	if len(img.Voters) > 0 {
-		return
-	}
-	for _, id := range l.QuorumState().Voters {
-		img.Voters[id] = &image.Voter{ID: id}
-		if c := img.Controllers[id]; c != nil {
-			img.Voters[id].Endpoints = c.Endpoints
+// addStaticVoters adds the voters of a static quorum to img, because no VotersRecord lists them.
+func (l *Loader) addStaticVoters(img *image.Image, request Request) (err error) {
+	file := l.quorumState()
+
+	// The last election can precede the snapshot. The search reads the older segments, which for a
+	// running cluster means downloading them.
+	lacksElection := len(img.Voters) == 0 && len(img.ElectionVoters) == 0
+	if lacksElection && l.Log != nil {
+		isOnlySource := len(img.VoterIDs(file)) == 0 && !l.Target.IsLeaderLog()
+		if request.ShowsVoters || isOnlySource {
+			img.ElectionVoters, err = l.Log.LastElectionVoters(img.Provenance.Offset + 1)
 		}
 	}
+	img.AddStaticVoters(img.VoterIDs(file))
+	return err
 }
 
-// QuorumState returns the node's quorum-state file. If there is no readable file, the result
-// has no leader and no voters.
-func (l *Loader) QuorumState() metalog.Quorum {
+// quorumState returns the node's quorum-state file, or nil if there is no readable file.
+func (l *Loader) quorumState() *metalog.Quorum {
 	if l.Log != nil {
 		if q, err := l.Log.Quorum(); err == nil {
-			return q
+			return &q
 		}
 	}
-	const noLeader = -1
-	return metalog.Quorum{LeaderID: noLeader}
+	return nil
 }

@@ -3,7 +3,6 @@ package dump
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -50,8 +49,8 @@ func (f *Filter) learn(r *recordView) {
 		return
 	}
 
-	if topic, ok := r.value.Record.(*metadata.TopicRecord); ok && f.Topic != nil {
-		f.Topic.Learn(strings.Clone(topic.Name), topic.TopicId)
+	if f.Topic != nil {
+		f.Topic.LearnRecord(r.value.Record, r.logPosition())
 	}
 	f.Removals.Add(selector.CloneRemovable(r.value.Record))
 	if sighting, ok := f.sightBroker(r); ok {
@@ -66,8 +65,18 @@ func (f *Filter) learnsFrom(apiKey int16) bool {
 		return f.Broker != nil
 	case selector.IsRemovable(apiKey):
 		return f.Topic != nil || f.User != ""
+	case apiKey == (*metadata.RemoveTopicRecord)(nil).APIKey():
+		return f.Topic != nil
 	}
 	return apiKey == topicRecordKey
+}
+
+// logPosition returns the position of a record of the metadata log.
+func (r *recordView) logPosition() selector.Position {
+	if r.isInSnapshot() {
+		return selector.Position{Offset: r.batch.File.Name.Offset, InSnapshot: true}
+	}
+	return selector.Position{Offset: r.batch.Offset(r.rec)}
 }
 
 // sightBroker returns what the decoded record in r shows about the replicas of the selected broker.
@@ -168,7 +177,7 @@ func (f *Filter) matchesFields(r *recordView) bool {
 	}
 
 	if r.isInSnapshot() {
-		return f.MatchesInSnapshot(rec)
+		return f.MatchesInSnapshot(rec, r.batch.File.Name.Offset)
 	}
 	return f.MatchesRecord(rec, r.batch.Offset(r.rec))
 }

@@ -6,6 +6,6 @@
 // configuration for a topic or a broker, and the quotas of the default user for a user.
 //
 // Some records have only an ID. To select them from a log without replaying it, first pass the
-// TopicRecords to [Topic.Learn], the ACLs and delegation tokens to [Removals.Add], and the sightings
-// of partitions to [Broker.Learn].
+// creations and deletions of topics to [Topic.LearnRecord], the ACLs and delegation tokens to
+// [Removals.Add], and the sightings of partitions to [Broker.Learn].
 package selector

@@ -25,17 +25,19 @@ func (s *Selection) IsAll() bool {
 // MatchesRecord reports whether s selects rec, which has the given offset in the log. rec is nil for a
 // control record. For the records that have only a topic ID, s.Topic and s.Broker must have learned it.
 func (s *Selection) MatchesRecord(rec metadata.Record, offset int64) bool {
-	return s.matchesExceptBroker(rec) && (s.Broker == nil || s.Broker.MatchesRecord(rec, offset))
+	return s.matchesExceptBroker(rec, Position{Offset: offset}) &&
+		(s.Broker == nil || s.Broker.MatchesRecord(rec, offset))
 }
 
-// MatchesInSnapshot is like [Selection.MatchesRecord] for a record of a snapshot.
-func (s *Selection) MatchesInSnapshot(rec metadata.Record) bool {
-	return s.matchesExceptBroker(rec) && (s.Broker == nil || s.Broker.IsNamedBy(rec))
+// MatchesInSnapshot is like [Selection.MatchesRecord] for a record of the snapshot with the given end offset.
+func (s *Selection) MatchesInSnapshot(rec metadata.Record, endOffset int64) bool {
+	return s.matchesExceptBroker(rec, Position{Offset: endOffset, InSnapshot: true}) &&
+		(s.Broker == nil || s.Broker.IsNamedBy(rec))
 }
 
-func (s *Selection) matchesExceptBroker(rec metadata.Record) bool {
+func (s *Selection) matchesExceptBroker(rec metadata.Record, at Position) bool {
 	rec = s.Removals.Subject(rec)
-	if s.Topic != nil && !s.Topic.MatchesRecord(rec) {
+	if s.Topic != nil && !s.Topic.MatchesRecord(rec, at) {
 		return false
 	}
 	if s.Partition != nil && !concernsPartition(rec, *s.Partition) {

@@ -44,7 +44,7 @@ func TestTopicIDSelectsTheACLsOfItsName(t *testing.T) {
 		acl := &metadata.AccessControlEntryRecord{
 			ResourceType: topicResource, PatternType: prefixed, ResourceName: prefix,
 		}
-		if got := topic.MatchesRecord(acl); got != want {
+		if got := topic.MatchesRecord(acl, selector.Position{}); got != want {
 			t.Errorf("MatchesRecord(ACL with prefix %q) = %t, want %t", prefix, got, want)
 		}
 	}
@@ -99,7 +99,7 @@ func TestSelectionIncludesTheDefaultsOfItsKind(t *testing.T) {
 		quota("ip", ""):                     {},
 	} {
 		got := matches{
-			topic:  selector.NewTopic("orders").MatchesRecord(rec),
+			topic:  selector.NewTopic("orders").MatchesRecord(rec, selector.Position{}),
 			broker: selector.NewBroker(1).MatchesRecord(rec, 0),
 			user:   selector.ConcernsUser(rec, "alice"),
 		}

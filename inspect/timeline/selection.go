@@ -42,7 +42,7 @@ func (t *Timeline) newTopicFilter() *metadata.TopicFilter {
 // rememberRemovable keeps a selected ACL or delegation token, so that its removal is selected too.
 func (o *Options) rememberRemovable(r *metalog.Record) {
 	isRemovable := r.Record != nil && selector.IsRemovable(r.Record.APIKey())
-	if isRemovable && !o.IsAll() && o.MatchesInSnapshot(r.Record) {
+	if isRemovable && !o.IsAll() && o.MatchesRecord(r.Record, r.Offset) {
 		o.Removals.Add(selector.CloneRemovable(r.Record))
 	}
 }

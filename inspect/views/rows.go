@@ -69,7 +69,7 @@ func controllerState(img *image.Image, id int32) string {
 		return "active"
 	case areVotersKnown && img.Voters[id] == nil:
 		return "not-a-voter"
-	case img.Leader.ID < 0: // a snapshot does not name the leader
+	case img.Leader.ID < 0: // see [image.Image.LeaderAtOffset]
 		return "unknown"
 	default:
 		return "standby"
@@ -81,7 +81,8 @@ func voterRows(img *image.Image, _ *Filter, add func(...any)) {
 	for _, id := range sliceutil.SortedKeys(img.Voters) {
 		v := img.Voters[id]
 		directory := cellIf(v.Directory.String(), v.Directory != clusterid.Zero) // static voters have none
-		add(v.ID, directory, text.Strings(v.Endpoints), v.Versions.String(), id == img.Leader.ID)
+		isLeader := cellIf(id == img.Leader.ID, img.Leader.ID >= 0)
+		add(v.ID, directory, text.Strings(v.Endpoints), v.Versions.String(), isLeader)
 	}
 }
 

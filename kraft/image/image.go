@@ -55,6 +55,9 @@ type Image struct {
 	Users        map[User]*Credential
 	Tokens       map[string]*Token // by token ID
 
+	// ElectionVoters has the voters in the last LeaderChange record; see [Image.VoterIDs].
+	ElectionVoters []int32
+
 	// Extensions lists what the replayed records contain that kraftctl does not understand, and
 	// that the other fields therefore lack.
 	Extensions metalog.Extensions
@@ -64,7 +67,7 @@ type Image struct {
 func New() *Image {
 	return &Image{
 		Provenance:  Provenance{Offset: -1, Epoch: -1, Timestamp: -1},
-		Leader:      Leader{ID: -1, Epoch: -1, Offset: -1},
+		Leader:      unknownLeader,
 		Voters:      map[int32]*Voter{},
 		Features:    map[string]int16{},
 		Brokers:     map[int32]*Broker{},

@@ -123,7 +123,7 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 	}
 	defer r.Close()
 
-	_, err = trial.load(r.Records(metalog.SkipNoOps()), End)
+	_, err = trial.load(r.Records(metalog.SkipNoOps()), End, nil)
 	isComplete := err == nil && !trial.failed && !trial.inTransaction
 	if !isComplete {
 		return false, nil
@@ -148,7 +148,7 @@ func (s *States) loadSequentially(b *Builder, span metalog.Span) (*Image, error)
 
 	// The caller of Before may still hold the previous image, so replay into a copy.
 	b.img = b.img.clone()
-	return b.load(r.Records(metalog.SkipNoOps()), span.To)
+	return b.load(r.Records(metalog.SkipNoOps()), span.To, s.Log)
 }
 
 // LoadFile replays one file of records up to offset end, exclusive; a snapshot is
@@ -158,11 +158,13 @@ func LoadFile(f *metalog.File, end int64, opts Options) (*Image, error) {
 	if err := f.RequireBase(); err != nil {
 		return nil, err
 	}
-	return NewBuilder(opts).load(f.Records(0), end)
+	return NewBuilder(opts).load(f.Records(0), end, nil)
 }
 
-// load applies the records before offset end and returns the resulting image.
-func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64) (*Image, error) {
+// load applies the records before offset end and returns the resulting image. If records can
+// stop before the end of their log, log must not be nil.
+func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64, log *metalog.Log) (*Image, error) {
+	isEndOfLog := true
 	for r, readErr := range records {
 		if readErr != nil {
 			if err := b.reportDamage(readErr); err != nil {
@@ -174,12 +176,20 @@ func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64) (*I
 			break // an optimistic replay found a fault, and its result will be discarded
 		}
 		if r.Offset >= end && !r.InSnapshot() {
+			isEndOfLog = false
 			break
 		}
 		b.Apply(r)
 	}
 
-	b.Finish()
+	if b.inTransaction && log != nil && end != End {
+		logEnd, err := log.End()
+		if err != nil {
+			return nil, err
+		}
+		isEndOfLog = logEnd.Offset <= end
+	}
+	b.finish(isEndOfLog)
 	return b.Image(), nil
 }
 

@@ -145,11 +145,15 @@ func (b *Builder) advanceProvenance() {
 func (b *Builder) inSnapshot() bool { return b.current.File != nil && b.current.InSnapshot() }
 
 // Finish reports the remaining problems, such as a transaction that is still open. Call it
-// after the last record.
-func (b *Builder) Finish() {
+// after the last record of the log.
+func (b *Builder) Finish() { b.finish(true) }
+
+// finish is like [Builder.Finish] at any offset. Before the end of the log, an open transaction is no
+// problem, because a later record can end it.
+func (b *Builder) finish(isEndOfLog bool) {
 	b.applyPendingChanges()
 	b.reportUnregisteredLevels()
-	if b.inTransaction {
+	if b.inTransaction && isEndOfLog {
 		// Problems take their offset from the current record.
 		b.current = &metalog.Record{Offset: b.transactionStart}
 		b.reportSkipped(UnfinishedTransaction, "",

@@ -183,6 +183,7 @@ func (b *Builder) replayControl(body metadata.Control) {
 				c.LeaderId, b.current.Epoch, b.img.Leader.Epoch)
 		}
 		b.img.Leader = Leader{ID: c.LeaderId, Epoch: b.current.Epoch, Offset: b.current.Offset}
+		b.img.ElectionVoters = metalog.ElectionVoters(c)
 	case *metadata.KRaftVersionRecord:
 		b.img.KRaftVersion = c.KRaftVersion
 	case *metadata.SnapshotHeaderRecord:

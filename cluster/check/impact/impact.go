@@ -46,10 +46,8 @@ func (e Effect) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 type Cluster struct {
 	facts.StaticConfigs
 
-	// State is the cluster's metadata.
+	// State is the cluster's metadata, including the voters of a static quorum.
 	State *image.Image
-	// Voters lists the voters of a static quorum. Those of a dynamic quorum are in State.
-	Voters []int32
 	// Silent lists nodes that are not fetching from the active controller. They count as
 	// down, regardless of State.
 	Silent []int32
@@ -184,10 +182,5 @@ func (c *Cluster) quorum(down []int32) *Quorum {
 	return q
 }
 
-// voters returns the voters from the metadata, or else those from the configuration.
-func (c *Cluster) voters() []int32 {
-	if len(c.State.Voters) > 0 {
-		return sliceutil.SortedKeys(c.State.Voters)
-	}
-	return c.Voters
-}
+// voters returns the sorted IDs of the voters.
+func (c *Cluster) voters() []int32 { return sliceutil.SortedKeys(c.State.Voters) }

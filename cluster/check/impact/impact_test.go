@@ -44,7 +44,8 @@ func newCluster(partition *metadata.PartitionRecord, configs map[string]string, 
 	for i, record := range records {
 		builder.Apply(&metalog.Record{Offset: int64(i), Record: record})
 	}
-	return &impact.Cluster{State: builder.Image(), Voters: []int32{1, 2, 3}}
+	builder.Image().AddStaticVoters([]int32{1, 2, 3})
+	return &impact.Cluster{State: builder.Image()}
 }
 
 // newPartition returns a partition of the test topic, led by the first replica in isr.

@@ -31,9 +31,9 @@ func TestOutlookMatchesFullEvaluation(t *testing.T) {
 		}
 		cluster := &Cluster{
 			State:  drawImage(t, brokers),
-			Voters: []int32{0, 7}, // a combined node and a dedicated controller
 			Silent: rapid.SliceOfNDistinct(rapid.SampledFrom(brokers), 0, 1, rapid.ID).Draw(t, "silent"),
 		}
+		cluster.State.AddStaticVoters([]int32{0, 7}) // a combined node and a dedicated controller
 
 		outlook := cluster.newOutlook()
 		for _, next := range rapid.Permutation(brokers).Draw(t, "order") {
@@ -50,7 +50,8 @@ func TestOutlookMatchesFullEvaluation(t *testing.T) {
 // The text form omits the reports of harmless steps, and must not differ otherwise.
 func TestRollingWithLossReports(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		cluster := &Cluster{State: drawImage(t, []int32{0, 1, 2, 3}), Voters: []int32{0, 1, 7}}
+		cluster := &Cluster{State: drawImage(t, []int32{0, 1, 2, 3})}
+		cluster.State.AddStaticVoters([]int32{0, 1, 7})
 		want := cluster.Rolling(AllReports)
 		for i := range want {
 			if !want[i].Loss() {

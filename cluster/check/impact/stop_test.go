@@ -46,7 +46,8 @@ func TestStopOnImpact(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(newPartition(brokers, brokers), map[string]string{facts.MinISR: test.minISR})
-			c.Voters = test.voters
+			clear(c.State.Voters)
+			c.State.AddStaticVoters(test.voters)
 			next := c.Next(test.restarted, impact.ByNode).StopOnImpact()
 
 			if next.IsStopped() != test.wantStop {
@@ -97,7 +98,6 @@ func TestStopUsesMinISROfBrokers(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(newPartition(brokers, brokers), nil)
-			c.Voters = []int32{1, 2, 3}
 			c.UseBrokerValues(test.values)
 
 			next := c.Next(map[int32]bool{1: true, 2: true, 3: true}, impact.ByNode).StopOnImpact()
@@ -126,7 +126,8 @@ func TestStopIfUntracked(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(newPartition(brokers, brokers), nil)
-			c.Voters = test.voters
+			clear(c.State.Voters)
+			c.State.AddStaticVoters(test.voters)
 			c.State.Features[release.MetadataVersionFeature] = test.level
 
 			stop := c.StopIfUntracked(test.skipped)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -74,12 +73,7 @@ func (f inputs) voters() []int32 {
 	if f.leader != nil {
 		return f.leader.VoterIDs()
 	}
-
-	// No record lists the voters of a static quorum.
-	if file := f.StoredMetadata.Value.QuorumState; file != nil && len(f.metadata.Voters) == 0 {
-		return file.Voters
-	}
-	return sliceutil.SortedKeys(f.metadata.Voters)
+	return f.metadata.VoterIDs(f.StoredMetadata.Value.QuorumState)
 }
 
 // replicas returns the quorum leader's entry for each node.

@@ -216,16 +216,10 @@ func (s *Summary) addStored(cluster *facts.Cluster) {
 	s.Time = time.UnixMilli(metadata.Provenance.Timestamp).UTC()
 	s.Directory = stored.Directory
 	s.ClusterID = stored.ClusterID
-	s.LeaderID = metadata.Leader.ID
-	s.LeaderEpoch = metadata.Leader.Epoch
+	leader := metadata.LatestLeader(stored.QuorumState)
+	s.LeaderID = leader.ID
+	s.LeaderEpoch = leader.Epoch
 	s.addMetadata(metadata)
-
-	// Snapshots do not name the leader.
-	file := stored.QuorumState
-	if file != nil && s.LeaderID == NoLeader && file.LeaderEpoch == metadata.Provenance.Epoch {
-		s.LeaderID = file.LeaderID
-		s.LeaderEpoch = file.LeaderEpoch
-	}
 	s.addNodes(nodestate.Of(cluster))
 }
 

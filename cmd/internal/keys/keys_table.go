@@ -214,7 +214,7 @@ var Table = []Key{
 	{"ip", Text, "the IP address that a quota applies to"},
 	{"irreversible", Bool, "whether a change cannot be rolled back"},
 	{"isDown", Bool, "whether a node is already down"},
-	{"isLeader", Bool, "whether a node is the active controller"},
+	{"isLeader", Bool, "whether a node is the active controller, if that is known"},
 	{"isStale", Bool, "whether a resource has changed since its condition was written"},
 	{"isr", Numbers, "the IDs of the in-sync replicas"},
 	{"isrBefore", Any, "the in-sync replicas before a recovery, by topic and partition"},

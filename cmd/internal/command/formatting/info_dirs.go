@@ -177,7 +177,7 @@ func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
 		r.Roles = append(r.Roles, "broker")
 	}
 	quorumState, _ := log.Quorum() // has no voters if it cannot be read
-	isVoter := img.Voters[id] != nil || slices.Contains(quorumState.Voters, id)
+	isVoter := slices.Contains(img.VoterIDs(&quorumState), id)
 	if isVoter || img.Controllers[id] != nil {
 		r.Roles = append(r.Roles, "controller")
 	}

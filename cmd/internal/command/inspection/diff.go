@@ -213,7 +213,13 @@ func loadDiffSide(app *cli.App, arg string, flags *diffFlags) (*diffSide, error)
 	if err != nil {
 		return nil, err
 	}
-	img, err := loader.At("")
+	end, err := loader.EndAt("")
+	if err != nil {
+		return nil, err
+	}
+
+	// Two nodes with the same records have the same state, even if one has seen a later election.
+	img, err := loader.StateBefore(end)
 	return &diffSide{path: loader.Path, img: img, loader: loader}, err
 }
 

@@ -33,7 +33,7 @@ var viewCommands = []viewCommand{
 	{
 		View:     views.Voters,
 		short:    "List the voters of the controller quorum",
-		nameHelp: "a voter's node ID or directory ID",
+		nameHelp: "a voter's node ID or directory ID.\nThe LEADER column has no value if the leader is unknown",
 	},
 	{
 		View:             views.Configs,

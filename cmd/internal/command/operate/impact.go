@@ -232,7 +232,7 @@ func requireProvedState(state *online.BrokerState) error {
 // settings come from brokerConfig, which is a file, the address of a running broker, or empty.
 func newImpactCluster(loader *replay.Loader, img *image.Image, brokerConfig string) (*impact.Cluster, error) {
 	static, err := loader.ReadStaticConfigs(img, brokerConfig)
-	return &impact.Cluster{State: img, Voters: loader.QuorumState().Voters, StaticConfigs: static}, err
+	return &impact.Cluster{State: img, StaticConfigs: static}, err
 }
 
 // liveStatus is the state of a running cluster's quorum.
@@ -264,9 +264,7 @@ func addLiveStatus(app *cli.App, address string, cluster *impact.Cluster) (liveS
 // with the leader, and the voters if they are not known yet.
 func applyQuorumStatus(cluster *impact.Cluster, status *quorum.Status) {
 	// The LeaderChange record that lists static voters may no longer be in the log.
-	if len(cluster.Voters) == 0 {
-		cluster.Voters = status.VoterIDs()
-	}
+	cluster.State.AddStaticVoters(status.VoterIDs())
 
 	for _, node := range cluster.Nodes() {
 		if status.IsLagging(node.Node) {
