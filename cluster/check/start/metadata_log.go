@@ -1,6 +1,8 @@
 package start
 
 import (
+	"fmt"
+
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -123,12 +125,15 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 		return // the damage explains a log that ends early, and its finding has the repair
 	}
 
-	// An epoch that starts after the end of the log suggests lost records. It is only a warning,
-	// because Kafka updates leader-epoch-checkpoint in the background after a truncation.
+	// An epoch that starts after the end of the log suggests lost records. It is no proof,
+	// because Kafka updates leader-epoch-checkpoint in the background after a truncation. A loss that
+	// metalog.Log.Reach proves was reported above, but a log without producer snapshots has only this sign.
 	if n.IsController() && n.Log.LastEpochStart > n.Log.EndOffset {
 		f := metadataLogShortened.At(finding.Place{File: n.MetadataLogDir},
-			"the metadata log of %s ends at offset %d, but it once reached offset %d",
-			n.Title(), n.Log.EndOffset, n.Log.LastEpochStart)
+			"the metadata log of %s ends at offset %d, and may have lost later records",
+			n.Title(), n.Log.EndOffset)
+		f = f.WithEvidence(fmt.Sprintf("leader-epoch-checkpoint lists an epoch that begins at offset %d",
+			n.Log.LastEpochStart))
 		f.Fix = finding.Casef("If another controller has a complete log").
 			Thenf("Start that controller first.").Does(finding.StartOthers(n.NodeID)).
 			Casef("Otherwise").
