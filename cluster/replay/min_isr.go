@@ -26,7 +26,7 @@ type WriteCheck struct {
 
 // IsUnderMinISR reports whether p has a leader, but too few in-sync replicas for writes with acks=all.
 func (w *WriteCheck) IsUnderMinISR(topic string, p *image.Partition) bool {
-	if p.Offline() || len(p.ISR) >= len(p.Replicas) {
+	if p.Offline() || !w.configs.IsShortOfReplicas(topic, p) {
 		return false
 	}
 	required, isAssumed := w.configs.MinISR(topic, p)
@@ -72,6 +72,9 @@ func (l *Loader) NewWriteCheck(img *image.Image) (*WriteCheck, error) {
 func needsStaticMinISR(img *image.Image) bool {
 	if !facts.LacksMinISR(img) {
 		return false
+	}
+	if len(facts.UncappedBrokers(img)) > 0 {
+		return true // even a complete ISR can be too small
 	}
 	writes := WriteCheck{state: img, configs: facts.NewConfigResolver(img, facts.StaticConfigs{})}
 	for topic, p := range img.Topics.Unsettled() {

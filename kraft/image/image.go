@@ -224,6 +224,9 @@ type Broker struct {
 	IsNew bool
 }
 
+// IsActive reports whether the broker is neither fenced nor shutting down.
+func (b *Broker) IsActive() bool { return !b.Fenced && !b.InControlledShutdown }
+
 // State returns "fenced", "shutting-down" or "up".
 func (b *Broker) State() string {
 	switch {

@@ -23,6 +23,7 @@ const (
 	LevelScram       int16 = 11 // 3.5-IV2, the first with SCRAM credential records (KIP-900)
 	LevelStray       int16 = 15 // 3.7-IV0, the first that only versions that parse *-stray directories support
 	LevelControllers int16 = 15 // 3.7-IV0, the first in which controllers register (KIP-919)
+	LevelCappedISR   int16 = 15 // 3.7-IV0, the first that only versions that cap min.insync.replicas support
 	LevelDirectories int16 = 17 // 3.7-IV2, the first with several log directories on a broker (KIP-858)
 )
 

@@ -98,7 +98,7 @@ func formatEmptyRestart(partitions []kafkatool.Partition, targets []int32, metad
 // activeBrokers returns the sorted IDs of the brokers that are neither fenced nor shutting down.
 func activeBrokers(metadata *image.Image) []int32 {
 	return sliceutil.Reject(slices.Sorted(maps.Keys(metadata.Brokers)), func(id int32) bool {
-		return metadata.Brokers[id].Fenced || metadata.Brokers[id].InControlledShutdown
+		return !metadata.Brokers[id].IsActive()
 	})
 }
 

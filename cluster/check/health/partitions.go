@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -108,7 +109,7 @@ func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) fi
 func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
 	reportPendingElections(p, health)
 
-	var offline, belowMinISR []impact.Partition
+	var offline, belowMinISR, tooSmall []impact.Partition
 	for _, partition := range health.affected {
 		if health.listed[partition.TopicPartition()] {
 			continue
@@ -117,7 +118,12 @@ func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
 		case impact.Offline:
 			offline = append(offline, partition)
 		case impact.RefusesWrites:
-			belowMinISR = append(belowMinISR, partition)
+			stored, _ := health.metadata.Topics.ByName(partition.Topic).Partition(partition.Partition)
+			if partition.MinISR > len(stored.Replicas) {
+				tooSmall = append(tooSmall, partition)
+			} else {
+				belowMinISR = append(belowMinISR, partition)
+			}
 		}
 	}
 
@@ -130,6 +136,15 @@ func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
 		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
 		f.AddTopics(topicsOf(belowMinISR)...)
 		p.Report(f.WithEvidence(listPartitions(belowMinISR)))
+	}
+	if len(tooSmall) > 0 {
+		f := partitionUnavailable.At(health.source, "%s is greater than the replication factor of %s",
+			facts.MinISR, text.Count(len(tooSmall), "partition"))
+		f.IsSymptom = false
+		f.Why = "Before Kafka 3.7, writes with acks=all then fail with NOT_ENOUGH_REPLICAS."
+		f.Fix = finding.Fixf("Lower %s for the affected topics, or add replicas.", facts.MinISR)
+		f.AddTopics(topicsOf(tooSmall)...)
+		p.Report(f.WithEvidence(listPartitions(tooSmall)))
 	}
 }
 

@@ -5,7 +5,6 @@ package health
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -63,10 +62,21 @@ func checkUncleanElections(p *check.Pass) {
 		p.Report(withOtherTopics(withRepetition(f, elections[replicated[0]]), replicated))
 	}
 
+	// Files show neither the brokers' defaults nor the present setting.
+	if !p.Cluster.LiveMetadata.Known() {
+		return
+	}
+	var static facts.StaticConfigs
+	if slices.Contains(runningValues(p, facts.Unclean), "true") {
+		static.AddDefaults(map[string]string{facts.Unclean: "true"})
+	}
+	configs := facts.NewConfigResolver(metadata, static)
+
 	// Without the setting, an operator has requested any other election and knows about the loss.
 	elections = electionTimes(sliceutil.Reject(changes, electsLastKnownLeader), now)
 	automatic := sliceutil.Filter(sliceutil.SortedKeys(elections), func(topic string) bool {
-		return allowsUncleanElection(p, metadata, topic)
+		isAllowed, _ := configs.AllowsUncleanElection(topic)
+		return isAllowed
 	})
 	if len(automatic) > 0 {
 		f := uncleanElection.At(source, "an out-of-sync replica of topic %s was elected leader", automatic[0])
@@ -120,18 +130,6 @@ func withOtherTopics(f finding.Finding, topics []string) finding.Finding {
 		return f
 	}
 	return f.WithEvidence("other affected topics: " + text.JoinFirstTen(topics[1:]))
-}
-
-// allowsUncleanElection reports whether a topic, or else a running broker, enables unclean elections.
-// It is false for files, which show neither the brokers' defaults nor the present setting.
-func allowsUncleanElection(p *check.Pass, metadata *image.Image, topic string) bool {
-	if !p.Cluster.LiveMetadata.Known() {
-		return false
-	}
-	if value, isSet := facts.TopicConfigs(metadata, topic)[facts.Unclean]; isSet {
-		return strings.EqualFold(value, "true")
-	}
-	return slices.Contains(runningValues(p, facts.Unclean), "true")
 }
 
 // withoutDeletedTopics returns a copy of changes, which must be in log order, in which only a deletion

@@ -133,8 +133,7 @@ func (c *Cluster) PredictOutage(down []int32) *Report {
 	after := c.newScenario(down...)
 	for topic, p := range c.State.Topics.All() {
 		// Skip the partitions that are fully in sync and that the outage does not touch.
-		isUnderReplicated := len(p.ISR) < len(p.Replicas)
-		if !isUnderReplicated && !after.stopsInSyncReplica(&p) {
+		if !before.configs.IsShortOfReplicas(topic.Name, &p) && !after.stopsInSyncReplica(&p) {
 			continue
 		}
 		effectBefore := before.predict(topic.Name, &p).Effect
@@ -156,8 +155,12 @@ func (c *Cluster) AffectedPartitions() []Partition {
 	// A scenario lists the partitions that are worse off than a baseline. With the baseline
 	// None and no node stopped, those are all partitions that are affected now.
 	now := c.newScenario()
-	for topic, p := range c.State.Topics.Unsettled() {
-		if p.Offline() || len(p.ISR) < len(p.Replicas) {
+	candidates := c.State.Topics.Unsettled()
+	if len(facts.UncappedBrokers(c.State)) > 0 {
+		candidates = c.State.Topics.All()
+	}
+	for topic, p := range candidates {
+		if p.Offline() || now.configs.IsShortOfReplicas(topic.Name, &p) {
 			now.add(topic.Name, &p, None)
 		}
 	}

@@ -51,7 +51,7 @@ type degradedPartition struct {
 	configs map[string]string
 
 	minISR            int
-	isUnderReplicated bool
+	isShortOfReplicas bool
 
 	// effect is the partition's state after the restarts so far, while no node is stopped.
 	effect Effect
@@ -103,7 +103,8 @@ func (c *Cluster) newOutlook() *outlook {
 	var replicas []replicaOutlook // reused for each partition
 	for topic, p := range c.State.Topics.All() {
 		replicas = o.appendReplicas(replicas[:0], &p)
-		isHealthy := len(p.ISR) == len(replicas) && countInSync(replicas, nil) == len(replicas)
+		isShort := o.evaluator.configs.IsShortOfReplicas(topic.Name, &p)
+		isHealthy := !isShort && len(p.ISR) == len(replicas) && countInSync(replicas, nil) == len(replicas)
 		if isHealthy {
 			o.addHealthy(topic, &p, replicas)
 		} else {
@@ -152,7 +153,7 @@ func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition, replicas [
 		id:                p.ID,
 		configs:           o.evaluator.configs.Overrides(topic.Name),
 		minISR:            minISR,
-		isUnderReplicated: len(p.ISR) < len(p.Replicas),
+		isShortOfReplicas: o.evaluator.configs.IsShortOfReplicas(topic.Name, p),
 		replicas:          replicas,
 	}
 	for _, replica := range replicas {
@@ -192,7 +193,7 @@ func (o *outlook) evaluate(degraded *degradedPartition) {
 		o.alreadyAffected--
 	}
 	degraded.effect = o.effectWhileDown(degraded, nil)
-	degraded.isAlreadyAffected = degraded.effect > None && degraded.isUnderReplicated
+	degraded.isAlreadyAffected = degraded.effect > None && degraded.isShortOfReplicas
 	if degraded.isAlreadyAffected {
 		o.alreadyAffected++
 	}

@@ -91,8 +91,9 @@ func TestWriteCheckMatchesPrediction(t *testing.T) {
 		}
 
 		for topic, p := range cluster.State.Topics.All() {
-			refusesWrites := cluster.newScenario().predict(topic.Name, &p).Effect == RefusesWrites
-			want := refusesWrites && !p.Offline() && len(p.ISR) < len(p.Replicas)
+			predicted := cluster.newScenario().predict(topic.Name, &p)
+			isShort := len(p.ISR) < max(len(p.Replicas), predicted.MinISR)
+			want := predicted.Effect == RefusesWrites && !p.Offline() && isShort
 			if got := writes.IsUnderMinISR(topic.Name, &p); got != want {
 				t.Fatalf("IsUnderMinISR(%+v) = %t, want %t", p, got, want)
 			}
@@ -108,6 +109,11 @@ func drawImage(t *rapid.T, brokers []int32) *image.Image {
 		broker.BrokerId = id
 		broker.Fenced = rapid.IntRange(0, 3).Draw(t, "fenced") == 0 // one broker in four
 		broker.LogDirs = []metadata.UUID{workingDisk}
+		broker.Features = []metadata.BrokerFeature{{
+			Name:                image.MetadataVersionFeature,
+			MinSupportedVersion: 1,
+			MaxSupportedVersion: rapid.SampledFrom([]int16{14, 19, 19}).Draw(t, "level"), // Kafka 3.6 or 3.7
+		}}
 		records = append(records, broker)
 	}
 

@@ -35,7 +35,7 @@ func (c *Cluster) brokerStates() map[int32]brokerState {
 	states := map[int32]brokerState{}
 	for id, b := range c.State.Brokers {
 		hasRestarted := slices.Contains(c.restarted, id)
-		isActive := !b.Fenced && !b.InControlledShutdown && !slices.Contains(c.Silent, id)
+		isActive := b.IsActive() && !slices.Contains(c.Silent, id)
 		states[id] = brokerState{Broker: b, isUp: hasRestarted || isActive, hasRestarted: hasRestarted}
 	}
 	return states

@@ -3,11 +3,13 @@ package facts
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // The topic configs that determine whether a partition is available, and Kafka's defaults for them.
@@ -70,10 +72,30 @@ func LacksMinISR(state *image.Image) bool {
 	return !isSet && state.Topics.Len() > 0
 }
 
+// UncappedBrokers returns the brokers that run a Kafka version before 3.7, in no particular order.
+// Later versions cap [MinISR] at the number of replicas.
+func UncappedBrokers(state *image.Image) []int32 {
+	if state.Features[release.MetadataVersionFeature] >= release.LevelCappedISR {
+		return nil
+	}
+
+	var ids []int32
+	for id, broker := range state.Brokers {
+		// A ZooKeeper broker registers its inter.broker.protocol.version, which does not show its version.
+		supported, isKnown := broker.Features[release.MetadataVersionFeature]
+		if isKnown && !broker.MigratingZK && supported.Max < release.LevelCappedISR {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // A ConfigResolver finds the effective configs of topics.
 type ConfigResolver struct {
 	state  *image.Image
 	static StaticConfigs
+
+	uncapped []int32 // the result of [UncappedBrokers]
 
 	// These fields cache the lookups, which would otherwise be repeated per partition.
 	topic     string                     // most recently used topic
@@ -95,15 +117,37 @@ type nodeConfig struct {
 
 // NewConfigResolver returns a resolver for the topics in state. It does not notice later changes.
 func NewConfigResolver(state *image.Image, static StaticConfigs) ConfigResolver {
-	return ConfigResolver{state: state, static: static, inherited: map[nodeConfig]configValue{}}
+	return ConfigResolver{
+		state:     state,
+		static:    static,
+		uncapped:  UncappedBrokers(state),
+		inherited: map[nodeConfig]configValue{},
+	}
 }
 
 // MinISR returns the number of in-sync replicas that the partition's leader requires for
-// acks=all, at most the number of replicas.
+// acks=all. From Kafka 3.7 on, that is at most the number of replicas.
 func (c *ConfigResolver) MinISR(topic string, p *image.Partition) (required int, isAssumed bool) {
 	value := c.lookUp(topic, MinISR, DefaultMinISR, p.Leader)
 	configured, _ := strconv.Atoi(value.text) // a value that is not a number requires no replicas
+	if slices.Contains(c.uncapped, p.Leader) {
+		return configured, value.isAssumed
+	}
 	return min(configured, len(p.Replicas)), value.isAssumed
+}
+
+// IsShortOfReplicas reports whether the ISR of p lacks a replica, or is complete but below [MinISR].
+// Unlike [image.Partition.UnderReplicated], it counts the replicas that a reassignment is adding,
+// because they can raise the minimum.
+func (c *ConfigResolver) IsShortOfReplicas(topic string, p *image.Partition) bool {
+	if len(p.ISR) < len(p.Replicas) {
+		return true
+	}
+	if len(c.uncapped) == 0 {
+		return false // the usual case, which needs no lookup
+	}
+	required, _ := c.MinISR(topic, p)
+	return len(p.ISR) < required
 }
 
 // AllowsUncleanElection reports whether the active controller, which applies this config,
@@ -160,5 +204,5 @@ func (c *ConfigResolver) brokerConfig(key, kafkaDefault string, node int32) conf
 // IsServing reports whether a broker is active, and has its replica of p in an online log directory.
 func IsServing(state *image.Image, id int32, p *image.Partition) bool {
 	broker := state.Brokers[id]
-	return broker != nil && !broker.Fenced && !broker.InControlledShutdown && broker.HasOnlineReplica(p)
+	return broker != nil && broker.IsActive() && broker.HasOnlineReplica(p)
 }
