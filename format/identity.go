@@ -95,8 +95,7 @@ func (r *Request) recoverIdentity(dir string, usedIDs map[clusterid.ID]bool) (di
 	}
 
 	// A single node cannot fetch the metadata again, and would mark the partitions as stray.
-	mayBeOnlyVoter := r.Node.IsController() && len(r.Node.ControllerAddresses()) <= 1
-	if mayBeOnlyVoter && !local.hasRecords {
+	if r.Node.IsOnlyController() && !local.hasRecords {
 		return directoryIdentity{}, conflictErrorf(
 			"run 'kraftctl preflight' with the node's configuration file to get the recovery command, or see "+
 				"'kraftctl help lost-metadata-log'",

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -29,7 +28,7 @@ func (p *Pass) lacksMetadata(s scope) bool {
 	}
 
 	// If kraftctl cannot interpret the node's log, the restart may still be a routine one.
-	return n.Facts.MetadataLog.Known() && n.StartsOnceFormatted() && !quorum.IsOnlyController(n.Node)
+	return n.Facts.MetadataLog.Known() && n.StartsOnceFormatted() && !n.IsOnlyController()
 }
 
 // dependsOnLeader reports whether the active controller could change the result of a check that

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -46,7 +45,7 @@ func (n *Node) IsOnlyVoter() bool {
 		return false
 	}
 	knowsAllVoters := len(n.EffectiveVoterIDs()) > 0 || len(n.Facts.RecordedVoters()) > 0
-	return knowsAllVoters || quorum.IsOnlyController(n.Node)
+	return knowsAllVoters || n.IsOnlyController()
 }
 
 // IsVoterFor reports whether n will run as a controller that other counts as a voter.

@@ -192,7 +192,7 @@ func (e *decisionError) Error() string { return e.decision.Blockers[0].Message }
 // comes from the node's disk, which may be the wrong one.
 func (r *Request) askForClusterID(cluster *facts.Cluster) {
 	node := cluster.Nodes[0]
-	if r.Format.ClusterID == quorum.Auto && node.ClusterID() != "" && !quorum.IsOnlyController(node.Settings()) {
+	if r.Format.ClusterID == quorum.Auto && node.ClusterID() != "" && !node.Settings().IsOnlyController() {
 		cluster.ReportedClusterIDs = online.QueryClusterIDs(r.Env.Connector, node.Settings())
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -77,31 +76,4 @@ func ControllerOptions(node *config.Node) remote.Options {
 	}
 	options.UseListener(node, node.ControllerListenerName())
 	return options
-}
-
-// IsOnlyController reports whether node is a controller whose configuration refers to no
-// other controller. A single bootstrap address does not prove that, because it can belong
-// to another node or to a service in front of several controllers.
-func IsOnlyController(node *config.Node) bool {
-	if !node.IsController() {
-		return false
-	}
-	if len(node.Voters) > 0 {
-		return len(node.Voters) == 1
-	}
-	return len(node.BootstrapServers) == 1 && isOwnController(node, node.BootstrapServers[0])
-}
-
-// isOwnController reports whether server is the address of one of node's controller listeners,
-// with either the advertised host or a loopback host.
-func isOwnController(node *config.Node, server string) bool {
-	for _, listener := range node.AdvertisedControllerListeners {
-		for _, host := range []string{listener.Host, "localhost", "127.0.0.1", "::1"} {
-			ownAddress := config.HostPort{Host: host, Port: listener.Port}
-			if strings.EqualFold(server, ownAddress.String()) {
-				return true
-			}
-		}
-	}
-	return false
 }

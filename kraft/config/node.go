@@ -158,6 +158,33 @@ func (n *Node) ControllerAddresses() []Voter {
 	return addresses
 }
 
+// IsOnlyController reports whether the node is a controller whose configuration refers to no
+// other controller. A single bootstrap address does not prove that, because it can belong
+// to another node or to a service in front of several controllers.
+func (n *Node) IsOnlyController() bool {
+	if !n.IsController() {
+		return false
+	}
+	if len(n.Voters) > 0 {
+		return len(n.Voters) == 1
+	}
+	return len(n.BootstrapServers) == 1 && n.isOwnController(n.BootstrapServers[0])
+}
+
+// isOwnController reports whether server is the address of one of the node's controller listeners,
+// with either the advertised host or a loopback host.
+func (n *Node) isOwnController(server string) bool {
+	for _, listener := range n.AdvertisedControllerListeners {
+		for _, host := range []string{listener.Host, "localhost", "127.0.0.1", "::1"} {
+			ownAddress := HostPort{Host: host, Port: listener.Port}
+			if strings.EqualFold(server, ownAddress.String()) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // VoterIDs returns the distinct IDs in controller.quorum.voters in ascending order.
 func (n *Node) VoterIDs() []int32 {
 	var ids []int32

@@ -181,3 +181,28 @@ func TestCombinedNodeHasVoterAndRoles(t *testing.T) {
 		t.Error("IsController() = false, want true")
 	}
 }
+
+func TestIsOnlyController(t *testing.T) {
+	const base = `process.roles=controller
+node.id=1
+listeners=CONTROLLER://kafka1:9093
+controller.listener.names=CONTROLLER
+`
+	for quorum, want := range map[string]bool{
+		VotersKey + "=1@kafka1:9093":               true,
+		VotersKey + "=1@kafka1:9093,2@kafka2:9093": false,
+		BootstrapKey + "=kafka1:9093":              true,
+		BootstrapKey + "=localhost:9093":           true,
+		BootstrapKey + "=localhost:9094":           false,
+		BootstrapKey + "=controllers:9093":         false,
+		BootstrapKey + "=kafka1:9093,kafka2:9093":  false,
+	} {
+		node, problem := load([]byte(base+quorum), Options{Release: release.Newest()})
+		if problem != nil {
+			t.Fatalf("%s: %v", quorum, problem)
+		}
+		if got := node.IsOnlyController(); got != want {
+			t.Errorf("%s: IsOnlyController() = %t, want %t", quorum, got, want)
+		}
+	}
+}

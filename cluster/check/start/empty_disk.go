@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -97,7 +96,7 @@ func mayHaveLostData(p *check.Pass, n *check.Node) bool {
 // isOwnQuorum reports whether a node is the sole controller or the future leader, and so has no
 // cluster to wait for. checkEmptyLogElection covers an empty disk on a sole voter.
 func isOwnQuorum(p *check.Pass, n *check.Node) bool {
-	return quorum.IsOnlyController(n.Node) || p.Election.Leader == n
+	return n.IsOnlyController() || p.Election.Leader == n
 }
 
 // formatsControllerUnchecked reports whether ensure will format the empty metadata disk of a

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -132,7 +131,7 @@ func recreateMetaFix(
 	hasIDElsewhere := slices.ContainsFunc(n.Facts.Directories, func(other *facts.Directory) bool {
 		return other != dir && other.Meta.Value.HasClusterID()
 	})
-	hasNoPeerToQuery := n.IsOnlyVoter() || quorum.IsOnlyController(n.Node)
+	hasNoPeerToQuery := n.IsOnlyVoter() || n.IsOnlyController()
 
 	// ensure identifies the directory by the topic IDs of its replicas.
 	var fix finding.Fix

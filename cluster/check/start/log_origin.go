@@ -16,7 +16,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
@@ -47,7 +46,7 @@ var logOriginCheck = &check.Check{
 	// Writing meta.properties cannot be undone, even if the node then fails to start.
 	IncludeFailed: true,
 	NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool {
-		return n.Facts.HasUnidentifiedLog() && !quorum.IsOnlyController(n.Node)
+		return n.Facts.HasUnidentifiedLog() && !n.IsOnlyController()
 	},
 	EachNode: checkLogOrigin,
 }
@@ -148,7 +147,7 @@ func uncomparedLogHazard(n *check.Node, reason facts.Reason) check.Hazard {
 		f.Fix = clientSettingsFix(reason)
 	case reason.Cause == facts.LocalError || reason.Cause == facts.InternalError:
 		f.Fix = finding.Advice("Fix the error on this machine, then run this command again.")
-	case quorum.IsOnlyController(n.Node):
+	case n.IsOnlyController():
 		// Voters can be added without any change to the configuration of the first one.
 		f.Fix = f.Fix.Thenf("Add the other controllers to controller.quorum.bootstrap.servers, " +
 			"then run this command again.")

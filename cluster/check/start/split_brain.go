@@ -101,7 +101,7 @@ func mergeQuorumsFix(p *check.Pass, kept, discarded *check.Node) finding.Fix {
 // although its configuration lists other controllers.
 func bootstrapsAmongOthers(p *check.Pass, n *check.Node) bool {
 	isStandalone := slices.Equal(p.Cluster.Intent.InitialVoters, []int32{n.NodeID})
-	return isStandalone && !n.HasMetadataRecords() && !quorum.IsOnlyController(n.Node)
+	return isStandalone && !n.HasMetadataRecords() && !n.IsOnlyController()
 }
 
 // checkStandaloneBootstrap finds a controller that is about to be formatted as the only

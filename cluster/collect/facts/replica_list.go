@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/wire"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -426,7 +427,7 @@ func checkReplica(replica *Replica, previousName string) error {
 // hasConsistentName reports whether a replica's name is a plain directory name that stands
 // for its topic and partition number.
 func hasConsistentName(replica *Replica) bool {
-	parsed, ok := ParsePartitionDirectory(replica.Name)
+	parsed, ok := datadir.ParsePartitionDirectory(replica.Name)
 	isSamePartition := parsed.Topic == replica.Topic && parsed.Number == replica.Partition
 	return ok && isEntryName(replica.Name) && parsed.IsActive() && isSamePartition
 }

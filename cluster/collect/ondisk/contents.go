@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	lostAndFound  = "lost+found"
-	metadataTopic = "__cluster_metadata"
+	lostAndFound = "lost+found"
 
 	// remoteIndexCache is created by tiered storage. Kafka skips it when it loads logs.
 	remoteIndexCache = "remote-log-index-cache"
@@ -79,25 +78,25 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*facts.Contents, error) {
 
 // listPartitions returns the partition directories that Kafka loads, and records the
 // subdirectories that are not partitions.
-func (r *contentsReader) listPartitions(entries []fs.DirEntry) []facts.PartitionDirectory {
-	partitions := make([]facts.PartitionDirectory, 0, len(entries))
+func (r *contentsReader) listPartitions(entries []fs.DirEntry) []datadir.PartitionDirectory {
+	partitions := make([]datadir.PartitionDirectory, 0, len(entries))
 	for _, entry := range entries {
 		name := entry.Name()
 		if name == remoteIndexCache {
 			r.contents.Tiering.HasIndexCache = true
 			continue
 		}
-		if name == metalog.PartitionDir || !isDirectory(r.files, entry) {
+		if name == metalog.PartitionDir || !datadir.IsDirectory(r.files, entry) {
 			continue
 		}
 
-		parsed, ok := facts.ParsePartitionDirectory(name)
+		parsed, ok := datadir.ParsePartitionDirectory(name)
 		if !ok {
 			r.contents.ForeignDirectories = append(r.contents.ForeignDirectories, name)
 			continue
 		}
-		if parsed.Topic == metadataTopic {
-			continue // LogManager.loadLogs skips every partition of this topic
+		if parsed.IsMetadataLog() {
+			continue
 		}
 		partitions = append(partitions, parsed)
 	}
@@ -105,7 +104,9 @@ func (r *contentsReader) listPartitions(entries []fs.DirEntry) []facts.Partition
 }
 
 // inferReplicas adds the replicas that need not be read, and returns the other partitions.
-func (r *contentsReader) inferReplicas(partitions []facts.PartitionDirectory) (remaining []facts.PartitionDirectory) {
+func (r *contentsReader) inferReplicas(
+	partitions []datadir.PartitionDirectory,
+) (remaining []datadir.PartitionDirectory) {
 	for _, parsed := range partitions {
 		replica := r.inferFrom.inferReplica(parsed, r.checkpoints)
 		if replica == nil || !parsed.IsActive() {
@@ -120,7 +121,7 @@ func (r *contentsReader) inferReplicas(partitions []facts.PartitionDirectory) (r
 }
 
 // addPartitions reads partitions, and adds them to the contents in the given order.
-func (r *contentsReader) addPartitions(partitions []facts.PartitionDirectory) error {
+func (r *contentsReader) addPartitions(partitions []datadir.PartitionDirectory) error {
 	results := r.readActiveReplicas(partitions)
 	for i, parsed := range partitions {
 		if !parsed.IsActive() {
@@ -143,7 +144,7 @@ func (r *contentsReader) addPartitions(partitions []facts.PartitionDirectory) er
 
 // addInactiveReplica adds a deleted, stray or future replica, and passes its files to the ownership
 // scan. It checks the file names, because Kafka loads such a replica like any other.
-func (r *contentsReader) addInactiveReplica(parsed facts.PartitionDirectory) {
+func (r *contentsReader) addInactiveReplica(parsed datadir.PartitionDirectory) {
 	entries, err := fs.ReadDir(r.files, parsed.Name)
 	if err == nil {
 		r.reportInvalidNames(parsed.Name, parsed.Topic, listInvalidNames(entries))

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -129,7 +130,7 @@ func summarize(d *facts.Directory, files fs.FS, entries []fs.DirEntry) {
 		case lostAndFound:
 			// A new file system has this directory, so it does not count as data.
 		default:
-			if isDirectory(files, entry) {
+			if datadir.IsDirectory(files, entry) {
 				noteSubdirectory(d, name)
 			}
 		}
@@ -151,19 +152,9 @@ func noteSubdirectory(d *facts.Directory, name string) {
 	d.HasData = true
 	if name == metalog.PartitionDir {
 		d.HasMetadataLog = true
-	} else if _, isPartition := facts.ParsePartitionDirectory(name); isPartition {
+	} else if _, isPartition := datadir.ParsePartitionDirectory(name); isPartition {
 		d.UsedByBroker = true
 	}
-}
-
-// isDirectory reports whether an entry is a directory or a symbolic link to one. Kafka
-// follows such links.
-func isDirectory(files fs.FS, entry fs.DirEntry) bool {
-	if entry.Type()&fs.ModeSymlink == 0 {
-		return entry.IsDir()
-	}
-	info, err := fs.Stat(files, entry.Name())
-	return err == nil && info.IsDir()
 }
 
 // ReadMeta reads only the meta.properties file of a log directory.

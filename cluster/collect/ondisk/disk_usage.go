@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 )
 
 // measureTopics returns [facts.Directory.TopicBytes] for a log directory with the given entries.
@@ -12,7 +13,8 @@ func measureTopics(files fs.FS, entries []fs.DirEntry) map[string]int64 {
 	topics := make([]string, len(entries))
 	sizes := make([]int64, len(entries))
 	forEachRead(len(entries), func(i int) {
-		if parsed, ok := facts.ParsePartitionDirectory(entries[i].Name()); ok && isDirectory(files, entries[i]) {
+		parsed, ok := datadir.ParsePartitionDirectory(entries[i].Name())
+		if ok && datadir.IsDirectory(files, entries[i]) {
 			topics[i] = parsed.Topic
 			segments, _ := fs.ReadDir(files, parsed.Name) // a running broker may be deleting it
 			sizes[i] = sizeOfSegments(segments)

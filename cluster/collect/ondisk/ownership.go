@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -149,7 +150,7 @@ func isCreatedByKafka(entry fs.DirEntry) bool {
 	if entry.Name() == metaprops.Name {
 		return true
 	}
-	_, isPartition := facts.ParsePartitionDirectory(entry.Name())
+	_, isPartition := datadir.ParsePartitionDirectory(entry.Name())
 	return isPartition && entry.IsDir()
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 )
 
 const (
@@ -31,7 +32,7 @@ type partitionResult struct {
 
 // readActiveReplicas reads partitions concurrently. The results are in the order of
 // partitions, and are empty for inactive replicas.
-func (r *contentsReader) readActiveReplicas(partitions []facts.PartitionDirectory) []partitionResult {
+func (r *contentsReader) readActiveReplicas(partitions []datadir.PartitionDirectory) []partitionResult {
 	needsOwners := !r.owners.isDone()
 
 	results := make([]partitionResult, len(partitions))

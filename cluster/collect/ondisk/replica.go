@@ -17,7 +17,7 @@ import (
 // readReplica reads the directory of an active replica. It also returns the entries of
 // that directory. An error means that kraftctl cannot read a file that Kafka may be able
 // to.
-func (r *contentsReader) readReplica(parsed facts.PartitionDirectory) (*facts.Replica, []fs.DirEntry, error) {
+func (r *contentsReader) readReplica(parsed datadir.PartitionDirectory) (*facts.Replica, []fs.DirEntry, error) {
 	replica := &facts.Replica{Name: parsed.Partition, Topic: parsed.Topic, Partition: parsed.Number}
 
 	entries, err := fs.ReadDir(r.files, replica.Name)

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -100,8 +101,8 @@ func (m *brokerMetadata) isUnchangedSinceShutdown(files fs.FS, entries []fs.DirE
 	for _, entry := range entries {
 		// The metadata log is exempt, because the broker closes it after it has written the
 		// clean shutdown file.
-		parsed, isPartition := facts.ParsePartitionDirectory(entry.Name())
-		if !isPartition || parsed.Topic == metadataTopic {
+		parsed, isPartition := datadir.ParsePartitionDirectory(entry.Name())
+		if !isPartition || parsed.IsMetadataLog() {
 			continue
 		}
 		if !isDirectoryOlderThan(entry, shutdown.time) {
@@ -180,7 +181,7 @@ func readShutdownEpoch(files fs.FS) (int64, bool) {
 // inferReplica describes a replica in an unchanged log directory without reading it. It
 // returns nil if the replica must be read.
 func (m *brokerMetadata) inferReplica(
-	parsed facts.PartitionDirectory,
+	parsed datadir.PartitionDirectory,
 	checkpoints map[string]facts.Checkpoint,
 ) *facts.Replica {
 	// At a clean shutdown, the broker flushes each log that it serves, and records the log's

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -271,7 +272,7 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 	broker := writeBroker(t, afterCleanShutdown)
 	node, _ := collectBroker(t, broker, skipUnchangedReplicas)
 	replica := allReplicas(node)[0]
-	parsed, ok := facts.ParsePartitionDirectory(replica.Name)
+	parsed, ok := datadir.ParsePartitionDirectory(replica.Name)
 	if !ok {
 		t.Fatalf("parsePartitionDirectory(%q) failed", replica.Name)
 	}

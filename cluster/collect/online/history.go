@@ -21,7 +21,7 @@ import (
 // configuration. That node is about to start, or to become a voter.
 func CompareOwnHistory(c *facts.Cluster, connector Connector) {
 	n := c.Nodes[0]
-	if !n.HasMetadataRecords() || quorum.IsOnlyController(n.Settings()) {
+	if !n.HasMetadataRecords() || n.Settings().IsOnlyController() {
 		return
 	}
 	log, err := ondisk.OpenMetadataLog(n)

@@ -8,14 +8,13 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // rebuildsOnlyVoter reports whether the request replaces the metadata of a broker that is also the only voter.
 func (r *Request) rebuildsOnlyVoter(node *config.Node) bool {
 	isReplaced := r.WithoutMetadata || slices.Contains(r.Dead, node.NodeID)
-	return isReplaced && node.IsBroker() && recovery.IsOnlyVoter(node)
+	return isReplaced && node.IsBroker() && node.IsOnlyController()
 }
 
 // hasLostIdentity reports whether dir has replicas but no meta.properties.

@@ -51,14 +51,6 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 	return quorum, nil
 }
 
-// IsOnlyVoter reports whether a node's configuration describes a quorum without any other controller.
-func IsOnlyVoter(node *config.Node) bool {
-	if voters := node.VoterIDs(); len(voters) > 0 {
-		return slices.Equal(voters, []int32{node.NodeID})
-	}
-	return node.IsController() && len(node.BootstrapServers) <= 1
-}
-
 // checkBrokersAccountedFor returns an error if a configured broker is not dead, but none of
 // its log directories was passed.
 func checkBrokersAccountedFor(opts *Options) error {

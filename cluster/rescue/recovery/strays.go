@@ -24,11 +24,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 )
 
 // partitionDirectory is the directory of an active or a stray replica.
 type partitionDirectory struct {
-	facts.PartitionDirectory
+	datadir.PartitionDirectory
 	logDir  string
 	topicID clusterid.ID
 	bytes   int64 // only for a stray replica
@@ -44,7 +45,12 @@ func includeStrays(usable []*copies.Copy, opts Options) (Options, error) {
 	}
 	inventory := opts.Inventories[0]
 	node := opts.Configs[inventory.BrokerID]
-	if !IsOnlyVoter(&node) || !slices.Equal(opts.Dead, []int32{inventory.BrokerID}) {
+
+	// A single bootstrap address may belong to another node. The logs then decide, in findLostStrays.
+	hasOneAddress := node.IsController() && len(node.Voters) == 0 && len(node.BootstrapServers) == 1
+	logsListVoters := slices.ContainsFunc(usable, func(log *copies.Copy) bool { return len(log.Voters) > 0 })
+	mayBeAlone := node.IsOnlyController() || hasOneAddress && logsListVoters
+	if !mayBeAlone || !slices.Equal(opts.Dead, []int32{inventory.BrokerID}) {
 		return opts, nil
 	}
 
@@ -84,7 +90,7 @@ func findLostStrays(inventory reconcile.Inventory, logs []*copies.Copy) ([]parti
 			if replica.TopicID == clusterid.Zero {
 				continue // only a stray replica has an ID here, and none can be added without one
 			}
-			name, _ := facts.ParsePartitionDirectory(replica.Directory)
+			name, _ := datadir.ParsePartitionDirectory(replica.Directory)
 			strays = append(strays, partitionDirectory{name, dir.Path, replica.TopicID, replica.Bytes})
 			isLost[replica.TopicID] = true
 		}
@@ -123,7 +129,7 @@ func listActiveReplicas(inventory reconcile.Inventory) ([]partitionDirectory, er
 			return nil, err
 		}
 		for replica := range loaded.Contents.Value.Replicas.All() {
-			name, _ := facts.ParsePartitionDirectory(replica.Name)
+			name, _ := datadir.ParsePartitionDirectory(replica.Name)
 			active = append(active, partitionDirectory{name, dir.Path, replica.TopicID, 0})
 		}
 	}

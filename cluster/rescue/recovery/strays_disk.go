@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 )
 
 // restoredDisk shows readers the stray replicas of one log directory under their original names.
@@ -26,7 +26,7 @@ type restoredDisk struct {
 func newRestoredDisk(disk fsx.FS, logDir string, strays []string) (restoredDisk, error) {
 	view := restoredDisk{FS: disk, logDir: logDir, strays: map[string]string{}}
 	for _, name := range strays {
-		parsed, isValid := facts.ParsePartitionDirectory(filepath.Base(name))
+		parsed, isValid := datadir.ParsePartitionDirectory(filepath.Base(name))
 		if !isValid || parsed.Name != name || parsed.IsActive() {
 			return view, usageError("create a new plan", "the recovery plan has an invalid stray replica %q", name)
 		}
@@ -74,7 +74,7 @@ func (d restoredDisk) ReadDir(name string) ([]fs.DirEntry, error) {
 	}
 
 	for i, entry := range entries {
-		if parsed, _ := facts.ParsePartitionDirectory(entry.Name()); d.strays[parsed.Partition] == entry.Name() {
+		if parsed, _ := datadir.ParsePartitionDirectory(entry.Name()); d.strays[parsed.Partition] == entry.Name() {
 			entries[i] = renamedEntry{DirEntry: entry, name: parsed.Partition}
 		}
 	}

@@ -1,4 +1,4 @@
-package facts
+package datadir
 
 import (
 	"strconv"
@@ -18,6 +18,10 @@ type PartitionDirectory struct {
 
 // IsActive reports whether the name has no suffix such as "-stray".
 func (p PartitionDirectory) IsActive() bool { return p.Suffix == "" }
+
+// IsMetadataLog reports whether the directory belongs to the metadata topic. It is then no replica,
+// because LogManager.loadLogs skips every partition of that topic.
+func (p PartitionDirectory) IsMetadataLog() bool { return p.Topic == "__cluster_metadata" }
 
 // inactiveDirectoryPattern matches TOPIC-PARTITION.UNIQUE_ID-SUFFIX, such as
 // "orders-0.0123abcd-delete", and captures TOPIC-PARTITION and SUFFIX.
