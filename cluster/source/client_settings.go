@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
@@ -46,6 +47,33 @@ func (k *Kafka) flags() []string {
 		words = append(words, "--resolve", mapping)
 	}
 	return words
+}
+
+// FlagsForController returns the flags of [Opener.AccessFlags] for a command that has the kafka://
+// address of a controller. Such an address gets the file of --command-config, so the controllers' file
+// moves to that flag, and the brokers' file to --broker-command-config.
+func FlagsForController(flags []string) []string {
+	controller := slices.Index(flags, controllerConfigFlag)
+	if controller < 0 {
+		return flags
+	}
+
+	common := slices.Index(flags, commonConfigFlag)
+	hasBrokerFile := slices.Contains(flags, brokerConfigFlag)
+	if common < 0 && !hasBrokerFile {
+		return flags // the only file applies to any address
+	}
+
+	flags = slices.Clone(flags)
+	flags[controller] = commonConfigFlag
+	switch {
+	case common < 0:
+	case hasBrokerFile:
+		flags = slices.Delete(flags, common, common+2) // neither role uses that file
+	default:
+		flags[common] = brokerConfigFlag
+	}
+	return flags
 }
 
 // clientFile is a client properties file and the flag that names it.

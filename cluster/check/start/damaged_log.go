@@ -97,7 +97,7 @@ func withLeaderLogFix(p *check.Pass, n *check.Node, f finding.Finding) finding.F
 		f.Fix = finding.Forbidf(finding.Start(n.NodeID),
 			"Do not start %s, and do not move its metadata log.", n.Title()).
 			Thenf("Check whether the leader lacks metadata that you need.").
-			Run(diff.With(p.Cluster.Access.Flags...)).
+			Run(diff.With(p.Cluster.Access.ControllerFlags()...)).
 			Casef("If the leader lacks such metadata").Thenf("See 'kraftctl recover --help'.").
 			Casef("Otherwise").Then(adoptLeaderHistoryFix(p, n))
 	case !majority.Reached(len(others), len(leader.Voters)):
@@ -123,7 +123,7 @@ func askLeaderFix(p *check.Pass, n *check.Node) finding.Fix {
 	// The configuration of a node that has bootstrapped the quorum may name no other controller.
 	findsControllers := n.Facts.HasConfigFile() && slices.Contains(arguments, n.File) && !losesOnlyCopy(n)
 	if !findsControllers {
-		command = command.With("kafka://CONTROLLER:PORT")
+		return fix.Run(command.With("kafka://CONTROLLER:PORT").With(p.Cluster.Access.ControllerFlags()...))
 	}
 	return fix.Run(command.With(p.Cluster.Access.Flags...))
 }

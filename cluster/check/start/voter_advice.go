@@ -201,7 +201,7 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 		f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Keep %s stopped, and change nothing yet.", n.Title()).
 			Thenf("Check whether the leader has the node's metadata.").
 			Run(finding.NewCommand("kraftctl", "inspect", "diff", n.Facts.MetadataLogPath(),
-				leaderAddress(p, comparison))).
+				leaderAddress(p, comparison)).With(p.Cluster.Access.ControllerFlags()...)).
 			Casef("If the leader lacks topics that you have not deleted").Thenf("See 'kraftctl recover --help'.").
 			Casef("Otherwise").Thenf("Follow the runbook.").
 			See(votersRunbook)

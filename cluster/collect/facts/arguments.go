@@ -28,6 +28,9 @@ type Access struct {
 	Flags []string
 }
 
+// ControllerFlags returns Flags for a command that has the kafka:// address of a controller.
+func (a Access) ControllerFlags() []string { return source.FlagsForController(a.Flags) }
+
 // Arguments returns the arguments with which a kraftctl command on this machine reads the node
 // again: its configuration file, its address, its archive or its log directories.
 func (n *Node) Arguments() []string {
@@ -71,7 +74,7 @@ func (c *Cluster) ControllerArguments() []string {
 	if leader := c.LeaderQuery(); leader != nil {
 		for _, voter := range leader.Status.Value.Voters {
 			if servers := voter.Servers(); len(servers) > 0 && voter.ID == leader.Status.Value.LeaderID {
-				return slices.Concat([]string{remote.Scheme + servers[0]}, c.Access.Flags)
+				return slices.Concat([]string{remote.Scheme + servers[0]}, c.Access.ControllerFlags())
 			}
 		}
 	}
@@ -79,7 +82,8 @@ func (c *Cluster) ControllerArguments() []string {
 	// A copied configuration cannot be the argument, because its log directories would seem to be lost.
 	for _, n := range c.Nodes {
 		if len(n.CopiedControllers) > 0 {
-			return slices.Concat([]string{remote.Scheme + strings.Join(n.CopiedControllers, ",")}, c.Access.Flags)
+			address := remote.Scheme + strings.Join(n.CopiedControllers, ",")
+			return slices.Concat([]string{address}, c.Access.ControllerFlags())
 		}
 	}
 	return nil

@@ -257,12 +257,14 @@ func (p Rollout) verifySteps(s *Situation, access Access) finding.Fix {
 // verifyCommand returns the command that checks the recovered cluster.
 func (p Rollout) verifyCommand(access Access) finding.Command {
 	nodes := access.Nodes
+	flags := access.Flags
 	if !access.HasConfig && access.Pods == nil {
 		addresses := cmp.Or(strings.Join(p.voterAddresses(), ","), strings.Join(p.ControllerAddresses, ","))
 		nodes = append(slices.Clip(nodes), source.ClusterAddress(cmp.Or(addresses, "HOST:PORT")))
+		flags = source.FlagsForController(flags)
 	}
 	return finding.NewCommand("kraftctl", "recover", "verify", access.Out).
-		With(nodes...).With(access.Flags...).With("--wait", "5m")
+		With(nodes...).With(flags...).With("--wait", "5m")
 }
 
 // actionTexts complete the sentence "Node 1: ...".

@@ -141,8 +141,11 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 	facts, diagnosis := diagnose(ctx, app, set, needs)
 	check.CompleteCommands(diagnosis.Findings, set.ConfigNames(), needs.Overrides)
 	if !diagnosis.Timeline.IsZero() {
-		diagnosis.Timeline = diagnosis.Timeline.With(app.ConnectionArguments...).
-			With(app.Opener.SSH.InheritedFlags()...)
+		flags := app.ConnectionArguments
+		if len(set.Clusters) == 0 {
+			flags = source.FlagsForController(flags) // an address that doctor has found is a controller's
+		}
+		diagnosis.Timeline = diagnosis.Timeline.With(flags...).With(app.Opener.SSH.InheritedFlags()...)
 	}
 	return o.report(app, facts, diagnosis)
 }

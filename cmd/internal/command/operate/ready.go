@@ -63,7 +63,8 @@ prints a note. The IDs can differ if you start Kafka with --override node.id.
 If FILE has no SASL credentials, the command reads them from the node's JAAS file. It finds that file
 through the running Kafka process or KAFKA_OPTS. To use other credentials, pass --command-config.
 If the broker and controller listeners need different settings, pass --broker-command-config
-and --controller-command-config.
+and --controller-command-config. With a kafka:// address, pass the file for that address in
+--command-config instead of its role's flag.
 
 Use this command as a readiness probe, and set publishNotReadyAddresses on the nodes' Services (see
 'kraftctl help deploy'). Do not use it for these probes:
