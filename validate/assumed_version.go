@@ -52,6 +52,9 @@ func softenInGroup(nodes []*model.Node, opts Options, check func(copies []*model
 		if !slices.ContainsFunc(nodes, isInDoubt) {
 			return
 		}
+		if isRuledOutByMigration(nodes, version) {
+			continue
+		}
 
 		alternatives := readNodes(sourcesWithVersion(nodes, version), opts)
 		check(alternatives)
@@ -61,6 +64,16 @@ func softenInGroup(nodes []*model.Node, opts Options, check func(copies []*model
 			}
 		}
 	}
+}
+
+// isRuledOutByMigration reports whether the nodes are in a migration that version cannot perform. A
+// KRaft node alone does not rule out Kafka 4, because it may merely have kept the setting.
+func isRuledOutByMigration(nodes []*model.Node, version release.Release) bool {
+	isMigrating := slices.ContainsFunc(nodes, func(n *model.Node) bool { return n.Migrating })
+	if !isMigrating || release.Migrating.Contains(version) {
+		return false
+	}
+	return version < release.Migrating.Since || slices.ContainsFunc(nodes, (*model.Node).IsZooKeeperBroker)
 }
 
 // sourcesWithVersion returns the sources of nodes, with version in place of each assumed version.
