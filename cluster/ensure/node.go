@@ -68,9 +68,7 @@ func LoadNode(input Input, notes Notes) (*Node, error) {
 	}
 
 	// Inferred roles would make a ZooKeeper broker look like a KRaft node that lacks a few settings.
-	zooKeeper, _ := parsed.Node.ExplicitValue(config.ZooKeeperKey)
-	mayUseZooKeeper := zooKeeper != "" && !parsed.Node.IsBroker() && !parsed.Node.IsController()
-	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 && !mayUseZooKeeper {
+	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 && !parsed.Node.IsZooKeeperBroker() {
 		for _, property := range inferred {
 			notes.Advise(fmt.Sprintf("%s does not set %s; assuming %s=%s, based on the log directories",
 				options.File, property.Key, property.Key, property.Value))

@@ -16,7 +16,7 @@ import (
 // logs, and gives it the actual cause. Kafka's errors ask for the KRaft settings, but a broker
 // that gets them without a migration marks all of its replicas as stray.
 func (c *checker) blameZooKeeperMode() {
-	if len(c.problems) == 0 || !c.since(release.V4_0) || !c.IsZooKeeperBroker() {
+	if len(c.problems) == 0 || !c.since(release.V4_0) || !c.IsZooKeeperBroker() || !NeedsZooKeeper(c.ExplicitValue) {
 		return
 	}
 
@@ -40,10 +40,16 @@ func NeedsZooKeeper(lookup func(key string) (string, bool)) bool {
 	return value(ZooKeeperKey) != "" && (isMigrating || !hasKRaftKeys)
 }
 
-// IsZooKeeperBroker reports whether the node is meant to be a broker in ZooKeeper mode, with or
-// without the migration enabled.
+// IsZooKeeperBroker reports whether the node has zookeeper.connect and no roles. Kafka 3 runs it as a
+// broker in ZooKeeper mode, even if it names controllers or has the migration enabled.
 func (n *Node) IsZooKeeperBroker() bool {
-	return n.original(RolesKey) == "" && NeedsZooKeeper(n.ExplicitValue)
+	return n.original(RolesKey) == "" && n.original(ZooKeeperKey) != ""
+}
+
+// FormatsItself reports whether Kafka creates the node's missing log directories and meta.properties
+// files when it starts. Only a ZooKeeper broker does that (KafkaServer.startup).
+func (n *Node) FormatsItself() bool {
+	return n.IsZooKeeperBroker() && n.Release <= release.V3_9
 }
 
 // IsPlainZooKeeperBroker reports whether the node is a ZooKeeper broker that is known not to have the

@@ -27,7 +27,7 @@ func checkMigrationInconsistent(c *model.Cluster, r *model.Rule) {
 		isMigratingController := n.Migrating && n.Controller
 		return isMigratingController || n.ZKBroker
 	})
-	if !found || !slices.ContainsFunc(c.Nodes, func(n *model.Node) bool { return isZooKeeperBroker(n.Node) }) {
+	if !found || !slices.ContainsFunc(c.Nodes, (*model.Node).IsZooKeeperBroker) {
 		return
 	}
 

@@ -26,46 +26,48 @@ var MigrationBrokerUnreachable = &model.Rule{
 func checkMigrationBrokerUnreachable(c *model.Cluster, r *model.Rule) {
 	nodes := sliceutil.Map(c.Nodes, func(n *model.Node) *config.Node { return n.Node })
 	for _, n := range c.Controllers {
-		if found, ok := FindUnreachableBroker(r, n.Node, nodes, ConnectByFiles); ok {
+		if found, ok := findUnreachableBroker(r, ConnectByFiles(n.Node, nodes)); ok {
 			f := r.Report(n, found.Key, "%s", found.Message)
 			f.Severity, f.Evidence, f.Fix = found.Severity, found.Evidence, found.Fix
 		}
 	}
 }
 
-// isZooKeeperBroker reports whether a node runs in ZooKeeper mode, with or without the migration enabled.
-func isZooKeeperBroker(n *config.Node) bool {
-	roles, _ := n.ExplicitValue(config.RolesKey)
-	return roles == "" && (n.IsSet(config.ZooKeeperKey) || n.Bool(config.MigrationKey))
+// ConnectsToBroker reports whether controller is migrating and broker runs in ZooKeeper mode.
+func ConnectsToBroker(controller, broker *config.Node) bool {
+	return controller.IsController() && controller.Bool(config.MigrationKey) && broker.IsZooKeeperBroker()
 }
 
-// ConnectByFiles predicts the connection to a broker from the two configurations alone.
-func ConnectByFiles(controller, broker *config.Node) connection.Result {
-	client, server := connection.Ends(controller, broker, connection.ToBroker)
-	return connection.Connect(client, server, connection.ToBroker, connection.Facts{})
-}
-
-// FindUnreachableBroker returns a finding without a place if controller is migrating and cannot connect
-// to one of the ZooKeeper brokers among nodes. connect is [ConnectByFiles], unless the caller knows more.
-// rule is [MigrationBrokerUnreachable], whose own check cannot refer to it.
-func FindUnreachableBroker(
-	rule *model.Rule, controller *config.Node, nodes []*config.Node,
-	connect func(controller, broker *config.Node) connection.Result,
-) (finding.Finding, bool) {
-	if !controller.IsController() || !controller.Bool(config.MigrationKey) {
-		return finding.Finding{}, false
+// ConnectByFiles predicts the connections from a migrating controller to the ZooKeeper brokers among
+// nodes, from the configurations alone.
+func ConnectByFiles(controller *config.Node, nodes []*config.Node) []connection.Result {
+	var results []connection.Result
+	for _, broker := range nodes {
+		if ConnectsToBroker(controller, broker) {
+			client, server := connection.Ends(controller, broker, connection.ToBroker)
+			results = append(results, connection.Connect(client, server, connection.ToBroker, connection.Facts{}))
+		}
 	}
+	return results
+}
 
+// FindUnreachableBroker returns a finding without a place if one of a controller's connections to the
+// ZooKeeper brokers fails.
+func FindUnreachableBroker(results []connection.Result) (finding.Finding, bool) {
+	return findUnreachableBroker(MigrationBrokerUnreachable, results)
+}
+
+// findUnreachableBroker takes the rule as an argument, because the rule's own check cannot refer to it.
+func findUnreachableBroker(rule *model.Rule, results []connection.Result) (finding.Finding, bool) {
 	var doubtful finding.Finding
-	for _, broker := range sliceutil.Filter(nodes, isZooKeeperBroker) {
-		r := connect(controller, broker)
+	for _, r := range results {
 		if r.Failure != nil && !isFaultOfServerAlone(r) {
 			return describeUnreachableBroker(rule, r, *r.Failure, "cannot"), true
 		}
 
 		// If the broker's entry is in a JAAS file, the controller's entry probably is too.
 		for _, doubt := range r.Doubts {
-			if doubt.Reason == connection.LoginMissing && doubt.At == &r.Client.End && broker.IsSet(doubt.Key) {
+			if doubt.Reason == connection.LoginMissing && doubt.At == &r.Client.End && r.Server.Node.IsSet(doubt.Key) {
 				doubtful = describeUnreachableBroker(rule, r, doubt, "may be unable to")
 				doubtful.Severity = finding.Warning
 			}

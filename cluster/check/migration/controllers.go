@@ -231,8 +231,7 @@ func checkBrokersReachable(p *check.Pass, s *zkmigration.State) {
 	brokers := sliceutil.Map(files, (*zkmigration.Config).Settings)
 
 	for _, c := range s.ControllerConfigs() {
-		f, found := rules.FindUnreachableBroker(
-			rules.MigrationBrokerUnreachable, c.Settings(), brokers, rules.ConnectByFiles)
+		f, found := rules.FindUnreachableBroker(rules.ConnectByFiles(c.Settings(), brokers))
 		if found {
 			f.Place = c.PlaceOf(f.Key)
 			reportForNode(p, c.ID, f)

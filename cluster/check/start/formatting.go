@@ -52,6 +52,11 @@ var formattingCheck = &check.Check{
 // checkFormatting predicts an exit if a meta.properties file is missing or unusable. It
 // follows kafka.server.KafkaRaftServer.initializeLogDirs.
 func checkFormatting(p *check.Pass, n *check.Node) {
+	if n.FormatsItself() {
+		checkZooKeeperDirectories(p, n)
+		return
+	}
+
 	hasAnyFile := slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
 		return dir.Meta.Value.State != facts.Unformatted
 	})
@@ -62,6 +67,26 @@ func checkFormatting(p *check.Pass, n *check.Node) {
 
 	for _, dir := range n.Facts.Directories {
 		checkMetaProperties(p, n, dir)
+	}
+}
+
+// checkZooKeeperDirectories is [checkFormatting] for a ZooKeeper broker, which writes a missing
+// meta.properties itself, and completes a file that lacks an ID.
+func checkZooKeeperDirectories(p *check.Pass, n *check.Node) {
+	for _, dir := range n.Facts.Directories {
+		switch state := dir.Meta.Value.State; {
+		case state == facts.Unreadable:
+			checkMetaProperties(p, n, dir)
+		case state == facts.Unformatted && !dir.HasData:
+			f := loading.NotFormatted.At(finding.Place{File: dir.Path},
+				"the log directory of this ZooKeeper broker is missing or empty")
+			f.Severity = finding.Warning
+			f.Why = "A ZooKeeper broker needs no formatting, so it will start without any replicas that were in " +
+				"this directory."
+			f.Fix = finding.Advice("If the broker or the disk is not new, mount the disk, or correct the path in " +
+				"the configuration file.")
+			p.Report(f)
+		}
 	}
 }
 

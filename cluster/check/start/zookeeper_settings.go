@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
@@ -40,15 +39,16 @@ var zooKeeperBrokersCheck = &check.Check{
 // checkZooKeeperBrokers reports the migrating controllers that cannot connect to the ZooKeeper brokers.
 func checkZooKeeperBrokers(p *check.Pass) {
 	nodes := check.Configured(p.AllNodes)
-	settings := sliceutil.Map(nodes, func(n *check.Node) *config.Node { return n.Node })
-	connectNodes := func(controller, broker *config.Node) connection.Result {
-		from, to := nodes[slices.Index(settings, controller)], nodes[slices.Index(settings, broker)]
-		return connect(from, to, connection.ToBroker, nil).Result // the users and ACLs are in ZooKeeper
-	}
-
 	for _, n := range nodes {
-		f, found := rules.FindUnreachableBroker(rules.MigrationBrokerUnreachable, n.Node, settings, connectNodes)
-		if found {
+		var results []connection.Result
+		for _, broker := range nodes {
+			if rules.ConnectsToBroker(n.Node, broker.Node) {
+				// There is no metadata to pass, because the users and ACLs are in ZooKeeper.
+				results = append(results, connect(n, broker, connection.ToBroker, nil).Result)
+			}
+		}
+
+		if f, found := rules.FindUnreachableBroker(results); found {
 			f.Place = n.Place(f.Key)
 			p.ReportAbout(n.NodeID, f)
 		}

@@ -76,6 +76,9 @@ func (o *ensureOptions) printResult(app *cli.App, result ensure.Result) error {
 	if result.NodeID >= 0 {
 		report.NodeID = &result.NodeID
 	}
+	if result.Refusal == nil && result.FormatsItself {
+		return app.Print(report, cli.Text("A ZooKeeper broker needs no formatting.\n"))
+	}
 	if result.Refusal == nil {
 		return app.Print(report, cli.Text("All of the log directories are already formatted.\n"))
 	}

@@ -41,8 +41,9 @@ Arguments:
           log directories, a backup archive, or a running cluster (kafka://HOST:PORT or
           k8s://NAMESPACE/NAME)
   CONFIG  a node's server.properties, or a directory of such files. If every argument is a
-          configuration file, the log directories that the files name are read. With a directory
-          of files, also pass a DIR.
+          configuration file, the log directories that the files name are read, so each node's
+          metadata log directory must exist here and contain meta.properties. Otherwise, and with a
+          directory of files, also pass a DIR.
 
 If you pass a broker in ZooKeeper mode, the command queries all running brokers, and checks their
 settings in place of their files. That requires the DescribeConfigs permission on the cluster. Once a
