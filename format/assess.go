@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"syscall"
 
@@ -28,6 +29,8 @@ type Storage struct {
 	// If an ID is nil, the one in the first formatted directory is expected in all others.
 	ClusterID *string
 	NodeID    *int32
+
+	overlaps []config.Overlap // known only from a configuration
 }
 
 // StorageOf returns the storage that node is configured with. It does not set ClusterID.
@@ -37,6 +40,7 @@ func StorageOf(node *config.Node) Storage {
 		Paths:          node.Directories(),
 		MetadataLogDir: node.MetadataLogDir,
 		Release:        node.Release,
+		overlaps:       node.DirectoryOverlaps(node.Disk),
 	}
 	if node.NodeID >= 0 {
 		storage.NodeID = &node.NodeID
@@ -50,6 +54,16 @@ func (s Storage) Assess() []Directory {
 	for i, dir := range dirs {
 		if dir.State != StateConflict && s.hasMisplacedLog(dir.Path) {
 			dirs[i] = s.misplacedLogConflict(dir)
+		}
+
+		// An overlap is the cause of any duplicate directory ID or misplaced log.
+		for _, overlap := range s.overlaps {
+			if overlap.Stops && (dir.Path == overlap.Dir || dir.Path == overlap.Other) {
+				dirs[i].State = StateConflict
+				dirs[i].Reason = overlap.Headline
+				dirs[i].Hint = overlap.Hint
+				dirs[i].err = conflictErrorf(overlap.Hint, "%s", overlap.Headline)
+			}
 		}
 	}
 	return dirs
@@ -114,9 +128,9 @@ func (s Storage) hasMisplacedLog(dir string) bool {
 }
 
 // IsWrongPlaceForLog reports whether Kafka will fail to start if the log directory dir has a metadata
-// log. KafkaRaftServer.initializeLogDirs compares the configured paths as text.
+// log (KafkaRaftServer.initializeLogDirs). [config.Node.DirectoryOverlaps] judges two spellings of one path.
 func IsWrongPlaceForLog(dir, metadataLogDir string) bool {
-	return dir != metadataLogDir
+	return filepath.Clean(dir) != filepath.Clean(metadataLogDir)
 }
 
 // misplacedLogConflict returns the conflict for a directory with a misplaced metadata log.

@@ -142,54 +142,12 @@ func (r *Request) checkPaths() error {
 		return nil // Kafka's tool does not make the following checks.
 	}
 
-	if err := r.checkDuplicateDirs(); err != nil {
-		return err
-	}
-	return r.checkNestedDirs()
-}
-
-// checkDuplicateDirs rejects two entries of log.dirs that refer to the same directory.
-// Since 4.2, Kafka drops an identically spelled entry, so LogDirs does not contain it.
-func (r *Request) checkDuplicateDirs() error {
-	for i, dir := range r.Node.LogDirs {
-		for _, earlier := range r.Node.LogDirs[:i] {
-			if r.isSameDir(dir, earlier) {
-				return r.configErrorf("log.dirs", "remove the duplicate entry from log.dirs",
-					"log.dirs lists the same directory twice: %s and %s", earlier, dir)
-			}
+	for _, overlap := range r.Node.DirectoryOverlaps(r.Node.Disk) {
+		if overlap.Stops {
+			return r.configErrorf(overlap.Key, overlap.Hint, "%s, so the node would fail to start", overlap.Headline)
 		}
 	}
 	return nil
-}
-
-// checkNestedDirs rejects a directory that is located inside an entry of log.dirs.
-func (r *Request) checkNestedDirs() error {
-	if !r.Node.IsBroker() {
-		return nil // Only a broker scans all of log.dirs.
-	}
-
-	for _, dir := range sortedDirectories(r.Node) {
-		for _, parent := range ancestors(dir) {
-			if outer, found := r.findSameDir(r.Node.LogDirs, parent); found {
-				return r.configErrorf("log.dirs", "change the paths so that no log directory is inside another",
-					"log directory %s is inside log directory %s, so the broker would fail to start", dir, outer)
-			}
-		}
-	}
-	return nil
-}
-
-// ancestors returns the directories that contain dir, innermost first. It omits the root
-// directory and ".".
-func ancestors(dir string) []string {
-	var dirs []string
-	for parent := fsx.Parent(dir); parent != "."; parent = fsx.Parent(parent) {
-		if parent == fsx.Parent(parent) {
-			break // The root directory is its own parent.
-		}
-		dirs = append(dirs, parent)
-	}
-	return dirs
 }
 
 // checkNotDefaultByMistake rejects an unformatted directory that the node would use only because
@@ -226,7 +184,7 @@ func (r *Request) checkOutsideOtherNodes(dir string) error {
 		return nil
 	}
 	if _, isOwn := r.findSameDir(sortedDirectories(r.Node), outer); isOwn {
-		return nil // checkNestedDirs covers the directories of this node.
+		return nil // checkPaths covers the directories of this node.
 	}
 	return conflictErrorf("choose a directory outside the other node's log directory",
 		"%s is inside %s, which is another node's log directory; that broker would fail to start", dir, outer)

@@ -60,6 +60,7 @@ func TestDirectoryLayouts(t *testing.T) {
 		"metadata with a slash": {
 			config: staticConfig + "metadata.log.dir=$ROOT/a/\n",
 			dirs:   "$ROOT/a",
+			want:   "log.dirs and metadata.log.dir spell the same directory differently: $ROOT/a and $ROOT/a/",
 		},
 		"nested on a controller-only node": {
 			config: controller,

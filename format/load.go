@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -33,7 +34,7 @@ func EnclosingLogDir(fsys metaprops.FS, dir string) (logDir string, addsSubdir, 
 	}
 
 	child := dir
-	for _, parent := range ancestors(dir) {
+	for _, parent := range fsx.Ancestors(dir) {
 		if exists(metaprops.FileIn(parent)) {
 			return parent, !exists(child), true
 		}

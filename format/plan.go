@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -75,11 +75,15 @@ func newEmptyPlan(req Request) *Plan {
 
 	node := *req.Node
 	if !req.Exact {
-		// If the metadata log directory is also listed in log.dirs, use the same spelling
-		// for both, so that the paths can be compared as strings.
-		for _, dir := range node.LogDirs {
-			if java.Path(dir) == java.Path(node.MetadataLogDir) {
-				node.MetadataLogDir = dir
+		// Where Kafka accepts two spellings of a directory, use only the first, so that the paths
+		// can be compared as strings.
+		for _, overlap := range req.Node.DirectoryOverlaps(node.Disk) {
+			if overlap.Stops || overlap.Dir == overlap.Other {
+				continue
+			}
+			node.LogDirs = sliceutil.Reject(node.LogDirs, func(dir string) bool { return dir == overlap.Dir })
+			if node.MetadataLogDir == overlap.Dir {
+				node.MetadataLogDir = overlap.Other
 			}
 		}
 	}

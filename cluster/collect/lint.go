@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/find"
@@ -41,9 +42,15 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.
 
 	return facts.Gather(func() (*validate.Report, error) {
 		version := c.needs.Version.Value
+		var patch release.Patch
+		if c.needs.Opener != nil {
+			patch = c.needs.Opener.PatchOf(version)
+		}
+
 		onDisk := validate.ReadMetasOnDisk(linterDisk{nodes: c.nodes}, input, version, optionsFor)
 		report := validate.Check(input.Sources, validate.Options{
 			Release:  version,
+			Patch:    patch,
 			Reading:  optionsFor,
 			Partial:  input.Partial,
 			Settings: c.needs.LintSettings,

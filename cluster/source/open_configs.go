@@ -179,6 +179,7 @@ func (r *configReader) readConfigInUse(name string, processes []*Process, isDisc
 		}
 		file, err := readConfigAs(disk, process, name)
 		if err == nil {
+			file.version = r.version
 			return file, nil
 		}
 		readErr = err

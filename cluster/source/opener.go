@@ -120,11 +120,13 @@ type Opener struct {
 func NewOpener(env Env) (opener *Opener, end func()) {
 	timeouts := &Timeouts{}
 	outer := &Opener{
-		Kafka:        &Kafka{timeouts: timeouts, missingSnapshots: &remote.MissingSnapshots{}},
-		SSH:          &SSH{timeouts: timeouts},
-		Kubernetes:   &Kubernetes{timeouts: timeouts, kubernetesState: &kubernetesState{}},
-		Timeouts:     timeouts,
-		configReader: &configReader{streams: &fsx.StreamCache{}, filesWithBOM: &sync.Map{}},
+		Kafka:      &Kafka{timeouts: timeouts, missingSnapshots: &remote.MissingSnapshots{}},
+		SSH:        &SSH{timeouts: timeouts},
+		Kubernetes: &Kubernetes{timeouts: timeouts, kubernetesState: &kubernetesState{}},
+		Timeouts:   timeouts,
+		configReader: &configReader{
+			streams: &fsx.StreamCache{}, filesWithBOM: &sync.Map{}, version: &detectedVersion{},
+		},
 	}
 	opener, endScope := outer.Scope(env)
 	return opener, func() {

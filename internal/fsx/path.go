@@ -23,6 +23,19 @@ func Parent(name string) string {
 	}
 }
 
+// Ancestors returns the directories that contain dir, innermost first. It omits the root
+// directory and ".".
+func Ancestors(dir string) []string {
+	var dirs []string
+	for parent := Parent(dir); parent != "."; parent = Parent(parent) {
+		if parent == Parent(parent) {
+			break // The root directory is its own parent.
+		}
+		dirs = append(dirs, parent)
+	}
+	return dirs
+}
+
 // Within reports whether name is dir or a path below it. The comparison is purely lexical.
 func Within(name, dir string) bool {
 	name = filepath.ToSlash(filepath.Clean(name))

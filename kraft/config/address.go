@@ -1,9 +1,11 @@
 package config
 
 import (
+	"math"
 	"net"
 	"net/netip"
 	"strconv"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -37,3 +39,16 @@ func IsWildcard(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return err == nil && ip.IsUnspecified()
 }
+
+// IsLoopback reports whether host is a loopback address, or one of the names that /etc/hosts
+// commonly has for it, such as localhost or localhost.localdomain. It does not resolve names.
+func IsLoopback(host string) bool {
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.IsLoopback()
+	}
+	firstLabel, _, _ := strings.Cut(strings.ToLower(host), ".")
+	return firstLabel == "localhost" || firstLabel == "localhost4" || firstLabel == "localhost6"
+}
+
+// IsPort reports whether a client can connect to port.
+func IsPort(port int) bool { return port > 0 && port <= math.MaxUint16 }

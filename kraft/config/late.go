@@ -13,14 +13,23 @@ import (
 type LateFailure struct {
 	*Problem
 	Listener string // the affected listener; empty if the setting is not specific to one
-	Stops    bool   // the process exits; if false, it runs but connections to Listener fail
+	Stops    bool   // the process exits; if false, it runs but connections to Listener or Address fail
+
+	// Address is the unusable address, if [LateFailure.IsAboutAddress] is true. Such a failure
+	// has a Message only if the process exits.
+	Address HostPort
 
 	// WorkedBefore is true if earlier Kafka versions may start with the setting, for example
 	// because it names a class that has since been removed.
 	WorkedBefore bool
 }
 
-// LateFailures returns the settings that will stop the node or break a listener even
+// IsAboutAddress reports whether the failure is an unusable address.
+func (f LateFailure) IsAboutAddress() bool {
+	return f.Code == PortOutOfRange || f.Code == VoterUnroutable
+}
+
+// LateFailures returns the settings that will stop the node or break connections even
 // though Kafka accepts the file. It skips values that contain a reference.
 //
 // Source: SslChannelBuilder, SslPrincipalMapper, DefaultSslEngineFactory and SslFactory.
@@ -33,6 +42,13 @@ func (n *Node) LateFailures() []LateFailure {
 		}
 		problem.Pos = n.Pos(problem.Key)
 		found = append(found, LateFailure{Problem: problem, Stops: true})
+	}
+
+	for _, failure := range n.addressFailures() {
+		if !HasReference(n.originals[failure.Key]) {
+			failure.Pos = n.Pos(failure.Key)
+			found = append(found, failure)
+		}
 	}
 
 	// A listener parses its values before it uses them, so one key needs only the first failure.

@@ -266,7 +266,7 @@ func (c *checker) findWrongInterBrokerName() *listenerMistake {
 	if len(choices) == 0 {
 		return nil
 	}
-	isRemote := func(e Endpoint) bool { return e.Host != "localhost" && e.Host != "127.0.0.1" }
+	isRemote := func(e Endpoint) bool { return !IsLoopback(e.Host) }
 	slices.SortStableFunc(choices, func(a, b Endpoint) int {
 		return cmp.Or(sliceutil.CompareTrueFirst(isRemote(a), isRemote(b)),
 			sliceutil.CompareTrueFirst(isInternalName(a.Name), isInternalName(b.Name)))

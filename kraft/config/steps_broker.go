@@ -208,9 +208,12 @@ func (c *checker) checkAdvertisedHostsAreRoutable() {
 	// Some versions advertise the wildcard host of a controller listener by mistake.
 	isExplicit := c.hasAdvertised && slices.Contains(c.Advertised, endpoint)
 	if c.isControllerEndpoint(endpoint) && !isExplicit {
-		c.failAt(ListenersKey, endpoint.Pos, message,
-			fmt.Sprintf("use %s://:%d (without 0.0.0.0) in listeners, or upgrade to Kafka %s",
-				endpoint.Name, endpoint.Port, release.AdvertisesWildcardController.FixedIn()))
+		defect := release.AdvertisesWildcardController
+		problem := c.failAt(ListenersKey, endpoint.Pos, message,
+			fmt.Sprintf("use %s://:%d (without 0.0.0.0) in listeners, or upgrade to Kafka %s, which fixes %s",
+				endpoint.Name, endpoint.Port, defect.FixedIn(), defect.Issue))
+		problem.Headline = fmt.Sprintf("controller listener %s binds to 0.0.0.0, which Kafka %s.0 rejects",
+			endpoint.Name, c.Release)
 		return
 	}
 	c.failAt(c.firstSetKey(AdvertisedKey, ListenersKey), endpoint.Pos, message,

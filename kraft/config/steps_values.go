@@ -125,7 +125,7 @@ func (c *checker) checkLogRollJitter() {
 
 // checkLogRetention rejects only 0. A negative value means unlimited retention.
 func (c *checker) checkLogRetention() {
-	key := c.durationKey("log.retention.ms", "log.retention.minutes", "log.retention.hours")
+	key := c.Retention().Key
 	c.require(c.integer(key) != 0, key,
 		"log.retention.ms must be unlimited (-1) or, greater than or equal to 1",
 		"set "+key+" to 1 or more, or to -1 for unlimited retention")
@@ -142,11 +142,11 @@ func (n *Node) durationKey(keys ...string) string {
 }
 
 // effectiveLogDirs returns the log directories and the key that they come from.
-func (c *checker) effectiveLogDirs() (dirs []string, key string) {
-	if c.hasValue(LogDirsKey) {
-		return c.List(LogDirsKey), LogDirsKey
+func (n *Node) effectiveLogDirs() (dirs []string, key string) {
+	if n.hasValue(LogDirsKey) {
+		return n.List(LogDirsKey), LogDirsKey
 	}
-	return c.List(LogDirKey), LogDirKey
+	return n.List(LogDirKey), LogDirKey
 }
 
 func (c *checker) checkHasLogDir() {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -117,35 +116,31 @@ func (n *Node) tieredStorageProblems() []*Problem {
 	return problems
 }
 
-// retentionUnits holds the length of one unit of each key for the retention time.
-var retentionUnits = map[string]time.Duration{
-	"log.retention.ms":      time.Millisecond,
-	"log.retention.minutes": time.Minute,
-	"log.retention.hours":   time.Hour,
-}
-
 // localRetentionProblems finds local retention limits that exceed the total retention.
 //
 // Source: LogConfig.validateBrokerLogConfigValues.
 func (n *Node) localRetentionProblems() []*Problem {
-	timeKey := n.durationKey("log.retention.ms", "log.retention.minutes", "log.retention.hours")
+	retention := n.Retention()
+	bytes, hasBytes := n.Int("log.retention.bytes")
 	limits := []struct {
 		topicKey string // Kafka's message names the topic setting
 		totalKey string
-		unit     int64 // converts the value of totalKey to the unit of topicKey
+		total    int64 // in the unit of topicKey
+		isKnown  bool
 	}{
-		{topicKey: "retention.bytes", totalKey: "log.retention.bytes", unit: 1},
-		{topicKey: "retention.ms", totalKey: timeKey, unit: retentionUnits[timeKey].Milliseconds()},
+		{
+			topicKey: "retention.bytes", totalKey: "log.retention.bytes", total: bytes,
+			isKnown: hasBytes && !HasReference(n.original("log.retention.bytes")),
+		},
+		{topicKey: "retention.ms", totalKey: retention.Key, total: retention.Milliseconds, isKnown: retention.IsKnown},
 	}
 
 	var problems []*Problem
 	for _, limit := range limits {
 		localKey := "log.local." + limit.topicKey
 		local, hasLocal := n.Int(localKey)
-		configured, hasTotal := n.Int(limit.totalKey)
-		total := configured * limit.unit
-		isTotalKnown := hasTotal && !HasReference(n.original(limit.totalKey))
-		if !hasLocal || !isTotalKnown || total < 0 {
+		total := limit.total
+		if !hasLocal || !limit.isKnown || total < 0 {
 			continue
 		}
 

@@ -148,7 +148,7 @@ func (l *launch) healthBindingFault(command string, target config.HostPort, list
 // isOwnAddress reports whether host certainly stands for the container's address in a Docker network.
 func (c *container) isOwnAddress(host string) bool {
 	isOwn := slices.Contains(c.Network.Names, host) || slices.Contains(c.Network.Addresses, host)
-	isSpecific := host != "" && host != "localhost"
+	isSpecific := host != "" && !config.IsLoopback(host)
 	return isOwn && isSpecific && !c.hasExtraHosts
 }
 
@@ -188,8 +188,7 @@ func (d *deployment) checkHealthRedirect(listener config.Endpoint) []finding.Fin
 
 	var faults []finding.Finding
 	for _, advertised := range d.config.Advertised {
-		isLoopback := advertised.Host == "localhost" || advertised.Host == "127.0.0.1"
-		if advertised.Name != listener.Name || !isLoopback {
+		if advertised.Name != listener.Name || !config.IsLoopback(advertised.Host) {
 			continue
 		}
 		if slices.ContainsFunc(d.config.Listeners, func(l config.Endpoint) bool { return l.Port == advertised.Port }) {

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // Network describes how a container can be reached.
@@ -175,11 +176,11 @@ func (n *composeNetwork) sitesNamed(host string) []*serviceSite {
 // Resolve implements [Site].
 func (s *serviceSite) Resolve(host string) Route {
 	switch {
-	case host == "host.docker.internal", isLocalhost(host) && s.networkMode == "host":
+	case host == "host.docker.internal", config.IsLoopback(host) && s.networkMode == "host":
 		return Route{ToMachine: true}
 	case s.Network.Host:
 		return Route{}
-	case isLocalhost(host):
+	case config.IsLoopback(host):
 		return Route{sites: []Site{s}}
 	}
 

@@ -155,11 +155,12 @@ func (d *deployment) findBlockedProbe() *BlockedProbe {
 // advertisedAt returns the endpoint that the node advertises to a tool that connects to
 // address from inside the container. It returns false if address is not a listener of the node.
 func (d *deployment) advertisedAt(address config.HostPort) (config.Endpoint, bool) {
-	ownHosts := []string{"localhost", "127.0.0.1", "0.0.0.0", "$HOSTNAME", "${HOSTNAME}", "$(hostname)", d.hostname}
+	ownHosts := []string{"0.0.0.0", "$HOSTNAME", "${HOSTNAME}", "$(hostname)", d.hostname}
+	isOwnHost := config.IsLoopback(address.Host) || slices.Contains(ownHosts, address.Host)
 	isUnknown := slices.Contains(d.unknown, "listeners") || slices.Contains(d.unknown, "advertised.listeners")
 	hasPort := func(listener config.Endpoint) bool { return listener.Port == address.Port }
 	listener, found := sliceutil.Find(d.config.Listeners, hasPort)
-	if isUnknown || !found || !slices.Contains(ownHosts, address.Host) {
+	if isUnknown || !found || !isOwnHost {
 		return config.Endpoint{}, false
 	}
 	return sliceutil.Find(d.config.Advertised, func(e config.Endpoint) bool { return e.Name == listener.Name })

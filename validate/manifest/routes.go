@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // podSite is the [Site] of a pod.
@@ -102,9 +103,9 @@ type localName struct{ dir, name string }
 // Resolve implements [Site].
 func (p *podSite) Resolve(host string) Route {
 	// The kubelet puts the pod's name in /etc/hosts, which takes precedence over a Service.
-	isOwnName := p.isNamed(host) || host == p.spec.text("hostname") || isLocalhost(host)
+	isOwnName := p.isNamed(host) || host == p.spec.text("hostname") || config.IsLoopback(host)
 	if isOwnName && p.spec.text("hostNetwork") != "true" {
-		if isLocalhost(host) && len(p.spec.list("containers")) > 1 {
+		if config.IsLoopback(host) && len(p.spec.list("containers")) > 1 {
 			return Route{} // a sidecar may be a proxy
 		}
 		return Route{InOwnHostsFile: true, sites: []Site{p}}
@@ -113,7 +114,7 @@ func (p *podSite) Resolve(host string) Route {
 	isAlias := slices.ContainsFunc(p.spec.list("hostAliases"), func(alias *node) bool {
 		return slices.Contains(alias.texts("hostnames"), host)
 	})
-	if isAlias || isLocalhost(host) || !p.result.isKnownName(host) {
+	if isAlias || config.IsLoopback(host) || !p.result.isKnownName(host) {
 		return Route{}
 	}
 

@@ -85,10 +85,6 @@ func (r *Result) isKnownName(host string) bool {
 	return err != nil && plainName().MatchString(host) && !r.madeUpHosts[host]
 }
 
-func isLocalhost(host string) bool {
-	return host == "localhost" || host == "127.0.0.1" || host == "::1"
-}
-
 // Resembles reports whether a name is equal to another one, or may be a misspelling of it.
 func Resembles(name, other string) bool {
 	const maxTypos = 2

@@ -60,7 +60,7 @@ func (c *Cluster) Survey(opts Options) {
 	c.HasNamedHost = slices.ContainsFunc(hosts, IsNamed)
 
 	// An unknown setting could name another machine, and wildcards alone prove nothing.
-	c.IsLocal = !c.HasNamedHost && allKnown && slices.ContainsFunc(hosts, IsLoopback)
+	c.IsLocal = !c.HasNamedHost && allKnown && slices.ContainsFunc(hosts, config.IsLoopback)
 }
 
 // useStoredSpellings changes the cluster IDs that the user has given to the spelling on the disks, so

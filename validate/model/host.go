@@ -45,18 +45,9 @@ func IsIP(host string) bool {
 	return err == nil
 }
 
-// IsLoopback reports whether host is a loopback address or a name for one.
-func IsLoopback(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	if err == nil && ip.IsLoopback() {
-		return true
-	}
-	return host == "localhost" || strings.HasPrefix(host, "localhost.")
-}
-
 // IsNamed reports whether host identifies a specific machine, unlike a wildcard or
 // loopback address.
-func IsNamed(host string) bool { return !config.IsWildcard(host) && !IsLoopback(host) }
+func IsNamed(host string) bool { return !config.IsWildcard(host) && !config.IsLoopback(host) }
 
 // HostsDiffer reports whether two canonical hosts are certainly different. An IP address
 // may belong to any name, and a short name may be the same host as a longer name that

@@ -24,7 +24,6 @@ type Node struct {
 	*config.Node // the settings as intended
 
 	Source      *find.Source
-	Patch       release.Patch   // the patch release of the node's Kafka version
 	Verdict     *config.Verdict // Kafka's verdict on the uncorrected text
 	Metas       []*MetaFile     // the meta.properties files in the log directories
 	ClusterName string          // the name of the node's cluster; empty if there is only one
@@ -91,7 +90,7 @@ type Options struct {
 func NewNode(src *find.Source, opts Options) *Node {
 	reading := readingOptions(src, opts)
 	verdict := config.Check(src.Text, reading)
-	n := &Node{Node: verdict.Node, Source: src, Patch: reading.Patch, Verdict: verdict}
+	n := &Node{Node: verdict.Node, Source: src, Verdict: verdict}
 	n.WrittenProps = n.Props
 
 	// A byte order mark hides the first key from Kafka, but the author intended to set it.

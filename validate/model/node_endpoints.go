@@ -143,7 +143,7 @@ func (n *Node) KnownControllers() []string {
 	addresses := slices.Clone(own)
 	n.ForEachQuorumAddress(func(_ string, address config.HostPort) {
 		// Every controller is localhost to itself, so that address does not tell quorums apart.
-		isOwnLoopback := len(own) > 0 && IsLoopback(address.Host) && address.Port == listener.Port
+		isOwnLoopback := len(own) > 0 && config.IsLoopback(address.Host) && address.Port == listener.Port
 		if !isOwnLoopback {
 			addresses = append(addresses, address.String())
 		}

@@ -107,7 +107,7 @@ func (v visit) mismatch(broker *model.Node, protocol string) model.Mismatch {
 	var candidates []*server
 	for _, l := range brokerEndpoints(broker, broker.ValidListeners) {
 		s := newServer(broker, l.Name, l.Name)
-		isForContainers := !model.IsLoopback(s.advertised.Host) && !model.IsLoopback(l.Host) && !s.isHidden
+		isForContainers := !config.IsLoopback(s.advertised.Host) && !config.IsLoopback(l.Host) && !s.isHidden
 		if isForContainers && (protocol == "" || s.Protocol == protocol) {
 			candidates = append(candidates, s)
 		}
@@ -135,7 +135,7 @@ func (v visit) mismatch(broker *model.Node, protocol string) model.Mismatch {
 // isOwnLoopback reports whether host leads the client back to its own container.
 func (v visit) isOwnLoopback(host string) bool {
 	_, isOwn := v.client.Site.Receives(v.client.Site.Resolve(host), v.address.Port)
-	return isOwn && model.IsLoopback(host)
+	return isOwn && config.IsLoopback(host)
 }
 
 var clientsSentToLocalhostRule = &model.Rule{Rule: warning("clients-sent-to-localhost"), CheckCluster: reportMismatches}

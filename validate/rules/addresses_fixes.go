@@ -147,7 +147,7 @@ func (s *server) adviseNewListener(from manifest.Site, like string) (string, con
 	protocols := sliceutil.Map(n.ValidListeners, func(l config.Endpoint) string { return l.Name + ":" + l.Protocol })
 
 	// The new value must not undo the fix of listener-unreachable.
-	if model.IsLoopback(s.bound.Host) {
+	if config.IsLoopback(s.bound.Host) {
 		listeners = strings.Replace(listeners, s.Listener+"://"+s.bound.Host+":", s.Listener+"://:", 1)
 	}
 	steps := []string{
@@ -173,12 +173,12 @@ func (s *server) servesMachine() bool {
 	network := s.Node.Source.Container.Network
 	mayBePublished := network.HasUnknownPorts || slices.Contains(network.Published, s.bound.Port)
 	hasWrongTarget := reached.node != nil && reached.listener == ""
-	return model.IsLoopback(s.advertised.Host) && (reached.listener == s.Listener || hasWrongTarget || mayBePublished)
+	return config.IsLoopback(s.advertised.Host) && (reached.listener == s.Listener || hasWrongTarget || mayBePublished)
 }
 
 // servesOnlyOwnContainer reports whether the listener advertises a loopback address that is not published.
 func (s *server) servesOnlyOwnContainer() bool {
-	return siteOf(s.Node) != nil && model.IsLoopback(s.advertised.Host) && !s.servesMachine() && !s.worksFromMachine()
+	return siteOf(s.Node) != nil && config.IsLoopback(s.advertised.Host) && !s.servesMachine() && !s.worksFromMachine()
 }
 
 // adviseOtherInterBroker returns the fix for an inter-broker listener that advertises a loopback address
@@ -278,7 +278,7 @@ func (s *server) adviseVoterPort() string {
 	var edits []model.AddressEdit
 	for _, peer := range sliceutil.Filter(n.Peers, model.HasControllerRole) {
 		voter, isVoter := n.Voter(peer.ID)
-		if _, own, ok := peer.ControllerEndpoint(); ok && isVoter && isPort(own.Port) && own.Port != voter.Port {
+		if _, own, ok := peer.ControllerEndpoint(); ok && isVoter && config.IsPort(own.Port) && own.Port != voter.Port {
 			correct := config.HostPort{Host: voter.Host, Port: own.Port}
 			edits = append(edits, model.AddressEdit{Entry: voterEntry(voter), From: voter.HostPort, To: correct})
 		}
@@ -321,7 +321,7 @@ func adviseSharedPort(n *model.Node) string {
 			if published := follow(manifest.Route{ToMachine: true}, port, n); published.node != nil {
 				port = published.port
 			}
-			if isPort(port) && listenerAt(n, port) == "" {
+			if config.IsPort(port) && listenerAt(n, port) == "" {
 				edits = append(edits, newServer(n, l.Name, l.Name).bindTo(port))
 			}
 		}

@@ -38,7 +38,7 @@ func (s *server) isPublishedByPeer() bool {
 // publishes ports of which none leads to any listener.
 func (s *server) isMissedBy(mappings []manifest.PortMapping) bool {
 	hasListener := func(m manifest.PortMapping) bool { return listenerAt(s.Node, m.Container) != "" }
-	isForHost := model.IsLoopback(s.advertised.Host) && s.Listener != s.Node.InterBroker &&
+	isForHost := config.IsLoopback(s.advertised.Host) && s.Listener != s.Node.InterBroker &&
 		!s.Node.IsControllerName(s.Listener)
 	return isForHost && len(mappings) > 0 && !slices.ContainsFunc(mappings, hasListener)
 }
@@ -114,7 +114,7 @@ func reportSharedHostPorts(n *model.Node, r *model.Rule) {
 // advertisesContainerName reports whether the listener advertises a name that only Docker resolves.
 func (s *server) advertisesContainerName() bool {
 	network := s.Node.Source.Container.Network
-	mayResolveOnHost := func(name string) bool { return model.IsLoopback(name) || strings.Contains(name, ".") }
+	mayResolveOnHost := func(name string) bool { return config.IsLoopback(name) || strings.Contains(name, ".") }
 	switch host := s.advertised.Host; {
 	case network.Host || len(network.Names) == 0:
 		return false
@@ -176,7 +176,7 @@ func checkPublishedPorts(c *model.Cluster, r *model.Rule) {
 			isReported := slices.ContainsFunc(c.Mismatches, func(m model.Mismatch) bool {
 				return m.At.Node == n && m.At.Listener == s.Listener
 			})
-			if model.IsLoopback(s.bound.Host) || s.servesOnlyOwnContainer() && !isReported {
+			if config.IsLoopback(s.bound.Host) || s.servesOnlyOwnContainer() && !isReported {
 				continue
 			}
 			if !s.advertisesContainerName() {

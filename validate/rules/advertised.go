@@ -3,7 +3,6 @@ package rules
 import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
@@ -15,7 +14,6 @@ var AdvertisedUnroutable = &model.Rule{Rule: failure("advertised-unroutable"), C
 // checkAdvertisedUnroutable reports advertised wildcard addresses, to which no client can
 // connect. Only 0.0.0.0 is an error; other wildcards are warnings.
 func checkAdvertisedUnroutable(n *model.Node, r *model.Rule) {
-	reportWildcardControllerListener(n, r)
 	if !n.ServesClients() && !n.HasAdvertised {
 		return // a dedicated controller has no broker listeners to advertise
 	}
@@ -37,32 +35,6 @@ func checkAdvertisedUnroutable(n *model.Node, r *model.Rule) {
 				f.Advise("%s", fix)
 			}
 		}
-	}
-}
-
-// reportWildcardControllerListener reports controller listeners that bind to 0.0.0.0 and are
-// missing from advertised.listeners. Some patch releases advertise that address, and then
-// reject it.
-func reportWildcardControllerListener(n *model.Node, r *model.Rule) {
-	defect := release.AdvertisesWildcardController
-	if !defect.Affects(n.Release, n.Patch) || n.IsUnknown(config.AdvertisedKey) {
-		return
-	}
-
-	for _, l := range n.ValidListeners {
-		_, isAdvertised := model.FindEndpoint(n.ValidAdvertised, l.Name)
-		isWildcardController := l.Host == "0.0.0.0" && n.IsControllerName(l.Name)
-		isExplicitlyAdvertised := isAdvertised && n.HasAdvertised
-		if !isWildcardController || isExplicitlyAdvertised {
-			continue
-		}
-		r.Report(n, config.ListenersKey, "controller listener %s binds to 0.0.0.0, which Kafka %s.0 rejects",
-			l.Name, n.Release).
-			PointAt(listenerEntry(l.Name)).
-			Because("The node will fail to start, because a bug in this version ("+defect.Issue+") "+
-				"uses 0.0.0.0 as the advertised address, which is not allowed.").
-			Advise("Use %s://:%d (without 0.0.0.0) in listeners, or upgrade to Kafka %s.",
-				l.Name, l.Port, defect.FixedIn())
 	}
 }
 

@@ -39,13 +39,6 @@ var quorumTimeouts = [][]string{
 	{"controller.quorum.request.timeout.ms"},
 }
 
-// millisecondsPerUnit holds the unit of each key that sets the retention time.
-var millisecondsPerUnit = map[string]int64{
-	"log.retention.ms":      1,
-	"log.retention.minutes": 60_000,
-	"log.retention.hours":   3_600_000,
-}
-
 var brokerDefaultsDifferRule = &model.Rule{
 	Rule:         warning("broker-defaults-differ"),
 	CheckCluster: checkBrokerDefaultsDiffer,
@@ -103,15 +96,11 @@ func normalizedValue(n *model.Node, keys []string) string {
 		return ""
 	}
 
-	if unit, isDuration := millisecondsPerUnit[key]; isDuration {
-		number, isNumber := n.Int(key)
-		if !isNumber {
+	if retention := n.Retention(); slices.Contains(keys, retention.Key) {
+		if !retention.IsKnown {
 			return ""
 		}
-
-		// All negative values mean that retention is unlimited, whatever their unit.
-		const unlimited = -1
-		return strconv.FormatInt(max(number*unit, unlimited), 10)
+		return strconv.FormatInt(retention.Milliseconds, 10)
 	}
 
 	definition, _ := release.LookupConfigKey(n.Release, key) // an unknown key is not a list

@@ -50,7 +50,7 @@ var catalogue = []*model.Rule{
 	controllerNotAVoterRule,
 	duplicateVoterIDRule,
 	duplicateVoterEndpointRule,
-	voterUnroutableRule,
+	VoterUnroutable,
 	controllerExposesClientListenerRule,
 	brokerExposesControllerListenerRule,
 	controllerListenerNamesMissingRule,
@@ -62,7 +62,7 @@ var catalogue = []*model.Rule{
 
 	// Addresses and log directories
 	AdvertisedUnroutable,
-	portOutOfRangeRule,
+	PortOutOfRange,
 	ipv6UnbracketedRule,
 	severalControllerListenersRule,
 	sslKeystoreMissingRule,

@@ -126,7 +126,7 @@ func newEnd(n *model.Node, channel, listener string) model.End {
 
 // acceptsPort reports whether the server binds or advertises port.
 func (s *server) acceptsPort(port int) bool {
-	return isPort(port) && (port == s.bound.Port || port == s.advertised.Port)
+	return config.IsPort(port) && (port == s.bound.Port || port == s.advertised.Port)
 }
 
 // findQuorumChannel returns the channel on which n reaches the controllers. furtherServers are their
@@ -235,6 +235,6 @@ func newServer(n *model.Node, channel, listener string) *server {
 	})
 	mayBeMapped := isMapped || network.HasUnknownPorts || network.Proxied[advertised.Port]
 	s.isForwarded = hasOwnNetwork(n) && !slices.Contains(network.Names, advertised.Host) &&
-		(mayBeMapped || model.IsLoopback(advertised.Host))
+		(mayBeMapped || config.IsLoopback(advertised.Host))
 	return s
 }

@@ -26,7 +26,7 @@ func (r route) isFromController() bool { return r.from.Node.Controller }
 
 // isOwnLoopback reports whether a controller lists itself at a loopback address.
 func (r route) isOwnLoopback() bool {
-	return r.isFromController() && r.from.Node.HasID && r.from.ID == r.ID && model.IsLoopback(r.Host)
+	return r.isFromController() && r.from.Node.HasID && r.from.ID == r.ID && config.IsLoopback(r.Host)
 }
 
 // differs returns a certain mismatch at the route. ref is the node that it was compared with.

@@ -8,11 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
-const maxPort = 65535
-
-// isPort reports whether a client can connect to port.
-func isPort(port int) bool { return port > 0 && port <= maxPort }
-
 // usesSASL reports whether a listener authenticates its clients with SASL.
 func usesSASL(n *model.Node, listener string) bool {
 	return strings.HasPrefix(n.Protocol(listener), "SASL_")

@@ -13,41 +13,21 @@ import (
 
 // This file has the rules about the addresses on which nodes listen.
 
-var portOutOfRangeRule = &model.Rule{Rule: failure("port-out-of-range"), CheckNode: checkPortOutOfRange}
+// PortOutOfRange reports an invalid port in a listener or a quorum address.
+var PortOutOfRange = &model.Rule{Rule: failure(string(config.PortOutOfRange)), CheckNode: checkPortOutOfRange}
 
 // checkPortOutOfRange reports invalid ports in listeners and quorum addresses.
 func checkPortOutOfRange(n *model.Node, r *model.Rule) {
-	for _, e := range n.ValidListeners {
-		if e.Port != 0 && !isPort(e.Port) { // port 0 binds to any free port
-			reportInvalidPort(n, r, config.ListenersKey, e.Port)
+	for _, late := range addressFailures(n, config.PortOutOfRange) {
+		why := "No node or client can connect to this port."
+		if late.Stops {
+			why = "The node will fail to start."
 		}
+		r.Report(n, late.Key, "%s", late.Headline).
+			Because(why).
+			Advise("%s", text.Sentence(late.Hint)).
+			PointAt(portEntry(late.Address.Port))
 	}
-
-	for _, e := range n.ValidAdvertised {
-		if n.HasAdvertised && !isPort(e.Port) {
-			reportInvalidPort(n, r, config.AdvertisedKey, e.Port)
-		}
-	}
-
-	n.ForEachQuorumAddress(func(key string, address config.HostPort) {
-		isWildcardVoter := key == config.VotersKey && config.IsWildcard(address.Host) // see voter-unroutable
-		if !isWildcardVoter && !isPort(address.Port) {
-			reportInvalidPort(n, r, key, address.Port)
-		}
-	})
-}
-
-// reportInvalidPort records the finding for a port in the value of key.
-func reportInvalidPort(n *model.Node, r *model.Rule, key string, port int) {
-	why := "No node or client can connect to this port."
-	if key == config.ListenersKey {
-		why = "The node cannot listen on this port."
-	}
-
-	r.Report(n, key, "invalid port %d in %s", port, key).
-		Because(why).
-		Advise("Use a port from 1 to 65535 in %s.", key).
-		PointAt(portEntry(port))
 }
 
 var ipv6UnbracketedRule = &model.Rule{Rule: warning("ipv6-unbracketed"), CheckNode: checkIPv6Unbracketed}
@@ -98,7 +78,7 @@ func checkListenerUnreachable(c *model.Cluster, r *model.Rule) {
 	// If all controllers bind to loopback, each may have a proxy, which a properties file does not show.
 	mayHaveProxies := len(c.Controllers) > 1 && !slices.ContainsFunc(c.Controllers, func(n *model.Node) bool {
 		listener, _ := model.FindEndpoint(n.ValidListeners, n.ControllerName())
-		return !model.IsLoopback(listener.Host) || !n.IsPropertiesFile()
+		return !config.IsLoopback(listener.Host) || !n.IsPropertiesFile()
 	})
 
 	for _, n := range c.Nodes {
@@ -119,7 +99,7 @@ func reportUnreachableListeners(n *model.Node, r *model.Rule, mayHaveProxies boo
 		isPublished := slices.Contains(network.Published, l.Port)
 
 		switch {
-		case model.IsLoopback(l.Host) && model.IsNamed(remote.Host):
+		case config.IsLoopback(l.Host) && model.IsNamed(remote.Host):
 			breaksQuorum := n.IsControllerName(l.Name) && hasRemoteVoters(n, remote.Port) && !mayHaveProxies
 			r.Report(n, config.ListenersKey, "listener %s binds to %s, but remote connections use %s",
 				l.Name, l.Host, remote).
@@ -135,7 +115,7 @@ func reportUnreachableListeners(n *model.Node, r *model.Rule, mayHaveProxies boo
 				Because("Kafka will exit with \"Cannot assign requested address\".").
 				Advise("Use %s://:%d in listeners, and put the IP address in advertised.listeners.", l.Name, l.Port)
 
-		case hasOwnNetwork(n) && model.IsLoopback(l.Host) && isPublished:
+		case hasOwnNetwork(n) && config.IsLoopback(l.Host) && isPublished:
 			r.Report(n, config.ListenersKey, "port %d is published, but listener %s binds to %s inside the container",
 				l.Port, l.Name, l.Host).
 				PointAt(listenerEntry(l.Name)).
@@ -185,7 +165,7 @@ func reportRefusedLoopback(c *model.Cluster, n *model.Node, r *model.Rule) {
 		isOnlyVoter := l.Name == n.ControllerName() && len(n.ValidVoters) == 1
 		isOnlyBroker := l.Name == n.InterBroker && len(c.Brokers) == 1
 		remote := remoteAddress(n, l.Name)
-		usesLoopback := (isOnlyVoter || isOnlyBroker) && model.IsLoopback(remote.Host) && remote.Port == l.Port
+		usesLoopback := (isOnlyVoter || isOnlyBroker) && config.IsLoopback(remote.Host) && remote.Port == l.Port
 		if usesLoopback && model.IsNamed(l.Host) && follow(resolveFrom(n, l.Host), l.Port, n).node != nil {
 			anyHost := config.HostPort{Port: l.Port}
 			edits = append(edits, model.AddressEdit{Entry: listenerEntry(l.Name), From: l.HostPort, To: anyHost})
@@ -267,7 +247,7 @@ func checkPortConflict(c *model.Cluster, r *model.Rule) {
 		}
 		for _, e := range n.ValidListeners {
 			address := config.HostPort{Host: machineOf(c, n, e), Port: e.Port}
-			if address.Host == "" || !isPort(e.Port) {
+			if address.Host == "" || !config.IsPort(e.Port) {
 				continue
 			}
 
@@ -294,7 +274,7 @@ func bindAddressesOverlap(a, b string) bool {
 
 // extraLoopback returns host if it is a loopback address other than 127.0.0.1, and otherwise "".
 func extraLoopback(host string) string {
-	if model.IsIP(host) && model.IsLoopback(host) && host != "127.0.0.1" {
+	if model.IsIP(host) && config.IsLoopback(host) && host != "127.0.0.1" {
 		return host
 	}
 	return ""

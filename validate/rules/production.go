@@ -71,7 +71,7 @@ func checkSASLWithoutTLS(n *model.Node, r *model.Rule) {
 // machines. format must have one verb, for the listener name.
 func reportExposed(r *model.Rule, n *model.Node, listeners []config.Endpoint, protocol, format string) {
 	for _, e := range listeners {
-		if e.Protocol == protocol && !model.IsLoopback(e.Host) {
+		if e.Protocol == protocol && !config.IsLoopback(e.Host) {
 			r.Report(n, n.FirstSetKey(config.ProtocolMapKey, config.ListenersKey), format, e.Name).
 				PointAt(listenerEntry(e.Name))
 		}

@@ -232,6 +232,6 @@ func isRejectedFor(n *model.Node, key string) bool {
 	}
 
 	// The verdict's node has the values as written, whereas n has no quotes or inline comments.
-	hasKey := func(late config.LateFailure) bool { return late.Key == key }
+	hasKey := func(late config.LateFailure) bool { return late.Key == key && !late.IsAboutAddress() }
 	return n.Verdict.ProblemOf(key) != nil || slices.ContainsFunc(n.Verdict.Node.LateFailures(), hasKey)
 }

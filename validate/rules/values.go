@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -98,12 +99,31 @@ func isActiveTLSKey(n *model.Node, key string) bool {
 // RefusedAtStart reports a value that Kafka rejects only when it first uses the setting.
 var RefusedAtStart = &model.Rule{Rule: failure("value-rejected-at-startup"), CheckNode: checkRefusedAtStart}
 
+// RuleOfLateFailure returns the rule that reports late.
+func RuleOfLateFailure(late config.LateFailure) *model.Rule {
+	switch late.Code {
+	case config.PortOutOfRange:
+		return PortOutOfRange
+	case config.VoterUnroutable:
+		return VoterUnroutable
+	default:
+		return RefusedAtStart
+	}
+}
+
+// addressFailures returns the unusable addresses of one kind, except in keys whose values are unknown.
+func addressFailures(n *model.Node, code config.Code) []config.LateFailure {
+	return sliceutil.Filter(n.LateFailures(), func(late config.LateFailure) bool {
+		return late.Code == code && !n.IsUnknown(late.Key)
+	})
+}
+
 // checkRefusedAtStart reports values that pass Kafka's configuration check, but fail when
 // a component uses them.
 func checkRefusedAtStart(n *model.Node, r *model.Rule) {
 	// A container whose image tag names no version may run one that still accepts the value.
 	isVersionGuessed := n.Source.Deployment != nil && n.Source.Release == nil
-	for _, late := range n.LateFailures() {
+	for _, late := range sliceutil.Reject(n.LateFailures(), config.LateFailure.IsAboutAddress) {
 		f := r.Report(n, late.Key, "%s", late.Headline).
 			AddEvidence("Kafka's error: %s", late.Message).
 			Advise("%s", text.Sentence(late.Hint))

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
@@ -45,25 +44,22 @@ func checkDuplicateVoterEndpoint(n *model.Node, r *model.Rule) {
 	}
 }
 
-var voterUnroutableRule = &model.Rule{Rule: failure("voter-unroutable"), CheckNode: checkVoterUnroutable}
+// VoterUnroutable reports a quorum address with an empty or wildcard host.
+var VoterUnroutable = &model.Rule{Rule: failure(string(config.VoterUnroutable)), CheckNode: checkVoterUnroutable}
 
 // checkVoterUnroutable reports quorum addresses with an empty or wildcard host.
 func checkVoterUnroutable(n *model.Node, r *model.Rule) {
-	n.ForEachQuorumAddress(func(key string, address config.HostPort) {
-		// Up to Kafka 3.7, 0.0.0.0:0 stands for an address that is filled in later.
-		isPlaceholder := n.Release < release.V3_8 && address.Port == 0
-		switch {
-		case address.Host == "":
-			r.Report(n, key, "an entry in %s has no host", key).
-				Because("Kafka 4.0 and later will exit. Older versions connect to the local host instead "+
-					"of the controller.").
-				PointAt(addressEntry(address.String())).
-				SeverityIf(n.Release < release.V4_0, finding.Warning)
-		case config.IsWildcard(address.Host) && !isPlaceholder:
-			r.Report(n, key, "%s contains the wildcard address %s", key, address).
-				PointAt(addressEntry(address.String()))
+	for _, late := range addressFailures(n, config.VoterUnroutable) {
+		address := config.HostPort{Host: model.CanonicalHost(late.Address.Host), Port: late.Address.Port}
+		f := r.Report(n, late.Key, "%s", late.Headline).PointAt(addressEntry(address.String()))
+		if address.Host == "" {
+			why := "The node will not find a controller on another machine, and may exit."
+			if late.Stops {
+				why = "The node will exit."
+			}
+			f.Because(why).SeverityIf(!late.Stops, finding.Warning)
 		}
-	})
+	}
 }
 
 var voterNotAControllerRule = &model.Rule{

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -75,8 +76,12 @@ func reportUncreatableTopic(p *check.Pass, topic internalTopic) {
 
 	metadata, _ := p.ObservedMetadata()
 	f := topic.rule.Finding(factor.place, "%s", topic.describeFactor(factor, metadata))
-	f.Severity = finding.Error // unlike the linter, this check knows all brokers
-	f.Impact = finding.Degraded
+	if topic.isOptional && factor.isDefault {
+		f.Severity = finding.Info // nothing shows that the cluster uses the feature
+	} else {
+		f.Severity = finding.Error // unlike the linter, this check knows all brokers
+		f.Impact = finding.Degraded
+	}
 	f.Key = topic.factorKey
 	f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
 	f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
@@ -106,16 +111,22 @@ func (t internalTopic) describeFactor(factor brokerSetting, metadata *image.Imag
 type brokerSetting struct {
 	value int64
 	place finding.Place
+
+	isDefault bool // the broker's file is known, and does not set the key
 }
 
-// settingsInFiles returns the values of a key in the brokers' configuration files.
+// settingsInFiles returns the values of a key in the brokers' configuration files, with the
+// defaults last.
 func settingsInFiles(p *check.Pass, key string) []brokerSetting {
 	var settings []brokerSetting
 	for _, n := range check.Configured(p.GivenNodes) {
 		if value, ok := n.Int(key); ok && n.IsBroker() {
-			settings = append(settings, brokerSetting{value: value, place: n.Place(key)})
+			settings = append(settings, brokerSetting{value: value, place: n.Place(key), isDefault: !n.IsSet(key)})
 		}
 	}
+	slices.SortStableFunc(settings, func(a, b brokerSetting) int {
+		return sliceutil.CompareTrueFirst(!a.isDefault, !b.isDefault)
+	})
 	return settings
 }
 

@@ -2,14 +2,13 @@ package start
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -24,10 +23,11 @@ var configurationIsAcceptedCheck = &check.Check{
 	EachNode: checkConfigurationIsAccepted,
 }
 
-var duplicateLogDirsCheck = &check.Check{
+var overlappingLogDirsCheck = &check.Check{
 	Subject:  "the configuration",
-	Needs:    facts.KindConfig | facts.KindVersion,
-	EachNode: checkDuplicateLogDirs,
+	Needs:    facts.KindConfig,
+	Optional: facts.KindVersion,
+	EachNode: checkOverlappingLogDirs,
 }
 
 var settingsRejectedLaterCheck = &check.Check{
@@ -85,35 +85,54 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 	}
 }
 
-// checkDuplicateLogDirs predicts an exit if log.dirs lists a directory twice. This affects
-// Kafka 4.1 and earlier; later versions drop the duplicate.
-func checkDuplicateLogDirs(p *check.Pass, n *check.Node) {
-	distinct := slices.Compact(slices.Sorted(slices.Values(n.LogDirs)))
-	hasDuplicate := len(distinct) < len(n.LogDirs)
-	if !hasDuplicate || p.Version > release.V4_1 {
-		return
-	}
+// checkOverlappingLogDirs predicts an exit if two log directories are the same, or if one is
+// inside the other.
+func checkOverlappingLogDirs(p *check.Pass, n *check.Node) {
+	for _, overlap := range n.DirectoryOverlaps(nil) {
+		if !overlap.Stops {
+			continue
+		}
+		f := rules.LogDirOverlap.Finding(n.Place(overlap.Key), "%s", overlap.Headline)
+		f.Key = overlap.Key
+		f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.Version)
+		f.Fix = finding.Advice(text.Sentence(overlap.Hint))
 
-	f := rules.LogDirOverlap.Finding(n.Place("log.dirs"), "log.dirs lists the same directory twice")
-	f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.Version)
-	f.Fix = finding.Advice("Remove the duplicate entry from log.dirs.")
-	p.Exit(n, f, "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
-	n.MarkFaulty(check.DiskFacts)
+		// Kafka's other errors depend on the content of the directories.
+		var kafkaMessage string
+		if overlap.Dir == overlap.Other {
+			kafkaMessage = "Duplicate log directory found: " + strings.Join(n.LogDirs, ", ")
+		}
+		p.Exit(n, f, kafkaMessage)
+
+		// The other checks would mistake the two paths for a disk and its copy.
+		if !overlap.IsNested {
+			n.MarkFaulty(check.DiskFacts)
+		}
+	}
 }
 
 // checkSettingsRejectedLater covers the settings that KafkaConfig accepts, but that a
 // component rejects when it starts.
 func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
 	for _, problem := range n.LateFailures() {
-		f := rules.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Headline).
-			WithEvidence("Kafka's error: " + problem.Message)
+		f := rules.RuleOfLateFailure(problem).Finding(n.Place(problem.Key), "%s", problem.Headline)
+		if problem.Message != "" {
+			f = f.WithEvidence("Kafka's error: " + problem.Message)
+		}
 		f.Key = problem.Key
 		f.Fix = finding.Advice(problem.Hint)
-		if problem.Stops {
+
+		switch {
+		case problem.Stops:
 			p.Exit(n, f, problem.Message)
-			continue
+		case problem.Listener != "":
+			f.Why = "Clients and other nodes will be unable to connect to listener " + problem.Listener + "."
+			p.Report(f)
+		default:
+			// A wildcard or empty host leads to this machine, which is enough for a single node.
+			f.Severity = finding.Warning
+			f.Why = "The node cannot reach a controller on another machine at " + problem.Address.String() + "."
+			p.Report(f)
 		}
-		f.Why = "Clients and other nodes will be unable to connect to listener " + problem.Listener + "."
-		p.Report(f)
 	}
 }

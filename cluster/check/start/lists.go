@@ -9,7 +9,7 @@ import (
 var ownFileChecks = check.List{
 	// The configuration.
 	configurationIsAcceptedCheck,
-	duplicateLogDirsCheck,
+	overlappingLogDirsCheck,
 
 	// The log directories.
 	diskAccessCheck,

@@ -109,5 +109,5 @@ func wasRenamed(n *check.Node, oldHost string) bool {
 // address.
 func isHostName(host string) bool {
 	_, err := netip.ParseAddr(host)
-	return err != nil && !config.IsWildcard(host) && host != "localhost"
+	return err != nil && !config.IsWildcard(host) && !config.IsLoopback(host)
 }

@@ -97,8 +97,7 @@ func RetentionDefaults(state *image.Image, brokerID int32, file *config.Node) Re
 	return policy.with(dynamic.Default, "log.").with(dynamic.Broker, "log.")
 }
 
-// staticRetention returns the policy in a broker's configuration file
-// (KafkaConfig.logRetentionTimeMillis).
+// staticRetention returns the policy in a broker's configuration file.
 func staticRetention(node *config.Node) RetentionPolicy {
 	cleanup, _ := node.Text("log." + CleanupPolicyKey)
 	policy := RetentionPolicy{Deletes: strings.Contains(cleanup, "delete"), Bytes: -1}
@@ -106,9 +105,8 @@ func staticRetention(node *config.Node) RetentionPolicy {
 		policy.Bytes = bytes
 	}
 
-	timeKey, unit := retentionTimeKey(node)
-	retention, _ := node.Int(timeKey)
-	policy.Milliseconds = retention * unit.Milliseconds()
+	retention := node.Retention()
+	policy.Milliseconds = retention.Milliseconds
 
 	// For an unresolved key, node reports Kafka's default, which is not the broker's value.
 	if node.Unresolved("log." + CleanupPolicyKey) {
@@ -119,26 +117,11 @@ func staticRetention(node *config.Node) RetentionPolicy {
 		policy.Bytes = 0
 		policy.HasUnresolvedDefault = true
 	}
-	if node.Unresolved(timeKey) {
+	if node.Unresolved(retention.Key) {
 		policy.Milliseconds = 0
 		policy.HasUnresolvedDefault = true
 	}
 	return policy
-}
-
-// retentionTimeKey returns the key that determines the retention time in a file, and its unit.
-func retentionTimeKey(node *config.Node) (string, time.Duration) {
-	isSet := func(key string) bool {
-		_, hasValue := node.Int(key)
-		return hasValue || node.Unresolved(key)
-	}
-	switch {
-	case isSet("log." + RetentionMsKey):
-		return "log." + RetentionMsKey, time.Millisecond
-	case isSet("log.retention.minutes"):
-		return "log.retention.minutes", time.Minute
-	}
-	return "log.retention.hours", time.Hour // this key has a default
 }
 
 // TopicConfigs returns the overrides of a topic. The map must not be modified.

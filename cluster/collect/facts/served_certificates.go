@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"net"
 	"time"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // UnknownNodeID stands for the ID of a node that could not be identified.
@@ -39,5 +41,5 @@ func Fingerprint(certificate *x509.Certificate) string {
 // IsLoopback reports whether a HOST:PORT address refers to the machine that uses it.
 func IsLoopback(server string) bool {
 	host, _, _ := net.SplitHostPort(server) // an invalid address is not a loopback address
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
+	return config.IsLoopback(host)
 }

@@ -76,7 +76,7 @@ func probeBind(hosts remote.HostResolver, host string, port int) facts.Fact[fact
 	defer listener.Close() //nolint:errcheck // no connection was accepted
 
 	// Debian maps the machine's host name to 127.0.1.1 in /etc/hosts.
-	isHostName := net.ParseIP(host) == nil && !strings.HasPrefix(host, "localhost")
+	isHostName := net.ParseIP(host) == nil && !config.IsLoopback(host)
 	address, isTCP := listener.Addr().(*net.TCPAddr)
 	bindsToLoopback := isTCP && address.IP.IsLoopback()
 	if bindsToLoopback && isHostName {

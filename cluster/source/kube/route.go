@@ -98,8 +98,7 @@ func podNameIn(host, namespace string) (name string, ok bool) {
 // isReachableOnLoopback reports whether a listener that is bound to host accepts connections
 // to localhost. The container runtime sends the connections of a port-forward to localhost.
 func isReachableOnLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback()
+	return config.IsWildcard(host) || config.IsLoopback(host)
 }
 
 // resolveHint returns the advice for a server that no port-forward can reach.

@@ -70,6 +70,7 @@ func (inv *invocation) main() int {
 		return inv.fail(err)
 	}
 	inv.detected = detected
+	inv.Opener.UseVersion(detected)
 	inv.release = detected.Release.Known()
 
 	// If the installed Kafka has an unsupported version, its own tool is the safer choice.

@@ -46,9 +46,10 @@ func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.R
 }
 
 // FindKafkaVersion detects the Kafka version from exactly the given sources, and logs the
-// result for --trace.
+// result for --trace. Its patch release applies to all configuration files of the command.
 func (app *App) FindKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
 	detected, err := sources.Find()
+	app.Opener.UseVersion(detected)
 	if err != nil {
 		return detected, err
 	}

@@ -190,7 +190,7 @@ func unreportedProblems(dirs []format.Directory, info *metaprops.Info) []string 
 			problems = append(problems, err.Error())
 		}
 	}
-	return problems
+	return slices.Compact(problems) // both directories of an overlap have the same error
 }
 
 // newInfoDirectoryJSON describes dir. It omits the IDs that meta.properties does not have.
