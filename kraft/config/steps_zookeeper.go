@@ -105,13 +105,20 @@ func (c *checker) checkZooKeeperQuorumKeys() {
 		return
 	}
 
-	if len(c.ControllerListenerNames) > 0 {
-		problem := c.fail(ControllerNamesKey,
-			"controller.listener.names must be empty when not running in KRaft mode: "+
-				javaList(c.ControllerListenerNames),
-			"add process.roles to run in KRaft mode, or remove controller.listener.names")
-		problem.Code = RolesMissing
+	if len(c.ControllerListenerNames) == 0 {
+		return
 	}
+
+	// A ZooKeeper broker that gets a role before its cluster has migrated loses its topics.
+	hint := "add process.roles to run in KRaft mode, or remove controller.listener.names"
+	if c.IsZooKeeperBroker() && release.Migrating.Contains(c.Release) {
+		hint = "set " + MigrationKey + "=true to migrate this ZooKeeper broker, or remove " + ControllerNamesKey +
+			"; add process.roles only if the cluster's metadata is already in KRaft"
+	}
+	problem := c.fail(ControllerNamesKey,
+		"controller.listener.names must be empty when not running in KRaft mode: "+
+			javaList(c.ControllerListenerNames), hint)
+	problem.Code = RolesMissing
 }
 
 // checkMigration reports the first prerequisite for a migration that the broker lacks.
