@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
@@ -57,7 +58,7 @@ func checkVoterUnroutable(n *model.Node, r *model.Rule) {
 			if late.Stops {
 				why = "The node will exit."
 			}
-			f.Because(why).SeverityIf(!late.Stops, finding.Warning)
+			f.Because(why).SeverityIf(n.Release < release.V4_0, finding.Warning)
 		}
 	}
 }
