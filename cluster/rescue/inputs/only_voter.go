@@ -4,10 +4,14 @@
 package inputs
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
+	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -15,6 +19,25 @@ import (
 func (r *Request) rebuildsOnlyVoter(node *config.Node) bool {
 	isReplaced := r.WithoutMetadata || slices.Contains(r.Dead, node.NodeID)
 	return isReplaced && node.IsBroker() && node.IsOnlyController()
+}
+
+// requireOwnAddress returns an error if the plan needs replicas that have lost their identity, and the
+// only bootstrap address of node leaves open whether other controllers have the cluster's metadata.
+func (r *Request) requireOwnAddress(file string, node *config.Node) error {
+	mayBeOnlyVoter := node.IsBroker() && recovery.HasOneForeignAddress(node)
+	if !r.WithoutMetadata || !mayBeOnlyVoter || !hasUnidentifiedReplicas(node) {
+		return nil
+	}
+
+	hint := fmt.Sprintf("if the cluster has no other controller, set %s to the address of this node's controller "+
+		"listener, then run this command again; otherwise run 'kraftctl preflight %s'",
+		config.BootstrapKey, text.ShellQuote(file))
+	err := fault.New(fault.Conflict, hint,
+		"node %d has a log directory without meta.properties, and may not be the only controller", node.NodeID)
+	err.Details = []string{
+		fmt.Sprintf("%s is %s, which may belong to other controllers", config.BootstrapKey, node.BootstrapServers[0]),
+	}
+	return err
 }
 
 // hasLostIdentity reports whether dir has replicas but no meta.properties.

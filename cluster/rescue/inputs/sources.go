@@ -216,6 +216,9 @@ func (r *Request) addConfigured(env *Env, sources *recoverySources, file string,
 	if err != nil {
 		return err
 	}
+	if err := r.requireOwnAddress(file, node); err != nil {
+		return err
+	}
 	for _, dir := range node.Directories() {
 		sources.disks[filepath.Clean(dir)] = node.Disk
 	}

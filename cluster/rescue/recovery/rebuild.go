@@ -294,6 +294,9 @@ func clusterOfInventories(inventories []reconcile.Inventory, requested string) (
 			"missing --cluster-id, which is required because no log directory has a meta.properties file")
 	case !isFound:
 		first = dirs[0]
+	case requested != "" && first.Meta.Value.ClusterID == "":
+		return "", usageError("pass only log directories that include a valid meta.properties",
+			"cannot read the cluster ID of log directory %q", first.Path)
 	case requested != "" && requested != first.Meta.Value.ClusterID:
 		return "", usageError("correct or remove --cluster-id", "log directory %q belongs to cluster %s, but "+
 			"--cluster-id is %s", first.Path, first.Meta.Value.ClusterID, requested)

@@ -51,6 +51,14 @@ func configuredQuorum(opts *Options) (*lostQuorum, error) {
 	return quorum, nil
 }
 
+// HasOneForeignAddress reports whether node is a controller whose only bootstrap address is not its own.
+// Such a configuration does not show how many controllers there are, because the address can belong to
+// another node, or to a service in front of one or more controllers.
+func HasOneForeignAddress(node *config.Node) bool {
+	hasOneAddress := len(node.Voters) == 0 && len(node.BootstrapServers) == 1
+	return node.IsController() && hasOneAddress && !node.IsOnlyController()
+}
+
 // checkBrokersAccountedFor returns an error if a configured broker is not dead, but none of
 // its log directories was passed.
 func checkBrokersAccountedFor(opts *Options) error {
@@ -98,7 +106,18 @@ func quorumOfController(first int32, controllers []int32, opts *Options) (*lostQ
 		return isConfigured
 	})
 	missingCount := len(node.BootstrapServers) - len(controllers)
+	ownsAddress := func(id int32) bool {
+		controller := opts.Configs[id]
+		return controller.IsOnlyController()
+	}
 	switch {
+	case HasOneForeignAddress(&node) && !slices.ContainsFunc(controllers, ownsAddress):
+		// A controller that the plan omits may still have its log, and would form a second quorum.
+		quorum.warnings = []string{
+			"The plan includes only " + text.Nodes("controller", controllers) + ", but the address " +
+				node.BootstrapServers[0] + " in " + serversKey + " may belong to other controllers. If the " +
+				"cluster has other controllers, add them to --dead and pass their configuration files with -c.",
+		}
 	case missingCount <= 0:
 		// There is a configured controller for every address.
 	case missingCount == len(unconfigured):

@@ -47,9 +47,8 @@ func includeStrays(usable []*copies.Copy, opts Options) (Options, error) {
 	node := opts.Configs[inventory.BrokerID]
 
 	// A single bootstrap address may belong to another node. The logs then decide, in findLostStrays.
-	hasOneAddress := node.IsController() && len(node.Voters) == 0 && len(node.BootstrapServers) == 1
 	logsListVoters := slices.ContainsFunc(usable, func(log *copies.Copy) bool { return len(log.Voters) > 0 })
-	mayBeAlone := node.IsOnlyController() || hasOneAddress && logsListVoters
+	mayBeAlone := node.IsOnlyController() || HasOneForeignAddress(&node) && logsListVoters
 	if !mayBeAlone || !slices.Equal(opts.Dead, []int32{inventory.BrokerID}) {
 		return opts, nil
 	}
