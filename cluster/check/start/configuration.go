@@ -124,6 +124,9 @@ func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
 
 		switch {
 		case problem.Stops:
+			if problem.Code == config.VoterUnroutable {
+				f.Why = "The node will fail to start." // the rule's explanation covers only wildcard addresses
+			}
 			p.Exit(n, f, problem.Message)
 		case problem.Listener != "":
 			f.Why = "Clients and other nodes will be unable to connect to listener " + problem.Listener + "."
