@@ -14,6 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -71,8 +72,8 @@ func TestPreflightPredictsTheLintersStartFailures(t *testing.T) {
 	}
 }
 
-// exampleHost matches a host name or a remote IP address in an address of an example.
-var exampleHost = regexp.MustCompile(`(@|://|servers=|,)[a-z][a-z0-9.-]*:(\d)`)
+// exampleHost matches a host name, or an IPv4 address other than 0.0.0.0, in an address of an example.
+var exampleHost = regexp.MustCompile(`(@|://|servers=|,)[a-z1-9][a-z0-9.-]*:(\d)`)
 
 // exampleReport is a part of the JSON output of preflight.
 type exampleReport struct {
@@ -109,6 +110,9 @@ func preflightExample(t *testing.T, example, counterpart string, version release
 
 		node := config.Check([]byte(settings), config.Options{Release: version}).Node
 		for j, dir := range node.Directories() {
+			if !fsx.Within(dir, root) {
+				t.Fatalf("log directory %s of the example is outside the test's directory %s", dir, root)
+			}
 			writeFile(t, metaprops.FileIn(dir), fmt.Appendf(nil,
 				"version=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\nnode.id=%d\ndirectory.id=d%d%dZOzUqS4yHOjhMQB6JLQ\n",
 				max(node.NodeID, 0), i, j))
@@ -198,6 +202,7 @@ func TestCommandsAgreeOnConfigurations(t *testing.T) {
 	for _, test := range tests {
 		// The name becomes part of the temporary directory, where a comma would split log.dirs.
 		t.Run(test.version+" "+strings.ReplaceAll(test.setting, ",", " "), func(t *testing.T) {
+			t.Chdir(t.TempDir()) // a path that is relative by mistake must not lead into the source tree
 			vars := map[string]string{"ID": "9hANfTgJTMySCwMeIZSG7g"}
 			configure := func(setting string) {
 				settings := "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@127.0.0.1:28593\n" +
