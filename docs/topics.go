@@ -57,6 +57,7 @@ var Topics = []Topic{
 	{Name: "verdicts", Page: "reference/health.md"},
 	{Name: "glossary", Page: "reference/glossary.md"},
 	{Name: "guarantees", Page: "reference/guarantees.md"},
+	{Name: "limitations", Page: "reference/limitations.md"},
 	{Name: "inputs", Page: "reference/inputs.md"},
 	{Name: "metadata-logs", Page: "reference/metadata-logs.md"},
 	{Name: "kafka-version", Page: "reference/kafka-version.md"},

@@ -111,7 +111,7 @@ func misplacedPasswords(cmd *cobra.Command) [][]string {
 		{"-D" + canarySetting},
 	}
 	for _, flag := range flagsOf(cmd) {
-		// docs/reference/guarantees.md states that these values are not examined.
+		// docs/reference/limitations.md states that these values are not examined.
 		if !slices.Contains([]string{"grep", "jq", "resolve"}, flag.Name) {
 			lists = append(lists, []string{"data", "--" + flag.Name + "=" + canarySetting})
 		}
