@@ -57,7 +57,7 @@ func (c *checker) findInvalidListenerValues(listener string) []LateFailure {
 		problem.Pos = c.Pos(entry.Key)
 		problem.Hint = strings.Replace(problem.Hint, " "+baseKey, " "+entry.Key, 1)
 		problem.Headline = "invalid value for " + entry.Key
-		if strings.HasSuffix(problem.Message, classNotFound(value)) {
+		if Definition(c.Release, baseKey).Type == release.TypeClass {
 			problem.Headline = missingClassHeadline(entry.Key)
 		}
 
