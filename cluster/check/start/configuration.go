@@ -23,10 +23,10 @@ var configurationIsAcceptedCheck = &check.Check{
 	EachNode: checkConfigurationIsAccepted,
 }
 
+// Kafka versions differ in the overlaps that they accept, so a guessed version is an assumption.
 var overlappingLogDirsCheck = &check.Check{
 	Subject:  "the configuration",
-	Needs:    facts.KindConfig,
-	Optional: facts.KindVersion,
+	Needs:    facts.KindConfig | facts.KindVersion,
 	EachNode: checkOverlappingLogDirs,
 }
 
