@@ -64,7 +64,8 @@ func guessVersion(set *source.Set, overrides []config.Property) release.Release 
 		newest = release.V3_9
 	}
 	for _, version := range slices.Backward(release.All()) {
-		if version <= newest && version.LatestMetadataVersion().Level >= level && acceptsAll(version, files, overrides) {
+		supportsLevel := version.LatestMetadataVersion().Level >= level
+		if version <= newest && supportsLevel && acceptsAll(version, files, overrides) {
 			return version
 		}
 	}

@@ -27,8 +27,8 @@ func (s *State) explainStage() (Origin, string) {
 	case s.Stage == Finalised:
 		return FromZooKeeper, "the metadata was copied from ZooKeeper, and changes are no longer written to ZooKeeper"
 	case s.Stage == Unknown && len(s.Input.Logs) > 0 && len(s.Input.Brokers) == 0:
-		return FromZooKeeper,
-			"a migration was started, but the metadata log of a ZooKeeper broker does not show whether it was rolled back"
+		return FromZooKeeper, "a migration was started, but the metadata log of a ZooKeeper broker " +
+			"does not show whether it was rolled back"
 	case s.Stage == Unknown:
 		return FromZooKeeper, "the migration has started, but brokers do not report whether the metadata was copied"
 	default:
@@ -61,7 +61,8 @@ func (s *State) explainUnmigrated() (Origin, string) {
 	case usesZooKeeper && s.Log != nil:
 		return FromZooKeeper, "the brokers run in ZooKeeper mode; the controllers are formatted but have never started"
 	case usesZooKeeper && len(s.Input.Logs) > 0:
-		return FromZooKeeper, "the brokers run in ZooKeeper mode, and do not use the metadata log of an earlier migration"
+		return FromZooKeeper,
+			"the brokers run in ZooKeeper mode, and do not use the metadata log of an earlier migration"
 	case usesZooKeeper:
 		return FromZooKeeper, "the brokers run in ZooKeeper mode, and no metadata log was specified"
 	case s.Log != nil:
