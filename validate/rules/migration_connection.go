@@ -28,7 +28,9 @@ func checkMigrationBrokerUnreachable(c *model.Cluster, r *model.Rule) {
 	for _, n := range c.Controllers {
 		if found, ok := findUnreachableBroker(r, ConnectByFiles(n.Node, nodes)); ok {
 			f := r.Report(n, found.Key, "%s", found.Message)
-			f.Severity, f.Evidence, f.Fix = found.Severity, found.Evidence, found.Fix
+			f.Severity = found.Severity
+			f.Evidence = found.Evidence
+			f.Fix = found.Fix
 		}
 	}
 }
