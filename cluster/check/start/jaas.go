@@ -91,6 +91,12 @@ func missingJAASFinding(n *check.Node, listener, mechanism, key string) finding.
 	isUnwantedDefault := !client.Mechanism.IsSet && key == connection.LoginKey(client.Listener, client.Mechanism.Value)
 	if isUnwantedDefault && own.FailsAt(connection.StepMechanism) {
 		f.Fix = finding.Lines(rules.Explain(own, *own.Failure, n.Title(), n.Title()).Fix)
+
+		// A broker's own file does not show which mechanisms the controllers enable.
+		if !n.IsController() {
+			f.Fix = finding.Fixf("Set %s to a mechanism that the controllers enable, because its default is %s.",
+				client.Mechanism.Key, client.Mechanism.Value)
+		}
 	}
 
 	if !hasListenerInFile(n, listener) && !n.IsControllerListener(listener) {
