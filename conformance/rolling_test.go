@@ -173,8 +173,8 @@ const (
 // guideSession runs the shell blocks of docs/how-to/upgrade.md against a test cluster.
 type guideSession struct {
 	dir       string            // working directory, which is also on the PATH
-	text      string            // Markdown source of the guide
-	blocks    []string          // shell blocks of the guide
+	text      string            // Markdown source of the guide's upgrade steps
+	blocks    []string          // shell blocks in text
 	addresses *strings.Replacer // maps the guide's addresses to those of the cluster
 }
 
@@ -185,7 +185,10 @@ func newGuideSession(t *testing.T, nodes []*node, k *kafkaRelease) *guideSession
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &guideSession{dir: t.TempDir(), text: string(text)}
+
+	// The guide ends with the migration, which TestMigrationGuide covers.
+	upgradeSteps, _, _ := strings.Cut(string(text), "\n## Migrate from ZooKeeper\n")
+	s := &guideSession{dir: t.TempDir(), text: upgradeSteps}
 	for _, block := range strings.Split(s.text, "\n```sh\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")
 		s.blocks = append(s.blocks, block)
