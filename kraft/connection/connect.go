@@ -108,10 +108,7 @@ func Connect(client *Client, server *Server, kind Kind, facts Facts) Result {
 	}
 
 	if client.UsesTLS() {
-		r.checkTLS(facts.Stores)
-	}
-	if client.UsesTLS() && r.Failure == nil {
-		r.checkClientCertificate(facts.Stores)
+		r.checkHandshake(facts.Stores)
 	}
 	if client.UsesSASL() && r.Failure == nil {
 		r.checkSASL(facts.Metadata)
@@ -119,6 +116,14 @@ func Connect(client *Client, server *Server, kind Kind, facts Facts) Result {
 	if r.Failure == nil {
 		r.checkAuthorization(facts)
 	}
+	return r
+}
+
+// Handshake runs only the TLS steps of [Connect], whichever protocol the client connects with. At startup,
+// a broker tests its inter-broker listener against itself in this way (SslFactory.configure).
+func Handshake(client *Client, server *Server, kind Kind, facts Facts) Result {
+	r := Result{Client: client, Server: server, Kind: kind}
+	r.checkHandshake(facts.Stores)
 	return r
 }
 
@@ -158,6 +163,14 @@ func (r *Result) fail(step Step, reason Reason, at *End, key string) {
 
 func (r *Result) doubt(step Step, reason Reason, at *End, key string) {
 	r.Doubts = append(r.Doubts, Obstacle{Step: step, Reason: reason, At: at, Key: key})
+}
+
+// checkHandshake checks the whole TLS handshake.
+func (r *Result) checkHandshake(stores *Stores) {
+	r.checkTLS(stores)
+	if r.Failure == nil {
+		r.checkClientCertificate(stores)
+	}
 }
 
 // checkTLS checks the handshake up to the server's certificate.

@@ -107,7 +107,11 @@ func testsAtStartup(n *check.Node, listener string) bool {
 func startupHandshakeFailure(broker *check.Node) *check.ConnectionFailure {
 	withFileStores := *broker
 	withFileStores.ReplacedStores = nil
-	return handshakeFailure(&withFileStores, &withFileStores, connection.ToBroker)
+
+	from, to, stores := ends(&withFileStores, &withFileStores, connection.ToBroker)
+	result := connection.Handshake(from, to, connection.ToBroker, connection.Facts{Stores: stores})
+	a := attempt{Result: result, client: &withFileStores, server: &withFileStores, stores: stores}
+	return a.failure()
 }
 
 // checkReplacedStores checks the stores that dynamic configs have put into effect.
