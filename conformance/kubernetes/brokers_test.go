@@ -11,26 +11,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/kraftctl/kraftctl/internal/risky"
 )
 
-// The blocks that add and remove brokers.
+// The blocks that concern additional brokers.
 var (
 	applyBrokersBlock = guideBlock{page: deployGuide, heading: "Add brokers", number: 1}
-	scaleOutBlock     = guideBlock{page: deployGuide, heading: "Add brokers", number: 2}
 	undoScalingBlock  = guideBlock{page: deployGuide, heading: "Undo scaling the voters", number: 1}
-
-	openShellBlock    = guideBlock{page: deployGuide, heading: "Move replicas", number: 1}
-	listBrokersBlock  = guideBlock{page: deployGuide, heading: "Move replicas", number: 2}
-	generatePlanBlock = guideBlock{page: deployGuide, heading: "Move replicas", number: 3}
-	executePlanBlock  = guideBlock{page: deployGuide, heading: "Move replicas", number: 4}
-	verifyPlanBlock   = guideBlock{page: deployGuide, heading: "Move replicas", number: 5}
-
-	scaleInBlock     = guideBlock{page: deployGuide, heading: "Remove a broker", number: 1}
-	checkBrokerBlock = guideBlock{page: deployGuide, heading: "Remove a broker", number: 2}
-	unregisterBlock  = guideBlock{page: deployGuide, heading: "Remove a broker", number: 3}
-	deleteClaimBlock = guideBlock{page: deployGuide, heading: "Remove a broker", number: 4}
 
 	bothAddressesBlock = guideBlock{
 		page:    "docs/how-to/connect.md",
@@ -57,32 +43,31 @@ func scaleVotersByAccident(t *testing.T, ns *namespace) {
 // addAndRemoveBrokers adds brokers 100 and 101, and removes broker 101. The short run does not
 // move replicas to them, because each of Kafka's tools takes several seconds to start.
 func addAndRemoveBrokers(t *testing.T, ns *namespace) {
-	follows(t, risky.UnregisterBroker)
 	ns.addBrokers(t)
 	ns.awaitVoters(t, 0, 1, 2)
 	ns.checkBothStatefulSets(t)
 
 	if !testing.Short() {
-		ns.moveReplicas(t, documentedCommands(t, listBrokersBlock))
+		ns.moveReplicas(t, "0,1,2,100,101")
 		if replicas := ns.awaitBrokers(t, 0, 1, 2, 100, 101); replicas[101] == 0 {
 			t.Fatalf("the replica counts by broker are %v, want replicas on broker 101", replicas)
 		}
 		ns.checkVotersAddress(t)
-		ns.moveReplicas(t, "brokers=0,1,2,100\n")
+		ns.moveReplicas(t, "0,1,2,100")
 	}
 
-	ns.runDocumented(t, scaleInBlock)
-	t.Log(ns.runDocumented(t, checkBrokerBlock))
+	ns.scaleBrokers(t, 1)
+	ns.kubectl("wait", "pod/kafka-broker-101", "--for=delete", "--timeout=5m").mustSucceed(t)
 	if replicas := ns.awaitBrokers(t, 0, 1, 2, 100, 101); replicas[101] != 0 {
 		t.Fatalf("the replica counts by broker are %v, want no replicas on broker 101", replicas)
 	}
-	ns.runDocumented(t, unregisterBlock)
-	ns.runDocumented(t, deleteClaimBlock)
+	ns.runKafkaTools("kafka-cluster.sh unregister --bootstrap-server localhost:9092 --id 101").mustSucceed(t)
+	ns.kubectl("delete", "persistentvolumeclaim/data-kafka-broker-101").mustSucceed(t)
 	ns.awaitBrokers(t, 0, 1, 2, 100)
 
 	// Applying the manifest again must keep the replica count, whatever it is.
 	if !testing.Short() {
-		ns.runDocumented(t, scaleOutBlock)
+		ns.scaleBrokers(t, 2)
 		ns.runDocumented(t, applyBrokersBlock)
 		count := ns.kubectl("get", "statefulset/kafka-broker", "--output=jsonpath={.spec.replicas}").mustSucceed(t)
 		if count != "2" {
@@ -91,12 +76,19 @@ func addAndRemoveBrokers(t *testing.T, ns *namespace) {
 	}
 }
 
-// addBrokers starts brokers 100 and 101 with the documented commands.
+// addBrokers starts brokers 100 and 101.
 func (ns *namespace) addBrokers(t *testing.T) {
 	t.Helper()
 	ns.runDocumented(t, applyBrokersBlock)
-	ns.runDocumented(t, scaleOutBlock)
+	ns.scaleBrokers(t, 2)
 	ns.awaitBrokers(t, 0, 1, 2, 100, 101)
+}
+
+// scaleBrokers sets the number of pods of the StatefulSet in brokers.yaml, and waits until they are ready.
+func (ns *namespace) scaleBrokers(t *testing.T, count int) {
+	t.Helper()
+	ns.kubectl("scale", "statefulset/kafka-broker", fmt.Sprintf("--replicas=%d", count)).mustSucceed(t)
+	ns.kubectl("rollout", "status", "statefulset/kafka-broker").mustSucceed(t)
 }
 
 // brokersAddress returns the k8s:// address of the StatefulSet in brokers.yaml.
@@ -136,20 +128,30 @@ func (ns *namespace) checkVotersAddress(t *testing.T) {
 
 var mentionsBroker101 = regexp.MustCompile(`\b101\b`)
 
-// moveReplicas reassigns all partitions, and waits until that has finished. setBrokers is the
-// shell command that sets the variable "brokers".
-func (ns *namespace) moveReplicas(t *testing.T, setBrokers string) {
-	t.Helper()
-	inPodShell := func(commands string) result {
-		shell := ns.shellCommand(documentedCommands(t, openShellBlock))
-		shell.Stdin = strings.NewReader("set -e\n" + commands)
-		return run(shell)
-	}
+// runKafkaTools runs a shell script in kafka-0, with Kafka's tools on the PATH. The tools do not
+// inherit the broker's heap size and logging options.
+func (ns *namespace) runKafkaTools(script string) result {
+	return ns.kubectl("exec", "kafka-0", "--container=kafka", "--",
+		"env", "KAFKA_HEAP_OPTS=-Xmx256m", "KAFKA_LOG4J_OPTS=", "sh", "-ec", "PATH=/opt/kafka/bin:$PATH\n"+script)
+}
 
-	inPodShell(setBrokers + documentedCommands(t, generatePlanBlock)).mustSucceed(t)
-	inPodShell(documentedCommands(t, executePlanBlock)).mustSucceed(t)
+// listTopicsScript writes all topics to /tmp/topics.json, as kafka-reassign-partitions.sh expects them.
+const listTopicsScript = `
+topics=$(kafka-topics.sh --bootstrap-server localhost:9092 --list | sed 's/.*/{"topic":"&"}/' | paste -sd, -)
+echo "{\"version\":1,\"topics\":[$topics]}" > /tmp/topics.json
+`
+
+// moveReplicas reassigns all partitions to a comma-separated list of brokers, and waits until
+// that has finished.
+func (ns *namespace) moveReplicas(t *testing.T, brokers string) {
+	t.Helper()
+	const reassign = "kafka-reassign-partitions.sh --bootstrap-server localhost:9092 "
+
+	ns.runKafkaTools(listTopicsScript + reassign + "--generate --topics-to-move-json-file /tmp/topics.json " +
+		"--broker-list " + brokers + " | tail -n 1 > /tmp/plan.json").mustSucceed(t)
+	ns.runKafkaTools(reassign + "--execute --reassignment-json-file /tmp/plan.json").mustSucceed(t)
 	eventually(t, "the reassignment has finished", func() error {
-		got := inPodShell(documentedCommands(t, verifyPlanBlock))
+		got := ns.runKafkaTools(reassign + "--verify --reassignment-json-file /tmp/plan.json")
 		if strings.Count(got.stdout, " is completed") != topicPartitions {
 			return got.unexpected()
 		}

@@ -14,7 +14,7 @@
 // The tests build the kraftctl binary that they run outside the cluster, unless
 // KRAFTCTL_KUBERNETES_BINARY is the absolute path of one.
 //
-// The tests deploy and scale Kafka with the commands in docs/how-to/deploy.md. They write and read
+// The tests deploy Kafka with the commands in docs/how-to/deploy.md. They write and read
 // topic records with the program in the client directory, which runs in a pod.
 //
 // The tests named TestStrimzi run the real Strimzi operator, and are not part of the short run.

@@ -1,5 +1,5 @@
 # Additional brokers for the cluster in kafka.yaml. They are not voters, so you can scale this StatefulSet.
-# For the commands that add and remove brokers, see docs/how-to/deploy.md.
+# For the command that applies this file, see docs/how-to/deploy.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
