@@ -1,5 +1,5 @@
 // Command testsummary runs "go test -json". It prints the result of each package and the
-// output of the failed tests, and ends with a summary of the skipped tests:
+// output of the failed tests, and ends with the skipped tests and the totals:
 //
 //	go run ./cmd/internal/testsummary go test -json ./...
 //

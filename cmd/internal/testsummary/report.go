@@ -36,9 +36,16 @@ type report struct {
 	out     io.Writer
 	output  map[string]map[string][]string // by package and test, for running and failed tests
 	skipped map[string][]string            // the names of the tests, by reason
+
+	// The counts include subtests.
+	passedCount    int
+	failedCount    int
+	skippedCount   int
+	failedPackages []string // includes the packages that did not compile
 }
 
-// printReport converts events to text as they arrive, and then lists the skipped tests.
+// printReport converts events to text as they arrive, and then lists the skipped tests
+// and the totals.
 func printReport(events io.Reader, out io.Writer) error {
 	r := report{out: out, output: map[string]map[string][]string{}, skipped: map[string][]string{}}
 	lines := bufio.NewReader(events)
@@ -52,6 +59,7 @@ func printReport(events io.Reader, out io.Writer) error {
 
 		if errors.Is(err, io.EOF) {
 			r.printSkipped()
+			r.printTotals()
 			return nil
 		}
 		if err != nil {
@@ -76,15 +84,22 @@ func (r *report) add(e event) {
 			byTest[e.Test] = append(byTest[e.Test], e.Output)
 		}
 	case e.Test == "" && e.Action == "fail":
+		r.failedPackages = append(r.failedPackages, e.Package)
 		r.printFailures(byTest)
+	case e.Test == "" && e.Action == "skip":
+		// The package has no test files.
 	case e.Test == "":
 		// The last line is the result, such as "ok" with the name and the time.
 		if lines := byTest[""]; len(lines) > 0 {
 			fmt.Fprint(r.out, lines[len(lines)-1])
 		}
+	case e.Action == "fail":
+		r.failedCount++
 	case e.Action == "pass":
+		r.passedCount++
 		delete(byTest, e.Test)
 	case e.Action == "skip":
+		r.skippedCount++
 		reason := skipReason(byTest[e.Test])
 		r.skipped[reason] = append(r.skipped[reason], path.Base(e.Package)+"."+e.Test)
 		delete(byTest, e.Test)
@@ -125,7 +140,6 @@ func skipReason(lines []string) string {
 
 func (r *report) printSkipped() {
 	if len(r.skipped) == 0 {
-		fmt.Fprintln(r.out, "\nNo tests were skipped.")
 		return
 	}
 
@@ -139,5 +153,15 @@ func (r *report) printSkipped() {
 		if len(tests) > maxNames {
 			fmt.Fprintf(r.out, "      and %d more\n", len(tests)-maxNames)
 		}
+	}
+}
+
+// printTotals prints the last lines. It names the failed packages, because a package that does
+// not compile or that times out has no failed test.
+func (r *report) printTotals() {
+	fmt.Fprintf(r.out, "\nTests, including subtests: %d passed, %d failed, %d skipped.\n",
+		r.passedCount, r.failedCount, r.skippedCount)
+	if len(r.failedPackages) > 0 {
+		fmt.Fprintf(r.out, "Failed packages: %s\n", strings.Join(r.failedPackages, ", "))
 	}
 }

@@ -10,6 +10,8 @@ import (
 func TestPrintReport(t *testing.T) {
 	const events = `not JSON
 {"Action":"build-output","ImportPath":"m/c","Output":"c.go:1:1: syntax error\n"}
+{"Action":"output","Package":"m/empty","Output":"? m/empty [no test files]\n"}
+{"Action":"skip","Package":"m/empty"}
 {"Action":"start","Package":"m/a"}
 {"Action":"output","Package":"m/a","Test":"TestScript","Output":"    cmd.go:1: helm is not installed\n"}
 {"Action":"output","Package":"m/a","Test":"TestScript","Output":"    testscript.go:1: transcript\n"}
@@ -41,6 +43,9 @@ Skipped tests, by reason:
       a.TestScript
   no reason was given
       b.TestSilent
+
+Tests, including subtests: 1 passed, 1 failed, 2 skipped.
+Failed packages: m/b
 `
 	var got strings.Builder
 	if err := printReport(strings.NewReader(events), &got); err != nil {
