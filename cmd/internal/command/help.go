@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -52,9 +53,36 @@ func usage(cmd *cobra.Command) string {
 	return cmd.UsageString() + "\nFor connection flags, such as --command-config, run 'kraftctl help connect'.\n"
 }
 
+// pipedHelpWidth is the number of columns of help that is not written to a terminal. A pager
+// does not wrap lines at spaces.
+const pipedHelpWidth = 80
+
+// printWrappedHelp prints the help of cmd, wrapped to the width of the terminal. The examples are
+// not wrapped, so that they can be pasted.
+func printWrappedHelp(out io.Writer, cmd *cobra.Command, help string) error {
+	width := cmp.Or(output.WrapWidth(out), pipedHelpWidth)
+
+	var b strings.Builder
+	for line := range strings.Lines(help) {
+		isExample := strings.Contains(cmd.Example+"\n", line)
+		if !isExample {
+			line = output.WrapHelp(line, width)
+		}
+		b.WriteString(line)
+	}
+
+	_, err := io.WriteString(out, b.String())
+	return err
+}
+
 // printBriefHelp implements --help.
 func printBriefHelp(cmd *cobra.Command, _ []string) {
-	out := output.Wrapped(cmd.OutOrStdout())
+	_ = printWrappedHelp(cmd.OutOrStdout(), cmd, briefHelp(cmd)) // cobra's help function cannot return an error
+}
+
+// briefHelp returns the summary, the usage and a pointer to further help.
+func briefHelp(cmd *cobra.Command) string {
+	out := &strings.Builder{}
 	fmt.Fprintf(out, "%s\n\n%s", cmd.Short, usage(cmd))
 
 	switch {
@@ -68,14 +96,15 @@ func printBriefHelp(cmd *cobra.Command, _ []string) {
 		subcommands := strings.TrimPrefix(cmd.CommandPath(), program)
 		fmt.Fprintf(out, "\nRun '%s help%s' for the full description.\n", program, subcommands)
 	}
+	return out.String()
 }
 
 // printFullHelp implements the help command. args name a help topic or a command.
 func printFullHelp(help *cobra.Command, args []string) error {
-	out := output.Wrapped(help.OutOrStdout())
+	out := help.OutOrStdout()
 	if len(args) == 1 {
-		if topic, ok := formatTopic(args[0], output.WrapWidth(help.OutOrStdout())); ok {
-			_, err := fmt.Fprint(help.OutOrStdout(), topic)
+		if topic, ok := formatTopic(args[0], output.WrapWidth(out)); ok {
+			_, err := fmt.Fprint(out, topic)
 			return err
 		}
 	}
@@ -92,10 +121,9 @@ func printFullHelp(help *cobra.Command, args []string) error {
 		return cmd.Help()
 	}
 
-	// Join the lines of each paragraph, so that out can wrap them at the terminal width.
+	// Join the lines of each paragraph, so that they can be wrapped at the terminal width.
 	description := softLineBreak().ReplaceAllString(cmd.Long, "$1 ")
-	_, err = fmt.Fprintf(out, "%s\n\n%s", description, usage(cmd))
-	return err
+	return printWrappedHelp(out, cmd, description+"\n\n"+usage(cmd))
 }
 
 // topicIndex is the topic that lists the other topics.
@@ -103,12 +131,12 @@ const topicIndex = "topics"
 
 // formatTopic returns the text of a help topic. width is that of the terminal, or 0.
 func formatTopic(name string, width int) (string, bool) {
-	const defaultWidth, maxWidth = 80, 100
+	const maxWidth = 100
 	if page, ok := docs.Lookup(name); ok {
-		return output.Topic(page, min(cmp.Or(width, defaultWidth), maxWidth)), true
+		return output.Topic(page, min(cmp.Or(width, pipedHelpWidth), maxWidth)), true
 	}
 	if name == topicIndex {
-		return output.Wrap(listTopics(), cmp.Or(width, defaultWidth)), true
+		return output.Wrap(listTopics(), cmp.Or(width, pipedHelpWidth)), true
 	}
 
 	topic, ok := helpTopics[name]

@@ -3,8 +3,10 @@ package command_test
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/kraftctl/kraftctl/cluster/explain"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
@@ -83,6 +85,36 @@ func TestHelpTopicsIncludeEveryRunbook(t *testing.T) {
 	for _, page := range pages {
 		if _, exists := docs.Lookup(strings.TrimSuffix(filepath.Base(page), ".md")); !exists {
 			t.Errorf("%s is missing from docs.Topics", page)
+		}
+	}
+}
+
+// TestHelpFitsTheWidth checks that only commands exceed the width of the help, and that no
+// example is broken across lines.
+func TestHelpFitsTheWidth(t *testing.T) {
+	const width = 80
+	for _, cmd := range allCommands(command.Tree()) {
+		if strings.HasPrefix(commandName(cmd), "completion") {
+			continue // cobra writes this help
+		}
+
+		words := strings.Fields(cmd.CommandPath())
+		brief := slices.Concat(words, []string{"--help"})
+		full := slices.Insert(words, 1, "help")
+		for _, argv := range [][]string{brief, full} {
+			invocation := strings.Join(argv, " ")
+			got := runOffline(argv...)
+			if !strings.Contains(got, cmd.Example) {
+				t.Errorf("%s changes the examples:\n%s", invocation, got)
+				continue
+			}
+
+			for line := range strings.SplitSeq(strings.Replace(got, cmd.Example, "", 1), "\n") {
+				isCommand := strings.HasPrefix(line, "  ") && strings.HasPrefix(strings.TrimSpace(line), "kraftctl ")
+				if utf8.RuneCountInString(line) > width && !isCommand {
+					t.Errorf("%s has a line of more than %d columns:\n%s", invocation, width, line)
+				}
+			}
 		}
 	}
 }

@@ -19,7 +19,7 @@ type versionReport struct {
 func newVersion(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Show the kraftctl version and the supported Kafka versions",
+		Short: "Show kraftctl's version and the supported Kafka versions",
 		Long:  `Print the version, commit, Go version and platform of this build, and the supported Kafka versions.`,
 		Example: `  kraftctl version
   kraftctl version --output json`,

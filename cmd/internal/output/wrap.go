@@ -2,6 +2,7 @@ package output
 
 import (
 	"io"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -84,12 +85,23 @@ var (
 // a help screen, the last column continues at its own indentation. Commands are never
 // broken, so that they can be copied.
 func Wrap(s string, width int) string {
+	return wrapLines(s, unbreakable(), width)
+}
+
+// WrapHelp is like [Wrap], but for text in which each command is quoted or has a line of its own.
+// It therefore also breaks a sentence such as "Then kraftctl reads the log".
+func WrapHelp(s string, width int) string {
+	return wrapLines(s, wordOrQuotation(), width)
+}
+
+// wrapLines implements [Wrap]. word matches what must stay on one line.
+func wrapLines(s string, word *regexp.Regexp, width int) string {
 	var b strings.Builder
 	for line := range strings.Lines(s) {
 		body, hasNewline := strings.CutSuffix(line, "\n")
 		if displayWidth(body) > width {
 			prefix, lastColumn := splitLastColumn(body)
-			writeWrapped(&b, prefix, lastColumn, width)
+			writeWrapped(&b, prefix, lastColumn, word, width)
 		} else {
 			b.WriteString(body)
 		}
@@ -133,7 +145,7 @@ func splitLastColumn(line string) (prefix, lastColumn string) {
 
 // writeWrapped writes prefix, followed by paragraph wrapped to width. The paragraph is not
 // wrapped if it is a command or an excerpt, or if there is too little room for it.
-func writeWrapped(b *strings.Builder, prefix, paragraph string, width int) {
+func writeWrapped(b *strings.Builder, prefix, paragraph string, word *regexp.Regexp, width int) {
 	uncolored := colorSequence().ReplaceAllString(paragraph, "")
 
 	// Continuation lines start below the paragraph's first word after any label.
@@ -154,7 +166,7 @@ func writeWrapped(b *strings.Builder, prefix, paragraph string, width int) {
 		b.WriteString(paragraph)
 		return
 	}
-	writeWords(b, unbreakable().FindAllString(paragraph, -1), displayWidth(prefix), indent, width)
+	writeWords(b, word.FindAllString(paragraph, -1), displayWidth(prefix), indent, width)
 }
 
 // writeWords writes words separated by spaces, beginning at startColumn. A word that would

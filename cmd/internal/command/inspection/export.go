@@ -56,7 +56,7 @@ func NewExport(app *cli.App) *cobra.Command {
 	var flags exportFlags
 	cmd := &cobra.Command{
 		Use:   "export [topics|configs|acls|quotas|users|all] DIR [TOPIC...]",
-		Short: "Export topics, ACLs, quotas and users as YAML, JSON or a shell script",
+		Short: "Export topics, ACLs, quotas and users as data or a script",
 		Long: `Export a cluster's topics, configurations, ACLs, quotas and users. Use the output to review the
 cluster, or to recreate those objects in another cluster.
 

@@ -10,7 +10,7 @@ import (
 func NewQuorum(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "quorum",
-		Short: "Show the controller quorum of a running cluster and change its voters",
+		Short: "Show the running controller quorum and change its voters",
 		Long: `Show the state of a running cluster's KRaft controller quorum, or change which controllers are
 voters.
 

@@ -90,7 +90,7 @@ func NewRestartOrder(app *cli.App) *cobra.Command {
 	var opts restartFlags
 	cmd := &cobra.Command{
 		Use:   "restart-order DIR [CONFIG] [--next --from TIME]",
-		Short: "Print the order for a rolling restart, or the next node to restart",
+		Short: "Print the order or the next node for a rolling restart",
 		Long:  restartOrderHelp,
 		Example: `  kraftctl restart-order kafka://controller1:9093
   kraftctl restart-order /var/lib/kafka -c server.properties --parallel

@@ -19,7 +19,7 @@ import (
 func NewRecover(app *cli.App) *cobra.Command {
 	group := &cobra.Command{
 		Use:   "recover",
-		Short: "Recover a controller quorum that has lost its majority, or restore a backup",
+		Short: "Recover a quorum without a majority, or restore a backup",
 		Long: `Rebuild a controller quorum after a majority of its voters is permanently lost. If a majority of the
 voters survives, the recovery is refused, because a second quorum would cause a split brain.
 

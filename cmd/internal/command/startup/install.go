@@ -19,7 +19,7 @@ import (
 func NewInstall(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "install DIR",
-		Short: "Copy the kraftctl binary to a directory, such as a shared volume",
+		Short: "Copy the kraftctl binary to a directory or shared volume",
 		Long: `Copy the running kraftctl binary to DIR/kraftctl. The directory must exist.
 
 Use this command in place of cp, because the kraftctl container image has no shell and no cp. Run it

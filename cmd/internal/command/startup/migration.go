@@ -26,7 +26,7 @@ func NewMigration(app *cli.App) *cobra.Command {
 	var o migrationOptions
 	cmd := &cobra.Command{
 		Use:   "migration DIR... [CONFIG...]",
-		Short: "Show the progress and blockers of a ZooKeeper to KRaft migration",
+		Short: "Show the progress and blockers of a ZooKeeper migration",
 		Long: `Show the status of a ZooKeeper to KRaft migration. The command only reports. It does not migrate
 anything, modify or lock files, or connect to ZooKeeper.
 

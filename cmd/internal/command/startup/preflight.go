@@ -34,7 +34,7 @@ func NewPreflight(app *cli.App) *cobra.Command {
 	var opts preflightOptions
 	cmd := &cobra.Command{
 		Use:   "preflight (FILE | DIR | ADDRESS)... [--kafka-version VERSION]",
-		Short: "Check whether nodes will start, or whether an upgrade or downgrade will work",
+		Short: "Check whether a start, upgrade or downgrade will work",
 		Long: `Predict what will happen when Kafka starts, without starting it. The nodes can keep running.
 
 Pass each node in any of these forms. The same checks run on all of them.
