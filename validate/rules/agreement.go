@@ -2,12 +2,14 @@ package rules
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
@@ -63,28 +65,58 @@ func checkQuorumTimeoutsDiffer(c *model.Cluster, r *model.Rule) {
 // least one node sets. role is the plural noun for the nodes in messages.
 func compareSettings(r *model.Rule, nodes []*model.Node, settings [][]string, role string) {
 	for _, keys := range settings {
-		isSetOn := func(n *model.Node) bool { return slices.ContainsFunc(keys, n.IsSet) }
-		if !slices.ContainsFunc(nodes, isSetOn) {
+		// The keys are in order of precedence, so a fix that named a later key would not change every node.
+		overridingKey, isSet := firstKeySetOnAny(nodes, keys)
+		if !isSet {
 			continue
 		}
 
 		valueOf := func(n *model.Node) string { return normalizedValue(n, keys) }
-		forEachDeviating(nodes, nodes, valueOf, nil, func(n, ref *model.Node) {
-			// A node that relies on the default is told to set the key that the majority uses.
+		isPreferred := retainsMost(nodes, overridingKey, valueOf)
+		forEachDeviating(nodes, nodes, valueOf, isPreferred, func(n, ref *model.Node) {
+			// A node that relies on the default is reported with the key that the majority uses.
 			refKey := ref.FirstSetKey(keys...)
 			key := refKey
-			if isSetOn(n) {
+			if slices.ContainsFunc(keys, n.IsSet) {
 				key = n.FirstSetKey(keys...)
 			}
 			r.Report(n, key, "%s differs from other %s", key, role).
 				AddEvidence("this node: %s", describeSetting(n, key)).
 				AddEvidence("other %s: %s", role, describeSetting(ref, refKey)).
 				Because(effectOfDifference(r, key)).
-				Advise("Set %s to the same value on all %s.", key, role).
+				Advise("Set %s to the same value on all %s.", overridingKey, role).
 				WarnOfDeletion(key).
 				CompareWith(ref, refKey, "one of the other %s, for comparison", role)
 		})
 	}
+}
+
+// firstKeySetOnAny returns the first of keys that at least one node sets.
+func firstKeySetOnAny(nodes []*model.Node, keys []string) (key string, isSet bool) {
+	for _, key := range keys {
+		if slices.ContainsFunc(nodes, func(n *model.Node) bool { return n.IsSet(key) }) {
+			return key, true
+		}
+	}
+	return "", false
+}
+
+// retainsMost returns a function that reports whether a node has the highest limit among nodes, or nil
+// if key is not a retention limit. In a tie, the other nodes should adopt the limit that deletes no records.
+func retainsMost(nodes []*model.Node, key string, valueOf model.Trait) func(*model.Node) bool {
+	if !strings.HasPrefix(key, "log.retention.") {
+		return nil
+	}
+
+	limitOf := func(n *model.Node) int64 {
+		limit, _ := strconv.ParseInt(valueOf(n), 10, 64) // 0 if the value is unknown
+		if limit < 0 {
+			return math.MaxInt64 // unlimited
+		}
+		return limit
+	}
+	highest := slices.Max(sliceutil.Map(nodes, limitOf))
+	return func(n *model.Node) bool { return limitOf(n) == highest }
 }
 
 // normalizedValue returns the effective value of a setting as a [model.Trait], so that different
