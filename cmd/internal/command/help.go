@@ -16,17 +16,12 @@ import (
 	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // usageTemplate renders the usage line, examples and flags of a command.
 //
 //go:embed usage.tmpl
 var usageTemplate string
-
-// softLineBreak matches a line break inside a paragraph of a help text, and captures the
-// character before it. It matches in "one\ntwo", but not before an empty or indented line.
-var softLineBreak = text.LazyRegexp(`(\S)\n\b`)
 
 // configureHelp sets up two levels of help. --help prints a summary that fits on a screen,
 // and "kraftctl help COMMAND" prints the full description.
@@ -121,9 +116,7 @@ func printFullHelp(help *cobra.Command, args []string) error {
 		return cmd.Help()
 	}
 
-	// Join the lines of each paragraph, so that they can be wrapped at the terminal width.
-	description := softLineBreak().ReplaceAllString(cmd.Long, "$1 ")
-	return printWrappedHelp(out, cmd, description+"\n\n"+usage(cmd))
+	return printWrappedHelp(out, cmd, output.Unwrap(cmd.Long)+"\n\n"+usage(cmd))
 }
 
 // topicIndex is the topic that lists the other topics.

@@ -112,6 +112,38 @@ func wrapLines(s string, word *regexp.Regexp, width int) string {
 	return b.String()
 }
 
+// Unwrap joins the lines of each paragraph, list item and table cell of a help text, so that the text
+// can be wrapped to another width.
+func Unwrap(s string) string {
+	var lines []string
+	for line := range strings.SplitSeq(s, "\n") {
+		if last := len(lines) - 1; last >= 0 && continuesLine(line, lines[last]) {
+			lines[last] += " " + strings.TrimLeft(line, " ")
+		} else {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// continuesLine reports whether line is aligned with the text of previous, and does not begin a list item.
+func continuesLine(line, previous string) bool {
+	rest := strings.TrimLeft(line, " ")
+	if rest == "" || previous == "" || paragraphLabel().MatchString(rest) {
+		return false
+	}
+
+	prefix, lastColumn := splitLastColumn(previous)
+	indent := len(line) - len(rest)
+	isAligned := indent == displayWidth(prefix)+len(paragraphLabel().FindString(lastColumn))
+
+	// Lines that share a small indentation are commands or the rows of a table.
+	const maxBlockIndent = 4
+	hasSameIndent := len(previous)-len(strings.TrimLeft(previous, " ")) == indent
+	isBlock := hasSameIndent && indent > 0 && indent <= maxBlockIndent
+	return isAligned && !isBlock
+}
+
 // Paragraph returns a line of text with a line break at its end, wrapped to width columns unless
 // width is 0. Continuation lines align after a label such as "fix:", or else are indented further.
 func Paragraph(line string, width int) string {

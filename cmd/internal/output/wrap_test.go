@@ -102,3 +102,18 @@ func TestParagraph(t *testing.T) {
 		})
 	}
 }
+
+func TestUnwrap(t *testing.T) {
+	tests := []struct{ name, text, want string }{
+		{"paragraphs", "Pass\n--wait or\n'a b'.\n\nNext", "Pass --wait or 'a b'.\n\nNext"},
+		{"list", "Cases:\n  - one\n    two\n  1. three\n     four", "Cases:\n  - one two\n  1. three four"},
+		{"table", "  DIR   one\n        two\n  FILE  three", "  DIR   one two\n  FILE  three"},
+		{"cell on its own line", "  DIRECTORY\n        one\n        two", "  DIRECTORY\n        one two"},
+		{"commands", "Run:\n  kraftctl status\n  kraftctl doctor", "Run:\n  kraftctl status\n  kraftctl doctor"},
+	}
+	for _, tt := range tests {
+		if got := output.Unwrap(tt.text); got != tt.want {
+			t.Errorf("%s: Unwrap(%q) = %q, want %q", tt.name, tt.text, got, tt.want)
+		}
+	}
+}
