@@ -2,6 +2,8 @@ package ensure_test
 
 import (
 	"context"
+	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -162,6 +164,7 @@ func TestRunFormatsOnce(t *testing.T) {
 		request, _ := newBroker(t, logDir)
 		request.Format.ClusterID = step.clusterID
 		request.DryRun = step.dryRun
+		before := readFiles(t, logDir)
 		result, err := ensure.Run(t.Context(), request)
 		if err != nil {
 			t.Fatalf("%s: Run() failed: %v", step.name, err)
@@ -174,7 +177,28 @@ func TestRunFormatsOnce(t *testing.T) {
 		if fault.KindOf(result.Refusal) != step.wantRefusal {
 			t.Errorf("%s: Refusal = %v, want an error of kind %d", step.name, result.Refusal, step.wantRefusal)
 		}
+		if after := readFiles(t, logDir); !step.wantChanged && !maps.Equal(before, after) {
+			t.Errorf("%s: Run() changed the files from %q to %q", step.name, before, after)
+		}
 	}
+}
+
+// readFiles returns the contents of the files below dir, by path.
+func readFiles(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		files[path] = string(data)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
 }
 
 func TestRunWaitsForClusterAfterFirstDeployment(t *testing.T) {

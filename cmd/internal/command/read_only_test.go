@@ -3,6 +3,7 @@ package command_test
 // This file checks the README's statement that the commands which it does not list only read.
 
 import (
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -23,20 +24,24 @@ var writingCommands = []string{
 	"agent backup", "agent install", "agent receive",
 }
 
-// TestReadingCommandsChangeNoFile runs each command on log directories and configuration files, with
-// every output format and every switch.
+// TestReadingCommandsChangeNoFile runs each command on log directories, configuration files, a backup
+// and a recovered metadata log, with every output format and every switch.
 func TestReadingCommandsChangeNoFile(t *testing.T) {
-	t.Chdir(t.TempDir())
+	enterPracticeDir(t, "static")
 	t.Setenv("PATH", "") // neither ssh nor kubectl may run
 	writeCanaryFiles(t)
+	writeBackupAndSeed(t)
 	before := describeFiles(t)
 
+	targets := [][]string{
+		{"controller1"}, {"plain.properties"}, {"empty-disk.properties"}, {"backup.tar.zst"}, {"seed", "controller1"},
+	}
 	for _, cmd := range allCommands(command.Tree()) {
 		if slices.Contains(writingCommands, commandName(cmd)) {
 			continue
 		}
 
-		for _, target := range [][]string{{"data"}, {"data", "copy"}, {"plain.properties"}, {"empty-disk.properties"}} {
+		for _, target := range targets {
 			for _, args := range withVariations(cmd, target) {
 				argv := slices.Concat(strings.Fields(cmd.CommandPath()), args)
 				runOffline(argv...)
@@ -44,6 +49,28 @@ func TestReadingCommandsChangeNoFile(t *testing.T) {
 					t.Fatalf("%s changed files\nbefore: %v\nafter:  %v", strings.Join(argv, " "), before, after)
 				}
 			}
+		}
+	}
+}
+
+// writeBackupAndSeed creates backup.tar.zst and seed from the log directory controller1.
+func writeBackupAndSeed(t *testing.T) {
+	t.Helper()
+	const recovery = " controller1 --dead 2,3 --allow-unseen-brokers"
+
+	var plan struct{ Hash string }
+	printed := runOffline(strings.Fields("kraftctl recover plan --output json" + recovery)...)
+	if err := json.NewDecoder(strings.NewReader(printed)).Decode(&plan); err != nil {
+		t.Fatalf("cannot parse the plan: %v\n%s", err, printed)
+	}
+
+	for path, line := range map[string]string{
+		"backup.tar.zst": "kraftctl backup controller1",
+		"seed":           "kraftctl recover apply --hash " + plan.Hash + recovery,
+	} {
+		output := runOffline(strings.Fields(line + " --out " + path)...)
+		if _, err := os.Stat(path); err != nil {
+			t.Fatalf("%s did not create %s:\n%s", line, path, output)
 		}
 	}
 }
