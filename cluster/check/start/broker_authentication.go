@@ -61,7 +61,7 @@ func checkBrokerAuthentication(p *check.Pass) {
 // startingBrokers returns the brokers that are running or will start, and whose settings are known.
 func startingBrokers(p *check.Pass) []*check.Node {
 	return sliceutil.Filter(check.Configured(p.AllNodes), func(n *check.Node) bool {
-		return n.IsBroker() && n.Outcome == check.Starts
+		return n.IsBroker() && n.Outcome == check.Starts && takesPart(p, n)
 	})
 }
 
