@@ -124,7 +124,7 @@ func (s *serverConn) use(
 ) (kmsg.Response, error) {
 	mayRepeat := true
 	attempt := func() (kmsg.Response, error) {
-		l, err := s.acquire(key)
+		l, err := s.acquire(ctx, key)
 		if err != nil {
 			return nil, err
 		}
@@ -146,7 +146,7 @@ func (s *serverConn) use(
 
 // awaitDial waits until the server has accepted or refused a connection, which later requests can use.
 func (s *serverConn) awaitDial(ctx context.Context) error {
-	l, err := s.acquire(kmsg.ApiVersions)
+	l, err := s.acquire(ctx, kmsg.ApiVersions)
 	if err != nil {
 		return err
 	}
@@ -163,8 +163,16 @@ func (s *serverConn) awaitDial(ctx context.Context) error {
 	}
 }
 
-func (s *serverConn) acquire(key kmsg.Key) (*link, error) {
-	return s.state.acquire(key, func() (*link, error) { return s.cluster.openLink(s.state, s.server) })
+// acquire returns the link for a type of request. It does not open a link after ctx has ended.
+func (s *serverConn) acquire(ctx context.Context, key kmsg.Key) (*link, error) {
+	return s.state.acquire(key, func() (*link, error) {
+		// The goroutine of an abandoned request can get here after Close has closed the links. Close would
+		// then wait for the new link. The check runs under the lock that Close takes, so it cannot race.
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		return s.cluster.openLink(s.state, s.server)
+	})
 }
 
 // sessionEndedError returns the error for a request that the time limit of the session has ended.

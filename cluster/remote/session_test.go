@@ -394,3 +394,26 @@ func TestDenialDoesNotConcealTimeout(t *testing.T) {
 		}
 	})
 }
+
+// A request can be abandoned before its goroutine has started. Close would have to wait for a
+// connection that such a request opened afterward.
+func TestAbandonedRequestDoesNotConnect(t *testing.T) {
+	simulateNetwork(t, 0, func(t *testing.T, n *network) {
+		cluster, err := remote.Connect(remote.Options{Servers: []string{distantBroker}, Dial: n.dial})
+		must(t, err)
+		defer cluster.Close()
+
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if _, err := cluster.At(distantBroker).Request(ctx, kmsg.NewPtrMetadataRequest()); err == nil {
+			t.Error("a request with a canceled context succeeded")
+		}
+
+		time.Sleep(time.Second)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if len(n.conns) != 0 {
+			t.Errorf("the request opened %d connections, want 0", len(n.conns))
+		}
+	})
+}
