@@ -147,6 +147,9 @@ func (l rejoinLab) startWithTornTail(t *testing.T) {
 		t.Fatalf("%s does not have the newest topic", segment)
 	}
 	mustWriteFile(t, segment, before, 0o644)
+
+	// Only a clean stop writes this producer snapshot. It would prove that complete records were lost.
+	mustRemoveAll(t, slices.Max(globFiles(t, l.brokerLog(), "*.snapshot")))
 	l.mustRejoin(t)
 }
 
