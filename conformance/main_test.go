@@ -35,11 +35,6 @@ func TestMain(m *testing.M) {
 // runTests runs the tests and returns the exit code. It is separate from TestMain so that
 // its deferred cleanup runs before os.Exit.
 func runTests(m *testing.M) int {
-	// Some tests run the test binary again, as a wrapper that measures another command.
-	if len(os.Args) > 2 && os.Args[1] == measureArgument {
-		return measure(os.Args[2], os.Args[3:])
-	}
-
 	for _, program := range []string{"java", "mvn"} {
 		if _, err := exec.LookPath(program); err != nil {
 			missingPrograms = append(missingPrograms, program)

@@ -7,39 +7,21 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/testkit/peakmemory"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 const mebibyte = 1 << 20
-
-// measureArgument is the first argument of the test binary when it runs as a wrapper that
-// measures a command's memory. A new wrapper process is needed because a child starts with
-// the peak memory of its parent, which is large for the running tests.
-const measureArgument = "measured"
-
-// measure runs a command, prints its peak memory in KiB, and returns an exit code.
-func measure(name string, args []string) int {
-	cmd := exec.Command(name, args...)
-	if err := cmd.Run(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	fmt.Print(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
-	return 0
-}
 
 // byteCounter counts the bytes that are written to it.
 type byteCounter struct{ atomic.Int64 }
@@ -254,12 +236,9 @@ func checkResourceUse(t *testing.T, args []string, fetched *byteCounter, maxByte
 	command := strings.Join(args, " ")
 
 	before := fetched.Load()
-	got := runCommand(t, "", os.Args[0], append([]string{measureArgument, kraftctl(t)}, args...)...)
-	got.mustSucceed(t, command)
-	memoryKiB, err := strconv.Atoi(got.stdout)
-	if err != nil {
-		t.Fatal(err)
-	}
+	wrapped, peakKiB := peakmemory.Wrap(t, append([]string{kraftctl(t)}, args...))
+	runCommand(t, "", wrapped[0], wrapped[1:]...).mustSucceed(t, command)
+	memoryKiB := peakKiB()
 	fetchedBytes := fetched.Load() - before
 
 	t.Logf("%s: %d bytes fetched, %d KiB of memory", command, fetchedBytes, memoryKiB)

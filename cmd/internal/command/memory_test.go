@@ -4,22 +4,21 @@ package command_test
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime/debug"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/testkit/peakmemory"
 )
 
-// maxMemoryMiB is the limit for the peak memory of every command. A lower limit for small
-// logs would be flaky, because Linux counts the test's own memory when it starts a child.
+// maxMemoryMiB is the limit for the peak memory of every command.
 const maxMemoryMiB = 256
 
 // logReaders lists the commands that read a metadata log. DIR is the log directory.
@@ -69,7 +68,6 @@ func TestMemoryIsBounded(t *testing.T) {
 	useBigLog := os.Getenv("KRAFTCTL_BIG_LOG") != ""
 	kraftctl := buildKraftctl(t)
 
-	// The log is generated in another process, so that this process stays small.
 	dir := filepath.Join(t.TempDir(), "node")
 	if useBigLog {
 		runGo(t, "run", "../gen/biglog", "--partitions", "1000000", dir)
@@ -83,7 +81,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		}
 		t.Run(strings.ReplaceAll(reader.line, "DIR", ""), func(t *testing.T) {
 			args := strings.Fields(strings.ReplaceAll(reader.line, "DIR", dir))
-			checkMemory(t, exec.Command(kraftctl, args...))
+			checkMemory(t, nil, kraftctl, args)
 		})
 	}
 }
@@ -123,27 +121,23 @@ func runGo(t *testing.T, args ...string) {
 }
 
 // checkMemory runs a command, and reports an error if its peak memory exceeds the limit.
-// The command may report findings, but must not fail otherwise.
-func checkMemory(t *testing.T, child *exec.Cmd) {
+// The command may report findings, but must not fail otherwise. A nil stdout discards its output.
+func checkMemory(t *testing.T, stdout io.Writer, kraftctl string, args []string) {
 	t.Helper()
-
-	// A child inherits the peak of this process, which depends on the earlier tests. See proc(5).
-	debug.FreeOSMemory()
-	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil {
-		t.Logf("cannot reset the peak memory of the test: %v", err)
-	}
+	wrapped, peakKiB := peakmemory.Wrap(t, append([]string{kraftctl}, args...))
 
 	var stderr bytes.Buffer
+	child := exec.Command(wrapped[0], wrapped[1:]...)
+	child.Stdout = stdout
 	child.Stderr = &stderr
 	child.Env = append(child.Environ(), "GOGC=") // the Makefile sets it for the compiler
 	err := child.Run()
 	state := child.ProcessState
 	if err != nil && state.ExitCode() != int(cli.ExitFindings) {
-		t.Fatalf("%s failed: %v; stderr:\n%s", child, err, &stderr)
+		t.Fatalf("kraftctl %q failed: %v; stderr:\n%s", args, err, &stderr)
 	}
 
-	peakKiB := state.SysUsage().(*syscall.Rusage).Maxrss
-	peakMiB := peakKiB / 1024
+	peakMiB := peakKiB() / 1024
 	t.Logf("peak memory %d MiB, CPU time %v", peakMiB, state.UserTime()+state.SystemTime())
 	if peakMiB > maxMemoryMiB {
 		t.Errorf("peak memory = %d MiB, want at most %d MiB", peakMiB, maxMemoryMiB)
@@ -171,12 +165,12 @@ func TestRecoverMemoryIsBounded(t *testing.T) {
 			outDir := filepath.Join(t.TempDir(), "seed")
 			flags := []string{"--dead", "100,101,102", "--as-node", "100", "--out", outDir}
 			planArgs := slices.Concat([]string{"recover", "plan", logDir}, archives, flags)
-			hash := checkPlanMemory(t, exec.Command(kraftctl, planArgs...))
+			hash := checkPlanMemory(t, kraftctl, planArgs)
 
 			// Without --allow-unseen-brokers, recover apply succeeds only if every archive was used.
 			applyArgs := slices.Concat([]string{"recover", "apply"}, planArgs[2:],
 				[]string{"--hash", hash, "--output", "json"})
-			checkMemory(t, exec.Command(kraftctl, applyArgs...))
+			checkMemory(t, nil, kraftctl, applyArgs)
 			if _, err := os.Stat(outDir + ".report.json"); err != nil {
 				t.Errorf("recover apply wrote no report: %v", err)
 			}
@@ -207,11 +201,10 @@ func generateBigCluster(t *testing.T, epochsAhead string) (logDir string, archiv
 
 // checkPlanMemory calls checkMemory for a command that prints a recovery plan, and returns
 // the hash of the plan.
-func checkPlanMemory(t *testing.T, child *exec.Cmd) (hash string) {
+func checkPlanMemory(t *testing.T, kraftctl string, args []string) (hash string) {
 	t.Helper()
 	var plan bytes.Buffer
-	child.Stdout = &plan
-	checkMemory(t, child)
+	checkMemory(t, &plan, kraftctl, args)
 
 	match := planHashLine.FindStringSubmatch(plan.String())
 	if match == nil {
