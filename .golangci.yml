@@ -87,7 +87,7 @@ linters:
         # Outside cmd, only the packages below source use programs, such as the ssh and kubectl of the user.
         processes:
           list-mode: lax
-          files: ["!${base-path}/cmd/**", "!${base-path}/cluster/source/*/**", "!${base-path}/internal/testkit/browser/**", "!${base-path}/internal/testkit/kdc/**", "!${base-path}/internal/testkit/shells/**", "!${base-path}/conformance/**", "!$test"]
+          files: ["!${base-path}/cmd/**", "!${base-path}/cluster/source/*/**", "!${base-path}/internal/testkit/browser/**", "!${base-path}/internal/testkit/kdc/**", "!${base-path}/internal/testkit/peakmemory/**", "!${base-path}/internal/testkit/shells/**", "!${base-path}/conformance/**", "!$test"]
           deny:
             - { pkg: os/exec, desc: "only cmd and the packages below source use other programs" }
         # Packages outside cmd do not parse flags or create their own randomness.
@@ -174,6 +174,10 @@ linters:
       - path: ^(cmd|conformance)/
         linters: [forbidigo]
         text: never print|only main exits|passed in as
+      # This package is the main function of a wrapper process in tests.
+      - path: ^internal/testkit/peakmemory/
+        linters: [forbidigo]
+        text: only main exits|streams and arguments
       # These packages implement the file access rules, or do not touch the user's files.
       - path: ^(cmd/internal/(gen|bench)|conformance|cluster/testkit|internal/(fsx|inputfs|testkit))/
         linters: [forbidigo]
