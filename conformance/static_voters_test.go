@@ -189,20 +189,29 @@ func (q *growingQuorum) handOver(t *testing.T) {
 // replaces the whole log if node 1 wrote records during its shutdown that no voter has fetched.
 func (q *growingQuorum) fixCaughtUpLeader(t *testing.T) {
 	q.handOver(t)
-	f := q.awaitFix(t, q.nodes[:1], "voters-changed", "Keep the new controller.quorum.voters. ")
+	const firstStep = "Keep the new controller.quorum.voters. "
+	f := q.awaitFix(t, q.nodes[:1], "voters-changed", firstStep)
 
 	// The other commands must give the same advice. Only doctor judges the health of the running quorum,
 	// and it adds a prohibition once the leader has missed node 1 for several seconds.
-	want := strings.TrimPrefix(f.Fix, "Do not stop another controller until all voters have caught up. ")
-	for _, args := range [][]string{{"preflight"}, {"ensure", "-t", "auto"}} {
-		got := printedFixes(t, q.first.kafka, append(args, "-c", q.first.conf)...)
-		if !slices.ContainsFunc(got, func(fix finding.Fix) bool { return strings.Contains(fix.Text, want) }) {
-			t.Errorf("%s does not print the fix %q: %v", args[0], want, got)
-		}
-	}
+	advice := strings.Replace(f.Fix, "Do not stop another controller until all voters have caught up. ", "", 1)
+	checkPrintsFix(t, q.first, advice, "preflight")
+
+	// ensure does not block a node that will exit by itself, so it omits a prohibition to start it.
+	_, laterSteps, _ := strings.Cut(advice, firstStep)
+	checkPrintsFix(t, q.first, firstStep+laterSteps, "ensure", "-t", "auto")
 
 	rejoinOperator(t, q.added...).follow(t, f.FixOptions)
 	q.start(t, q.first)
+}
+
+// checkPrintsFix checks that a command prints a fix that contains want for the configuration of a node.
+func checkPrintsFix(t *testing.T, n *node, want string, args ...string) {
+	t.Helper()
+	got := printedFixes(t, n.kafka, append(args, "-c", n.conf)...)
+	if !slices.ContainsFunc(got, func(fix finding.Fix) bool { return strings.Contains(fix.Text, want) }) {
+		t.Errorf("%s does not print the fix %q: %v", args[0], want, got)
+	}
 }
 
 // fixIdleHandOver is like fixCaughtUpLeader, but node 1 writes no periodic records. The new voters
