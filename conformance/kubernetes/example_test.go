@@ -149,6 +149,10 @@ func deleteAllPods(t *testing.T, ns *namespace) {
 // replaceVolume replaces the volume of node 0, which must join the cluster instead of
 // bootstrapping another.
 func replaceVolume(t *testing.T, ns *namespace) {
+	// The guide recommends this check first. The cluster tolerates the loss of only one node.
+	kraftctl("inspect", "impact", ns.address(), "--down", "0").mustSucceed(t)
+	kraftctl("inspect", "impact", ns.address(), "--down", "0,1").checkCode(t, exitFindings)
+
 	before := ns.awaitVoters(t, 0, 1, 2).directoryOf(0)
 	ns.runDocumented(t, replaceVolumeBlock)
 	ns.awaitReady(t, exampleReplicas)
