@@ -18,8 +18,8 @@ import (
 const setsVersion = "4.4.0"
 
 // TestSets makes one edit to the server.properties files of a healthy cluster, and starts the
-// set on Kafka. A set that fails must get an error or a warning from validate, and a set that
-// works must not get an error.
+// set on Kafka. A set that fails must get an error from validate, or a warning if it fails only
+// in some situations. A set that works must not get an error.
 //
 // Both Kafka and validate are compared with the outcome in the table. validate therefore checks
 // every set even if Kafka runs only the sample. Pass -artifacts to keep the files.
@@ -71,11 +71,14 @@ func checkValidate(t *testing.T, edit setEdit, files setFiles) {
 		t.Logf("%s: %s: %s [%s]", f.File, f.Severity, f.Message, f.Rule)
 	}
 	isReported := hasSeverity["error"] || hasSeverity["warning"]
+	failsAsWritten := slices.Contains([]string{outcomeRefuses, outcomeWaits, outcomeUnusable}, edit.outcome)
 
 	var mistake string
 	switch {
 	case edit.outcome != outcomeWorks && !isReported:
 		mistake = fmt.Sprintf("got no error or warning, but the outcome on Kafka is %q", edit.outcome)
+	case failsAsWritten && !hasSeverity["error"]:
+		mistake = fmt.Sprintf("got no error, but the outcome on Kafka is %q", edit.outcome)
 	case edit.outcome == outcomeWorks && hasSeverity["error"]:
 		mistake = "got an error, but the set works"
 	case len(edit.changes) == 0 && isReported:

@@ -14,15 +14,18 @@ import (
 
 // The findings about addresses, as "severity rule".
 const (
-	badAdvertised = "warning advertised-address-has-no-listener"
-	badClient     = "warning client-address-has-no-broker"
-	badPort       = "warning listener-address-mismatch"
-	badPublished  = "warning advertised-port-not-published"
-	badListener   = "warning clients-sent-to-localhost"
-	badMapping    = "warning port-conflict"
-	badBind       = "error listener-unreachable"
-	badVoter      = "error voter-address-has-no-controller"
-	doubtfulVoter = "warning voter-address-has-no-controller"
+	doubtfulAdvertised = "warning advertised-address-has-no-listener"
+	badClient          = "warning client-address-has-no-broker"
+	doubtfulPort       = "warning listener-address-mismatch"
+	doubtfulPublished  = "warning advertised-port-not-published"
+	badListener        = "warning clients-sent-to-localhost"
+	badMapping         = "error port-conflict"
+	badAdvertised      = "error advertised-address-has-no-listener"
+	badPort            = "error listener-address-mismatch"
+	badPublished       = "error advertised-port-not-published"
+	badBind            = "error listener-unreachable"
+	badVoter           = "error voter-address-has-no-controller"
+	doubtfulVoter      = "warning voter-address-has-no-controller"
 )
 
 // An addressTest changes a valid file.
@@ -179,18 +182,18 @@ func TestComposeAddresses(t *testing.T) {
 
 		{"advertised port", "//kafka:29092 => //kafka:29093", badPort, ""},
 		{"port of another listener", "//kafka:29092 => //kafka:9092", badPort, ""},
-		{"bound port", "//:29092 => //:29093", badPort, ""},
-		{"host port", "localhost:9092 => localhost:9094", badPublished, ""},
-		{"bound port for the host", "//:9092 => //:9094", badPublished, "9092:9094"},
-		{"remapped port", "'9092: => '127.0.0.1:19092:", badPublished, "mapping with 127.0.0.1:9092:9092."},
+		{"bound port", "//:29092 => //:29093", doubtfulPort, ""},
+		{"host port", "localhost:9092 => localhost:9094", doubtfulPublished, ""},
+		{"bound port for the host", "//:9092 => //:9094", doubtfulPublished, "9092:9094"},
+		{"remapped port", "'9092: => '127.0.0.1:19092:", doubtfulPublished, "mapping with 127.0.0.1:9092:9092."},
 		{"no published port", "'9092:9092' => ", "", ""},
 		{"probed controller port", "//:9093 => //:9094" + probe, "error voter-endpoint-mismatch", "1@kafka:9094."},
 		{"probed port", "IN://:29092 => IN://:9094 | 'kafka:29092 => ' | kafka:29092 => kafka:9092 | " +
-			"HOST://:9092, =>  | ,HOST://localhost:9092 => " + probe, badPort, "IN://kafka:9094."},
-		{"wrong listener published", "9092:9092 => 9092:29092", badPublished, "mapping with 9092:9092"},
+			"HOST://:9092, =>  | ,HOST://localhost:9092 => " + probe, doubtfulPort, "IN://kafka:9094."},
+		{"wrong listener published", "9092:9092 => 9092:29092", doubtfulPublished, "mapping with 9092:9092"},
 		{"listener for tools in the container", "9092:9092 => 29092:29092", "", ""},
-		{"port at an IP address", "localhost:9092 => 192.0.2.1:9094", badPublished, "192.0.2.1:9092."},
-		{"port at the Docker host", "localhost:9092 => host.docker.internal:9094", badPublished, "internal:9092."},
+		{"port at an IP address", "localhost:9092 => 192.0.2.1:9094", doubtfulPublished, "192.0.2.1:9092."},
+		{"port at the Docker host", "localhost:9092 => host.docker.internal:9094", doubtfulPublished, "internal:9092."},
 		{"translated port", "localhost:9092 => localhost:9094 | '9092: => '9094:", "", ""},
 		{"load balancer", "localhost:9092 => kafka.example.com:443", "", ""},
 
@@ -241,9 +244,9 @@ func TestAddressesOfTwoServices(t *testing.T) {
 	runAddressTests(t, valid, []addressTest{
 		{"valid", "", "", ""},
 		{"host of the peer", "//second => //kafka", "error " + rules.AdvertisedCollision.Slug, ""},
-		{"host port of the peer", "localhost:9094 => localhost:9092", badPublished, ""},
-		{"service name for the host", "localhost:9094 => second:9094", badPublished, ""},
-		{"no name for the host", "localhost:9094 => :9092", badPublished, ""},
+		{"host port of the peer", "localhost:9094 => localhost:9092", doubtfulPublished, ""},
+		{"service name for the host", "localhost:9094 => second:9094", doubtfulPublished, ""},
+		{"no name for the host", "localhost:9094 => :9092", doubtfulPublished, ""},
 		{"second mapping copied", "'9094: => '9092:", badMapping, "mapping with 9094:9092."},
 		{"first mapping copied", "'9092: => '9094:", badMapping, "mapping with 9092:9092."},
 		{"mapping and address copied", "9094 => 9092", badMapping, "unused port for listener HOST"},
@@ -251,13 +254,13 @@ func TestAddressesOfTwoServices(t *testing.T) {
 		{"two host addresses", "['9092 => ['127.0.0.1:80:80', '9092 | ['9094 => ['127.0.0.2:80:80', '9094", "", ""},
 		{
 			"container port advertised twice", "localhost:9094 => localhost:9092 | '9092: => '9095:",
-			badPublished + ", " + badPublished, "localhost:9095.",
+			doubtfulPublished + ", " + doubtfulPublished, "localhost:9095.",
 		},
-		{"mapping omitted", "'9094:9092' => ", badPublished, "mapping 9094:9092 to service second"},
+		{"mapping omitted", "'9094:9092' => ", doubtfulPublished, "mapping 9094:9092 to service second"},
 		{
 			"probed listener with the peer's port",
 			"localhost:9094 => localhost:9092 | ports: ['9094 => healthcheck: {test: nc -z localhost 9092}\n" +
-				"    ports: ['9094", badPublished, "9092 with 9094 in any health check",
+				"    ports: ['9094", doubtfulPublished, "9092 with 9094 in any health check",
 		},
 		{
 			"shared volume",
@@ -418,10 +421,10 @@ func TestStatefulSetAddresses(t *testing.T) {
 		{"valid", "", "", ""},
 		{"missing Service", ").kafka-headless => ).kafka", badAdvertised, ""},
 		{"other Service", ").kafka-headless => ).events", badAdvertised, ""},
-		{"Service omitted", ").kafka-headless => )", badAdvertised, ""},
-		{"wrong namespace", ".data.svc => .default.svc", badAdvertised, ""},
-		{"namespace omitted", ".data.svc => .svc", badAdvertised, ""},
-		{"svc omitted", ".data.svc => .data", badAdvertised, ""},
+		{"Service omitted", ").kafka-headless => )", doubtfulAdvertised, ""},
+		{"wrong namespace", ".data.svc => .default.svc", doubtfulAdvertised, ""},
+		{"namespace omitted", ".data.svc => .svc", doubtfulAdvertised, ""},
+		{"svc omitted", ".data.svc => .data", doubtfulAdvertised, ""},
 		{"references are kept", ").kafka-headless.data => ).kafka.$(NS)", badAdvertised, ").kafka-headless.$(NS).svc"},
 		{
 			"value from a script", "; exec =>  KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://$POD.kafka.data:9092; exec",
@@ -452,7 +455,7 @@ func TestStatefulSetAddresses(t *testing.T) {
 		{"private zone", podHost + " => $(POD).kafka.internal", "", ""},
 		{"Services in other files", "kind: Service => kind: Other", "", ""},
 		{"sidecar", "local:9092 => local:9094 | #sidecar => - {name: proxy, image: example/proxy}", "", ""},
-		{"selector", "None, selector: {app: kafka} => None, selector: {app: kafak}", doubtfulVoter, "selector"},
+		{"selector", "None, selector: {app: kafka} => None, selector: {app: kafak}", badVoter, "selector"},
 		{"no headless Service", "{name: kafka-headless => {name: pods", doubtfulVoter, "named kafka-headless"},
 
 		{"selector for the client", "kafka}, ports => kafak}, ports", badClient, "selector of Service events"},
@@ -491,13 +494,13 @@ func TestAddressesBehindAService(t *testing.T) {
 		podHost, "events.data").Replace(podsWithClient)
 	runAddressTests(t, valid, []addressTest{
 		{"valid", "", "", ""},
-		{"misspelled Service", "//events => //event", badAdvertised, ""},
-		{"wrong namespace", "//events.data => //events.prod", badAdvertised, ""},
+		{"misspelled Service", "//events => //event", doubtfulAdvertised, ""},
+		{"wrong namespace", "//events.data => //events.prod", doubtfulAdvertised, ""},
 		{"port not exposed", "//events.data:9092 => //events.data:9094", badAdvertised, ""},
 		{"localhost", "//events.data => //localhost", badListener, ""},
-		{"targetPort", "targetPort: client => targetPort: 9093", badAdvertised, "targetPort: 9092"},
-		{"name of targetPort", "targetPort: client => targetPort: kafka", badAdvertised, "targetPort: 9092"},
-		{"selector", "kafka}, ports => kafak}, ports", badAdvertised, "selector"},
+		{"targetPort", "targetPort: client => targetPort: 9093", doubtfulAdvertised, "targetPort: 9092"},
+		{"name of targetPort", "targetPort: client => targetPort: kafka", doubtfulAdvertised, "targetPort: 9092"},
+		{"selector", "kafka}, ports => kafak}, ports", doubtfulAdvertised, "selector"},
 		{"wrong node port", nodePort + " | //events.data:9092 => //192.0.2.1:30093", badPublished, ":30092."},
 		{"container port at a node", nodePort + " | //events.data => //192.0.2.1", badPublished, ":30092."},
 		{"node port at the Service", nodePort + " | //events.data:9 => //events.data:30", badAdvertised, ":9092."},

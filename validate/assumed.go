@@ -8,8 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
-// A finding may be an error only if it is certain. This file turns an error into a warning if
-// it rests on an assumption about a node, such as how an unknown image reads its variables.
+// An error means that the files fail as written. This file turns an error into a warning if it
+// rests on an assumption about a node, such as how an unknown image reads its variables.
 
 // assumptionBehind returns the text of the first assumption about the node that affects a
 // rule or a key. It returns "" if there is none.

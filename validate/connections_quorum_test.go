@@ -19,7 +19,7 @@ func TestQuorumLists(t *testing.T) {
 
 		bootstrapError   = "error bootstrap-endpoint-mismatch"
 		bootstrapWarning = "warning bootstrap-endpoint-mismatch"
-		votersWarning    = "warning voter-endpoint-mismatch"
+		votersError      = "error voter-endpoint-mismatch"
 	)
 	tests := []struct {
 		name, shape string
@@ -30,11 +30,12 @@ func TestQuorumLists(t *testing.T) {
 		{"sample line next to the voters", "static named", "456", bootstrap + "localhost:9093", bootstrapError},
 		{"sample line", "dynamic wildcard", "4", bootstrap + "127.0.0.1:9093", bootstrapError},
 		{"sample line on controllers", "dynamic named", "123", bootstrap + "localhost:9093", bootstrapWarning},
-		{"other environment", "dynamic named", "123456", bootstrap + "qa1:9093,qa2:9093", bootstrapWarning},
-		{"other environment behind voters", "static named", "5", bootstrap + "qa1:9093,qa2:9093", bootstrapWarning},
+		{"other environment", "dynamic named", "456", bootstrap + "qa1:9093,qa2:9093", bootstrapError},
+		{"other environment on controllers", "dynamic named", "123", bootstrap + "qa1:9093,qa2:9093", bootstrapWarning},
+		{"other environment behind voters", "static named", "5", bootstrap + "qa1:9093,qa2:9093", bootstrapError},
 		{
 			"voters of another environment", "static combined named", "123",
-			voters + "1@qa1:9093,2@qa2:9093,3@qa3:9093", votersWarning,
+			voters + "1@qa1:9093,2@qa2:9093,3@qa3:9093", votersError,
 		},
 		{"other port", "dynamic named", "456", bootstrap + "kafka1:9092,kafka2:9092", bootstrapError},
 		{
@@ -78,7 +79,7 @@ func TestQuorumLists(t *testing.T) {
 			for _, f := range report.Findings {
 				for i := range files {
 					if files[i].Name == f.File {
-						files[i].Text = followListFix(t, files[i].Text, f.Fix.Text)
+						files[i].Text = followListFix(t, files[i].Text, f.Fix.Steps()[0].Text)
 					}
 				}
 			}

@@ -98,11 +98,11 @@ func TestSecuredConnections(t *testing.T) {
 		},
 		"a mechanism without a JAAS entry": {
 			ids: "2", edits: []string{"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512"},
-			want: "warning jaas-config-missing", blamed: "2", wantFix: "controller.scram-sha-512.sasl.jaas.config",
+			want: "error jaas-config-missing", blamed: "2", wantFix: "controller.scram-sha-512.sasl.jaas.config",
 		},
 		"a broker without a JAAS entry for the controllers": {
 			ids: "5", edits: []string{controllerLoginKey},
-			want: "warning jaas-config-missing", blamed: "5", wantFix: controllerLoginKey,
+			want: "error jaas-config-missing", blamed: "5", wantFix: controllerLoginKey,
 		},
 		"another password": {
 			ids: "5", edits: []string{controllerLoginKey + plainLogin("kafka", "second-secret")},
@@ -114,7 +114,7 @@ func TestSecuredConnections(t *testing.T) {
 		},
 		"followers that are not super users": {
 			ids: "45", edits: []string{brokerLoginKey + otherUser},
-			want: "warning not-authorized", blamed: "45", wantFix: "User:other",
+			want: "error not-authorized", blamed: "45", wantFix: "User:other",
 		},
 	}
 	for name, test := range tests {

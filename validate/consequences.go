@@ -199,6 +199,7 @@ func (d deviation) mainFinding(n *model.Node, findings []*model.Draft) *model.Dr
 		return []int{
 			int(final.Severity),
 			sliceutil.CountTrue(isOwn, isOwn && f.Key == d.key),
+			sliceutil.CountTrue(f.Unless == ""),                    // nothing outside the files can refute it
 			sliceutil.CountTrue(f.Origin.Scope == model.ScopeFile), // names a fault, not merely a difference
 		}
 	}

@@ -148,19 +148,19 @@ func TestRoutesToControllers(t *testing.T) {
 		"load balancer": {
 			quorum: "static",
 			edits:  []replacement{{"456", "@kafka", "@balancer"}},
-			want:   "warning voters-differ controller.quorum.voters in 456",
+			want:   "error voters-differ controller.quorum.voters in 456",
 		},
 		"all controller ports forwarded": {
 			quorum: "static",
 			edits: []replacement{
 				{"123", "//:9093", "//:19093"}, {"123", "advertised.listeners=CONTROLLER://kafka#:9093\n", ""},
 			},
-			want: "warning voter-endpoint-mismatch controller.quorum.voters in 123",
+			want: "error voter-endpoint-mismatch controller.quorum.voters in 123",
 		},
 		"all controllers behind proxies": {
 			quorum: "static",
 			edits:  []replacement{{"123", "//:9093", "//127.0.0.1:9093"}},
-			want:   "warning listener-unreachable listeners in 123",
+			want:   "error listener-unreachable listeners in 123",
 		},
 	}
 	for name, test := range tests {

@@ -46,6 +46,9 @@ func finishDraft(f *model.Draft, maskAll func(string) string) finding.Finding {
 	f.Message = maskAll(maskOwn(f.Message)) // Rule.add has hidden the other secrets
 	f.Why = mask(f.Why)
 	f.Fix = f.Origin.WithCaution(withImageValues(f.Node, f.Fix)).Mask(mask).MapText(spell)
+	if f.Unless != "" {
+		f.Fix = f.Fix.Finally().Thenf("If %s, add the comment '# %s %s' instead.", mask(f.Unless), ignoreMark, f.Rule)
+	}
 	f.Evidence = sliceutil.Map(f.Evidence, mask)
 	for i := range f.Related {
 		f.Related[i].Message = release.HideSecrets(mask(f.Related[i].Message))

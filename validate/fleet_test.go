@@ -140,19 +140,6 @@ func (c *fleetCase) check(t testing.TB) *validate.Report {
 	return validate.Check(found.Sources, opts)
 }
 
-// revisedFleetFindings replaces the expected finding of the cases in which a broker lacks the migration
-// flag. That is a normal step of a migration, so only Kafka's rejection of the file remains an error.
-var revisedFleetFindings = map[string]expectedFinding{
-	"migration-inconsistent-2": {
-		Rule: "process-roles-missing", Severity: "error", Files: []string{"b3.properties"},
-		Key: "controller.listener.names", Line: 5,
-	},
-	"migration-inconsistent-4": {
-		Rule: "process-roles-missing", Severity: "error", Files: []string{"kafka-1.properties"},
-		Key: "controller.listener.names", Line: 18,
-	},
-}
-
 // TestFleet verifies that every deliberate mistake is found at its location, that nothing else
 // is an error, and that clean cases have no warnings.
 func TestFleet(t *testing.T) {
@@ -160,23 +147,14 @@ func TestFleet(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			report := c.check(t)
 			for _, want := range c.expect.Findings {
-				if replacement, isOutdated := revisedFleetFindings[name]; isOutdated {
-					want = replacement
-				}
 				if !slices.ContainsFunc(report.Findings, want.matches) {
 					t.Errorf("got findings %+v, want them to include %+v", report.Findings, want)
 				}
 			}
 
 			for _, f := range report.Findings {
-				// The cases predate these rules, and many of them violate one.
-				if f.Rule == "scram-between-controllers" || f.Rule == "min-isr-from-controller" {
-					continue
-				}
-				// The same goes for migrating controllers that lack the brokers' listener.
-				if f.Rule == "migration-broker-unreachable" &&
-					!strings.Contains(c.files[f.File], "inter.broker.listener.name") {
-					continue
+				if f.Rule == "scram-between-controllers" {
+					continue // many of the cases predate the rule
 				}
 
 				if c.expect.Clean && f.Severity > finding.Info {

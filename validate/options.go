@@ -28,6 +28,9 @@ type Options struct {
 	OneCluster bool
 	// Partial means that the cluster has more nodes, so a missing node is not reported.
 	Partial bool
+	// DescribesDeployed means that the caller examines the nodes themselves, whose DNS aliases, JAAS
+	// files and ACLs may exist. A fault that one of these could explain is then only a suspicion.
+	DescribesDeployed bool
 	// Metas are the meta.properties files of the sources.
 	Metas []find.Meta
 	// Base, if not nil, is the previous version of the sources. Changes that would harm a cluster
@@ -47,6 +50,6 @@ type Options struct {
 func (o Options) modelOptions() model.Options {
 	return model.Options{
 		Release: o.Release, Patch: o.Patch, Profile: o.Profile, Reading: o.Reading,
-		ClusterID: o.ClusterID, OneCluster: o.OneCluster, Partial: o.Partial,
+		ClusterID: o.ClusterID, OneCluster: o.OneCluster, Partial: o.Partial, DescribesDeployed: o.DescribesDeployed,
 	}
 }

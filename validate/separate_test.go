@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -84,12 +85,13 @@ func TestControllersThatListOnlyThemselves(t *testing.T) {
 		ids   map[string]int // by file name
 		want  string         // the severity of voters-differ
 	}{
-		{"combined nodes", combined, map[string]int{"k1": 1, "k2": 2, "k3": 3}, "warning"},
-		{"dedicated controllers", "controller", map[string]int{"c1": 1, "c2": 2}, "warning"},
-		{"next to a spare file", combined, map[string]int{"k1": 1, "k2": 2, "k3": 3, "spare": 1}, "warning"},
+		{"combined nodes", combined, map[string]int{"k1": 1, "k2": 2, "k3": 3}, "error"},
+		{"dedicated controllers", "controller", map[string]int{"c1": 1, "c2": 2}, "error"},
+		{"next to a spare file", combined, map[string]int{"k1": 1, "k2": 2, "k3": 3, "spare": 1}, "error"},
+		{"a directory for each host", combined, map[string]int{"east/k": 1, "west/k": 2}, "error"},
+		{"named like environments", combined, map[string]int{"dev": 1, "prod": 2}, "error"},
+		{"in two environments", combined, map[string]int{"a/k1": 1, "a/k2": 2, "b/k1": 1, "b/k2": 2}, "error"},
 		{"one ID", combined, map[string]int{"k1": 1, "k2": 1}, ""},
-		{"separate directories", combined, map[string]int{"east/k": 1, "west/k": 2}, ""},
-		{"environments", combined, map[string]int{"dev": 1, "prod": 2}, ""},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -160,5 +162,84 @@ func TestTemporaryDirectoryOfSamples(t *testing.T) {
 	report := validate.Check([]find.Source{source}, opts)
 	if !hasFinding(report, rules.LogDirInTmp.Slug) {
 		t.Errorf("got findings %+v after formatting, want log-dir-in-tmp", report.Findings)
+	}
+}
+
+// TestOneComposeFileForEachMachine verifies that no disagreement separates the files of one cluster.
+func TestOneComposeFileForEachMachine(t *testing.T) {
+	const voters = "1@kafka1:9093,2@kafka2:9093,3@kafka3:9093"
+	tests := []struct {
+		name           string
+		node           int // the ID of the node that is edited
+		old, new, want string
+	}{
+		{name: "healthy"},
+		{"ID of another controller", 3, "node.id=3", "node.id=2", "duplicate-node-id"},
+		{"ID of another broker", 6, "node.id=6", "node.id=4", "duplicate-node-id"},
+		{"one wrong voter", 4, "2@kafka2", "2@former2", "voters-differ"},
+		{"only itself as voter", 1, voters, "1@kafka1:9093", "voters-differ"},
+		{"voters of another environment", 5, "@kafka", "@qa", "voters-differ"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			files := healthyCluster("static dedicated named")
+			for i, f := range files {
+				if i+1 == test.node {
+					f.Text = strings.ReplaceAll(f.Text, test.old, test.new)
+				}
+				files[i].Name = fmt.Sprintf("host%d/compose.yaml", i+1)
+				files[i].Text = asComposeFile(f.Text) + "    volumes: ['data:/data']\n"
+			}
+
+			report := checkFiles(t, files, validate.Options{Release: release.V4_3})
+			hasWanted := test.want == "" || hasFinding(report, test.want)
+			if len(report.Clusters) != 1 || !hasWanted || hasFinding(report, "data-dir-shared") {
+				t.Errorf("got %d clusters with the findings %q, want 1 cluster with %q and no shared storage",
+					len(report.Clusters), summarizeFindings(report), test.want)
+			}
+		})
+	}
+}
+
+// A placeholder makes only its own value unknown.
+func TestPlaceholderInAListener(t *testing.T) {
+	tests := []struct{ name, listenerHost, id, want string }{
+		{"healthy", "${HOSTNAME}", "6", ""},
+		{"duplicate ID", "${HOSTNAME}", "5", "error duplicate-node-id node.id:2"},
+		{"another template syntax", "{{ host }}", "5", "error duplicate-node-id node.id:2"},
+	}
+	for _, test := range tests {
+		tree := memoryFS{}
+		for _, f := range healthyCluster("static dedicated named") {
+			tree["configs/"+f.Name] = strings.NewReplacer(
+				"//kafka6", "//"+test.listenerHost, "node.id=6", "node.id="+test.id).Replace(f.Text)
+		}
+		found, err := find.Sources(tree.fs(), nil, nil, []string{"configs"})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		report := validate.Check(found.Sources, validate.Options{Release: release.V4_3})
+		if got := strings.Join(summarizeFindings(report), ", "); got != test.want || len(found.NotChecked) != 2 {
+			t.Errorf("%s: got findings %q and skipped %v, want %q and the two listener keys",
+				test.name, got, found.NotChecked, test.want)
+		}
+	}
+}
+
+// The commands that examine deployed nodes cannot assume that the files show everything.
+func TestFaultThatAnAliasCouldExplain(t *testing.T) {
+	files := healthyCluster("static dedicated named")
+	for i := 3; i < len(files); i++ {
+		files[i].Text = strings.ReplaceAll(files[i].Text, "@kafka", "@former")
+	}
+
+	for describesDeployed, want := range map[bool]finding.Severity{false: finding.Error, true: finding.Warning} {
+		opts := validate.Options{Release: release.V4_3, DescribesDeployed: describesDeployed}
+		f := findingsOfRule(checkFiles(t, files, opts).Findings, "voters-differ")[0]
+		namesComment := strings.HasSuffix(f.Fix.Text, "add the comment '# kraftctl:ignore voters-differ' instead.")
+		if f.Severity != want || namesComment == describesDeployed {
+			t.Errorf("with DescribesDeployed=%t: got %v with the fix %q, want a %s", describesDeployed, f, f.Fix, want)
+		}
 	}
 }

@@ -104,6 +104,15 @@ log.dirs=${env:DIRS}
 				nodeFile("d1", "broker", 11, "controller.quorum.voters=1@c1:9093,2@c2:9093\n"+singleBrokerFactors)),
 			want: "error voters-differ controller.quorum.voters:5",
 		},
+		{
+			name:    "controllers on one machine, which a broker knows by name",
+			release: release.V4_3,
+			files: append(quorumFiles(func(id int, _ string) string {
+				return "controller.quorum.voters=1@localhost:9191,2@localhost:9192,3@localhost:9193\n" +
+					fmt.Sprintf("listeners=CONTROLLER://:919%d\n", id)
+			}), nodeFile("d1", "broker", 11,
+				"controller.quorum.voters=1@lab:9191,2@lab:9192,3@lab:9193\n"+singleBrokerFactors)),
+		},
 		{name: "port mapped and advertised", release: release.V4_0, files: quorumFiles(mapPort)},
 		{
 			name:    "port mapped and not advertised",

@@ -56,7 +56,7 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "broker at localhost that is advertised elsewhere",
 			release: release.V4_3,
 			text:    broker + "listeners=PLAINTEXT://localhost:9092\nadvertised.listeners=PLAINTEXT://b1:9092\n",
-			want:    "warning listener-unreachable listeners:6",
+			want:    "error listener-unreachable listeners:6",
 		},
 
 		// Syntax and values

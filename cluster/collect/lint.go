@@ -55,6 +55,8 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.
 			Partial:  input.Partial,
 			Settings: c.needs.LintSettings,
 			Metas:    slices.Concat(input.Metas, onDisk),
+
+			DescribesDeployed: true,
 		})
 		report.NotChecked = append(report.NotChecked, input.NotChecked...)
 		return report, nil

@@ -19,7 +19,7 @@ type Source struct {
 	// variables and files that the file's ${...} references may read.
 	Authority fsx.Authority
 	// Container describes the node's container, such as its image, network and volumes.
-	// For a properties file, it is empty except for its Assumptions.
+	// For a properties file, it is empty except for Assumptions and Unknown.
 	Container manifest.Node
 	// Release is the Kafka version that the source specifies, for example in an image tag.
 	// If it is nil, the version in the options of the check applies.

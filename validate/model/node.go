@@ -70,6 +70,8 @@ type Node struct {
 	InterBroker     string // the name of the inter-broker listener; empty if unknown
 
 	Position Position // set only for a comparison with a [find.Base]
+
+	isDeployed bool // see [Options.DescribesDeployed]
 }
 
 // Options are the fields of validate.Options that affect how nodes are parsed and grouped.
@@ -81,6 +83,8 @@ type Options struct {
 	ClusterID  string
 	OneCluster bool
 	Partial    bool
+
+	DescribesDeployed bool
 }
 
 // NewNode parses src. It cannot fail, because Kafka's errors are recorded in the verdict.
@@ -90,7 +94,7 @@ type Options struct {
 func NewNode(src *find.Source, opts Options) *Node {
 	reading := readingOptions(src, opts)
 	verdict := config.Check(src.Text, reading)
-	n := &Node{Node: verdict.Node, Source: src, Verdict: verdict}
+	n := &Node{Node: verdict.Node, Source: src, Verdict: verdict, isDeployed: opts.DescribesDeployed}
 	n.WrittenProps = n.Props
 
 	// A byte order mark hides the first key from Kafka, but the author intended to set it.
@@ -237,7 +241,7 @@ func (n *Node) ServesClients() bool { return n.Broker || n.ZKBroker }
 // IsUnknown reports whether the value of key contains an unresolved reference or template.
 func (n *Node) IsUnknown(key string) bool {
 	value, _ := n.ExplicitValue(key)
-	return config.HasReference(value)
+	return config.HasReference(value) || slices.Contains(n.Source.Container.Unknown, key)
 }
 
 // IsOverridden reports whether the value of key comes from an override instead of the file.
@@ -260,7 +264,7 @@ func (n *Node) KnownText(key string) string {
 		value, _ = n.ExplicitValue(key)
 	}
 
-	if config.HasReference(value) {
+	if config.HasReference(value) || slices.Contains(n.Source.Container.Unknown, key) {
 		return ""
 	}
 	return value

@@ -72,8 +72,7 @@ func publishesByMistake(n *model.Node, port int) bool {
 	return found && !s.isHostPortTaken()
 }
 
-// reportSharedHostPorts reports the ports of the host that another Kafka service also publishes. That is
-// a warning, because the services may never run on one machine at the same time.
+// reportSharedHostPorts reports the ports of the host that another Kafka service also publishes.
 func reportSharedHostPorts(n *model.Node, r *model.Rule) {
 	network := &n.Source.Container.Network
 	if network.Host || network.HasUnknownPorts {
@@ -102,6 +101,7 @@ func reportSharedHostPorts(n *model.Node, r *model.Rule) {
 		message := fmt.Sprintf("host port %d is also published by another Kafka service", mapping.Host)
 		f := r.ReportAt(n, "ports", mapping.Place, message).
 			Warn().
+			ErrorUnless("the two services never run on one machine at the same time").
 			Because("Docker will fail to start the second container with \"port is already allocated\".")
 		if rival.Place == mapping.Place {
 			fix = "Give " + n.Source.Container.Name + " its own list of ports.\n" + fix // it inherits the list

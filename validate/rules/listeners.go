@@ -105,6 +105,7 @@ func reportUnreachableListeners(n *model.Node, r *model.Rule, mayHaveProxies boo
 				l.Name, l.Host, remote).
 				PointAt(listenerEntry(l.Name)).
 				SeverityIf(!breaksQuorum, finding.Warning).
+				ErrorUnless("a proxy forwards the connections to the loopback address").
 				Because("Connections from other hosts will be refused unless a proxy forwards them.").
 				Advise("Use %s://:%d in listeners.", l.Name, l.Port)
 

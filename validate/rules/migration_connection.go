@@ -31,6 +31,9 @@ func checkMigrationBrokerUnreachable(c *model.Cluster, r *model.Rule) {
 			f.Severity = found.Severity
 			f.Evidence = found.Evidence
 			f.Fix = found.Fix
+			if found.Severity == finding.Warning {
+				f.ErrorUnless("you start the controller with a JAAS file")
+			}
 		}
 	}
 }
@@ -54,7 +57,7 @@ func ConnectByFiles(controller *config.Node, nodes []*config.Node) []connection.
 }
 
 // FindUnreachableBroker returns a finding without a place if one of a controller's connections to the
-// ZooKeeper brokers fails.
+// ZooKeeper brokers fails. The finding is a warning if a JAAS file could make the connection work.
 func FindUnreachableBroker(results []connection.Result) (finding.Finding, bool) {
 	return findUnreachableBroker(MigrationBrokerUnreachable, results)
 }

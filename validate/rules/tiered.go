@@ -61,7 +61,8 @@ func checkRemoteMetadataFactor(c *model.Cluster, r *model.Rule) {
 			consequence = "the broker will shut down about two minutes after it starts."
 		}
 		why := "Kafka cannot create the __remote_log_metadata topic. Unless the topic already exists, " + consequence
-		reportExcessiveFactor(c, r, n, topicFactor{key: key, why: why}, factor)
+		topic := topicFactor{key: key, isEssential: n.ExitsWithoutRemoteMetadata(), why: why}
+		reportExcessiveFactor(c, r, n, topic, factor)
 		return
 	}
 }

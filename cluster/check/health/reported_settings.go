@@ -64,6 +64,8 @@ func checkReportedSettings(p *check.Pass) {
 		Reading:    func(path string) config.Options { return config.Options{Unknown: secretsByPath[path]} },
 		OneCluster: true,
 		Partial:    true,
+
+		DescribesDeployed: true,
 	})
 
 	// The files and the registrations of the brokers give more precise findings.
