@@ -11,7 +11,7 @@ import (
 type partition struct {
 	replicas, isr uint32 // numbers in listPool.ids
 	dirs          uint32 // number in listPool.dirs; emptyList if no directory is assigned
-	rare          uint32 // number in listPool.rare; emptyList if all four lists are empty
+	rare          uint32 // number in listPool.rare; emptyList if all rare lists are empty
 
 	leader, leaderEpoch, epoch int32
 	recovery                   int8
@@ -24,14 +24,14 @@ type listPool struct {
 	dirs listTable[metadata.UUID] // lists of directory IDs
 
 	// rare holds each distinct combination of the rare lists. An entry has the numbers that
-	// the four lists have in ids.
+	// the lists have in ids.
 	rare listTable[uint32]
 
 	// arena is the block from which grow allocates partitions.
 	arena []partition
 }
 
-// The rare lists are the four lists of broker IDs that are empty in most partitions: two for a
+// The rare lists are the lists of broker IDs that are empty in most partitions: two for a
 // reassignment, and two for the eligible leader replicas (ELR). These are their indexes.
 const (
 	removing = iota
@@ -177,7 +177,7 @@ func allUnassigned(ids []metadata.UUID) bool {
 	return !slices.ContainsFunc(ids, func(id metadata.UUID) bool { return id != metadata.UUID{} })
 }
 
-// internRare returns the number of the entry of l.rare for four lists, given their numbers in l.ids.
+// internRare returns the number of the entry of l.rare for the rare lists, given their numbers in l.ids.
 func (l *listPool) internRare(numbers [rareListCount]uint32) uint32 {
 	if numbers == [rareListCount]uint32{} {
 		return emptyList

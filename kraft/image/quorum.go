@@ -30,6 +30,9 @@ func (img *Image) LeaderAtOffset(file *metalog.Quorum) Leader {
 // LatestLeader returns the leader of the latest epoch that a node has seen, if that is known. img must be
 // the state at the end of the node's log. A node writes a new epoch to the file before it receives any
 // record of that epoch.
+//
+// For an earlier offset, use [Image.LeaderAtOffset]. The timeline and the comparison of copies list
+// the elections themselves.
 func (img *Image) LatestLeader(file *metalog.Quorum) Leader {
 	if file != nil && file.LeaderEpoch > max(img.Leader.Epoch, img.Provenance.Epoch) {
 		return leaderIn(file)
@@ -46,6 +49,9 @@ func leaderIn(file *metalog.Quorum) Leader {
 }
 
 // VoterIDs returns the sorted IDs of the voters of a dynamic or static quorum, or nil if they are unknown.
+//
+// It uses the last VotersRecord, or else [metalog.StaticVoters]. An election that precedes the
+// snapshot is found only by Load in package replay.
 func (img *Image) VoterIDs(file *metalog.Quorum) []int32 {
 	if len(img.Voters) > 0 {
 		return slices.Sorted(maps.Keys(img.Voters))

@@ -146,6 +146,10 @@ func (b *Builder) inSnapshot() bool { return b.current.File != nil && b.current.
 
 // Finish reports the remaining problems, such as a transaction that is still open. Call it
 // after the last record of the log.
+//
+// A state at an earlier offset has no unfinished transaction. A recovery uses
+// [Builder.InTransaction] instead, and package zkmigration follows the transaction of the migration
+// itself.
 func (b *Builder) Finish() { b.finish(true) }
 
 // finish is like [Builder.Finish] at any offset. Before the end of the log, an open transaction is no

@@ -1,8 +1,6 @@
 package image
 
 import (
-	"math"
-
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -10,22 +8,37 @@ import (
 
 // These values mean that a change leaves a field of the partition unchanged.
 const (
-	noLeaderChange   = -2             // as in PartitionChangeRecord
-	noRecoveryChange = -1             // as in PartitionChangeRecord
-	noListChange     = math.MaxUint32 // a null list in PartitionChangeRecord
+	noLeaderChange   = -2 // as in PartitionChangeRecord
+	noRecoveryChange = -1 // as in PartitionChangeRecord
 )
 
-// partitionChange is the stored form of the changed fields of a PartitionChangeRecord. Like
-// [partition], it refers to lists by their numbers in a [listPool].
+// partitionChange is the stored form of the changed fields of a PartitionChangeRecord.
 type partitionChange struct {
-	replicas, isr, dirs uint32
-	rare                [rareListCount]uint32 // numbers in listPool.ids
+	replicas, isr, dirs listChange
+	rare                rareListChanges
 	leader              int32
 	recovery            int8
 }
 
-// noRareListChange is the value of partitionChange.rare that leaves all four lists unchanged.
-var noRareListChange = [rareListCount]uint32{noListChange, noListChange, noListChange, noListChange}
+// A listChange replaces one list of a partition with a list of the [listPool]. Its zero value
+// leaves the list unchanged, so a change never clears a list that it does not mention.
+type listChange uint32
+
+// rareListChanges has a change for each of the rare lists.
+type rareListChanges [rareListCount]listChange
+
+// changeTo returns the change that selects the list with the given number.
+func changeTo(number uint32) listChange { return listChange(number + 1) }
+
+// isSet reports whether the change replaces the list.
+func (c listChange) isSet() bool { return c != 0 }
+
+// applyTo updates the number of a list.
+func (c listChange) applyTo(number *uint32) {
+	if c.isSet() {
+		*number = uint32(c - 1)
+	}
+}
 
 // replayPartitionChange validates r and merges it into an existing partition.
 func (b *Builder) replayPartitionChange(r *metadata.PartitionChangeRecord) {
@@ -57,7 +70,7 @@ func hasValidRecoveryChange(r *metadata.PartitionChangeRecord) bool {
 // changePartition applies a valid change to p, which is the partition of topic with the given number.
 func (b *Builder) changePartition(topic *Topic, number int32, p *partition, change *partitionChange) {
 	b.img.Topics.lists.merge(p, change)
-	if change.replicas != noListChange || change.leader != noLeaderChange {
+	if change.replicas.isSet() || change.leader != noLeaderChange {
 		b.checkLeader(topic, number, p)
 	}
 }
@@ -76,28 +89,27 @@ func (b *Builder) reportUnknownPartition(topic *Topic, topicID metadata.UUID, nu
 
 // changeFromRecord converts r to the stored form, adding its lists to the pool.
 func (l *listPool) changeFromRecord(r *metadata.PartitionChangeRecord) partitionChange {
-	internUnlessNull := func(list []int32) uint32 {
-		if list == nil {
-			return noListChange
+	changeUnlessNull := func(list []int32) (change listChange) {
+		if list != nil {
+			change = changeTo(l.ids.intern(list))
 		}
-		return l.ids.intern(list)
+		return change
 	}
 
 	change := partitionChange{
-		replicas: internUnlessNull(r.Replicas),
-		isr:      internUnlessNull(r.Isr),
-		dirs:     noListChange,
-		rare: [rareListCount]uint32{
-			removing:     internUnlessNull(r.RemovingReplicas),
-			adding:       internUnlessNull(r.AddingReplicas),
-			elr:          internUnlessNull(r.EligibleLeaderReplicas),
-			lastKnownELR: internUnlessNull(r.LastKnownElr),
+		replicas: changeUnlessNull(r.Replicas),
+		isr:      changeUnlessNull(r.Isr),
+		rare: rareListChanges{
+			removing:     changeUnlessNull(r.RemovingReplicas),
+			adding:       changeUnlessNull(r.AddingReplicas),
+			elr:          changeUnlessNull(r.EligibleLeaderReplicas),
+			lastKnownELR: changeUnlessNull(r.LastKnownElr),
 		},
 		leader:   r.Leader,
 		recovery: r.LeaderRecoveryState,
 	}
 	if r.Directories != nil {
-		change.dirs = l.internDirectories(r.Directories)
+		change.dirs = changeTo(l.internDirectories(r.Directories))
 	}
 	return change
 }
@@ -105,16 +117,10 @@ func (l *listPool) changeFromRecord(r *metadata.PartitionChangeRecord) partition
 // merge applies the fields that are set in change to p. It follows
 // org.apache.kafka.metadata.PartitionRegistration.merge.
 func (l *listPool) merge(p *partition, change *partitionChange) {
-	if change.isr != noListChange {
-		p.isr = change.isr
-	}
-	if change.replicas != noListChange {
-		p.replicas = change.replicas
-	}
-	if change.dirs != noListChange {
-		p.dirs = change.dirs
-	}
-	if change.rare != noRareListChange {
+	change.isr.applyTo(&p.isr)
+	change.replicas.applyTo(&p.replicas)
+	change.dirs.applyTo(&p.dirs)
+	if change.rare != (rareListChanges{}) {
 		p.rare = l.mergeRare(p.rare, change.rare)
 	}
 
@@ -128,15 +134,13 @@ func (l *listPool) merge(p *partition, change *partitionChange) {
 	p.epoch++
 }
 
-// mergeRare applies updates to the entry of l.rare with the number old, and returns the number
+// mergeRare applies changes to the entry of l.rare with the number old, and returns the number
 // of the resulting entry.
-func (l *listPool) mergeRare(old uint32, updates [rareListCount]uint32) uint32 {
+func (l *listPool) mergeRare(old uint32, changes rareListChanges) uint32 {
 	var rare [rareListCount]uint32
 	copy(rare[:], l.rare.list(old))
-	for i, list := range updates {
-		if list != noListChange {
-			rare[i] = list
-		}
+	for i, change := range changes {
+		change.applyTo(&rare[i])
 	}
 	return l.internRare(rare)
 }

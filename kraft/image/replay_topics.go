@@ -114,9 +114,7 @@ func (b *Builder) clearELR(r *metadata.ClearElrRecord) {
 // clearELR empties the ELR and the last known ELR of every partition. Only the partitions
 // that change get a new epoch.
 func (t *Topic) clearELR() {
-	cleared := noRareListChange
-	cleared[elr] = emptyList
-	cleared[lastKnownELR] = emptyList
+	cleared := rareListChanges{elr: changeTo(emptyList), lastKnownELR: changeTo(emptyList)}
 	for _, id := range t.IDs() {
 		p := t.find(id)
 		rare := t.lists.mergeRare(p.rare, cleared)

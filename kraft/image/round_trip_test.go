@@ -50,6 +50,48 @@ func TestEveryFieldSurvivesEncoding(t *testing.T) {
 	}
 }
 
+// TestChangeReplacesOnlyItsOwnField sets each field of a PartitionChangeRecord alone. It fails if the
+// replay ignores the field, or if the change alters another one.
+func TestChangeReplacesOnlyItsOwnField(t *testing.T) {
+	filler := &fieldFiller{t: t}
+	original := metadata.NewPartitionRecord()
+	filler.fill(reflect.ValueOf(original).Elem())
+	makeValid(original)
+
+	for field := range reflect.TypeFor[metadata.PartitionChangeRecord]().Fields() {
+		isKey := field.Name == "TopicId" || field.Name == "PartitionId"
+		if isKey || field.Type == reflect.TypeFor[[]metadata.Tag]() {
+			continue
+		}
+
+		change := metadata.NewPartitionChangeRecord()
+		change.TopicId = original.TopicId
+		change.PartitionId = original.PartitionId
+		value := reflect.ValueOf(change).Elem().FieldByName(field.Name)
+		filler.fill(value)
+
+		want := *original
+		want.PartitionEpoch++
+		switch field.Name {
+		case "Leader":
+			want.LeaderEpoch++
+		case "LeaderRecoveryState":
+			change.LeaderRecoveryState = image.Recovered
+		}
+		reflect.ValueOf(&want).Elem().FieldByName(field.Name).Set(value)
+
+		builder := image.NewBuilder(image.Options{})
+		topic := &metadata.TopicRecord{Name: "orders", TopicId: original.TopicId}
+		for _, record := range []metadata.Record{topic, original, change} {
+			builder.Apply(&metalog.Record{Record: record})
+		}
+		partition, _ := builder.Image().Topics.ByID(original.TopicId).Partition(original.PartitionId)
+		if got, _ := partition.Record(original.TopicId); !reflect.DeepEqual(got, want) {
+			t.Errorf("after a change of %s:\n got %+v\nwant %+v", field.Name, got, want)
+		}
+	}
+}
+
 // replayAndEncode replays record into an empty state, and returns the record that recreates it.
 func replayAndEncode(t *testing.T, record metadata.Record, version int16) (metadata.Record, int16) {
 	t.Helper()

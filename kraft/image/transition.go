@@ -63,12 +63,12 @@ func (b *Builder) reportChange(c *pendingChange, before *partition) {
 	lists.viewWithoutDirectories(&t.Before, c.number, before)
 	lists.viewWithoutDirectories(&t.After, c.number, c.target)
 
-	changesDirectories := c.change.dirs != noListChange
+	changesDirectories := c.change.dirs.isSet()
 	if changesDirectories {
 		t.Before.Directories = lists.directories(before)
 		t.After.Directories = lists.directories(c.target)
 	}
-	changesReassignment := c.change.rare[adding] != noListChange || c.change.rare[removing] != noListChange
-	t.ChangesReplicas = c.change.replicas != noListChange || changesDirectories || changesReassignment
+	changesReassignment := c.change.rare[adding].isSet() || c.change.rare[removing].isSet()
+	t.ChangesReplicas = c.change.replicas.isSet() || changesDirectories || changesReassignment
 	b.opts.OnTransition(t)
 }

@@ -2,6 +2,7 @@ package inspection
 
 import (
 	"io"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -18,6 +19,51 @@ func topicNode(partitions []image.Partition) *tree.Node {
 	img := image.New()
 	img.Topics.Put(metadata.UUID{1}, "orders", partitions)
 	return tree.Root(img).Find("/topics/byName/orders")
+}
+
+// TestEveryFieldOfAPartitionIsShown varies each field of a partition. It fails for a new field until
+// the comparison of states, the tree and the JSON all have it.
+func TestEveryFieldOfAPartitionIsShown(t *testing.T) {
+	original := image.Partition{Replicas: []int32{1}}
+	stateOf := func(p image.Partition) *image.Image {
+		img := image.New()
+		img.Topics.Put(metadata.UUID{1}, "orders", []image.Partition{p})
+		return img
+	}
+	jsonOf := func(p image.Partition) string {
+		var out strings.Builder
+		if err := encode.Indented(&out, new(treeEncoder).value(topicNode([]image.Partition{p}))); err != nil {
+			t.Fatal(err)
+		}
+		return out.String()
+	}
+
+	for field := range reflect.TypeFor[image.Partition]().Fields() {
+		changed := original
+		switch value := reflect.ValueOf(&changed).Elem().FieldByName(field.Name).Addr().Interface().(type) {
+		case *int32:
+			*value = 1
+		case *int8:
+			*value = 1
+		case *[]int32:
+			*value = []int32{2}
+		case *[]metadata.UUID:
+			*value = []metadata.UUID{{2}}
+		default:
+			t.Fatalf("cannot vary the field %s of type %s", field.Name, field.Type)
+		}
+
+		// The ID is the name of the partition's node instead of one of its fields.
+		if field.Name != "ID" && reflect.DeepEqual(tree.PartitionFields(&changed), tree.PartitionFields(&original)) {
+			t.Errorf("tree.PartitionFields does not show %s", field.Name)
+		}
+		if len(tree.Diff(stateOf(original), stateOf(changed))) == 0 {
+			t.Errorf("tree.Diff does not notice a difference in %s; see samePartition", field.Name)
+		}
+		if jsonOf(changed) == jsonOf(original) {
+			t.Errorf("partitionEncoder does not show %s", field.Name)
+		}
+	}
 }
 
 // encodeNode returns the JSON encoding of node, followed by its YAML encoding.
