@@ -37,3 +37,17 @@ func TestControllerStates(t *testing.T) {
 		}
 	}
 }
+
+// A broker's answers leave most fields of a state at their zero values, which must not be printed.
+func TestColumnIsEmptyUnlessABrokerSuppliesIt(t *testing.T) {
+	view := &View{
+		Columns: []Column{{fromBroker: BasicState}, {fromBroker: Reassignments}, {}},
+		Rows:    func(_ *image.Image, _ *Filter, add func(...any)) { add(1, 0, 0) },
+	}
+
+	var got []any
+	view.LimitedTo(BasicState).Rows(nil, nil, func(row ...any) { got = row })
+	if want := []any{1, nil, nil}; !slices.Equal(got, want) {
+		t.Errorf("got the row %v, want %v", got, want)
+	}
+}

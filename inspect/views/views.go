@@ -30,7 +30,6 @@ type View struct {
 	NeedsPartitions bool // the rows depend on the partitions of topics
 	ListsPartitions bool // each row starts with a topic name and a partition number
 	ListsACLs       bool // [Filter.Topic] and [Filter.User] select the ACLs that apply to them
-	BrokerCanSupply bool // the rows can come from a broker instead of the metadata log
 
 	HasTopicFilter      bool // [Filter.Topic] selects the rows of existing topics
 	HasPartitionFilters bool // [Filter.Broker] and [Filter.Required] select rows by their partitions
@@ -42,6 +41,10 @@ type Column struct {
 	Key     string // in a JSON object
 
 	hasUsers bool // the cells have user names or principals
+
+	// fromBroker is the answer of a broker that has the values. By default, only the metadata log has
+	// them, and the cells are empty if the state comes from a broker.
+	fromBroker BrokerAnswers
 
 	// These fields apply if the table is too wide for the terminal; see [table.Column].
 	HideOrder int
@@ -55,6 +58,17 @@ type Column struct {
 	// Its cells are empty for a partition that is not being reassigned.
 	describesReassignment bool
 }
+
+// BrokerAnswers is a set of the answers from which a state is built if only a broker can be queried.
+type BrokerAnswers int
+
+// The answers of a broker. Each but the first can fail by itself.
+const (
+	BasicState BrokerAnswers = 1 << iota // the nodes, the features, and the leaders and replicas
+	Reassignments
+	EligibleLeaders
+	TopicConfigs
+)
 
 // A RowSource calls visit for each selected row of a view. It can be called repeatedly.
 type RowSource func(visit func(row []any))
@@ -115,13 +129,18 @@ func (v *View) HasUserFilter() bool {
 	return v.ListsACLs || slices.ContainsFunc(v.Columns, func(c Column) bool { return c.hasUsers })
 }
 
-// WithEmptyColumns returns a copy of v whose rows have no values in the columns with the given keys.
-func (v *View) WithEmptyColumns(keys []string) *View {
+// BrokerCanSupply reports whether the rows can come from a broker instead of the metadata log.
+func (v *View) BrokerCanSupply() bool {
+	return slices.ContainsFunc(v.Columns, func(c Column) bool { return c.fromBroker != 0 })
+}
+
+// LimitedTo returns a copy of v whose rows have values only in the columns that the answers supply.
+func (v *View) LimitedTo(answers BrokerAnswers) *View {
 	partial := *v
 	partial.Rows = func(img *image.Image, f *Filter, add func(row ...any)) {
 		v.Rows(img, f, func(row ...any) {
 			for i, column := range v.Columns {
-				if slices.Contains(keys, column.Key) {
+				if column.fromBroker&answers == 0 {
 					row[i] = nil
 				}
 			}

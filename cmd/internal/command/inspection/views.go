@@ -47,7 +47,7 @@ func (v *viewCommand) longHelp() string {
 			"server.properties as DIR."
 	}
 
-	if v.BrokerCanSupply {
+	if v.BrokerCanSupply() {
 		partitionHelp += "\n\n" + BrokerViewHelp
 	}
 
@@ -90,7 +90,7 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 				flags.TakeResourceType()
 			}
 			flags.SkipPartitions = !v.NeedsPartitions
-			flags.AcceptsBrokerView = v.BrokerCanSupply
+			flags.AcceptsBrokerView = v.BrokerCanSupply()
 			flags.ShowsVoters = v.View == views.Voters || v.View == views.Controllers
 			return WithState(app, args[0], &flags.StateFlags, func(loader *replay.Loader, img *image.Image) error {
 				if v.ListsPartitions || flags.Requires(views.UnderMinISR) {
@@ -109,7 +109,7 @@ func newInspectView(app *cli.App, v *viewCommand) *cobra.Command {
 					return cli.UsageError(fmt.Errorf("cannot list the reassignments: %s", failure.Message),
 						"check that the quorum has a leader, and that you have the Describe permission on the cluster")
 				}
-				return printView(app, loader, img, v.WithEmptyColumns(unknownColumns(loader.Broker)), &flags)
+				return printView(app, loader, img, v.LimitedTo(answersIn(loader.Broker)), &flags)
 			})
 		},
 	}
@@ -245,17 +245,17 @@ func reportNoRows(app *cli.App, img *image.Image, v *views.View, flags *viewFlag
 	return err
 }
 
-// unknownColumns returns the keys of the columns for which a broker has supplied no values.
-func unknownColumns(state *online.BrokerState) []string {
-	keys := []string{"brokerEpoch", "directoryCount", "metadataVersions", "incarnation", "kraftVersions"}
-	if state.ReassignmentsFailure != nil {
-		keys = append(keys, "reassigningCount", "adding", "removing")
+// answersIn returns the answers that a broker has supplied.
+func answersIn(state *online.BrokerState) views.BrokerAnswers {
+	answers := views.BasicState
+	if state.ReassignmentsFailure == nil {
+		answers |= views.Reassignments
 	}
-	if state.ELRFailure != nil {
-		keys = append(keys, "elr")
+	if state.ELRFailure == nil {
+		answers |= views.EligibleLeaders
 	}
-	if state.TopicConfigsFailure != nil {
-		keys = append(keys, "configCount")
+	if state.TopicConfigsFailure == nil {
+		answers |= views.TopicConfigs
 	}
-	return keys
+	return answers
 }
