@@ -9,6 +9,10 @@ import java.util.Properties;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.metadata.MetadataRecordType;
+import org.apache.kafka.common.protocol.types.BoundField;
+import org.apache.kafka.common.protocol.types.Schema;
+import org.apache.kafka.common.protocol.types.TaggedFields;
+import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.coordinator.group.GroupConfig;
 import org.apache.kafka.server.common.Feature;
 import org.apache.kafka.server.common.FeatureVersion;
@@ -28,7 +32,7 @@ public class KafkaFacts {
         new ObjectMapper().writerWithDefaultPrettyPrinter().writeValue(System.out, out);
     }
 
-    private static List<String> facts() {
+    private static List<String> facts() throws Exception {
         List<String> facts = new ArrayList<>();
         for (MetadataVersion v : MetadataVersion.values())
             facts.add("metadata.version " + v.featureLevel() + " " + v + (v.isProduction() ? "" : " unstable"));
@@ -39,9 +43,39 @@ public class KafkaFacts {
                         + (feature.isProductionReady(v.featureLevel()) ? "" : " unstable"));
         for (MetadataRecordType type : MetadataRecordType.values())
             facts.add("record " + type + " up to version " + type.highestSupportedVersion());
+        for (MetadataRecordType type : MetadataRecordType.values())
+            addTaggedFields(facts, type.newMetadataRecord().getClass());
+        for (String name : List.of("KRaftVersionRecord", "LeaderChangeMessage", "SnapshotFooterRecord", "SnapshotHeaderRecord", "VotersRecord"))
+            addTaggedFields(facts, Class.forName("org.apache.kafka.common.message." + name));
         LogConfig.configNames().forEach(name -> facts.add("topic config " + name));
         GroupConfig.configNames().forEach(name -> facts.add("group config " + name));
         return facts;
+    }
+
+    /** A release can add a tagged field to an existing version of a record, which the highest version does not show. */
+    private static void addTaggedFields(List<String> facts, Class<?> record) throws Exception {
+        Schema[] schemas = (Schema[]) record.getField("SCHEMAS").get(null);
+        for (int version = 0; version < schemas.length; version++)
+            addTaggedFields(facts, "record " + record.getSimpleName() + " version " + version + " field ", schemas[version]);
+    }
+
+    private static void addTaggedFields(List<String> facts, String prefix, Type type) {
+        if (type instanceof Schema schema) {
+            for (BoundField field : schema.fields())
+                addTaggedFields(facts, field.def.type instanceof TaggedFields ? prefix : prefix + plain(field.def.name) + ".", field.def.type);
+        } else if (type instanceof TaggedFields tagged) {
+            new TreeMap<>(tagged.fields()).forEach((tag, field) -> {
+                facts.add(prefix + plain(field.name) + " tag " + tag);
+                addTaggedFields(facts, prefix + plain(field.name) + ".", field.type);
+            });
+        } else if (type != null) { // null is a version that Kafka has dropped
+            type.arrayElementType().ifPresent(element -> addTaggedFields(facts, prefix, element));
+        }
+    }
+
+    /** Returns a name such as last_known_elr as lastknownelr, which does not depend on the spelling in a schema. */
+    private static String plain(String name) {
+        return name.replace("_", "");
     }
 
     private static Map<String, Object> keys() throws Exception {

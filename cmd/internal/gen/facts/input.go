@@ -16,8 +16,8 @@ type facts struct {
 	Version string          `json:"version"`
 	Commit  string          `json:"commit"`
 	Keys    map[string]*key `json:"keys"`
-	// Facts has one line for each metadata version, feature level, record type and topic or
-	// group configuration, such as "feature kraft.version 1".
+	// Facts has one line for each metadata version, feature level, record type, tagged field
+	// and topic or group configuration, such as "feature kraft.version 1".
 	Facts []string `json:"facts"`
 
 	release release.Release // the release line of Version

@@ -3,19 +3,20 @@
 //
 // Usage:
 //
-//	facts TABLE < FACTS
+//	facts TABLE SCHEMAS < FACTS
 //	facts -is-newest VERSION
 //
 // The first form reads the output of KafkaFacts.java. It replaces the server.properties
 // keys of that release in the file TABLE, and prints how the hand-written tables, such as
-// those of features and record types, differ from the release. The second form prints
-// whether VERSION belongs to the newest release line.
+// those of features and record types, and the schemas in the directory SCHEMAS differ from
+// the release. The second form prints whether VERSION belongs to the newest release line.
 package main
 
 import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log"
 	"os"
 	"slices"
@@ -35,10 +36,10 @@ func run(args []string, in io.Reader, out io.Writer) error {
 	switch {
 	case len(args) == 2 && args[0] == "-is-newest":
 		return printIsNewest(args[1], out)
-	case len(args) == 1:
-		return updateTable(args[0], in, out)
+	case len(args) == 2:
+		return updateTable(args[0], os.DirFS(args[1]), in, out)
 	default:
-		return errors.New("usage: facts TABLE < FACTS, or facts -is-newest VERSION")
+		return errors.New("usage: facts TABLE SCHEMAS < FACTS, or facts -is-newest VERSION")
 	}
 }
 
@@ -54,8 +55,12 @@ func printIsNewest(version string, out io.Writer) error {
 
 // updateTable reads the output of KafkaFacts.java from in, rewrites the table at path, and
 // prints to out what remains to be changed by hand.
-func updateTable(path string, in io.Reader, out io.Writer) error {
+func updateTable(path string, schemas fs.FS, in io.Reader, out io.Writer) error {
 	f, err := readFacts(in)
+	if err != nil {
+		return err
+	}
+	tagged, err := taggedFields(schemas)
 	if err != nil {
 		return err
 	}
@@ -67,13 +72,14 @@ func updateTable(path string, in io.Reader, out io.Writer) error {
 		return err
 	}
 
-	f.printDifferences(out)
+	f.printDifferences(out, tagged)
 	return nil
 }
 
 // printDifferences prints the facts that the hand-written tables lack, and those that the
-// tables have but the release does not.
-func (f *facts) printDifferences(out io.Writer) {
+// tables have but the release does not. The schemas do not record which release has added a
+// field to a version, so one of the tagged fields can be missing, but not wrong.
+func (f *facts) printDifferences(out io.Writer, tagged []string) {
 	// The tables record the commit of only one version in each release line.
 	if f.Version == f.release.Observed() && f.Commit != f.release.Commit() {
 		fmt.Fprintln(out, "missing: commit", f.Commit)
@@ -81,7 +87,7 @@ func (f *facts) printDifferences(out io.Writer) {
 
 	recorded := recordedFacts(f.release)
 	for _, fact := range f.Facts {
-		if !slices.Contains(recorded, fact) {
+		if !slices.Contains(recorded, fact) && !slices.Contains(tagged, fact) {
 			fmt.Fprintln(out, "missing:", fact)
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 const (
 	repoDir   = "../../../.."
 	tableFile = repoDir + "/kraft/release/configkeys_table.go"
+	schemaDir = repoDir + "/kraft/metadata/schema"
 )
 
 // TestTable checks that the generator reproduces the committed table if no release is replaced.
@@ -47,6 +49,7 @@ func TestNewestRelease(t *testing.T) {
 		{file: "kraft/metadata/schema/README.md", want: "Kafka 3.3 … " + newest.String()},
 		{file: "kraft/coordinator/schema/README.md", want: "Kafka 3.8 … " + newest.String()},
 		{file: "cluster/explain/doc.go", want: "Kafka 3.3 to " + newest.String()},
+		{file: "conformance/classpath_test.go", want: fmt.Sprintf("newestVersion = %q", newest.Observed())},
 		{file: "inspect/load/releases.go", want: newest.Observed()},
 		{file: "inspect/load/survey/releases.go", want: newest.Observed()},
 	}
@@ -61,11 +64,12 @@ func TestNewestRelease(t *testing.T) {
 
 // Examples of the output of KafkaFacts.java.
 const (
-	// validInput describes a Kafka 4.4 that has only the key "a" and a new feature.
+	// validInput describes a Kafka 4.4 that has only the key "a", a new feature and a new tagged field.
 	validInput = `{"version": "4.4.7",
 	"keys": {"a": {"def_order": 1, "type": "INT", "default": "5", "dynamic_update_mode": "read-only",
 	"validator": {"class": "org.apache.kafka.common.config.ConfigDef$Range", "text": "[1,...]", "min": "1"}}},
-	"facts": ["feature new.version 1"]}`
+	"facts": ["feature new.version 1", "record PartitionChangeRecord version 0 field isr tag 0",
+	"record PartitionChangeRecord version 0 field witnesses tag 9"]}`
 
 	unknownValidator = `{"version": "4.4.7", "keys": {"a": {"type": "INT", "dynamic_update_mode": "read-only",
 	"validator": {"class": "org.example.New"}}}}`
@@ -74,14 +78,18 @@ const (
 func TestRunReplacesKeysOfOneRelease(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "table.go")
 	var report strings.Builder
-	if err := run([]string{path}, strings.NewReader(validInput), &report); err != nil {
+	if err := run([]string{path, schemaDir}, strings.NewReader(validInput), &report); err != nil {
 		t.Fatal(err)
 	}
 
 	checkContains(t, "the report", report.String(),
 		"missing: feature new.version 1\n",
+		"missing: record PartitionChangeRecord version 0 field witnesses tag 9\n",
 		"wrong:   metadata.version 34 4.5-IV0 unstable\n",
 	)
+	if strings.Contains(report.String(), "field isr") {
+		t.Errorf("the report lists a tagged field that the schema has:\n%s", report.String())
+	}
 
 	const (
 		addedKey   = `{Name: "a", Range: Range{V4_4, V4_4}, Type: TypeInt, Default: "5", Check: CheckRange, Min: "1"}`
@@ -99,10 +107,10 @@ func TestRunRejectsInvalidInput(t *testing.T) {
 		input string
 	}{
 		{name: "no arguments", args: nil, input: validInput},
-		{name: "invalid JSON", args: []string{path}, input: "not JSON"},
-		{name: "unknown version", args: []string{path}, input: `{"version": "9.9.9"}`},
-		{name: "unknown validator", args: []string{path}, input: unknownValidator},
-		{name: "missing directory", args: []string{"no/such/file"}, input: validInput},
+		{name: "invalid JSON", args: []string{path, schemaDir}, input: "not JSON"},
+		{name: "unknown version", args: []string{path, schemaDir}, input: `{"version": "9.9.9"}`},
+		{name: "unknown validator", args: []string{path, schemaDir}, input: unknownValidator},
+		{name: "missing directory", args: []string{"no/such/file", schemaDir}, input: validInput},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -50,7 +50,7 @@ func (r *overlayRepo) runGo(stdin, command string, args ...string) (string, erro
 func (r *overlayRepo) generate(input string) (report, table string) {
 	r.t.Helper()
 	path := writeTemp(r.t, nil)
-	report, err := r.runGo(input, "run", ".", path)
+	report, err := r.runGo(input, "run", ".", path, schemaDir)
 	if err != nil {
 		r.t.Fatalf("the generator failed: %v\n%s", err, report)
 	}
