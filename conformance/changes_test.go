@@ -226,7 +226,7 @@ func (c *changedCluster) testLostOnlyReplicas(t *testing.T) {
 func TestFormerBroker(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	k := fetchKafka(t, "4.4.0")
+	k := fetchKafka(t, newestVersion)
 	nodes := newNodes(t, k, "broker,controller", 1, 2, 3)
 	staticQuorum(t, nodes...)
 	for _, n := range nodes {

@@ -43,8 +43,12 @@ func fetchKafka(t *testing.T, version string) *kafkaRelease {
 	return k
 }
 
+// newestVersion is the newest Kafka release that kraftctl supports. A test spells out a version only
+// if it depends on that particular one.
+const newestVersion = "4.4.0"
+
 // archivedVersions are started often enough to repay the cost of a class archive.
-var archivedVersions = []string{"3.9.2", "4.3.1", "4.4.0"}
+var archivedVersions = []string{"3.9.2", "4.3.1", newestVersion}
 
 // classArchive returns a class data sharing archive for a Kafka version, and creates it on the
 // first call. The archive saves a third of the processor time of a server's startup.

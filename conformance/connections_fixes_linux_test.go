@@ -98,7 +98,7 @@ var connectionFaults = []connectionFault{
 // full suite, it follows the fixes for all faults, but starts only a sample of the clusters.
 func TestConnectionFixes(t *testing.T) {
 	beginParallel(t)
-	k := fetchKafka(t, setsVersion)
+	k := fetchKafka(t, newestVersion)
 	keystore, truststore := keyStores(t)
 	h := newHost(t, k)
 
@@ -365,7 +365,7 @@ func (n *node) renameListener(from, to string) {
 func (c *securedCluster) validate(t *testing.T) []doctorFinding {
 	t.Helper()
 	args := []string{
-		"validate", "--kafka-version", setsVersion, "--output", "json",
+		"validate", "--kafka-version", newestVersion, "--output", "json",
 		"--ignore", "log-dir-in-tmp", "--ignore", "even-quorum",
 	}
 	for _, n := range c.nodes {

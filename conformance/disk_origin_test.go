@@ -101,7 +101,7 @@ func TestDiskOfRebuiltCluster(t *testing.T) {
 // startOriginLab starts controllers 1, 2 and 3 in a "static" or "dynamic" quorum, and broker 11.
 func startOriginLab(t *testing.T, quorum string) *metadataLab {
 	t.Helper()
-	k := fetchKafka(t, "4.4.0")
+	k := fetchKafka(t, newestVersion)
 	l := newMetadataLab(t, append(newNodes(t, k, "controller", 1, 2, 3), newNode(t, k, 11, "broker"))...)
 	if quorum == "dynamic" {
 		l.bootstrapDynamic(t)

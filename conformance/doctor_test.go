@@ -514,7 +514,7 @@ func TestDoctorUnreachableAddress(t *testing.T) {
 func TestOneBrokerHasBadCertificate(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	k := fetchKafka(t, "4.4.0")
+	k := fetchKafka(t, newestVersion)
 	steady := newNode(t, k, 1, combinedRoles)
 	victim := newNode(t, k, 2, "broker")
 	nodes := []*node{steady, victim}

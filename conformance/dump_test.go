@@ -13,7 +13,7 @@ import (
 // writes, and prints the same text as inspect dump.
 func TestDumpCheckpoints(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"3.9.2", "4.3.1", "4.4.0"} {
+	for _, version := range []string{"3.9.2", "4.3.1", newestVersion} {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)

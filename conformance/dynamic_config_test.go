@@ -105,7 +105,7 @@ func TestOverriddenMinISR(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
 	const key = "min.insync.replicas"
-	k := fetchKafka(t, "4.4.0")
+	k := fetchKafka(t, newestVersion)
 	controller := newNode(t, k, 1, "controller")
 	broker := newNode(t, k, 11, "broker")
 	other := newNode(t, k, 12, "broker")

@@ -27,7 +27,7 @@ const (
 // the disks that Kafka has used.
 func TestEnsure(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"3.9.2", "4.4.0"} {
+	for _, version := range []string{"3.9.2", newestVersion} {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)

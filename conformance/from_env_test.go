@@ -287,7 +287,7 @@ func TestImageRecipes(t *testing.T) {
 // the image's command: the wrapper fails before it finds the disk formatted.
 func TestImageRejectsDynamicQuorum(t *testing.T) {
 	t.Parallel()
-	for _, version := range sample(1, []string{"4.3.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.4.0"}) {
+	for _, version := range sample(1, []string{"4.3.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", newestVersion}) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			c := newImageContainers(t, fetchKafka(t, version), composeRecipes(t))[0]

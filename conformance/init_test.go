@@ -17,7 +17,7 @@ func TestInit(t *testing.T) {
 		"3.3.2": {{"--brokers", "5"}, {"--combined", "--tls=false"}},
 		"3.8.1": {{"--sasl", "scram", "--racks", "a,b,c"}, {"--combined", "--brokers", "4"}},
 		"3.9.2": {{"--dynamic", "--sasl", "scram-sha-256"}, {"--combined", "--controllers", "1", "--brokers", "2"}},
-		"4.4.0": {
+		newestVersion: {
 			{"--dynamic", "--sasl", "scram"},
 			{"--combined", "--dynamic", "--brokers", "5"},
 			{"--tls=false", "--sasl", "scram"},

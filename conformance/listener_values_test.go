@@ -25,7 +25,7 @@ func TestListenerValues(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, version := range sample(1, []string{"4.4.0", "3.9.2"}) {
+	for _, version := range sample(1, []string{newestVersion, "3.9.2"}) {
 		t.Run(version, func(t *testing.T) {
 			got := fetchKafka(t, version).tool(t, source, base).mustSucceed(t, "ListenerValues.java")
 			golden.Check(t, filepath.Join(tables, version+".tsv"), got.stdout)
@@ -49,7 +49,7 @@ func TestListenerValueStarts(t *testing.T) {
 		{name: "inter-broker listener of a controller", roles: "controller", listener: "plaintext", starts: true},
 	}
 
-	for _, version := range sample(1, []string{"4.4.0", "3.9.2"}) {
+	for _, version := range sample(1, []string{newestVersion, "3.9.2"}) {
 		for _, tt := range sample(2, tests) {
 			t.Run(version+"/"+tt.name, func(t *testing.T) {
 				k := fetchKafka(t, version)

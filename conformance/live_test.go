@@ -20,7 +20,7 @@ import (
 )
 
 // liveVersions are the Kafka versions whose metadata log is read over the network.
-var liveVersions = []string{"3.5.2", "3.9.2", "4.1.2", "4.3.1", "4.4.0"}
+var liveVersions = []string{"3.5.2", "3.9.2", "4.1.2", "4.3.1", newestVersion}
 
 // controllersURL returns the kafka:// URL of the controllers among nodes.
 func controllersURL(nodes ...*node) string {

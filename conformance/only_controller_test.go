@@ -138,11 +138,11 @@ func TestSingleNodeLosesSmallFiles(t *testing.T) {
 		deleted []string // patterns in the log directory
 		cases   []string // selects the option of the fix
 	}{
-		{"identity and log", "4.4.0", dynamicQuorum, []string{identity, metalog.PartitionDir}, noCopy},
+		{"identity and log", newestVersion, dynamicQuorum, []string{identity, metalog.PartitionDir}, noCopy},
 		{"identity and log", "3.9.2", staticQuorum, []string{identity, metalog.PartitionDir}, noCopy},
-		{"identity and segments", "4.4.0", staticQuorum, []string{identity, segments}, nil},
+		{"identity and segments", newestVersion, staticQuorum, []string{identity, segments}, nil},
 		{"identity and segments", "3.9.2", dynamicQuorum, []string{identity, segments}, nil},
-		{"topic IDs and log", "4.4.0", staticQuorum, []string{topicIDs, metalog.PartitionDir}, noCopy},
+		{"topic IDs and log", newestVersion, staticQuorum, []string{topicIDs, metalog.PartitionDir}, noCopy},
 		{"topic IDs and log", "3.9.2", dynamicQuorum, []string{topicIDs, metalog.PartitionDir}, noCopy},
 	}
 	for i, test := range tests {

@@ -25,7 +25,7 @@ func TestOnlyNodeRestoresStrays(t *testing.T) {
 		quorum  func(*testing.T, ...*node)
 		flags   []string // for formatting
 	}{
-		{version: "4.4.0", quorum: dynamicQuorum, flags: []string{"--standalone"}},
+		{version: newestVersion, quorum: dynamicQuorum, flags: []string{"--standalone"}},
 		{version: "3.9.2", quorum: staticQuorum},
 	}
 	for i, test := range tests {

@@ -31,11 +31,11 @@ func TestPortableStatic(t *testing.T) {
 		Features: map[string]int16{"metadata.version": metadataLevel37},
 		Users:    []string{aliceAsDescribed},
 	}
-	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
+	template := newNode(t, fetchKafka(t, newestVersion), 1, combinedRoles)
 	staticQuorum(t, template)
 	template.formatPortable(t, "--release-version", "3.7", "--add-scram", alice)
 
-	versions := []string{"3.7.2", "3.8.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0"}
+	versions := []string{"3.7.2", "3.8.1", "3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", newestVersion}
 	for _, version := range sample(3, versions) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
@@ -55,7 +55,7 @@ func TestPortableStatic(t *testing.T) {
 func TestPortableOldest(t *testing.T) {
 	t.Parallel()
 	requireKafka(t)
-	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
+	template := newNode(t, fetchKafka(t, newestVersion), 1, combinedRoles)
 	staticQuorum(t, template)
 	template.formatPortable(t, "--release-version", "3.3")
 
@@ -83,7 +83,7 @@ func TestPortableOldest(t *testing.T) {
 // themselves.
 func TestPortableWithoutDirectoryID(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"3.7.2", "4.4.0"} {
+	for _, version := range []string{"3.7.2", newestVersion} {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
@@ -109,11 +109,11 @@ func TestPortableStandalone(t *testing.T) {
 		Features: map[string]int16{"metadata.version": metadataLevel39, "kraft.version": 1},
 		Users:    []string{aliceAsDescribed},
 	}
-	template := newNode(t, fetchKafka(t, "4.4.0"), 1, combinedRoles)
+	template := newNode(t, fetchKafka(t, newestVersion), 1, combinedRoles)
 	dynamicQuorum(t, template)
 	template.formatPortable(t, "--release-version", "3.9", "--standalone", "--add-scram", alice)
 
-	for _, version := range sample(2, []string{"3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", "4.4.0"}) {
+	for _, version := range sample(2, []string{"3.9.2", "4.0.2", "4.1.2", "4.2.1", "4.3.1", newestVersion}) {
 		t.Run(version, func(t *testing.T) {
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			n.reusePorts(template)
@@ -137,7 +137,7 @@ func TestPortableBroker(t *testing.T) {
 		Users:    []string{aliceAsDescribed},
 	}
 
-	for _, version := range sample(1, []string{"3.7.2", "4.2.1", "4.4.0"}) {
+	for _, version := range sample(1, []string{"3.7.2", "4.2.1", newestVersion}) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
@@ -165,7 +165,7 @@ func TestPortableImplied(t *testing.T) {
 		{kafka: "3.9.2", releaseVersion: "3.9", wantLevel: metadataLevel39},
 		{kafka: "4.3.1", releaseVersion: "4.3", wantLevel: metadataLevel43},
 		{kafka: "4.4.0", releaseVersion: "4.4", wantLevel: metadataLevel44},
-		{kafka: "4.4.0", releaseVersion: "3.9", wantLevel: metadataLevel39},
+		{kafka: newestVersion, releaseVersion: "3.9", wantLevel: metadataLevel39},
 	}
 
 	for _, test := range sample(2, tests) {
@@ -198,7 +198,7 @@ func TestPortableDynamic(t *testing.T) {
 		Users:    []string{aliceAsDescribed},
 	}
 
-	for _, version := range sample(1, []string{"4.4.0", "3.9.2"}) {
+	for _, version := range sample(1, []string{newestVersion, "3.9.2"}) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
 			k := fetchKafka(t, version)
@@ -235,7 +235,7 @@ func TestPortableOmitted(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	staticQuorum(t, n)
-	formatted := kraftctlFormatterFor("4.4.0")(t, n, "--release-version", "3.7", "--add-scram", alice)
+	formatted := kraftctlFormatterFor(newestVersion)(t, n, "--release-version", "3.7", "--add-scram", alice)
 	formatted.mustSucceed(t, "format")
 
 	startAll(t, n)
@@ -245,7 +245,7 @@ func TestPortableOmitted(t *testing.T) {
 // formatPortable formats the node with --portable for Kafka 4.4.
 func (n *node) formatPortable(t *testing.T, args ...string) {
 	t.Helper()
-	kraftctlFormatterFor("4.4.0")(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
+	kraftctlFormatterFor(newestVersion)(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
 }
 
 // formatUndetected formats the node with only --release-version. The environment is empty, so

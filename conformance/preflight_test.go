@@ -123,13 +123,13 @@ type preflightPair struct {
 }
 
 var preflightPairs = []preflightPair{
-	{dir: "4.4 formatted", version: "4.4.0", verdict: verdictLoads},
+	{dir: "4.4 formatted", version: newestVersion, verdict: verdictLoads},
 	{dir: "4.4 formatted", version: "4.3.1", verdict: verdictIgnores},
 	{dir: "4.4 formatted", version: "4.2.1", verdict: verdictDoesNotLoad},
 	{dir: "4.4 formatted", version: "3.5.2", verdict: verdictIgnores},
 	{dir: "4.4 formatted at 4.2", version: "4.2.1", verdict: verdictLoads},
 	{dir: "4.4 formatted and 4.2 run", version: "4.3.1", verdict: verdictDoesNotLoad},
-	{dir: "4.3 run", version: "4.4.0", verdict: verdictLoads},
+	{dir: "4.3 run", version: newestVersion, verdict: verdictLoads},
 	{dir: "4.3 run", version: "4.2.1", verdict: verdictDoesNotLoad},
 	{dir: "4.3 run", version: "3.9.2", verdict: verdictDoesNotLoad},
 	{dir: "4.2 run lowered", version: "4.0.2", verdict: verdictDoesNotLoad},
@@ -140,11 +140,11 @@ var preflightPairs = []preflightPair{
 	{dir: "3.9 run dynamic", version: "3.8.1", verdict: verdictDoesNotLoad},
 	{dir: "3.9 run dynamic", version: "4.1.2", verdict: verdictLoads},
 	{dir: "3.6 run", version: "3.5.2", verdict: verdictDoesNotLoad},
-	{dir: "3.6 run", version: "4.4.0", verdict: verdictLoads},
+	{dir: "3.6 run", version: newestVersion, verdict: verdictLoads},
 	{dir: "4.4 run with share 2 at 4.3", version: "4.3.1", verdict: verdictDoesNotLoad},
 	{dir: "4.3 run with transaction 2 at 3.9", version: "3.9.2", verdict: verdictDoesNotLoad},
 	{dir: "4.3 run with transaction 2 at 3.9", version: "4.0.2", verdict: verdictLoads},
-	{dir: "3.3 run", version: "4.4.0", verdict: verdictLoads},
+	{dir: "3.3 run", version: newestVersion, verdict: verdictLoads},
 	{dir: "3.3 run", version: "3.4.1", verdict: verdictLoads},
 }
 

@@ -91,7 +91,7 @@ type clusterTopology struct {
 // randomTopology rotates through the main properties, since a few dozen random draws would miss
 // some combinations. Any 12 consecutive histories have every version, role layout and quorum kind.
 func randomTopology(history int) clusterTopology {
-	versions := []string{"3.9.2", "4.3.1", "4.4.0"}
+	versions := []string{"3.9.2", "4.3.1", newestVersion}
 	voters := []int{3, 3, 5, 3, 3}
 	random := randomStream(history, topologyStream)
 	return clusterTopology{

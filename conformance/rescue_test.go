@@ -186,7 +186,7 @@ var defaultDisasterCases = map[string][]string{
 // plan, and verifies that all records can be read again.
 func TestNoRecordIsLost(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"3.6.2", "3.9.2", "4.1.2", "4.3.1", "4.4.0"} {
+	for _, version := range []string{"3.6.2", "3.9.2", "4.1.2", "4.3.1", newestVersion} {
 		for _, c := range disasterCases {
 			t.Run(version+" "+c.name, func(t *testing.T) {
 				if !sampling.IsFullSuite() && !slices.Contains(defaultDisasterCases[version], c.name) {

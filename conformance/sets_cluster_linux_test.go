@@ -48,7 +48,7 @@ func newSetCluster(t *testing.T, edit setEdit, files setFiles) *setCluster {
 	}
 	c := &setCluster{edit: edit, names: newSetHostTable(), ports: strings.NewReplacer(ports...)}
 
-	k := fetchKafka(t, setsVersion)
+	k := fetchKafka(t, newestVersion)
 	for id := 1; id <= len(files); id++ {
 		c.nodes = append(c.nodes, newSetNode(t, k, id, c.ports.Replace(files[id])))
 	}

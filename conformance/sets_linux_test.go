@@ -14,9 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 )
 
-// setsVersion is the Kafka version that judges the sets.
-const setsVersion = "4.4.0"
-
 // TestSets makes one edit to the server.properties files of a healthy cluster, and starts the
 // set on Kafka. A set that fails must get an error from validate, or a warning if it fails only
 // in some situations. A set that works must not get an error.
@@ -59,7 +56,7 @@ func checkValidate(t *testing.T, edit setEdit, files setFiles) {
 	for id, text := range files {
 		mustWriteFile(t, filepath.Join(dir, fmt.Sprintf("kafka%d.properties", id)), text, 0o644)
 	}
-	got := runCommand(t, dir, kraftctl(t), "validate", "--kafka-version", setsVersion, "--output", "json", ".")
+	got := runCommand(t, dir, kraftctl(t), "validate", "--kafka-version", newestVersion, "--output", "json", ".")
 	var report doctorReport
 	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
 		t.Fatalf("cannot parse the output of validate: %v\n%v", err, got)

@@ -47,7 +47,7 @@ func TestStarts(t *testing.T) {
 	t.Parallel()
 	requireKafka(t)
 	bases, recorded := starts.Load(t, filepath.Join("..", "testdata", "starts"))
-	versions := []string{"4.3.1", "3.9.2", "4.1.2", "4.4.0"}
+	versions := []string{"4.3.1", "3.9.2", "4.1.2", newestVersion}
 	endSeed := *firstSeed + uint64(situationCount())
 	for first := *firstSeed; first < endSeed; first += trialsPerHost {
 		// The seeds determine the version, so that they are enough to reproduce a failure.

@@ -117,7 +117,7 @@ func TestOAuthRefusals(t *testing.T) {
 
 	for _, tt := range sample(3, oauthCases(keySetURL)) {
 		t.Run(tt.name, func(t *testing.T) {
-			version := cmp.Or(tt.version, "4.4.0")
+			version := cmp.Or(tt.version, newestVersion)
 			n := newNode(t, fetchKafka(t, version), 1, cmp.Or(tt.roles, combinedRoles))
 			n.jvmFlags = []string{"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=" + keySetURL}
 			for _, line := range tt.settings {
@@ -142,7 +142,7 @@ func TestOAuthRefusals(t *testing.T) {
 // An oauthCase is a node with an OAuth listener.
 type oauthCase struct {
 	name     string
-	version  string // 4.4.0 by default
+	version  string // newestVersion by default
 	roles    string // both roles by default
 	settings []string
 	starts   bool

@@ -54,7 +54,7 @@ func (n *node) mustQuery(t *testing.T, wantCode int, args ...string) queryReport
 // controller and a broker through a stop and a start.
 func TestVotersComeAndGo(t *testing.T) {
 	t.Parallel()
-	for _, version := range sample(3, []string{"4.4.0", "3.9.2", "4.0.2", "4.1.2", "4.3.1"}) {
+	for _, version := range sample(3, []string{newestVersion, "3.9.2", "4.0.2", "4.1.2", "4.3.1"}) {
 		t.Run(version, func(t *testing.T) { votersComeAndGo(t, version) })
 	}
 }
