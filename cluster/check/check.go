@@ -35,24 +35,19 @@ type Check struct {
 	// the check is skipped. If one is only assumed, the check's errors become warnings. A check
 	// of the whole cluster sees only the nodes about which these facts are known.
 	//
-	// A check must set Needs or Metadata, unless it is a guard or other checks need the same facts. It may
-	// read only the facts that it declares.
+	// A check must set Needs or Metadata, unless it is a guard or other checks need the same facts.
 	Needs facts.Kinds
 
 	// Wants lists the kinds of facts without which the check can run, but may miss a problem.
 	// If one kind is unknown, the check runs, and is also listed as not checked.
 	Wants facts.Kinds
 
-	// Optional lists the other kinds of facts that the check reads, such as those that only
-	// add evidence or refine a fix. They are collected, but the check does not depend on them.
-	Optional facts.Kinds
-
 	// Metadata says whether the check reads Pass.Metadata, and how recent it must be.
 	Metadata MetadataNeed
 
 	// A routine restart must not depend on the controllers, so ensure fetches their metadata only if
-	// a check for hazards lacks its Metadata, or if a check that declares facts.KindLiveMetadata finds
-	// a hazard. Such a check can declare further reasons for the query in these fields.
+	// a check for hazards lacks its Metadata, or if a check finds a hazard. These fields change that.
+	IgnoresLeader bool                    // the active controller cannot change the check's hazards
 	Provisional   []*finding.Rule         // the active controller could change findings of these rules
 	NeedsLeaderIf func(*Pass, *Node) bool // true for a node whose own files cannot settle the check
 
@@ -83,12 +78,3 @@ type Check struct {
 
 // DiskFacts are the kinds of facts that are read from a node's log directories.
 const DiskFacts = facts.KindDirectories | facts.KindReplicas | facts.KindMetadataLog
-
-// Reads returns all kinds of facts that the check declares.
-func (c *Check) Reads() facts.Kinds {
-	kinds := c.Needs | c.Wants | c.Optional
-	if c.Metadata == ObservedMetadata {
-		kinds |= observedMetadataFacts
-	}
-	return kinds
-}

@@ -30,9 +30,6 @@ func (p *Pass) SettledMetadata(first *image.Image) *image.Image {
 	return first
 }
 
-// observedMetadataFacts are the kinds of facts that [Pass.ObservedMetadata] reads.
-const observedMetadataFacts = facts.KindLiveMetadata | facts.KindLeader | facts.KindStoredMetadata
-
 // ObservedMetadata returns the metadata of the running cluster, or of the log directories
 // that the user has passed, and where it comes from. Unlike
 // Pass.Metadata, it is never the result of a simulated election. It is nil if there is none.

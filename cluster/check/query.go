@@ -35,7 +35,7 @@ func (p *Pass) lacksMetadata(s scope) bool {
 // has just reported the given findings and hazards.
 func (p *Pass) dependsOnLeader(s scope, findings []finding.Finding, hazards []Hazard) bool {
 	c := s.check
-	if !c.Reads().Has(facts.KindLiveMetadata) {
+	if c.IgnoresLeader {
 		return false
 	}
 

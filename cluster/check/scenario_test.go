@@ -134,7 +134,7 @@ func TestScenarios(t *testing.T) {
 func TestEveryCheckHasAScenario(t *testing.T) {
 	hasReported := map[*check.Check]bool{}
 	run := func(cluster *facts.Cluster, checks check.Suite) *check.Report {
-		o := observe(cluster, checks, nil)
+		o := observe(cluster, checks)
 		for c := range o.findings {
 			hasReported[c] = true
 		}

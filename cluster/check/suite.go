@@ -40,8 +40,7 @@ type Phase struct {
 // Step prepares the state on which later checks depend, such as the result of the election. It
 // reports nothing. A panic in Run counts as a [FailedGuard].
 type Step struct {
-	Subject string      // see [Check.Subject]
-	Reads   facts.Kinds // see [Check.Optional]
+	Subject string // see [Check.Subject]
 	Run     func(*Pass)
 }
 
@@ -54,16 +53,11 @@ func (s Suite) All() List {
 	return slices.Concat(all, s.Health, s.Guards)
 }
 
-// Needs returns the kinds of facts that the steps and the checks read.
+// Needs returns the kinds of facts that the checks need or want.
 func (s Suite) Needs() facts.Kinds {
 	var kinds facts.Kinds
-	for _, phase := range s.Start {
-		if phase.Step != nil {
-			kinds |= phase.Step.Reads
-		}
-	}
 	for _, c := range s.All() {
-		kinds |= c.Reads()
+		kinds |= c.Needs | c.Wants
 	}
 	return kinds
 }

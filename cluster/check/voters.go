@@ -39,6 +39,10 @@ func (n *Node) KnownVoterIDs() []int32 {
 
 // IsOnlyVoter reports whether the node's files show no other voter, in a static or a dynamic quorum.
 // A dynamic quorum keeps its voters in the metadata log, so without that log the bootstrap servers decide.
+//
+// Without facts about the disks, use [config.Node.IsOnlyController]. If no metadata log survives,
+// quorumOfController in package recovery infers the voters from the configurations. The linter
+// counts the voters in its own model.
 func (n *Node) IsOnlyVoter() bool {
 	isOther := func(id int32) bool { return id != n.NodeID }
 	if !n.IsController() || slices.ContainsFunc(n.KnownVoterIDs(), isOther) {

@@ -30,12 +30,11 @@ var brokersLockedOut = finding.Register(finding.Rule{
 })
 
 var brokerPermissionsCheck = &check.Check{
-	Subject:  "the permissions of the brokers",
-	Rules:    []*finding.Rule{brokersLockedOut},
-	Needs:    facts.KindConfig,
-	Wants:    facts.KindReadiness | facts.KindLiveMetadata | facts.KindLeader,
-	Optional: facts.KindStores | facts.KindStoredMetadata | facts.KindMetadataLog,
-	Cluster:  checkBrokerPermissions,
+	Subject: "the permissions of the brokers",
+	Rules:   []*finding.Rule{brokersLockedOut},
+	Needs:   facts.KindConfig,
+	Wants:   facts.KindReadiness | facts.KindLiveMetadata | facts.KindLeader,
+	Cluster: checkBrokerPermissions,
 }
 
 // checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. The

@@ -30,10 +30,9 @@ var advertisedAddress = finding.Register(finding.Rule{
 })
 
 var advertisedAddressesCheck = &check.Check{
-	Subject:  "advertised broker addresses",
-	Needs:    facts.KindAdvertised,
-	Optional: facts.KindConfig | facts.KindVoters | facts.KindStores | nodestate.Kinds,
-	Cluster:  checkAdvertisedAddresses,
+	Subject: "advertised broker addresses",
+	Needs:   facts.KindAdvertised,
+	Cluster: checkAdvertisedAddresses,
 
 	IsBestEffort: true,
 }

@@ -24,11 +24,10 @@ var advertisedHostUnknown = finding.Register(finding.Rule{
 })
 
 var hostsResolveCheck = &check.Check{
-	Subject:  "the advertised host names",
-	Rules:    []*finding.Rule{advertisedHostUnknown},
-	Needs:    facts.KindAdvertisedHosts,
-	Optional: facts.KindAdvertised | facts.KindConfig,
-	Cluster:  checkHostsResolve,
+	Subject: "the advertised host names",
+	Rules:   []*finding.Rule{advertisedHostUnknown},
+	Needs:   facts.KindAdvertisedHosts,
+	Cluster: checkHostsResolve,
 
 	IsBestEffort: true,
 }

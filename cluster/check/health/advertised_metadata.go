@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -33,7 +32,6 @@ var registeredEndpointsCheck = &check.Check{
 	Subject:  "the endpoints in the metadata",
 	Rules:    []*finding.Rule{controllerAddressUnusable},
 	Metadata: check.ObservedMetadata,
-	Optional: facts.KindConfig | facts.KindAdvertised | facts.KindReadiness | facts.KindStores,
 	Cluster:  checkRegisteredEndpoints,
 }
 

@@ -64,12 +64,8 @@ var ReplicasNotInSync = finding.Register(finding.Rule{
 })
 
 var brokersCheck = &check.Check{
-	Subject: string(check.AreaPartitions),
-	Rules:   []*finding.Rule{brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
-	Optional: nodestate.Kinds | facts.KindAdvertised | facts.KindBrokerProbes | facts.KindConfig |
-		facts.KindRecentChanges | facts.KindServerLogs | facts.KindDirectories | facts.KindReplicas |
-		facts.KindMetadataLog | facts.KindAdvertisedHosts | facts.KindStores |
-		facts.KindRemoteConfigs | facts.KindRunningConfig | facts.KindPods,
+	Subject:  string(check.AreaPartitions),
+	Rules:    []*finding.Rule{brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkBrokers,
 }

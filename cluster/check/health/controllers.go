@@ -55,8 +55,6 @@ var damagedLeader = finding.Register(finding.Rule{
 var controllersRespondCheck = &check.Check{
 	Subject: "the controllers",
 	Needs:   facts.KindQuorum,
-	Optional: facts.KindConfig | facts.KindVoters | facts.KindStores | facts.KindDirectories |
-		facts.KindMetadataLog | facts.KindServerLogs | nodestate.Kinds,
 	Cluster: checkControllersRespond,
 }
 
@@ -65,24 +63,20 @@ var controllersHaveVotersCheck = &check.Check{
 	Needs:   facts.KindQuorum,
 	Wants: facts.KindConfig | facts.KindVoters | facts.KindMetadataLog | facts.KindReadiness |
 		facts.KindLeader,
-	Optional: facts.KindDirectories | facts.KindReplicas | facts.KindIntent,
-	Cluster:  checkControllersHaveVoters,
+	Cluster: checkControllersHaveVoters,
 }
 
 var quorumHealthCheck = &check.Check{
 	Subject: "the controller quorum",
 	Needs:   facts.KindQuorum | facts.KindLeader,
-	Optional: facts.KindAdvertised | facts.KindMetadataLog | facts.KindVersion |
-		nodestate.Kinds&^facts.KindLeader,
 	Cluster: checkQuorumHealth,
 }
 
 var leaderMetadataCheck = &check.Check{
-	Subject:  "the metadata log of the active controller",
-	Needs:    facts.KindQuorum,
-	Wants:    facts.KindLeader,
-	Optional: facts.KindLiveMetadata,
-	Cluster:  checkLeaderMetadata,
+	Subject: "the metadata log of the active controller",
+	Needs:   facts.KindQuorum,
+	Wants:   facts.KindLeader,
+	Cluster: checkLeaderMetadata,
 }
 
 // nodeOfQuery returns the node whose configuration kraftctl used to query the controllers. It

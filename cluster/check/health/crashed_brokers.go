@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -18,8 +17,6 @@ const passAllNodes = "all nodes to 'kraftctl doctor' (as ssh://HOST/PATH/server.
 
 var unseenNodesGuard = &check.Check{
 	Subject: "the order of the starts",
-	Optional: check.DiskFacts | facts.KindConfig | facts.KindVoters | facts.KindReadiness | facts.KindQuorum |
-		facts.KindLeader | facts.KindLiveMetadata,
 	Cluster: checkUnseenNodes,
 }
 

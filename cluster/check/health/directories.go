@@ -9,7 +9,6 @@ import (
 var disksAreWritableCheck = &check.Check{
 	Subject:  "the disks",
 	Needs:    facts.KindDisks,
-	Optional: check.DiskFacts,
 	EachNode: checkDisksAreWritable,
 }
 

@@ -38,10 +38,9 @@ var nodeDown = finding.Register(finding.Rule{
 // downNodesCheck has no Needs, because any one of three sources can show that a node is down. If a source
 // is unknown, readinessCheck, brokersCheck or quorumHealthCheck is listed as not checked.
 var downNodesCheck = &check.Check{
-	Subject:  "the nodes that are down",
-	Rules:    []*finding.Rule{nodeDown},
-	Optional: readinessCheck.Reads() | brokersCheck.Reads() | quorumHealthCheck.Reads() | facts.KindLint,
-	Cluster:  checkDownNodes,
+	Subject: "the nodes that are down",
+	Rules:   []*finding.Rule{nodeDown},
+	Cluster: checkDownNodes,
 }
 
 // downNode describes a node that is down. Its fix is in two parts, because one step starts several nodes.

@@ -15,10 +15,8 @@ import (
 )
 
 var droppedDirectoriesCheck = &check.Check{
-	Subject: "the log directories",
-	Needs:   facts.KindLiveMetadata,
-	Optional: facts.KindConfig | facts.KindDisks | facts.KindDirectories | facts.KindReplicas |
-		facts.KindBrokerProbes,
+	Subject:     "the log directories",
+	Needs:       facts.KindLiveMetadata,
 	BrokersOnly: true,
 	EachNode:    checkDroppedDirectories,
 }

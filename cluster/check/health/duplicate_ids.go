@@ -28,12 +28,11 @@ var NodeRunsTwice = finding.Register(finding.Rule{
 })
 
 var duplicateProcessesCheck = &check.Check{
-	Subject:  "repeated elections, fencing and ISR changes",
-	Rules:    []*finding.Rule{NodeRunsTwice},
-	Needs:    facts.KindRecentChanges,
-	Wants:    facts.KindLiveMetadata | facts.KindLeader,
-	Optional: facts.KindStoredMetadata | facts.KindMetadataLog,
-	Cluster:  checkDuplicateProcesses,
+	Subject: "repeated elections, fencing and ISR changes",
+	Rules:   []*finding.Rule{NodeRunsTwice},
+	Needs:   facts.KindRecentChanges,
+	Wants:   facts.KindLiveMetadata | facts.KindLeader,
+	Cluster: checkDuplicateProcesses,
 }
 
 // checkDuplicateProcesses reports the node IDs for which an earlier incarnation has registered again.

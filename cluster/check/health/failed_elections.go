@@ -15,10 +15,9 @@ import (
 )
 
 var failedElectionsCheck = &check.Check{
-	Subject:  "the metadata log",
-	Needs:    facts.KindMetadataLog,
-	Optional: facts.KindDirectories | facts.KindQuorum | facts.KindLeader | facts.KindLiveMetadata,
-	Cluster:  checkFailedElections,
+	Subject: "the metadata log",
+	Needs:   facts.KindMetadataLog,
+	Cluster: checkFailedElections,
 }
 
 // checkFailedElections reports each disk that has several epochs, but neither a leader nor a record.

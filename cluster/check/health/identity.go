@@ -49,17 +49,15 @@ var controllersRegisteredCheck = &check.Check{
 	Subject:  "the registrations of the controllers",
 	Rules:    []*finding.Rule{controllerUnregistered},
 	Metadata: check.ObservedMetadata,
-	Optional: facts.KindMetadataLog | facts.KindSecondLook,
 	Cluster:  checkControllersRegistered,
 }
 
 var abandonedReplicasCheck = &check.Check{
-	Subject:  "the changes to topics",
-	Rules:    []*finding.Rule{partitionRecreated},
-	Needs:    facts.KindRecentChanges,
-	Wants:    facts.KindLiveMetadata | facts.KindLeader,
-	Optional: facts.KindStoredMetadata | facts.KindMetadataLog,
-	Cluster:  checkAbandonedReplicas,
+	Subject: "the changes to topics",
+	Rules:   []*finding.Rule{partitionRecreated},
+	Needs:   facts.KindRecentChanges,
+	Wants:   facts.KindLiveMetadata | facts.KindLeader,
+	Cluster: checkAbandonedReplicas,
 }
 
 var sharedHistoryCheck = &check.Check{

@@ -25,7 +25,6 @@ var internalTopicsCheck = &check.Check{
 	Subject:  "the internal topics",
 	Needs:    facts.KindConfig,
 	Wants:    facts.KindRunningConfig,
-	Optional: facts.KindRemoteConfigs,
 	Metadata: check.ObservedMetadata,
 	Cluster:  checkInternalTopics,
 }

@@ -63,12 +63,11 @@ var repeatedISRChanges = finding.Register(finding.Rule{
 })
 
 var interruptionsCheck = &check.Check{
-	Subject:  "repeated elections, fencing and ISR changes",
-	Rules:    []*finding.Rule{repeatedElections, repeatedFencing, repeatedISRChanges},
-	Needs:    facts.KindRecentChanges,
-	Wants:    facts.KindLiveMetadata | facts.KindLeader,
-	Optional: facts.KindStoredMetadata | facts.KindMetadataLog | facts.KindConfig,
-	Cluster:  checkInterruptions,
+	Subject: "repeated elections, fencing and ISR changes",
+	Rules:   []*finding.Rule{repeatedElections, repeatedFencing, repeatedISRChanges},
+	Needs:   facts.KindRecentChanges,
+	Wants:   facts.KindLiveMetadata | facts.KindLeader,
+	Cluster: checkInterruptions,
 }
 
 const (

@@ -19,10 +19,9 @@ import (
 
 // LintCheck reports the results of the linter.
 var LintCheck = &check.Check{
-	Subject:  "configurations",
-	Needs:    facts.KindLint,
-	Optional: facts.KindConfig | facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindPods,
-	Cluster:  checkLint,
+	Subject: "configurations",
+	Needs:   facts.KindLint,
+	Cluster: checkLint,
 }
 
 // advertisingRules concern only clients, so they never explain why a node is not running.

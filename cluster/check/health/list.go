@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -69,7 +68,7 @@ func Checks() check.Suite {
 // simulatedStart returns the part of [Checks] that predicts what the nodes do when they start.
 func simulatedStart() check.Suite {
 	selection := check.Phase{
-		Step: &check.Step{Subject: "the node IDs", Reads: facts.KindConfig, Run: excludeUnidentifiedNodes},
+		Step: &check.Step{Subject: "the node IDs", Run: excludeUnidentifiedNodes},
 	}
 	return check.Suite{Start: slices.Insert(start.ChecksAfterLint().Start, 0, selection, check.Phase{Step: censusStep})}
 }

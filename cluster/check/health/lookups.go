@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// nodeStates returns the table of node states. The check must declare [nodestate.Kinds].
+// nodeStates returns the table of node states.
 func nodeStates(p *check.Pass) nodestate.Table {
 	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
 }

@@ -23,16 +23,13 @@ var majoritySurvivesCheck = &check.Check{
 	Needs:   facts.KindDirectories,
 	Wants: facts.KindConfig | facts.KindVoters | facts.KindMetadataLog | facts.KindReadiness |
 		facts.KindLeader,
-	Optional: facts.KindQuorum | facts.KindLiveMetadata | facts.KindPods,
-	Cluster:  checkMajoritySurvives,
+	Cluster: checkMajoritySurvives,
 }
 
 const lostQuorumTopic = "lost-quorum"
 
 var censusStep = &check.Step{
 	Subject: "the voters",
-	Reads: facts.KindConfig | facts.KindVoters | facts.KindDirectories | facts.KindMetadataLog |
-		facts.KindReadiness | facts.KindQuorum | facts.KindLeader | facts.KindLiveMetadata,
 	Run: func(p *check.Pass) {
 		p.Census = takeCensus(p)
 		if leader := p.Cluster.LeaderQuery(); leader != nil {

@@ -47,10 +47,9 @@ var podNotReady = finding.Register(finding.Rule{
 })
 
 var podsAndVolumesCheck = &check.Check{
-	Subject:  "the pods",
-	Needs:    facts.KindPods,
-	Optional: facts.KindDirectories | facts.KindLeader | facts.KindMetadataLog | facts.KindVoters,
-	Cluster:  checkPodsAndVolumes,
+	Subject: "the pods",
+	Needs:   facts.KindPods,
+	Cluster: checkPodsAndVolumes,
 }
 
 // checkPodsAndVolumes reports the pods that are not ready, the faults in their logs, and the loss of

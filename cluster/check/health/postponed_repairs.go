@@ -12,9 +12,8 @@ import (
 )
 
 var repairsGuard = &check.Check{
-	Subject:  "the order of the repairs",
-	Optional: facts.KindConfig | facts.KindDirectories | facts.KindPods,
-	Cluster:  checkRepairs,
+	Subject: "the order of the repairs",
+	Cluster: checkRepairs,
 }
 
 // checkRepairs makes the other errors of a node wait if the node has lost the last in-sync replica

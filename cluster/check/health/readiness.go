@@ -2,7 +2,6 @@ package health
 
 import (
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
@@ -31,10 +30,8 @@ var notReady = finding.Register(finding.Rule{
 })
 
 var readinessCheck = &check.Check{
-	Subject: "the readiness",
-	Needs:   facts.KindReadiness,
-	Optional: nodestate.Kinds&^facts.KindReadiness | facts.KindRecentChanges | facts.KindMetadataLog |
-		facts.KindServerLogs,
+	Subject:  "the readiness",
+	Needs:    facts.KindReadiness,
 	EachNode: checkReadiness,
 }
 

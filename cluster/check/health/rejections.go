@@ -129,7 +129,6 @@ var ownBrokerListenerCheck = &check.Check{
 	Rules:       []*finding.Rule{connectionRejected},
 	Needs:       facts.KindLeader,
 	Wants:       facts.KindConfig | facts.KindVoters | facts.KindLiveMetadata | facts.KindReadiness,
-	Optional:    facts.KindStores,
 	BrokersOnly: true,
 	EachNode:    checkOwnBrokerListener,
 }

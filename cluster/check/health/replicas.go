@@ -48,7 +48,6 @@ var replicaInventoryCheck = &check.Check{
 	Subject:     "the replicas",
 	Rules:       []*finding.Rule{replicasDiffer},
 	Needs:       facts.KindDirectories | facts.KindReplicas,
-	Optional:    facts.KindSecondLook | facts.KindLiveMetadata,
 	Metadata:    check.AnyMetadata,
 	BrokersOnly: true,
 	EachNode:    checkReplicaInventory,

@@ -29,8 +29,6 @@ const (
 var reportedSettingsCheck = &check.Check{
 	Subject: "the settings of the running brokers",
 	Needs:   facts.KindRemoteConfigs,
-	Optional: facts.KindRunningConfig | facts.KindLiveMetadata | facts.KindStoredMetadata |
-		facts.KindLeader,
 	Cluster: checkReportedSettings,
 }
 

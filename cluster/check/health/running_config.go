@@ -22,7 +22,6 @@ import (
 var runningConfigCheck = &check.Check{
 	Subject:     "the running configuration",
 	Needs:       facts.KindRunningConfig | facts.KindConfig,
-	Optional:    facts.KindLiveMetadata,
 	BrokersOnly: true,
 	EachNode:    checkRunningConfig,
 }

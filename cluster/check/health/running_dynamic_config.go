@@ -27,8 +27,6 @@ import (
 var runningDynamicConfigsCheck = &check.Check{
 	Subject: "the dynamic configs of the running brokers",
 	Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns},
-	Optional: facts.KindRunningConfig | facts.KindQuorum | facts.KindStoredMetadata |
-		facts.KindSecondLook | facts.KindVersion,
 	Needs:   facts.KindRemoteConfigs,
 	Wants:   facts.KindLiveMetadata,
 	Cluster: checkRunningDynamicConfigs,

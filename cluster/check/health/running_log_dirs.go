@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/disks"
-	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
@@ -25,8 +24,6 @@ import (
 var reportedLogDirsCheck = &check.Check{
 	Subject: "the disks of the brokers",
 	Needs:   facts.KindBrokerProbes | facts.KindLiveMetadata,
-	Optional: nodestate.Kinds&^facts.KindLiveMetadata | facts.KindConfig | facts.KindRemoteConfigs |
-		facts.KindRunningConfig,
 	Cluster: checkReportedLogDirs,
 }
 

@@ -23,8 +23,6 @@ import (
 var servedCertificatesCheck = &check.Check{
 	Subject: "the served certificates",
 	Needs:   facts.KindServedCertificates,
-	Optional: facts.KindLiveMetadata | facts.KindRunningConfig | facts.KindStores |
-		facts.KindRemoteConfigs,
 	Cluster: checkServedCertificates,
 
 	IsBestEffort: true,

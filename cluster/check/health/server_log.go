@@ -109,16 +109,14 @@ const unknownMessage = "kraftctl does not recognize this message."
 var serverLogCheck = &check.Check{
 	Subject:  "the server log",
 	Needs:    facts.KindServerLogs,
-	Optional: verdictFacts,
 	EachNode: checkServerLog,
 }
 
 var unattributedLogsCheck = &check.Check{
-	Subject:  "the server logs",
-	Rules:    []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
-	Needs:    facts.KindServerLogs,
-	Optional: verdictFacts,
-	Cluster:  checkUnattributedLogs,
+	Subject: "the server logs",
+	Rules:   []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
+	Needs:   facts.KindServerLogs,
+	Cluster: checkUnattributedLogs,
 }
 
 // checkServerLog reports the errors in the server log of a node that is not ready, and the
@@ -364,7 +362,7 @@ func failedWritesFinding(log *facts.ServerLog, logged facts.LogError, owner stri
 
 // excuseRefusedClient makes the finding about a refused login or request informational if the cluster is
 // healthy. The nodes evidently accept each other, and kraftctl itself is refused whenever its user may
-// only read. The check must declare [verdictFacts].
+// only read.
 func excuseRefusedClient(p *check.Pass, f finding.Finding, logged facts.LogError) finding.Finding {
 	if !logged.IsRefusedClient || !isHealthy(p) {
 		return f

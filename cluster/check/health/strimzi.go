@@ -45,8 +45,6 @@ var strimziCheck = &check.Check{
 	Subject: "the Strimzi resources",
 	Rules:   []*finding.Rule{strimziCondition, strimziClusterID},
 	Needs:   facts.KindPods,
-	Optional: facts.KindConfig | facts.KindMetadataLog | facts.KindLeaderComparison |
-		facts.KindLiveMetadata,
 	Cluster: checkStrimzi,
 }
 

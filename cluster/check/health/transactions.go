@@ -45,11 +45,10 @@ var oldTransaction = finding.Register(finding.Rule{
 })
 
 var transactionsCheck = &check.Check{
-	Subject:  openTransactions,
-	Rules:    []*finding.Rule{HangingTransaction, oldTransaction},
-	Needs:    facts.KindBrokerProbes | facts.KindLiveMetadata,
-	Optional: facts.KindStoredMetadata | facts.KindSecondLook | facts.KindLeader,
-	Cluster:  checkTransactions,
+	Subject: openTransactions,
+	Rules:   []*finding.Rule{HangingTransaction, oldTransaction},
+	Needs:   facts.KindBrokerProbes | facts.KindLiveMetadata,
+	Cluster: checkTransactions,
 }
 
 const (

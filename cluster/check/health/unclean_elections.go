@@ -32,8 +32,6 @@ var uncleanElectionsCheck = &check.Check{
 	Rules:   []*finding.Rule{uncleanElection},
 	Needs:   facts.KindRecentChanges,
 	Wants:   facts.KindLiveMetadata | facts.KindLeader,
-	Optional: facts.KindStoredMetadata | facts.KindMetadataLog | facts.KindRemoteConfigs |
-		facts.KindRunningConfig,
 	Cluster: checkUncleanElections,
 }
 

@@ -10,10 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// Kinds are the facts that [Of] reads. Any of them may be unknown.
-const Kinds = facts.KindLeader | facts.KindLiveMetadata | facts.KindStoredMetadata | facts.KindContacts |
-	facts.KindAdvertisedHosts | facts.KindSecondLook | facts.KindReadiness
-
 // inputs are the facts from which a table is derived.
 type inputs struct {
 	*facts.Cluster

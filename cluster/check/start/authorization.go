@@ -19,7 +19,6 @@ var authorizationCheck = &check.Check{
 	Rules:    []*finding.Rule{&rules.NotAuthorized.Rule},
 	Needs:    facts.KindConfig | facts.KindVoters,
 	Wants:    facts.KindMetadataLog,
-	Optional: facts.KindDirectories | facts.KindLiveMetadata | facts.KindStores,
 	EachNode: checkAuthorization,
 }
 
@@ -27,7 +26,6 @@ var followerAuthorizationCheck = &check.Check{
 	Subject:  "authorization between brokers",
 	Rules:    []*finding.Rule{&rules.NotAuthorized.Rule},
 	Needs:    facts.KindConfig,
-	Optional: facts.KindStores | facts.KindLiveMetadata | facts.KindMetadataLog,
 	Metadata: check.CurrentMetadata,
 	Cluster:  checkFollowerAuthorization,
 }

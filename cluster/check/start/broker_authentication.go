@@ -25,7 +25,6 @@ var BrokerLoginRefused = finding.Register(finding.Rule{
 var brokerAuthenticationCheck = &check.Check{
 	Subject:  "authentication between brokers",
 	Needs:    facts.KindConfig,
-	Optional: facts.KindStores | facts.KindLiveMetadata | facts.KindMetadataLog,
 	Metadata: check.CurrentMetadata,
 	Cluster:  checkBrokerAuthentication,
 }

@@ -30,7 +30,6 @@ var certificatesCheck = &check.Check{
 	Subject:       "the certificates",
 	Needs:         facts.KindConfig | facts.KindStores,
 	Wants:         facts.KindMetadataLog,
-	Optional:      facts.KindLiveMetadata,
 	IncludeFailed: true,
 	IncludeReady:  true,
 	EachNode:      checkCertificates,

@@ -18,7 +18,6 @@ var configurationIsAcceptedCheck = &check.Check{
 	Subject:  "the configuration",
 	Rules:    []*finding.Rule{&rules.KafkaRejects.Rule, &rules.ZooKeeperUnsupported.Rule},
 	Needs:    facts.KindConfig,
-	Optional: facts.KindVersion,
 	Linted:   true,
 	EachNode: checkConfigurationIsAccepted,
 }

@@ -14,7 +14,6 @@ var scramBetweenVotersCheck = &check.Check{
 	Subject:  "the SASL mechanism",
 	Needs:    facts.KindConfig | facts.KindVoters,
 	Wants:    facts.KindMetadataLog,
-	Optional: facts.KindDirectories,
 	Linted:   true,
 	EachNode: checkSCRAMBetweenVoters,
 }

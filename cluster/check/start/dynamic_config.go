@@ -61,7 +61,6 @@ var dynamicConfigsCheck = &check.Check{
 	Subject:     "the dynamic configs",
 	Rules:       []*finding.Rule{DynamicConfigRejected, DeletedConfigReturns, OverriddenConfiguration},
 	Needs:       facts.KindConfig | facts.KindVersion | facts.KindMetadataLog,
-	Optional:    facts.KindStores | facts.KindVoters,
 	BrokersOnly: true,
 	EachNode:    checkDynamicConfigs,
 }

@@ -22,7 +22,6 @@ var startedBeforeLeader = finding.Register(finding.Rule{
 var earlyObserverCheck = &check.Check{
 	Subject:  "the metadata log",
 	Needs:    facts.KindConfig | facts.KindMetadataLog | facts.KindVoters,
-	Optional: facts.KindDirectories,
 	EachNode: checkEarlyObserver,
 	Rules:    []*finding.Rule{startedBeforeLeader},
 }

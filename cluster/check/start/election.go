@@ -13,14 +13,11 @@ import (
 
 var electionStep = &check.Step{
 	Subject: "the election",
-	Reads: facts.KindConfig | facts.KindVoters | facts.KindDirectories |
-		facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindReadiness | facts.KindStores,
-	Run: simulateElection,
+	Run:     simulateElection,
 }
 
 var ownCopyStep = &check.Step{
 	Subject: "the replicas",
-	Reads:   facts.KindDirectories | facts.KindMetadataLog,
 	Run:     useOwnCopy,
 }
 

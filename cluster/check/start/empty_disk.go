@@ -31,7 +31,6 @@ var emptyDiskCheck = &check.Check{
 	Rules:        []*finding.Rule{emptyDisk},
 	Needs:        facts.KindDirectories | facts.KindIntent | facts.KindVoters,
 	Wants:        facts.KindMetadataLog | facts.KindReplicas,
-	Optional:     facts.KindLiveMetadata | facts.KindConfig,
 	FindsHazards: true,
 	// Formatting cannot be undone, even if the node then fails to start.
 	IncludeFailed: true,

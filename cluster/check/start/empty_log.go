@@ -12,11 +12,11 @@ import (
 )
 
 var emptyLogElectionCheck = &check.Check{
-	Subject:      "the metadata log",
-	Needs:        facts.KindDirectories | facts.KindMetadataLog | facts.KindVoters,
-	Optional:     facts.KindReplicas | facts.KindIntent,
-	FindsHazards: true,
-	EachNode:     checkEmptyLogElection,
+	Subject:       "the metadata log",
+	Needs:         facts.KindDirectories | facts.KindMetadataLog | facts.KindVoters,
+	FindsHazards:  true,
+	IgnoresLeader: true, // the hazard lies in the node's disk and its voters
+	EachNode:      checkEmptyLogElection,
 }
 
 // checkEmptyLogElection finds the only voter of an existing cluster whose metadata log is

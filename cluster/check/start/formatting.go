@@ -17,14 +17,14 @@ import (
 )
 
 var recoveryIsFinishedCheck = &check.Check{
-	Subject:      "the log directories",
-	Needs:        facts.KindDirectories,
-	FindsHazards: true,
-	EachNode:     checkRecoveryIsFinished,
+	Subject:       "the log directories",
+	Needs:         facts.KindDirectories,
+	FindsHazards:  true,
+	IgnoresLeader: true, // only 'kraftctl recover apply' can finish the directory
+	EachNode:      checkRecoveryIsFinished,
 }
 
-// checkRecoveryIsFinished finds the log directories of an interrupted 'kraftctl recover apply'. It is
-// separate from checkFormatting, whose hazards would make ensure query the controllers.
+// checkRecoveryIsFinished finds the log directories of an interrupted 'kraftctl recover apply'.
 func checkRecoveryIsFinished(p *check.Pass, n *check.Node) {
 	for _, dir := range n.Facts.Directories {
 		if dir.Meta.Value.State != facts.Recovering {
@@ -41,10 +41,8 @@ func checkRecoveryIsFinished(p *check.Pass, n *check.Node) {
 }
 
 var formattingCheck = &check.Check{
-	Subject: "the log directories",
-	Needs:   facts.KindDirectories,
-	Optional: facts.KindConfig | facts.KindVoters | facts.KindVersion | facts.KindMetadataLog | facts.KindReplicas |
-		facts.KindLiveMetadata,
+	Subject:      "the log directories",
+	Needs:        facts.KindDirectories,
 	FindsHazards: true,
 	EachNode:     checkFormatting,
 }

@@ -29,9 +29,9 @@ var directoryOwnersCheck = &check.Check{
 	Rules:         []*finding.Rule{&rules.ClusterIDDiffers.Rule, &rules.MetaNodeIDDiffers.Rule},
 	Needs:         facts.KindDisks,
 	Wants:         facts.KindDirectories,
-	Optional:      facts.KindIntent | facts.KindReplicas | facts.KindMetadataLog | facts.KindVersion,
 	FindsHazards:  true,
 	IncludeFailed: true,
+	IgnoresLeader: true, // it compares the disk with the node's own configuration
 	EachNode:      checkDirectoryOwners,
 }
 
@@ -39,17 +39,16 @@ var clusterMembershipCheck = &check.Check{
 	Subject:       "the cluster ID",
 	Needs:         facts.KindDisks,
 	Wants:         facts.KindDirectories | facts.KindLeader | facts.KindVoters | facts.KindMetadataLog,
-	Optional:      facts.KindIntent | facts.KindReplicas | facts.KindVersion,
 	IncludeReady:  true,
 	FindsHazards:  true,
 	IncludeFailed: true,
+	IgnoresLeader: true, // a cluster ID is not part of the metadata
 	EachNode:      checkClusterMembership,
 }
 
 var directoryIDsCheck = &check.Check{
 	Subject:  "the log directories",
 	Needs:    facts.KindDirectories,
-	Optional: facts.KindVersion,
 	EachNode: checkDirectoryIDs,
 }
 

@@ -17,7 +17,6 @@ var jaasCheck = &check.Check{
 	Rules:    []*finding.Rule{&rules.LoginMissing.Rule, &rules.LoginUnreadable.Rule},
 	Needs:    facts.KindConfig,
 	Wants:    facts.KindMetadataLog,
-	Optional: facts.KindLiveMetadata,
 	EachNode: checkJAAS,
 }
 

@@ -23,7 +23,6 @@ var joinCheck = &check.Check{
 	Subject:  "the controller connection",
 	Needs:    facts.KindConfig | facts.KindVoters,
 	Wants:    facts.KindMetadataLog | facts.KindDirectories,
-	Optional: returnFacts&^(facts.KindConfig|facts.KindDirectories) | facts.KindStores,
 	EachNode: checkJoin,
 }
 

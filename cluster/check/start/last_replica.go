@@ -35,7 +35,6 @@ var lastReplicasCheck = &check.Check{
 	Rules:       []*finding.Rule{TieredReplicaLost},
 	Needs:       facts.KindDirectories | facts.KindReplicas,
 	Wants:       facts.KindMetadataLog, // it shows whether the live metadata is from before a recovery
-	Optional:    facts.KindLiveMetadata | facts.KindReadiness | facts.KindVoters,
 	Metadata:    check.AnyMetadata,
 	Provisional: []*finding.Rule{unflushedRecords},
 	BrokersOnly: true,

@@ -18,17 +18,15 @@ import (
 // controller listener among the leader's listeners. It exits if the leader has no listener
 // of that name (seen on 3.9.2 and 4.3.1). Only brokers in a static quorum can use any name.
 var voterListenerNamesCheck = &check.Check{
-	Subject:  "the controller listener names",
-	Needs:    facts.KindConfig | facts.KindVersion | facts.KindVoters,
-	Optional: facts.KindDirectories | facts.KindMetadataLog,
-	Linted:   true,
-	Cluster:  checkVoterListenerNames,
+	Subject: "the controller listener names",
+	Needs:   facts.KindConfig | facts.KindVersion | facts.KindVoters,
+	Linted:  true,
+	Cluster: checkVoterListenerNames,
 }
 
 var brokerListenerNameCheck = &check.Check{
 	Subject:     "the controller listener name",
 	Needs:       facts.KindConfig,
-	Optional:    facts.KindVoters | facts.KindDirectories | facts.KindMetadataLog,
 	Metadata:    check.CurrentMetadata,
 	BrokersOnly: true,
 	EachNode:    checkBrokerListenerName,

@@ -30,7 +30,6 @@ var cannotListen = finding.Register(finding.Rule{
 var portConflictsCheck = &check.Check{
 	Subject:  "the ports",
 	Needs:    facts.KindConfig,
-	Optional: facts.KindVoters | facts.KindLiveMetadata | facts.KindMetadataLog,
 	EachNode: checkPortConflicts,
 }
 
@@ -39,7 +38,6 @@ var listenersCheck = &check.Check{
 	Rules:    []*finding.Rule{cannotListen},
 	Needs:    facts.KindConfig | facts.KindNetwork,
 	Wants:    facts.KindMetadataLog,
-	Optional: facts.KindVoters | facts.KindLiveMetadata,
 	EachNode: checkListeners,
 }
 

@@ -54,7 +54,6 @@ var loadLogsCheck = &check.Check{
 	Subject:     "the replicas",
 	Needs:       facts.KindReplicas,
 	Wants:       facts.KindDirectories | facts.KindMetadataLog,
-	Optional:    facts.KindLiveMetadata,
 	BrokersOnly: true,
 	// The checks for hazards rely on the replicas having been read.
 	FindsHazards:  true,

@@ -36,12 +36,10 @@ var UnidentifiedLog = finding.Register(finding.Rule{
 // A log must be judged even if another directory cannot be read, so this check does not need
 // facts.KindDirectories.
 var logOriginCheck = &check.Check{
-	Subject: "the origin of the metadata log",
-	Rules:   []*finding.Rule{UnidentifiedLog},
-	Needs:   facts.KindDisks,
-	Wants:   facts.KindDirectories,
-	Optional: facts.KindMetadataLog | facts.KindConfig | facts.KindVoters | facts.KindLiveMetadata |
-		facts.KindLeaderComparison,
+	Subject:      "the origin of the metadata log",
+	Rules:        []*finding.Rule{UnidentifiedLog},
+	Needs:        facts.KindDisks,
+	Wants:        facts.KindDirectories,
 	FindsHazards: true,
 	// Writing meta.properties cannot be undone, even if the node then fails to start.
 	IncludeFailed: true,

@@ -35,7 +35,6 @@ var lostDirectoryCheck = &check.Check{
 	Subject:     "the replicas",
 	Needs:       facts.KindDirectories | facts.KindReplicas,
 	Wants:       facts.KindMetadataLog,
-	Optional:    facts.KindLiveMetadata,
 	BrokersOnly: true,
 	// Formatting cannot be undone, even if the node then fails to start.
 	IncludeFailed: true,

@@ -47,7 +47,6 @@ var lostHistoryCheck = &check.Check{
 	Rules:        []*finding.Rule{MetadataLost, SnapshotDiverged, NodeReplaced},
 	Needs:        facts.KindMetadataLog,
 	Wants:        facts.KindDirectories,
-	Optional:     facts.KindPods | returnFacts&^facts.KindDirectories | facts.KindVoters | facts.KindReplicas,
 	FindsHazards: true,
 	Cluster:      checkLostHistory,
 }

@@ -24,7 +24,6 @@ var metadataLogElsewhere = finding.Register(finding.Rule{
 var metadataLocationCheck = &check.Check{
 	Subject:      "the log directories",
 	Needs:        facts.KindDirectories,
-	Optional:     facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindConfig | facts.KindVoters,
 	FindsHazards: true,
 	EachNode:     checkMetadataLocation,
 }

@@ -24,19 +24,16 @@ var metadataLogShortened = finding.Register(finding.Rule{
 
 // The rules of these checks are in package loading.
 var metadataLogIsSupportedCheck = &check.Check{
-	Subject: "the metadata log",
-	Needs:   facts.KindMetadataLog | facts.KindVersion,
-	Optional: facts.KindConfig | facts.KindVoters | facts.KindDirectories |
-		facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum,
+	Subject:      "the metadata log",
+	Needs:        facts.KindMetadataLog | facts.KindVersion,
 	Provisional:  []*finding.Rule{loading.VotersChanged},
 	IncludeReady: true, // its log is read only if the user has passed its directory
 	EachNode:     checkMetadataLogIsSupported,
 }
 
 var metadataLogIsIntactCheck = &check.Check{
-	Subject:  "the metadata log",
-	Needs:    facts.KindMetadataLog,
-	Optional: returnFacts | facts.KindVoters | facts.KindReplicas,
+	Subject: "the metadata log",
+	Needs:   facts.KindMetadataLog,
 	// The checks for hazards compare the disks with this log.
 	FindsHazards: true,
 	Rules:        []*finding.Rule{metadataLogShortened},

@@ -37,12 +37,11 @@ var NoVoters = finding.Register(finding.Rule{
 })
 
 var leaderExistsCheck = &check.Check{
-	Subject:  "the election",
-	Rules:    []*finding.Rule{NoVoters},
-	Needs:    facts.KindVoters,
-	Wants:    facts.KindConfig | facts.KindDirectories | facts.KindMetadataLog,
-	Optional: facts.KindIntent | facts.KindReplicas,
-	Cluster:  checkLeaderExists,
+	Subject: "the election",
+	Rules:   []*finding.Rule{NoVoters},
+	Needs:   facts.KindVoters,
+	Wants:   facts.KindConfig | facts.KindDirectories | facts.KindMetadataLog,
+	Cluster: checkLeaderExists,
 }
 
 // checkLeaderExists reports why no leader can be elected, and predicts that the nodes that

@@ -24,7 +24,6 @@ import (
 var onlyVoterLogCheck = &check.Check{
 	Subject:      "the replicas",
 	Needs:        check.DiskFacts | facts.KindVoters,
-	Optional:     facts.KindConfig | facts.KindIntent | facts.KindVersion | facts.KindLiveMetadata,
 	BrokersOnly:  true,
 	FindsHazards: true,
 	EachNode:     checkOnlyVoterLog,

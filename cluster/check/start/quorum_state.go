@@ -27,7 +27,6 @@ var QuorumStateContradicts = finding.Register(finding.Rule{
 var quorumStateCheck = &check.Check{
 	Subject:  "the metadata log",
 	Needs:    facts.KindMetadataLog | facts.KindVoters,
-	Optional: facts.KindDirectories,
 	EachNode: checkQuorumState,
 }
 

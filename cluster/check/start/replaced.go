@@ -34,10 +34,6 @@ var NodeReplaced = finding.Register(finding.Rule{
 	HelpTopic: "returned-nodes",
 })
 
-// returnFacts are the facts that show whether a node has returned after a recovery, or was replaced.
-const returnFacts = facts.KindConfig | facts.KindDirectories | facts.KindLiveMetadata | facts.KindQuorum |
-	facts.KindLeader | facts.KindLeaderComparison | facts.KindReadiness
-
 // reportIfReplaced reports a node that must not be repaired or started, and returns whether it did.
 func reportIfReplaced(p *check.Pass, n *check.Node) bool {
 	signs := gatherReplacementSigns(p, n)

@@ -27,7 +27,6 @@ var brokerEpochCheck = &check.Check{
 	Rules:       []*finding.Rule{diskOutdated},
 	Needs:       facts.KindDirectories | facts.KindReplicas,
 	Wants:       facts.KindMetadataLog,
-	Optional:    facts.KindLiveMetadata | facts.KindReadiness,
 	Metadata:    check.AnyMetadata,
 	BrokersOnly: true,
 	EachNode:    checkBrokerEpoch,

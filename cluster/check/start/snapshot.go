@@ -50,7 +50,6 @@ var snapshotCheck = &check.Check{
 	Subject:       "the metadata log",
 	Rules:         []*finding.Rule{SnapshotDiverged, SnapshotVotersDiffer},
 	Needs:         facts.KindMetadataLog,
-	Optional:      returnFacts | facts.KindVoters | facts.KindReplicas,
 	NeedsLeaderIf: func(p *check.Pass, n *check.Node) bool { return mayBeReplaced(p, n) || sharesNoTopic(n) },
 	FindsHazards:  true,
 	IncludeReady:  true,

@@ -13,17 +13,15 @@ import (
 )
 
 var separateQuorumsCheck = &check.Check{
-	Subject:  "the election",
-	Needs:    facts.KindVoters,
-	Wants:    facts.KindMetadataLog,
-	Optional: facts.KindDirectories | facts.KindLiveMetadata | facts.KindVersion,
-	Cluster:  checkSeparateQuorums,
+	Subject: "the election",
+	Needs:   facts.KindVoters,
+	Wants:   facts.KindMetadataLog,
+	Cluster: checkSeparateQuorums,
 }
 
 var standaloneBootstrapCheck = &check.Check{
 	Subject:       "the initial voters",
 	Needs:         facts.KindIntent | facts.KindVoters,
-	Optional:      facts.KindLiveMetadata | facts.KindMetadataLog,
 	FindsHazards:  true,
 	NeedsLeaderIf: bootstrapsAmongOthers,
 	EachNode:      checkStandaloneBootstrap,

@@ -34,8 +34,6 @@ var electedLogCheck = &check.Check{
 	Subject: "whether the controllers have all committed metadata records",
 	Needs:   facts.KindLogComparison | facts.KindVoters,
 	Wants:   facts.KindMetadataLog,
-	Optional: facts.KindConfig | facts.KindDirectories | facts.KindLeaderComparison |
-		facts.KindLiveMetadata | facts.KindQuorum | facts.KindVersion | facts.KindIntent,
 	Cluster: checkElectedLog,
 }
 

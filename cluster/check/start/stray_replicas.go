@@ -38,10 +38,8 @@ var StrayReplica = finding.Register(finding.Rule{
 })
 
 var strayReplicasCheck = &check.Check{
-	Subject: "the replicas",
-	Needs:   facts.KindDirectories | facts.KindReplicas,
-	Optional: facts.KindLiveMetadata | facts.KindMetadataLog | facts.KindLeaderComparison |
-		facts.KindQuorum | facts.KindLeader,
+	Subject:      "the replicas",
+	Needs:        facts.KindDirectories | facts.KindReplicas,
 	Metadata:     check.AnyMetadata,
 	Provisional:  []*finding.Rule{StrayReplica},
 	BrokersOnly:  true,

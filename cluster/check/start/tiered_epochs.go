@@ -35,7 +35,6 @@ var tieredEpochsCheck = &check.Check{
 	Subject:      "the replicas",
 	Rules:        []*finding.Rule{tieredEpochsMissing},
 	Needs:        facts.KindReplicas,
-	Optional:     facts.KindDirectories | facts.KindLiveMetadata | facts.KindMetadataLog,
 	Provisional:  []*finding.Rule{tieredEpochsMissing}, // the repair depends on the current ISR
 	BrokersOnly:  true,
 	FindsHazards: true,

@@ -43,7 +43,6 @@ var tieredSettingCheck = &check.Check{
 	Rules:        []*finding.Rule{tieredSettingLost},
 	Needs:        facts.KindReplicas,
 	Wants:        facts.KindConfig,
-	Optional:     facts.KindVoters | facts.KindDirectories | facts.KindLiveMetadata,
 	Metadata:     check.AnyMetadata,
 	BrokersOnly:  true,
 	FindsHazards: true,

@@ -7,14 +7,14 @@ import (
 )
 
 var timeIndexesCheck = &check.Check{
-	Subject:      "the replicas",
-	Needs:        facts.KindReplicas,
-	Wants:        facts.KindConfig,
-	Optional:     facts.KindDirectories,
-	Metadata:     check.AnyMetadata,
-	BrokersOnly:  true,
-	FindsHazards: true,
-	EachNode:     checkTimeIndexes,
+	Subject:       "the replicas",
+	Needs:         facts.KindReplicas,
+	Wants:         facts.KindConfig,
+	Metadata:      check.AnyMetadata,
+	BrokersOnly:   true,
+	FindsHazards:  true,
+	IgnoresLeader: true, // the damage is in the node's own files
+	EachNode:      checkTimeIndexes,
 }
 
 // checkTimeIndexes finds replicas whose time index was not trimmed, so that retention will

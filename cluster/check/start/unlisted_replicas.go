@@ -31,7 +31,6 @@ var unlistedReplicasCheck = &check.Check{
 	Needs:   check.DiskFacts,
 	Wants:   facts.KindVoters, // to predict the leader
 	// The check itself reports a leader or a snapshot that is unknown.
-	Optional:      facts.KindLiveMetadata | facts.KindConfig | facts.KindIntent,
 	NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool { return len(replicasAheadOfLog(n)) > 0 },
 	BrokersOnly:   true,
 	FindsHazards:  true,

@@ -27,11 +27,10 @@ var VoterDirectoryIDDiffers = finding.Register(finding.Rule{
 })
 
 var voterDirectoryIDCheck = &check.Check{
-	Subject:  "the directory ID",
-	Needs:    facts.KindDirectories | facts.KindMetadataLog,
-	Wants:    facts.KindVoters,
-	Optional: returnFacts&^facts.KindDirectories | facts.KindReplicas | facts.KindVersion,
-	Rules:    []*finding.Rule{VoterDirectoryIDDiffers},
+	Subject: "the directory ID",
+	Needs:   facts.KindDirectories | facts.KindMetadataLog,
+	Wants:   facts.KindVoters,
+	Rules:   []*finding.Rule{VoterDirectoryIDDiffers},
 	// The log may have been moved to a directory that is not formatted.
 	IncludeFailed: true,
 	IncludeReady:  true,

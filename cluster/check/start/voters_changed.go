@@ -17,21 +17,16 @@ import (
 )
 
 var staticVotersCheck = &check.Check{
-	Subject: "the metadata log",
-	Needs:   facts.KindMetadataLog | facts.KindVoters,
-	Optional: facts.KindConfig | facts.KindDirectories |
-		facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum | facts.KindVersion |
-		facts.KindIntent,
+	Subject:      "the metadata log",
+	Needs:        facts.KindMetadataLog | facts.KindVoters,
 	FindsHazards: true,
 	EachNode:     checkStaticVoters,
 }
 
 var leaderHasHistoryCheck = &check.Check{
-	Subject: "the metadata log",
-	Needs:   facts.KindMetadataLog | facts.KindVoters,
-	Wants:   facts.KindDirectories,
-	Optional: facts.KindConfig | facts.KindLeaderComparison | facts.KindLiveMetadata | facts.KindQuorum |
-		facts.KindVersion,
+	Subject:      "the metadata log",
+	Needs:        facts.KindMetadataLog | facts.KindVoters,
+	Wants:        facts.KindDirectories,
 	FindsHazards: true,
 	EachNode:     checkLeaderHasHistory,
 }

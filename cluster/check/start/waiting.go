@@ -74,16 +74,14 @@ func isAboutLostRecords(f finding.Finding) bool {
 
 // WaitingBrokersGuard must be the last guard, because its steps must precede all others.
 var WaitingBrokersGuard = &check.Check{
-	Subject:  "the brokers that are waiting for a quorum",
-	Optional: check.DiskFacts | returnFacts | facts.KindVoters | facts.KindPods,
-	Cluster:  checkWaitingBrokers,
+	Subject: "the brokers that are waiting for a quorum",
+	Cluster: checkWaitingBrokers,
 }
 
 // LockedReplicasGuard must be the first guard, because the others depend on its findings.
 var LockedReplicasGuard = &check.Check{
-	Subject:  "the replicas in locked directories",
-	Optional: ChecksAfterLint().Needs(),
-	Cluster:  checkLockedReplicas,
+	Subject: "the replicas in locked directories",
+	Cluster: checkLockedReplicas,
 }
 
 // checkLockedReplicas reports the losses of records that only the replicas in locked directories show.

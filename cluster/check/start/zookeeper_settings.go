@@ -28,12 +28,11 @@ var migrationFlagCheck = &check.Check{
 }
 
 var zooKeeperBrokersCheck = &check.Check{
-	Subject:  "the connections to ZooKeeper brokers",
-	Rules:    []*finding.Rule{&rules.MigrationBrokerUnreachable.Rule},
-	Needs:    facts.KindConfig,
-	Optional: facts.KindStores,
-	Linted:   true,
-	Cluster:  checkZooKeeperBrokers,
+	Subject: "the connections to ZooKeeper brokers",
+	Rules:   []*finding.Rule{&rules.MigrationBrokerUnreachable.Rule},
+	Needs:   facts.KindConfig,
+	Linted:  true,
+	Cluster: checkZooKeeperBrokers,
 }
 
 // checkZooKeeperBrokers reports the migrating controllers that cannot connect to the ZooKeeper brokers.

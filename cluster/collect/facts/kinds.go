@@ -1,7 +1,8 @@
 package facts
 
-// Kinds is a set of kinds of facts. A check states which kinds it needs, and [collect.Collect]
-// reads only the kinds that some check needs.
+// Kinds is a set of kinds of facts. A check states which kinds it needs, and is not run without them.
+// [collect.Collect] reads the expensive kinds only if some check needs or wants them. The others come
+// with those, and some kinds only let a test make the facts unknown.
 type Kinds uint64
 
 // The kinds of facts. A node's ID, its roles, the paths of its log directories and whether it

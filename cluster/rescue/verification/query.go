@@ -90,7 +90,9 @@ func (o *Observer) examine(ctx context.Context, route online.BrokerQuery, seen *
 		set.Clusters = []*source.Cluster{{Address: address, Options: route.Controllers, Brokers: route.Forwarded}}
 	}
 	opener.KeepDownloads()
-	needs := collect.Needs{Kinds: healthChecks().Needs(), Now: o.Now, Opener: opener}
+
+	// The linter's own findings are not reported here, but they decide how a node that is down is described.
+	needs := collect.Needs{Kinds: healthChecks().Needs() | facts.KindLint, Now: o.Now, Opener: opener}
 	collected := collect.Collect(ctx, set, needs)
 	seen.diagnose(collected.Clusters)
 	if seen.Health != nil && seen.Health.NeedsSecondLook {

@@ -190,12 +190,12 @@ func assertFactsAreDeclared(t *testing.T, input zkmigration.Input) {
 		run := func(facts *facts.Cluster) finding.Report { return check.Run(facts, alone).Report }
 		want := run(cluster)
 
-		got := run(forgetter.Forget(facts.AllKinds&^c.Reads(), facts.Reason{}))
+		got := run(forgetter.Forget(facts.AllKinds&^alone.Needs(), facts.Reason{}))
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("with only its declared facts, the check of %s reports %v, want %v", c.Rules[0].Slug, got, want)
 		}
 
-		for _, kind := range c.Reads().Each() {
+		for _, kind := range alone.Needs().Each() {
 			got := run(forgetter.Forget(kind, unknown))
 			isListed := slices.ContainsFunc(got.NotChecked, func(skipped finding.Skipped) bool {
 				return skipped.Because == unknown.Message
