@@ -49,6 +49,10 @@ func StorageOf(node *config.Node) Storage {
 }
 
 // Assess returns the state of each directory in s.Paths. It does not read the metadata log.
+//
+// It decides for format, ensure and info. The checks of a start use collected facts instead, and
+// TestCommandsAgreeOnDirectories lists where they differ. Only kafka-storage and the text of 'info
+// FILE' follow Kafka's tool.
 func (s Storage) Assess() []Directory {
 	dirs := s.assessProperties()
 	for i, dir := range dirs {

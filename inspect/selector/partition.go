@@ -1,22 +1,17 @@
 package selector
 
 import (
-	"strconv"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // SplitTopicPartition parses Kafka's TOPIC-PARTITION notation, such as "orders-0". A topic
 // name can have the same form, so callers that accept both look for the topic first.
 func SplitTopicPartition(name string) (topic string, partition int32, ok bool) {
-	hyphen := strings.LastIndexByte(name, '-')
-	if hyphen <= 0 || strings.Contains(name, "/") {
+	parsed, ok := metadata.ParsePartitionName(name)
+	if !ok || strings.ContainsAny(name, "/+") { // a path, or a number with a sign
 		return "", 0, false
 	}
-
-	const nonNegativeInt32Bits = 31
-	number, err := strconv.ParseUint(name[hyphen+1:], 10, nonNegativeInt32Bits)
-	if err != nil {
-		return "", 0, false
-	}
-	return name[:hyphen], int32(number), true
+	return parsed.Topic, parsed.Partition, true
 }

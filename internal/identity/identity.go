@@ -4,7 +4,7 @@
 // Each source of IDs, such as meta.properties, a configuration, a recovery plan or a running
 // controller, is an [Owner]. [Compare] is the only comparison of two owners. If no source is
 // authoritative, [Claims] determines which ID to expect. The callers choose the sources and
-// word the result.
+// word the result. Only package metaprops repeats the comparison, as Kafka makes it.
 //
 // Two shorthands compare only cluster IDs. An unknown ID is no difference for [ClustersDiffer], which
 // suits a report of a mismatch. It is one for [SameCluster], which suits selecting a cluster's members.

@@ -25,6 +25,8 @@ type Overlap struct {
 
 // DirectoryOverlaps returns the overlaps among the node's log directories. With a disk, it also
 // finds the paths that links lead to one directory. If disk is nil, it compares only the paths.
+//
+// Only the drop-in for kafka-storage decides this itself, because it follows Kafka's tool.
 func (n *Node) DirectoryOverlaps(disk FS) []Overlap {
 	findIn := func(dirs []string, path string) (string, bool) {
 		return sliceutil.Find(dirs, func(dir string) bool {

@@ -1,10 +1,8 @@
 package datadir
 
 import (
-	"strconv"
-	"strings"
-
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // PartitionDirectory is the parsed name of a partition's directory.
@@ -42,15 +40,11 @@ func ParsePartitionDirectory(name string) (PartitionDirectory, bool) {
 		}
 	}
 
-	separator := strings.LastIndexByte(parsed.Partition, '-')
-	if separator <= 0 {
+	partition, ok := metadata.ParsePartitionName(parsed.Partition)
+	if !ok {
 		return PartitionDirectory{}, false
 	}
-	number, err := strconv.ParseInt(parsed.Partition[separator+1:], 10, 32)
-	if err != nil {
-		return PartitionDirectory{}, false
-	}
-	parsed.Topic = parsed.Partition[:separator]
-	parsed.Number = int32(number)
+	parsed.Topic = partition.Topic
+	parsed.Number = partition.Partition
 	return parsed, true
 }

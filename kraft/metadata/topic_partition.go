@@ -3,6 +3,7 @@ package metadata
 import (
 	"cmp"
 	"strconv"
+	"strings"
 )
 
 // TopicPartition identifies a partition by the name of its topic, as clients and the
@@ -24,6 +25,21 @@ func (p TopicPartition) Compare(other TopicPartition) int {
 // messages and for the directory of a replica.
 func PartitionName(topic string, partition int32) string {
 	return topic + "-" + strconv.Itoa(int(partition))
+}
+
+// ParsePartitionName parses TOPIC-PARTITION, and reports whether name has that form. Like Kafka
+// (UnifiedLog.parseTopicPartitionName), it also accepts a number that [PartitionName] would spell
+// differently, as in "orders-01".
+func ParsePartitionName(name string) (TopicPartition, bool) {
+	separator := strings.LastIndexByte(name, '-')
+	if separator <= 0 {
+		return TopicPartition{}, false
+	}
+	number, err := strconv.ParseInt(name[separator+1:], 10, 32)
+	if err != nil {
+		return TopicPartition{}, false
+	}
+	return TopicPartition{Topic: name[:separator], Partition: int32(number)}, true
 }
 
 // TopicIDPartition identifies a partition by the ID of its topic, as metadata records do

@@ -300,6 +300,9 @@ func ContainsSecret(content string) bool { return HideSecrets(content) != conten
 
 // HideValue returns the value of a setting as it may be printed. It hides the whole value if the
 // name is [Sensitive], and otherwise the secrets in the value, such as the password in a URL.
+//
+// For other text, use [HideSecrets]. For lines that are misplaced, see [HideJoinedSecrets] and
+// [SecretFragments].
 func HideValue(name, value string) string {
 	if Sensitive(name) {
 		return Redacted

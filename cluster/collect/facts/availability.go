@@ -127,6 +127,8 @@ func NewConfigResolver(state *image.Image, static StaticConfigs) ConfigResolver 
 
 // MinISR returns the number of in-sync replicas that the partition's leader requires for
 // acks=all. From Kafka 3.7 on, that is at most the number of replicas.
+//
+// The linter has no partitions, and compares the defaults instead.
 func (c *ConfigResolver) MinISR(topic string, p *image.Partition) (required int, isAssumed bool) {
 	value := c.lookUp(topic, MinISR, DefaultMinISR, p.Leader)
 	configured, _ := strconv.Atoi(value.text) // a value that is not a number requires no replicas
@@ -152,6 +154,8 @@ func (c *ConfigResolver) IsShortOfReplicas(topic string, p *image.Partition) boo
 
 // AllowsUncleanElection reports whether the active controller, which applies this config,
 // may elect an out-of-sync replica of the topic.
+//
+// A recovery instead finds every place that enables unclean elections, in order to disable them.
 func (c *ConfigResolver) AllowsUncleanElection(topic string) (isAllowed, isAssumed bool) {
 	value := c.lookUp(topic, Unclean, DefaultUnclean, c.state.Leader.ID)
 	return strings.EqualFold(value.text, "true"), value.isAssumed
@@ -202,6 +206,8 @@ func (c *ConfigResolver) brokerConfig(key, kafkaDefault string, node int32) conf
 }
 
 // IsServing reports whether a broker is active, and has its replica of p in an online log directory.
+//
+// Package impact applies the two conditions separately to simulated restarts.
 func IsServing(state *image.Image, id int32, p *image.Partition) bool {
 	broker := state.Brokers[id]
 	return broker != nil && broker.IsActive() && broker.HasOnlineReplica(p)

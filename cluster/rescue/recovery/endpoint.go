@@ -2,12 +2,12 @@ package recovery
 
 import (
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -20,7 +20,7 @@ type Endpoint struct {
 }
 
 // Address returns the endpoint in the form HOST:PORT.
-func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
+func (e Endpoint) Address() string { return config.HostPort{Host: e.Host, Port: int(e.Port)}.String() }
 
 // String returns the endpoint in the form LISTENER://HOST:PORT.
 func (e Endpoint) String() string { return e.Listener + "://" + e.Address() }

@@ -2,8 +2,9 @@ package recovery
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // capitalize converts the first letter of s to upper case. s must not be empty, and must
@@ -22,15 +23,9 @@ func formatOffsets(from, end int64) string {
 // splitPartitionName is the inverse of metadata.PartitionName. isValid is false for a name
 // that PartitionName does not return, such as orders-01.
 func splitPartitionName(name string) (topic string, partition int32, isValid bool) {
-	separator := strings.LastIndexByte(name, '-')
-	if separator < 0 {
+	parsed, ok := metadata.ParsePartitionName(name)
+	if !ok || parsed.String() != name {
 		return "", 0, false
 	}
-
-	digits := name[separator+1:]
-	number, err := strconv.ParseInt(digits, 10, 32)
-	if err != nil || strconv.FormatInt(number, 10) != digits {
-		return "", 0, false
-	}
-	return name[:separator], int32(number), true
+	return parsed.Topic, parsed.Partition, true
 }

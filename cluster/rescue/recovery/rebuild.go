@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -297,7 +298,7 @@ func clusterOfInventories(inventories []reconcile.Inventory, requested string) (
 	case requested != "" && first.Meta.Value.ClusterID == "":
 		return "", usageError("pass only log directories that include a valid meta.properties",
 			"cannot read the cluster ID of log directory %q", first.Path)
-	case requested != "" && requested != first.Meta.Value.ClusterID:
+	case identity.ClustersDiffer(requested, first.Meta.Value.ClusterID):
 		return "", usageError("correct or remove --cluster-id", "log directory %q belongs to cluster %s, but "+
 			"--cluster-id is %s", first.Path, first.Meta.Value.ClusterID, requested)
 	default:
