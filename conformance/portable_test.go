@@ -245,7 +245,8 @@ func TestPortableOmitted(t *testing.T) {
 // formatPortable formats the node with --portable for Kafka 4.4.
 func (n *node) formatPortable(t *testing.T, args ...string) {
 	t.Helper()
-	kraftctlFormatterFor(newestVersion)(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
+	format := kraftctlFormatterFor(newestVersion)
+	format(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
 }
 
 // formatUndetected formats the node with only --release-version. The environment is empty, so

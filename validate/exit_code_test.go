@@ -40,6 +40,12 @@ func asComposeFile(properties string) string {
 		"      CLUSTER_ID: x9Vr5NUKQf6WNMfuo6_ETQ\n      KAFKA_OPTS: -Djava.security.auth.login.config=/jaas.conf\n"
 	for line := range strings.Lines(properties) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		switch {
+		case key == "log.dirs":
+			value = "/var/lib/kafka/data"
+		case key == "advertised.listeners" && strings.Contains(properties, "roles=controller"):
+			continue // the image rejects the variable on a controller
+		}
 		compose += fmt.Sprintf("      %s: '%s'\n", manifest.VariableName("KAFKA_", key), value)
 	}
 	return compose
@@ -100,6 +106,7 @@ var wrongAddresses = []struct{ name, pattern, replacement string }{
 	{"controller binds loopback", `(?m)^(listeners=.*CONTROLLER://)\w*`, "${1}127.0.0.1"},
 	{"controller advertises another host", `(advertised.*CONTROLLER://)\w+`, "${1}former#"},
 	{"followers are sent to another port", `(advertised.*):9092`, "$1:9192"},
+	{"advertised ports are swapped", `(advertised.*):9092(.*):9094`, "$1:9094$2:9092"},
 	{"followers are sent to loopback", `(advertised.*PLAINTEXT://)\w+`, "${1}localhost"},
 	{"followers are sent to another host", `(advertised.*PLAINTEXT://)\w+`, "${1}former#"},
 	{"followers are sent to one broker", `(advertised.*PLAINTEXT://)\w+`, "${1}kafka3"},

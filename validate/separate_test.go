@@ -2,10 +2,13 @@ package validate_test
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -91,6 +94,7 @@ func TestControllersThatListOnlyThemselves(t *testing.T) {
 		{"a directory for each host", combined, map[string]int{"east/k": 1, "west/k": 2}, "error"},
 		{"named like environments", combined, map[string]int{"dev": 1, "prod": 2}, "error"},
 		{"in two environments", combined, map[string]int{"a/k1": 1, "a/k2": 2, "b/k1": 1, "b/k2": 2}, "error"},
+		{"one environment with another ID", combined, map[string]int{"dev": 1, "staging": 1, "prod": 2}, ""},
 		{"one ID", combined, map[string]int{"k1": 1, "k2": 1}, ""},
 	}
 	for _, test := range tests {
@@ -178,6 +182,7 @@ func TestOneComposeFileForEachMachine(t *testing.T) {
 		{"ID of another broker", 6, "node.id=6", "node.id=4", "duplicate-node-id"},
 		{"one wrong voter", 4, "2@kafka2", "2@former2", "voters-differ"},
 		{"only itself as voter", 1, voters, "1@kafka1:9093", "voters-differ"},
+		{"all voters at another port", 4, ":9093", ":9193", "voters-differ"},
 		{"voters of another environment", 5, "@kafka", "@qa", "voters-differ"},
 	}
 	for _, test := range tests {
@@ -188,7 +193,7 @@ func TestOneComposeFileForEachMachine(t *testing.T) {
 					f.Text = strings.ReplaceAll(f.Text, test.old, test.new)
 				}
 				files[i].Name = fmt.Sprintf("host%d/compose.yaml", i+1)
-				files[i].Text = asComposeFile(f.Text) + "    volumes: ['data:/data']\n"
+				files[i].Text = asComposeFile(f.Text) + "    volumes: ['data:/var/lib/kafka/data']\n"
 			}
 
 			report := checkFiles(t, files, validate.Options{Release: release.V4_3})
@@ -240,6 +245,113 @@ func TestFaultThatAnAliasCouldExplain(t *testing.T) {
 		namesComment := strings.HasSuffix(f.Fix.Text, "add the comment '# kraftctl:ignore voters-differ' instead.")
 		if f.Severity != want || namesComment == describesDeployed {
 			t.Errorf("with DescribesDeployed=%t: got %v with the fix %q, want a %s", describesDeployed, f, f.Fix, want)
+		}
+	}
+}
+
+// TestSeveralEnvironments verifies that complete clusters stay apart although they repeat IDs and host
+// names, and that a mistake in one of them does not merge them.
+func TestSeveralEnvironments(t *testing.T) {
+	// environment returns a cluster whose files are named by a pattern, in which # stands for the node's ID.
+	environment := func(pattern string, oldnew ...string) []exampleFile {
+		files := healthyCluster("static dedicated named")
+		for i, f := range files {
+			files[i].Name = strings.ReplaceAll(pattern, "#", fmt.Sprint(i+1))
+			if strings.HasSuffix(pattern, ".yaml") {
+				f.Text = asComposeFile(f.Text)
+			}
+			files[i].Text = strings.NewReplacer(oldnew...).Replace(f.Text)
+		}
+		return files
+	}
+	otherHosts := []string{"//kafka", "//qa", "@kafka", "@qa"}
+	single := localNode("local/k.properties", "broker,controller", 1, "/data")
+
+	tests := []struct {
+		name         string
+		files        [][]exampleFile
+		wantClusters int
+		wantErrors   int
+	}{
+		{
+			name:         "same hosts, next to a single node",
+			files:        [][]exampleFile{environment("a/#.properties"), environment("b/#.properties"), {single}},
+			wantClusters: 3,
+		},
+		{
+			name:         "same hosts, a directory for each node and environment",
+			files:        [][]exampleFile{environment("#/a/k.properties"), environment("#/b/k.properties")},
+			wantClusters: 2,
+		},
+		{
+			name:         "same hosts, other cluster IDs",
+			files:        [][]exampleFile{environment("a#.yaml"), environment("b#.yaml", "x9Vr", "y9Vr")},
+			wantClusters: 2,
+		},
+		{
+			name:         "other hosts, same cluster ID",
+			files:        [][]exampleFile{environment("a#.yaml"), environment("b#.yaml", otherHosts...)},
+			wantClusters: 2,
+		},
+		{
+			name: "a wrong ID in one environment",
+			files: [][]exampleFile{
+				environment("a/#.properties", "node.id=3", "node.id=13"), environment("b/#.properties", otherHosts...),
+			},
+			wantClusters: 2,
+			wantErrors:   1,
+		},
+		{
+			name: "only some brokers of each",
+			files: [][]exampleFile{
+				environment("a#.properties")[3:], environment("b#.properties", otherHosts...)[4:],
+			},
+			wantClusters: 2,
+		},
+	}
+	for _, test := range tests {
+		report := checkFiles(t, slices.Concat(test.files...), validate.Options{Release: release.V4_3})
+		errors := sliceutil.Filter(report.Findings, func(f finding.Finding) bool { return f.Severity == finding.Error })
+		if len(report.Clusters) != test.wantClusters || len(errors) != test.wantErrors {
+			t.Errorf("%s: got %d clusters with the errors %v, want %d clusters and %d errors",
+				test.name, len(report.Clusters), errors, test.wantClusters, test.wantErrors)
+		}
+	}
+}
+
+// TestPublishedPortsOfSeveralMachines covers Compose files that reach each other through published ports.
+func TestPublishedPortsOfSeveralMachines(t *testing.T) {
+	tests := []struct {
+		name           string
+		nodes          string // the IDs of the nodes that are edited
+		old, new, want string
+	}{
+		{name: "healthy"},
+		{"host from a variable", "123", "PLAINTEXT://k#.example.com", "PLAINTEXT://${HOSTNAME}", ""},
+		{"load balancer", "123", "EXTERNAL://k#.example.com:9094", "EXTERNAL://lb.example.com:909#", ""},
+		{"unknown host of a voter", "3", "2@k2.example", "2@k2.exampel", "voters-differ"},
+		{"former hosts of all voters", "123", "@k", "@former", "voter-endpoint-mismatch"},
+		{"controller port not published", "3", "'9093:9093', ", "", "advertised-port-not-published"},
+		{"inter-broker port not published", "123", "'9092:9092', ", "", "advertised-port-not-published"},
+	}
+	for _, test := range tests {
+		files := healthyCluster("static combined wildcard")
+		for i, f := range files {
+			id := fmt.Sprint(i + 1)
+			text := regexp.MustCompile(`kafka(\d)`).ReplaceAllString(f.Text, "k$1.example.com")
+			text = strings.Replace(asComposeFile(text), "network_mode: host",
+				"ports: ['9092:9092', '9093:9093', '9094:9094']", 1)
+			if strings.Contains(test.nodes, id) {
+				text = strings.ReplaceAll(text, strings.ReplaceAll(test.old, "#", id),
+					strings.ReplaceAll(test.new, "#", id))
+			}
+			files[i] = exampleFile{Name: id + "/compose.yaml", Text: text}
+		}
+
+		report := checkFiles(t, files, validate.Options{Release: release.V4_3})
+		got := strings.Join(summarizeFindings(report), ", ")
+		if test.want == "" && got != "" || test.want != "" && !strings.HasPrefix(got, "error "+test.want) {
+			t.Errorf("%s: got the findings %q, want an error of %q", test.name, got, test.want)
 		}
 	}
 }

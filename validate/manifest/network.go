@@ -178,6 +178,8 @@ func (s *serviceSite) Resolve(host string) Route {
 	switch {
 	case host == "host.docker.internal", config.IsLoopback(host) && s.networkMode == "host":
 		return Route{ToMachine: true}
+	case s.network.result.madeUpHosts[host]:
+		return Route{IsStandIn: true}
 	case s.Network.Host:
 		return Route{}
 	case config.IsLoopback(host):

@@ -50,6 +50,10 @@ type Route struct {
 	// Fix is the change that would make an unresolvable name exist, if one is known.
 	Fix string
 
+	// IsStandIn is true if the name replaces a variable of a Compose file whose value is unknown. Its
+	// value can differ between files.
+	IsStandIn bool
+
 	// ToMachine is true if the name leads to the machine that runs the containers, and from there
 	// through the published ports.
 	ToMachine bool

@@ -85,8 +85,14 @@ func VoterMap(n *Node) string {
 // node's listeners name no host at all, or one that may be the same host.
 func (n *Node) MayRunOn(host string) bool {
 	ownHosts := n.Hosts()
-	mayBeSame := func(own string) bool { return !HostsDiffer(own, host) }
+	mayBeSame := func(own string) bool { return !HostsDiffer(own, host) || n.IsStandIn(own) || n.IsStandIn(host) }
 	return len(ownHosts) == 0 || slices.ContainsFunc(ownHosts, mayBeSame)
+}
+
+// IsStandIn reports whether a host in the node's settings replaces an unknown variable of its Compose file.
+func (n *Node) IsStandIn(host string) bool {
+	site := n.Source.Container.Network.Site
+	return site != nil && site.Resolve(host).IsStandIn
 }
 
 // HostOwners maps each host in the listeners of nodes to its node, or to nil if several

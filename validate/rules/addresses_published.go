@@ -111,6 +111,60 @@ func reportSharedHostPorts(n *model.Node, r *model.Rule) {
 	}
 }
 
+// findUnpublishedPeers finds the listeners that the nodes of other Compose files contact at the name of
+// the machine, although no published port leads to them.
+func findUnpublishedPeers(c *model.Cluster, nodes []*model.Node) []model.Mismatch {
+	if c.Deployment() != nil {
+		return nil
+	}
+
+	var mismatches []model.Mismatch
+	for _, n := range sliceutil.Filter(nodes, hasKnownListeners) {
+		network := n.Source.Container.Network
+		if _, isComplete := siteOf(n).Published(); !isComplete || n.Source.Container.InPod {
+			continue
+		}
+
+		servers := quorumServersOf(n, n.ControllerName())
+		if n.ServesClients() && len(c.Brokers) > 1 {
+			servers = append(servers, newServer(n, n.InterBroker, n.InterBroker))
+		}
+		for _, s := range servers {
+			// A name without a domain may be that of a container on an external network.
+			address := s.address()
+			isMachine := model.IsNamed(address.Host) && strings.Contains(address.Host, ".") &&
+				!isContainerName(n, address.Host) && !slices.Contains(network.Addresses, address.Host)
+			isPublished := follow(manifest.Route{ToMachine: true}, address.Port, n).node != nil
+			if !isMachine || isPublished || network.Proxied[address.Port] || !config.IsPort(s.bound.Port) {
+				continue
+			}
+			mismatches = append(mismatches, model.Mismatch{
+				Rule: advertisedPortNotPublishedRule,
+				At:   &s.End,
+				Key:  config.ListenersKey,
+				Message: fmt.Sprintf("other nodes connect to listener %s at %s, but that port is not published",
+					s.Listener, address),
+				Why: "The nodes in the other Compose files will not reach this listener.",
+				Fix: fmt.Sprintf("Add the port mapping %d:%d to %s.",
+					address.Port, s.bound.Port, n.Source.Container.Name),
+				Unless: fmt.Sprintf("%s leads directly to the container", address),
+			})
+		}
+	}
+	return mismatches
+}
+
+// isBehindLoadBalancer reports whether a broker of another Compose file advertises the same host and
+// publishes the same port. The two cannot share a machine, so that host is not the machine of either.
+func (s *server) isBehindLoadBalancer(mapping manifest.PortMapping) bool {
+	return slices.ContainsFunc(s.Node.Peers, func(peer *model.Node) bool {
+		other, _ := model.FindEndpoint(peer.ValidAdvertised, s.Listener)
+		sharesPort := follow(manifest.Route{ToMachine: true}, mapping.Host, peer).node != nil
+		isElsewhere := peer.Source.Deployment != s.Node.Source.Deployment
+		return isElsewhere && sharesPort && model.IsNamed(other.Host) && other.Host == s.advertised.Host
+	})
+}
+
 // advertisesContainerName reports whether the listener advertises a name that only Docker resolves.
 func (s *server) advertisesContainerName() bool {
 	network := s.Node.Source.Container.Network

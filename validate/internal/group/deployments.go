@@ -4,72 +4,128 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
 // This file joins the Compose files and manifests that each start a part of one cluster, such as one
-// file for each machine.
+// file for each machine. A part is a [model.Cluster] with the nodes of one file.
 
-// joinDeployments returns the clusters that parts form. Each part has the nodes of one file.
-//
-// Parts that both have all their voters are alternatives, even if their controllers have the same
-// names. Every other part stays with those that name one of its controllers, whether or not they agree.
+// joinDeployments returns the clusters that parts form. Parts that name the same controller or cluster
+// ID stay together whether or not they agree, unless they form several complete clusters.
 func joinDeployments(parts []*model.Cluster) []*model.Cluster {
-	hasAllVoters := func(part *model.Cluster) bool { return model.HasAllVoters(part.Nodes) }
-	quorums := sliceutil.Filter(parts, hasAllVoters)
-
-	joined := map[*model.Cluster][]*model.Cluster{} // the parts that use the controllers of each of quorums
-	var remaining []*model.Cluster
-	for _, part := range sliceutil.Reject(parts, hasAllVoters) {
-		if quorum := findQuorum(part, quorums); quorum != nil {
-			joined[quorum] = append(joined[quorum], part)
-		} else {
-			remaining = append(remaining, part)
-		}
-	}
-
-	sets := connectByController(remaining)
-	for _, quorum := range quorums {
-		sets = append(sets, append([]*model.Cluster{quorum}, joined[quorum]...))
-	}
-
 	var clusters []*model.Cluster
-	for _, set := range connectByClusterID(sets) {
-		if len(set) == 1 {
-			clusters = append(clusters, set[0])
-			continue
-		}
-		for _, group := range splitByDirectory(nodesOf(set)) {
-			const why = "nodes in separate files that name the same controller or cluster ID"
-			clusters = append(clusters, &model.Cluster{Nodes: group, Why: why})
+	for _, related := range connectParts(parts) {
+		for _, set := range divideParts(related) {
+			if len(set) == 1 {
+				clusters = append(clusters, set[0])
+				continue
+			}
+
+			groups := splitByQuorum(nodesOf(set))
+			for _, group := range groups {
+				const why = "nodes in separate files that name the same controller or cluster ID"
+				clusters = append(clusters, &model.Cluster{Nodes: group, Separated: groups, Why: why})
+			}
 		}
 	}
 	return clusters
 }
 
-// findQuorum returns the nearest of quorums that has a controller which part names, or nil. It skips
-// those of which part is a variant.
-func findQuorum(part *model.Cluster, quorums []*model.Cluster) *model.Cluster {
-	candidates := sliceutil.Filter(quorums, func(quorum *model.Cluster) bool {
-		return shareController(part, quorum) && !isVariantOf(part, quorum)
-	})
-	if len(candidates) == 0 {
-		return nil
+// linksOf returns the names through which a part is related to others: the hosts of its controllers,
+// and its cluster ID. The ID relates a file that lists the controllers of another environment. It is
+// often copied from documentation, so it does not count for a file that is a complete cluster.
+func linksOf(part *model.Cluster) []string {
+	var links []string
+	for _, n := range part.Nodes {
+		n.ForEachQuorumAddress(func(_ string, address config.HostPort) {
+			link := address.Host
+			if !model.IsNamed(address.Host) {
+				link = address.String()
+			}
+			links = append(links, "controller "+n.Source.Container.Workload.Namespace+"/"+link)
+		})
 	}
-	dirs := sliceutil.Map(candidates, func(quorum *model.Cluster) string { return commonDir(quorum.Nodes) })
-	return candidates[nearestDir(part.Nodes[0], dirs)]
+
+	if id := givenClusterID(part.Nodes[0]); id != "" && len(links) > 0 && lacksNodes(part.Nodes) {
+		links = append(links, "cluster "+id)
+	}
+	return sliceutil.SortedSet(links)
 }
 
-// shareController reports whether two parts list a common address of a controller.
-func shareController(a, b *model.Cluster) bool {
-	listed := controllersOf(a.Nodes)
-	return slices.ContainsFunc(controllersOf(b.Nodes), func(address string) bool {
-		return slices.Contains(listed, address)
-	})
+// connectParts returns the sets of parts that common links connect, directly or through other parts.
+func connectParts(parts []*model.Cluster) [][]*model.Cluster {
+	partsByLink := map[string][]*model.Cluster{}
+	for _, part := range parts {
+		for _, link := range linksOf(part) {
+			partsByLink[link] = append(partsByLink[link], part)
+		}
+	}
+
+	var sets [][]*model.Cluster
+	isPlaced := map[*model.Cluster]bool{}
+	for _, part := range parts {
+		var set []*model.Cluster
+		for queue := []*model.Cluster{part}; len(queue) > 0; queue = queue[1:] {
+			next := queue[0]
+			if isPlaced[next] {
+				continue
+			}
+			isPlaced[next] = true
+			set = append(set, next)
+			for _, link := range linksOf(next) {
+				queue = append(queue, partsByLink[link]...)
+				delete(partsByLink, link)
+			}
+		}
+		if len(set) > 0 {
+			sets = append(sets, set)
+		}
+	}
+	return sets
 }
 
-// isVariantOf reports whether part defines one of the other's nodes again, with the same ID and host.
-func isVariantOf(part, other *model.Cluster) bool {
+// divideParts divides related parts into the sets that run together.
+func divideParts(parts []*model.Cluster) [][]*model.Cluster {
+	clusterOf := map[*model.Node]int{}
+	for i, group := range splitIntoWholeClusters(nodesOf(parts)) {
+		for _, n := range group {
+			clusterOf[n] = i
+		}
+	}
+
+	var sets [][]*model.Cluster
+	for _, set := range sliceutil.GroupBy(parts, func(part *model.Cluster) int { return clusterOf[part.Nodes[0]] }) {
+		sets = append(sets, attachToQuorums(set)...)
+	}
+	return sets
+}
+
+// attachToQuorums returns a set for each part that has all its voters. Such parts are alternatives, even
+// if their controllers have the same names. Each other part joins the nearest of them. It remains alone
+// if several are equally near, or if it is itself an alternative.
+func attachToQuorums(parts []*model.Cluster) [][]*model.Cluster {
+	hasAllVoters := func(part *model.Cluster) bool { return model.HasAllVoters(part.Nodes) }
+	quorums := sliceutil.Filter(parts, hasAllVoters)
+	if len(quorums) == 0 {
+		return [][]*model.Cluster{parts}
+	}
+
+	sets := sliceutil.Map(quorums, func(quorum *model.Cluster) []*model.Cluster { return []*model.Cluster{quorum} })
+	dirs := sliceutil.Map(quorums, func(quorum *model.Cluster) string { return commonDir(quorum.Nodes) })
+	for _, part := range sliceutil.Reject(parts, hasAllVoters) {
+		nearest := nearestDirs(part.Nodes[0], dirs)
+		if i := nearest[0]; len(nearest) == 1 && !isAlternativeTo(part, quorums[i]) {
+			sets[i] = append(sets[i], part)
+		} else {
+			sets = append(sets, []*model.Cluster{part})
+		}
+	}
+	return sets
+}
+
+// isAlternativeTo reports whether part defines one of the other's nodes again, with the same ID and host.
+func isAlternativeTo(part, other *model.Cluster) bool {
 	for _, n := range part.Nodes {
 		for _, original := range other.Nodes {
 			mayShareHost := len(n.Hosts()) == 0 || slices.ContainsFunc(n.Hosts(), original.MayRunOn)
@@ -79,46 +135,6 @@ func isVariantOf(part, other *model.Cluster) bool {
 		}
 	}
 	return false
-}
-
-// connectByController divides parts into the sets that common controllers connect, directly or through
-// other parts.
-func connectByController(parts []*model.Cluster) [][]*model.Cluster {
-	var sets [][]*model.Cluster
-	for _, part := range parts {
-		isConnected := func(set []*model.Cluster) bool {
-			return slices.ContainsFunc(set, func(other *model.Cluster) bool { return shareController(part, other) })
-		}
-		merged := append(slices.Concat(sliceutil.Filter(sets, isConnected)...), part)
-		sets = append(sliceutil.Reject(sets, isConnected), merged)
-	}
-	return sets
-}
-
-// connectByClusterID merges the sets that have the same cluster ID, which finds a file that lists the
-// controllers of another environment. Cluster IDs are often copied from documentation, so it merges only
-// sets whose node IDs differ, and in which no file is a complete cluster.
-func connectByClusterID(sets [][]*model.Cluster) [][]*model.Cluster {
-	idOf := func(set []*model.Cluster) string {
-		hasCompletePart := slices.ContainsFunc(set, func(part *model.Cluster) bool { return !lacksNodes(part.Nodes) })
-		ids := sliceutil.SortedSet(sliceutil.Map(nodesOf(set), givenClusterID))
-		if hasCompletePart || len(ids) > 1 {
-			return ""
-		}
-		return ids[0]
-	}
-
-	var connected [][]*model.Cluster
-	for _, candidates := range sliceutil.GroupBy(sets, idOf) {
-		merged := slices.Concat(candidates...)
-		nodes := nodesOf(merged)
-		if idOf(candidates[0]) != "" && len(model.CountIDs(nodes)) == len(nodes) {
-			connected = append(connected, merged)
-		} else {
-			connected = append(connected, candidates...)
-		}
-	}
-	return connected
 }
 
 // givenClusterID returns the cluster ID on the node's disks or in its manifest, or "". An image's
