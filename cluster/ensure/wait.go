@@ -38,6 +38,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
 		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
+		online.QueryUncleanDefault(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
 		compareAgain(cluster, r.Env.Connector)
 		report = check.Run(cluster, start.NodeChecks())
 		return start.DecideStart(cluster, report, r.policy(cluster, marker))

@@ -44,6 +44,15 @@ type Synonym struct {
 // ErrOtherBroker is the error of [Cluster.BrokerConfigs] if the server has none of the given IDs.
 var ErrOtherBroker = errors.New("leads to another broker")
 
+// LeaderConfigs is like [Cluster.BrokerConfigs] for the active controller. It requires Kafka 3.7 (KIP-919).
+func (c *Cluster) LeaderConfigs(ctx context.Context, keys ...string) (map[string]BrokerConfig, error) {
+	l := leader{cluster: c}
+	if _, err := l.discover(ctx); err != nil {
+		return nil, err
+	}
+	return c.BrokerConfigs(ctx, l.server, []int32{l.id}, keys...)
+}
+
 // BrokerConfigs returns the given keys of the node at server, including defaults, or all keys
 // if none is given. A node describes only itself. If the caller does not know which node
 // is at server, ids can list several candidates.

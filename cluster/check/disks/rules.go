@@ -27,7 +27,8 @@ var LastReplica = finding.Register(finding.Rule{
 	// The empty directory is the lost disk, and must not be formatted yet.
 	Effects: finding.Effects{OnNode: []*finding.Rule{loading.NotFormatted}},
 	What: "A broker is the last in-sync replica of a partition, but its disk no longer has the partition's " +
-		"records, for example because the disk failed, was replaced, is not mounted or lost power.",
+		"records, for example because the disk failed, was replaced, is not mounted or lost power. If the topic " +
+		"allows unclean elections, any broker with a lost disk is affected while the partition has no leader.",
 	Why: "Kafka elects the last in-sync replica as leader even when its log is incomplete or empty. The other " +
 		"replicas then truncate their logs to match, and the records are permanently lost.",
 	Fix: "Check that the disk is mounted.\nIf the disk is lost, keep the broker stopped, and follow the runbook.",

@@ -1,10 +1,6 @@
 // This file predicts what a broker does with its dynamic configs when it starts. Dynamic
-// configs are stored in the metadata log and override the configuration file. Two things
-// can go wrong:
-//
-//   - If the broker rejects one dynamic config, it discards the others too.
-//   - Since Kafka 4.1, the broker first loads the dynamic configs in its own metadata
-//     snapshot, which can bring back a config that was deleted after the snapshot.
+// configs are stored in the metadata log and override the configuration file. If the broker
+// rejects one dynamic config, it discards the others too.
 
 package start
 
@@ -32,21 +28,6 @@ var DynamicConfigRejected = finding.Register(finding.Rule{
 		"other dynamic configs again.",
 })
 
-// DeletedConfigReturns is the rule for a deleted dynamic config that takes effect again.
-var DeletedConfigReturns = finding.Register(finding.Rule{
-	Slug:     "deleted-config-returns",
-	Severity: finding.Error,
-	What: "A deleted dynamic config can take effect again when a broker restarts. Since Kafka 4.1, a starting broker " +
-		"loads dynamic configs from its local metadata snapshot, which can predate the deletion. The old " +
-		"values stay in effect if you deleted all of the broker's own dynamic configs, or all cluster-wide " +
-		"dynamic configs.",
-	Why: "The deleted value is in effect again, and Kafka logs no warning. If the value is a short retention " +
-		"limit, the broker deletes records.",
-	Fix: "Add a harmless dynamic config with the same scope as the deleted config: for the same broker, or " +
-		"cluster-wide. For example, add log.cleaner.backoff.ms=15000, which is Kafka's default.\nLeave the new " +
-		"config set, or the deleted value can return at the next restart.",
-})
-
 // OverriddenConfiguration is the rule for a value in the file that a dynamic config overrides.
 var OverriddenConfiguration = finding.Register(finding.Rule{
 	Slug:     "overridden-configuration",
@@ -59,14 +40,13 @@ var OverriddenConfiguration = finding.Register(finding.Rule{
 
 var dynamicConfigsCheck = &check.Check{
 	Subject:     "the dynamic configs",
-	Rules:       []*finding.Rule{DynamicConfigRejected, DeletedConfigReturns, OverriddenConfiguration},
+	Rules:       []*finding.Rule{DynamicConfigRejected, OverriddenConfiguration},
 	Needs:       facts.KindConfig | facts.KindVersion | facts.KindMetadataLog,
 	BrokersOnly: true,
 	EachNode:    checkDynamicConfigs,
 }
 
-// checkDynamicConfigs predicts which dynamic configs a broker will discard at startup, and
-// which deleted ones it will load from its snapshot.
+// checkDynamicConfigs predicts which dynamic configs a broker will discard at startup.
 func checkDynamicConfigs(p *check.Pass, n *check.Node) {
 	if p.Metadata == nil {
 		return
@@ -81,9 +61,6 @@ func checkDynamicConfigs(p *check.Pass, n *check.Node) {
 	effective := n.Facts.ConfigAtStartup(p.Metadata)
 	if effective.Rejection != nil {
 		p.Report(discardedConfigsFinding(n, effective))
-	}
-	if len(effective.Returned) > 0 {
-		p.Report(revivedConfigsFinding(n, effective.Returned))
 	}
 	checkDynamicListeners(p, n, effective)
 }
@@ -155,7 +132,9 @@ func discardedConfigsFinding(n *check.Node, effective *config.Effective) finding
 func rejectionFix(n *check.Node, effective *config.Effective) finding.Fix {
 	rejection := effective.Rejection
 	if rejection.Source.IsSnapshot() {
-		return replaceSnapshotValuesFix(n, rejection.Source)
+		return finding.Fixf("Before you start broker %d, set a harmless %s dynamic config, and leave it set.",
+			n.NodeID, ScopeOf(rejection.Source)).
+			Run(alterThroughController(n, rejection.Source).With(kafkatool.AddConfig(harmlessSetting(n))...))
 	}
 
 	switch rejection.Kind {
@@ -201,30 +180,4 @@ func threadCountFix(n *check.Node, effective *config.Effective) finding.Fix {
 	addLine.AppendsOutput = true
 	return finding.Fixf("Set %s in the configuration file before you start broker %d, so that the file matches the "+
 		"dynamic config.", line, n.NodeID).Run(addLine)
-}
-
-// revivedConfigsFinding describes the deleted dynamic configs that a broker will load
-// from its snapshot. deleted must not be empty.
-func revivedConfigsFinding(n *check.Node, deleted []config.Setting) finding.Finding {
-	first := deleted[0]
-	f := DeletedConfigReturns.At(n.Place(), "broker %d will start with the deleted dynamic config %s",
-		n.NodeID, first.Key)
-	f = f.WithEvidence("at startup, the broker will load these deleted values from its metadata " +
-		"snapshot: " + DescribeSettings(n.Version, deleted))
-	f.Fix = replaceSnapshotValuesFix(n, first.Source)
-
-	f.Severity = SeverityOfSettings(n.Version, deleted)
-	f.Why = "The deleted values will be in effect again."
-	if f.Severity == finding.Error {
-		f.Why = "The deleted values will apply to the broker's topics again. If one of them is a short retention " +
-			"limit, the broker will delete records."
-	}
-	return f
-}
-
-// replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
-func replaceSnapshotValuesFix(n *check.Node, source config.Source) finding.Fix {
-	return finding.Fixf("Before you start broker %d, set a harmless %s dynamic config, and leave it set.",
-		n.NodeID, ScopeOf(source)).
-		Run(alterThroughController(n, source).With(kafkatool.AddConfig(harmlessSetting(n))...))
 }

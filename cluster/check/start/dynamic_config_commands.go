@@ -4,13 +4,16 @@
 package start
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -41,16 +44,30 @@ func alterThroughController(n *check.Node, source config.Source) finding.Command
 	return alterBrokerConfigs(connectionToVoters(n), n.NodeID, source)
 }
 
-// connectionToVoters returns how a Kafka tool connects to the controllers in a
-// node's configuration.
+// connectionToVoters returns how a Kafka tool connects to the controllers in a stopped node's
+// configuration. It omits the node itself, unless the configuration names no other controller.
 func connectionToVoters(n *check.Node) kafkatool.Connection {
 	const placeholder = "CONTROLLER:9093"
-	address := placeholder
+	servers := n.BootstrapServers
 	if len(n.Voters) > 0 {
-		address = text.AddressOrPlaceholder(n.Voters[0].HostPort.String(), placeholder)
-	} else if len(n.BootstrapServers) > 0 {
-		address = text.AddressOrPlaceholder(n.BootstrapServers[0], placeholder)
+		servers = sliceutil.Map(n.Voters, func(voter config.Voter) string { return voter.HostPort.String() })
 	}
+
+	var own []string
+	for _, voter := range n.Voters {
+		if voter.ID == n.NodeID {
+			own = append(own, voter.HostPort.String())
+		}
+	}
+	for _, endpoint := range slices.Concat(n.Listeners, n.Advertised) {
+		own = append(own, endpoint.HostPort.String())
+	}
+	if others := sliceutil.Reject(servers, func(s string) bool { return slices.Contains(own, s) }); len(others) > 0 {
+		servers = others
+	}
+	servers = sliceutil.Map(servers,
+		func(server string) string { return text.AddressOrPlaceholder(server, placeholder) })
+	address := cmp.Or(strings.Join(servers, ","), placeholder)
 
 	connection := kafkatool.Connection{Address: address, IsController: true}
 	protocol := n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())]

@@ -64,6 +64,7 @@ const (
 	behindStoppedPeer                  // like behindPeer, but no quorum is running
 	behindBeforeFencing                // like behindPeer, but the broker still counts as the leader
 	electsShorterPeer                  // the start makes Kafka elect another broker that lacks records
+	winsUncleanElection                // the partition has no leader, and Kafka elects any running replica
 )
 
 // checkLastReplicas finds the partitions for which a broker can be elected leader although
@@ -122,9 +123,11 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 	// In a copy without topic data, only a missing partition directory shows a loss.
 	lacksTopicData := mayBeCopyWithoutTopicData(p, n)
 
+	configs := electionConfigs(p)
 	partitions := map[leadershipRisk][]string{}
 	for topic, partition := range n.LocalPartitions(p.Metadata) {
-		if !partition.IsCandidate(n.NodeID) {
+		mayWinUncleanly := mayWinUncleanElection(p, n, &configs, topic, &partition)
+		if !partition.IsCandidate(n.NodeID) && !mayWinUncleanly {
 			continue
 		}
 		if lacksTopicData {
@@ -133,7 +136,17 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 			}
 		}
 
-		risk := leadershipRiskOf(p, n, topic, &partition)
+		risk := noRisk
+		if partition.IsCandidate(n.NodeID) {
+			risk = leadershipRiskOf(p, n, topic, &partition)
+		}
+		if mayWinUncleanly && risk != erasesOthers && risk != notFencedYet {
+			risk = leaderIfFirstUp
+			if p.MetadataSource == check.FromLiveCluster {
+				risk = winsUncleanElection
+			}
+		}
+
 		isOnlyReplica := risk == onlyReplica || risk == mayDeleteRemoteData || risk == deletesRemoteData
 		if isOnlyReplica && mayHaveOnAbsentDisk(n, topic, &partition, p.Metadata) {
 			continue // the records may not be lost; see checkLostDirectory
@@ -293,6 +306,9 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		f.Fix = finding.Fixf("Start the other brokers before %s.", n.Title()).Does(finding.StartOthers(n.NodeID)).
 			Thenf("Run this command again, because Kafka may still wait for %s if those brokers crashed.", n.Title())
 		p.Report(noteRemoteData(p, f.WithEvidence(evidence), partitions))
+
+	case winsUncleanElection:
+		p.Hazard(uncleanElectionHazard(p, n, partitions))
 
 	case notFencedYet:
 		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)

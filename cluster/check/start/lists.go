@@ -86,6 +86,7 @@ var joinChecks = check.List{
 var replicaChecks = check.List{
 	// Loading the logs.
 	dynamicConfigsCheck,
+	revivedConfigsCheck,
 	loadLogsCheck,
 	topicConfigsCheck,
 	offlineDirectoriesCheck,

@@ -43,6 +43,10 @@ type Cluster struct {
 	// that controller. They are collected together with LeaderSnapshot.
 	LeaderDeletions Fact[[]clusterid.ID] `json:"leaderDeletions,omitzero"`
 
+	// LeaderElectsUncleanly is the active controller's value of [Unclean], which may come from its file. It
+	// is collected only if a node has a replicated partition without a leader in LiveMetadata.
+	LeaderElectsUncleanly Fact[bool] `json:"leaderElectsUncleanly,omitzero"`
+
 	// ReplicaEnds covers the replicated partitions that have no running leader in LiveMetadata.
 	ReplicaEnds ReplicaEnds `json:"replicaEnds,omitempty"`
 

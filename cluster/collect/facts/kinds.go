@@ -40,8 +40,8 @@ const (
 	// KindIntent is [Cluster.Intent] and [Cluster.ReportedClusterIDs], which exist only
 	// before a start.
 	KindIntent
-	// KindLiveMetadata is [Cluster.LiveMetadata], with [Cluster.LeaderSnapshot], [Cluster.LeaderDeletions]
-	// and [Cluster.ReplicaEnds].
+	// KindLiveMetadata is [Cluster.LiveMetadata], with [Cluster.LeaderSnapshot], [Cluster.LeaderDeletions],
+	// [Cluster.LeaderElectsUncleanly] and [Cluster.ReplicaEnds].
 	KindLiveMetadata
 	// KindLint is [ClusterSurvey.Lint].
 	KindLint

@@ -22,7 +22,8 @@ const (
 
 // RetentionPolicy holds the settings by which Kafka deletes old segments.
 type RetentionPolicy struct {
-	Deletes bool // cleanup.policy includes "delete"
+	Deletes  bool // cleanup.policy includes "delete"
+	Compacts bool // cleanup.policy includes "compact"
 	// Milliseconds and Bytes are negative if they are unlimited.
 	Milliseconds int64
 	Bytes        int64
@@ -47,6 +48,20 @@ func (p RetentionPolicy) IsLimited() bool {
 	return p.Deletes && (p.Milliseconds >= 0 || p.Bytes >= 0)
 }
 
+// DeletesMoreThan reports whether the policy can remove a record that the other policy keeps.
+func (p RetentionPolicy) DeletesMoreThan(other RetentionPolicy) bool {
+	isStricter := func(limit, otherLimit int64) bool {
+		return limit >= 0 && (!other.Deletes || otherLimit < 0 || limit < otherLimit)
+	}
+	expiresEarlier := isStricter(p.Milliseconds, other.Milliseconds) || isStricter(p.Bytes, other.Bytes)
+	return p.Deletes && expiresEarlier || p.Compacts && !other.Compacts
+}
+
+// WithBrokerConfigs returns the defaults of a broker that has the given dynamic configs.
+func (p RetentionPolicy) WithBrokerConfigs(configs map[string]string) RetentionPolicy {
+	return p.with(configs, "log.")
+}
+
 // WithTopicConfigs returns the policy of a topic that has the given overrides.
 func (p RetentionPolicy) WithTopicConfigs(configs map[string]string) RetentionPolicy {
 	return p.with(configs, "")
@@ -56,6 +71,7 @@ func (p RetentionPolicy) WithTopicConfigs(configs map[string]string) RetentionPo
 func (p RetentionPolicy) with(configs map[string]string, prefix string) RetentionPolicy {
 	if policy, isSet := configs[prefix+CleanupPolicyKey]; isSet {
 		p.Deletes = strings.Contains(policy, "delete")
+		p.Compacts = strings.Contains(policy, "compact")
 	}
 	if milliseconds, isSet := integerConfig(configs, prefix+RetentionMsKey); isSet {
 		p.Milliseconds = milliseconds
@@ -94,13 +110,14 @@ func RetentionDefaults(state *image.Image, brokerID int32, file *config.Node) Re
 	}
 
 	dynamic := DynamicConfigs(state, brokerID)
-	return policy.with(dynamic.Default, "log.").with(dynamic.Broker, "log.")
+	return policy.WithBrokerConfigs(dynamic.Default).WithBrokerConfigs(dynamic.Broker)
 }
 
 // staticRetention returns the policy in a broker's configuration file.
 func staticRetention(node *config.Node) RetentionPolicy {
 	cleanup, _ := node.Text("log." + CleanupPolicyKey)
 	policy := RetentionPolicy{Deletes: strings.Contains(cleanup, "delete"), Bytes: -1}
+	policy.Compacts = strings.Contains(cleanup, "compact")
 	if bytes, isValid := node.Int("log." + RetentionBytesKey); isValid {
 		policy.Bytes = bytes
 	}

@@ -53,6 +53,7 @@ func (f *Forgetter) Forget(kinds facts.Kinds, reason facts.Reason) *facts.Cluste
 	forget(o, facts.KindLiveMetadata, &c.LiveMetadata)
 	forget(o, facts.KindLiveMetadata, &c.LeaderSnapshot)
 	forget(o, facts.KindLiveMetadata, &c.LeaderDeletions)
+	forget(o, facts.KindLiveMetadata, &c.LeaderElectsUncleanly)
 	forget(o, facts.KindIntent, &c.ReportedClusterIDs)
 	remove(o, facts.KindIntent, &c.Intent)
 	forget(o, facts.KindMigration, &c.Migration)

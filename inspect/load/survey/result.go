@@ -50,6 +50,10 @@ type Result struct {
 	// SnapshotConfigs has the dynamic broker configs in the snapshot that the release loads, by
 	// broker ID, or "" for the cluster-wide defaults. It contains secrets.
 	SnapshotConfigs map[string]map[string]string `json:"-"`
+
+	// RevivedTopicConfigs has the configs of deleted topics that a release in [RevivesTopicConfigs]
+	// applies to the new topic of the same name, by topic name.
+	RevivedTopicConfigs map[string]map[string]string `json:"-"`
 }
 
 // InvalidTopics lists the topics whose [SegmentBytesKey] is too low for a release.

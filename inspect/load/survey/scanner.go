@@ -39,6 +39,7 @@ type scanner struct {
 	controllerMaxLevels map[int32]int16
 
 	snapshotConfigs map[string]map[string]string // see Result.SnapshotConfigs
+	topicConfigs    topicConfigTracker
 }
 
 // newScanner returns a scanner for a node that runs rel.
@@ -49,6 +50,7 @@ func newScanner(rel release.Release, node *config.Node) *scanner {
 		levels:                    map[string]int16{},
 		controllerMaxLevels:       map[int32]int16{},
 		snapshotConfigs:           map[string]map[string]string{},
+		topicConfigs:              newTopicConfigTracker(),
 		maxPartitionVersion:       highestVersion(&metadata.PartitionRecord{}, rel),
 		maxPartitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, rel),
 	}
@@ -134,6 +136,9 @@ func (s *scanner) applyRecord(r *metalog.Record) {
 		s.checkFeatureLevel(r, record)
 	case *metadata.ConfigRecord:
 		s.noteConfig(r, record)
+		s.topicConfigs.noteConfig(record, r.InSnapshot())
+	case *metadata.TopicRecord:
+		s.topicConfigs.noteCreation(record.Name)
 	case *metadata.ZkMigrationStateRecord:
 		s.checkMigrationState(r, record.ZkMigrationState)
 	case *metadata.RegisterControllerRecord:

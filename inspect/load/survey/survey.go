@@ -138,6 +138,7 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 func (c *surveyor) completeResult() {
 	result := c.result
 	result.SnapshotConfigs = c.loaded.snapshotConfigs
+	result.RevivedTopicConfigs = c.loaded.topicConfigs.revived
 	result.Features = c.loadedFeatures()
 
 	slices.SortStableFunc(result.Obstacles, compareStartupOrder)

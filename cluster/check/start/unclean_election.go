@@ -1,0 +1,74 @@
+// This file is the part of checkLastReplicas for topics that allow unclean elections.
+//
+// Kafka gives a partition of such a topic to any running replica once no in-sync replica is left. If that
+// replica is on a new disk, the other replicas truncate their logs to nothing when they return (seen on 4.4.0).
+
+package start
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/disks"
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// electionConfigs returns the resolver that tells which topics allow unclean elections. The default comes
+// from the file of whichever controller leads, so it counts if any node has it. It also counts if the
+// active controller has failed to report its value.
+func electionConfigs(p *check.Pass) facts.ConfigResolver {
+	leader := p.Cluster.LeaderElectsUncleanly
+	isEnabledInFile := slices.ContainsFunc(p.GivenNodes, func(n *check.Node) bool { return n.Bool(facts.Unclean) })
+
+	var static facts.StaticConfigs
+	if isEnabledInFile || leader.Value || leader.Reason.IsFailure() {
+		static.AddDefaults(map[string]string{facts.Unclean: "true"})
+	}
+	return facts.NewConfigResolver(p.Metadata, static)
+}
+
+// mayWinUncleanElection reports whether a broker has lost the disk of a replicated partition, and could
+// still become its leader because the topic allows unclean elections.
+func mayWinUncleanElection(
+	p *check.Pass, n *check.Node, configs *facts.ConfigResolver, topic *image.Topic, partition *image.Partition,
+) bool {
+	hasRunningLeader := p.MetadataSource == check.FromLiveCluster && !partition.Offline()
+	if hasRunningLeader || len(partition.Replicas) < 2 {
+		return false
+	}
+	isAllowed, _ := configs.AllowsUncleanElection(topic.Name)
+	return isAllowed && findRecordGap(p, n, topic, partition) == diskLost
+}
+
+// uncleanElectionHazard describes the partitions with the risk winsUncleanElection.
+func uncleanElectionHazard(p *check.Pass, n *check.Node, names []string) check.Hazard {
+	f := disks.LastReplica.At(finding.Place{File: n.File},
+		"%s has lost its disk but could win an unclean election for %s",
+		n.Title(), text.Count(len(names), "partition")).
+		WithEvidence("partitions without a leader: " + text.JoinFirstTen(names))
+	if reason := p.Cluster.LeaderElectsUncleanly.Reason; reason.IsFailure() {
+		f = f.WithEvidence("cannot read the active controller's " + facts.Unclean + ": " + reason.Message)
+	}
+	f.Why = "With " + facts.Unclean + "=true, Kafka elects the first replica that starts, even if it is empty. " +
+		"The other replicas then delete their records."
+
+	isPeer := map[int32]bool{}
+	for _, name := range names {
+		_, partition := lookUpPartition(p, name)
+		preferred := partition.Candidates()
+		if len(preferred) == 0 {
+			preferred = partition.Replicas
+		}
+		for _, id := range preferred {
+			isPeer[id] = true
+		}
+	}
+	delete(isPeer, n.NodeID)
+
+	f.Fix = keepRecordsFix(n, startPeersFix(sliceutil.SortedKeys(isPeer)))
+	return check.Hazard{Finding: noteRemoteData(p, f, names), Remedy: check.WaitOrOverride, Affected: names}
+}

@@ -1,0 +1,46 @@
+package survey
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+func TestTopicConfigTracker(t *testing.T) {
+	// Each step concerns the same topic. KEY=VALUE sets a config, and KEY= deletes it.
+	tests := []struct{ name, snapshot, log, want string }{
+		{"recreated", "", "create a=1 create", "map[orders:map[a:1]]"},
+		{"configured after the snapshot", "", "a=1 create", "map[orders:map[a:1]]"},
+		{"recreated twice", "", "create a=1 create b=2 create", "map[orders:map[a:1 b:2]]"},
+		{"one key replaced", "", "create a=1 b=2 create a=3", "map[orders:map[b:2]]"},
+		{"overridden and deleted", "", "create a=1 create a=2 a=", "map[]"},
+		{"deleted before the topic", "", "create a=1 a= create", "map[]"},
+		{"purged", "", "create a=1 a=", "map[]"},
+		{"configured in the snapshot", "b=2", "a=1 create", "map[]"},
+	}
+	for _, test := range tests {
+		tracker := newTopicConfigTracker()
+		replay := func(steps string, isInSnapshot bool) {
+			for step := range strings.FieldsSeq(steps) {
+				key, value, isConfig := strings.Cut(step, "=")
+				if !isConfig {
+					tracker.noteCreation("orders")
+					continue
+				}
+				record := &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "orders", Name: key}
+				record.Value.String = value
+				record.Value.Valid = value != ""
+				tracker.noteConfig(record, isInSnapshot)
+			}
+		}
+		replay(test.snapshot, true)
+		replay(test.log, false)
+
+		if got := fmt.Sprint(tracker.revived); got != test.want {
+			t.Errorf("%s: after %q and %q, got %s, want %s", test.name, test.snapshot, test.log, got, test.want)
+		}
+	}
+}
