@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// roundTrip is the time that a [Network] needs for a connection or a response. It is not zero, so that
-// the fake clock of package synctest advances while a client retries without a pause.
-const roundTrip = 10 * time.Millisecond
+// minRoundTrip is the least time that a [Network] needs for a connection or a response. It is not zero, so
+// that the fake clock of package synctest advances while a client retries without a pause.
+const minRoundTrip = 10 * time.Millisecond
 
 // maxPipelined is the number of requests that a client can send without reading a response.
 const maxPipelined = 100
@@ -41,6 +41,9 @@ type Network struct {
 	// FateOf decides about each connection and each request. It may be called concurrently.
 	FateOf func(address string, key kmsg.Key) Fate
 
+	// Delay is added to the time that each connection and each response takes.
+	Delay time.Duration
+
 	mu    sync.Mutex
 	conns []net.Conn
 }
@@ -55,7 +58,7 @@ func (n *Network) Dial(ctx context.Context, address string) (net.Conn, error) {
 
 	var answer <-chan time.Time
 	if fate != TimesOut {
-		answer = time.After(roundTrip)
+		answer = time.After(minRoundTrip + n.Delay)
 	}
 	select {
 	case <-ctx.Done():
@@ -94,7 +97,7 @@ type receivedRequest struct {
 func (n *Network) serve(address string, conn net.Conn) {
 	// Unlike a socket, a pipe has no buffer for the requests that are sent together.
 	requests := make(chan receivedRequest, maxPipelined)
-	go receiveRequests(conn, requests)
+	go receiveRequests(conn, minRoundTrip+n.Delay, requests)
 
 	isStuck := false
 	for req := range requests {
@@ -123,7 +126,7 @@ func (n *Network) serve(address string, conn net.Conn) {
 }
 
 // receiveRequests sends the requests on conn to a channel, and closes the channel after the last one.
-func receiveRequests(conn net.Conn, requests chan<- receivedRequest) {
+func receiveRequests(conn net.Conn, roundTrip time.Duration, requests chan<- receivedRequest) {
 	defer close(requests)
 	for {
 		req, correlationID, ok := readRequest(conn)

@@ -194,9 +194,11 @@ func (c *Cluster) elect() {
 	check(c.quorum.Append(c.log.Data[position:]))
 }
 
+// registerBrokerVersion is the first version of RegisterBrokerRecord that has the log directories.
+const registerBrokerVersion = 3
+
 // registerNodes registers all nodes, and unfences the brokers.
 func (c *Cluster) registerNodes() {
-	const registerBrokerVersion = 3
 	incarnation := func(id int32) metadata.UUID { return metadata.UUID{0: 2, 14: byte(c.log.Epoch), 15: byte(id)} }
 	feature := metadata.BrokerFeature{
 		Name: "metadata.version", MinSupportedVersion: minMetadataVersion, MaxSupportedVersion: metadataVersion,
@@ -222,6 +224,16 @@ func (c *Cluster) registerNodes() {
 		})
 		c.changeFencing(id, unfence)
 	}
+}
+
+// RegisterOtherMachine registers a broker again, with another log directory.
+func (c *Cluster) RegisterOtherMachine(id int32) {
+	c.append(registerBrokerVersion, &metadata.RegisterBrokerRecord{
+		BrokerId:    id,
+		BrokerEpoch: c.log.Next,
+		EndPoints:   []metadata.BrokerEndpoint{{Name: "PLAINTEXT", Host: host, Port: port(id)}},
+		LogDirs:     []metadata.UUID{{0: 4, 15: byte(id)}},
+	})
 }
 
 // The values of BrokerRegistrationChangeRecord.Fenced.
@@ -330,7 +342,7 @@ func (c *Cluster) Advance(now time.Time) {
 	if !c.BrokersReturn.IsZero() && now.After(c.BrokersReturn) {
 		c.startBrokers()
 	}
-	if c.commits() && now.Sub(c.now) >= noOpInterval {
+	if c.commits() && !now.Before(c.ElectionEnds) && now.Sub(c.now) >= noOpInterval {
 		c.now = now.Truncate(noOpInterval)
 		c.append(0, &metadata.NoOpRecord{})
 	}
