@@ -140,42 +140,63 @@ func hasLoadedMetadata(versions *kmsg.ApiVersionsResponse) bool {
 }
 
 // queryLeaderOf asks the controller at follower for the leader, and returns the status from
-// that leader. If the follower cannot report a leader, the error is a *notLeaderError.
+// that leader. If the follower cannot report a leader, the error wraps a *notLeaderError.
 func queryLeaderOf(ctx context.Context, shared *sharedQueries, follower string) (*Status, error) {
 	c := shared.cluster
-	notLeader := &notLeaderError{server: follower}
 
 	// A controller that has no metadata yet would log an error for DescribeCluster.
 	versions, err := c.Versions(ctx, follower)
 	if err != nil || !hasLoadedMetadata(versions) {
-		return nil, notLeader
+		reported, err := c.ReportedLeader(ctx, follower)
+		return nil, unlocatedLeaderError(c, follower, reported, err) // the leader may be from before a restart
 	}
+
+	// DescribeCluster fails before metadata.version 3.7, and without the Alter permission.
 	cluster, err := c.DescribeCluster(ctx, follower)
-	if remote.IsClientError(err) && len(c.Servers()) == 1 {
-		// The request needs Kafka 3.7 and the Alter permission. Any other controller may be the leader.
-		return nil, &outOfReachError{notLeader}
-	}
-	if err != nil {
-		return nil, notLeader
+	if err != nil || len(cluster.Brokers) == 0 {
+		reported, err := c.ReportedLeader(ctx, follower)
+		if reported.Server == "" {
+			return nil, unlocatedLeaderError(c, follower, reported, err)
+		}
+		return queryReportedLeader(ctx, shared, follower, reported)
 	}
 
 	// In a controller's response, Brokers lists the controllers.
-	leader, found := sliceutil.Find(cluster.Brokers, func(node kmsg.DescribeClusterResponseBroker) bool {
-		return node.NodeID == cluster.ControllerID
-	})
-	if !found {
-		if status := findLeaderAmongPeers(ctx, shared, cluster); status != nil {
-			return status, nil
+	for _, node := range cluster.Brokers {
+		if node.NodeID == cluster.ControllerID {
+			reported := remote.ReportedLeader{ID: node.NodeID, Server: remote.Server(node.Host, node.Port)}
+			return queryReportedLeader(ctx, shared, follower, reported)
 		}
-		return nil, notLeader
 	}
+	if status := findLeaderAmongPeers(ctx, shared, cluster); status != nil {
+		return status, nil
+	}
+	return nil, &notLeaderError{server: follower}
+}
 
-	status, err := shared.status(ctx, remote.Server(leader.Host, leader.Port))
+// unlocatedLeaderError returns the error for a follower that has led to neither the leader nor the other
+// controllers. reported and queryErr are the results of [remote.Cluster.ReportedLeader].
+//
+// A controller that was not queried may be the leader. The follower's answer therefore counts against
+// the quorum only if the follower has no leader, and is not the only server that is queried.
+func unlocatedLeaderError(c *remote.Cluster, follower string, reported remote.ReportedLeader, queryErr error) error {
+	notLeader := &notLeaderError{server: follower}
+	if queryErr == nil && reported.ID < 0 && len(c.Servers()) > 1 {
+		return notLeader
+	}
+	return &outOfReachError{notLeader}
+}
+
+// queryReportedLeader returns the status from the leader that follower has reported.
+func queryReportedLeader(
+	ctx context.Context, shared *sharedQueries, follower string, leader remote.ReportedLeader,
+) (*Status, error) {
+	status, err := shared.status(ctx, leader.Server)
 	if !remote.IsUnknownHost(err) && !remote.IsUnreachable(err) {
 		return status, err
 	}
 
-	cause := fmt.Errorf("%s reports node %d as the quorum leader, but %w", follower, leader.NodeID, err)
+	cause := fmt.Errorf("%s reports node %d as the quorum leader, but %w", follower, leader.ID, err)
 	if remote.IsUnknownHost(err) {
 		return nil, fault.New(fault.Failure,
 			"specify the address of the leader or a broker, or map the leader's host name with --resolve "+

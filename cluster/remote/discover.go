@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -58,6 +59,27 @@ func (l *leader) discover(ctx context.Context) (retriable bool, err error) {
 		err = markLeaderless(err, answers)
 	}
 	return mayGetLeaderSoon(best), err
+}
+
+// discoveryRoundTrips is how many round trips it takes to ask a follower for the leader, and to confirm
+// that leader, on new connections.
+const discoveryRoundTrips = 2 * (handshakeRoundTrips + 1)
+
+// discoverPromptly is like discover, but gives up after limit, unless the responses until then show that
+// the network is too slow for that limit.
+func (l *leader) discoverPromptly(ctx context.Context, limit time.Duration) error {
+	discoverWithin := func(limit time.Duration) (hasRunOut bool, err error) {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		_, err = l.discover(ctx)
+		return err != nil && ctx.Err() != nil, err
+	}
+
+	hasRunOut, err := discoverWithin(limit)
+	if needed := l.cluster.session.patience(discoveryRoundTrips); hasRunOut && needed > limit {
+		_, err = discoverWithin(needed) // the connections, and their pending handshakes, are still open
+	}
+	return err
 }
 
 // lostLeaderError replaces a [BrokerOnlyError] about a broker that has led to the log before, so that
@@ -259,6 +281,22 @@ func (c *Cluster) fetchState(
 	ctx context.Context, server string, leaderEpoch int32,
 ) (partition *kmsg.FetchResponseTopicPartition, leaderAddress string, err error) {
 	return c.fetchLog(ctx, server, leaderEpoch, logPosition{offset: offsetPastEnd}, smallFetchBytes)
+}
+
+// A ReportedLeader is the quorum leader according to one controller. That leader may have stopped since.
+type ReportedLeader struct {
+	ID     int32  // negative if the controller has no leader
+	Server string // HOST:PORT; empty without a leader, and before Kafka 3.9
+}
+
+// ReportedLeader asks a controller for its leader. That requires the ClusterAction permission, but
+// works with every metadata.version.
+func (c *Cluster) ReportedLeader(ctx context.Context, server string) (ReportedLeader, error) {
+	partition, address, err := c.fetchState(ctx, server, initialEpoch)
+	if err != nil {
+		return ReportedLeader{ID: -1}, err
+	}
+	return ReportedLeader{ID: partition.CurrentLeader.LeaderID, Server: address}, nil
 }
 
 // CurrentEpoch returns the latest epoch that a controller knows, even if it has no leader.

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -28,12 +29,16 @@ type HistoryProbe struct {
 
 // ProbeHistory asks the quorum leader about the last record of a node's log, and about the epoch of the
 // node's newest snapshot, whose offset is 0 if there is none. The leader sends only a few batches from
-// that record onward. Unlike [OpenView], ProbeHistory fails at once if there is no leader.
+// that record onward.
+//
+// ProbeHistory fails only if it finds no leader: at once if the controllers have none, and after limit if
+// they do not respond. The limit does not apply to a leader that has answered. If a request to that leader
+// fails, the probe confirms nothing.
 func (c *Cluster) ProbeHistory(
-	ctx context.Context, last image.Provenance, snapshot metalog.Name,
+	ctx context.Context, last image.Provenance, snapshot metalog.Name, limit time.Duration,
 ) (HistoryProbe, error) {
 	l := leader{cluster: c}
-	if _, err := l.discover(ctx); err != nil {
+	if err := l.discoverPromptly(ctx, limit); err != nil {
 		return HistoryProbe{}, err
 	}
 	probe := HistoryProbe{LeaderID: l.id, LeaderEpoch: l.epoch}
@@ -45,19 +50,14 @@ func (c *Cluster) ProbeHistory(
 	}
 
 	match, err := l.matchRecord(ctx, last)
-	if err != nil {
-		return HistoryProbe{}, err
-	}
 
 	// Kafka keeps a snapshot when it truncates the log, so the two can be from different histories.
-	if snapshot.Offset > 0 {
-		if probe.DivergesAt, err = l.findDivergence(ctx, snapshot); err != nil {
-			return HistoryProbe{}, err
-		}
+	if err == nil && snapshot.Offset > 0 {
+		probe.DivergesAt, err = l.findDivergence(ctx, snapshot)
 	}
 
 	probe.HasOtherRecord = match == recordDiffers
-	probe.IsConfirmed = match == recordMatches && probe.DivergesAt == nil
+	probe.IsConfirmed = err == nil && match == recordMatches && probe.DivergesAt == nil
 	return probe, nil
 }
 

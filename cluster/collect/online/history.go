@@ -72,7 +72,8 @@ type leaderProbe struct {
 	status *quorum.Status // nil if the leader has not described the quorum
 }
 
-// probeLeader asks the leader about the history of a node, and waits at most [promptTimeout].
+// probeLeader asks the leader about the history of a node. [promptTimeout] limits only the search for
+// the leader, so the fact is known whenever a leader has answered.
 func probeLeader(connector Connector, options remote.Options, n *facts.Node) facts.Fact[leaderProbe] {
 	cluster, err := connector.Connect(options)
 	if err != nil {
@@ -80,17 +81,19 @@ func probeLeader(connector Connector, options remote.Options, n *facts.Node) fac
 	}
 	defer cluster.Close()
 
-	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
-	defer cancel()
+	ctx := context.Background()
 	log := n.MetadataLog.Value
-	history, err := cluster.ProbeHistory(ctx, log.State.Provenance, log.NewestSnapshot)
+	history, err := cluster.ProbeHistory(ctx, log.State.Provenance, log.NewestSnapshot, promptTimeout)
 	if err != nil {
 		return facts.NotKnown[leaderProbe](QueryErrorReason(err))
 	}
 
+	// Only the status shows a node that another machine has replaced. If the node may not describe the
+	// quorum, the whole comparison would be denied too.
 	probe := leaderProbe{HistoryProbe: history}
-	if status, err := quorum.Describe(ctx, cluster, cluster.Servers()...); err == nil {
-		probe.status = status
+	probe.status, err = quorum.Describe(ctx, cluster, cluster.Servers()...)
+	if err != nil && !remote.IsClientError(err) {
+		probe.IsConfirmed = false
 	}
 	return facts.Observe(probe)
 }

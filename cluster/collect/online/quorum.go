@@ -123,6 +123,15 @@ func (r *Route) nameSilentControllers(connector Connector) {
 			reason.Details = append(reason.Details, follower+" no longer receives metadata records")
 		}
 	}
+
+	// If the voter cannot list the controllers, the leader need not be among the addresses that have failed.
+	if !r.isOutOfReach && len(silent) == 0 {
+		watch, err := watchOffset(context.Background(), conn, follower, unknownCommit)
+		if err == nil && watch.advances {
+			r.isOutOfReach = true
+			reason.Details = append(reason.Details, follower+" still receives metadata records from a leader")
+		}
+	}
 }
 
 // skipSilentControllers keeps the route from connecting to controllers that are behind a firewall.

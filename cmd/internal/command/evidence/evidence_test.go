@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -34,6 +35,9 @@ type view struct {
 	isDown      bool    // no node is running
 	stopped     int32   // this node is not running
 	isRecovered bool    // the cluster has started from $seed
+
+	// editNetwork, unless it is nil, changes the network or its servers before the command runs.
+	editNetwork func(*simulate.Network)
 }
 
 // A fault must keep a command from passing.
@@ -249,6 +253,13 @@ var views = []view{
 		command:  "status $address1",
 		faults:   clusterFaults,
 		interval: 1,
+	},
+	{
+		name:        "status of a standby controller with metadata.version 3.6",
+		command:     "status $address2",
+		editNetwork: useMetadataVersion36,
+		faults:      []fault{partitionOffline, controllerStopped, leaderHung},
+		interval:    3,
 	},
 	{
 		name:     "status of a broker",

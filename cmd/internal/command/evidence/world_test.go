@@ -158,6 +158,7 @@ type result struct {
 	code       int
 	output     string
 	operations []operation
+	took       time.Duration // on the fake clock
 }
 
 // run runs the view's command with a failure, which may be zero.
@@ -177,6 +178,9 @@ func (w *world) run(f failure) (got result) {
 	inBubble(w.t, startTime, func() {
 		network := w.newCluster().Network(fateOf)
 		defer network.Close()
+		if w.view.editNetwork != nil {
+			w.view.editNetwork(network)
+		}
 		saboteurs.Store(w.root, s)
 		defer saboteurs.Delete(w.root)
 		got = w.runCommand(w.view.command, network)
@@ -217,8 +221,9 @@ func (w *world) runCommand(line string, network *simulate.Network) result {
 	for word := range strings.FieldsSeq(line) {
 		args = append(args, os.Expand(word, w.expand))
 	}
+	start := time.Now()
 	code := command.Main(args, app)
-	return result{code: code, output: output.String()}
+	return result{code: code, output: output.String(), took: time.Since(start)}
 }
 
 // expand returns the value of $seed, or of a variable for one node, such as $config4.
