@@ -2,6 +2,7 @@ package format_test
 
 import (
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -289,6 +290,7 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 		for state := range disk.States(statesPerOperation, seed) {
 			checked++
 			checkRecovery(t, req, state)
+			checkHasPlannedFiles(t, plan, state)
 		}
 	}
 	if err := plan.Apply(t.Context(), disk); err != nil {
@@ -314,4 +316,17 @@ func checkRecovery(t *testing.T, req format.Request, state *crash.Disk) {
 	}
 
 	checkNothingToDo(t, mustEnsure(t, req))
+}
+
+// checkHasPlannedFiles catches a directory that only looks formatted, because its meta.properties has
+// become durable before the other files.
+func checkHasPlannedFiles(t *testing.T, plan *format.Plan, state *crash.Disk) {
+	t.Helper()
+	for _, dir := range plan.Directories {
+		for _, file := range dir.Files {
+			if _, err := state.Stat(path.Join(dir.Dir, file.Path)); err != nil {
+				t.Fatalf("after a power failure and Ensure(): %v, want every file of the plan", err)
+			}
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package ensure_test
 
 import (
+	"cmp"
 	"context"
 	"io/fs"
 	"maps"
@@ -101,8 +102,8 @@ func (p *fakeProcess) WarningCount() int { return len(p.warnings) }
 
 func (p *fakeProcess) Diagnose(finding.Report) {}
 
-// newBroker returns the request for a broker whose only log directory is logDir.
-func newBroker(t *testing.T, logDir string) (ensure.Request, *fakeProcess) {
+// newBroker returns the request for a broker with the given value of log.dirs.
+func newBroker(t *testing.T, logDirs string) (ensure.Request, *fakeProcess) {
 	t.Helper()
 	const settings = `process.roles=broker
 node.id=4
@@ -110,7 +111,7 @@ listeners=PLAINTEXT://127.0.0.1:0
 controller.listener.names=CONTROLLER
 controller.quorum.voters=1@127.0.0.1:9093
 log.dirs=`
-	return newRequest(t, release.V3_9, settings+filepath.ToSlash(logDir))
+	return newRequest(t, release.V3_9, settings+filepath.ToSlash(logDirs))
 }
 
 // newRequest returns the request for a node with the given configuration file.
@@ -144,12 +145,14 @@ func mustRun(t *testing.T, request ensure.Request) ensure.Result {
 }
 
 func TestRunFormatsOnce(t *testing.T) {
-	logDir := t.TempDir()
+	root := t.TempDir()
+	ours, other, foreign := filepath.Join(root, "a"), filepath.Join(root, "b"), filepath.Join(root, "c")
 
-	// Each step sees the directory that the previous one has left.
+	// Each step sees the directories that the previous one has left.
 	steps := []struct {
 		name        string
 		clusterID   string
+		logDirs     []string // by default, only ours
 		dryRun      bool
 		wantAction  start.Action
 		wantChanged bool
@@ -159,12 +162,28 @@ func TestRunFormatsOnce(t *testing.T) {
 		{name: "first start", clusterID: clusterID, wantAction: start.Format, wantChanged: true},
 		{name: "restart", clusterID: clusterID, wantAction: start.Start},
 		{name: "other ID", clusterID: otherID, wantAction: start.Refuse, wantRefusal: fault.Conflict},
+		{
+			name: "added directory", clusterID: clusterID, logDirs: []string{ours, other},
+			wantAction: start.Format, wantChanged: true,
+		},
+		{
+			name: "node of another cluster", clusterID: otherID, logDirs: []string{foreign},
+			wantAction: start.Format, wantChanged: true,
+		},
+		{
+			name: "other ID in the last directory", clusterID: clusterID, logDirs: []string{ours, other, foreign},
+			wantAction: start.Refuse, wantRefusal: fault.Conflict,
+		},
+		{
+			name: "other ID in the second directory", clusterID: clusterID, logDirs: []string{ours, foreign, other},
+			wantAction: start.Refuse, wantRefusal: fault.Conflict,
+		},
 	}
 	for _, step := range steps {
-		request, _ := newBroker(t, logDir)
+		request, _ := newBroker(t, cmp.Or(strings.Join(step.logDirs, ","), ours))
 		request.Format.ClusterID = step.clusterID
 		request.DryRun = step.dryRun
-		before := readFiles(t, logDir)
+		before := readFiles(t, root)
 		result, err := ensure.Run(t.Context(), request)
 		if err != nil {
 			t.Fatalf("%s: Run() failed: %v", step.name, err)
@@ -177,7 +196,7 @@ func TestRunFormatsOnce(t *testing.T) {
 		if fault.KindOf(result.Refusal) != step.wantRefusal {
 			t.Errorf("%s: Refusal = %v, want an error of kind %d", step.name, result.Refusal, step.wantRefusal)
 		}
-		if after := readFiles(t, logDir); !step.wantChanged && !maps.Equal(before, after) {
+		if after := readFiles(t, root); !step.wantChanged && !maps.Equal(before, after) {
 			t.Errorf("%s: Run() changed the files from %q to %q", step.name, before, after)
 		}
 	}
