@@ -88,8 +88,9 @@ func (lab *configLab) testDeletedWhileRunning(t *testing.T) {
 }
 
 // testDeletedBeforeStart is like testDeletedWhileRunning, but applies the fix while the
-// broker is still stopped.
+// broker is still stopped. The finding is an error only if the broker has a topic.
 func (lab *configLab) testDeletedBeforeStart(t *testing.T) {
+	createAssignedTopic(t, connect(t, lab.broker.address()), "orders", nil, []int32{11})
 	lab.deleteBrokerConfig(t, "log.cleaner.backoff.ms")
 	lab.deleteAfterSnapshot(t)
 	returned := lab.expectFirst(t, "deleted-config-returns: broker 11 will start with the deleted")
