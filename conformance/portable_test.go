@@ -21,8 +21,8 @@ const (
 	metadataLevel44 = 33
 )
 
-// TestPortableStatic verifies that one directory of a static quorum, formatted with
-// --portable at metadata version 3.7, gives every Kafka from 3.7 to 4.4 the same features
+// TestPortableStatic verifies that one directory of a static quorum, formatted beside
+// Kafka 4.4 at metadata version 3.7, gives every Kafka from 3.7 to 4.4 the same features
 // and users.
 func TestPortableStatic(t *testing.T) {
 	t.Parallel()
@@ -88,8 +88,8 @@ func TestPortableWithoutDirectoryID(t *testing.T) {
 			beginParallel(t)
 			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
 			staticQuorum(t, n)
-			kraftctlFormatterFor("3.6.2")(t, n, "--portable", "--release-version", "3.5",
-				"--add-scram", alice).mustSucceed(t, "format --portable")
+			kraftctlFormatterFor("3.6.2")(t, n, "--release-version", "3.5", "--add-scram", alice).
+				mustSucceed(t, "format")
 
 			startAll(t, n)
 			mustHaveFeaturesAndUsers(t, n, featuresAndUsers{
@@ -229,24 +229,24 @@ func TestPortableDynamic(t *testing.T) {
 	}
 }
 
-// TestPortableOmitted verifies the reason for --portable: Kafka 4.3 ignores the features and
-// users in a directory that was formatted for 4.4 without it.
-func TestPortableOmitted(t *testing.T) {
+// TestLayoutOfKafka44 verifies the reason for the portable layout: Kafka 4.3 ignores the features
+// and users in a directory that the tool of Kafka 4.4 has formatted, even at an older level.
+func TestLayoutOfKafka44(t *testing.T) {
 	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	staticQuorum(t, n)
-	formatted := kraftctlFormatterFor(newestVersion)(t, n, "--release-version", "3.7", "--add-scram", alice)
-	formatted.mustSucceed(t, "format")
+	fetchKafka(t, newestVersion).storageTool(t,
+		"format", "-c", n.conf, "-t", clusterID, "--release-version", "3.7", "--add-scram", alice).
+		mustSucceed(t, "format")
 
 	startAll(t, n)
 	mustHaveFeaturesAndUsers(t, n, featuresAndUsers{Features: map[string]int16{"metadata.version": metadataLevel43}})
 }
 
-// formatPortable formats the node with --portable for Kafka 4.4.
+// formatPortable formats the node beside Kafka 4.4. args must select an older metadata.version.
 func (n *node) formatPortable(t *testing.T, args ...string) {
 	t.Helper()
-	format := kraftctlFormatterFor(newestVersion)
-	format(t, n, append([]string{"--portable"}, args...)...).mustSucceed(t, "format --portable")
+	kraftctlFormatterFor(newestVersion)(t, n, args...).mustSucceed(t, "format")
 }
 
 // formatUndetected formats the node with only --release-version. The environment is empty, so
@@ -256,8 +256,8 @@ func (n *node) formatUndetected(t *testing.T, releaseVersion string) {
 	result := runCommand(t, n.dir, "env", "-i", kraftctl(t),
 		"format", "-c", n.conf, "-t", clusterID, "--release-version", releaseVersion)
 	result.mustSucceed(t, "format --release-version")
-	if !strings.Contains(result.stderr, "cannot detect the Kafka version") {
-		t.Fatalf("format detected a Kafka version, want none; stderr: %s", result.stderr)
+	if strings.Contains(result.stderr, "detect") {
+		t.Fatalf("format mentions version detection: %s", result.stderr)
 	}
 }
 

@@ -94,7 +94,7 @@ var preflightDirs = map[string]preflightDir{
 	"4.4 run with share 2 at 4.3": {
 		formatFor: "4.4.0",
 		runWith:   "4.4.0",
-		args:      []string{"--portable", "--feature", "metadata.version=30", "--feature", "share.version=2"},
+		args:      []string{"--feature", "metadata.version=30", "--feature", "share.version=2"},
 	},
 	"4.3 run with transaction 2 at 3.9": {
 		formatFor: "4.3.1",

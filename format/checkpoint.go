@@ -30,11 +30,14 @@ const (
 const maxRecordsPerBatch = 10000
 
 // bootstrapsFromSnapshot reports whether the bootstrap records are stored in the initial
-// snapshot instead of bootstrap.checkpoint. Only Kafka 4.4 reads them from the snapshot in
-// every kind of cluster, whereas 3.7 to 4.4 all load bootstrap.checkpoint. A portable
-// directory therefore uses bootstrap.checkpoint (see --portable in docs/how-to/deploy.md).
+// snapshot instead of bootstrap.checkpoint. Kafka 4.4 reads both places, but an older version
+// loses records in the snapshot. The snapshot is therefore used only if no older version
+// supports the metadata.version, or to imitate the tool of a known Kafka version.
 func (p *Plan) bootstrapsFromSnapshot() bool {
-	return p.hasBehavior(release.BootstrapInSnapshot) && !p.Portable
+	if p.Exact && p.OldestRelease == nil {
+		return p.hasBehavior(release.BootstrapInSnapshot)
+	}
+	return release.BootstrapInSnapshot.Contains(min(p.Release, release.OldestSupporting(p.MetadataVersion.Level)))
 }
 
 // checkpointFiles returns the checkpoint files to write to the log directory dir.

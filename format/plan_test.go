@@ -55,7 +55,8 @@ func TestFilesByRelease(t *testing.T) {
 		name     string
 		releases release.Range
 		dynamic  bool
-		portable bool
+		isOlder  bool // --release-version selects a level that Kafka 4.3 supports
+		isExact  bool
 		want     []string
 	}{
 		{
@@ -81,16 +82,23 @@ func TestFilesByRelease(t *testing.T) {
 			want:     []string{snapshot, "meta.properties"},
 		},
 		{
-			name:     "portable static quorum",
+			name:     "static quorum at an older level",
 			releases: release.Since(release.V4_4),
-			portable: true,
+			isOlder:  true,
 			want:     []string{"bootstrap.checkpoint", "meta.properties"},
 		},
 		{
-			name:     "portable dynamic quorum",
+			name:     "Kafka's tool at an older level",
+			releases: release.Since(release.V4_4),
+			isOlder:  true,
+			isExact:  true,
+			want:     []string{snapshot, "meta.properties"},
+		},
+		{
+			name:     "dynamic quorum at an older level",
 			releases: release.Since(release.V4_4),
 			dynamic:  true,
-			portable: true,
+			isOlder:  true,
 			want:     []string{"bootstrap.checkpoint", snapshot, "meta.properties"},
 		},
 	}
@@ -108,7 +116,10 @@ func TestFilesByRelease(t *testing.T) {
 			t.Run(test.name+"/"+r.String(), func(t *testing.T) {
 				req := newRequest(t, r, config, t.TempDir()+"/d")
 				req.Standalone = test.dynamic
-				req.Portable = test.portable
+				req.Exact = test.isExact
+				if test.isOlder {
+					req.ReleaseVersion = new("4.3")
+				}
 
 				plan := mustPlan(t, req)
 				if got := fileNames(plan.Directories[0]); !slices.Equal(got, test.want) {

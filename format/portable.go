@@ -2,14 +2,12 @@ package format
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// This file determines which Kafka versions can read the portable layout of a request.
+// This file determines which Kafka versions can read the files of a request.
 
 // LayoutRelease returns the oldest Kafka version that the request is for.
 func (r *Request) LayoutRelease() release.Release {
@@ -46,18 +44,8 @@ func (r *Request) CheckPortableClusterID() error {
 		"invalid cluster ID %q: Kafka %s requires a base64 UUID", r.ClusterID, oldest.Release)
 }
 
-// SetsMetadataVersion reports whether --release-version or --feature selects the
-// metadata.version, which otherwise depends on the Kafka version.
-func (r *Request) SetsMetadataVersion() bool {
-	isMetadataVersion := func(feature string) bool {
-		name, _, _ := strings.Cut(feature, "=")
-		return strings.TrimSpace(name) == release.MetadataVersionFeature
-	}
-	return r.ReleaseVersion != nil || slices.ContainsFunc(r.Features, isMetadataVersion)
-}
-
 // OldestReader returns the oldest Kafka version in which the requested metadata.version is
-// stable. That version and all later ones can read the files of a [Request.Portable] request.
+// stable. That version and all later ones can read the files of the request.
 //
 // It fails if the rest of the request needs a later version, or if the metadata.version is not
 // stable in the newest version. r.Release is ignored, and r.Node is required.
@@ -72,8 +60,8 @@ func (r *Request) OldestReader() (release.Release, error) {
 	if err != nil {
 		return 0, err
 	}
-	oldest, isStable := sliceutil.Find(release.All(), version.Stable)
-	if !isStable {
+	oldest := release.OldestSupporting(version.Level)
+	if oldest.IsFuture() {
 		return 0, fmt.Errorf("metadata.version %s is not ready for production in Kafka %s",
 			version.Name, newest.Release)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file reports problems that Kafka's tool does not detect and that do not prevent
@@ -19,9 +18,6 @@ import (
 func (p *Plan) addWarnings() {
 	p.warnClusterID()
 	p.warnScram()
-	if p.Portable && !p.SetsMetadataVersion() {
-		p.warnUnportableVersion()
-	}
 
 	for _, skipped := range p.Skipped {
 		p.warnf("skipping unreadable log directory %s: %v", skipped.Path, skipped.Err)
@@ -103,16 +99,6 @@ func (p *Plan) writesBootstrapRecords() bool {
 		}
 	}
 	return false
-}
-
-// warnUnportableVersion warns if the previous Kafka version does not support the default
-// metadata.version.
-func (p *Plan) warnUnportableVersion() {
-	previous := p.Release - 1 // Releases are numbered consecutively.
-	if previous >= release.Oldest() && !p.MetadataVersion.KnownTo(previous) {
-		p.warnf("metadata.version %[1]s is not supported by Kafka %[2]s, even with --portable. If Kafka %[2]s "+
-			"must read this directory, format it with --release-version %[2]s", p.MetadataVersion.Name, previous)
-	}
 }
 
 // warnLostAndFound warns if dir contains lost+found, which a broker mistakes for a

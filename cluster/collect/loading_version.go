@@ -25,9 +25,9 @@ func (r *Result) newestLoadingVersion() (version release.Release, found bool) {
 		return needs.Version.Value, true
 	}
 
-	files := r.collector.set.AllConfigs()
+	configs := configChecks(r.collector.set, needs.Overrides)
 	for _, older := range slices.Backward(release.All()) {
-		if older >= needs.Version.Value || !acceptsAll(older, files, needs.Overrides) {
+		if older >= needs.Version.Value || !acceptsAll(older, configs) {
 			continue
 		}
 		if !slices.ContainsFunc(logs, func(log *surveyedLog) bool { return !log.loadsOn(older, needs) }) {

@@ -9,7 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -38,9 +40,9 @@ func assumeVersion(version release.Release) facts.Fact[release.Release] {
 // Kafka 4 accepts the file of a migrating controller, but ignores its ZooKeeper settings. For files
 // that need ZooKeeper, Kafka 3.9 therefore counts as the newest version, unless a log rules it out.
 func guessVersion(set *source.Set, overrides []config.Property) release.Release {
-	files := set.AllConfigs()
+	configs := configChecks(set, overrides)
 	usesZooKeeper := needsZooKeeper(set, overrides)
-	if !usesZooKeeper && acceptsAll(release.Newest(), files, overrides) {
+	if !usesZooKeeper && acceptsAll(release.Newest(), configs) {
 		return release.Newest()
 	}
 
@@ -63,11 +65,9 @@ func guessVersion(set *source.Set, overrides []config.Property) release.Release 
 	if usesZooKeeper && level <= release.V3_9.LatestMetadataVersion().Level {
 		newest = release.V3_9
 	}
-	for _, version := range slices.Backward(release.All()) {
-		supportsLevel := version.LatestMetadataVersion().Level >= level
-		if version <= newest && supportsLevel && acceptsAll(version, files, overrides) {
-			return version
-		}
+	candidates := release.Range{Since: release.OldestSupporting(level), Until: newest}
+	if version, found := kafkaversion.NewestAccepting(candidates, configs...); found {
+		return version
 	}
 	return newest
 }
@@ -79,10 +79,17 @@ func needsZooKeeper(set *source.Set, overrides []config.Property) bool {
 	})
 }
 
-// acceptsAll reports whether version accepts each of the files.
-func acceptsAll(version release.Release, files []*source.ConfigFile, overrides []config.Property) bool {
-	isRejected := func(file *source.ConfigFile) bool { return file.Check(version, overrides...).Refusal != nil }
-	return !slices.ContainsFunc(files, isRejected)
+// configChecks returns a parser for each configuration in set.
+func configChecks(set *source.Set, overrides []config.Property) []kafkaversion.Check {
+	return sliceutil.Map(set.AllConfigs(), func(file *source.ConfigFile) kafkaversion.Check {
+		return func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
+	})
+}
+
+// acceptsAll reports whether version accepts each of the configurations.
+func acceptsAll(version release.Release, configs []kafkaversion.Check) bool {
+	_, found := kafkaversion.NewestAccepting(release.Range{Since: version, Until: version}, configs...)
+	return found
 }
 
 // logsOfConfigs returns the metadata logs that belong to the configurations in set, including copies.

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // A WriteCheck finds the partitions of a state that reject writes with acks=all.
@@ -164,14 +165,10 @@ func (l *Loader) configureFromFile(static *facts.StaticConfigs, name string) err
 	if err != nil {
 		return err
 	}
-	version, err := l.env.VersionOf(name)
-	if err != nil {
-		return err
-	}
 
 	// Even if Kafka rejects the file, the few settings that matter here may be correct. Only
 	// a file that cannot be parsed at all is an error.
-	verdict := file.Check(version)
+	verdict := file.Check(release.Newest())
 	if problem := verdict.Refusal; problem != nil && problem.Code == config.BadEscape {
 		return fault.AsUsage(fmt.Errorf("%s: %w", name, problem), problem.Hint)
 	}

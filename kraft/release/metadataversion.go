@@ -134,6 +134,17 @@ func (r Release) MetadataVersionAt(level int16) (MetadataVersion, bool) {
 	return MetadataVersion{}, false
 }
 
+// OldestSupporting returns the oldest release that can run a metadata.version level in production.
+// That is [Next] for a level that is unstable in [Newest], or unknown to it.
+func OldestSupporting(level int16) Release {
+	for _, r := range All() {
+		if r.LatestStableMetadataVersion().Level >= level {
+			return r
+		}
+	}
+	return Next()
+}
+
 // MetadataVersionName returns the name of a metadata.version level, or "" if no release has it.
 func MetadataVersionName(level int16) string {
 	for _, v := range metadataVersions {
@@ -142,6 +153,17 @@ func MetadataVersionName(level int16) string {
 		}
 	}
 	return ""
+}
+
+// LevelOf returns the level of metadata.version that a value of --release-version selects. It
+// returns false if no release knows the value.
+func LevelOf(releaseVersion string) (int16, bool) {
+	for _, r := range slices.Backward(All()) {
+		if version, ok := r.ParseMetadataVersion(releaseVersion); ok {
+			return version.Level, true
+		}
+	}
+	return 0, false
 }
 
 // ParseMetadataVersion resolves a text such as "3.5", "3.5.1" or "3.5-IV2" as

@@ -148,3 +148,15 @@ func checkDefaultLevels(t *testing.T, r release.Release, feature release.Feature
 		}
 	}
 }
+
+func TestOldestSupporting(t *testing.T) {
+	for _, r := range release.All() {
+		level := r.LatestStableMetadataVersion().Level
+		if got := release.OldestSupporting(level); got != r {
+			t.Errorf("OldestSupporting(%d) = %s, want %s", level, got, r)
+		}
+		if got := release.OldestSupporting(level + 1); got <= r {
+			t.Errorf("OldestSupporting(%d) = %s, want a release after %s", level+1, got, r)
+		}
+	}
+}

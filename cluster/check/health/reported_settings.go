@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/find"
@@ -58,7 +57,8 @@ func checkReportedSettings(p *check.Pass) {
 	}
 
 	report := validate.Check(sources, validate.Options{
-		Release:    oldestReleaseFor(metadata),
+		// The version on this machine does not show which version the brokers run.
+		Release:    release.OldestSupporting(metadata.Features[release.MetadataVersionFeature]).Known(),
 		Reading:    func(path string) config.Options { return config.Options{Unknown: secretsByPath[path]} },
 		OneCluster: true,
 		Partial:    true,
@@ -107,17 +107,6 @@ func lacksTopic(p *check.Pass, name string) bool {
 	view := p.Cluster.BrokerView
 	mayBeHidden := view != nil && view.Filtered != nil
 	return metadata != nil && metadata.Topics.ByName(name) == nil && !mayBeHidden
-}
-
-// oldestReleaseFor returns the oldest Kafka version that supports a cluster's metadata.version.
-// The version on this machine does not show which version the brokers run.
-func oldestReleaseFor(metadata *image.Image) release.Release {
-	level := metadata.Features[release.MetadataVersionFeature]
-	version := release.Oldest()
-	for version < release.Newest() && version.LatestStableMetadataVersion().Level < level {
-		version++
-	}
-	return version
 }
 
 // requestPlugins are the settings that name a class which can deny or delay any request.

@@ -70,7 +70,7 @@ func TestNewlyFormattedDirectory(t *testing.T) {
 			fsys:     formattedBy43,
 			release:  "4.2",
 			want:     survey.Fails,
-			wantText: "kraftctl format --portable --release-version 4.2",
+			wantText: "kraftctl format --release-version 4.2",
 		},
 		{
 			name:     "formatted by 4.3",
@@ -274,7 +274,7 @@ func TestUsedNodeIsNotFormattedAgain(t *testing.T) {
 		t.Run(file, func(t *testing.T) {
 			dir := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(30))})
 			dir["__cluster_metadata-0"] = &fstest.MapFile{Mode: fs.ModeDir}
-			assertTextContains(t, check(t, dir, "4.2"), "kraftctl format --portable")
+			assertTextContains(t, check(t, dir, "4.2"), "kraftctl format --release-version 4.2")
 
 			dir[file] = &fstest.MapFile{Data: []byte(content)}
 			report := check(t, dir, "4.2")

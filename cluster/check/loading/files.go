@@ -134,7 +134,7 @@ func describeUnreplicatedRecords(r *survey.Result, o survey.Obstacle) finding.Fi
 	if o.Effect == survey.Note {
 		f.Fix = finding.Advice("If the cluster has other nodes, pass this node's configuration file to get the fix.")
 	} else {
-		f.Fix = formatAgainFix(r, finding.Advice("Format the node again with 'kraftctl format --portable'."))
+		f.Fix = reformatFix(r)
 	}
 	return f.WithEvidence("Kafka 4.3 and later cannot load the metadata log until a newer snapshot exists")
 }

@@ -210,7 +210,7 @@ func TestAdvisedSteps(t *testing.T) {
 
 func TestFormatCommandHasPlaceholderForUnknownClusterID(t *testing.T) {
 	fsys := newDirectory(files{"meta.properties": "", "bootstrap.checkpoint": snapshotOf(metadataVersion(21))})
-	const want = "kraftctl format --portable --release-version 3.7 -c server.properties -t CLUSTER_ID"
+	const want = "kraftctl format --release-version 3.7 -c server.properties -t CLUSTER_ID"
 	assertTextContains(t, check(t, fsys, "3.7"), want)
 }
 

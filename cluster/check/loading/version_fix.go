@@ -62,7 +62,7 @@ func metadataVersionOf(r *survey.Result) survey.Feature {
 
 // reformatFix is for a new node whose initial records the release cannot use.
 func reformatFix(r *survey.Result) finding.Fix {
-	format := finding.NewCommand("kraftctl", "format", "--portable", "--release-version", r.Release.String(),
+	format := finding.NewCommand("kraftctl", "format", "--release-version", r.Release.String(),
 		"-c", configFile(r), "-t", cmp.Or(r.ClusterID, "CLUSTER_ID"))
 	return formatAgainFix(r, finding.Fixf("Format the node again for Kafka %s. Keep your other flags (--standalone, "+
 		"--initial-controllers, --no-initial-controllers, --add-scram).", r.Release).Run(format))

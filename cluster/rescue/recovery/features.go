@@ -42,7 +42,7 @@ var featureHistory = map[string]struct{ records, feature release.Release }{
 // since, in Unix milliseconds. A level that was used only earlier was downgraded on purpose.
 func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.Inventory) []UsedFeature {
 	levels := map[string]int16{}
-	oldestPossible := oldestReleaseFor(state)
+	oldestPossible := release.OldestSupporting(state.Features[release.MetadataVersionFeature])
 	for _, log := range newestCoordinatorLogs(inventories) {
 		for name, use := range log.Features {
 			history, isKnown := featureHistory[name]
@@ -61,21 +61,6 @@ func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.I
 		used = append(used, feature)
 	}
 	return used
-}
-
-// oldestReleaseFor returns the oldest Kafka version that supports the metadata.version of state.
-func oldestReleaseFor(state *image.Image) release.Release {
-	level := state.Features[release.MetadataVersionFeature]
-	if level > release.Newest().LatestStableMetadataVersion().Level {
-		return release.Next()
-	}
-	for _, candidate := range release.All() {
-		version, isKnown := candidate.MetadataVersionAt(level)
-		if isKnown && version.Stable(candidate) {
-			return candidate
-		}
-	}
-	return release.All()[0]
 }
 
 // AllNodesSupport reports whether every registration includes a level, as Kafka requires for an upgrade.

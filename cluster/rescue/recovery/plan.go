@@ -307,14 +307,11 @@ func (p *Plan) Work(out, prefix, planText string) stage.Work {
 // oldest one that supports the cluster's metadata.version, so that every node can read the
 // result. A dynamic quorum needs at least 3.9, for --no-initial-controllers.
 func (p *Plan) FormatRelease() release.Release {
-	for _, candidate := range release.All() {
-		_, isSupported := candidate.ParseMetadataVersion(p.Quorum.MetadataVersion)
-		supportsQuorum := p.Mode == Static || candidate >= release.V3_9
-		if isSupported && supportsQuorum {
-			return candidate
-		}
+	version := release.OldestSupporting(p.metadataVersion()).Known()
+	if p.Mode != Static {
+		return max(version, release.V3_9)
 	}
-	return release.Newest()
+	return version
 }
 
 // metadataVersion returns the level of the cluster's metadata.version, or 0 if it is unknown.
@@ -322,8 +319,8 @@ func (p *Plan) metadataVersion() int16 {
 	if level, err := strconv.ParseInt(p.Quorum.MetadataVersion, 10, 16); err == nil {
 		return int16(level)
 	}
-	version, _ := p.FormatRelease().ParseMetadataVersion(p.Quorum.MetadataVersion)
-	return version.Level
+	level, _ := release.LevelOf(p.Quorum.MetadataVersion)
+	return level
 }
 
 // QuorumAddresses returns the known addresses of the controllers before and after the recovery, as HOST:PORT.

@@ -14,6 +14,7 @@ import (
 // If several installations are found, it is not known which one will run, so the result
 // includes the libraries of all of them.
 func (s Sources) ClassPath(version release.Release) []string {
+	s.IsLocal = true // only a node on this machine has a class path here
 	var entries []string
 	for installation := range s.installations {
 		if !installation.isSupported() || installation.Release != version {

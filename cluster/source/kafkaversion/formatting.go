@@ -4,11 +4,9 @@ package kafkaversion
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -18,8 +16,8 @@ import (
 //
 // If all such versions reject the configuration, it returns the newest, so that the caller
 // reports why. A level above all known ones means [release.Next]. It returns the zero Result for
-// any other level that no version supports, and for the leftovers of an interrupted format.
-func ForLevel(level int16, check func(release.Release) *config.Verdict) Result {
+// a disk without a level, and for the leftovers of an interrupted format.
+func ForLevel(level int16, check Check) Result {
 	if level <= 0 {
 		return Result{}
 	}
@@ -33,27 +31,18 @@ func ForLevel(level int16, check func(release.Release) *config.Verdict) Result {
 		return Result{Release: release.Next(), From: from}
 	}
 
-	var detected Result
-	for _, version := range release.All() {
-		if !SupportsLevel(version, level) {
-			continue
-		}
-		detected = Result{Release: version, From: from}
-		if check(version).Refusal == nil {
-			break
-		}
+	version := release.OldestSupporting(level).Known()
+	for check(version).Refusal != nil && version < release.Newest() && SupportsLevel(version+1, level) {
+		version++
 	}
-	return detected
+	return Result{Release: version, From: from}
 }
 
 // SupportsLevel reports whether version can run a metadata.version level in production. For
 // the newest version, an unstable level also counts, because there is no later candidate.
 func SupportsLevel(version release.Release, level int16) bool {
-	metadataVersion, isKnown := version.MetadataVersionAt(level)
-	if !isKnown {
-		return false
-	}
-	return metadataVersion.Stable(version) || version == release.Newest()
+	_, isKnown := version.MetadataVersionAt(level)
+	return isKnown && version >= release.OldestSupporting(level).Known()
 }
 
 // These hints tell the user of a kraftctl command, or of a drop-in, how to specify the Kafka version.
@@ -64,8 +53,7 @@ const (
 
 // Node describes the node for which [Result.ChooseLayout] chooses.
 type Node struct {
-	// Check parses the node's configuration as the given Kafka version does.
-	Check func(release.Release) *config.Verdict
+	Check Check
 
 	// FromDisk returns the version that the node's formatted disk shows (see [ForLevel]), or the
 	// zero Result. It is called only if needed, and is nil if the disk is not a source.
@@ -96,11 +84,11 @@ func (r Result) ChooseLayout(
 		return req, "", fault.New(fault.Usage, hint, "%s", r.Guess)
 	}
 
-	namesOldestVersion := req.ReleaseVersion != nil || (req.Portable && req.SetsMetadataVersion())
+	namesOldestVersion := req.ReleaseVersion != nil
 	if namesOldestVersion {
 		chosen, err = choosePortableLayout(req, node, hint)
 		if err == nil {
-			return chosen, r.Guess + "; using a layout for " + chosen.DescribeLayout(), nil
+			return chosen, "", nil
 		}
 	} else {
 		const fix = "add --release-version VERSION, such as 3.9, to format for that version and later ones"
@@ -138,7 +126,7 @@ func (r Result) describe() string {
 // metadata.version and all later ones can read.
 func choosePortableLayout(req format.Request, node Node, hint string) (format.Request, error) {
 	if name := req.ReleaseVersion; name != nil {
-		if _, isKnown := LevelOf(*name); !isKnown {
+		if _, isKnown := release.LevelOf(*name); !isKnown {
 			fix := fmt.Sprintf("pass a version from %s to %s; a later Kafka can read the layout for %[2]s",
 				release.Oldest(), release.Newest())
 			return req, fault.New(fault.Usage, fix, "unknown version %q in --release-version", *name)
@@ -153,21 +141,14 @@ func choosePortableLayout(req format.Request, node Node, hint string) (format.Re
 		return req, refuse(err.Error(), "change --release-version or --feature", hint)
 	}
 
-	req.Release = newestAccepting(oldest, node.Check)
-	req.Portable = true
+	// The node may run any version since oldest. If all reject the configuration, the caller
+	// reports why the version that the user named does.
+	req.Release = oldest
+	if newest, found := NewestAccepting(release.Since(oldest), node.Check); found {
+		req.Release = newest
+	}
 	req.OldestRelease = &oldest
 	return req, nil
-}
-
-// LevelOf returns the level of metadata.version that a value of --release-version selects. It
-// returns false if no Kafka version knows the value.
-func LevelOf(releaseVersion string) (int16, bool) {
-	for _, version := range slices.Backward(release.All()) {
-		if metadataVersion, ok := version.ParseMetadataVersion(releaseVersion); ok {
-			return metadataVersion.Level, true
-		}
-	}
-	return 0, false
 }
 
 // refuse returns a usage error with two alternative fixes, each on its own line.
@@ -175,16 +156,4 @@ func refuse(message, fix, otherFix string) error {
 	refusal := fault.New(fault.Usage, "or "+otherFix, "%s", message)
 	refusal.Details = []string{"hint: " + fix}
 	return refusal
-}
-
-// newestAccepting returns the newest Kafka version since oldest that accepts the configuration,
-// because the node may run any of them. If all reject the configuration, it returns oldest, so
-// that the caller reports why the version that the user named does.
-func newestAccepting(oldest release.Release, check func(release.Release) *config.Verdict) release.Release {
-	for _, version := range slices.Backward(release.All()) {
-		if version > oldest && check(version).Refusal == nil {
-			return version
-		}
-	}
-	return oldest
 }

@@ -32,7 +32,6 @@ func withReleaseVersion(version string, features ...string) format.Request {
 }
 
 func TestChooseLayoutWithoutVersion(t *testing.T) {
-	portableLevel := format.Request{Portable: true, Features: []string{"metadata.version=21"}}
 	tests := []struct {
 		name       string
 		config     string
@@ -47,17 +46,15 @@ func TestChooseLayoutWithoutVersion(t *testing.T) {
 		{"disabled feature", staticConfig, withReleaseVersion("3.9", "group.version=0"), release.Newest(), "3.9"},
 		{"rejected since 4.0", staticConfig + "log.segment.bytes=1000", withReleaseVersion("3.7"), release.V3_9, "3.7"},
 		{"always rejected", staticConfig + "num.io.threads=x", withReleaseVersion("3.7"), release.V3_7, "3.7"},
-		{"--portable with a level", staticConfig, portableLevel, release.Newest(), "3.9"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got, note, err := chooseLayout(undetected, test.config, test.req)
-			if err != nil || !got.Portable || got.Release != test.want {
-				t.Errorf("Release = %s, Portable = %t, error = %v; want the portable layout of %s",
-					got.Release, got.Portable, err, test.want)
+			if err != nil || note != "" || got.Release != test.want {
+				t.Errorf("Release = %s, note = %q, error = %v; want only %s", got.Release, note, err, test.want)
 			}
-			if want := "Kafka " + test.wantOldest + " and later"; !strings.Contains(note, want) {
-				t.Errorf("note = %q, want it to contain %q", note, want)
+			if want := "Kafka " + test.wantOldest + " and later"; got.DescribeLayout() != want {
+				t.Errorf("the layout is for %s, want %s", got.DescribeLayout(), want)
 			}
 		})
 	}
@@ -81,7 +78,6 @@ func TestChooseLayoutRefuses(t *testing.T) {
 		req      format.Request
 	}{
 		{"no flag", undetected, staticConfig, format.Request{}},
-		{"only --portable", undetected, staticConfig, format.Request{Portable: true}},
 		{"only a level", undetected, staticConfig, format.Request{Features: []string{"metadata.version=21"}}},
 		{"removed in 4.0", undetected, staticConfig, withReleaseVersion("3.3-IV0")},
 		{"unstable version", undetected, staticConfig, withReleaseVersion(unstable)},

@@ -1,25 +1,19 @@
-// Package kafkaversion determines the Kafka version that a command works with. It uses the
-// first of these sources that specifies a version:
+// Package kafkaversion determines the Kafka version that runs a node:
 //
-//  1. the --kafka-version flag
-//  2. the environment variable KRAFTCTL_KAFKA_VERSION
-//  3. kafka-version in .kraftctl.yaml
-//  4. the image tag in --from-env, or the image tags or Strimzi resources in the manifests
-//  5. the kafka-clients JAR of the installation that contains the program or configuration
-//  6. the kafka-clients JAR in $KAFKA_HOME
-//  7. the kafka-clients JAR of the installation whose kafka-server-start is on the PATH
-//  8. the metadata.version in the log directory
-//
-// To format a node, --release-version comes before the last source; see [Result.ChooseLayout].
-//
-// The result names its source. If no source applies, the result is marked as a guess,
-// which commands that write to disk must not use.
+//  1. The user names it with --kafka-version or KRAFTCTL_KAFKA_VERSION or, for validate, in
+//     .kraftctl.yaml.
+//  2. Otherwise, the node's own image or installation does. $KAFKA_HOME and the PATH count only
+//     for a node on this machine.
+//  3. Otherwise, the result is a guess. A command that writes then needs --release-version or a
+//     formatted disk; see [Result.ChooseLayout]. One that reads assumes [NewestAccepting].
 package kafkaversion
 
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -42,9 +36,15 @@ type Sources struct {
 	// the program if it replaces one of Kafka's tools.
 	Paths []string
 
-	// Directory reads the version from the log directory. It returns a Result with an
-	// empty From if there is none.
-	Directory func() Result
+	// IsLocal is true if the node runs on this machine, so that $KAFKA_HOME and the PATH count.
+	// A workstation's Kafka says nothing about a copied log or a remote cluster.
+	IsLocal bool
+}
+
+// ForConfigs returns the sources for the nodes with the given configuration files, if any. flag is
+// the value of --kafka-version.
+func ForConfigs(flag string, files ...string) Sources {
+	return Sources{Flag: flag, Paths: files, IsLocal: len(files) > 0}
 }
 
 // Result is a Kafka version and its source.
@@ -102,21 +102,19 @@ func (s Sources) detect() Result {
 			return result
 		}
 	}
-	if s.Directory != nil {
-		if result := s.Directory(); result.isFound() {
-			return result
-		}
-	}
 	return Result{Release: release.Newest(), Guess: "cannot detect the Kafka version"}
 }
 
-// installations yields a result for each of s.Paths, $KAFKA_HOME and the start script on $PATH.
-// A result is zero if its source does not lead to an installation.
+// installations yields a result for each of s.Paths and, for a local node, for $KAFKA_HOME and the
+// start script on $PATH. A result is zero if its source does not lead to an installation.
 func (s Sources) installations(yield func(Result) bool) {
 	for _, path := range s.Paths {
 		if !yield(installationOf(path)) {
 			return
 		}
+	}
+	if !s.IsLocal {
+		return
 	}
 	if home := s.getenv(Home); home != "" && !yield(findClientsJAR(home, archiveLibDirs)) {
 		return
@@ -129,6 +127,21 @@ func (s Sources) installations(yield func(Result) bool) {
 func (s Sources) getenv(key string) string {
 	value, _ := s.LookupEnv(key)
 	return value
+}
+
+// A Check parses a node's configuration as the given Kafka version does.
+type Check func(release.Release) *config.Verdict
+
+// NewestAccepting returns the newest of the candidates that accepts all configurations. It returns
+// false if there is none.
+func NewestAccepting(candidates release.Range, configs ...Check) (release.Release, bool) {
+	for _, version := range slices.Backward(release.All()) {
+		isRejected := func(check Check) bool { return check(version).Refusal != nil }
+		if candidates.Contains(version) && !slices.ContainsFunc(configs, isRejected) {
+			return version, true
+		}
+	}
+	return 0, false
 }
 
 // FutureNote returns the note that a command prints once if its Kafka version is newer than kraftctl.

@@ -222,21 +222,11 @@ func TestFindPrecedence(t *testing.T) {
 			want:     release.V3_6,
 			wantFrom: filepath.Join(dir, homeJAR),
 		},
-		{
-			name: "log directory",
-			add: func(s *kafkaversion.Sources, _ map[string]string) {
-				s.Directory = func() kafkaversion.Result {
-					return kafkaversion.Result{Release: release.V3_5, From: "the log"}
-				}
-			},
-			want:     release.V3_5,
-			wantFrom: "the log",
-		},
 	}
 	for i, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			env := map[string]string{}
-			sources := kafkaversion.Sources{LookupEnv: lookupIn(env), SettingsName: ".kraftctl.yaml"}
+			sources := kafkaversion.Sources{LookupEnv: lookupIn(env), SettingsName: ".kraftctl.yaml", IsLocal: true}
 			for _, source := range tests[i:] {
 				source.add(&sources, env)
 			}

@@ -57,9 +57,8 @@ Default cluster:
   XDG_CONFIG_HOME         Directory that contains kraftctl/clusters.properties (see 'kraftctl help connect').
 
 Kafka installation:
-  KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides the version in .kraftctl.yaml.
-                          The --kafka-version flag overrides this variable.
-  KAFKA_HOME              Kafka installation directory. Used to detect the Kafka version and find Kafka's scripts.
+  KRAFTCTL_KAFKA_VERSION  Kafka version that runs the nodes. The --kafka-version flag overrides it.
+  KAFKA_HOME              Kafka installation directory. Used to find Kafka's scripts and a local node's version.
   PATH                    Searched for kafka-server-start.sh if KAFKA_HOME does not identify an installation.
   KAFKA_OPTS              JVM options of the node. Used to find the node's JAAS file
                           (-Djava.security.auth.login.config) and krb5.conf (-Djava.security.krb5.conf).

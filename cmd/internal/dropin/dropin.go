@@ -106,12 +106,11 @@ func (inv *invocation) noteAssumedVersion() {
 }
 
 // detectVersion finds the Kafka version in the environment, or in the installation that
-// contains the program or a file argument. kraftctl's settings file is not consulted,
-// because it does not apply to Kafka's tools.
+// contains the program or a file argument.
 func (inv *invocation) detectVersion() (kafkaversion.Result, error) {
 	program := inv.programPath()
 	files := sliceutil.Filter(inv.args, isRegularFile)
-	sources := kafkaversion.Sources{LookupEnv: inv.LookupEnv, Paths: append([]string{program}, files...)}
+	sources := kafkaversion.Sources{LookupEnv: inv.LookupEnv, Paths: append([]string{program}, files...), IsLocal: true}
 	return sources.Find()
 }
 

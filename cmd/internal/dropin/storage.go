@@ -90,7 +90,7 @@ func (inv *invocation) formatCommand() *cobra.Command {
 // version is in doubt. It fails if the files to write would depend on a guessed version.
 func (inv *invocation) planFormatting(req format.Request, file *source.ConfigFile) (*format.Plan, error) {
 	check := func(version release.Release) *config.Verdict { return file.Check(version) }
-	req, note, versionErr := inv.detected.ChooseLayout(req, kafkaversion.Node{Check: check}, kafkaversion.VariableHint)
+	req, _, versionErr := inv.detected.ChooseLayout(req, kafkaversion.Node{Check: check}, kafkaversion.VariableHint)
 	plan, err := inv.newPlan(req, file)
 
 	// Scripts run "format --ignore-formatted" before every start, so the version must not keep
@@ -100,9 +100,7 @@ func (inv *invocation) planFormatting(req format.Request, file *source.ConfigFil
 		return nil, withHint(versionErr)
 	}
 
-	if req.Portable {
-		inv.Notes().Note(note)
-	} else {
+	if req.OldestRelease == nil {
 		inv.noteAssumedVersion()
 	}
 	return plan, err

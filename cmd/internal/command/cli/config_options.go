@@ -6,8 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/collect"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -70,6 +72,21 @@ func (o *ConfigOptions) Read(app *App) (*source.ConfigFile, []config.Property, e
 		}
 	}
 	return o.cached, overrides, nil
+}
+
+// Version returns the Kafka version for a command that only reads. If none is detected, the result
+// is a guess of the newest version that fits the node.
+func (o *ConfigOptions) Version(app *App) (kafkaversion.Result, error) {
+	detected, err := app.DetectKafkaVersion(kafkaversion.ForConfigs(o.KafkaVersion, o.File))
+	if err != nil {
+		return detected, err
+	}
+	file, overrides, err := o.Read(app)
+	if err != nil {
+		return detected, o.ExplainError(err)
+	}
+	detected.Release = collect.ResolveVersion(DetectedVersion(detected), source.SetOf(file), overrides).Value
+	return detected, nil
 }
 
 // Node parses the configuration as the given Kafka version does. If Kafka would reject the

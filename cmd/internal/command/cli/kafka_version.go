@@ -6,11 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
 )
 
 // This file determines which Kafka version's rules a command applies.
@@ -22,17 +21,11 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 			release.Oldest()))
 }
 
-// DetectKafkaVersion detects the Kafka version from sources, the environment, and the
-// kraftctl settings file in the working directory. Even with an error, it returns the version
-// from the usable sources.
+// DetectKafkaVersion detects the Kafka version from sources and the environment. Even with an
+// error, it returns the version from the usable sources.
 func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
-	settings, settingsErr := DefaultSettings(fsx.OS{})
 	sources.LookupEnv = app.LookupEnv
 	sources.Manifests = cmp.Or(sources.Manifests, source.ImageVersion(sources.Paths...))
-	if settings != nil {
-		sources.Settings = settings.KafkaVersion
-		sources.SettingsName = validate.SettingsName
-	}
 
 	detected, err := app.FindKafkaVersion(sources)
 	if err != nil {
@@ -42,7 +35,7 @@ func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.R
 		app.hasNotedFutureVersion = true
 		app.Notes().Note(kafkaversion.FutureNote(detected.Release))
 	}
-	return detected, cmp.Or(settingsErr, err)
+	return detected, err
 }
 
 // FindKafkaVersion detects the Kafka version from exactly the given sources, and logs the
@@ -70,10 +63,9 @@ func (app *App) NoteAssumedVersion(detected kafkaversion.Result) {
 	}
 }
 
-// KafkaRelease detects the Kafka version, and falls back to the newest with a note. flag is
-// the value of --kafka-version, and paths are files that may belong to a Kafka installation.
-func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, error) {
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: flag, Paths: paths})
+// KafkaRelease detects the Kafka version, and falls back to the newest with a note.
+func (app *App) KafkaRelease(sources kafkaversion.Sources) (release.Release, error) {
+	detected, err := app.DetectKafkaVersion(sources)
 	if err != nil {
 		return 0, err
 	}
@@ -81,15 +73,11 @@ func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, err
 	return detected.Release, nil
 }
 
-// ReleaseOr is like [App.KafkaRelease], but returns fallback without a note if the version is
-// unknown. It is for commands whose help states the default version.
-func (app *App) ReleaseOr(flag string, fallback release.Release, paths ...string) (release.Release, error) {
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: flag, Paths: paths})
-	if err != nil {
-		return 0, err
-	}
+// DetectedVersion returns the Kafka version that was detected. If detection failed, the fact is
+// unknown, and package collect assumes a version.
+func DetectedVersion(detected kafkaversion.Result) facts.Fact[release.Release] {
 	if detected.Guess != "" {
-		return fallback, nil
+		return facts.Fact[release.Release]{}
 	}
-	return detected.Release, nil
+	return facts.Observe(detected.Release)
 }

@@ -58,7 +58,7 @@ func (o *Overrides) Properties(app *App, versionFlag string, paths ...string) ([
 	if o.areKeysAccepted {
 		return properties, nil
 	}
-	if err := checkKeys(app, properties, kafkaversion.Sources{Flag: versionFlag, Paths: paths}); err != nil {
+	if err := checkKeys(app, properties, kafkaversion.ForConfigs(versionFlag, paths...)); err != nil {
 		if o.deferKeyError == nil {
 			return nil, err
 		}

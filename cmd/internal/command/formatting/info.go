@@ -83,7 +83,7 @@ Exit codes:
 				return printLogDirs(app, logs)
 			}
 
-			detected, err := detectVersion(app, opts)
+			detected, err := opts.Version(app)
 			if err != nil {
 				return err
 			}

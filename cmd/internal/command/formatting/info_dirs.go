@@ -187,18 +187,12 @@ func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
 // describeSupportingVersions returns the range of Kafka versions that support a level of
 // metadata.version in production, such as "3.7 and later".
 func describeSupportingVersions(level int16) string {
-	supporting := sliceutil.Filter(release.All(), func(r release.Release) bool {
-		version, ok := r.MetadataVersionAt(level)
-		return ok && version.Stable(r)
-	})
-	if len(supporting) == 0 {
+	first := release.OldestSupporting(level)
+	if first.IsFuture() {
 		return fmt.Sprintf("later than %v, or not for production", release.Newest())
 	}
-
-	first := supporting[0]
-	last := supporting[len(supporting)-1]
-	if last == release.Newest() {
+	if _, isKept := release.Newest().MetadataVersionAt(level); isKept {
 		return fmt.Sprintf("%v and later", first)
 	}
-	return fmt.Sprintf("%v to %v", first, last)
+	return fmt.Sprintf("%v to %v", first, release.V3_9) // Kafka 4.0 dropped the oldest levels
 }

@@ -3,6 +3,7 @@ package formatting
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -31,7 +32,7 @@ func (l Lookup) nativeCommand(app *cli.App, long, example string) *cobra.Command
 
 	var kafkaVersion string
 	cmd.RunE = func(*cobra.Command, []string) error {
-		version, err := app.KafkaRelease(kafkaVersion)
+		version, err := app.KafkaRelease(kafkaversion.Sources{Flag: kafkaVersion})
 		if err != nil {
 			return err
 		}

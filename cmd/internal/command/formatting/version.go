@@ -11,28 +11,6 @@ import (
 
 // This file determines the Kafka version for which a node is formatted.
 
-// detectVersion returns the Kafka version of a node. As a last resort, it infers the version
-// from the metadata.version on disk.
-func detectVersion(app *cli.App, o *cli.ConfigOptions) (kafkaversion.Result, error) {
-	return detectVersionOr(app, o, func() kafkaversion.Result { return versionFromDisk(app, o) })
-}
-
-// detectVersionOr returns the Kafka version that was given or installed, or else the result of
-// fallback, which may be nil.
-func detectVersionOr(
-	app *cli.App, o *cli.ConfigOptions, fallback func() kafkaversion.Result,
-) (kafkaversion.Result, error) {
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{
-		Flag:      o.KafkaVersion,
-		Paths:     []string{o.File},
-		Directory: fallback,
-	})
-	if err != nil {
-		return detected, err
-	}
-	return detected, source.CheckImageVersion(o.File, detected)
-}
-
 // versionFromDisk infers the Kafka version from the metadata.version in the node's metadata
 // log directory. It returns the zero Result if that directory has none.
 func versionFromDisk(app *cli.App, o *cli.ConfigOptions) kafkaversion.Result {
@@ -52,7 +30,10 @@ func versionFromDisk(app *cli.App, o *cli.ConfigOptions) kafkaversion.Result {
 // chooseLayout returns req with the Kafka version and the layout to format for, and prints a
 // note unless the user specified the version.
 func chooseLayout(app *cli.App, o *cli.ConfigOptions, req format.Request) (format.Request, error) {
-	detected, err := detectVersionOr(app, o, nil) // ChooseLayout decides when the disk counts
+	detected, err := app.DetectKafkaVersion(kafkaversion.ForConfigs(o.KafkaVersion, o.File))
+	if err == nil {
+		err = source.CheckImageVersion(o.File, detected)
+	}
 	if err != nil {
 		return req, err
 	}

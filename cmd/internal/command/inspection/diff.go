@@ -71,7 +71,7 @@ has changed. To always see them, pass --verbose.`,
 		},
 	}
 
-	flags.registerVersionAndSecrets(cmd)
+	flags.registerSecrets(cmd)
 	resource.register(cmd)
 	app.RegisterOutput(cmd, outputUnified)
 	cmd.Flags().StringVar(&flags.from, "from", "", "compare from this `position`: "+cli.PointForms)
@@ -161,7 +161,7 @@ func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, aft
 		return before, after, err
 	}
 
-	loader, err := flags.open(app, fromPath)
+	loader, err := replay.Open(replayEnv(app), fromPath)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -209,7 +209,7 @@ func timelineCommand(app *cli.App, path, from, to string) finding.Command {
 
 // loadDiffSide loads the state at arg, which has the form DIR[@POINT].
 func loadDiffSide(app *cli.App, arg string, flags *diffFlags) (*diffSide, error) {
-	loader, err := flags.open(app, arg)
+	loader, err := replay.Open(replayEnv(app), arg)
 	if err != nil {
 		return nil, err
 	}

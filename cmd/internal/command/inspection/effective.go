@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 	"github.com/kraftctl/kraftctl/cluster/replay"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/views"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -70,7 +71,7 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 		flags.Names = args[1:]
 		flags.SkipPartitions = true
 		return WithState(app, args[0], &flags.StateFlags, func(loader *replay.Loader, state *image.Image) error {
-			effective, err := resolveBroker(app, file, loader.Release, state)
+			effective, err := resolveBroker(app, file, state)
 			if err != nil {
 				return err
 			}
@@ -82,8 +83,18 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 // resolveBroker returns the configuration that the broker with the file at path will use after
 // its next start. It also reads the broker's snapshot and keystores, and prints a warning if
 // the broker will reject its dynamic configs.
-func resolveBroker(app *cli.App, path string, version release.Release, state *image.Image) (*config.Effective, error) {
-	file, err := app.Opener.ReadConfig(path)
+func resolveBroker(app *cli.App, path string, state *image.Image) (*config.Effective, error) {
+	options := cli.ConfigOptions{File: path}
+	detected, err := options.Version(app)
+	if err != nil {
+		return nil, err
+	}
+	version := detected.Release
+	if detected.Guess != "" {
+		app.Notes().Note(fmt.Sprintf("assuming that the broker runs Kafka %s; otherwise, set %s",
+			version, kafkaversion.Variable))
+	}
+	file, _, err := options.Read(app)
 	if err != nil {
 		return nil, err
 	}

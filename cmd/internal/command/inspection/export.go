@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/export"
 	"github.com/kraftctl/kraftctl/inspect/selector"
@@ -20,7 +21,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // formatCommands is the value of --output that selects a shell script.
@@ -160,7 +160,7 @@ func (f *exportFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.out, "out", "", "write to this new `file` instead of standard output")
 	flags.StringVar(&f.at, "at", "", atUsage)
 	flags.StringVar(&f.kafkaVersion, "kafka-version", "",
-		"Kafka `version` of the target cluster (default: the version on this machine, or else the latest)")
+		"Kafka `version` of the target cluster (default: the latest)")
 	flags.StringVar(&f.Bootstrap, "target-server", "",
 		"make the script connect to the broker at `HOST:PORT`; requires --output commands (default: the script "+
 			"reads $BOOTSTRAP_SERVER when it runs)")
@@ -217,7 +217,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 	if err := f.check(objectType); err != nil {
 		return err
 	}
-	targetVersion, err := app.ReleaseOr(f.kafkaVersion, release.Newest())
+	target, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: f.kafkaVersion})
 	if err != nil {
 		return err
 	}
@@ -227,7 +227,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 		}
 	}
 
-	loader, err := replay.Open(replayEnv(app), path, release.Newest())
+	loader, err := replay.Open(replayEnv(app), path)
 	if err != nil {
 		return err
 	}
@@ -245,7 +245,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 	if err != nil {
 		return err
 	}
-	options.Release = targetVersion
+	options.Release = target.Release
 	options.Origin = path
 
 	if err := f.writeExport(app, img, options); err != nil {

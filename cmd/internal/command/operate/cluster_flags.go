@@ -12,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/startup"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
 // clusterFlags holds the flags with which doctor and status select and read a cluster.
@@ -54,22 +53,19 @@ func (f *clusterFlags) needs(app *cli.App, set *source.Set, kinds facts.Kinds) (
 		return collect.Needs{}, err
 	}
 
-	settings, err := cli.DefaultSettings(fsx.OS{})
-	if err != nil {
-		return collect.Needs{}, err
-	}
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: f.kafkaVersion, Paths: set.InstallationPaths})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{
+		Flag: f.kafkaVersion, Paths: set.InstallationPaths, IsLocal: len(set.Configs()) > 0,
+	})
 	if err != nil {
 		return collect.Needs{}, err
 	}
 
 	return collect.Needs{
 		Kinds:        kinds,
-		Version:      startup.DetectedVersion(detected),
+		Version:      cli.DetectedVersion(detected),
 		Now:          app.Now,
 		Opener:       app.Opener,
 		Overrides:    overrides,
 		UsesJAASFile: startup.UsesJAASFile(app),
-		LintSettings: settings,
 	}, nil
 }

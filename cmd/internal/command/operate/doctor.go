@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
@@ -119,6 +120,9 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 	}
 	needs, err := o.needs(app, set, health.Checks().Needs())
 	if err != nil {
+		return err
+	}
+	if needs.LintSettings, err = cli.DefaultSettings(fsx.OS{}); err != nil {
 		return err
 	}
 

@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // target is the subject of a command. Its File is either a node's configuration file or the
@@ -58,14 +57,20 @@ func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
 
 // readConfig reads a target that is not an address.
 func (t *target) readConfig(app *cli.App) (*config.Node, error) {
-	version, err := app.ReleaseOr(t.KafkaVersion, release.Newest(), t.File)
+	detected, err := t.Version(app)
 	if err != nil {
 		return nil, err
 	}
+	version := detected.Release
 	if t.usesStoredNodeID {
 		if err := t.UseStoredNodeID(app, version); err != nil {
 			return nil, err
 		}
+	}
+
+	// The version matters here only if it rejects the file.
+	if file, overrides, err := t.Read(app); err == nil && file.Check(version, overrides...).Refusal != nil {
+		app.NoteAssumedVersion(detected)
 	}
 	if t.isUsable != nil {
 		return t.RunningNode(app, version, t.isUsable)

@@ -106,6 +106,9 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 	if err != nil {
 		return err
 	}
+	if node != nil && len(node.Roles.Names()) == 0 { // Kafka 3 accepts that for a ZooKeeper broker
+		return cli.UsageError(fmt.Errorf("%s does not set process.roles", t.File), "pass the file of a KRaft node")
+	}
 
 	endStep := app.Progress.Begin("Waiting for the node to become ready")
 	defer endStep()

@@ -16,7 +16,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/startup"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -102,7 +101,7 @@ func checkBackupInputs(configs, paths []string, overrides []config.Property) err
 // newRequest returns the request for a node on this machine. configs has at most one file.
 func (f *backupFlags) newRequest(app *cli.App, configs []string, overrides []config.Property) (backup.Request, error) {
 	request := backup.Request{Disk: fsx.OS{}, Time: app.Now()}
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: f.kafkaVersion, Paths: configs})
+	detected, err := app.DetectKafkaVersion(kafkaversion.ForConfigs(f.kafkaVersion, configs...))
 	if err != nil {
 		return request, err
 	}
@@ -110,7 +109,7 @@ func (f *backupFlags) newRequest(app *cli.App, configs []string, overrides []con
 	if err != nil {
 		return request, err
 	}
-	request.Version = collect.ResolveVersion(startup.DetectedVersion(detected), source.SetOf(files...), overrides)
+	request.Version = collect.ResolveVersion(cli.DetectedVersion(detected), source.SetOf(files...), overrides)
 	if len(files) == 0 {
 		return request, nil
 	}

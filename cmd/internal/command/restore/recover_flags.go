@@ -4,7 +4,6 @@ package restore
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/cluster/rescue/recovery"
@@ -40,7 +39,7 @@ func (o *recoverOptions) prepare(app *cli.App) error {
 		return err
 	}
 	if o.WithoutMetadata {
-		o.Kafka, err = app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: o.configs})
+		o.Kafka, err = app.DetectKafkaVersion(kafkaversion.ForConfigs(o.kafkaVersion, o.configs...))
 		if err != nil {
 			return err
 		}
@@ -110,21 +109,20 @@ func readNodeConfig(app *cli.App, name, kafkaVersion string) (*config.Verdict, e
 		return nil, fmt.Errorf("--config: %w", err)
 	}
 
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: kafkaVersion, Paths: []string{name}})
+	detected, err := app.DetectKafkaVersion(kafkaversion.ForConfigs(kafkaVersion, name))
 	if err != nil {
 		return nil, err
 	}
 
 	// The installation on this machine need not be the node's, and each version accepts some
 	// configurations that others reject.
-	verdict := file.Check(detected.Release)
+	check := func(version release.Release) *config.Verdict { return file.Check(version) }
+	verdict := check(detected.Release)
 	if verdict.Refusal == nil {
 		return verdict, nil
 	}
-	for _, version := range slices.Backward(release.All()) {
-		if other := file.Check(version); other.Refusal == nil {
-			return other, nil
-		}
+	if version, found := kafkaversion.NewestAccepting(release.Since(release.Oldest()), check); found {
+		return check(version), nil
 	}
 	return verdict, nil
 }

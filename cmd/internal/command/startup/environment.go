@@ -37,15 +37,6 @@ func AllowedTokens(app *cli.App, fromFlag []string) []string {
 	return slices.Concat(fromFlag, strings.FieldsFunc(variable, isSeparator))
 }
 
-// DetectedVersion returns the Kafka version that was detected. If detection failed, the fact is
-// unknown, and package collect assumes a version.
-func DetectedVersion(detected kafkaversion.Result) facts.Fact[release.Release] {
-	if detected.Guess != "" {
-		return facts.Fact[release.Release]{}
-	}
-	return facts.Observe(detected.Release)
-}
-
 // UsesJAASFile reports whether KAFKA_OPTS points Kafka to a JAAS file. If it does not, the
 // answer is unknown, because Kafka may be started with another environment.
 func UsesJAASFile(app *cli.App) facts.Fact[bool] {

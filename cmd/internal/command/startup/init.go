@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cluster/scaffold"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -178,7 +179,7 @@ func (o *initOptions) completeRequest(app *cli.App) error {
 		startScripts = []string{o.Start}
 	}
 	var err error
-	o.Release, err = app.KafkaRelease(o.kafkaVersion, startScripts...)
+	o.Release, err = app.KafkaRelease(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: startScripts, IsLocal: true})
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/migration/progress"
 	"github.com/kraftctl/kraftctl/cluster/collect"
 	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -87,11 +88,15 @@ func runMigration(app *cli.App, args []string, o *migrationOptions) error {
 	paths, configArgs := source.SplitConfigs(args)
 	configs := slices.Concat(o.configs, configArgs)
 
-	// The default is Kafka 3.9, which is the last version that supports ZooKeeper.
-	version, err := app.ReleaseOr(o.kafkaVersion, release.V3_9, configs...)
+	detected, err := app.DetectKafkaVersion(kafkaversion.ForConfigs(o.kafkaVersion, configs...))
 	if err != nil {
 		return err
 	}
+	if detected.Guess != "" {
+		detected.Release = release.Migrating.Until
+	}
+	app.NoteAssumedVersion(detected)
+	version := detected.Release
 
 	report, err := examineMigration(app.Opener, app.Opener.OpenMigration(configs, paths, o.backup), version)
 	if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {

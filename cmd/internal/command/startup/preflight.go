@@ -211,7 +211,9 @@ func (o *preflightOptions) collectFacts(
 	if err != nil {
 		return nil, collect.Needs{}, err
 	}
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: set.InstallationPaths})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{
+		Flag: o.kafkaVersion, Paths: set.InstallationPaths, IsLocal: true, // the Kafka that is about to start
+	})
 	if err != nil {
 		return nil, collect.Needs{}, err
 	}
@@ -222,7 +224,7 @@ func (o *preflightOptions) collectFacts(
 
 	needs := collect.Needs{
 		Kinds:                 checks.Needs(),
-		Version:               DetectedVersion(detected),
+		Version:               cli.DetectedVersion(detected),
 		PrefersLoadingVersion: true,
 		IsVersionTarget:       detected.Guess == "",
 		Now:                   app.Now,
