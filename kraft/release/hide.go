@@ -166,6 +166,12 @@ var secretPatterns = []secretPattern{
 		isExact: true,
 	},
 	{
+		// A password with an at sign in a URL, which may also have slashes: https://user:S@EC/RET@host.
+		clues:      []string{"@"},
+		expression: text.LazyRegexp(`(?i)` + urlScheme + `[^/\s:@\[]*:(?P<secret>[^\s,"@]*@[^\s,"]*)@`),
+		isExact:    true,
+	},
+	{
 		// The credentials of a curl command: curl -u user:SECRET.
 		clues: []string{"curl"},
 		expression: text.LazyRegexp(`\bcurl\b[^\n]*?\s(?:-[a-zA-Z]*u|--user)[ =]*` +

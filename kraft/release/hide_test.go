@@ -35,6 +35,8 @@ func TestHideSecretsLeavesNoSecret(t *testing.T) {
 		`#ssl.key.password=correct horse Zq7`,
 		"ssl.key.password=a\\\n  Zq7",
 		`cannot reach https://svc:Zq7/Zq7+a=@idp.example.com/token`,
+		`cannot reach https://svc:Zq7@Zq7/Zq7@idp.example.com/token`,
+		`cannot reach https://svc:12/Zq7@Zq7@idp.example.com/token`,
 		`+ curl -s -u admin:Zq7 https://registry`,
 		`+ curl --user 'admin:a Zq7' https://registry`,
 		`KEYSTORE_PASS=Zq7`,
