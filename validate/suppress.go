@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/find"
 )
 
@@ -167,6 +168,7 @@ func ignoresIn(content []byte, syntax commentSyntax) []Ignore {
 		isCommentLine := before != "" && strings.Trim(before, "#! ") == ""
 		isTrailingComment := syntax == yamlSyntax && strings.HasSuffix(before, "#")
 		if isCommentLine || isTrailingComment {
+			after, _ = release.CutJoinedSecret("", after) // a line may have been appended to the comment
 			rule, reason, _ := strings.Cut(strings.TrimSpace(after), " ")
 			ignores = append(ignores, Ignore{Rule: rule, Reason: strings.TrimSpace(reason)})
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -285,10 +286,12 @@ func (c *collector) addConfiguredNodes() {
 		parsed := facts.ParseConfig(file.Text, options)
 
 		// A file that Kafka rejects is still useful if it says where the directories are.
-		// Otherwise, the linter's findings are all that can be said about it.
+		// Otherwise, the linter's findings are all that can be said about it. The same applies
+		// if a path is redacted.
 		settings := parsed.Node
 		namesDirectories := settings.IsSet("log.dirs") || settings.IsSet("log.dir")
-		if isLinted && parsed.Refusal != nil && !namesDirectories {
+		hasJoinedPath := nodeconfig.RejectJoinedPaths(parsed.Verdict) != nil
+		if isLinted && (parsed.Refusal != nil && !namesDirectories || hasJoinedPath) {
 			continue
 		}
 

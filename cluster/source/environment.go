@@ -137,6 +137,10 @@ func (r *configReader) ImageClusterID(address, requested string) (string, error)
 	const hint = "set " + manifest.ClusterIDVariable + " to the ID of the cluster, for both Kafka and kraftctl; " +
 		"for a new cluster, generate an ID with 'kraftctl random-uuid'"
 	switch {
+	case release.AssignsSecret(id):
+		return "", fault.New(fault.Usage, "move the secret to a separate variable; if the node has run with this "+
+			"value, its meta.properties has the whole text as the cluster ID",
+			"a secret is joined to the value of %s", manifest.ClusterIDVariable)
 	case id == "":
 		return "", fault.New(fault.Usage, hint, "%s is not set", manifest.ClusterIDVariable)
 	case requested != "" && requested != id:
@@ -154,6 +158,7 @@ func (r *configReader) ImageClusterID(address, requested string) (string, error)
 // clusterIDOf returns the cluster ID that an image uses in this environment, which may be empty.
 func (r *configReader) clusterIDOf(launcher manifest.Launcher) (id string, isDefault bool) {
 	variable, _ := r.env.LookupEnv(manifest.ClusterIDVariable)
+	variable, _ = release.CutJoinedSecret(manifest.ClusterIDVariable, variable)
 	return cmp.Or(variable, launcher.DefaultClusterID()), variable == ""
 }
 

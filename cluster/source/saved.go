@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file reads clusters.properties, in which the user names clusters. Each line has the form
@@ -88,6 +89,10 @@ func (r *Resolver) findSaved(argument string) (*savedCluster, error) {
 			return nil, fault.New(fault.Usage,
 				"valid keys are "+text.And(savedKeys)+". Put TLS and SASL settings in the file of command-config",
 				"%s: unknown key %q for cluster %s", file, key, name)
+		}
+		if release.AssignsSecret(clusters[name][key]) {
+			return nil, fault.New(fault.Usage, "move the secret to the file of command-config",
+				"%s: a secret is joined to the value of %s.%s", file, name, key)
 		}
 		saved.Flags[key], err = expandSavedValue(r.Opener.env, key, clusters[name][key], filepath.Dir(file))
 		if err != nil {

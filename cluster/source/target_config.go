@@ -53,6 +53,9 @@ func (r *configReader) ReadLocations(name string) (*config.Node, error) {
 	}
 
 	parsed := file.Check(release.Newest())
+	if err := nodeconfig.RejectJoinedPaths(parsed); err != nil {
+		return nil, err
+	}
 	for _, reference := range parsed.Unresolved {
 		if slices.Contains(nodeconfig.LocationKeys, reference.Key) {
 			return nil, fault.AsUsage(errors.New(nodeconfig.DescribeUnresolved(name, reference)),

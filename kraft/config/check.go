@@ -16,22 +16,27 @@ import (
 // Check parses and validates the contents of a server.properties file by the rules of
 // opts.Release. It never returns nil; errors are reported in the Verdict.
 func Check(text []byte, opts Options) *Verdict {
-	var joinedKeys []string
+	var joined []release.JoinedSecret
 	if !opts.ShowResolved {
-		text, joinedKeys = release.HideJoinedSecrets(text)
+		text, joined = release.HideJoinedSecrets(text)
 	}
 
 	// After a malformed escape, props still holds the readable entries.
 	props, err := java.ParseProperties(text)
+	c := newChecker(props, opts)
+	for _, secret := range joined {
+		c.joined = append(c.joined,
+			JoinedSecret{Key: secret.Key, Line: secret.Line, FollowsBackslash: secret.FollowsBackslash})
+	}
 	for _, override := range opts.Overrides {
-		props.Add(java.Entry{Key: override.Key, Value: override.Value})
+		value := c.cutJoinedSecret(JoinedSecret{Key: override.Key}, override.Value)
+		props.Add(java.Entry{Key: override.Key, Value: value})
+		c.originals[override.Key] = value
 	}
 
-	c := newChecker(props, opts)
 	if malformed, ok := errors.AsType[*java.MalformedEscapeError](err); ok {
 		c.problems = append(c.problems, badEscapeProblem(malformed))
 	}
-	c.reportJoinedDirectories(joinedKeys)
 
 	verdict := c.check()
 	blameByteOrderMark(verdict, text, opts)
@@ -69,6 +74,7 @@ type checker struct {
 	failed map[string]bool
 
 	unresolved []Unresolved      // see Verdict.Unresolved
+	joined     []JoinedSecret    // see Verdict.Joined
 	lookups    map[string]Lookup // see Verdict.Lookups
 
 	resolvedBytes int // the total size of the values that have replaced references
@@ -143,6 +149,7 @@ func (c *checker) check() *Verdict {
 		c.readSkippedFields()
 	}
 	c.readRemainingFields()
+	c.reportJoinedDirectories()
 	c.readInvalidListenerValues()
 	c.blameListenerMistake()
 	c.blameZooKeeperMode()
@@ -171,6 +178,7 @@ func (c *checker) verdict() *Verdict {
 		Problems:   c.problems,
 		Uncertain:  c.uncertain,
 		Unresolved: c.unresolved,
+		Joined:     c.joined,
 		Resolved:   c.resolved,
 		Lookups:    c.lookups,
 		unknown:    c.opts.Unknown,

@@ -66,7 +66,7 @@ type Options struct {
 
 	// ShowResolved keeps the values of config providers in the messages of problems, as Kafka
 	// does. By default, the messages show the references instead, and values lack the secrets
-	// that [release.HideJoinedSecrets] finds.
+	// in [Verdict.Joined].
 	ShowResolved bool
 
 	// Replay, if set, replaces the config providers. It returns an entry of the
@@ -93,6 +93,9 @@ type Verdict struct {
 
 	// Unresolved lists the provider references for which no value was found.
 	Unresolved []Unresolved
+
+	// Joined lists the secrets that were cut from the values of other settings.
+	Joined []JoinedSecret
 
 	// Resolved maps each value that a provider returned to its reference. Output should
 	// show the reference, because the value may be a secret.
@@ -128,8 +131,8 @@ type Unresolved struct {
 	Shared          bool   // see Options.Shared
 	User            string // see Options.User
 
-	// IsJoined is true if the value is unknown because it includes a secret from the next
-	// line, and not because of a config provider.
+	// IsJoined is true if the value is unknown because it includes a [JoinedSecret],
+	// and not because of a config provider.
 	IsJoined bool
 
 	// Class is the provider's class if it is not built into Kafka. Such a provider cannot

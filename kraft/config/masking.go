@@ -70,23 +70,3 @@ func (c *checker) hideSecrets(problem *Problem) {
 		problem.Headline = release.HideSecrets(problem.Headline)
 	}
 }
-
-// reportJoinedDirectories lists the directory settings among keys, from which
-// [release.HideJoinedSecrets] has removed a secret, as unresolved. Kafka accepts such a path, but
-// the redacted path names another directory, which must not be read or formatted.
-func (c *checker) reportJoinedDirectories(keys []string) {
-	for _, key := range []string{LogDirKey, LogDirsKey, MetadataDirKey} {
-		entry, _ := c.Props.Lookup(key)
-		isOverridden := entry.KeyPos.IsZero()
-		if !slices.Contains(keys, key) || isOverridden {
-			continue
-		}
-		c.unresolved = append(c.unresolved, Unresolved{
-			Key:       key,
-			Pos:       entry.KeyPos,
-			Reference: "the path",
-			Reason:    "a trailing backslash joins a line with a secret to the path",
-			IsJoined:  true,
-		})
-	}
-}

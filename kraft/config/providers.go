@@ -82,7 +82,7 @@ func (c *checker) resolveValue(entry java.Entry, classes map[string]string) stri
 	copied := 0 // the number of bytes of entry.Value that resolved already covers
 	for _, ref := range findReferences(entry.Value) {
 		class := classes[ref.provider]
-		value, found, problem := c.queryProvider(class, ref)
+		value, found, problem := c.queryProvider(entry, class, ref)
 
 		// Without a declared provider, Kafka also leaves the text as it is. The real value
 		// is therefore unknown only if the provider is declared.
@@ -122,15 +122,19 @@ type Lookup struct {
 	Hint  string // how to fix Error
 }
 
-// queryProvider returns the value for ref, or the exception that its provider throws. It
-// calls [Options.Replay] if that is set, and otherwise runs the provider. The result is
-// recorded for [Verdict.Lookups].
-func (c *checker) queryProvider(class string, ref reference) (value string, found bool, problem *Problem) {
+// queryProvider returns the value for a reference in entry, or the exception that its provider
+// throws. It calls [Options.Replay] if that is set, and otherwise runs the provider. The result
+// is recorded for [Verdict.Lookups].
+func (c *checker) queryProvider(
+	entry java.Entry, class string, ref reference,
+) (value string, found bool, problem *Problem) {
 	if c.opts.Replay != nil {
 		value, found, problem = c.replayLookup(ref)
 	} else {
 		value, found, problem = c.runProvider(class, ref)
 	}
+
+	value = c.cutJoinedSecret(JoinedSecret{Key: entry.Key, Line: entry.KeyPos.Line, Reference: ref.text}, value)
 
 	if c.lookups == nil {
 		c.lookups = map[string]Lookup{}

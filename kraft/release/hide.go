@@ -305,7 +305,8 @@ func HideSecrets(content string) string {
 func ContainsSecret(content string) bool { return HideSecrets(content) != content }
 
 // HideValue returns the value of a setting as it may be printed. It hides the whole value if the
-// name is [Sensitive], and otherwise the secrets in the value, such as the password in a URL.
+// name is [Sensitive], and otherwise the secrets in the value, such as the password in a URL or
+// a joined line.
 //
 // For other text, use [HideSecrets]. For lines that are misplaced, see [HideJoinedSecrets] and
 // [SecretFragments].
@@ -313,8 +314,11 @@ func HideValue(name, value string) string {
 	if Sensitive(name) {
 		return Redacted
 	}
-	return HideSecrets(value)
+	kept, _ := CutJoinedSecret(name, value)
+	return HideSecrets(kept)
 }
 
 // SensitiveValue reports whether [HideValue] hides any part of a value.
-func SensitiveValue(name, value string) bool { return Sensitive(name) || ContainsSecret(value) }
+func SensitiveValue(name, value string) bool {
+	return Sensitive(name) || HideValue(name, value) != value
+}

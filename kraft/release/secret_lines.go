@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// This file finds the secrets that a wrong or missing backslash has separated from their keys.
+// This file finds the secrets that a missing backslash has separated from their keys.
 
 // SecretFragments returns the numbers, counted from 1, of the lines of a properties file
 // that may be part of a secret although Java parses them as properties of their own.
@@ -20,6 +20,13 @@ import (
 func SecretFragments(file []byte) map[int]bool {
 	fragments := map[int]bool{}
 	afterSecret := false // the previous property is a secret or a fragment of one
+
+	isJoined := map[int]bool{}
+	_, joined := HideJoinedSecrets(file)
+	for _, secret := range joined {
+		isJoined[secret.Line] = true
+	}
+
 	for i, line := range java.Lines(file) {
 		number := i + 1
 		switch {
@@ -44,6 +51,7 @@ func SecretFragments(file []byte) map[int]bool {
 			}
 			afterSecret = hasSecretKey || continuesSecret
 		}
+		afterSecret = afterSecret || isJoined[number]
 	}
 	return fragments
 }
@@ -64,56 +72,4 @@ func isPlausibleProperty(line java.Line) bool {
 	}
 	// Sensitive is false only for Kafka's other keys and for obvious misspellings.
 	return !Sensitive(line.Key) || plausibleProperty().Match(line.Text)
-}
-
-// dottedAssignment matches a line up to its value, and captures the key. The key must have
-// a dot, unlike the parameters of a URL that is split over several lines.
-var dottedAssignment = text.LazyRegexp(`^\s*([\w-]+(?:\.[\w-]+)+)(?:\s*[=:]|\s)`)
-
-// secretAssignment returns a line up to its value if the line sets a secret, and otherwise "".
-func secretAssignment(line []byte) string {
-	match := dottedAssignment().FindStringSubmatch(string(line))
-	if match == nil || !LooksSecret(match[1]) {
-		return ""
-	}
-
-	// Java also accepts a colon or a space as the separator, but b.private.example:9093 is an address.
-	if isKnown, _ := classifyConfig(match[1]); !isKnown && !strings.HasSuffix(match[0], "=") {
-		return ""
-	}
-	return match[0]
-}
-
-// AssignsSecret reports whether a text begins like a line of a properties file that sets a secret.
-func AssignsSecret(content string) bool { return secretAssignment([]byte(content)) != "" }
-
-// HideJoinedSecrets returns a properties file without the secrets that a stray backslash has joined
-// to the value of a key that is not [Sensitive], together with those keys. Such a value is printed
-// as a class name, a path or an address. Every line keeps its number.
-func HideJoinedSecrets(file []byte) (hidden []byte, keys []string) {
-	if !bytes.Contains(file, []byte(`\`)) {
-		return file, nil
-	}
-
-	joinedTo := 0 // the first line of the last entry that has a joined secret
-	for _, line := range java.Lines(file) {
-		var replacement string
-		switch {
-		case line.First == joinedTo:
-			// The secret has several lines, of which nothing is kept.
-		case line.Continued && !Sensitive(line.Key) && secretAssignment(line.Text) != "":
-			replacement = secretAssignment(line.Text) + Redacted
-			joinedTo = line.First
-			keys = append(keys, line.Key)
-		default:
-			hidden = append(append(hidden, line.Text...), line.End...)
-			continue
-		}
-
-		if line.Continues {
-			replacement += `\`
-		}
-		hidden = append(append(hidden, replacement...), line.End...)
-	}
-	return hidden, keys
 }

@@ -31,6 +31,11 @@ func TestSecretFragments(t *testing.T) {
 			want: []int{2, 3, 4},
 		},
 		{
+			name: "PEM key on a joined line",
+			text: "broker.rack=assl.keystore.key=-----BEGIN\nAAAA\n-----END\n",
+			want: []int{2, 3},
+		},
+		{
 			name: "password on the next line",
 			text: "ssl.key.password=\nmy.example\n",
 			want: []int{2},
@@ -73,37 +78,5 @@ func TestSecretFragments(t *testing.T) {
 				t.Errorf("SecretFragments(%q) = %v, want %v", test.text, got, test.want)
 			}
 		})
-	}
-}
-
-func TestHideJoinedSecrets(t *testing.T) {
-	tests := []struct{ file, want string }{
-		{
-			file: "broker.rack=a\\\nssl.key.password=Zq7\nnode.id=1\n",
-			want: "broker.rack=a\\\nssl.key.password=(redacted)\nnode.id=1\n",
-		},
-		{file: "broker.rack=a\\\nssl.key.password:Zq7", want: "broker.rack=a\\\nssl.key.password:(redacted)"},
-		{file: "broker.rack=a\\\nssl.key.password Zq7", want: "broker.rack=a\\\nssl.key.password (redacted)"},
-		{
-			file: "broker.rack=a\\\r\n sasl.jaas.config = Module required \\\r\n pin=Zq7;\r\nnode.id=1",
-			want: "broker.rack=a\\\r\n sasl.jaas.config =(redacted)\\\r\n\r\nnode.id=1",
-		},
-	}
-	for _, test := range tests {
-		got, keys := HideJoinedSecrets([]byte(test.file))
-		if string(got) != test.want || !slices.Equal(keys, []string{"broker.rack"}) {
-			t.Errorf("HideJoinedSecrets(%q) = %q, %q; want %q, [broker.rack]", test.file, got, keys, test.want)
-		}
-	}
-
-	// These values are continued on purpose, and kraftctl connects with them.
-	for _, file := range []string{
-		"sasl.jaas.config=Module required \\\n oauth.client.secret=Zq7;",
-		"sasl.oauthbearer.token.endpoint.url=https://idp/token?\\\n client_secret=Zq7",
-		"controller.quorum.bootstrap.servers=a:9093,\\\n b.private.example:9093",
-	} {
-		if got, keys := HideJoinedSecrets([]byte(file)); string(got) != file || keys != nil {
-			t.Errorf("HideJoinedSecrets(%q) = %q, %q; want no change", file, got, keys)
-		}
 	}
 }

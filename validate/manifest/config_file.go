@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // configFile is a server.properties that a container gets from outside its image.
@@ -28,7 +29,8 @@ type configFile struct {
 
 // properties returns the last value of each key in the file.
 func (file *configFile) properties() settings {
-	parsed, _ := java.ParseProperties(file.text) // the linter reports malformed escapes
+	content, _ := release.HideJoinedSecrets(file.text)
+	parsed, _ := java.ParseProperties(content) // the linter reports malformed escapes
 
 	var props settings
 	for _, entry := range parsed.EffectiveEntries() {

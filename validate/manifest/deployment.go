@@ -40,7 +40,11 @@ func (w *workspace) addNode(r *Result, l *launch, n *Node) {
 		if release.LooksSecret(variable.name) {
 			n.secrets = append(n.secrets, variable.value)
 		}
+		if variable.joinedSecret != "" {
+			n.secrets = append(n.secrets, variable.joinedSecret)
+		}
 	}
+	n.addFaults(d.checkJoinedVariables())
 
 	storageFaults := d.checkStorage()
 	n.addFaults(d.checkReferences(verdict.Problems), d.checkProbeBootstrapPort(), d.checkHealth(), storageFaults)

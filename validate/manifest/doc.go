@@ -30,7 +30,7 @@
 //
 // # Files
 //
-//   - Entry point and results: read.go, node.go, assumption.go, redact.go and budget.go.
+//   - Entry point and results: read.go, node.go, assumption.go, redact.go, joined.go and budget.go.
 //   - YAML and positions: yaml*.go, scalars.go, duplicates.go, places.go and filetype.go.
 //   - Compose: compose*.go, environment.go, dotenv.go, interpolate.go and start_order.go.
 //     inspect.go reads the output of "docker inspect".

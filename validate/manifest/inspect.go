@@ -31,7 +31,7 @@ func inspectedContainer(item *node) *container {
 		// Images declare variables without a value, which configure nothing.
 		variable, value, _ := strings.Cut(entry.value, "=")
 		if value != "" {
-			c.env.set(setting{name: variable, value: value, place: entry.Place})
+			c.env.setVariable(setting{name: variable, value: value, place: entry.Place})
 		}
 	}
 

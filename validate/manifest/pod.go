@@ -131,7 +131,7 @@ func (p pod) readEnvFrom(entry *node, c *container) {
 		variable.isFromSharedSource = true
 		c.typeFaults = append(c.typeFaults, c.checkVariableType(variable.name, f.value)...)
 		c.recordConfigMapReferences(variable)
-		c.env.set(variable)
+		c.env.setVariable(variable)
 	}
 }
 
@@ -153,7 +153,7 @@ func (p pod) readEnv(entry *node, c *container) {
 		variable.value, variable.whyUnknown = c.expandVariable(variable, value.value)
 		c.typeFaults = append(c.typeFaults, c.checkVariableType(variable.name, value)...)
 	}
-	c.env.set(variable)
+	c.env.setVariable(variable)
 }
 
 // resolveValueFrom returns the value of a valueFrom source, or the reason why it is unknown.

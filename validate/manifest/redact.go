@@ -3,6 +3,7 @@ package manifest
 // This file removes secrets from the excerpts of source lines that findings show.
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -72,12 +73,15 @@ func (n *Node) redactSecrets() {
 func (n *Node) redactSecretProperties() []string {
 	var secrets []string
 	isSecretFragment := release.SecretFragments(n.Text) // by line number, starting at 1
+	hidden, _ := release.HideJoinedSecrets(n.Text)
+	hiddenLines := java.Lines(hidden)
 	for i, line := range java.Lines(n.Text) {
 		if i >= len(n.Lines) {
 			break
 		}
 		at := &n.Lines[i]
-		if isSecretFragment[i+1] {
+		hasJoinedSecret := i >= len(hiddenLines) || !bytes.Equal(hiddenLines[i].Text, line.Text)
+		if isSecretFragment[i+1] || hasJoinedSecret {
 			at.Excerpt = ""
 		}
 

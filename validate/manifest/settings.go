@@ -22,6 +22,8 @@ type setting struct {
 
 	// template is the value before references to other variables were expanded, if it is known.
 	template string
+	// joinedSecret is the text that [settings.setVariable] has cut from the value, or "".
+	joinedSecret string
 	// isFromSharedSource is true for a variable from env_file or envFrom.
 	isFromSharedSource bool
 	// isNamespace is true for a variable that holds the pod's namespace, if that is unknown.

@@ -96,7 +96,7 @@ func (l *launch) applyEnvironment(cmd *command, start shell.Start) {
 		}
 		v := setting{name: name, place: l.place}
 		v.value, v.whyUnknown = cmd.decode(encoded)
-		l.env.set(v)
+		l.env.setVariable(v)
 
 		// A computed value may come from an assignment under an unknown condition, in
 		// which case the variable may not be set at all.

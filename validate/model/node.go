@@ -142,7 +142,8 @@ func (n *Node) parseEntries() {
 	}
 
 	// Lines of a secret become empty comments, so that the other lines keep their positions.
-	n.Lines = java.Lines(n.Source.Text)
+	content, _ := release.HideJoinedSecrets(n.Source.Text)
+	n.Lines = java.Lines(content)
 	for number := range n.SecretLines {
 		n.Lines[number-1] = java.Line{First: number, Comment: true}
 	}

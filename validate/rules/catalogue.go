@@ -14,6 +14,7 @@ var catalogue = []*model.Rule{
 	// Syntax of properties files
 	duplicateKeyRule,
 	trailingBackslashRule,
+	joinedSecretRule,
 	byteOrderMarkRule,
 	nonASCIIRule,
 	windowsPathRule,

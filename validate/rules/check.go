@@ -80,6 +80,7 @@ func CheckCluster(c *model.Cluster) {
 
 	for _, n := range c.Nodes {
 		reportRefusals(n)
+		mergeJoinedConsequences(n)
 	}
 }
 

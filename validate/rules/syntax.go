@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -10,8 +11,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/find"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
 
@@ -59,7 +62,8 @@ func checkTrailingBackslash(n *model.Node, r *model.Rule) {
 			continue
 		}
 		joined, isMistake := describeJoinedText(n.Lines[i+1:])
-		if !isMistake {
+		joinsSecret := func(s config.JoinedSecret) bool { return s.FollowsBackslash && s.Line == i+2 }
+		if !isMistake || slices.ContainsFunc(n.Verdict.Joined, joinsSecret) {
 			continue
 		}
 		r.ReportLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", joined, line.Key).
@@ -85,6 +89,62 @@ func describeJoinedText(following []java.Line) (description string, isMistake bo
 		}
 	}
 	return "", false
+}
+
+var joinedSecretRule = &model.Rule{
+	Rule:             warning(manifest.JoinedSecret),
+	CheckNode:        checkJoinedSecret,
+	BeforeFormatting: true,
+}
+
+// checkJoinedSecret reports a secret that has become part of the value of another setting.
+func checkJoinedSecret(n *model.Node, r *model.Rule) {
+	for _, secret := range n.Verdict.Joined {
+		if slices.Contains(n.SecretLineKeys, secret.Key) {
+			continue // the key may be a part of another secret
+		}
+
+		// Only a plugin may expect one of Kafka's settings in a value.
+		isPluginKey := release.IsUnknownConfigKey(secret.Key)
+		f := r.Report(n, secret.Key, "a secret is joined to the value of %s", n.Source.Spelling(secret.Key)).
+			SeverityIf(!isPluginKey, finding.Error)
+		if secret.Line > 0 {
+			f.Place = n.PlaceAt(secret.Line, 1)
+		}
+
+		switch {
+		case secret.Reference != "":
+			f.Advise("Move the secret out of the value that %s refers to.", secret.Reference)
+		case secret.FollowsBackslash && n.Source.HasPropertiesFile():
+			f.Advise("Remove the backslash at the end of line %d.", secret.Line-1)
+		case secret.FollowsBackslash:
+			f.Advise("Remove the backslash after the value of %s.", secret.Key)
+		}
+		f.WarnOfDeletion(secret.Key)
+	}
+}
+
+// mergeJoinedConsequences moves the findings about a value with a joined secret into the error that
+// names the cause. Their own fixes would keep the lines joined, with a placeholder for the secret.
+func mergeJoinedConsequences(n *model.Node) {
+	for _, cause := range slices.Clone(n.Drafts) {
+		value := n.WrittenValue(cause.Key)
+		isJoinedError := cause.Rule == manifest.JoinedSecret && cause.Severity == finding.Error
+		if !isJoinedError || !strings.Contains(value, release.Redacted) {
+			continue
+		}
+
+		var kept []*model.Draft
+		for _, f := range n.Drafts {
+			isAboutValue := f.Key == cause.Key || strings.Contains(f.Fix.Text, value)
+			if !isAboutValue || f.Rule == manifest.JoinedSecret {
+				kept = append(kept, f)
+			} else if f.Severity == finding.Error {
+				cause.AddEvidence("also: %s", f.Message)
+			}
+		}
+		n.Drafts = kept
+	}
 }
 
 var byteOrderMarkRule = &model.Rule{Rule: warning("byte-order-mark"), Textual: true, CheckNode: checkByteOrderMark}

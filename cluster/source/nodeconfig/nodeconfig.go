@@ -73,18 +73,32 @@ func RejectedError(file string, version release.Release, verdict *config.Verdict
 
 // UnresolvedError returns the error for an unresolved reference whose value is required.
 func UnresolvedError(file string, reference config.Unresolved) error {
-	return &fault.Error{
-		Code: fault.Usage,
-		Err:  &Error{Err: errors.New(DescribeUnresolved(file, reference))},
-		Hint: UnresolvedHint(reference) + ", or pass the value with --set " + reference.Key + "=VALUE",
+	// With --set, another directory would be checked and formatted than Kafka uses.
+	hint := UnresolvedHint(reference)
+	if !reference.IsJoined {
+		hint += ", or pass the value with --set " + reference.Key + "=VALUE"
 	}
+	err := &Error{Err: errors.New(DescribeUnresolved(file, reference))}
+	return &fault.Error{Code: fault.Usage, Err: err, Hint: hint}
+}
+
+// RejectJoinedPaths returns an error if the path of a log directory includes a joined secret. The
+// path in verdict is then redacted, so the directory would seem to be lost.
+func RejectJoinedPaths(verdict *config.Verdict) error {
+	for _, reference := range verdict.Unresolved {
+		if reference.IsJoined {
+			return UnresolvedError(verdict.Node.File, reference)
+		}
+	}
+	return nil
 }
 
 // UnresolvedHint returns how to make reference resolve.
 func UnresolvedHint(reference config.Unresolved) string {
 	switch {
 	case reference.IsJoined:
-		return "remove the backslash (if the node has already run, move its data to the corrected path)"
+		return "move the secret to a separate line or variable; if the node has run with the joined path, " +
+			"first move its data from there (see 'kraftctl help move-log-directory')"
 	case !reference.IsDeclared:
 		return fmt.Sprintf("add %[1]s to config.providers and set config.providers.%[1]s.class", reference.Provider)
 	case reference.Class != "":

@@ -1,7 +1,7 @@
 package command_test
 
 // This file checks that no command prints a password. It takes the commands, their flags and
-// their output formats from the command tree.
+// their output formats from the command tree. secrets_joined_test.go varies the inputs.
 
 import (
 	"context"
@@ -26,7 +26,7 @@ import (
 const (
 	canary        = "Qv7canaryZt4" // the marked password
 	canarySetting = "ssl.keystore.password=" + canary
-	canaryURL     = "https://svc:a/" + canary + "@127.0.0.1/token"
+	canaryURL     = "https://svc:a@b/" + canary + "@127.0.0.1/token"
 	canaryLogin   = `org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="` +
 		canary + `";`
 
@@ -49,7 +49,9 @@ var canaryConfigs = map[string]string{
 		"\nmetric.reporters=com.example.Reporter\\\n" + canarySetting,
 	"invalid.properties": "num.io.threads=8\\\n" + canarySetting + "\nnum.network.threads=" + canaryURL +
 		"\nsasl.jaas.config=a.Module required password=\n\"" + canary + "\";",
-	"joined-path.properties": "log.dirs=data\\\n" + canarySetting,
+	"joined-path.properties": "log.dirs=data" + canarySetting,
+	"joined-mechanism.properties": "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT" +
+		"\ninter.broker.listener.name=PLAINTEXT\nsasl.enabled.mechanisms=PLAINsasl.jaas.config=" + canaryLogin,
 }
 
 // canaryFlags holds the ways to pass a password to the flags that take one, with and without mistakes.
@@ -90,6 +92,8 @@ func TestNoCommandPrintsAPassword(t *testing.T) {
 			}
 		})
 	}
+
+	t.Run("joined lines", testJoinedLines)
 
 	t.Run("kafka-storage", func(t *testing.T) {
 		format := []string{"kafka-storage", "format", "-t", hostileClusterID, "-c", "plain.properties"}
@@ -226,6 +230,9 @@ func checkHidesCanary(t *testing.T, argv ...string) {
 			t.Errorf("%s prints the password:\n%s", strings.Join(argv, " "), line)
 			break
 		}
+	}
+	if slices.Contains(argv, "format") || slices.Contains(argv, "ensure") {
+		checkNoJoinedPath(t, argv)
 	}
 	if err := errors.Join(os.RemoveAll("out"), os.Mkdir("out", 0o750)); err != nil {
 		t.Fatal(err)

@@ -2,9 +2,7 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -48,7 +46,8 @@ func (o *Overrides) Properties(app *App, versionFlag string, paths ...string) ([
 			err := fmt.Errorf("invalid value for --set %s: %s is only a placeholder", key, release.Redacted)
 			return nil, UsageError(err, "replace "+release.Redacted+" with the value that you passed before")
 		}
-		if hasJoinedSecret(key, value) {
+		// Helm's --set takes several settings, as in "log.dirs=/data,ssl.key.password=SECRET".
+		if _, isJoined := release.CutJoinedSecret(key, value); isJoined && !release.Sensitive(key) {
 			err := fmt.Errorf("invalid value for --set %s: the value includes another setting, which is a secret", key)
 			return nil, UsageError(err, "pass each setting in its own --set")
 		}
@@ -74,14 +73,6 @@ func splitSetting(setting string) (key, value string, isValid bool) {
 	key, value, found := strings.Cut(setting, "=")
 	includesSecret := strings.ContainsAny(strings.TrimSpace(key), " :") && release.LooksSecret(key)
 	return key, value, found && key != "" && !includesSecret
-}
-
-// hasJoinedSecret reports whether the value of key continues with a secret setting, as in
-// "log.dirs=/data,ssl.key.password=SECRET", which is how Helm's --set takes several settings. The
-// secret would be used and printed as a path, a class name or an address.
-func hasJoinedSecret(key, value string) bool {
-	isSeparator := func(r rune) bool { return r == ',' || unicode.IsSpace(r) }
-	return !release.Sensitive(key) && slices.ContainsFunc(strings.FieldsFunc(value, isSeparator), release.AssignsSecret)
 }
 
 // checkKeys returns an error for the first key that no Kafka version reads, but that resembles a

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
 	"github.com/kraftctl/kraftctl/cluster/replay"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/views"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -99,6 +100,9 @@ func resolveBroker(app *cli.App, path string, state *image.Image) (*config.Effec
 		return nil, err
 	}
 	parsed := ondisk.ParseConfigFile(file, version, nil)
+	if err := nodeconfig.RejectJoinedPaths(parsed.Verdict); err != nil {
+		return nil, err
+	}
 	if parsed.Refusal != nil {
 		return nil, cli.UsageError(fmt.Errorf("%s is invalid for Kafka %s: %w", path, version, parsed.Refusal),
 			"for details, run kraftctl validate "+text.ShellQuote(path)+

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -117,6 +118,11 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	set, err := o.open(ctx, app, args, overrides)
 	if err != nil {
 		return err
+	}
+	for _, file := range set.Configs() {
+		if err := nodeconfig.RejectJoinedPaths(file.Check(release.Newest(), overrides...)); err != nil {
+			return err
+		}
 	}
 	if files := set.AllConfigs(); len(files) == 1 {
 		app.WarnAboutIgnoredVariables(files[0], overrides)
