@@ -107,7 +107,7 @@ func rejoinStoppedCluster(t *testing.T, h *jvmHost, nodes []*node) {
 func (n *node) tryStart(t *testing.T, h *jvmHost, id string, until time.Time) bool {
 	t.Helper()
 	got := runCommand(t, n.dir, kraftctl(t), "ensure", "-c", n.conf, "-t", id, "--kafka-version", n.kafka.version,
-		"--quorum", "auto", "--first-voter", "1", "--first-deployment-until", until.Format(time.RFC3339))
+		"--first-voter", "1", "--first-deployment-until", until.Format(time.RFC3339))
 	t.Logf("node %d: %d\n%s%s", n.id, got.code, got.stdout, got.stderr)
 	switch got.code {
 	case exitOK:
@@ -158,7 +158,7 @@ func TestNewControllerBecomesVoter(t *testing.T) {
 	second := newNode(t, k, 2, "controller")
 	second.set("controller.quorum.bootstrap.servers", first.controllerAddress())
 	second.writeConf(t)
-	got := second.ensure(t, "--quorum", "auto", "--first-voter", "1").mustSucceed(t, "ensure")
+	got := second.ensure(t, "--first-voter", "1").mustSucceed(t, "ensure")
 	t.Log(got)
 	if strings.Contains(got.stderr, "forwarded") {
 		t.Errorf("ensure suspects a forwarded port: %v", got)

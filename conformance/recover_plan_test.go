@@ -314,7 +314,7 @@ func (r *rescue) tryStartPod(t *testing.T, id int) bool {
 	conf := r.nodes[id].conf
 	ensure := []string{"kraftctl", "ensure"}
 	if r.usesDynamicQuorum() {
-		ensure = append(ensure, "--quorum", "auto", "--first-voter", "1")
+		ensure = append(ensure, "--first-voter", "1")
 	}
 	ensure = append(ensure, "-t", clusterID, "--kafka-version", r.kafka.version,
 		"--first-deployment-until", "past", "-c", conf)

@@ -41,9 +41,8 @@ type Request struct {
 	// [format.CheckNewClusterID] does not apply.
 	IsClusterIDKnown bool
 
-	// AutoQuorum leaves it to [Run] whether a controller bootstraps a dynamic quorum or joins it.
-	AutoQuorum bool
-	// FirstVoter is the ID of the only controller that may bootstrap the cluster, or -1.
+	// FirstVoter is the ID of the only controller that may bootstrap the cluster, or -1. An ID
+	// leaves it to [Run] whether a controller bootstraps a dynamic quorum or joins it.
 	FirstVoter int32
 	// FirstDeploymentUntil is the time after which an empty disk is formatted only if the
 	// cluster is running. The zero value means that there is no such time.

@@ -18,9 +18,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// usesAuto reports whether --quorum or --cluster-id is "auto".
+// usesAuto reports whether [Run] chooses the cluster ID, or whether the node bootstraps a dynamic
+// quorum. In a static quorum, --first-voter only selects the node that generates the cluster ID.
 func (r *Request) usesAuto() bool {
-	return r.AutoQuorum || r.Format.ClusterID == quorum.Auto
+	choosesQuorum := r.FirstVoter >= 0 && len(r.Node.Settings().Voters) == 0
+	return choosesQuorum || r.Format.ClusterID == quorum.Auto
 }
 
 // ExplicitClusterID returns the value of --cluster-id, or "" if that value is "auto".
@@ -36,26 +38,16 @@ func isDynamicController(node *config.Node) bool {
 	return node.IsController() && len(node.Voters) == 0
 }
 
-// checkAutoFlags rejects uses of "auto" that do not fit the node's configuration. It must be
-// called only if usesAuto is true, so that either --quorum or --cluster-id is "auto".
-// joinsQuorum is true for --no-initial-controllers.
+// checkAutoFlags rejects uses of --first-voter and --cluster-id auto that do not fit the node's
+// configuration. It must be called only if usesAuto is true. joinsQuorum is true for
+// --no-initial-controllers.
 func (r *Request) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
 	hasFirstVoter := r.FirstVoter >= 0
-	needsQuorumMode := isDynamicController(node) && !joinsQuorum
 
 	switch {
-	case r.AutoQuorum && !hasFirstVoter:
+	case isDynamicController(node) && !hasFirstVoter && !joinsQuorum:
 		return fault.New(fault.Usage,
-			"pass --first-voter with the node ID of the controller that bootstraps the cluster; use the "+
-				"same ID on every node",
-			"--quorum auto requires --first-voter")
-	case r.AutoQuorum && len(node.Voters) > 0:
-		return fault.New(fault.Usage, "remove --quorum auto",
-			"--quorum auto requires a dynamic quorum, but controller.quorum.voters configures a static quorum")
-	case !r.AutoQuorum && needsQuorumMode:
-		return fault.New(fault.Usage,
-			"add --first-voter, which implies --quorum auto, or add --no-initial-controllers to join an "+
-				"existing cluster",
+			"pass --first-voter, or --no-initial-controllers to join an existing cluster",
 			"--cluster-id auto requires --first-voter on the controllers of a dynamic quorum")
 	case r.FirstVoter == node.NodeID && !node.IsController():
 		return fault.New(fault.Usage, "set --first-voter to the node ID of a controller",

@@ -2,7 +2,7 @@ package quorum
 
 import "time"
 
-// Auto is the value of --quorum and --cluster-id that leaves the choice to ensure.
+// Auto is the value of --cluster-id that leaves the choice to ensure.
 const Auto = "auto"
 
 // Past is the value of --first-deployment-until which states that the cluster already exists.

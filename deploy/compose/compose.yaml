@@ -19,7 +19,6 @@ services:
       - --config=/etc/kafka-config/server.properties
       - --kafka-version=4.3
       - --cluster-id=auto
-      - --quorum=auto
       - --first-voter=1
       - --first-deployment-until=${FIRST_DEPLOYMENT_UNTIL:?set it in .env}
     user: "1000:1000" # the user of apache/kafka

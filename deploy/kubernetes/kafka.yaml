@@ -162,7 +162,6 @@ spec:
             - --set=advertised.listeners=$(ADVERTISED_LISTENERS)
             - --kafka-version=4.3
             - --cluster-id=auto
-            - --quorum=auto
             - --first-voter=0
             - --first-deployment-until=$(FIRST_DEPLOYMENT_UNTIL)
             - --wait=2m

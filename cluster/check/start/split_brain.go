@@ -116,7 +116,7 @@ func checkStandaloneBootstrap(p *check.Pass, n *check.Node) {
 	f = f.WithEvidence("the controllers in the node's configuration already belong to a cluster")
 	f.Severity = finding.Error
 	f.Why = splitBrainWhy
-	f.Fix = finding.Advice("Format the node with --no-initial-controllers or --quorum auto, "+
+	f.Fix = finding.Advice("Format the node with --no-initial-controllers instead, "+
 		"so that it joins the existing cluster.").Does(finding.Format(n.NodeID)).
 		Risky(risky.FormatNewDisk, risky.Observed{risky.DirectoryHasNoData: !n.HasMetadataRecords()})
 	p.Hazard(check.Hazard{Finding: f})

@@ -197,7 +197,7 @@ log.dirs=%[2]s
 		"backup": {cluster, "--out", filepath.Join(dir, "backup.tar.zst")},
 		"doctor": {cluster, config},
 		"ensure": {
-			"-c", config, "-t", "auto", "--quorum", "auto", "--first-voter", "1", "--kafka-version", "4.3", "--dry-run",
+			"-c", config, "-t", "auto", "--first-voter", "1", "--kafka-version", "4.3", "--dry-run",
 		},
 		"export":                   {"all", cluster},
 		"status":                   {cluster},
