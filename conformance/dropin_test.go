@@ -246,7 +246,7 @@ func (q quorumTools) checkLeaderRemoval(t *testing.T, remaining *node) {
 	t.Helper()
 	q.runDropIn(t, unregisterArgs(t, q.controller)...).mustSucceed(t, "remove-controller of the leader")
 	eventually(t, "the metadata log has the unregistration of controller 1", func() error {
-		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", remaining.logDir, "--output", "text")
+		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", remaining.logDir, "--output", "kafka")
 		if !strings.Contains(dump.stdout, `"UNREGISTER_CONTROLLER_RECORD","version":0,"data":{"controllerId":1}`) {
 			return fmt.Errorf("no such record; stderr: %s", dump.stderr)
 		}
@@ -307,7 +307,7 @@ var registrationRecord = regexp.MustCompile(
 func waitForRegistrations(t *testing.T, n *node, want ...int) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("controllers %v are registered", want), func() error {
-		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", n.logDir, "--output", "text")
+		dump := runCommand(t, "", kraftctl(t), "inspect", "dump", n.logDir, "--output", "kafka")
 		var registered []int
 		for _, match := range registrationRecord.FindAllStringSubmatch(dump.stdout, -1) {
 			isUnregistration := match[1] == "UN"

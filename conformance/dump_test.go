@@ -68,7 +68,7 @@ func mustMatchKafkaDump(t *testing.T, k *kafkaRelease, file string) {
 	if os.Getenv("KRAFTCTL_CONFORMANCE_FORMATTER") == "kafka" {
 		return
 	}
-	got := runCommand(t, t.TempDir(), kraftctl(t), "inspect", "dump", file, "--output", "text").
+	got := runCommand(t, t.TempDir(), kraftctl(t), "inspect", "dump", file, "--output", "kafka").
 		mustSucceed(t, "inspect dump").stdout
 	if got != want {
 		t.Errorf("the dumps of %s differ\nkraftctl:\n%s\nKafka's:\n%s", filepath.Base(file), got, want)

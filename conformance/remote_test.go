@@ -197,12 +197,12 @@ func TestLiveLarge(t *testing.T) {
 				maxBytes int64
 			}{
 				{command: "inspect dump --limit 20", maxBytes: smallFetch},
-				// The compact format would also fetch the records that name the topics.
-				{command: "inspect dump -o text --limit 20 --reverse", maxBytes: smallFetch},
-				{command: "inspect dump -o text --only-at " + middle, maxBytes: smallFetch},
-				{command: "inspect dump -o text --limit 20 --from " + middle, maxBytes: smallFetch},
-				{command: "inspect dump -o text --limit 20 --to " + middle + " --reverse", maxBytes: smallFetch},
-				{command: "inspect dump -o text --to 2h", maxBytes: size + size/8}, // a time can occur anywhere
+				// The text format would also fetch the records that name the topics.
+				{command: "inspect dump -o kafka --limit 20 --reverse", maxBytes: smallFetch},
+				{command: "inspect dump -o kafka --only-at " + middle, maxBytes: smallFetch},
+				{command: "inspect dump -o kafka --limit 20 --from " + middle, maxBytes: smallFetch},
+				{command: "inspect dump -o kafka --limit 20 --to " + middle + " --reverse", maxBytes: smallFetch},
+				{command: "inspect dump -o kafka --to 2h", maxBytes: size + size/8}, // a time can occur anywhere
 				{command: "inspect dump", maxBytes: size + size/8},
 				{command: "backup --all --out " + filepath.Join(t.TempDir(), "all.tar.zst"), maxBytes: 2 * size},
 			}

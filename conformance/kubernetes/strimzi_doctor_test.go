@@ -61,7 +61,7 @@ func (c *strimziCluster) followGuide(t *testing.T) {
 			t.Errorf("the commands of the guide did not print %q", want)
 		}
 	}
-	archive := run(exec.Command(kraftctlBinary, "inspect", "dump", "-o", "text", filepath.Join(dir, "kafka.tar.zst")))
+	archive := run(exec.Command(kraftctlBinary, "inspect", "dump", "-o", "kafka", filepath.Join(dir, "kafka.tar.zst")))
 	if strings.Contains(outputs+archive.mustSucceed(t), "PRIVATE KEY") {
 		t.Error("the output or the backup contains a private key")
 	}

@@ -17,7 +17,7 @@ var (
 )
 
 // PrintsNoOps reports whether a dump prints no-op records. It does if [Filter.Types] has their type.
-// Otherwise only the text format prints them, because it matches kafka-dump-log, and only if it
+// Otherwise only the format of kafka-dump-log prints them, as that tool does, and only if it
 // prints every record of a range.
 func (o *Options) PrintsNoOps() bool {
 	filter := &o.Filter
@@ -25,9 +25,9 @@ func (o *Options) PrintsNoOps() bool {
 		return filter.Types.hasRecord(noOpType)
 	}
 
-	isText := !o.JSON && !o.Compact
+	isKafkaFormat := !o.JSON && !o.Compact
 	isFiltered := filter.needsContent() || filter.Epoch != nil || o.Tail > 0
-	return isText && !isFiltered
+	return isKafkaFormat && !isFiltered
 }
 
 // omitsNoOps reports whether the no-op records in e are omitted. A corrupt batch is printed in full,

@@ -75,6 +75,6 @@ func writeSharePartition(t *testing.T) (shareDir, metadataDir string) {
 // dumpTopic runs "kraftctl inspect dump PATH --topic TOPIC" and returns its output.
 func dumpTopic(path, topic string) (stdout, stderr string) {
 	app, out, errOut := newCapturingApp()
-	command.Main([]string{"kraftctl", "inspect", "dump", path, "--topic", topic, "--output", "text"}, app)
+	command.Main([]string{"kraftctl", "inspect", "dump", path, "--topic", topic, "--output", "kafka"}, app)
 	return out.String(), errOut.String()
 }

@@ -36,17 +36,17 @@ For a directory, the command prints the oldest snapshot and then the segments. T
 snapshot, pass its file.
 
 Choose the format with --output:
-  compact  one short line per record; adjacent no-op records share a line (default)
-  text     the format of kafka-dump-log.sh (default with --headers-only)
-  json     one JSON object, with the "records" and the period that was "searched"
-  jsonl    JSON Lines, with one object per line
+  text   one short line per record; adjacent no-op records share a line (default)
+  json   one JSON object, with the "records" and the period that was "searched"
+  jsonl  JSON Lines, with one object per line
+  kafka  the format of kafka-dump-log.sh (--headers-only uses it in place of text)
 
 If you pass several filters, such as --topic and --type, a record must match all of them.
 --topic and --broker include the cluster-wide default configurations, and --user includes the quotas
 of the default user.
 
 An idle controller writes two no-op records every second. The command omits them unless you pass
---type no-op, or --output text without a filter. --from, --to, --only-at and --limit do not count as
+--type no-op, or --output kafka without a filter. --from, --to, --only-at and --limit do not count as
 filters, but --tail does.
 
 The command can also decode the internal topics __consumer_offsets, __transaction_state,

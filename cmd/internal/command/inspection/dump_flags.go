@@ -17,8 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// outputCompact is the --output format with one short line for each record.
-const outputCompact = "compact"
+// outputKafka is the --output format of kafka-dump-log.sh.
+const outputKafka = "kafka"
 
 // dumpFlags holds the flags of inspect dump. Simple flags are stored directly in the
 // embedded options; [dumpFlags.complete] converts the rest.
@@ -39,10 +39,7 @@ type dumpFlags struct {
 // register adds the flags to cmd.
 func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
-	app.RegisterFormats(cmd, append(slices.Clone(streamFormats), outputCompact)...)
-
-	// All commands share app.Output and its initial value, so chooseFormat applies this default.
-	flags.Lookup("output").DefValue = outputCompact
+	app.RegisterFormats(cmd, append(slices.Clone(streamFormats), outputKafka)...)
 
 	cli.RegisterPeriod(app, cmd, &f.period)
 	flags.BoolVar(&f.NoData, "no-data", false, "omit the record payloads")
@@ -58,7 +55,7 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringVar(&f.Filter.User, "user", "", "show only records for this `user` (name, User:NAME or glob)")
 	flags.StringVar(&f.grep, "grep", "", "show only records whose output line matches this `regexp` (RE2 syntax)")
 	flags.StringVar(&f.jq, "jq", "",
-		"apply this jq `expression` to each record; with text output, the expression acts only as a filter")
+		"apply this jq `expression` to each record; unless the output is JSON, it acts only as a filter")
 
 	flags.Int64Var(&f.Limit, "limit", 0, "maximum `number` of records to print")
 	flags.Int64Var(&f.Tail, "tail", 0, "print only this `number` of records from the end of the log")
@@ -74,9 +71,7 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	if err := f.check(app); err != nil {
 		return err
 	}
-	if err := f.chooseFormat(app, flags); err != nil {
-		return err
-	}
+	f.chooseFormat(app.Output)
 
 	if flags.Changed("tail") && f.Tail < 1 {
 		return cli.UsageError(fmt.Errorf("invalid value %d for --tail: must be at least 1", f.Tail), "")
@@ -103,23 +98,14 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	return f.compileFilters()
 }
 
-// chooseFormat applies --output. The compact format has no batches, so --headers-only changes the
-// default to text.
-func (f *dumpFlags) chooseFormat(app *cli.App, flags *pflag.FlagSet) error {
-	if app.Output == outputCompact && f.HeadersOnly {
-		return cli.UsageError(
-			errors.New("--headers-only cannot be used with --output compact, which does not print batches"),
-			"use --output text or --output jsonl")
-	}
-
-	compactByDefault := !flags.Changed("output") && !f.HeadersOnly
-	f.Compact = app.Output == outputCompact || compactByDefault
-	f.JSON = app.Output == cli.OutputJSON || app.Output == cli.OutputLines
+// chooseFormat applies the value of --output. The text of a batch header is the same as in Kafka's format.
+func (f *dumpFlags) chooseFormat(output string) {
+	f.Compact = output == cli.OutputText && !f.HeadersOnly
+	f.JSON = output == cli.OutputJSON || output == cli.OutputLines
 	if f.Compact {
 		// The compact format shows topic names, which the dump collects.
 		f.TopicNames = new(dump.TopicNames)
 	}
-	return nil
 }
 
 // compileFilters parses --type, --grep and --jq.
