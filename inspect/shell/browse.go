@@ -87,7 +87,7 @@ func (s *Session) tree(patterns []string) error {
 // Kafka's ShellNodePrinter.
 func (s *Session) printTree(node *tree.Node, indent string) {
 	for _, field := range node.Fields() {
-		_, _ = s.out.WriteString(indent + s.escape(field.Line(": ", s.ShowSecrets)) + "\n")
+		_, _ = s.out.WriteString(indent + s.escape(field.Line(s.ShowSecrets)) + "\n")
 	}
 	for _, name := range s.childNames(node) {
 		_, _ = s.out.WriteString(indent + s.escape(name) + ":\n")

@@ -46,12 +46,12 @@ func (f Field) Text(showSecrets bool) string {
 	return fmt.Sprint(f.Value)
 }
 
-// Line returns the name, separator and [Field.Text], or only the text if the field has no name.
-func (f Field) Line(separator string, showSecrets bool) string {
+// Line returns the name, a colon and [Field.Text], or only the text if the field has no name.
+func (f Field) Line(showSecrets bool) string {
 	if f.Name == "" {
 		return f.Text(showSecrets)
 	}
-	return f.Name + separator + f.Text(showSecrets)
+	return f.Name + ": " + f.Text(showSecrets)
 }
 
 // jsonValue is like [Field.DisplayValue], but converts infinities and NaN to strings, because

@@ -74,7 +74,7 @@ func (w *Writer) appendUnifiedLine(hunk []byte, sign rune, field Field) []byte {
 	if field.Value == nil {
 		return hunk
 	}
-	return fmt.Appendf(hunk, "%c%s\n", sign, text.Escape(field.Line(": ", w.ShowSecrets)))
+	return fmt.Appendf(hunk, "%c%s\n", sign, text.Escape(field.Line(w.ShowSecrets)))
 }
 
 // ANSI escape sequences.

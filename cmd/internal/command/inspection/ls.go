@@ -22,7 +22,6 @@ import (
 
 // newInspectLs returns the "inspect ls" command.
 func newInspectLs(app *cli.App) *cobra.Command {
-	var allTypes bool
 	cmd := &cobra.Command{
 		Use:     "ls PATH...",
 		Aliases: []string{"segments", "snapshots"},
@@ -38,24 +37,24 @@ The STATE column shows one of:
   deleted  Kafka has marked the file for deletion
   partial  Kafka has not finished writing the snapshot
 
+The TYPES column counts the three most frequent record types, or all types with --verbose.
+
 The command does not check the files for corruption. To do that, run 'kraftctl inspect verify'.`,
 		Example: `  kraftctl inspect ls /var/lib/kafka
-  kraftctl inspect ls /var/lib/kafka --all-types`,
+  kraftctl inspect ls /var/lib/kafka --verbose`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runLs(app, args, allTypes)
+			return runLs(app, args)
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.Flags().BoolVar(&allTypes, "all-types", false,
-		"show counts for all record types instead of the three most frequent")
 	app.Declare(cmd, source.NeedsAllCopies)
 	return cmd
 }
 
 // runLs lists the segments and snapshots at paths. It gives no verdict on corruption, because
 // it does not decode records or compare files as inspect verify does.
-func runLs(app *cli.App, paths []string, allTypes bool) error {
+func runLs(app *cli.App, paths []string) error {
 	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
 	if err != nil {
 		return err
@@ -71,7 +70,7 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 		files = append(files, listed...)
 	}
 
-	err = app.Print(newListJSON(files), cli.Text(formatList(files, allTypes, app.TableWidth())))
+	err = app.Print(newListJSON(files), cli.Text(formatList(files, app.IsVerbose(), app.TableWidth())))
 	if err != nil {
 		return err
 	}
@@ -173,7 +172,7 @@ func formatTime(ms int64) string {
 	return text.FormatTime(ms)
 }
 
-// defaultTypeCount is the number of record types that are listed without --all-types.
+// defaultTypeCount is the number of record types that are listed without --verbose.
 const defaultTypeCount = 3
 
 // formatTypeCounts lists record types with their counts, the most frequent first. Unless

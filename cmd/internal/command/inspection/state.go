@@ -13,14 +13,9 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
-
-// outputTable is the --output format with one line for each leaf of the metadata tree.
-const outputTable = "table"
 
 // newInspectState returns the "inspect state" command.
 func newInspectState(app *cli.App) *cobra.Command {
@@ -69,7 +64,7 @@ command reports them on standard error.`,
 	}
 	flags.register(cmd)
 	resource.register(cmd)
-	app.RegisterOutput(cmd, outputTable)
+	app.RegisterOutput(cmd)
 	app.Declare(cmd, source.NeedsLogAndNames)
 	return cmd
 }
@@ -99,26 +94,19 @@ func runState(app *cli.App, dir, selected string, flags *StateFlags) error {
 
 // printState prints node, the subtree of img at nodePath, in the format that --output selects.
 func printState(app *cli.App, img *image.Image, node *tree.Node, nodePath string, showSecrets bool) error {
-	switch app.Output {
-	case cli.OutputText:
+	if app.Output == cli.OutputText {
 		session := &shell.Session{Root: node, Dir: "/", ShowSecrets: showSecrets}
 		return session.Run(app.Out, "tree", "/")
-	case outputTable:
-		var leaves table.Table
-		return leaves.Stream(app.Out, 0, func(add func(...any)) error {
-			addLeaves(add, nodePath, node, showSecrets)
-			return nil
-		})
-	default: // JSON or YAML, which need no text form
-		encoder := treeEncoder{showSecrets: showSecrets}
-		report := map[string]any{
-			"version":    1,
-			"path":       nodePath,
-			"provenance": provenanceJSON(img),
-			"data":       encoder.value(node),
-		}
-		return app.Print(encode.Sorted(report), nil)
 	}
+
+	encoder := treeEncoder{showSecrets: showSecrets}
+	report := map[string]any{
+		"version":    1,
+		"path":       nodePath,
+		"provenance": provenanceJSON(img),
+		"data":       encoder.value(node),
+	}
+	return app.Print(encode.Sorted(report), nil) // JSON and YAML need no text form
 }
 
 // findNode returns the node of the metadata tree that path refers to, and the path of that node.
@@ -162,17 +150,6 @@ func missingPathHint(root *tree.Node, path string) string {
 		names = append(slices.Clip(names[:maxNames]), "...")
 	}
 	return "the entries under " + ancestor + " are: " + strings.Join(names, ", ")
-}
-
-// addLeaves adds a row with the path and the fields of each leaf at or below node.
-func addLeaves(add func(...any), path string, node *tree.Node, showSecrets bool) {
-	for _, name := range node.Sorted() {
-		addLeaves(add, tree.Join(path, name), node.Child(name), showSecrets)
-	}
-	values := sliceutil.Map(node.Fields(), func(f tree.Field) string { return f.Line("=", showSecrets) })
-	if len(values) > 0 {
-		add(path, strings.Join(values, " "))
-	}
 }
 
 // provenanceJSON returns the log position of a state, for JSON reports.
