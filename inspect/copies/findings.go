@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -18,9 +19,12 @@ func (c *Copy) hasFinding(r *finding.Rule) bool {
 	return slices.ContainsFunc(c.Findings, func(f finding.Finding) bool { return f.Rule == r.Slug })
 }
 
-// report adds a finding of rule r to the copy.
+// report adds a finding of rule r to the copy. It is a warning, because one incomplete copy does
+// not mean that the quorum has lost records.
 func (c *Copy) report(r *finding.Rule, format string, args ...any) {
-	c.Findings = append(c.Findings, r.At(finding.Place{File: c.Name}, format, args...))
+	f := r.At(finding.Place{File: c.Name}, format, args...)
+	f.Severity = finding.Warning
+	c.Findings = append(c.Findings, f)
 }
 
 // addEvidence adds a line of evidence to the finding that was reported last.
@@ -36,7 +40,7 @@ func (a *Assessment) checkCopies() {
 	for _, c := range a.Ranked {
 		c.Findings = []finding.Finding{}
 		if snapshot := c.newestCorruptSnapshot(); snapshot.Offset > c.End {
-			c.report(Damaged, "the latest snapshot is corrupt, and the log segments cannot replace it")
+			c.report(load.CorruptFile, "the latest snapshot is corrupt, and the log segments cannot replace it")
 			c.addEvidence("snapshot %s", snapshot.Base)
 		}
 
@@ -59,10 +63,11 @@ func (a *Assessment) checkCopies() {
 func (c *Copy) reportNoUsableRecords() {
 	switch {
 	case c.Damage != nil:
-		c.report(Damaged, "the metadata log is corrupt from the start, so no node can start from it")
+		c.report(load.CorruptFile, "the metadata log is corrupt from the start, so no node can start from it")
 	case c.End > 0:
-		c.report(Damaged, "the metadata log starts at offset %d, but no snapshot covers the earlier records", c.Start)
-	case c.hasFinding(Damaged):
+		c.report(load.CorruptFile,
+			"the metadata log starts at offset %d, but no snapshot covers the earlier records", c.Start)
+	case c.hasFinding(load.CorruptFile):
 		// The records were in the corrupt snapshot, which has already been reported.
 	default:
 		c.report(Empty, "the metadata log is empty, so this node would vote for any candidate")
@@ -74,10 +79,10 @@ func (c *Copy) reportNoUsableRecords() {
 func (c *Copy) checkLogEnd() {
 	switch {
 	case c.Tail != nil:
-		c.report(Damaged, "the metadata log is corrupt at offset %d", c.End)
+		c.report(load.CorruptFile, "the metadata log is corrupt at offset %d", c.End)
 		c.addEvidence("%s", c.describeTail())
 	case c.missingEnd != nil:
-		c.report(Damaged, "metadata records after offset %d may be lost", c.End-1)
+		c.report(load.CorruptFile, "metadata records after offset %d may be lost", c.End-1)
 		c.addEvidence("%v", c.missingEnd)
 	case c.Prefix.Truncated:
 		c.report(Truncated, "the batch after offset %d is truncated or corrupt, and it may have been committed",
@@ -85,8 +90,8 @@ func (c *Copy) checkLogEnd() {
 	}
 
 	hasOverlap := c.Damage != nil && c.Damage.Kind == metalog.Overlap
-	if hasOverlap && !c.hasFinding(Damaged) {
-		c.report(Damaged, "the end of the metadata log is unknown because two batches have the same offset")
+	if hasOverlap && !c.hasFinding(load.CorruptFile) {
+		c.report(load.CorruptFile, "the end of the metadata log is unknown because two batches have the same offset")
 		c.addEvidence("%v", c.Damage)
 	}
 }

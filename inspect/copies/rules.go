@@ -3,7 +3,7 @@ package copies
 import "github.com/kraftctl/kraftctl/internal/finding"
 
 // These rules are the reasons why a copy of a node's metadata log may lack records that the
-// node once had. [Assess] reports them in [Copy.Findings].
+// node once had. [Assess] reports them in [Copy.Findings], as well as [load.CorruptFile].
 var (
 	Empty = finding.Register(finding.Rule{
 		Slug:     "metadata-log-empty",
@@ -12,16 +12,6 @@ var (
 		Why: "A voter with an empty log votes for any candidate, so a controller that lacks committed " +
 			"records can be elected leader.",
 		Fix: "Start this node only after a majority of the voters is running with complete metadata logs.",
-	})
-
-	Damaged = finding.Register(finding.Rule{
-		Slug:     "metadata-log-unreadable",
-		Severity: finding.Warning,
-		What:     "A node's metadata log is corrupt, either from the start or after some valid records.",
-		Why: "On startup, Kafka truncates the log at the first corrupt batch and ignores all later " +
-			"records.",
-		Fix: "Keep the node stopped.\nRun 'kraftctl inspect compare' on the log directories of all voters to see " +
-			"whether another voter has the lost records.",
 	})
 
 	Truncated = finding.Register(finding.Rule{

@@ -5,6 +5,7 @@ package copies
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -108,7 +109,7 @@ func (a *Assessment) Outsiders(quorum *RunningQuorum) ([]Outsider, error) {
 		isFollowing := c.InUse != "" && slices.Contains(quorum.Members, c.NodeID)
 		isSuspect := c.hasFinding(Outdated) || c.hasFinding(Unconfirmed) ||
 			(a.Conflict != nil && !a.isPrefixOf(c, quorum.newest))
-		isBad := c.hasFinding(Damaged) || (isSuspect && !isFollowing)
+		isBad := c.hasFinding(load.CorruptFile) || (isSuspect && !isFollowing)
 		hasDiverged := a.agree(quorum.newest, c).Diverged
 		if !isBad && !hasDiverged {
 			continue

@@ -51,7 +51,7 @@ func (a *Assessment) canStart(c *Copy) bool {
 	// Damage such as a torn last batch makes a copy suspect, because another node may have more
 	// records. If no node has, then neither waiting nor a recovery gains anything for the only voter.
 	hasOnlyDamage := !slices.ContainsFunc(c.Findings, func(f finding.Finding) bool {
-		return f.Rule != Truncated.Slug && f.Rule != Damaged.Slug
+		return f.Rule != Truncated.Slug && f.Rule != load.CorruptFile.Slug
 	})
 	isLongest := !slices.ContainsFunc(a.Ranked, func(other *Copy) bool { return other.End > c.endAfterStartup.Offset })
 	return len(a.Voters) == 1 && hasOnlyDamage && c.loadsAllValidRecords && isLongest

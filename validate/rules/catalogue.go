@@ -45,7 +45,7 @@ var catalogue = []*model.Rule{
 	ZooKeeperAuthorizer,
 	MigrationIBPTooLow,
 	ZooKeeperUnsupported,
-	migrationUnsupportedRule,
+	MigrationUnsupported,
 	quorumNotConfiguredRule,
 	brokerInVotersRule,
 	controllerNotAVoterRule,
@@ -150,7 +150,7 @@ var catalogue = []*model.Rule{
 	controllerWithoutTieringRule,
 
 	// Migration from ZooKeeper
-	migrationInconsistentRule,
+	MigrationInconsistent,
 	MigrationZooKeeperDiffers,
 	MigrationBrokerUnreachable,
 	migrationIncompleteSettingsRule,

@@ -13,7 +13,8 @@ import (
 
 // This file has the rules about ZooKeeper settings and the migration to KRaft.
 
-var migrationInconsistentRule = &model.Rule{
+// MigrationInconsistent reports a controller that does not enable the migration while ZooKeeper brokers remain.
+var MigrationInconsistent = &model.Rule{
 	Rule:         failure("migration-inconsistent"),
 	Range:        release.Migrating,
 	CheckCluster: checkMigrationInconsistent,
@@ -77,7 +78,8 @@ func checkMigrationBridge(c *model.Cluster, r *model.Rule) {
 	}
 }
 
-var migrationUnsupportedRule = &model.Rule{
+// MigrationUnsupported reports a migration on a Kafka version that cannot migrate.
+var MigrationUnsupported = &model.Rule{
 	Rule:      failure("migration-unsupported"),
 	Range:     release.Since(release.V4_0),
 	CheckNode: checkMigrationUnsupported,

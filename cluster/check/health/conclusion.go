@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -39,7 +39,7 @@ func isOutage(f finding.Finding) bool {
 // ProtectsData reports whether f has a prohibition, warns about data loss, or repairs a corrupt
 // metadata log, for which 'inspect verify' refers to doctor.
 func (d *Diagnosis) ProtectsData(f finding.Finding) bool {
-	if check.HasRule(f, loading.Damage) {
+	if check.HasRule(f, load.CorruptFile) {
 		return true
 	}
 	return d.threatensData(f) || len(f.Forbids) > 0 || slices.Contains(ephemeralDataRules, f.Rule)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -86,7 +87,7 @@ func describeChangedVoters(r *survey.Result, o survey.Obstacle) finding.Finding 
 }
 
 func describeDamage(r *survey.Result, o survey.Obstacle) finding.Finding {
-	f := Damage.At(placeOf(o), "%s", o.Cause)
+	f := load.CorruptFile.At(placeOf(o), "%s", o.Cause)
 	if o.Headline != "" {
 		f.Message = o.Headline
 		f = f.WithEvidence(o.Cause)
@@ -107,7 +108,7 @@ func damageFix(r *survey.Result, o survey.Obstacle) finding.Fix {
 	switch name := filepath.Base(o.File); {
 	case o.Type == string(verify.MissingSegment) && o.Effect != survey.Note:
 		return finding.Forbidf(finding.Start(nodeIDs(r)...), "Keep the node stopped.").
-			Then(finding.Lines(Damage.Fix)).
+			Then(finding.Lines(load.CorruptFile.Fix)).
 			Thenf("If no node has the missing records, look for the segment files or a backup.")
 	case name == "leader-epoch-checkpoint":
 		return finding.Advice("Rename the corrupt file so that Kafka rebuilds it from the metadata log.").Run(rename).
@@ -124,7 +125,7 @@ func damageFix(r *survey.Result, o survey.Obstacle) finding.Fix {
 			"holds this node's last vote.").Does(finding.Start()).
 			Thenf("Rename the corrupt file.").Run(rename).Risky(risky.RenameQuorumState, facts)
 	default:
-		return finding.Lines(Damage.Fix)
+		return finding.Lines(load.CorruptFile.Fix)
 	}
 }
 

@@ -71,14 +71,6 @@ var (
 		Fix: "Run 'kraftctl preflight' with the node's configuration file, which names the file and prints the fix.",
 	})
 
-	Damage = finding.Register(finding.Rule{
-		Slug:     "metadata-file-corrupt",
-		Severity: finding.Error,
-		What:     "A file in the metadata log directory is corrupt, truncated or missing.",
-		Why:      "Metadata records may be lost, or the node may fail to start.",
-		Fix:      "Run 'kraftctl doctor' with the log directories of all nodes to get the steps for the file.",
-	})
-
 	replayFailure = finding.Register(finding.Rule{
 		Slug:     "replay-fails",
 		Severity: finding.Error,

@@ -17,7 +17,7 @@ var brokerModeChecks = []ruleCheck{
 	{only(zkmigration.PreMigration), brokerTooEarlyRule, checkEarlyKRaftBrokers},
 	{only(zkmigration.DualWrite), brokerOnZooKeeperRule, checkRemainingBrokers},
 	{only(zkmigration.Finalised), brokerLeftBehindRule, checkStrandedBrokers},
-	{afterTransfer, ConfigOnZooKeeper, checkUnconvertedConfigs},
+	{afterTransfer, configOnZooKeeperRule, checkUnconvertedConfigs},
 	{afterStart, &rules.ZooKeeperAuthorizer.Rule, checkZooKeeperAuthorizer},
 	{afterTransfer, brokerFencedRule, checkFencedBrokers},
 }
@@ -83,7 +83,7 @@ func checkUnconvertedConfigs(p *check.Pass, s *zkmigration.State) {
 			continue // reported by one of brokerChecks
 		}
 
-		f := ConfigOnZooKeeper.At(c.PlaceOf(zkmigration.RolesKey), "%s", message)
+		f := configOnZooKeeperRule.At(c.PlaceOf(zkmigration.RolesKey), "%s", message)
 		f.Fix = conversionFix(s, c)
 		reportForNode(p, c.ID, f)
 	}

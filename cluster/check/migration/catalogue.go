@@ -7,7 +7,7 @@ import (
 
 // This file registers the descriptions of the rules that apply only to a migration. The
 // checks are in the other files, which also report some rules of packages validate,
-// start and loading.
+// start and load.
 
 // Rules about the logs and configuration files in the input (input.go).
 
@@ -15,7 +15,7 @@ var copiesDisagreeRule = finding.Register(finding.Rule{
 	Slug:     "migration-logs-disagree",
 	Severity: finding.Error,
 	What: "You passed the log directories of several nodes to 'kraftctl migration', and their metadata logs " +
-		"have diverged or one of the logs is corrupt.",
+		"have diverged.",
 	Why: "The migration report is based on only one of the metadata logs, so it may not be true for the " +
 		"other nodes.",
 	Fix: "Before you continue the ZooKeeper migration, run 'kraftctl inspect compare' on the same log " +
@@ -138,18 +138,15 @@ var brokerLeftBehindRule = finding.Register(finding.Rule{
 		"inter.broker.protocol.version.",
 })
 
-// ConfigOnZooKeeper is the rule for a configuration file that is still set up for ZooKeeper.
-var ConfigOnZooKeeper = finding.Register(finding.Rule{
+var configOnZooKeeperRule = finding.Register(finding.Rule{
 	Slug:     "migration-config-on-zookeeper",
 	Severity: finding.Error,
 	What: "A broker's configuration file is still set up for ZooKeeper mode, but the broker needs KRaft " +
-		"mode. Either the broker already runs in KRaft mode, the ZooKeeper migration is finalized, or you " +
-		"plan to upgrade to Kafka 4.",
+		"mode. Either the broker already runs in KRaft mode, or the ZooKeeper migration is finalized.",
 	Why: "If the broker restarts with this file during the migration, it will return to ZooKeeper mode. " +
-		"After the migration is finalized, or on Kafka 4, it cannot join the cluster.",
-	Fix: "If the cluster has not been migrated yet, migrate it on Kafka 3.9 first.\nOtherwise, convert the " +
-		"configuration file to KRaft mode: add process.roles=broker, rename broker.id to node.id, and " +
-		"remove the zookeeper.* keys and inter.broker.protocol.version.",
+		"After the migration is finalized, it cannot join the cluster.",
+	Fix: "Convert the configuration file to KRaft mode: add process.roles=broker, rename broker.id to " +
+		"node.id, and remove the zookeeper.* keys and inter.broker.protocol.version.",
 })
 
 var brokerFencedRule = finding.Register(finding.Rule{
@@ -164,16 +161,6 @@ var brokerFencedRule = finding.Register(finding.Rule{
 })
 
 // Rules about the cluster as a whole (cluster.go).
-
-var releaseCannotMigrateRule = finding.Register(finding.Rule{
-	Slug:     "migration-needs-kafka-3",
-	Severity: finding.Error,
-	What: "A cluster still depends on ZooKeeper, but the Kafka version that 'kraftctl migration' detected " +
-		"or was given with --kafka-version cannot migrate to KRaft.",
-	Why: "Only Kafka 3.4 to 3.9 can migrate a cluster from ZooKeeper to KRaft.",
-	Fix: "Run brokers and controllers on Kafka 3.9 until the migration is finalized.\nIf they already run " +
-		"Kafka 3.9, pass --kafka-version 3.9.",
-})
 
 var metadataVersionTooLowRule = finding.Register(finding.Rule{
 	Slug:     "migration-metadata-version-too-low",
@@ -208,18 +195,6 @@ var replicasOnUnknownBrokerRule = finding.Register(finding.Rule{
 
 // Rules about the KRaft controllers (controllers.go).
 
-var controllerFlagMissingRule = finding.Register(finding.Rule{
-	Slug:     "migration-controller-flag-missing",
-	Severity: finding.Error,
-	What: "A KRaft controller that is meant to take over a ZooKeeper cluster does not set " +
-		"zookeeper.metadata.migration.enable=true in its configuration file.",
-	Why: "The metadata is not copied from ZooKeeper until all controllers have the migration enabled. If " +
-		"the controllers start for the first time without the setting, they bootstrap a new cluster that " +
-		"can never be migrated to.",
-	Fix: "Add zookeeper.metadata.migration.enable=true and zookeeper.connect to the controller's " +
-		"configuration file before you start the controller.",
-})
-
 var controllerCombinedRule = finding.Register(finding.Rule{
 	Slug:     "migration-controller-combined",
 	Severity: finding.Error,
@@ -249,17 +224,6 @@ var controllerNotReadyRule = finding.Register(finding.Rule{
 	Why: "The metadata is not copied from ZooKeeper until all voters have the migration enabled.",
 	Fix: "Set zookeeper.metadata.migration.enable=true and zookeeper.connect on the controller, and " +
 		"restart it.",
-})
-
-var controllerWouldFinaliseRule = finding.Register(finding.Rule{
-	Slug:     "migration-finalizing-too-early",
-	Severity: finding.Error,
-	What: "During a ZooKeeper migration, a controller no longer has " +
-		"zookeeper.metadata.migration.enable=true, although some brokers still run in ZooKeeper mode.",
-	Why: "If this controller becomes the active controller, it will finalize the migration, which cannot " +
-		"be undone. The brokers in ZooKeeper mode will then stop receiving metadata.",
-	Fix: "Set zookeeper.metadata.migration.enable=true on the controller again, and restart the " +
-		"controller.\nKeep the setting until all brokers run in KRaft mode.",
 })
 
 var finalisingHasBegunRule = finding.Register(finding.Rule{

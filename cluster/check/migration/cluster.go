@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
@@ -19,7 +20,8 @@ import (
 
 // clusterChecks concern the whole cluster or compare several nodes.
 var clusterChecks = []ruleCheck{
-	{untilFinalised, releaseCannotMigrateRule, checkKafkaVersion},
+	{untilFinalised, &rules.ZooKeeperUnsupported.Rule, checkKafkaTooNew},
+	{untilFinalised, &rules.MigrationUnsupported.Rule, checkKafkaTooOld},
 	{only(zkmigration.None), start.BornInKRaft, checkCreatedInKRaft},
 	{beforeTransfer, metadataVersionTooLowRule, checkMetadataVersion},
 	{untilFinalised, &rules.ClusterIDDiffers.Rule, checkClusterIDs},
@@ -29,13 +31,33 @@ var clusterChecks = []ruleCheck{
 	{duringMigration, replicasOnUnknownBrokerRule, checkUnregisteredReplicas},
 }
 
-// checkKafkaVersion reports a Kafka version that does not support the migration.
-func checkKafkaVersion(p *check.Pass, s *zkmigration.State) {
-	if s.Origin != zkmigration.FromZooKeeper || release.Migrating.Contains(s.Input.Release) {
-		return
+// checkKafkaTooNew reports a Kafka version without ZooKeeper mode if the cluster or a broker's
+// file still needs that mode.
+func checkKafkaTooNew(p *check.Pass, s *zkmigration.State) {
+	hasRejectedBroker := slices.ContainsFunc(s.Input.Configs, isRejectedForZooKeeper)
+	needsZooKeeper := s.Origin == zkmigration.FromZooKeeper || hasRejectedBroker
+	if needsZooKeeper && s.Input.Release > release.Migrating.Until {
+		reportKafkaVersion(p, s, rules.ZooKeeperUnsupported)
 	}
+}
 
-	f := releaseCannotMigrateRule.At(s.ClusterPlace(),
+// isRejectedForZooKeeper reports whether Kafka rejects c because it has no ZooKeeper mode. Such a
+// configuration has no other problems.
+func isRejectedForZooKeeper(c *zkmigration.Config) bool {
+	refusal := c.Verdict.Refusal
+	return refusal != nil && refusal.Code == config.ZooKeeperUnsupported
+}
+
+// checkKafkaTooOld reports a Kafka version that predates the migration.
+func checkKafkaTooOld(p *check.Pass, s *zkmigration.State) {
+	if s.Origin == zkmigration.FromZooKeeper && s.Input.Release < release.Migrating.Since {
+		reportKafkaVersion(p, s, rules.MigrationUnsupported)
+	}
+}
+
+// reportKafkaVersion reports that the Kafka version does not support the migration.
+func reportKafkaVersion(p *check.Pass, s *zkmigration.State, rule *model.Rule) {
+	f := rule.Finding(s.ClusterPlace(),
 		"Kafka %s cannot migrate from ZooKeeper; only Kafka 3.4 to 3.9 can", s.Input.Release)
 	f.Fix = finding.Advice("Run brokers and controllers on Kafka 3.9 until the migration is finalized; " +
 		"if they already run Kafka 3.9, pass --kafka-version 3.9.")

@@ -14,11 +14,11 @@ import (
 
 // controllerChecks are the checks for the KRaft controllers.
 var controllerChecks = []ruleCheck{
-	{beforeTransfer, controllerFlagMissingRule, checkMigrationEnabled},
+	{beforeTransfer, &rules.MigrationInconsistent.Rule, checkMigrationEnabled},
 	{beforeTransfer, controllerCombinedRule, checkCombinedRoles},
 	{only(zkmigration.PreMigration), controllerNotRegisteredRule, checkVotersRegistered},
 	{only(zkmigration.PreMigration), controllerNotReadyRule, checkVotersReady},
-	{only(zkmigration.DualWrite), controllerWouldFinaliseRule, checkEarlyFinalization},
+	{only(zkmigration.DualWrite), &rules.MigrationInconsistent.Rule, checkEarlyFinalization},
 	{only(zkmigration.DualWrite), finalisingHasBegunRule, checkPendingFinalization},
 	{beforeTransfer, encoderSecretMissingRule, checkEncoderSecret},
 	{untilFinalised, controllerAuthorizerMissingRule, checkControllerAuthorizer},
@@ -39,7 +39,7 @@ func checkMigrationEnabled(p *check.Pass, s *zkmigration.State) {
 
 	for _, c := range s.ControllerConfigs() {
 		if c.IsMigrationDisabled() {
-			f := controllerFlagMissingRule.At(c.PlaceOf(zkmigration.MigrationKey), "%s", message)
+			f := rules.MigrationInconsistent.Finding(c.PlaceOf(zkmigration.MigrationKey), "%s", message)
 			f.Fix = finding.Advice("Add " + zkmigration.MigrationKey +
 				"=true and zookeeper.connect before you start the controller.")
 			reportForNode(p, c.ID, f)
@@ -127,7 +127,8 @@ func voterRestartFix(c *zkmigration.Config) finding.Fix {
 // blockers.
 func checkEarlyFinalization(p *check.Pass, s *zkmigration.State) {
 	if s.IsHybrid() {
-		reportFinalizingVoters(p, s, controllerWouldFinaliseRule)
+		rules.MigrationInconsistent.Complete() // loads the explanation from the rule's page
+		reportFinalizingVoters(p, s, &rules.MigrationInconsistent.Rule)
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate/rules"
@@ -15,32 +15,39 @@ import (
 // inputChecks report problems in the given logs and configuration files. They are listed
 // first, because such problems can make other findings unreliable.
 var inputChecks = []ruleCheck{
-	{zkmigration.Stages, loading.Damage, checkLogDamage},
+	{zkmigration.Stages, load.CorruptFile, checkLogDamage},
 	{zkmigration.Stages, copiesDisagreeRule, checkLogConflicts},
 	{zkmigration.Stages, &rules.KafkaRejects.Rule, checkRejectedConfigs},
 	{zkmigration.Stages, configUnresolvedRule, checkUnresolvedConfigs},
 	{duringMigration, copyGivenUpRule, checkAbortedTransfers},
 }
 
-// checkLogDamage reports corruption in the log on which the report is based.
+// checkLogDamage reports corruption in the log on which the report is based, and in the logs of
+// other nodes.
 func checkLogDamage(p *check.Pass, s *zkmigration.State) {
 	for _, problem := range s.Problems {
-		f := loading.Damage.At(s.LogPlace(), "a part of the metadata log cannot be replayed").WithEvidence(problem)
+		f := load.CorruptFile.At(s.LogPlace(), "a part of the metadata log cannot be replayed").WithEvidence(problem)
 		f.Fix = finding.Advice("Run this command with another node's log directory, or locate the corruption.").
 			Run(finding.NewCommand("kraftctl", "inspect", "verify", s.LogPlace().File))
 		p.Report(f)
 	}
+
+	for _, c := range s.ConflictingCopies {
+		if c.Relation == compare.Damaged {
+			p.Report(load.CorruptFile.At(finding.Place{File: c.Name}, "this metadata log is corrupt"))
+		}
+	}
 }
 
-// checkLogConflicts reports the logs of other nodes that are corrupt, or that have diverged
-// from the log on which the report is based.
+// checkLogConflicts reports the logs of other nodes that have diverged from the log on which the
+// report is based.
 func checkLogConflicts(p *check.Pass, s *zkmigration.State) {
 	for _, c := range s.ConflictingCopies {
-		message := fmt.Sprintf("this metadata log differs from the log that this report is based on (%s)", c.Relation)
 		if c.Relation == compare.Damaged {
-			message = "this metadata log is corrupt"
+			continue // reported by checkLogDamage
 		}
-		f := copiesDisagreeRule.At(finding.Place{File: c.Name}, "%s", message)
+		f := copiesDisagreeRule.At(finding.Place{File: c.Name},
+			"this metadata log differs from the log that this report is based on (%s)", c.Relation)
 		f.Fix = finding.Advice(
 			"Run 'kraftctl inspect compare' on the nodes' log directories to see where the logs differ.")
 		p.Report(f)
@@ -58,6 +65,9 @@ func checkRejectedConfigs(p *check.Pass, s *zkmigration.State) {
 	for _, c := range s.Input.Configs {
 		if c.IsReported {
 			continue // the broker has started with these settings
+		}
+		if isRejectedForZooKeeper(c) {
+			continue // reported by checkKafkaTooNew, or after finalization by one of brokerModeChecks
 		}
 		for _, problem := range c.Verdict.Problems {
 			if c.IsUnresolved(problem.Key) {

@@ -55,7 +55,7 @@ func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
 				l.unreadyController(controllerID).readyController(controllerID)
 				l.zkBroker(1).state(stateMigration).unreadyController(controllerID)
 			},
-			wantBlockers: []string{"migration-broker-on-zookeeper", "migration-finalizing-too-early"},
+			wantBlockers: []string{"migration-broker-on-zookeeper", "migration-inconsistent"},
 		},
 	}
 

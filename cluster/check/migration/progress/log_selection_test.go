@@ -83,7 +83,7 @@ func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
 	bad.corruptAt(position)
 
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
-	blocker := requireFinding(t, report.Blockers(), "migration-logs-disagree")
+	blocker := requireFinding(t, report.Blockers(), "metadata-file-corrupt")
 	assertEqual(t, "Log.Name", report.Log.Name, "good")
 	assertEqual(t, "blocker.File", blocker.File, "bad")
 	assertEqual(t, "Message", blocker.Message, "this metadata log is corrupt")
@@ -100,7 +100,7 @@ func TestDamagedCopyEndsAtItsDamage(t *testing.T) {
 
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
 	assertEqual(t, "Log.Name", report.Log.Name, "short")
-	requireFinding(t, report.Blockers(), "migration-logs-disagree")
+	requireFinding(t, report.Blockers(), "metadata-file-corrupt")
 }
 
 func TestDivergedCopyIsReported(t *testing.T) {

@@ -23,7 +23,7 @@ func TestBrokerAndControllerWithSameID(t *testing.T) {
 
 	t.Run("broker has the controller's ID", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingBroker, "broker.id=3000"}, configSpec{plainController})
-		blocker := requireFinding(t, report.Blockers(), "migration-finalizing-too-early")
+		blocker := requireFinding(t, report.Blockers(), "migration-inconsistent")
 		assertEqual(t, "blocker.File", blocker.File, "controller3000.properties")
 	})
 }

@@ -13,16 +13,33 @@ import (
 
 // clusterCases covers the rules about the cluster as a whole.
 var clusterCases = map[string]ruleCases{
-	"migration-needs-kafka-3": {
+	"zookeeper-mode-unsupported": {
 		raised: []situation{
 			{name: "Kafka 4.0", stages: atNone, configs: []configSpec{{zkBroker}}, release: release.V4_0},
 			{name: "Kafka 4.0", stages: duringMigration, release: release.V4_0},
+			{
+				name:    "a broker on ZooKeeper next to a KRaft cluster",
+				stages:  atNone,
+				log:     bootstrapInKRaft,
+				configs: []configSpec{{zkBroker}},
+				release: release.V4_0,
+			},
 		},
 		notRaised: []situation{
 			{name: "the lowest supported version", stages: duringMigration, release: release.V3_4},
 			{name: "the highest supported version", stages: atNone, configs: []configSpec{{zkBroker}}},
 			{name: "created in KRaft mode", stages: atNone, log: bootstrapInKRaft, release: release.V4_0},
 			{name: "already finalized", stages: atFinalised, release: release.V4_0},
+		},
+	},
+	"migration-unsupported": {
+		raised: []situation{
+			{name: "Kafka 3.3", stages: atNone, configs: []configSpec{{zkBroker}}, isKafka33: true},
+			{name: "Kafka 3.3", stages: duringMigration, isKafka33: true},
+		},
+		notRaised: []situation{
+			{name: "the lowest supported version", stages: duringMigration, release: release.V3_4},
+			{name: "Kafka 4.0", stages: atNone, configs: []configSpec{{zkBroker}}, release: release.V4_0},
 		},
 	},
 	"migration-not-enabled-at-bootstrap": {

@@ -10,13 +10,23 @@ import "slices"
 
 // controllerCases covers the rules about the settings and registrations of controllers.
 var controllerCases = map[string]ruleCases{
-	"migration-controller-flag-missing": {
+	"migration-inconsistent": {
 		raised: []situation{
 			{name: "migration setting missing", stages: atNone, configs: []configSpec{{zkBroker}, {plainController}}},
 			{
 				name:    "migration explicitly disabled",
 				stages:  atPreMigration,
 				configs: []configSpec{{migratingController, disableMigration}},
+			},
+			{
+				name:    "configured without the migration",
+				stages:  atDualWrite,
+				configs: []configSpec{{plainController}},
+			},
+			{
+				name:   "registered without the migration",
+				stages: atDualWrite,
+				log:    func(l *logBuilder) { l.unreadyController(controllerID) },
 			},
 		},
 		notRaised: []situation{
@@ -45,6 +55,30 @@ var controllerCases = map[string]ruleCases{
 				configs: []configSpec{{plainController}},
 			},
 			{name: "a broker", stages: atPreMigration, configs: []configSpec{{kraftBroker}}},
+			{name: "migration enabled", stages: atDualWrite, configs: []configSpec{{migratingController}}},
+			{
+				name:    "an observer",
+				stages:  atDualWrite,
+				configs: []configSpec{{plainController, "node.id=3005"}},
+			},
+			{
+				name:    "all brokers in KRaft mode",
+				stages:  atDualWrite,
+				log:     convertBroker,
+				configs: []configSpec{{plainController}},
+			},
+			{
+				name:   "migration setting from a config provider",
+				stages: atDualWrite,
+				configs: []configSpec{
+					{
+						migratingController,
+						"zookeeper.metadata.migration.enable=${env:FLAG}",
+						envProvider,
+						envProviderClass,
+					},
+				},
+			},
 		},
 	},
 	"migration-broker-unreachable": {
@@ -140,46 +174,6 @@ var controllerCases = map[string]ruleCases{
 		notRaised: []situation{
 			{name: "zkMigrationReady is true", stages: atPreMigration},
 			{name: "an observer", stages: atPreMigration, log: func(l *logBuilder) { l.unreadyController(3005) }},
-		},
-	},
-	"migration-finalizing-too-early": {
-		raised: []situation{
-			{
-				name:    "configured without the migration",
-				stages:  atDualWrite,
-				configs: []configSpec{{plainController}},
-			},
-			{
-				name:   "registered without the migration",
-				stages: atDualWrite,
-				log:    func(l *logBuilder) { l.unreadyController(controllerID) },
-			},
-		},
-		notRaised: []situation{
-			{name: "migration enabled", stages: atDualWrite, configs: []configSpec{{migratingController}}},
-			{
-				name:    "an observer",
-				stages:  atDualWrite,
-				configs: []configSpec{{plainController, "node.id=3005"}},
-			},
-			{
-				name:    "all brokers in KRaft mode",
-				stages:  atDualWrite,
-				log:     convertBroker,
-				configs: []configSpec{{plainController}},
-			},
-			{
-				name:   "migration setting from a config provider",
-				stages: atDualWrite,
-				configs: []configSpec{
-					{
-						migratingController,
-						"zookeeper.metadata.migration.enable=${env:FLAG}",
-						envProvider,
-						envProviderClass,
-					},
-				},
-			},
 		},
 	},
 	"migration-finalizing": {

@@ -38,7 +38,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"migration not enabled on the controller": {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker}, {plainController}},
-			wantBlockers: []string{"migration-controller-flag-missing"},
+			wantBlockers: []string{"migration-inconsistent"},
 			wantPlace:    "controller3000.properties:1",
 		},
 		"migration enabled without zookeeper.connect": {
@@ -107,7 +107,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker}},
 			release:      release.V4_0,
-			wantBlockers: []string{"kafka-rejects", "migration-needs-kafka-3"},
+			wantBlockers: []string{"zookeeper-mode-unsupported"},
 		},
 		"zookeeper.connect from a config provider": {
 			dir: stage0,
@@ -207,7 +207,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"migration disabled during pre-migration": {
 			dir:          stage1,
 			configs:      []configSpec{{plainController}},
-			wantBlockers: []string{"migration-controller-flag-missing"},
+			wantBlockers: []string{"migration-inconsistent"},
 			wantPlace:    "controller3000.properties:1",
 		},
 		"a broker still on ZooKeeper": {
@@ -245,7 +245,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"finalizing before the brokers left ZooKeeper": {
 			dir:          stage2,
 			configs:      []configSpec{{kraftBroker}, {plainController}},
-			wantBlockers: []string{"migration-broker-on-zookeeper", "migration-finalizing-too-early"},
+			wantBlockers: []string{"migration-broker-on-zookeeper", "migration-inconsistent"},
 		},
 		"ready to finalize": {dir: stage3, configs: []configSpec{{kraftBroker}, {migratingController}}},
 		"a controller configured to finalize": {
@@ -352,14 +352,14 @@ func TestMessageVariants(t *testing.T) {
 		{
 			name:    "before the first start",
 			configs: []configSpec{{zkBroker}, {plainController}},
-			rule:    "migration-controller-flag-missing",
+			rule:    "migration-inconsistent",
 			want:    "cannot be enabled after the controller's first start",
 		},
 		{
 			name:    "before the copy",
 			logs:    preMigration.logs(),
 			configs: []configSpec{{plainController}},
-			rule:    "migration-controller-flag-missing",
+			rule:    "migration-inconsistent",
 			want:    "so the metadata cannot be copied from ZooKeeper",
 		},
 		{

@@ -30,9 +30,10 @@ type situation struct {
 	// this metadata.version and has never run.
 	formattedLevel int16
 
-	configs []configSpec          // configuration files of the nodes
-	dirs    []metaprops.Directory // log directories without a metadata log
-	release release.Release       // defaults to Kafka 3.9
+	configs   []configSpec          // configuration files of the nodes
+	dirs      []metaprops.Directory // log directories without a metadata log
+	release   release.Release       // defaults to Kafka 3.9
+	isKafka33 bool                  // release.V3_3 is the zero value, so the field release cannot select it
 }
 
 // ruleCases lists situations that raise a rule, and similar ones that must not.
@@ -154,7 +155,10 @@ func testSituations(t *testing.T, fsys fstest.MapFS, rule string, situations []s
 	for _, s := range situations {
 		for _, stage := range s.stages {
 			t.Run(s.name+"/"+string(stage), func(t *testing.T) {
-				report := examine(t, s.input(t, fsys, stage))
+				report, err := tryExamine(s.input(t, fsys, stage))
+				if err != nil {
+					t.Fatal(err)
+				}
 				if report.Stage != stage {
 					t.Fatalf("Stage = %s, want %s", report.Stage, stage)
 				}
@@ -212,7 +216,7 @@ func assertFactsAreDeclared(t *testing.T, input zkmigration.Input) {
 func (s situation) input(t *testing.T, fsys fstest.MapFS, stage zkmigration.Stage) zkmigration.Input {
 	t.Helper()
 	in := zkmigration.Input{Directories: s.dirs, Release: s.release}
-	if in.Release == 0 {
+	if in.Release == 0 && !s.isKafka33 {
 		in.Release = release.V3_9
 	}
 	in.Configs = readConfigsFor(t, fsys, in.Release, s.configs...)

@@ -4,13 +4,13 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/ensure"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/formatting"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
@@ -121,5 +121,5 @@ func (n ensureNotes) Diagnose(report finding.Report) {
 // canWait reports whether the advice of a warning would only distract from a refused start. The
 // evidence, which describes what a damaged log has lost, is still printed.
 func canWait(f finding.Finding) bool {
-	return check.HasRule(f, loading.Damage, &rules.DuplicateNodeID.Rule) && len(f.Procedures) == 0
+	return check.HasRule(f, load.CorruptFile, &rules.DuplicateNodeID.Rule) && len(f.Procedures) == 0
 }

@@ -15,9 +15,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/migration"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/docs"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
@@ -37,12 +39,11 @@ var reporters = []struct {
 			"migration-broker-not-prepared", "migration-broker-not-registered", "migration-broker-on-zookeeper",
 			"migration-broker-too-early", "migration-config-on-zookeeper", "migration-config-unresolved",
 			"migration-controller-authorizer-missing", "migration-controller-combined",
-			"migration-controller-flag-missing", "migration-controller-not-ready",
+			"migration-controller-not-ready",
 			"migration-controller-not-registered", "migration-copy-aborted", "migration-copy-unfinished",
-			"migration-encoder-secret-missing", "migration-finalizing", "migration-finalizing-too-early",
+			"migration-encoder-secret-missing", "migration-finalizing",
 			"migration-ibp-differs", "migration-jbod-unsupported", "migration-logs-disagree",
-			"migration-metadata-version-too-low", "migration-needs-kafka-3",
-			"migration-replicas-on-unknown-broker",
+			"migration-metadata-version-too-low", "migration-replicas-on-unknown-broker",
 		},
 	},
 	{
@@ -55,8 +56,12 @@ var reporters = []struct {
 		rules: []string{
 			"metadata-log-empty", "metadata-log-ends-in-batch", "metadata-log-epoch-unconfirmed",
 			"metadata-log-from-backup", "metadata-log-on-replaced-disk", "metadata-log-outdated",
-			"metadata-log-unreadable",
 		},
+	},
+	{
+		commands: "`kraftctl preflight`, `kraftctl ensure`, `kraftctl doctor`, `kraftctl inspect compare` and " +
+			"`kraftctl migration`, when they read a metadata log",
+		rules: []string{"metadata-file-corrupt"},
 	},
 	{
 		commands: "`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
@@ -96,7 +101,7 @@ var reporters = []struct {
 		rules: []string{
 			"bootstrap-checkpoint-incomplete", "bootstrap-level-unsupported", "bootstrap-records-ignored",
 			"bootstrap-records-not-in-log", "dynamic-quorum-unsupported", "feature-level-unsupported",
-			"metadata-file-corrupt", "migration-unfinished", "no-metadata-version", "quorum-state-unsupported",
+			"migration-unfinished", "no-metadata-version", "quorum-state-unsupported",
 			"record-layout-unsupported", "record-type-unsupported", "record-version-unsupported",
 		},
 	},
@@ -138,6 +143,10 @@ func reportedByValidate(rule output.RuleInfo) string {
 	}
 	if listsRule(start.NodeChecks(), rule.Slug) {
 		text += " `kraftctl preflight` and `kraftctl ensure` also report it before you start a node."
+	}
+	isCheckedIn := func(stage zkmigration.Stage) bool { return listsRule(migration.Checks(stage), rule.Slug) }
+	if slices.ContainsFunc(zkmigration.Stages, isCheckedIn) {
+		text += " `kraftctl migration` also reports it."
 	}
 	if rule.Profile == model.Production {
 		text += " The rule is enabled only in the production profile (`kraftctl validate --profile production`)."
