@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
@@ -133,13 +132,6 @@ func (r *Resolver) addSchemes(args []string) []string {
 // addNamespace applies --namespace to args. As in kubectl, an argument can name an object in it.
 func (r *Resolver) addNamespace(args []string) ([]string, error) {
 	namespace := r.flag("namespace")
-
-	// Whoever types "inspect dump -n 20" is thinking of head, not of kubectl.
-	if _, err := strconv.Atoi(namespace); err == nil && r.hasFlag("limit") {
-		r.imply("limit", namespace)
-		return args, nil
-	}
-
 	for i, arg := range args {
 		switch {
 		case IsCluster(arg) || IsPod(arg):
