@@ -38,7 +38,8 @@ If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process o
 		RunE: cli.RunGroupOr(func(cmd *cobra.Command, path string) error {
 			words := sliceutil.Map(cli.Arguments(cmd, []string{path}), text.ShellQuote)
 			return cli.UsageError(fmt.Errorf("missing command before %q", path),
-				"for an overview of the cluster, run: kraftctl status "+strings.Join(words, " "))
+				"use 'inspect dump' for the records, 'inspect timeline' for the history, or 'inspect topics' for "+
+					"the topics; for an overview, run: kraftctl status "+strings.Join(words, " "))
 		}),
 	}
 
