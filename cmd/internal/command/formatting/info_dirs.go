@@ -141,8 +141,8 @@ var skipAllButNodes = metadata.SkipAllExcept(
 )
 
 // addRolesAndFeatures sets the feature levels and the node's roles from the state at the end
-// of log. The roles stay empty unless r.NodeID is set. It adds a note if another distribution has
-// written the log.
+// of log. The roles stay empty unless r.NodeID is set and the log has records. It adds a note if
+// another distribution has written the log. r.Log must be set.
 func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
 	isDamaged := false
 	states := image.States{Log: log, Skip: skipAllButNodes}
@@ -168,7 +168,10 @@ func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
 		r.Features = append(r.Features, format.NamedLevel{Name: name, Level: img.Features[name]})
 	}
 	r.Releases = describeSupportingVersions(img.Features[image.MetadataVersionFeature])
-	if r.NodeID == nil {
+
+	// Formatting records the voters, but not the brokers. Until the log has records, a combined
+	// node therefore looks like a dedicated controller.
+	if r.NodeID == nil || r.Log.EndOffset <= 0 {
 		return nil
 	}
 
