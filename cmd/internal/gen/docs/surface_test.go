@@ -44,14 +44,11 @@ func TestSurface(t *testing.T) {
 }
 
 // commandSurface describes cmd, its subcommands, and the flags that each of them declares.
+// It omits the aliases, which are not stable.
 func commandSurface(cmd *cobra.Command) []string {
 	// Without the spaces, the tests of printed commands do not mistake a line for an example.
 	path := strings.ReplaceAll(cmd.CommandPath(), " ", ".")
 	lines := []string{"command " + path}
-	for _, alias := range cmd.Aliases {
-		lines = append(lines, fmt.Sprintf("command %s (alias %s)", path, alias))
-	}
-
 	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
 		line := fmt.Sprintf("flag %s --%s %s", path, flag.Name, flag.Value.Type())
 		if flag.Shorthand != "" {
