@@ -46,7 +46,7 @@ func (w *workspace) addNode(r *Result, l *launch, n *Node) {
 	}
 	n.addFaults(d.checkJoinedVariables())
 
-	storageFaults := d.checkStorage()
+	storageFaults := w.checkStorage(d)
 	n.addFaults(d.checkReferences(verdict.Problems), d.checkProbeBootstrapPort(), d.checkHealth(), storageFaults)
 	if !n.ExitsBeforeKafka {
 		n.addFaults(w.checkWritable(d, storageFaults))

@@ -57,7 +57,7 @@ func (d *deployment) storageWithAdvice() map[string]Volume {
 }
 
 // checkStorage reports a container that has a volume for data but stores no data on any volume.
-func (d *deployment) checkStorage() []finding.Finding {
+func (w *workspace) checkStorage(d *deployment) []finding.Finding {
 	if d.storage == nil || slices.Contains(d.unknown, "log.dirs") {
 		return nil // the data may be on any volume
 	}
@@ -71,7 +71,13 @@ func (d *deployment) checkStorage() []finding.Finding {
 		return nil
 	}
 	if dataMount, found := sliceutil.Find(d.mounts, d.family.isDataMount); found {
-		return d.reportUnusedVolume(dataMount)
+		faults := d.reportUnusedVolume(dataMount)
+		if dataMount.isRelativeBind() {
+			if owner := w.bindMountFault(d.launch, dataMount, d.logDirAt(dataMount.target)); owner != nil {
+				faults[0].Fix = faults[0].Fix.Then(owner.Fix)
+			}
+		}
+		return faults
 	}
 	return nil
 }

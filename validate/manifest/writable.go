@@ -236,9 +236,9 @@ func (w *workspace) bindMountFault(l *launch, m mount, dir string) *finding.Find
 	}
 	message := fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, ownership, user)
 
-	advice := "Use a named volume, or create the directory before the first start."
+	advice := "Use a named volume, or create the directory with the right owner."
 	if l.lacksOwnedDir(m.target, dir) {
-		advice = "Create the directory before the first start." // root would own a named volume too
+		advice = "Create the directory with the right owner." // root would own a named volume too
 	}
 	create := finding.NewCommand("mkdir", "-p", m.source)
 	setOwner := finding.NewCommand("sudo", "chown", fmt.Sprint(user), m.source)

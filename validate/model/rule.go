@@ -49,8 +49,7 @@ type Rule struct {
 	// ExampleNote explains the mistake in Bad.
 	ExampleNote string `json:"-"`
 
-	// caution ends every fix of the rule, if the fix is safe only before the first start.
-	caution string
+	changesVoters bool // the rule's page has the paragraph "Changes: voters"
 
 	// BeforeFormatting means that the rule also runs before a node is formatted.
 	BeforeFormatting bool `json:"-"`
@@ -99,28 +98,6 @@ func (r *Rule) loadPage() {
 	r.setExamples(page.Files)
 }
 
-// A caution is the last step of a fix that is safe only before the first start. The linter cannot
-// observe whether a node has run, so it refers to the tested procedure.
-const (
-	// VotersCaution belongs to a fix that changes the voters.
-	VotersCaution = "Before you change the voters of a cluster that has already run, " +
-		"read 'kraftctl help static-voters'."
-
-	logDirsCaution = "If the node has already run, first read 'kraftctl help move-log-directory', " +
-		"because Kafka does not move its data."
-)
-
-// cautions holds the caution for each value of a page's "Changes" paragraph.
-var cautions = map[string]string{"voters": VotersCaution, "log directories": logDirsCaution}
-
-// WithCaution returns fix, followed by the rule's caution if the fix lacks it.
-func (r *Rule) WithCaution(fix finding.Fix) finding.Fix {
-	if strings.Contains(fix.Text, r.caution) {
-		return fix
-	}
-	return fix.Finally().Then(finding.Advice(r.caution))
-}
-
 // setDescription parses the comment of a page, which has one paragraph for each field. Only
 // the paragraph for What has no label, and each step of the fix has its own paragraph.
 func (r *Rule) setDescription(comment string) {
@@ -132,13 +109,18 @@ func (r *Rule) setDescription(comment string) {
 			r.Fix = strings.TrimSpace(r.Fix + "\n" + fix)
 		} else if note, found := strings.CutPrefix(paragraph, "Example: "); found {
 			r.ExampleNote = note
-		} else if changed, found := strings.CutPrefix(paragraph, "Changes: "); found {
-			r.caution = cautions[changed]
+		} else if paragraph == "Changes: voters" {
+			r.changesVoters = true
 		} else {
 			r.What = strings.TrimSpace(r.What + " " + paragraph)
 		}
 	}
-	r.Fix = strings.TrimSpace(r.Fix + "\n" + r.caution)
+
+	cautions := cautionsFor("", r.Fix)
+	if r.changesVoters {
+		cautions = append(cautions, VotersCaution)
+	}
+	r.Fix = strings.Join(append([]string{r.Fix}, cautions...), "\n")
 }
 
 // setExamples sets Bad and Good from the files of a page. An example is either one file named

@@ -85,7 +85,6 @@ func compareSettings(r *model.Rule, nodes []*model.Node, settings [][]string, ro
 				AddEvidence("other %s: %s", role, describeSetting(ref, refKey)).
 				Because(effectOfDifference(r, key)).
 				Advise("Set %s to the same value on all %s.", overridingKey, role).
-				WarnOfDeletion(key).
 				CompareWith(ref, refKey, "one of the other %s, for comparison", role)
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -157,11 +158,16 @@ func checkMinISRFromController(c *model.Cluster, r *model.Rule) {
 		if d.isLowerOn(controllers[0], ref) {
 			value = d.valueOn(ref)
 		}
-		command := kafkatool.AnyBroker.AlterConfigs(kafkatool.DefaultEntity("brokers")).
-			With(kafkatool.AddConfig(kafkatool.Setting(minISRKey, value))...)
 
 		f := d.reportControllers(r, controllers, ref)
-		f.Fix = f.Fix.Thenf("If the cluster has already run, also set the cluster-wide value, " +
-			"because editing the files does not change it.").Run(command)
+		f.Fix = f.Fix.Then(setClusterWideMinISR(value))
 	}
+}
+
+// setClusterWideMinISR returns the step that changes the value that Kafka has copied to the metadata.
+func setClusterWideMinISR(value string) finding.Fix {
+	command := kafkatool.AnyBroker.AlterConfigs(kafkatool.DefaultEntity("brokers")).
+		With(kafkatool.AddConfig(kafkatool.Setting(minISRKey, value))...)
+	return finding.Advice("If the cluster has already run, also set the cluster-wide value, " +
+		"because editing the files does not change it.").Run(command)
 }

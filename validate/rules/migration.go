@@ -41,9 +41,9 @@ func checkMigrationInconsistent(c *model.Cluster, r *model.Rule) {
 	}
 }
 
-// migrationEnsemble returns the ZooKeeper servers and chroot of a migrating node as a [model.Trait].
+// migrationEnsemble returns the ZooKeeper servers and chroot of a node that uses them, as a [model.Trait].
 func migrationEnsemble(n *model.Node) string {
-	if !n.Migrating {
+	if !n.Migrating && !n.IsZooKeeperBroker() {
 		return ""
 	}
 	return model.AsSet(group.Ensemble(n))
@@ -56,11 +56,23 @@ var MigrationZooKeeperDiffers = &model.Rule{
 	CheckCluster: checkMigrationZooKeeperDiffers,
 }
 
-// checkMigrationZooKeeperDiffers reports migrating nodes that connect to another ZooKeeper
-// ensemble than the majority.
+// checkMigrationZooKeeperDiffers reports migrating nodes that connect to another ZooKeeper ensemble
+// than the ZooKeeper brokers, which have the cluster's data there.
 func checkMigrationZooKeeperDiffers(c *model.Cluster, r *model.Rule) {
-	reportDifference(r, c, migrationEnsemble, config.ZooKeeperKey,
-		"zookeeper.connect differs from other nodes in the migration")
+	if !slices.ContainsFunc(c.Nodes, func(n *model.Node) bool { return n.Migrating }) {
+		return
+	}
+	peers := c.Nodes
+	brokers := sliceutil.Filter(c.Nodes, (*model.Node).IsZooKeeperBroker)
+	if broker := model.MajorityNode(brokers, migrationEnsemble, nil); broker != nil {
+		peers = sliceutil.Filter(c.Nodes, func(n *model.Node) bool {
+			return migrationEnsemble(n) == migrationEnsemble(broker)
+		})
+	}
+	forEachDeviating(c.Nodes, peers, migrationEnsemble, nil, func(n, ref *model.Node) {
+		r.Report(n, config.ZooKeeperKey, "zookeeper.connect differs from other nodes in the migration").
+			CompareWith(ref, config.ZooKeeperKey, model.OtherNodeLabel)
+	})
 }
 
 var migrationBridgeRule = &model.Rule{

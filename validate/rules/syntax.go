@@ -38,7 +38,6 @@ func checkDuplicateKey(n *model.Node, r *model.Rule) {
 		}
 		r.Report(n, earlier.Key, "duplicate key %s overrides the value on line %d", earlier.Key, earlier.KeyPos.Line).
 			Advise("Keep only one %s line.", earlier.Key).
-			WarnOfDeletion(earlier.Key).
 			AddRelated(n.PlaceAt(earlier.KeyPos.Line, earlier.KeyPos.Column), "this earlier value is ignored")
 	}
 }
@@ -67,7 +66,7 @@ func checkTrailingBackslash(n *model.Node, r *model.Rule) {
 			continue
 		}
 		r.ReportLine(n, line.First, line.Key, "a trailing backslash joins %s to the value of %s", joined, line.Key).
-			Advise("Remove the backslash at the end of line %d.", i+1).
+			Advise("Remove the backslash that joins %s, at the end of line %d.", joined, i+1).
 			SeverityIf(isRejectedFor(n, line.Key), finding.Error)
 	}
 }
@@ -120,7 +119,6 @@ func checkJoinedSecret(n *model.Node, r *model.Rule) {
 		case secret.FollowsBackslash:
 			f.Advise("Remove the backslash after the value of %s.", secret.Key)
 		}
-		f.WarnOfDeletion(secret.Key)
 	}
 }
 

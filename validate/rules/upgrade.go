@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
@@ -40,12 +41,20 @@ func ReportChangedDefaults(nodes []*model.Node, from, to release.Release) {
 // affects reports whether n relies on the default value.
 func (c defaultChange) affects(n *model.Node) bool { return !n.IsSet(c.key) }
 
+// unkeepableDefaults have an old value that must not be set explicitly.
+var unkeepableDefaults = []string{
+	"metric.reporters",                               // Kafka 3 added the JMX reporter to the empty list
+	"remote.log.manager.copier.thread.pool.size",     // Kafka 4 rejects -1
+	"remote.log.manager.expiration.thread.pool.size", // Kafka 4 rejects -1
+	config.ProtocolMapKey,                            // only the order differs
+}
+
 // changedDefaults returns the public keys whose default differs between two versions.
 func changedDefaults(from, to release.Release) []defaultChange {
 	var changes []defaultChange
 	for _, before := range release.ConfigKeys(from) {
 		after, exists := release.LookupConfigKey(to, before.Name)
-		if !exists || before.Internal || after.Internal {
+		if !exists || before.Internal || after.Internal || slices.Contains(unkeepableDefaults, before.Name) {
 			continue
 		}
 		if after.Kind == release.DefaultValue && after.Default != before.Default {

@@ -195,8 +195,8 @@ func locateZooKeeperBrokers(s *zkmigration.State) []brokerLocation {
 	return locations
 }
 
-// checkZooKeeperConnect reports nodes whose zookeeper.connect differs from the first
-// node's. It skips nodes whose value is missing or comes from a config provider.
+// checkZooKeeperConnect reports nodes whose zookeeper.connect differs from that of the first
+// ZooKeeper broker, or else of the first node. It skips nodes whose value is missing or comes from a config provider.
 func checkZooKeeperConnect(p *check.Pass, s *zkmigration.State) {
 	configs := sliceutil.Filter(s.ConfigsUsingZooKeeper(), func(c *zkmigration.Config) bool {
 		return c.Value(zkmigration.ConnectKey) != "" && !zkmigration.HasReference(c.Value(zkmigration.ConnectKey))
@@ -205,15 +205,13 @@ func checkZooKeeperConnect(p *check.Pass, s *zkmigration.State) {
 		return
 	}
 
-	first := configs[0]
+	first := configs[max(0, slices.IndexFunc(configs, (*zkmigration.Config).IsZooKeeperBroker))]
 	expected := model.ZooKeeperServers(first.Value(zkmigration.ConnectKey))
 
-	for _, c := range configs[1:] {
+	for _, c := range configs {
 		if !slices.Equal(model.ZooKeeperServers(c.Value(zkmigration.ConnectKey)), expected) {
 			f := rules.MigrationZooKeeperDiffers.Finding(c.PlaceOf(zkmigration.ConnectKey),
 				"zookeeper.connect differs from the value in %s", first.PlaceOf(zkmigration.ConnectKey))
-			f.Fix = finding.Advice(
-				"Set zookeeper.connect to the same ensemble and chroot path on all brokers and controllers.")
 			reportForNode(p, c.ID, f)
 		}
 	}
