@@ -41,8 +41,10 @@ var lastReplicasCheck = &check.Check{
 	// Include a node that exits only for lack of formatting: it will start once formatted.
 	IncludeFailed: true,
 	FindsHazards:  true,
-	NeedsLeaderIf: needsComparison,
-	EachNode:      checkLastReplicas,
+	NeedsLeaderIf: func(p *check.Pass, n *check.Node) bool {
+		return needsComparison(p, n) || risksUncleanElection(p, n)
+	},
+	EachNode: checkLastReplicas,
 }
 
 // leadershipRisk describes what happens if a broker starts without all records of a
@@ -110,6 +112,7 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	}
 
 	p.SkipDisklessTopics(n)
+	noteUnknownElectionDefault(p, n)
 	partitions := partitionsByRisk(p, n)
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
 		reportLeadershipRisk(p, n, risk, partitions[risk])

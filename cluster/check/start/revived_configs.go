@@ -74,6 +74,7 @@ func checkRevivedConfigs(p *check.Pass, n *check.Node) {
 		return
 	}
 
+	warnAboutDeletedTopics(p, n)
 	for _, r := range slices.Concat(revivedBrokerConfigs(p, n), revivedTopicConfigs(p, n)) {
 		f := r.Finding
 		if len(r.shortened) == 0 {
@@ -85,7 +86,7 @@ func checkRevivedConfigs(p *check.Pass, n *check.Node) {
 		}
 
 		topics := sliceutil.SortedKeys(r.shortened)
-		f.Why = "The broker will delete records that the current settings keep."
+		f.Why = "The broker can delete records that the current settings keep."
 		if r.isCleanupDelayed(p, n) {
 			f.Severity = finding.Warning
 			f.Why = "When the delay in " + cleanupDelayKey + " ends, the broker will delete records."
@@ -197,6 +198,32 @@ func revivedTopicConfigs(p *check.Pass, n *check.Node) []revival {
 	return revivals
 }
 
+// warnAboutDeletedTopics reports the deleted topics whose shorter retention the broker will keep. The
+// start deletes nothing, but the next topic of that name gets the values.
+func warnAboutDeletedTopics(p *check.Pass, n *check.Node) {
+	revived := n.Log.RevivedTopicConfigs
+	if len(revived) == 0 || !mayReviveTopicConfigs(p, n) {
+		return
+	}
+
+	defaults := facts.RetentionDefaults(p.Metadata, n.NodeID, n.Node)
+	topics := sliceutil.Filter(sliceutil.SortedKeys(revived), func(topic string) bool {
+		isShorter := defaults.WithTopicConfigs(revived[topic]).DeletesMoreThan(defaults)
+		return isShorter && p.Metadata.Topics.ByName(topic) == nil
+	})
+	if len(topics) == 0 {
+		return
+	}
+
+	f := DeletedConfigReturns.At(n.Place(), "broker %d will keep the retention of %s",
+		n.NodeID, text.Count(len(topics), "deleted topic")).
+		WithEvidence(describeRevived(n, topics, revived))
+	f.Severity = finding.Warning
+	f.Why = "If you create a topic with the same name, the broker will apply these values to it."
+	f.Fix = finding.Advice("When you create one of these topics again, set each of the listed keys explicitly.")
+	p.Report(f)
+}
+
 // mayReviveTopicConfigs reports whether the broker may run an affected Kafka version. A version in a start
 // script can be outdated, so the broker's last registration counts too.
 func mayReviveTopicConfigs(p *check.Pass, n *check.Node) bool {
@@ -255,8 +282,12 @@ func revivedTopicsFinding(n *check.Node, topics []string, revived map[string]map
 	if len(topics) > 1 {
 		subject = fmt.Sprintf("%d recreated topics", len(topics))
 	}
-	f := DeletedConfigReturns.At(n.Place(), "broker %d will apply deleted configs to %s", n.NodeID, subject)
+	return DeletedConfigReturns.At(n.Place(), "broker %d will apply deleted configs to %s", n.NodeID, subject).
+		WithEvidence("configs of the deleted topic with the same name: " + describeRevived(n, topics, revived))
+}
 
+// describeRevived lists topics with their values in revived.
+func describeRevived(n *check.Node, topics []string, revived map[string]map[string]string) string {
 	described := sliceutil.Map(topics, func(topic string) string {
 		var settings []config.Setting
 		for key, value := range revived[topic] {
@@ -264,7 +295,7 @@ func revivedTopicsFinding(n *check.Node, topics []string, revived map[string]map
 		}
 		return fmt.Sprintf("%s (%s)", topic, DescribeSettings(n.Version, settings))
 	})
-	return f.WithEvidence("configs of the deleted topic with the same name: " + text.JoinFirstTen(described))
+	return text.JoinFirstTen(described)
 }
 
 // stepsAfterStart returns the steps that remain when the values are replaced and the broker is running.
@@ -316,8 +347,11 @@ func (r revival) protectiveFix(p *check.Pass, n *check.Node) finding.Fix {
 	delayed := finding.Advice("Copy the log directories and the remote storage before you accept the loss, because " +
 		"no setting delays the deletion of remote data.")
 	if !r.affectsRemoteStorage(p) {
-		delayed = finding.Fixf("To delay the deletion, add %s to %s.",
-			text.And(r.delaySettings()), n.SettingsLocation()).
+		location := "the node's configuration"
+		if n.Facts.HasConfigFile() {
+			location = n.SettingsLocation()
+		}
+		delayed = finding.Fixf("To delay the deletion, add %s to %s.", text.And(r.delaySettings()), location).
 			Then(r.stepsAfterDelay(n))
 	}
 	if n.IsOnlyVoter() {

@@ -31,7 +31,7 @@ func electionConfigs(p *check.Pass) facts.ConfigResolver {
 	return facts.NewConfigResolver(p.Metadata, static)
 }
 
-// mayWinUncleanElection reports whether a broker has lost the disk of a replicated partition, and could
+// mayWinUncleanElection reports whether a broker has lost its replica of a replicated partition, and could
 // still become its leader because the topic allows unclean elections.
 func mayWinUncleanElection(
 	p *check.Pass, n *check.Node, configs *facts.ConfigResolver, topic *image.Topic, partition *image.Partition,
@@ -41,13 +41,45 @@ func mayWinUncleanElection(
 		return false
 	}
 	isAllowed, _ := configs.AllowsUncleanElection(topic.Name)
-	return isAllowed && findRecordGap(p, n, topic, partition) == diskLost
+	return isAllowed && hasLostReplica(p, n, topic, partition)
+}
+
+// risksUncleanElection reports whether [mayWinUncleanElection] is true for any partition of a broker.
+func risksUncleanElection(p *check.Pass, n *check.Node) bool {
+	configs := electionConfigs(p)
+	for topic, partition := range n.LocalPartitions(p.Metadata) {
+		if mayWinUncleanElection(p, n, &configs, topic, &partition) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasLostReplica reports whether records that the broker had flushed are gone, with or without their disk.
+func hasLostReplica(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) bool {
+	gap := findRecordGap(p, n, topic, partition)
+	return gap == diskLost || gap == recordsLost
+}
+
+// noteUnknownElectionDefault says so if the active controller would not report its default, and a partition
+// that the broker has lost is offline.
+func noteUnknownElectionDefault(p *check.Pass, n *check.Node) {
+	leader := p.Cluster.LeaderElectsUncleanly
+	if leader.Known() || leader.Reason.Cause == facts.NotCollected || leader.Reason.IsFailure() {
+		return
+	}
+	for topic, partition := range n.LocalPartitions(p.Metadata) {
+		if partition.Offline() && len(partition.Replicas) > 1 && hasLostReplica(p, n, topic, &partition) {
+			p.SkipUnknown("whether the controllers' files allow unclean elections", leader.Reason)
+			return
+		}
+	}
 }
 
 // uncleanElectionHazard describes the partitions with the risk winsUncleanElection.
 func uncleanElectionHazard(p *check.Pass, n *check.Node, names []string) check.Hazard {
 	f := disks.LastReplica.At(finding.Place{File: n.File},
-		"%s has lost its disk but could win an unclean election for %s",
+		"%s has lost its records but could win an unclean election for %s",
 		n.Title(), text.Count(len(names), "partition")).
 		WithEvidence("partitions without a leader: " + text.JoinFirstTen(names))
 	if reason := p.Cluster.LeaderElectsUncleanly.Reason; reason.IsFailure() {

@@ -52,7 +52,7 @@ type Result struct {
 	SnapshotConfigs map[string]map[string]string `json:"-"`
 
 	// RevivedTopicConfigs has the configs of deleted topics that a release in [RevivesTopicConfigs]
-	// applies to the new topic of the same name, by topic name.
+	// applies to a new or future topic of the same name, by topic name.
 	RevivedTopicConfigs map[string]map[string]string `json:"-"`
 }
 

@@ -71,3 +71,13 @@ func (t *topicConfigTracker) noteCreation(topic string) {
 	}
 	maps.Copy(t.revived[topic], inherited)
 }
+
+// revivedConfigs returns [Result.RevivedTopicConfigs]. state is the result of the replay, or nil.
+func (t *topicConfigTracker) revivedConfigs(state *image.Image) map[string]map[string]string {
+	for topic := range t.current {
+		if state != nil && state.Topics.ByName(topic) == nil {
+			t.noteCreation(topic) // the configs wait for the next topic of that name
+		}
+	}
+	return t.revived
+}

@@ -44,3 +44,16 @@ func TestTopicConfigTracker(t *testing.T) {
 		}
 	}
 }
+
+func TestConfigsOutliveDeletedTopic(t *testing.T) {
+	tracker := newTopicConfigTracker()
+	record := &metadata.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "orders", Name: "a"}
+	record.Value.String = "1"
+	record.Value.Valid = true
+	tracker.noteConfig(record, false)
+
+	withoutTopics := image.New()
+	if got, want := fmt.Sprint(tracker.revivedConfigs(withoutTopics)), "map[orders:map[a:1]]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

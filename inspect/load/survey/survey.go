@@ -138,7 +138,9 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 func (c *surveyor) completeResult() {
 	result := c.result
 	result.SnapshotConfigs = c.loaded.snapshotConfigs
-	result.RevivedTopicConfigs = c.loaded.topicConfigs.revived
+	if c.prediction != nil {
+		result.RevivedTopicConfigs = c.loaded.topicConfigs.revivedConfigs(c.prediction.State)
+	}
 	result.Features = c.loadedFeatures()
 
 	slices.SortStableFunc(result.Obstacles, compareStartupOrder)
