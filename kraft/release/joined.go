@@ -220,22 +220,31 @@ func isNameByte(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '.' || c == '_' || c == '-'
 }
 
-// secretWord matches the end of a name that is a secret although it has only one segment.
-var secretWord = text.LazyRegexp(`(?:(?i:password|passphrase|passwd)|SECRET|TOKEN)$`)
+// secretWord matches the end of a name that is a secret without further evidence.
+var secretWord = text.LazyRegexp(
+	`(?:(?i:password|passphrase|passwd|[._](?:secret|token)|(?:api|access|secret|private)[._]?key)|SECRET|TOKEN)$`)
+
+// startsWithPort matches what follows the colon in an address.
+var startsWithPort = text.LazyRegexp(`^\d{1,5}(?:[,/\s]|$)`)
 
 // setsSecret reports whether the name is that of a secret, of Kafka or of a plugin.
 func (a assignment) setsSecret() bool {
 	if key, isKafkaKey := a.kafkaKey(); isKafkaKey {
 		// A key between spaces is a word in a comment.
-		isMentioned := a.separator == ' ' && strings.HasSuffix(a.before, " ")
+		isMentioned := a.separator == ' ' && (strings.HasSuffix(a.before, " ") || strings.TrimSpace(a.rest) == "")
 		return isPassword(key.Type) && !isMentioned
 	}
 
+	firstSeparator := strings.IndexAny(a.name, "._")
+	if a.separator == ':' && firstSeparator >= 0 {
+		return secretWord().MatchString(a.name) && !startsWithPort().MatchString(a.rest)
+	}
 	if !a.isPlausible() {
 		return false
 	}
-	firstSeparator := strings.IndexAny(a.name, "._")
-	if firstSeparator < 0 {
+
+	// A short name such as zone.key is more likely a part of a path or a label.
+	if firstSeparator == strings.LastIndexAny(a.name, "._") {
 		return secretWord().MatchString(a.name)
 	}
 

@@ -14,7 +14,7 @@ var catalogue = []*model.Rule{
 	// Syntax of properties files
 	duplicateKeyRule,
 	trailingBackslashRule,
-	joinedSecretRule,
+	JoinedSecret,
 	byteOrderMarkRule,
 	nonASCIIRule,
 	windowsPathRule,

@@ -90,7 +90,8 @@ func describeJoinedText(following []java.Line) (description string, isMistake bo
 	return "", false
 }
 
-var joinedSecretRule = &model.Rule{
+// JoinedSecret is also reported before a start.
+var JoinedSecret = &model.Rule{
 	Rule:             warning(manifest.JoinedSecret),
 	CheckNode:        checkJoinedSecret,
 	BeforeFormatting: true,

@@ -2,6 +2,7 @@ package start
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
@@ -9,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -16,7 +18,7 @@ import (
 // picks one that accepts the file, so a rejection means that every version rejects it.
 var configurationIsAcceptedCheck = &check.Check{
 	Subject:  "the configuration",
-	Rules:    []*finding.Rule{&rules.KafkaRejects.Rule, &rules.ZooKeeperUnsupported.Rule},
+	Rules:    []*finding.Rule{&rules.KafkaRejects.Rule, &rules.ZooKeeperUnsupported.Rule, &rules.JoinedSecret.Rule},
 	Needs:    facts.KindConfig,
 	Linted:   true,
 	EachNode: checkConfigurationIsAccepted,
@@ -53,6 +55,8 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 		p.Skip(fmt.Sprintf("whether Kafka %s accepts %s in %s", n.Release, uncertain.Key, n.File), uncertain.Headline)
 	}
 
+	warnAboutJoinedSecrets(p, n)
+
 	problem := n.Facts.Config.Value.Refusal
 	if problem == nil {
 		return
@@ -69,6 +73,10 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 			p.Version),
 		Fix: finding.Advice(problem.Hint).Or(validateFix(n)),
 	}
+	isJoined := func(secret config.JoinedSecret) bool { return secret.Key == problem.Key }
+	if slices.ContainsFunc(n.Facts.Config.Value.Joined, isJoined) {
+		f.Fix = validateFix(n) // the hint would replace the secret together with the value
+	}
 	if problem.Code == config.ZooKeeperUnsupported {
 		f = rules.ZooKeeperUnsupported.Finding(n.Place("zookeeper.connect"), "%s", problem.Headline).
 			WithEvidence(f.Evidence...)
@@ -81,6 +89,19 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 	namesDisks := n.NodeID >= 0 && (n.IsBroker() || n.IsController()) && (n.IsSet("log.dirs") || n.IsSet("log.dir"))
 	if !namesDisks {
 		n.MarkFaulty(check.DiskFacts)
+	}
+}
+
+// warnAboutJoinedSecrets reports the secrets that Kafka will take for a part of another value, which
+// it may then publish.
+func warnAboutJoinedSecrets(p *check.Pass, n *check.Node) {
+	for _, secret := range n.Facts.Config.Value.Joined {
+		if release.IsUnknownConfigKey(secret.Key) {
+			continue // the key may be a part of another secret
+		}
+		f := rules.JoinedSecret.Finding(n.Place(secret.Key), "a secret is joined to the value of %s", secret.Key)
+		f.Key = secret.Key
+		p.Report(f)
 	}
 }
 

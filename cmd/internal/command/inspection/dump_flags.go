@@ -103,7 +103,7 @@ func (f *dumpFlags) chooseFormat(output string) {
 	f.Compact = output == cli.OutputText && !f.HeadersOnly
 	f.JSON = output == cli.OutputJSON || output == cli.OutputLines
 	if f.Compact {
-		// The compact format shows topic names, which the dump collects.
+		// The text format shows topic names, which the dump collects.
 		f.TopicNames = new(dump.TopicNames)
 	}
 }

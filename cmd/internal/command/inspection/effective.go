@@ -106,7 +106,7 @@ func resolveBroker(app *cli.App, path string, state *image.Image) (*config.Effec
 	if parsed.Refusal != nil {
 		return nil, cli.UsageError(fmt.Errorf("%s is invalid for Kafka %s: %w", path, version, parsed.Refusal),
 			"for details, run kraftctl validate "+text.ShellQuote(path)+
-				"; if the broker runs another Kafka version, pass --kafka-version")
+				"; if the broker runs another Kafka version, set "+kafkaversion.Variable)
 	}
 	if !parsed.Node.IsBroker() {
 		return nil, cli.UsageError(errors.New(path+" is not the configuration of a broker"),
