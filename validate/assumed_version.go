@@ -30,6 +30,7 @@ func softenVersionDependent(nodes []*model.Node, clusters []*model.Cluster, opts
 		if group.IsInNoCluster(n) {
 			softenInGroup([]*model.Node{n}, opts, func(copies []*model.Node) {
 				copies[0].IsIgnored = n.IsIgnored
+				copies[0].LacksID = n.LacksID
 				rules.CheckNode(copies[0], opts.Profile)
 			})
 		}

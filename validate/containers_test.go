@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -158,5 +160,56 @@ func TestPatchInImageTag(t *testing.T) {
 				t.Errorf("got findings %q, want %q for:\n%s", got, test.want, text)
 			}
 		})
+	}
+}
+
+// TestNodeWithoutIDIsComparedWithNothing has a YAML anchor under services, which Compose starts too.
+func TestNodeWithoutIDIsComparedWithNothing(t *testing.T) {
+	const compose = `services:
+  base:
+    image: apache/kafka:4.1.0
+    environment: &env
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@k1:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_LISTENERS: PLAINTEXT://:9092,CONTROLLER://:9093
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
+  k1:
+    image: apache/kafka:4.1.0
+    environment:
+      <<: *env
+      KAFKA_NODE_ID: 1
+      KAFKA_LISTENERS: PLAINTEXT://:9092,CONTROLLER://:9093,EXTERNAL://:9094
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://k1:9092,EXTERNAL://k1:9094
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT
+`
+	report := checkFiles(t, []exampleFile{{Name: "compose.yaml", Text: compose}}, validate.Options{})
+	faults := sliceutil.Filter(report.Findings, func(f finding.Finding) bool { return f.Severity > finding.Info })
+	if len(faults) != 1 || faults[0].Key != "node.id" || faults[0].Severity != finding.Error {
+		t.Errorf("got %v, want only an error about node.id", faults)
+	}
+}
+
+// TestUnknownImageMaySpellLoginsItself verifies that no JAAS entry is missed where its variable is a guess.
+func TestUnknownImageMaySpellLoginsItself(t *testing.T) {
+	const compose = `services:
+  k1:
+    image: IMAGE
+    environment:
+      KAFKA_NODE_ID: 1
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@k1:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_LISTENERS: PLAINTEXT://:9092,CONTROLLER://:9093,SASL_PLAINTEXT://:9094
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+      KAFKA_SASL_JAAS_CONFIG: org.apache.kafka.common.security.plain.PlainLoginModule required;
+`
+	for image, want := range map[string]bool{"apache/kafka:4.1.0": true, "corp/kafka": false} {
+		files := []exampleFile{{Name: "compose.yaml", Text: strings.Replace(compose, "IMAGE", image, 1)}}
+		report := checkFiles(t, files, validate.Options{Release: release.V4_1})
+		if got := hasFinding(report, "jaas-config-missing"); got != want {
+			t.Errorf("%s: jaas-config-missing is reported: %t, want %t", image, got, want)
+		}
 	}
 }

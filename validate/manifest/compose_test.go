@@ -112,9 +112,18 @@ func TestComposeServices(t *testing.T) {
 		},
 		{
 			name:    "unknown image with familiar variables",
-			service: "{image: corp/kafka, environment: {KAFKA_PROCESS_ROLES: broker}}",
-			want:    []string{"process.roles=broker"},
+			service: "{image: corp/kafka, environment: {KAFKA_PROCESS_ROLES: broker, KAFKA_LISTENERS: 'A://:1'}}",
+			want:    []string{"process.roles=broker", "listeners=A://:1"},
 			note:    "unknown image corp/kafka",
+		},
+		{
+			name:    "unknown image without listeners",
+			service: "{image: corp/kafka, environment: {KAFKA_PROCESS_ROLES: broker}}",
+			note:    "kraftctl does not know how image corp/kafka configures Kafka",
+		},
+		{
+			name:    "tool with the brokers' variables",
+			service: "{image: kafbat/kafka-ui, environment: {KAFKA_PROCESS_ROLES: broker, KAFKA_LISTENERS: 'A://:1'}}",
 		},
 		{
 			name:    "KRaft before 3.3",
@@ -130,7 +139,17 @@ func TestComposeServices(t *testing.T) {
 		{
 			name:    "Bitnami before 3.5",
 			service: "{image: 'bitnami/kafka:3.4', environment: {KAFKA_CFG_NODE_ID: 1}}",
-			note:    "images older than Kafka 3.5 generate",
+			note:    "images up to Kafka 3.5.0 generate",
+		},
+		{
+			name:    "Bitnami 3.5.0",
+			service: "{image: 'bitnami/kafka:3.5.0-debian-11-r7', environment: {KAFKA_CFG_NODE_ID: 1}}",
+			note:    "images up to Kafka 3.5.0 generate",
+		},
+		{
+			name:    "Bitnami with an unknown tag",
+			service: "{image: 'bitnami/kafka:${VERSION}', environment: {KAFKA_CFG_NODE_ID: 1}}",
+			note:    "images up to Kafka 3.5.0 generate",
 		},
 		{
 			name:    "value with several lines",

@@ -102,6 +102,7 @@ func TestComposeFaults(t *testing.T) {
 		confluent = "confluentinc/cp-kafka:7.9.0"
 
 		broker          = "KAFKA_PROCESS_ROLES: broker, KAFKA_NODE_ID: 1"
+		guessedBroker   = broker + ", KAFKA_LISTENERS: 'PLAINTEXT://:9092'" // for an unknown image
 		advertised      = ", KAFKA_ADVERTISED_LISTENERS: 'X://k:1'"
 		confluentBroker = broker + advertised + ", CLUSTER_ID: x"
 		zooKeeperBroker = "KAFKA_ZOOKEEPER_CONNECT: 'zk:2181'" + advertised
@@ -122,10 +123,10 @@ func TestComposeFaults(t *testing.T) {
 			name:   "large heap in an unknown image",
 			image:  "acme/kafka:1",
 			option: "mem_limit: 1g",
-			env:    broker + heapOf2GiB,
+			env:    guessedBroker + heapOf2GiB,
 			want:   "heap-too-large KAFKA_HEAP_OPTS",
 		},
-		{name: "default heap of an unknown image", image: "acme/kafka:1", option: "mem_limit: 1g", env: broker},
+		{name: "default heap of an unknown image", image: "acme/kafka:1", option: "mem_limit: 1g", env: guessedBroker},
 		{
 			name:   "fractional memory limit",
 			image:  apache,
@@ -245,12 +246,15 @@ func TestComposeFaults(t *testing.T) {
 			want:   "data-not-on-volume log.dirs",
 		},
 		{name: "volume holds the default log.dirs", image: apache, option: "volumes: ['data:/tmp']", env: broker},
-		{name: "unknown image without log.dirs", image: "corp/kafka:1", option: "volumes: ['data:/srv']", env: broker},
+		{
+			name: "unknown image without log.dirs", image: "corp/kafka:1", option: "volumes: ['data:/srv']",
+			env: guessedBroker,
+		},
 		{
 			name:   "unknown image with log.dirs outside of the volume",
 			image:  "corp/kafka:1",
 			option: "volumes: ['data:/srv']",
-			env:    broker + ", KAFKA_LOG_DIRS: /data",
+			env:    guessedBroker + ", KAFKA_LOG_DIRS: /data",
 			want:   "data-not-on-volume log.dirs",
 		},
 		{

@@ -5,6 +5,7 @@ package manifest
 import (
 	"embed"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,7 +43,7 @@ type family struct {
 	// at an earlier start. It is empty if that is unknown.
 	clusterIDDir string
 
-	// generatedKeys are the keys that the images up to Kafka 3.4 generate if no variable
+	// generatedKeys are the keys that the images up to Kafka 3.5.0 generate if no variable
 	// sets them. The generated values differ between those images.
 	generatedKeys []string
 	// prefix starts the names of the variables that become properties.
@@ -171,12 +172,23 @@ func familyOf(img image, env settings) (f *family, known bool) {
 		// A guess would be wrong, because this image takes the node's ID, roles and
 		// listeners from variables of its own.
 		return nil, false
-	case env.has("KAFKA_CFG_PROCESS_ROLES"):
+	case configuresNode(img, env, "KAFKA_CFG_"):
 		return bitnamiFamily, false
-	case env.has("KAFKA_PROCESS_ROLES"):
+	case configuresNode(img, env, "KAFKA_"):
 		return apacheFamily, false
 	}
 	return nil, false
+}
+
+// configuresNode reports whether the variables with a prefix describe a node. The roles are not
+// enough, because a user interface or a schema registry may load the brokers' env file. If that file
+// has the listeners too, the image's name decides.
+func configuresNode(img image, env settings, prefix string) bool {
+	if toolImage().MatchString(path.Base(img.name)) && !env.has(prefix+"NODE_ID") {
+		return false
+	}
+	hasListeners := env.has(prefix+"LISTENERS") || env.has(prefix+"ADVERTISED_LISTENERS")
+	return env.has(prefix+"PROCESS_ROLES") && hasListeners
 }
 
 // isKnownImage reports whether an image reference belongs to one of the families.

@@ -103,6 +103,13 @@ func (c *container) looksLikeNode() bool {
 	hasServerImage := c.hasServerImage()
 	line := c.commandLine()
 
+	// Another program may load the brokers' env file, which lacks what each node sets for itself.
+	isTool := toolImage().MatchString(path.Base(parseImage(c.Image).name))
+	hasOwnSettings := hasVariable("NODE_ID") || hasVariable("_LISTENERS") && !isTool
+	if c.Image != "" && !hasServerImage && !hasOwnSettings {
+		hasKRaftVariable = false
+	}
+
 	// Rule out brokers in ZooKeeper mode, and Confluent's other programs such as Connect,
 	// whose start script has the same name as Kafka's.
 	if !hasKRaftVariable {

@@ -32,6 +32,9 @@ type Node struct {
 
 	// IsIgnored means that the user ignores every rule for the node's file, as for a spare copy.
 	IsIgnored bool
+	// LacksID means that other nodes have an ID, but this one has none. It is usually a fragment or a
+	// YAML anchor, and is compared with nothing.
+	LacksID bool
 
 	IsBeingFormatted bool // only the rules that matter before formatting are applied
 

@@ -37,8 +37,8 @@ func CheckNode(n *model.Node, profile model.Profile) {
 		n.Drafts = slices.DeleteFunc(n.Drafts, func(f *model.Draft) bool { return f.Origin.Textual && f.File != file })
 	}
 
-	// No cluster completes this node. The report still counts its suppressed findings.
-	if n.IsIgnored {
+	// No cluster completes this node. The report counts even the suppressed findings of an ignored one.
+	if n.IsIgnored || n.LacksID {
 		n.Peers = []*model.Node{n}
 		reportRefusals(n)
 	}

@@ -23,4 +23,4 @@ services:
     environment: {KAFKA_CFG_PROCESS_ROLES: broker, KAFKA_NODE_ID_COMMAND: hostname}
   custom:
     build: .
-    environment: {KAFKA_CFG_PROCESS_ROLES: broker, KAFKA_CFG_NODE_ID: 5}
+    environment: {KAFKA_CFG_PROCESS_ROLES: broker, KAFKA_CFG_NODE_ID: 5, KAFKA_CFG_LISTENERS: 'PLAINTEXT://:9092'}
