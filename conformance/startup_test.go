@@ -161,6 +161,7 @@ func oauthCases(keySetURL string) []oauthCase {
 		audience  = "sasl.oauthbearer.expected.audience="
 		waiver    = "sasl.oauthbearer.allow.unverified."
 	)
+	withClientID := strings.Replace(login, "unsecuredLoginStringClaim_sub", "clientId", 1)
 	jwks := "sasl.oauthbearer.jwks.endpoint.url=" + keySetURL
 
 	// Each function adds to the settings of the previous one.
@@ -190,6 +191,13 @@ func oauthCases(keySetURL string) []oauthCase {
 				jwks,
 			},
 		},
+		{name: "options without a login handler", settings: enabled(mechanism + withClientID)},
+		{name: "Kerberos without a service name", settings: []string{
+			listener + "sasl.enabled.mechanisms=GSSAPI",
+			listener + "gssapi.sasl.kerberos.service.name=kafka", // Kafka ignores it with this prefix
+			listener + "gssapi.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required " +
+				`isInitiator=false storeKey=true useKeyTab=true keyTab="none" principal="kafka/a@EXAMPLE.COM";`,
+		}},
 		{name: "general issuer", settings: noIssuer(issuer + "idp"), starts: true},
 		{name: "issuer of the listener", settings: noIssuer(listener + issuer + "idp"), starts: true},
 		{name: "issuer of the mechanism", settings: noIssuer(mechanism + issuer + "idp"), starts: true},

@@ -60,3 +60,19 @@ func TestEncryptedKeys(t *testing.T) {
 		})
 	}
 }
+
+// TestOnePEMTextForKeyAndChain follows Kafka, which takes only the key from one setting, and only the
+// certificates from the other.
+func TestOnePEMTextForKeyAndChain(t *testing.T) {
+	both := readPEM(t, "3des") + readPEM(t, "certificate")
+	_, err := remote.OpenStores(map[string]string{
+		"security.protocol":              "SSL",
+		"ssl.keystore.type":              "PEM",
+		"ssl.keystore.key":               both,
+		"ssl.keystore.certificate.chain": both,
+		"ssl.key.password":               password,
+	}, os.ReadFile)
+	if err != nil {
+		t.Errorf("OpenStores: %v", err)
+	}
+}

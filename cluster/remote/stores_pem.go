@@ -75,9 +75,9 @@ func (s *store) hasPBES2Key() bool {
 	return key != nil && key.usesPBES2()
 }
 
-// pemKeyPair returns the only private key in pem, with all certificates as its chain.
-func pemKeyPair(pem []byte, password string) (tls.Certificate, error) {
-	keys, err := decodePEM(pem, keyPattern())
+// pemKeyPair returns the only private key in keyText, with all certificates in chainText.
+func pemKeyPair(keyText, chainText []byte, password string) (tls.Certificate, error) {
+	keys, err := decodePEM(keyText, keyPattern())
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -92,7 +92,7 @@ func pemKeyPair(pem []byte, password string) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 
-	chain, err := decodePEM(pem, certificatePattern())
+	chain, err := decodePEM(chainText, certificatePattern())
 	if err != nil {
 		return tls.Certificate{}, err
 	}

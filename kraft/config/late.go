@@ -15,6 +15,10 @@ type LateFailure struct {
 	Listener string // the affected listener; empty if the setting is not specific to one
 	Stops    bool   // the process exits; if false, it runs but connections to Listener or Address fail
 
+	// HasOtherMechanisms is true if only one of the listener's SASL mechanisms fails, which the node
+	// does not use itself.
+	HasOtherMechanisms bool
+
 	// Address is the unusable address, if [LateFailure.IsAboutAddress] is true. Such a failure
 	// has a Message only if the process exits.
 	Address HostPort
@@ -53,7 +57,7 @@ func (n *Node) LateFailures() []LateFailure {
 
 	// A listener parses its values before it uses them, so one key needs only the first failure.
 	found = append(found, n.invalidListenerValues...)
-	for _, name := range n.usedListenerNames() {
+	for _, name := range n.UsedListenerNames() {
 		for _, failure := range n.listenerFailures(name) {
 			hasSameKey := func(other LateFailure) bool { return other.Key == failure.Key }
 			if !slices.ContainsFunc(n.invalidListenerValues, hasSameKey) {
@@ -68,8 +72,8 @@ func (n *Node) LateFailures() []LateFailure {
 	return found
 }
 
-// usedListenerNames returns the sorted names of the listeners whose settings the node reads.
-func (n *Node) usedListenerNames() []string {
+// UsedListenerNames returns the sorted names of the listeners whose settings the node reads.
+func (n *Node) UsedListenerNames() []string {
 	// A broker connects to the controller listener, although it does not listen on it.
 	names := endpointNames(n.Listeners)
 	if len(n.ControllerListenerNames) > 0 {

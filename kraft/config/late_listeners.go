@@ -13,7 +13,7 @@ import (
 
 // listenerFailures returns at most one SASL failure and one TLS failure of a listener.
 func (n *Node) listenerFailures(listener string) []LateFailure {
-	settings, _, err := n.ClientProperties(listener)
+	settings, _, _ := n.ClientProperties(listener) // each check skips the references that it depends on
 	protocol := settings["security.protocol"]
 
 	var failures []LateFailure
@@ -23,10 +23,8 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 		}
 	}
 
-	// An error means that some settings are unresolved, so they cannot be checked. Neither
-	// can the settings of a custom engine, whose rules are unknown.
-	canCheckTLS := err == nil && !n.IsSet("ssl.engine.factory.class")
-	if strings.HasSuffix(protocol, "SSL") && canCheckTLS {
+	// The rules of a custom engine are unknown.
+	if _, hasEngine := settings["ssl.engine.factory.class"]; strings.HasSuffix(protocol, "SSL") && !hasEngine {
 		if failure, found := n.tlsFailure(listener, settings); found {
 			failures = append(failures, failure)
 		}
@@ -35,7 +33,7 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 }
 
 // saslFailure returns a failure for the first setting of a listener that names a Kafka
-// login module that does not exist, or else for missing OAuth settings, and whether there is one.
+// login module that does not exist, or else for OAuth settings or a login, and whether there is one.
 func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 	prefix := ListenerPrefix(listener)
 	for _, key := range sliceutil.SortedKeys(n.originals) {
@@ -48,7 +46,10 @@ func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 			return LateFailure{Problem: problem, Listener: listener, Stops: true}, true
 		}
 	}
-	return n.oauthFailure(listener)
+	if failure, found := n.oauthFailure(listener); found {
+		return failure, true
+	}
+	return n.loginFailure(listener)
 }
 
 // tlsFailure returns the first TLS failure of a listener, and whether there is one. The

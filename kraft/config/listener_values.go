@@ -27,7 +27,7 @@ func (c *checker) checkInterBrokerValues() {
 // readInvalidListenerValues records the values that Kafka rejects only when it starts a listener
 // or connects to one. kafka-storage does neither, so they are not problems of the Verdict.
 func (c *checker) readInvalidListenerValues() {
-	for _, listener := range c.usedListenerNames() {
+	for _, listener := range c.UsedListenerNames() {
 		for _, failure := range c.findInvalidListenerValues(listener) {
 			c.hideSecrets(failure.Problem)
 			c.invalidListenerValues = append(c.invalidListenerValues, failure)

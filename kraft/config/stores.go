@@ -4,7 +4,8 @@ package config
 type Store struct {
 	Key      string // the setting that holds the file name or the text
 	File     string // the path of the store
-	Text     string // the store in PEM format, if it is inline in the configuration
+	Text     string // the private key or the trusted certificates in PEM format, if they are inline
+	Chain    string // the certificates of an inline private key, which Kafka never takes from Text
 	Password string // the password of File
 	PEM      bool   // the format is PEM rather than JKS or PKCS12
 }
@@ -29,8 +30,7 @@ func StoreOf(settings map[string]string, name string) (*Store, *Problem) {
 			PEM:      s.isPEM(),
 		}, nil
 	case s.has("key"):
-		chainAndKey := s.get("certificate.chain") + "\n" + s.get("key")
-		return &Store{Key: s.key("key"), Text: chainAndKey, PEM: true}, nil
+		return &Store{Key: s.key("key"), Text: s.get("key"), Chain: s.get("certificate.chain"), PEM: true}, nil
 	case s.has("certificates"):
 		return &Store{Key: s.key("certificates"), Text: s.get("certificates"), PEM: true}, nil
 	}

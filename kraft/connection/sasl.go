@@ -2,7 +2,6 @@ package connection
 
 import (
 	"crypto/hmac"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/scram"
@@ -42,19 +41,10 @@ func (l Login) Key() string { return LoginKey(l.Listener, l.Mechanism) }
 // controllers. It omits the entries that depend on an unknown value.
 func RequiredLogins(n *config.Node) []Login {
 	var logins []Login
-	for _, listener := range n.Listeners {
-		if server := NewServer(n, listener.Name); server.UsesSASL() {
-			for _, mechanism := range server.Mechanisms.List() {
-				logins = append(logins, Login{Listener: listener.Name, Mechanism: mechanism})
-			}
+	for _, listener := range n.UsedListenerNames() {
+		for _, mechanism := range n.SASLMechanisms(listener) {
+			logins = append(logins, Login{Listener: listener, Mechanism: mechanism})
 		}
-	}
-
-	client := NewClient(n, ToController)
-	own := Login{Listener: client.Listener, Mechanism: client.Mechanism.Value}
-	isListed := slices.ContainsFunc(logins, func(l Login) bool { return l.Key() == own.Key() })
-	if client.UsesSASL() && own.Mechanism != "" && !isListed {
-		logins = append(logins, own)
 	}
 	return logins
 }

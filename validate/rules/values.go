@@ -127,9 +127,12 @@ func checkRefusedAtStart(n *model.Node, r *model.Rule) {
 		f := r.Report(n, late.Key, "%s", late.Headline).
 			AddEvidence("Kafka's error: %s", late.Message).
 			Advise("%s", text.Sentence(late.Hint))
-		if late.Stops {
+		switch {
+		case late.Stops:
 			f.SeverityIf(late.WorkedBefore && isVersionGuessed, finding.Warning)
-		} else {
+		case late.HasOtherMechanisms:
+			f.Warn().Because("Clients will not be able to use this mechanism.")
+		default:
 			f.Because("The node will start, but clients will not be able to use this listener.")
 		}
 	}

@@ -148,6 +148,10 @@ func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
 				f.Why = "The node will fail to start." // the rule's explanation covers only wildcard addresses
 			}
 			p.Exit(n, f, problem.Message)
+		case problem.HasOtherMechanisms:
+			f.Severity = finding.Warning
+			f.Why = "Clients will be unable to use this mechanism."
+			p.Report(f)
 		case problem.Listener != "":
 			f.Why = "Clients and other nodes will be unable to connect to listener " + problem.Listener + "."
 			p.Report(f)

@@ -228,6 +228,8 @@ type connectionEdit struct {
 
 	// isUncertain means that validate can only warn, because a JAAS file may exist.
 	isUncertain bool
+	// changesPassword means that the finding depends on the value of a password.
+	changesPassword bool
 }
 
 func usesSASL(l securedLayout, _ securedNode, listener string) bool {
@@ -292,6 +294,23 @@ var connectionEdits = []connectionEdit{
 		},
 	},
 	{
+		name: "spelling of the mechanism", applies: usesPLAIN,
+		apply: func(n securedNode, listener string) {
+			n.settings[mechanismKey(listener)] = "plain"
+			n.override(listener, config.EnabledMechanismsKey, "plain")
+		},
+	},
+	{
+		name:    "store type",
+		applies: func(l securedLayout, _ securedNode, listener string) bool { return l.security[listener].usesTLS() },
+		apply:   func(n securedNode, listener string) { n.override(listener, "ssl.truststore.type", "PEM") },
+	},
+	{
+		name:    "name of the TLS version",
+		applies: func(l securedLayout, _ securedNode, listener string) bool { return l.security[listener].usesTLS() },
+		apply:   func(n securedNode, listener string) { n.override(listener, "ssl.protocol", "TLS1.3") },
+	},
+	{
 		name: "JAAS entry", applies: usesSASL, isUncertain: true,
 		apply: func(n securedNode, listener string) { delete(n.settings, n.loginKey(listener)) },
 	},
@@ -303,7 +322,7 @@ var connectionEdits = []connectionEdit{
 		},
 	},
 	{
-		name: "password", applies: usesPLAIN,
+		name: "password", applies: usesPLAIN, changesPassword: true,
 		apply: func(n securedNode, listener string) { n.replace(n.loginKey(listener), nodePassword, "hunter3") },
 	},
 	{
@@ -384,7 +403,44 @@ func compareOnEdit(t *testing.T, r *rand.Rand, edit connectionEdit, stores strin
 		t.Errorf("%+v, listener %s of node %d: validate reports %v, but preflight only %v",
 			layout, listener, edited.id, failures, preflight.Findings)
 	}
+
+	if !edit.changesPassword {
+		for _, n := range []securedNode{edited, nodes[r.IntN(len(nodes))]} {
+			requireFindingsWithReferences(t, root, nodes, n)
+		}
+	}
 	return len(failures) > 0
+}
+
+// requireFindingsWithReferences replaces each password of a node with a reference, one at a time.
+// validate must still report everything that it reports with the literal password.
+func requireFindingsWithReferences(t *testing.T, root string, nodes []securedNode, n securedNode) {
+	t.Helper()
+	n.settings["config.providers"] = "env"
+	n.settings["config.providers.env.class"] = "org.apache.kafka.common.config.provider.EnvVarConfigProvider"
+	countFindings := func() map[string]int {
+		counts := map[string]int{}
+		for _, f := range askForReport(t, "validate", writeSecuredNodes(t, root, nodes)...).Findings {
+			counts[f.Severity+" "+f.Rule]++
+		}
+		return counts
+	}
+
+	want := countFindings()
+	for key, value := range maps.Clone(n.settings) {
+		parts := strings.Split(value, nodePassword)
+		for i := 1; i < len(parts); i++ {
+			n.settings[key] = strings.Join(parts[:i], nodePassword) + "${env:PASSWORD}" +
+				strings.Join(parts[i:], nodePassword)
+			got := countFindings()
+			for name, count := range want {
+				if got[name] < count {
+					t.Errorf("node %d: a reference in %s hides the %s", n.id, key, name)
+				}
+			}
+		}
+		n.settings[key] = value
+	}
 }
 
 // rulesWith returns the rules of the findings that have one of the severities. It omits the warning that every
