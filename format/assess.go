@@ -190,7 +190,11 @@ func assessFormatted(loaded metaprops.Directory, mismatch string, hasOtherOwner 
 			"log.dirs; to see the IDs on disk, run: "+finding.NewCommand("kraftctl", "info", dir.Path).String())
 	case mismatch != "":
 		// A duplicate or reserved directory ID cannot be a mistake in the request.
-		return dir.conflictBecauseIt(mismatch, "mount the correct disk, or correct the path in log.dirs")
+		if loaded.Properties.DirectoryID.ReservedDirectory() {
+			return dir.conflictBecauseIt(mismatch, repairHint)
+		}
+		return dir.conflictBecauseIt(mismatch, "if you copied only meta.properties to a new disk, delete that "+
+			"copy; if you cloned a disk, list only the original or only the clone in log.dirs")
 	default:
 		return dir
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -33,12 +34,18 @@ func (p *Plan) assessDirectories(clusterID string) []Directory {
 		if dir.State != StateUnformatted {
 			continue
 		}
-		if err := p.checkNotParentOfOwnDir(dir.Path, clusterID); err != nil {
+
+		wouldBootstrapAgain := mustNotBootstrap && p.wouldBootstrapQuorum(dir.Path)
+		err := p.checkNotParentOfOwnDir(dir.Path, clusterID)
+		if err == nil && wouldBootstrapAgain {
+			err = p.checkLogIsNotInParent(dir.Path, clusterID)
+		}
+		if err != nil {
 			dir.State = StateConflict
 			dir.Reason = err.Error()
 			dir.Hint = err.Hint
 			dir.err = err
-		} else if mustNotBootstrap && p.wouldBootstrapQuorum(dir.Path) {
+		} else if wouldBootstrapAgain {
 			dir.State = StateConflict
 			dir.Reason = "the metadata log directory is empty, but the node's other log directories are " +
 				"formatted. Bootstrapping " + secondBootstrapAdvice
@@ -79,7 +86,7 @@ func (p *Plan) scanByAssessment() (directoryScan, error) {
 
 		switch dir.State {
 		case StateConflict:
-			return directoryScan{}, dir.Err()
+			return directoryScan{}, p.explainConflict(dir)
 		case StateFailed:
 			scan.unreadable = append(scan.unreadable, dir.Stored)
 		case StateUnformatted:
@@ -92,4 +99,17 @@ func (p *Plan) scanByAssessment() (directoryScan, error) {
 		}
 	}
 	return scan, nil
+}
+
+// explainConflict returns the error for a conflict. If only the cluster ID keeps an unused node from
+// being formatted, the hint begins with the way to change that ID.
+func (p *Plan) explainConflict(dir Directory) error {
+	stored := dir.Stored.Properties
+	hasOtherClusterID := hasOwner(dir.Stored) && stored.NodeID == p.Node.NodeID &&
+		!identity.SameCluster(stored.ClusterID, p.ClusterID)
+	if !hasOtherClusterID || !p.isUnusedNode() {
+		return dir.Err()
+	}
+	hint := "if the node is new and was formatted with the wrong ID, " + formatAgainAdvice + "; otherwise, " + dir.Hint
+	return conflictErrorf(hint, "%s", dir.Err())
 }

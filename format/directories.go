@@ -173,9 +173,10 @@ func (r *Request) checkNotDefaultByMistake(dir string) error {
 		"misspelled as %s", dir, misspelling.Intended, misspelling.Key)
 }
 
-// checkOutsideOtherNodes rejects a new directory inside another node's log directory,
-// because a broker does not start if its log directory has an unknown subdirectory.
-func (r *Request) checkOutsideOtherNodes(dir string) error {
+// checkOutsideLogDirs rejects a new directory inside another node's log directory, because a broker
+// does not start if its log directory has an unknown subdirectory. It also rejects one inside a former
+// log directory of this node, unless the node leaves no data behind there.
+func (r *Request) checkOutsideLogDirs(dir string) error {
 	if r.Exact {
 		return nil // Kafka's tool does not make this check.
 	}
@@ -186,8 +187,44 @@ func (r *Request) checkOutsideOtherNodes(dir string) error {
 	if _, isOwn := r.findSameDir(sortedDirectories(r.Node), outer); isOwn {
 		return nil // checkPaths covers the directories of this node.
 	}
-	return conflictErrorf("choose a directory outside the other node's log directory",
-		"%s is inside %s, which is another node's log directory; that broker would fail to start", dir, outer)
+
+	if !r.isFormattedForNode(outer, r.ClusterID) {
+		return conflictErrorf("choose a directory outside the other node's log directory",
+			"%s is inside %s, which is another node's log directory; that broker would fail to start", dir, outer)
+	}
+	if !isUnused(r.Node.Disk, outer) {
+		return r.insideOwnDirError(dir, outer)
+	}
+	return nil
+}
+
+// checkLogIsNotInParent rejects an empty metadata log directory if the node's metadata log is in a
+// directory around it. That log is not lost, and only has to be moved.
+func (r *Request) checkLogIsNotInParent(dir, clusterID string) *fault.Error {
+	outer, _, found := EnclosingLogDir(r.Node.Disk, dir)
+	if found && hasMetadataLog(r.Node.Disk, outer) && r.isFormattedForNode(outer, clusterID) {
+		return r.insideOwnDirError(dir, outer)
+	}
+	return nil
+}
+
+// insideOwnDirError returns the conflict for a new directory inside outer, a former log directory of the node.
+func (r *Request) insideOwnDirError(dir, outer string) *fault.Error {
+	return &fault.Error{
+		Code: fault.Conflict,
+		Err: fmt.Errorf("cannot format %s because it is inside %s, which is already a log directory of node %d",
+			dir, outer, r.Node.NodeID),
+		Hint: "to use the subdirectory, " + moveFilesAdvice,
+	}
+}
+
+// isFormattedForNode reports whether the meta.properties in dir is that of this node in the given cluster.
+func (r *Request) isFormattedForNode(dir, clusterID string) bool {
+	loaded := LoadDirectories(r.Node.Disk, []string{dir})[0]
+	stored := loaded.Properties
+	expectedID := clusterid.StoredSpelling(clusterID, stored.ClusterID)
+	return hasOwner(loaded) && stored.NodeID == r.Node.NodeID &&
+		(r.MatchesAnyCluster || identity.SameCluster(stored.ClusterID, expectedID))
 }
 
 // checkNotParentOfOwnDir rejects an unformatted directory if the node's former log directory is directly
@@ -204,17 +241,14 @@ func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
 		if !entry.IsDir() {
 			continue
 		}
-		nested := LoadDirectories(r.Node.Disk, []string{fsx.Join(dir, entry.Name())})[0]
-		stored := nested.Properties
-		expectedID := clusterid.StoredSpelling(clusterID, stored.ClusterID)
-		isOwn := hasOwner(nested) && stored.NodeID == r.Node.NodeID &&
-			(r.MatchesAnyCluster || identity.SameCluster(stored.ClusterID, expectedID))
-		if _, isConfigured := r.findSameDir(sortedDirectories(r.Node), nested.Path); isOwn && !isConfigured {
+		nested := fsx.Join(dir, entry.Name())
+		_, isConfigured := r.findSameDir(sortedDirectories(r.Node), nested)
+		if r.isFormattedForNode(nested, clusterID) && !isConfigured {
 			return &fault.Error{
 				Code: fault.Conflict,
 				Err: fmt.Errorf("cannot format %s because its subdirectory %s is already a log directory of node %d",
 					dir, entry.Name(), r.Node.NodeID),
-				Hint: fmt.Sprintf("replace %s with %s in %s", dir, nested.Path, keyOfDirectory(r.Node, dir)),
+				Hint: fmt.Sprintf("replace %s with %s in %s", dir, nested, keyOfDirectory(r.Node, dir)),
 			}
 		}
 	}

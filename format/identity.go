@@ -102,6 +102,11 @@ func (r *Request) recoverIdentity(dir string, usedIDs map[clusterid.ID]bool) (di
 			"node %d has lost its metadata log, but log directory %s still contains partitions (such as %s)",
 			r.Node.NodeID, dir, partitions[0].Name)
 	}
+	if !local.hasRecords {
+		return directoryIdentity{}, conflictErrorf(repairHint,
+			"log directory %s has partitions (such as %s) but no meta.properties, and node %d has no metadata "+
+				"log that could identify them", dir, partitions[0].Name, r.Node.NodeID)
+	}
 	identity, err := local.identifyByPartitions(dir, r.Node.NodeID, partitions, usedIDs)
 	identity.hasData = identity.hasData || holdsMetadataLog
 	return identity, err

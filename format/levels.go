@@ -39,10 +39,18 @@ func parseFeature(argument string) (name string, level int16, err error) {
 	name, digits, _ := strings.Cut(argument, "=")
 	n, err := java.ParseInt(java.Trim(digits), levelBits)
 	if err != nil {
-		return "", 0, usageErrorf("for example, --feature group.version=1",
+		return "", 0, usageErrorf(invalidFeatureHint(java.Trim(name), java.Trim(digits)),
 			"invalid feature %q: must be NAME=LEVEL with a level from 0 to 32767", argument)
 	}
 	return java.Trim(name), int16(n), nil
+}
+
+// invalidFeatureHint returns the hint for --feature NAME=VALUE if the value is not a level.
+func invalidFeatureHint(name, value string) string {
+	if _, isVersion := release.LevelOf(value); isVersion && name == release.MetadataVersionFeature {
+		return "to select a metadata.version by its name, replace this flag with --release-version " + value
+	}
+	return "for example, --feature group.version=1"
 }
 
 // requestedVersionName returns the value of --release-version, if there is one. Kafka 3.9
@@ -78,7 +86,7 @@ func (r *Request) resolveMetadataVersion(requested map[string]int16) (release.Me
 	canOverrideName := r.Release < release.V3_9 && r.ReleaseVersion == nil
 	isSetTwice := hasLevel && hasName
 	if isSetTwice && !canOverrideName {
-		return release.MetadataVersion{}, usageErrorf("remove either --release-version or --feature",
+		return release.MetadataVersion{}, usageErrorf("remove --feature metadata.version",
 			"--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
 	}
 

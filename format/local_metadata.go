@@ -132,3 +132,30 @@ func ReadClusterID(node *config.Node) (clusterID string, isEmpty bool) {
 	mayHaveRecords := err != nil || local.hasRecords
 	return clusterID, !hasData && !mayHaveRecords
 }
+
+// isUnused reports whether a log directory is known to have no partitions, no metadata records and
+// no quorum-state file, in which a voter records its vote. A missing directory is unused.
+func isUnused(fsys fsx.FS, dir string) bool {
+	partitions, err := datadir.Partitions(fsx.Dir(fsys, dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	if err != nil || len(partitions) > 0 {
+		return false
+	}
+	if _, err := fsys.Stat(fsx.Join(dir, metalog.PartitionDir+"/quorum-state")); !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	local, err := loadLocalMetadata(fsys, dir, skipPartitions)
+	return err == nil && !local.hasRecords
+}
+
+// isUnusedNode reports whether all log directories are unused, so that formatting them again loses nothing.
+func (r *Request) isUnusedNode() bool {
+	for _, dir := range sortedDirectories(r.Node) {
+		if !isUnused(r.Node.Disk, dir) {
+			return false
+		}
+	}
+	return true
+}

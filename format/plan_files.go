@@ -31,7 +31,7 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 		if err := p.checkNotDefaultByMistake(dir); err != nil {
 			return err
 		}
-		if err := p.checkOutsideOtherNodes(dir); err != nil {
+		if err := p.checkOutsideLogDirs(dir); err != nil {
 			return err
 		}
 		if err := p.addDirectory(dir, usedIDs); err != nil {

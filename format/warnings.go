@@ -12,6 +12,9 @@ import (
 
 // This file reports problems that Kafka's tool does not detect and that do not prevent
 // formatting. Problems that the configuration alone reveals are rules of the linter.
+//
+// The directories are formatted by the time the user reads a warning, so its advice must work
+// on formatted directories.
 
 // addWarnings appends the warnings about the request, and then those about each directory,
 // to p.Warnings.
@@ -22,9 +25,7 @@ func (p *Plan) addWarnings() {
 	for _, skipped := range p.Skipped {
 		p.warnf("skipping unreadable log directory %s: %v", skipped.Path, skipped.Err)
 	}
-	for _, dir := range sortedDirectories(p.Node) {
-		p.warnLostAndFound(dir)
-	}
+	p.warnLostAndFound()
 }
 
 func (p *Plan) warnf(format string, args ...any) {
@@ -52,19 +53,34 @@ func (p *Plan) warnLostProperties(dir string, id *clusterid.ID) {
 		dir, p.Node.NodeID, p.ClusterID, directoryID)
 }
 
-// warnClusterID warns about an ID that some Kafka versions or tools reject.
+// warnClusterID warns about an ID that some Kafka versions or tools reject, or that is probably a mistake.
 func (p *Plan) warnClusterID() {
 	id := p.Request.ClusterID
-	_, err := clusterid.Parse(id)
+	parsed, err := clusterid.Parse(id)
 	switch {
 	case err != nil:
 		p.warnf("cluster ID %q is not a base64 UUID; Kafka 3.7 and later accept it, but older versions and "+
-			"many tools reject it. Generate a valid ID with 'kraftctl random-uuid'", id)
+			"many tools reject it%s", id, p.replaceClusterIDAdvice())
+	case parsed == clusterid.Zero || parsed == clusterid.One:
+		p.advisef("cluster ID %q is a UUID that Kafka reserves and never generates, so it may not be unique%s",
+			id, p.replaceClusterIDAdvice())
 	case strings.HasPrefix(id, "-"):
 		p.warnf("cluster ID %q begins with a dash; Kafka's tools mistake it for an option unless you pass "+
 			"it as --cluster-id=%s", id, id)
 	}
 }
+
+// replaceClusterIDAdvice returns a sentence to append to a warning about the cluster ID. It is empty
+// for a node with data, whose ID cannot be changed.
+func (p *Plan) replaceClusterIDAdvice() string {
+	if !p.isUnusedNode() {
+		return ""
+	}
+	return ". If the cluster has never run, " + formatAgainAdvice + " with an ID from 'kraftctl random-uuid'"
+}
+
+// formatAgainAdvice is the repair for a node that was formatted wrongly; see [Request.isUnusedNode].
+const formatAgainAdvice = "move the contents of the node's log directories elsewhere, and format the node again"
 
 // warnScram warns about SCRAM users that will not be created.
 func (p *Plan) warnScram() {
@@ -80,14 +96,17 @@ func (p *Plan) warnScram() {
 
 	// Only controllers write their bootstrap records to the metadata log. This was observed
 	// with Kafka 4.3.1.
-	p.advisef("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
-		"when you format the initial controllers, " +
-		"or create the users in the running cluster with kafka-configs.sh")
+	p.advisef("the SCRAM users will not be created because this node is not a controller. Unless the initial "+
+		"controllers are formatted with the same users, add each user to the running cluster: %s", addScramUserCommand)
 }
 
 // IgnoredScramWarning is the warning for SCRAM users in a request for a formatted node.
 const IgnoredScramWarning = "--add-scram and --add-scram-file have no effect because the node is already formatted. " +
-	"To add a user or change a password, run kafka-configs.sh against the running cluster"
+	"To add a user or change a password in the running cluster, run: " + addScramUserCommand
+
+// addScramUserCommand has only placeholders, because the values of --add-scram are secret and may be invalid.
+const addScramUserCommand = "kafka-configs.sh --bootstrap-server HOST:PORT --alter --entity-type users " +
+	"--entity-name USER --add-config 'MECHANISM=[password=PASSWORD]'"
 
 // writesBootstrapRecords reports whether the plan writes a checkpoint to the metadata log
 // directory. Kafka does not read the bootstrap records in any other directory.
@@ -101,12 +120,22 @@ func (p *Plan) writesBootstrapRecords() bool {
 	return false
 }
 
-// warnLostAndFound warns if dir contains lost+found, which a broker mistakes for a
-// partition directory.
-func (p *Plan) warnLostAndFound(dir string) {
+// warnLostAndFound warns about each entry of log.dirs that contains lost+found, which a broker mistakes for
+// a partition directory. That is no reason to refuse, because a start script may remove lost+found.
+func (p *Plan) warnLostAndFound() {
+	if !p.Node.IsBroker() {
+		return
+	}
+
 	const name = "lost+found"
-	if _, err := p.Node.Disk.Stat(fsx.Join(dir, name)); err == nil {
-		p.warnf("log directory %s contains lost+found, so a broker will fail to start "+
-			"(%q is not in the form of topic-partition). Use a subdirectory of the mount point", dir, name)
+	for _, dir := range p.Node.LogDirs {
+		if _, err := p.Node.Disk.Stat(fsx.Join(dir, name)); err == nil {
+			p.warnf("log directory %s contains lost+found, so the broker will fail to start "+
+				"(%q is not in the form of topic-partition). Use a subdirectory of the mount point, and %s",
+				dir, name, moveFilesAdvice)
+		}
 	}
 }
+
+// moveFilesAdvice completes the advice to give a formatted log directory another path.
+const moveFilesAdvice = "move the node's files there as described in 'kraftctl help move-log-directory'"
