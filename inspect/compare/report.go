@@ -128,14 +128,19 @@ type QuorumState struct {
 // the reference, the states at the common end are equal, no committed record can be
 // missing, and no node needs a repair before it starts.
 func (r *Report) Agree() bool {
+	statesDiffer := slices.ContainsFunc(r.States, func(s StateDifference) bool { return s.SameOffset })
+	return !r.HasFaultyLog() && !statesDiffer
+}
+
+// HasFaultyLog is the opposite of [Report.Agree], except that it ignores snapshots that merely differ
+// from each other. No single log shows which of those is wrong.
+func (r *Report) HasFaultyLog() bool {
 	for _, c := range r.Copies {
 		if !c.Relation.isPrefix() {
-			return false
+			return true
 		}
 	}
-
-	statesDiffer := slices.ContainsFunc(r.States, func(s StateDifference) bool { return s.SameOffset })
-	return r.Verdict.Complete && !r.hasBadSnapshot && !r.hasOutsider && !statesDiffer
+	return !r.Verdict.Complete || r.hasBadSnapshot || r.hasOutsider
 }
 
 // ErrNotVoter is returned if [Options.Dead] lists a node that is not a voter.

@@ -25,7 +25,7 @@ func newInspectCompare(app *cli.App) *cobra.Command {
   - which controllers could be elected leader
   - whether any committed metadata records are missing
 
-If there is a problem, the report ends with the 'kraftctl doctor' command that prints the fix.
+If 'kraftctl doctor' has the fix for a problem, the report ends with that command.
 
 Pass one log directory per node, or an archive that contains the directories of several nodes. If a
 directory has no meta.properties file, put its node ID in front, as in 3=DIR. If any voters are
@@ -91,7 +91,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 			report.Skipped)
 	}
 	output := app.Renderer().Sections(report.Sections(app.TableWidth()))
-	if !report.Agree() {
+	if report.HasFaultyLog() {
 		output += suggestDoctor(app, paths, targets.List)
 	}
 	err = app.Print(report, cli.Text(output))
