@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // This file makes the sources of a node's identity disagree, and follows the fixes.
@@ -27,6 +28,35 @@ func TestBrokerIdentities(t *testing.T) {
 	l.runInOrder(t, "wrong cluster ID", l.formatWithRightClusterID)
 	l.runInOrder(t, "restored disk", l.restoreLastReplica)
 	l.runInOrder(t, "missing directory", l.returnMissingDirectory)
+}
+
+// TestBrokerWithOnlyPartitions deletes meta.properties and the metadata log of the broker with a partition's
+// only replica. With a new directory ID, Kafka 3.9 would leave that partition without a leader.
+func TestBrokerWithOnlyPartitions(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "3.9.2")
+	l := newMetadataLab(t, newNode(t, k, 1, "controller"), newNode(t, k, 11, "broker"))
+	staticQuorum(t, l.nodes...)
+	for _, n := range l.nodes {
+		n.format(t)
+	}
+	l.start(t, l.nodes...)
+	n := l.broker
+	waitForBroker(t, n)
+	createAssignedTopic(t, connect(t, n.address()), "single", nil, []int32{11})
+	produceRange(t, n, "single", 0, 20)
+
+	l.stop(t, n)
+	mustRemoveAll(t, filepath.Join(n.logDir, "meta.properties"))
+	mustRemoveAll(t, filepath.Join(n.logDir, metalog.PartitionDir))
+	follows(t, risky.RecreateMetaProperties)
+	fix := awaitProcedure(t, risky.RecreateMetaProperties, "preflight", n)
+	operator{kafka: k, placeholders: map[string]string{"CLUSTER_ID": clusterID}}.follow(t, fix.FixOptions)
+
+	l.start(t, n)
+	waitForBroker(t, n)
+	mustHaveRecordCount(t, n, "single", 20)
 }
 
 // TestClusterIDWithCarriageReturn adds a broker to a cluster whose ID kraftctl refuses for a new cluster.

@@ -46,8 +46,12 @@ func (r *Request) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
 
 	switch {
 	case isDynamicController(node) && !hasFirstVoter && !joinsQuorum:
-		return fault.New(fault.Usage,
-			"pass --first-voter, or --no-initial-controllers to join an existing cluster",
+		hint := "pass --first-voter, or --no-initial-controllers to join an existing cluster"
+		if node.IsOnlyController() {
+			hint = "for a new cluster with one controller, pass --standalone, and replace auto with a fixed ID " +
+				"from 'kraftctl random-uuid'; otherwise, " + hint
+		}
+		return fault.New(fault.Usage, hint,
 			"--cluster-id auto requires --first-voter on the controllers of a dynamic quorum")
 	case r.FirstVoter == node.NodeID && !node.IsController():
 		return fault.New(fault.Usage, "set --first-voter to the node ID of a controller",

@@ -122,9 +122,8 @@ var RemoveVoter = &Procedure{
 
 // RecreateMetaProperties restores the identity of a log directory that has data.
 var RecreateMetaProperties = &Procedure{
-	Name: "recreate-meta-properties",
-	Action: "Rename a corrupt meta.properties, if there is one, and recreate the file with 'kraftctl ensure' " +
-		"or a recovery.",
+	Name:     "recreate-meta-properties",
+	Action:   "Rename a corrupt or copied meta.properties, if there is one, and recreate the file.",
 	ReliesOn: []*Fact{MetaPropertiesIsLost},
 }
 
@@ -202,7 +201,7 @@ var (
 
 	// MetaPropertiesIsLost tells a corrupt file from a failed disk.
 	MetaPropertiesIsLost = &Fact{
-		Statement: "The disk can be read, but meta.properties is missing, incomplete or corrupt.",
+		Statement: "The disk can be read, but meta.properties is missing, incomplete, corrupt or a copy.",
 		HowToFindOut: "Check that meta.properties is a regular file that Kafka's user can read, and check dmesg " +
 			"for disk errors.",
 	}

@@ -3,7 +3,6 @@
 package start
 
 import (
-	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -142,13 +141,14 @@ func mayNeverHaveRun(p *check.Pass, n *check.Node) bool {
 	return !n.Facts.MayHaveOtherDirectories && n.Log.Loss == nil && evidenceOfExistingCluster(p) == ""
 }
 
-// formatAgainFix returns the steps that replace the corrupt snapshot with which the only voter was formatted.
-func formatAgainFix(p *check.Pass, n *check.Node, snapshot string) finding.Fix {
+// formatAgainFix returns the steps that format an unused controller again as the only voter. damaged lists
+// the corrupt files that formatting has written.
+func formatAgainFix(p *check.Pass, n *check.Node, damaged ...string) finding.Fix {
 	// ensure bootstraps a quorum only if none of the directories is formatted.
-	renames := []finding.Command{finding.MoveAside(snapshot)}
+	renames := sliceutil.Map(damaged, finding.MoveAside)
 	for _, dir := range n.Facts.Directories {
 		if dir.Meta.Value.State == facts.Formatted {
-			renames = append(renames, finding.MoveAside(metaprops.FileIn(dir.Path)))
+			renames = append(renames, finding.MoveAsideAs(metaprops.FileIn(dir.Path), ".old"))
 		}
 	}
 	var flags []string
@@ -156,11 +156,17 @@ func formatAgainFix(p *check.Pass, n *check.Node, snapshot string) finding.Fix {
 		flags = []string{"--standalone"}
 	}
 
-	// Without the snapshot, the directory has no data.
+	var fix finding.Fix
+	if len(renames) > 0 {
+		fix = fix.Thenf("Stop %s if it is running.", n.Title()).Does(finding.Stop(n.NodeID)).
+			Thenf("Rename the files that formatting has written on %s.", n.Title()).
+			Run(finding.Sequence(renames...)).
+			Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: mayNeverHaveRun(p, n)}).
+			Thenf("If the node was formatted with --add-scram, --feature or --release-version, add those flags " +
+				"to the next command.")
+	}
+
+	// Without those files, the directory has no data.
 	emptied := &facts.Directory{Path: n.MetadataLogDir}
-	return OnlyIfClusterIsNew(finding.Fixf("Rename the files that formatting has written.").
-		Run(finding.Sequence(renames...)).
-		Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: mayNeverHaveRun(p, n)}).
-		Thenf("If the node was formatted with --add-scram or --feature, add those flags to the next command.").
-		Then(formatSteps(p, n, emptied, cmp.Or(n.Facts.ClusterID(), clusterIDPlaceholder), flags...)))
+	return OnlyIfClusterIsNew(fix.Then(formatSteps(p, n, emptied, knownClusterID(p, n), flags...)))
 }

@@ -144,7 +144,12 @@ func noClusterToJoinHazard(p *check.Pass, n *check.Node) check.Hazard {
 
 	f.Why = "If the cluster has run before, bootstrapping it again would lose all of its topics, users and ACLs."
 	f.Fix = n.ForbidStart()
-	if !showsEarlierRun(n.Facts) {
+	switch {
+	case showsEarlierRun(n.Facts):
+	case p.Cluster.Intent.FirstDeploymentUntil.IsZero():
+		// A single node needs neither a generated cluster ID nor a deadline.
+		f.Fix = f.Fix.Then(formatNewClusterFix(p, n, n.MetadataDirectory())).Finally()
+	default:
 		f.Fix = f.Fix.Casef(ifClusterIsNew).Thenf("Pass --first-voter %d as the only quorum flag, and set "+
 			"--first-deployment-until to a time in the near future.", n.NodeID).Finally()
 	}

@@ -8,10 +8,13 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/loading"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -59,7 +62,12 @@ func checkFormatting(p *check.Pass, n *check.Node) {
 		return dir.Meta.Value.State != facts.Unformatted
 	})
 	if !hasAnyFile && len(n.Facts.Directories) > 0 {
-		exitUnformatted(p, n, n.MetadataDirectory(), "No readable meta.properties files found.")
+		// No other directory can be formatted before these are repaired.
+		dir := n.MetadataDirectory()
+		if unidentified := unidentifiedDirectories(n); len(unidentified) > 0 {
+			dir = unidentified[0]
+		}
+		exitUnformatted(p, n, dir, "No readable meta.properties files found.")
 		return
 	}
 
@@ -149,6 +157,10 @@ func damagedMetaFinding(p *check.Pass, n *check.Node, dir *facts.Directory, mess
 func recreateMetaFix(
 	p *check.Pass, n *check.Node, dir *facts.Directory, action string, rename finding.Command,
 ) finding.Fix {
+	if slices.Contains(unidentifiedDirectories(n), dir) {
+		return writeMetaFix(p, n, dir, rename)
+	}
+
 	// "auto" takes the cluster ID from another log directory or from a running controller. The
 	// only controller cannot ask itself, and the metadata log does not record the ID.
 	hasIDElsewhere := slices.ContainsFunc(n.Facts.Directories, func(other *facts.Directory) bool {
@@ -177,6 +189,86 @@ func recreateMetaFix(
 	return fix.Thenf("%s (existing data is kept).", action).Run(finding.Sequence(rename, recreate)).
 		Does(finding.Format(n.NodeID)).
 		Risky(risky.RecreateMetaProperties, risky.Observed{risky.MetaPropertiesIsLost: !dir.Meta.Value.ReadFailed})
+}
+
+// unidentifiedDirectories returns the directories that have replicas, if the node has no metadata log
+// that could show whose they are. ensure does not give such a directory a meta.properties.
+func unidentifiedDirectories(n *check.Node) []*facts.Directory {
+	hasNoLog := n.Facts.MetadataLog.Known() && !n.HasMetadataRecords() && !mayHaveLogElsewhere(n)
+	if !hasNoLog || n.FormatsItself() {
+		return nil
+	}
+	return sliceutil.Filter(n.Facts.Directories, func(dir *facts.Directory) bool {
+		return dir.Contents.Known() && dir.Contents.Value.Replicas.Len() > 0
+	})
+}
+
+// writeMetaFix is [recreateMetaFix] for one of the [unidentifiedDirectories]. Only the operator can vouch for
+// the disk, and only the quorum leader knows its directory ID.
+func writeMetaFix(p *check.Pass, n *check.Node, dir *facts.Directory, rename finding.Command) finding.Fix {
+	if n.IsOnlyVoter() {
+		return recoverLostLogsFix(p, []int32{n.NodeID})
+	}
+	if n.NodeID < 0 {
+		return finding.Advice("Run 'kraftctl doctor' with the node's configuration file, which has the node ID.")
+	}
+
+	fix := finding.Fixf("Check that %s is a disk of %s, because the node has no metadata log that could confirm that.",
+		dir.Path, n.Title())
+	if !p.Cluster.LiveMetadata.Known() {
+		return fix.Thenf("Start the controllers that still have their metadata logs.").
+			Does(finding.StartOthers(n.NodeID)).Then(askLeaderFix(p, n))
+	}
+
+	clusterID := knownClusterID(p, n)
+	if clusterID == clusterIDPlaceholder {
+		fix = fix.Thenf("Replace CLUSTER_ID with the cluster's ID, which is in the meta.properties of any other node.")
+	}
+	lines := []string{"version=1", "cluster.id=" + clusterID, fmt.Sprintf("node.id=%d", n.NodeID)}
+	directoryID, hasID := formerDirectoryID(p.Cluster.LiveMetadata.Value.Image, n, dir)
+	if hasID {
+		lines = append(lines, "directory.id="+directoryID.String())
+	}
+	write := finding.NewCommand("printf", `%s\n`).With(lines...).WriteTo(metaprops.FileIn(dir.Path))
+	compare := ensureCommand(n, autoClusterID, n.Version.String(), joinFlags(n)...).
+		With("--first-deployment-until", quorum.Past)
+
+	fix = fix.Thenf("As the user that runs Kafka, write a new meta.properties.").Run(finding.Sequence(rename, write)).
+		Does(finding.Format(n.NodeID)).
+		Thenf("Compare the replicas with the cluster metadata, and start the node only if this command succeeds.").
+		Run(compare).Does(finding.Format(n.NodeID))
+	if !hasID {
+		// A partition whose last in-sync replica is in the directory then has no leader (seen on 3.9.2).
+		fix = fix.Thenf("After the start, run 'kraftctl doctor', because Kafka treats the directory as a new disk.")
+	}
+	isLost := !dir.Meta.Value.ReadFailed
+	return fix.Risky(risky.RecreateMetaProperties, risky.Observed{risky.MetaPropertiesIsLost: isLost})
+}
+
+// formerDirectoryID returns the directory ID that metadata records for the replicas in dir, if there is
+// exactly one that no other directory has. The ID of a voter is never returned, because a voter without its
+// metadata log could help to elect a leader that lacks committed records.
+func formerDirectoryID(metadata *image.Image, n *check.Node, dir *facts.Directory) (clusterid.ID, bool) {
+	var ids []clusterid.ID
+	for r := range dir.Contents.Value.Replicas.All() {
+		partition, _ := metadata.Topics.ByID(r.TopicID).Partition(r.Partition)
+		i := slices.Index(partition.Replicas, n.NodeID)
+		if i < 0 || i >= len(partition.Directories) {
+			continue
+		}
+		id := partition.Directories[i]
+		if !id.ReservedDirectory() && n.DirectoryWithID(id) == nil && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) != 1 {
+		return clusterid.Zero, false
+	}
+	voter := metadata.Voters[n.NodeID]
+	if voter != nil && (dir.Path == n.MetadataLogDir || voter.Directory == ids[0]) {
+		return clusterid.Zero, false
+	}
+	return ids[0], true
 }
 
 // exitUnformatted records that a node will exit because dir has no meta.properties.

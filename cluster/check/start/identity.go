@@ -317,23 +317,38 @@ func checkDirectoryIDs(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	paths := map[clusterid.ID]string{}
+	byID := map[clusterid.ID]*facts.Directory{}
 	for _, dir := range n.Facts.Directories {
 		id := dir.Meta.Value.DirectoryID
 		if id == nil {
 			continue
 		}
-		if other, isTaken := paths[*id]; isTaken {
+		if other, isTaken := byID[*id]; isTaken {
 			place := finding.Place{File: metaprops.FileIn(dir.Path)}
 			f := rules.DirectoryIDDuplicate.Finding(place,
-				"directory.id=%s is also used by log directory %s", id, other)
-			f.Fix = n.ForbidStart().Thenf("List only the original or only the cloned disk in log.dirs.")
+				"directory.id=%s is also used by log directory %s", id, other.Path)
+			f.Fix = n.ForbidStart().Then(duplicateDirectoryFix(p, n, other, dir))
 			p.Exit(n, f, fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s",
-				id, dir.Path, other))
+				id, dir.Path, other.Path))
 			n.MarkFaulty(facts.KindReplicas) // a cloned disk has every replica twice
 		}
-		paths[*id] = dir.Path
+		byID[*id] = dir
 	}
+}
+
+// duplicateDirectoryFix returns the fix for two directories with the same ID. If one of them has no data,
+// only its meta.properties was copied.
+func duplicateDirectoryFix(p *check.Pass, n *check.Node, first, second *facts.Directory) finding.Fix {
+	for _, dir := range []*facts.Directory{second, first} {
+		if !dir.HasData && dir.Path != n.MetadataLogDir {
+			rename := finding.MoveAsideAs(metaprops.FileIn(dir.Path), ".old")
+			return recreateMetaFix(p, n, dir, "Rename the copied meta.properties and recreate it", rename)
+		}
+	}
+	return finding.Casef("If a disk was cloned").Thenf("List only the original or only the clone in log.dirs.").
+		Casef("If only meta.properties was copied").
+		Thenf("Rename the copy, then run 'kraftctl preflight' to see how to recreate the file.").
+		Risky(risky.RecreateMetaProperties, risky.Observed{risky.MetaPropertiesIsLost: true})
 }
 
 // HasForeignDirectory reports whether one of the nodes has a log directory that belongs to

@@ -35,9 +35,10 @@ var foreignDirectory = finding.Register(finding.Rule{
 		".snapshot or a manual copy.",
 	Why: "A broker exits at startup if a log directory has a subdirectory that is not a partition. If the name " +
 		"ends in a hyphen and a number, the broker instead renames the subdirectory to *-stray.",
-	Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, use a " +
-		"subdirectory of the disk instead.",
-	Risky: risky.MoveForeignDirectory,
+	Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, move the " +
+		"log directory to a subdirectory of the disk instead.",
+	HelpTopic: "move-log-directory",
+	Risky:     risky.MoveForeignDirectory,
 })
 
 var partitionFileDamaged = finding.Register(finding.Rule{

@@ -18,8 +18,8 @@ var metadataLogShortened = finding.Register(finding.Rule{
 		"Segments may have been deleted or truncated, or the controller stopped while it was truncating its log.",
 	Why: "The controller copies the missing records from the leader. If it is the only voter, " +
 		"those records are lost, and brokers will set aside the replicas of the topics that they defined.",
-	Fix: "If another controller has a complete log, start that controller first.\nOtherwise, run " +
-		"'kraftctl doctor' with the log directories of all nodes before you start this controller.",
+	Fix: "If another controller has a complete log, start that controller first.\nOtherwise, restore the " +
+		"records from a broker or a backup before you start this controller; see 'kraftctl recover --help'.",
 })
 
 // The rules of these checks are in package loading.
@@ -131,13 +131,31 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 			n.Title(), n.Log.EndOffset)
 		f = f.WithEvidence(fmt.Sprintf("leader-epoch-checkpoint lists an epoch that begins at offset %d",
 			n.Log.LastEpochStart))
-		f.Fix = finding.Casef("If another controller has a complete log").
-			Thenf("Start that controller first.").Does(finding.StartOthers(n.NodeID)).
-			Casef("Otherwise").
-			Thenf("Before you start %s, run 'kraftctl doctor' with the log directories of all nodes.", n.Title())
-		if catchesUpAfterElection(p, n) {
-			f.Fix = p.Cluster.LogComparison.Value.Advice
-		}
+		f.Fix = shortenedLogFix(p, n)
 		p.Report(f)
 	}
+}
+
+// shortenedLogFix returns the steps for a controller whose metadata log may have lost its last records.
+func shortenedLogFix(p *check.Pass, n *check.Node) finding.Fix {
+	if catchesUpAfterElection(p, n) {
+		return p.Cluster.LogComparison.Value.Advice
+	}
+	if n.IsOnlyVoter() {
+		return finding.Forbidf(finding.Start(n.NodeID),
+			"Do not start %s yet if a broker or a backup may have the later records.", n.Title()).
+			Casef("If such a copy exists").Thenf("If you have a backup, add it to the next command.").
+			Then(recoverOnlyVoterFix(p, n)).
+			Casef("Otherwise").Thenf("Start %s, which can continue only without the later records.", n.Title()).
+			Does(finding.Start(n.NodeID))
+	}
+
+	fix := finding.Casef("If another controller has a complete log").
+		Thenf("Start that controller first.").Does(finding.StartOthers(n.NodeID)).
+		Casef("Otherwise")
+	if comparison := p.Cluster.LogComparison.Value; comparison != nil && !comparison.DependsOnUnread {
+		return fix.Thenf("Before you start %s, recover the quorum as described in 'kraftctl recover --help'.",
+			n.Title())
+	}
+	return fix.Thenf("Before you start %s, run 'kraftctl doctor' with the log directories of all nodes.", n.Title())
 }

@@ -1,6 +1,7 @@
 package start
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,10 +31,12 @@ var NoVoters = finding.Register(finding.Rule{
 	Slug:     "quorum-without-voters",
 	Severity: finding.Error,
 	Impact:   finding.Outage,
-	What: "A static quorum has no voters, because controller.quorum.voters is not set. " +
+	What: "A quorum has no voters, because controller.quorum.voters is not set and no controller was formatted " +
+		"with initial voters. " +
 		"controller.quorum.bootstrap.servers only lists addresses to contact; it does not define voters.",
 	Why: "No leader will be elected and brokers will not open their ports, but Kafka will not log an error.",
-	Fix: "Set controller.quorum.voters on every node.",
+	Fix: "For a static quorum, set controller.quorum.voters on every node.\nFor a new dynamic quorum, run " +
+		"'kraftctl preflight' with the controllers' configuration files, which prints how to create the first voter.",
 })
 
 var leaderExistsCheck = &check.Check{
@@ -86,14 +89,7 @@ func checkLeaderExists(p *check.Pass) {
 		case len(voters) == 0 && !n.HasMetadataRecords() && evidenceOfExistingCluster(p) != "":
 			p.NeverReady(n, awaitVotersFinding(p, n))
 		case len(voters) == 0 && !isDynamic:
-			f := NoVoters.At(n.QuorumPlace(),
-				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
-			f.Key = config.VotersKey
-			f.Fix = finding.Advice(setVotersFix(p.Nodes))
-			if !slices.ContainsFunc(controllersOf(p), (*check.Node).HasMetadataRecords) {
-				f.Fix = OnlyIfClusterIsNew(f.Fix)
-			}
-			p.NeverReady(n, f)
+			p.NeverReady(n, noVotersFinding(p, n))
 		case p.Election.FirstFailure != nil:
 			p.NeverReady(n, p.Election.FirstFailure.Finding(NoLeader, n.QuorumPlace(), "no leader can be elected"))
 		default:
@@ -284,6 +280,70 @@ func describeAvailableVoters(nodes []*check.Node, voters []int32) string {
 	}
 	return fmt.Sprintf("an election needs %d of the voters %s, but only %s will start and no other voter is reachable",
 		majority.Of(len(voters)), text.IDList(voters), text.Nodes("node", available))
+}
+
+// noVotersFinding describes a node that finds the voters of its quorum nowhere.
+func noVotersFinding(p *check.Pass, n *check.Node) finding.Finding {
+	f := NoVoters.At(n.QuorumPlace(),
+		"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
+	f.Key = config.VotersKey
+
+	controllers := controllersOf(p)
+	switch {
+	case slices.ContainsFunc(controllers, (*check.Node).HasMetadataRecords):
+		f.Fix = finding.Advice(setVotersFix(p.Nodes))
+	case !isNewDynamicQuorum(p):
+		f.Fix = OnlyIfClusterIsNew(finding.Advice(setVotersFix(p.Nodes)))
+	default:
+		// All nodes get the same finding, because its steps must be followed only once.
+		first := chooseFirstVoter(controllers)
+		f.Place = first.QuorumPlace()
+		f.Fix = formatAgainFix(p, first)
+		if len(controllers) > 1 {
+			f.Fix = f.Fix.Thenf("Start all controllers, and add each one except %s as a voter with "+
+				"'kraftctl quorum add-controller'.", first.Title()).
+				Risky(risky.AddVoter, risky.Observed{risky.QuorumIsDynamic: true})
+		}
+	}
+	return f
+}
+
+// isNewDynamicQuorum reports whether there is a controller, no node sets controller.quorum.voters, and no
+// disk shows an earlier run. The quorum then only lacks a controller that is formatted as a voter.
+func isNewDynamicQuorum(p *check.Pass) bool {
+	for _, n := range p.AllNodes {
+		if len(n.Voters) > 0 || !n.Facts.HasStorageSettings() || !mayNeverHaveRun(p, n) {
+			return false
+		}
+		if n.IsController() && !hasUnformattedLog(n) && !HasEmptyLog(n) {
+			return false // a log that cannot be read may have the voters
+		}
+	}
+	return len(controllersOf(p)) > 0
+}
+
+// chooseFirstVoter returns the controller that should bootstrap a new dynamic quorum. There must be a
+// controller.
+func chooseFirstVoter(controllers []*check.Node) *check.Node {
+	byID := slices.SortedFunc(slices.Values(controllers), func(a, b *check.Node) int {
+		return cmp.Compare(a.NodeID, b.NodeID)
+	})
+
+	// formatNewClusterFix gives --standalone to this controller, and two first voters would form two clusters.
+	if n, found := sliceutil.Find(byID, hasUnformattedLog); found {
+		return n
+	}
+
+	// The other controllers look for the leader only at their bootstrap servers.
+	for _, n := range byID {
+		omitsNode := func(other *check.Node) bool {
+			return other != n && !slices.ContainsFunc(other.ControllerAddresses(), n.MayListenAt)
+		}
+		if !slices.ContainsFunc(controllers, omitsNode) {
+			return n
+		}
+	}
+	return byID[0]
 }
 
 // setVotersFix returns advice to make the controllers among nodes a static quorum.

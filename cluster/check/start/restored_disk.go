@@ -67,7 +67,7 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	keepRecords := finding.Advice("Mount the newest copy of the disk, because no other broker has these partitions.",
 		"If there is no newer copy, the partitions can continue only without the later records.")
 	if p.MetadataSource != check.FromLiveCluster {
-		keepRecords = startPeersFix(basisOf(p).PeersAtRisk(n.NodeID, isAmong(partitions))).Or(keepRecords)
+		keepRecords = startStoppedPeersFix(p, n, partitions).Or(keepRecords)
 	} else if erased := basisOf(p).ErasedPartitions(n.NodeID, isAmong(partitions)); len(erased) > 0 {
 		keepRecords = basisOf(p).ElectPeerFix(n.NodeID, erased)
 	}

@@ -71,11 +71,16 @@ func stoppedClusterFix(p *check.Pass, n *check.Node, names []string) finding.Fix
 		}
 	}
 
+	return keepRecordsFix(n, startStoppedPeersFix(p, n, names))
+}
+
+// startStoppedPeersFix is [startPeersFix] for the named partitions while no quorum is running.
+func startStoppedPeersFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
 	// preflight does not query the nodes whose disks it reads, so it would repeat this advice forever.
 	peers := basisOf(p).PeersAtRisk(n.NodeID, isAmong(names))
 	if len(peers) > 0 && len(p.Cluster.Nodes) > 1 && len(p.Cluster.Quorums) == 0 && n.Facts.HasConfigFile() {
 		startPeers := finding.Fixf("Start %s.", text.Nodes("broker", peers)).Does(finding.Start(peers...))
-		return keepRecordsFix(n, startPeers.Then(askLeaderFix(p, n)))
+		return startPeers.Then(askLeaderFix(p, n))
 	}
-	return keepRecordsFix(n, startPeersFix(peers))
+	return startPeersFix(peers)
 }

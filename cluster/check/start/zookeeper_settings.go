@@ -80,7 +80,8 @@ var BornInKRaft = finding.Register(finding.Rule{
 	Why: "A controller that has the migration enabled will exit as soon as it is elected leader, and the " +
 		"ZooKeeper cluster cannot be migrated to these controllers.",
 	Fix: "Remove zookeeper.metadata.migration.enable from the controller's configuration file. If the controllers " +
-		"are meant for a migration, run 'kraftctl migration' on their log directories for the next step.",
+		"are meant for a migration, pass their configuration files and log directories to " +
+		"'kraftctl migration' for the next step.",
 })
 
 // checkMigrationFlag follows ActivationRecordsGenerator.recordsForNonEmptyLog (seen on
