@@ -133,7 +133,7 @@ func IsReadOutsideConfigDef(name string) bool {
 
 // SimilarConfigKey returns the key of r that name most likely misspells. The comparison
 // ignores case and the kind of separator, and allows up to two edits, or fewer for a
-// short name. A word with a meaning of its own is not a typo; see distinctWords.
+// short name. A word with a meaning of its own is not a typo; see isOtherWord.
 func SimilarConfigKey(r Release, name string) (string, bool) {
 	return closestConfigKey(r, name, differsInMeaning)
 }
@@ -170,30 +170,49 @@ func closestConfigKey(r Release, name string, isExcluded func(normalized, key st
 	return best, best != ""
 }
 
-// distinctWords has groups of words that are spelled alike, but mean different things. A value
-// that was chosen for one of them is wrong for the others: the consumer's fetch.min.bytes=1 stops
-// a broker as fetch.max.bytes, and log.retention.gb=100 deletes its records as log.retention.ms.
+// distinctWords has groups of words that are spelled alike, but mean different things, and of which
+// Kafka's keys use only one. For example, log.retention.gb=100 deletes a broker's records as log.retention.ms.
 var distinctWords = [][]string{
-	{"min", "max"},
-	{"clean", "unclean"},
-	{"id", "ip"},
-	{"ms", "d", "kb", "mb", "gb", "tb"},
+	{"unclean", "clean"},
+	{"ms", "ns", "us", "s", "m", "d", "w", "y", "b", "k", "g", "kb", "mb", "gb", "tb"},
 	{"bytes", "kbytes", "mbytes", "gbytes"},
 }
 
-// differsInMeaning reports whether a normalized name has one of the distinctWords where key has
-// another word of the same group.
+// differsInMeaning reports whether a normalized name has a word of its own where key has another. Its
+// value is then wrong for key: sasl.protocol=PLAIN stops a node as ssl.protocol, and so does the
+// consumer's fetch.min.bytes=1 as fetch.max.bytes.
 func differsInMeaning(normalized, key string) bool {
 	words := strings.Split(normalized, ".")
 	keyWords := strings.Split(key, ".")
-	for i := range min(len(words), len(keyWords)) {
-		for _, group := range distinctWords {
-			if words[i] != keyWords[i] && slices.Contains(group, words[i]) && slices.Contains(group, keyWords[i]) {
-				return true
-			}
+	if len(words) != len(keyWords) {
+		return false // a separator is missing or misplaced, as in min.in.sync.replicas
+	}
+
+	for i, word := range words {
+		if word != keyWords[i] && isOtherWord(word, keyWords[i]) {
+			return true
 		}
 	}
 	return false
+}
+
+// isOtherWord reports whether word is not a typo of keyWord, but has a meaning of its own.
+func isOtherWord(word, keyWord string) bool {
+	for _, group := range distinctWords {
+		if slices.Contains(group, word) && slices.Contains(group, keyWord) {
+			return true
+		}
+	}
+
+	// A plural is a slip, and so are long words that look alike, such as "internal" for "interval".
+	const longWord = 6
+	isPlural := word == keyWord+"s" || word+"s" == keyWord
+	if isPlural || min(len(word), len(keyWord)) >= longWord {
+		return false
+	}
+	return slices.ContainsFunc(configKeys[:], func(k ConfigKey) bool {
+		return slices.Contains(strings.Split(k.Name, "."), word)
+	})
 }
 
 // spellOutUnit replaces an abbreviated unit of time at the end of a normalized name. Otherwise,

@@ -125,6 +125,15 @@ func TestSimilarConfigKey(t *testing.T) {
 		"node.ip":                      "",
 		"log.retention.gb":             "",
 		"log.segment.mbytes":           "",
+		"log.retention.s":              "",
+		"sasl.protocol":                "",
+		"sasl.enabled.protocols":       "",
+		"ssl.enabled.mechanisms":       "",
+
+		// A plural, a long word or a separator is a slip, even if the result has only words of Kafka's keys.
+		"controller.listener.name":        "controller.listener.names",
+		"log.retention.check.internal.ms": "log.retention.check.interval.ms",
+		"min.in.sync.replicas":            "min.insync.replicas",
 
 		// A typo in or next to such a word is still found.
 		"fetch.max.byte":          "fetch.max.bytes",
