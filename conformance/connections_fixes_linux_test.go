@@ -154,7 +154,7 @@ var instructions = []instruction{
 		func(_ *securedCluster, n *node, args []string) { n.set(args[0], args[1]) },
 	},
 	{
-		`Set (\S+\.plain\.sasl\.jaas\.config), or .*`,
+		`Set (\S+\.plain\.sasl\.jaas\.config)\.`,
 		func(_ *securedCluster, n *node, args []string) {
 			n.set(args[0], plainLoginModule("node", storePassword))
 		},
@@ -171,19 +171,15 @@ var instructions = []instruction{
 		},
 	},
 	{
-		`set (ssl\S+), (ssl\S+) and (ssl\S+) with the prefix (\S+)`,
+		`set (\S+\.location), (\S+\.type) and (\S+\.password)\.`,
 		func(c *securedCluster, n *node, args []string) {
-			values := map[string]string{
-				"ssl.keystore.location": c.keystore,
-				"ssl.keystore.type":     "PKCS12",
-				"ssl.keystore.password": storePassword,
-			}
-			for _, key := range args[:3] {
-				n.set(args[3]+key, values[key])
-			}
+			n.set(args[0], c.keystore)
+			n.set(args[1], "PKCS12")
+			n.set(args[2], storePassword)
 		},
 	},
-	{`For a PEM keystore, omit the password\.`, func(*securedCluster, *node, []string) {}},
+	{`Unless the node already trusts the CA .*`, func(*securedCluster, *node, []string) {}},
+	{`For a PEM store, omit the password\.`, func(*securedCluster, *node, []string) {}},
 	{
 		`Add (TLS\S+) to (\S+) on \S+\.`,
 		func(_ *securedCluster, n *node, args []string) { n.set(args[1], n.property(args[1])+","+args[0]) },
@@ -201,17 +197,14 @@ var instructions = []instruction{
 		},
 	},
 	{
-		`In (\S+), set the option password on (\S+) and the option (user_\w+) on (.+) to the same value\.`,
+		`In (\S+), give user (\w+) the same password on all nodes: .*`,
 		func(c *securedCluster, _ *node, args []string) {
-			setOption := func(nodes, option string) {
-				pattern := regexp.MustCompile(` ` + option + `="[^"]*"`)
-				corrected := fmt.Sprintf(" %s=%q", option, storePassword)
-				for _, n := range c.named(nodes) {
-					n.set(args[0], pattern.ReplaceAllString(n.property(args[0]), corrected))
+			options := regexp.MustCompile(`( username="` + args[1] + `" password| user_` + args[1] + `)="[^"]*"`)
+			for _, n := range c.nodes {
+				if entry := n.property(args[0]); entry != "" {
+					n.set(args[0], options.ReplaceAllString(entry, `${1}="`+storePassword+`"`))
 				}
 			}
-			setOption(args[1], "password")
-			setOption(args[3], args[2])
 		},
 	},
 	{
@@ -219,8 +212,9 @@ var instructions = []instruction{
 		func(_ *securedCluster, n *node, args []string) { n.set(args[1], n.property(args[1])+";"+args[0]) },
 	},
 	{`Also add any other principal that a node uses .*`, func(*securedCluster, *node, []string) {}},
+	{`If .*, add the comment '# kraftctl:ignore \S+' instead\.`, func(*securedCluster, *node, []string) {}},
 	{
-		`Add the full subject of each node's certificate to (super.users) on every node, or .*`,
+		`Add the full subject of each node's certificate to (super.users) on every node\.`,
 		func(_ *securedCluster, n *node, args []string) {
 			n.set(args[0], n.property(args[0])+";User:CN=localhost")
 		},

@@ -127,6 +127,7 @@ type Unresolved struct {
 
 	Provider        string // the name of the provider in the reference
 	IsDeclared      bool   // config.providers lists Provider, and its class is set
+	Hint            string // see [Node.PlaceholderHint]; empty if IsDeclared
 	FromEnvironment bool   // the provider reads environment variables
 	Shared          bool   // see Options.Shared
 	User            string // see Options.User

@@ -169,12 +169,38 @@ func (c *checker) findPortConflict(group []Endpoint) *Problem {
 	problem := &Problem{
 		Message: c.portConflictMessage(last.Port, hostNameCount, len(ips)),
 		Pos:     last.Pos,
-		Hint:    "use a different port for each entry in listeners; only an IPv4 and an IPv6 address can share a port",
+		Hint:    c.portConflictHint(group),
 	}
 	if slices.ContainsFunc(group, c.isControllerEndpoint) {
 		problem.Code = ControllerPortShared
 	}
 	return problem
+}
+
+// portConflictHint explains how to separate listeners that have the same port.
+func (c *checker) portConflictHint(group []Endpoint) string {
+	// If the addresses already differ, only listeners is wrong.
+	for _, listener := range group {
+		for _, entry := range java.List(strings.ToUpper(c.original(AdvertisedKey)), ",") {
+			hasOtherPort := !strings.HasSuffix(entry, fmt.Sprint(":", listener.Port))
+			if strings.HasPrefix(entry, listener.Name+":") && hasOtherPort {
+				return "give each entry in listeners its own port, to which its advertised address must lead"
+			}
+		}
+	}
+
+	// Clients keep their address if the controller listener moves.
+	if controller, found := sliceutil.Find(group, c.isControllerEndpoint); found {
+		hint := "move listener " + controller.Name + " to an unused port in listeners"
+		if keys := sliceutil.Filter([]string{AdvertisedKey, VotersKey, BootstrapKey}, c.IsSet); len(keys) > 0 {
+			hint += ", and use that port wherever any node has the listener's address in " + text.Or(keys)
+		}
+		return hint
+	}
+	if c.IsSet(AdvertisedKey) {
+		return "use a different port for each listener, in both listeners and " + AdvertisedKey
+	}
+	return "use a different port for each entry in listeners; only an IPv4 and an IPv6 address can share a port"
 }
 
 // portConflictMessage returns Kafka's message for a port that is shared by the given

@@ -2,7 +2,9 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -17,8 +19,8 @@ func (n *Node) typeHint(def *release.ConfigKey, value string) string {
 	value = java.Trim(value)
 	switch {
 	case strings.Contains(value, "${"):
-		return "the ${...} reference in " + def.Name + " was not resolved; check that config.providers lists the " +
-			"provider and that the referenced value exists"
+		_, reference, _ := strings.Cut(value, "${")
+		return n.PlaceholderHint(def.Name, "${"+reference)
 	case strings.Contains(value, "#"):
 		return "move the comment after " + def.Name + " to its own line; a # inside a value does not start a comment"
 	case strings.HasPrefix(value, removedOAuthPackage):
@@ -33,11 +35,47 @@ func (n *Node) typeHint(def *release.ConfigKey, value string) string {
 	case release.TypeClass:
 		return "set " + def.Name + " to the fully qualified name of a class on the node's classpath, or remove the line"
 	case release.TypeDouble:
-		return "set " + def.Name + " to a number without a unit, and use a point as the decimal separator"
+		return doubleHint(def, value)
 	case release.TypeInt, release.TypeShort, release.TypeLong:
 		return integerHint(def, value)
 	}
 	return ""
+}
+
+// unitWords maps the words of a key that state its unit to the name of that unit.
+var unitWords = map[string]string{
+	"ms": "milliseconds", "millis": "milliseconds", "secs": "seconds", "seconds": "seconds",
+	"minutes": "minutes", "hours": "hours", "bytes": "bytes",
+}
+
+// unitOf returns the unit of a numeric key, or "" if the value is a count or a ratio.
+func unitOf(key string) string {
+	switch {
+	case strings.HasSuffix(key, ".bytes.per.second"):
+		return "bytes per second"
+	case strings.HasSuffix(key, ".buffer.size"), strings.HasSuffix(key, ".receive.size"):
+		return "bytes"
+	case strings.HasSuffix(key, ".time.before.relogin"):
+		return "milliseconds"
+	}
+
+	for _, word := range slices.Backward(strings.Split(key, ".")) {
+		if unit, found := unitWords[word]; found {
+			return unit
+		}
+	}
+	return ""
+}
+
+// doubleHint explains how to fix a value that is not a decimal number.
+func doubleHint(def *release.ConfigKey, value string) string {
+	if unit := unitOf(def.Name); unit != "" && strings.ContainsFunc(value, unicode.IsLetter) {
+		return fmt.Sprintf("convert the value of %s to %s, and write only the number", def.Name, unit)
+	}
+	if strings.HasSuffix(value, "%") {
+		return "convert the value of " + def.Name + " to a fraction, such as 0.25 for 25%"
+	}
+	return "set " + def.Name + " to a number, and use a point as the decimal separator"
 }
 
 // groupedInteger matches an integer whose separators have only one meaning, such as 1_000, 1,000 or
@@ -58,10 +96,16 @@ func integerHint(def *release.ConfigKey, value string) string {
 	if n, fits := parseInteger(digits, bits); fits && groupedInteger().MatchString(value) {
 		return fmt.Sprintf("set %s to a number with digits only, such as %d", def.Name, n)
 	}
+
+	// Merely removing the unit from log.retention.ms=7d would make Kafka delete the records.
+	if unit := unitOf(def.Name); unit != "" && strings.ContainsFunc(value, unicode.IsLetter) {
+		return fmt.Sprintf("convert the value of %s to %s, and write only the number (a %d-bit integer)",
+			def.Name, unit, bits)
+	}
 	if strings.ContainsAny(value, ".,") {
 		return fmt.Sprintf("set %s to a whole number (a %d-bit integer), with digits only", def.Name, bits)
 	}
-	return fmt.Sprintf("set %s to a %d-bit integer, without a unit", def.Name, bits)
+	return fmt.Sprintf("set %s to a %d-bit integer, with all digits written out", def.Name, bits)
 }
 
 // isNodeIDKey reports whether key is node.id or broker.id, which are the only keys with synonyms.
@@ -88,12 +132,47 @@ func (n *Node) emptyValueHint(def *release.ConfigKey) string {
 		return "remove broker.id and keep only node.id"
 	case isNodeIDKey(def.Name):
 		return nodeIDHint(def.Name)
-	case valueAdvice[def.Name] != "":
-		return "set " + def.Name + valueAdvice[def.Name]
+	case n.valueAdvice(def.Name) != "":
+		return "set " + def.Name + n.valueAdvice(def.Name)
 	case n.canUseDefault(def):
 		return "set a value for " + def.Name + ", or remove the line to use the default"
 	}
 	return "set a value for " + def.Name
+}
+
+// valueAdvice completes the phrase "set KEY" for required keys. It returns "" for other keys.
+func (n *Node) valueAdvice(key string) string {
+	switch key {
+	case RolesKey:
+		if roles := n.RolesOfListeners().Names(); len(roles) > 0 {
+			return "=" + strings.Join(roles, ",")
+		}
+		return ` to "broker", "controller" or "broker,controller"`
+	case ControllerNamesKey:
+		return " to the name of the controllers' listener, such as CONTROLLER"
+	}
+	return ""
+}
+
+// RolesOfListeners returns the only value of process.roles that Kafka accepts with the node's
+// listeners. It returns no roles if the listeners or the names of the controller listeners are unknown.
+func (n *Node) RolesOfListeners() Roles {
+	listeners := n.original(ListenersKey)
+	names := n.original(ControllerNamesKey)
+	if names == "" || HasReference(names) || HasReference(listeners) {
+		return Roles{}
+	}
+
+	var roles Roles
+	controllerNames := java.List(strings.ToUpper(names), ",")
+	for _, entry := range java.List(strings.ToUpper(listeners), ",") {
+		if name, _, _ := strings.Cut(entry, ":"); slices.Contains(controllerNames, name) {
+			roles.Controller = true
+		} else {
+			roles.Broker = true
+		}
+	}
+	return roles
 }
 
 // canUseDefault reports whether a hint may offer to remove a key. The defaults for a node's addresses

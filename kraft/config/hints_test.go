@@ -34,14 +34,24 @@ func TestHints(t *testing.T) {
 		{"log.roll.ms=0", "set log.roll.ms to 1 or more"},
 		{
 			"log.cleaner.io.max.bytes.per.second=10MB",
-			"set log.cleaner.io.max.bytes.per.second to a number without a unit, " +
-				"and use a point as the decimal separator",
+			"convert the value of log.cleaner.io.max.bytes.per.second to bytes per second, and write only the number",
+		},
+		{
+			"log.cleaner.min.cleanable.ratio=50%",
+			"convert the value of log.cleaner.min.cleanable.ratio to a fraction, such as 0.25 for 25%",
+		},
+		{
+			"log.flush.interval.messages=10k",
+			"set log.flush.interval.messages to a 64-bit integer, with all digits written out",
 		},
 		{"node.id=", nodeID},
 		{"node.id=100,101", nodeID},
 		{"node.id=10.0.0.1", nodeID},
 		{"broker.id=", "remove broker.id and keep only node.id"},
-		{"process.roles=", `set process.roles to "broker", "controller" or "broker,controller"`},
+		{"process.roles=", "set process.roles=broker,controller"},
+		{"process.roles=\nlisteners=CONTROLLER://:9093", "set process.roles=controller"},
+		{"process.roles=\nlisteners=IN://:9092", "set process.roles=broker"},
+		{"process.roles=\nlisteners=${L}", `set process.roles to "broker", "controller" or "broker,controller"`},
 		{"listeners=", "set a value for listeners"},
 		{"log.dirs=", "set a value for log.dirs"},
 		{
@@ -73,13 +83,32 @@ func TestHints(t *testing.T) {
 		{
 			"listener.security.protocol.map=CONTROLLER:PLAINTEXT,IN:PLAINTEXT,EXT:SSL\n" +
 				"listener.name.ext.ssl.keystore.password=secret",
-			"set ssl.keystore.location, or remove listener.name.ext.ssl.keystore.password",
+			"set listener.name.ext.ssl.keystore.location, or remove listener.name.ext.ssl.keystore.password",
 		},
 	}
 	for _, test := range tests {
 		text := twoListenerNode("PLAINTEXT", "PLAINTEXT") + test.lines
 		if got := firstHint(text, release.V4_3); got != test.want {
 			t.Errorf("hint for %q = %q, want %q", test.lines, got, test.want)
+		}
+	}
+}
+
+func TestHintNamesTheUnit(t *testing.T) {
+	tests := map[string]string{
+		"log.retention.ms=7d":                                  "milliseconds",
+		"sasl.kerberos.min.time.before.relogin=1m":             "milliseconds",
+		"quota.window.size.seconds=1m":                         "seconds",
+		"offsets.retention.minutes=1 week":                     "minutes",
+		"log.retention.hours=1.5d":                             "hours",
+		"log.retention.bytes=1.5GB":                            "bytes",
+		"log.cleaner.dedupe.buffer.size=128M":                  "bytes",
+		"metadata.log.max.record.bytes.between.snapshots=20MB": "bytes",
+	}
+	for line, unit := range tests {
+		got := firstHint(twoListenerNode("PLAINTEXT", "PLAINTEXT")+line, release.V4_3)
+		if key, _, _ := strings.Cut(line, "="); !strings.HasPrefix(got, "convert the value of "+key+" to "+unit+",") {
+			t.Errorf("hint for %q = %q, want a conversion to %s", line, got, unit)
 		}
 	}
 }

@@ -55,6 +55,10 @@ func (n *Node) LateFailures() []LateFailure {
 		}
 	}
 
+	if failure, isUnmapped := n.UnmappedMigrationListener(); isUnmapped {
+		found = append(found, failure)
+	}
+
 	// A listener parses its values before it uses them, so one key needs only the first failure.
 	found = append(found, n.invalidListenerValues...)
 	for _, name := range n.UsedListenerNames() {
@@ -131,7 +135,8 @@ func (n *Node) superUserProblems() []*Problem {
 		Key:      "super.users",
 		Headline: "an entry in super.users has no principal type",
 		Message:  "expected a string in format principalType:principalName but got " + user,
-		Hint:     "add the principal type in super.users, as in User:" + user,
+		Hint: "give each entry in super.users a type, and separate the entries with semicolons, as in " +
+			"User:alice;User:bob",
 	}}
 }
 

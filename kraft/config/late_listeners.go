@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -56,7 +57,9 @@ func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 // keys in settings have no listener prefix.
 func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFailure, bool) {
 	if problem := findTLSSetupProblem(settings); problem != nil {
+		hint := n.inheritanceHint(listener, problem)
 		n.locateListenerProblem(listener, problem)
+		problem.Hint = cmp.Or(hint, problem.Hint)
 		return LateFailure{Problem: problem, Listener: listener, Stops: true}, true
 	}
 
@@ -72,8 +75,12 @@ func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFail
 // locateListenerProblem sets the position of a problem. It also adds the listener's
 // prefix to the problem's key and to the keys in its hint, if the listener overrides them.
 func (n *Node) locateListenerProblem(listener string, problem *Problem) {
+	// A new key belongs next to the faulty one. Without the prefix, it would affect the other listeners.
+	isOwnSetting := n.IsSet(ListenerPrefix(listener) + problem.Key)
 	effectiveKey := func(key string) string {
-		if listenerKey := ListenerPrefix(listener) + key; n.IsSet(listenerKey) {
+		listenerKey := ListenerPrefix(listener) + key
+		isNew := !n.IsSet(key) || strings.HasSuffix(key, ".type")
+		if n.IsSet(listenerKey) || isOwnSetting && isNew {
 			return listenerKey
 		}
 		return key
@@ -81,6 +88,62 @@ func (n *Node) locateListenerProblem(listener string, problem *Problem) {
 	problem.Key = effectiveKey(problem.Key)
 	problem.Hint = tlsKeyPattern().ReplaceAllStringFunc(problem.Hint, effectiveKey)
 	problem.Pos = n.Pos(problem.Key)
+}
+
+// inheritanceHint returns the hint for a problem that a listener has only because it inherits store
+// settings that other listeners need. Kafka cannot unset a key for one listener, so the keys have
+// to move behind the prefixes of the others. For any other problem, it returns "".
+func (n *Node) inheritanceHint(listener string, problem *Problem) string {
+	settings, _ := n.securitySettings(listener, "")
+	var edits []string
+	for _, key := range n.unwantedStoreKeys(listener) {
+		var needed []string
+		for _, other := range n.usedListenerNames() {
+			otherKey := ListenerPrefix(other) + key
+			inherits := strings.HasSuffix(n.ProtocolMap[other], "SSL") && !n.IsSet(otherKey)
+			if inherits && !slices.Contains(n.unwantedStoreKeys(other), key) {
+				needed = append(needed, otherKey)
+			}
+		}
+		if len(needed) > 0 {
+			edits = append(edits, "replace "+key+" with "+text.And(needed))
+			delete(settings, key)
+		}
+	}
+
+	if left := findTLSSetupProblem(settings); len(edits) == 0 || left != nil && left.Message == problem.Message {
+		return ""
+	}
+	return strings.Join(edits, "; ") + ", so that listener " + listener + " does not inherit the value"
+}
+
+// unwantedStoreKeys returns the keys without a prefix that contradict the stores of a listener.
+func (n *Node) unwantedStoreKeys(listener string) []string {
+	settings, sourceKeys := n.securitySettings(listener, "")
+
+	var keys []string
+	for _, name := range []string{"ssl.keystore", "ssl.truststore"} {
+		s := storeSettings{all: settings, name: name}
+		isOwn := func(suffix string) bool { return n.IsSet(ListenerPrefix(listener) + s.key(suffix)) }
+		isInline := isOwn("key") || isOwn("certificates")
+
+		var suffixes []string
+		if isInline {
+			suffixes = append(suffixes, "location")
+		} else if isOwn("location") {
+			suffixes = append(suffixes, "key", "certificate.chain", "certificates")
+		}
+		if isInline || s.isPEM() || !s.has("location") {
+			suffixes = append(suffixes, "password")
+		}
+
+		for _, suffix := range suffixes {
+			if key := s.key(suffix); sourceKeys[key] == key {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys
 }
 
 var tlsKeyPattern = text.LazyRegexp(`\bssl(?:\.[a-z]+)+`)

@@ -91,17 +91,11 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 	return true
 }
 
-// valueAdvice completes the phrase "set KEY" for required keys.
-var valueAdvice = map[string]string{
-	RolesKey:           ` to "broker", "controller" or "broker,controller"`,
-	ControllerNamesKey: " to the name of the controllers' listener, such as CONTROLLER",
-}
-
 // failMissing reports that a required key is not set.
 func (c *checker) failMissing(key string) {
 	problem := c.fail(key,
 		fmt.Sprintf("Missing required configuration %q which has no default value.", key),
-		fmt.Sprintf("set %s%s; Kafka %s will not start without this setting", key, valueAdvice[key], c.Release))
+		fmt.Sprintf("set %s%s; Kafka %s will not start without this setting", key, c.valueAdvice(key), c.Release))
 
 	switch key {
 	case RolesKey:

@@ -66,6 +66,59 @@ func (c *checker) readProviderClasses() (classes map[string]string, ok bool) {
 	return classes, true
 }
 
+// providerReference captures the provider of a reference. A shell's ${NAME} and ${NAME:-default} have none.
+var providerReference = text.LazyRegexp(`^\$\{([\w-]+):[^-=?+}]`)
+
+// PlaceholderHint explains how to resolve a placeholder in the value of key. A password can look
+// like a reference, so the hint for a secret names only a provider that is customary or in config.providers.
+func (n *Node) PlaceholderHint(key, placeholder string) string {
+	var name string
+	if match := providerReference().FindStringSubmatch(placeholder); match != nil {
+		name = match[1]
+	}
+	isListed := slices.Contains(java.List(n.original(providersKey), ","), name)
+
+	// An uppercase name is that of a variable with a default, as in ${PORT:9092}.
+	if !isListed && name == strings.ToUpper(name) {
+		return "render the template, so that " + key + " has its real value before Kafka reads the file"
+	}
+
+	class := n.customaryProvider(name)
+	if class == "" && !isListed && release.SensitiveValue(key, n.original(key)) {
+		return "add the name of the provider to config.providers, and set config.providers.NAME.class to its class"
+	}
+
+	classKey := providersKey + "." + name + ".class"
+	var edits []string
+	if !isListed {
+		edits = append(edits, "add "+name+" to "+providersKey)
+	}
+	switch {
+	case n.IsSet(classKey):
+	case class != "":
+		edits = append(edits, "set "+classKey+"="+class)
+	default:
+		edits = append(edits, "set "+classKey+" to the provider's class")
+	}
+	if len(edits) == 0 {
+		return "check that config provider " + name + " has the value to which " + key + " refers"
+	}
+	return strings.Join(edits, ", and ")
+}
+
+// customaryProvider returns the built-in class that usually has the given provider name, or "".
+func (n *Node) customaryProvider(name string) string {
+	switch {
+	case name == "file":
+		return fileProvider
+	case name == "dir", name == "directory":
+		return directoryProvider
+	case name == "env" && n.Release >= release.V3_5:
+		return envProvider
+	}
+	return ""
+}
+
 // canLoadProvider reports whether the node may be able to load a provider class. Any valid
 // class name qualifies, except for EnvVarConfigProvider before Kafka 3.5.
 func (c *checker) canLoadProvider(class string) bool {
@@ -313,6 +366,7 @@ func (c *checker) explainUnresolved(entry java.Entry, ref reference, class strin
 	switch {
 	case class == "":
 		unresolved.Reason = "config.providers does not list the provider " + ref.provider
+		unresolved.Hint = c.PlaceholderHint(entry.Key, ref.text)
 
 		// Kafka uses the text itself as the value, and ${PASSWORD:-hunter2} contains a password.
 		if release.SensitiveValue(entry.Key, entry.Value) {

@@ -105,8 +105,8 @@ func (c *checker) checkHasBrokerListener() {
 		message += " Perhaps all listeners appear in controller.listener.names?"
 	}
 
-	problem := c.fail(c.firstSetKey(AdvertisedKey, ListenersKey), message,
-		"add a broker listener to listeners, with a name that is not in controller.listener.names")
+	key := c.firstSetKey(AdvertisedKey, ListenersKey)
+	problem := c.fail(key, message, "add a broker listener to "+key+", with a name that is not in "+ControllerNamesKey)
 	if c.Roles.Controller {
 		// On a combined node, the broker has only the controller's listeners.
 		problem.Code = ControllerPortShared

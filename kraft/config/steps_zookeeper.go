@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -68,8 +69,7 @@ func (c *checker) checkZooKeeperMode() {
 
 	problem := c.fail(ZooKeeperKey,
 		"Missing required configuration `zookeeper.connect` which has no default value.",
-		"to run in KRaft mode, set process.roles to broker, controller or both; for a ZooKeeper broker, set "+
-			"zookeeper.connect")
+		"to run in KRaft mode, set "+RolesKey+c.valueAdvice(RolesKey)+"; for a ZooKeeper broker, set "+ZooKeeperKey)
 	problem.Code = RolesMissing
 	if c.Bool(MigrationKey) {
 		problem.Code = MigrationIncomplete
@@ -159,6 +159,33 @@ func (c *checker) checkMigration() {
 	}
 
 	c.checkMigrationLogDirs()
+}
+
+// UnmappedMigrationListener returns the failure of a migrating ZooKeeper broker that has no security
+// protocol for the controller listener, and whether there is one. Unlike a KRaft node, such a broker
+// passes Kafka's validation, and then takes the listener's name for the name of a protocol.
+func (n *Node) UnmappedMigrationListener() (LateFailure, bool) {
+	name := strings.ToUpper(n.ControllerListenerName())
+	isMigrating := n.IsZooKeeperBroker() && release.Migrating.Contains(n.Release) && n.Bool(MigrationKey)
+	isKnown := name != "" && !HasReference(name) && !HasReference(n.original(ProtocolMapKey))
+	if !isMigrating || !isKnown || n.ProtocolMap[name] != "" || securityProtocols[name] {
+		return LateFailure{}, false
+	}
+
+	// A map replaces the default entries, so a new one needs the broker's own listeners too.
+	hint := fmt.Sprintf("add %s:%s to %s", name, plaintext, ProtocolMapKey)
+	if !n.IsSet(ProtocolMapKey) {
+		entries := sliceutil.Map(n.Listeners, func(e Endpoint) string { return e.Name + ":" + e.Protocol })
+		hint = fmt.Sprintf("set %s=%s", ProtocolMapKey, strings.Join(append(entries, name+":"+plaintext), ","))
+	}
+	return LateFailure{Stops: true, Problem: &Problem{
+		Key:      ProtocolMapKey,
+		Code:     ListenerUnmapped,
+		Pos:      n.Pos(ProtocolMapKey),
+		Headline: ProtocolMapKey + " has no entry for controller listener " + name,
+		Message:  "No enum constant org.apache.kafka.common.security.auth.SecurityProtocol." + name,
+		Hint:     hint + "; if the controllers use another protocol for " + name + ", use that protocol",
+	}}, true
 }
 
 // lacksMigrationBrokerID reports whether the broker has no explicit broker.id although its

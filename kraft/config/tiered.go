@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -74,6 +75,32 @@ func (n *Node) LacksRemoteMetadataAddress() bool {
 	return n.usesRemoteMetadataTopic() && !mayHaveAddress
 }
 
+// RemoteMetadataListenerHint explains how to connect the remote log metadata manager to a listener.
+// Kafka passes only the listener's address and protocol to the manager's clients, so a secured
+// listener needs further keys (RemoteLogManager.configureRLMM).
+func (n *Node) RemoteMetadataListenerHint() string {
+	listener := n.InterBrokerListenerName
+	hint := "set " + RemoteMetadataListenerKey + " to a broker listener"
+	if listener == "" {
+		return hint
+	}
+	hint += ", such as " + listener
+
+	protocol := n.ProtocolMap[listener]
+	prefix := n.remoteMetadataKey("common.client.")
+	var keys []string
+	if strings.HasPrefix(protocol, "SASL") {
+		keys = append(keys, prefix+"sasl.mechanism", prefix+"sasl.jaas.config")
+	}
+	if strings.HasSuffix(protocol, "SSL") {
+		keys = append(keys, prefix+"ssl.*")
+	}
+	if len(keys) == 0 {
+		return hint
+	}
+	return hint + "; a client of that listener also needs " + text.And(keys)
+}
+
 // tieredStorageProblems checks the settings that a broker needs if tiered storage is enabled.
 func (n *Node) tieredStorageProblems() []*Problem {
 	if !n.usesTieredStorage() {
@@ -92,7 +119,7 @@ func (n *Node) tieredStorageProblems() []*Problem {
 	}
 
 	// The remote log metadata manager must connect to a broker listener.
-	listenerHint := "set " + RemoteMetadataListenerKey + " to a broker listener, such as " + n.InterBrokerListenerName
+	listenerHint := n.RemoteMetadataListenerHint()
 	if n.LacksRemoteMetadataAddress() && n.ExitsWithoutRemoteMetadata() {
 		return append(problems, &Problem{
 			Key:      tieredKey,

@@ -61,7 +61,8 @@ func (res resource) checkStrimziCluster(n *Node) {
 		if key := f.key.value; res.dropsKey(key) {
 			at := f.key.Place
 			at.Excerpt = "" // the value is not part of the node, so it would not be masked
-			n.addFaults(oneFault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", ""))
+			n.addFaults(oneFault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config",
+				adviseStrimziField(key)))
 		}
 	}
 	res.checkStrimziReferences(n)

@@ -61,6 +61,32 @@ var strimziKeyChanges = []strimziKeyChange{
 	{since: 102, forbiddenPrefixes: []string{"cordoned.log.dirs"}},
 }
 
+// strimziFields lists the fields that replace the dropped keys, by the prefixes of those keys.
+var strimziFields = []struct {
+	field    string
+	prefixes []string
+}{
+	{"spec.kafka.authorization.superUsers", []string{"super.user"}},
+	{"spec.kafka.authorization", []string{"authorizer."}},
+	{"spec.kafka.rack", []string{"broker.rack"}},
+	{"spec.kafka.listeners", []string{"listeners", "listener.", "advertised.", "sasl.", "ssl.", "port", "host.name"}},
+	{"spec.kafka.quotas", []string{"client.quota.callback.static."}},
+	{"spec.kafka.metricsConfig", []string{"prometheus.metrics.reporter."}},
+	{"spec.storage of the KafkaNodePool", []string{"log.dir", "metadata.log.dir"}},
+	{"spec.roles of the KafkaNodePool", []string{"process.roles"}},
+}
+
+// adviseStrimziField returns the fix for a key that the operator drops.
+func adviseStrimziField(key string) string {
+	isPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+	for _, replacement := range strimziFields {
+		if slices.ContainsFunc(replacement.prefixes, isPrefix) {
+			return "Remove " + key + ", and use " + replacement.field + " instead."
+		}
+	}
+	return "Remove " + key + ", because the operator manages that setting."
+}
+
 // StrimziDropsKey reports whether the operator removes key from spec.kafka.config, whichever of its
 // versions runs the given Kafka version. If kafkaVersion is empty or unknown, the newest operator
 // decides. listeners are the names of the user's listeners in the form NAME-PORT.

@@ -126,10 +126,25 @@ func (v visit) mismatch(broker *model.Node, protocol string) model.Mismatch {
 	for _, s := range candidates {
 		if correct, ok := s.findAddress(v.client.Site, v.address.HostPort, nil); ok {
 			m.Edit = model.AddressEdit{Entry: addressEntry(v.address.String()), From: v.address.HostPort, To: correct}
-			break
+			return m
 		}
 	}
+
+	if s, found := sliceutil.Find(advertisedServers(broker), (*server).servesMachine); found {
+		m.Fix = v.adviseOwnListener(s)
+	}
 	return m
+}
+
+// adviseOwnListener returns the fix that gives the client a new listener, because s serves the clients on
+// the machine. It returns "" if the values are not known.
+func (v visit) adviseOwnListener(s *server) string {
+	// If another fix sets advertised.listeners, a second value would undo it.
+	steps, address := s.adviseNewListener(v.client.Site, v.address.Host)
+	if steps == "" || len(s.Node.Peers) != 1 || s.followFromMachine().Edit.Entry != nil {
+		return ""
+	}
+	return fmt.Sprintf("%s\nConnect %s and any other containers to %s.", steps, v.client.Name, address)
 }
 
 // isOwnLoopback reports whether host leads the client back to its own container.
@@ -178,11 +193,7 @@ func (v visit) checkRedirection() model.Mismatch {
 	case v.node.Source.Container.InPod && len(v.node.Peers) > 1 && !s.servesMachine():
 		m.Fix = "In advertised.listeners, use the name of each pod under the headless Service."
 	case s.servesMachine():
-		// If another fix sets advertised.listeners, a second value would undo it.
-		steps, address := s.adviseNewListener(v.client.Site, v.address.Host)
-		if steps != "" && len(v.node.Peers) == 1 && s.followFromMachine().Edit.Entry == nil {
-			m.Fix = fmt.Sprintf("%s\nConnect %s and any other containers to %s.", steps, v.client.Name, address)
-		}
+		m.Fix = v.adviseOwnListener(s)
 	case s.isProbed() && service != nil && !service.PublishesNotReady:
 		m.Fix = fmt.Sprintf("%s\nIf a probe runs a Kafka tool, set publishNotReadyAddresses: true in Service %s.",
 			adviseAddresses(v.node, m.Key, s.advertise(v.address.HostPort)), service.Name)

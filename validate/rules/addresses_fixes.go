@@ -122,25 +122,25 @@ func (s *server) adviseSwappedHosts() string {
 		published.advertise(config.HostPort{Host: s.advertised.Host, Port: published.advertised.Port}))
 }
 
-// containersListener is the name of the listener that [server.adviseNewListener] adds.
-const containersListener = "CONTAINERS"
+// The names of the listeners that a fix adds.
+const (
+	containersListener = "CONTAINERS"
+	hostListener       = "HOST"
+)
 
-// adviseNewListener returns the steps that add a listener for the containers at a site, and its address.
-// The clients on the host keep s. The steps are empty if the listener would need security settings,
-// or if their values could undo the fix of an error.
-func (s *server) adviseNewListener(from manifest.Site, like string) (string, config.HostPort) {
-	const name = containersListener
-
+// adviseListenerAt returns the steps that add a listener next to s, and the address that it advertises
+// on host. There are no steps if the listener would need security settings, or if their values could
+// undo the fix of an error.
+func (s *server) adviseListenerAt(name, host string) ([]string, config.HostPort) {
 	n := s.Node
 	listeners := n.Written(config.ListenersKey)
 	advertised := n.Written(config.AdvertisedKey)
-	hosts := siteOf(n).HostsFrom(from, like)
 	isSimple := !n.Source.Container.InPod && s.Protocol == "PLAINTEXT" && n.Protocol(name) == ""
-	if !isSimple || isRejectedFor(n, config.ListenersKey) || listeners == "" || advertised == "" || len(hosts) == 0 {
-		return "", config.HostPort{}
+	if !isSimple || isRejectedFor(n, config.ListenersKey) || listeners == "" || advertised == "" {
+		return nil, config.HostPort{}
 	}
 
-	address := config.HostPort{Host: hosts[0], Port: 29092}
+	address := config.HostPort{Host: host, Port: 29092}
 	for listenerAt(n, address.Port) != "" {
 		address.Port++
 	}
@@ -150,11 +150,27 @@ func (s *server) adviseNewListener(from manifest.Site, like string) (string, con
 	if config.IsLoopback(s.bound.Host) {
 		listeners = strings.Replace(listeners, s.Listener+"://"+s.bound.Host+":", s.Listener+"://:", 1)
 	}
-	steps := []string{
+	return []string{
 		fmt.Sprintf("Set %s=%s,%s://:%d.", config.ListenersKey, listeners, name, address.Port),
 		fmt.Sprintf("Set %s=%s,%s://%s.", config.AdvertisedKey, advertised, name, address),
 		fmt.Sprintf("Set %s=%s,%s:PLAINTEXT.", config.ProtocolMapKey,
 			cmp.Or(n.Written(config.ProtocolMapKey), strings.Join(protocols, ",")), name),
+	}, address
+}
+
+// adviseNewListener returns the steps that add a listener for the containers at a site, and its address.
+// The clients on the host keep s. The steps may be empty; see [server.adviseListenerAt].
+func (s *server) adviseNewListener(from manifest.Site, like string) (string, config.HostPort) {
+	const name = containersListener
+
+	n := s.Node
+	hosts := siteOf(n).HostsFrom(from, like)
+	if len(hosts) == 0 {
+		return "", config.HostPort{}
+	}
+	steps, address := s.adviseListenerAt(name, hosts[0])
+	if len(steps) == 0 {
+		return "", config.HostPort{}
 	}
 
 	// Even a single broker connects to itself, which fails at a port that only the host has. With several
@@ -165,6 +181,32 @@ func (s *server) adviseNewListener(from manifest.Site, like string) (string, con
 		steps = append(steps, fmt.Sprintf("Set %s=%s.", config.InterBrokerKey, name))
 	}
 	return strings.Join(steps, "\n"), address
+}
+
+// adviseHostListener returns the steps that give the clients on the host a published listener. The
+// containers keep s.
+func (s *server) adviseHostListener() string {
+	n := s.Node
+	isSingle := len(n.Peers) == 1
+	publish := func(address config.HostPort, containerPort int) string {
+		return fmt.Sprintf("Add %d:%d to the ports of %s, and connect the clients on the host to %s.",
+			address.Port, containerPort, n.Source.Container.Name, address)
+	}
+
+	// A listener that already advertises localhost only lacks its port mapping.
+	local, exists := sliceutil.Find(advertisedServers(n), (*server).servesOnlyOwnContainer)
+	if exists && isSingle && !local.isHostPortTaken() {
+		return publish(local.advertised, local.bound.Port)
+	}
+
+	steps, address := s.adviseListenerAt(hostListener, "localhost")
+	isTaken := follow(manifest.Route{ToMachine: true}, address.Port, n).node != nil
+	if len(steps) == 0 || isTaken || !isSingle {
+		return "For clients on the host, add another listener to listeners, advertised.listeners and " +
+			config.ProtocolMapKey + " of each broker.\n" +
+			"Advertise localhost with an unused port, and publish it in ports."
+	}
+	return strings.Join(append(steps, publish(address, address.Port)), "\n")
 }
 
 // servesMachine reports whether the listener advertises a loopback address that may work on the machine.

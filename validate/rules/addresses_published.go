@@ -259,12 +259,11 @@ func checkPublishedPorts(c *model.Cluster, r *model.Rule) {
 		Because("Clients on the host will bootstrap and then fail, unless the host can resolve that name.")
 	f.Severity = finding.Info
 
-	fix := "For clients on the host, give each broker another listener that advertises localhost, " +
-		"and publish it in ports."
+	f.Fix = finding.Lines(s.adviseHostListener())
 	working := sliceutil.Filter(published, (*server).worksFromMachine)
 	hosts := sliceutil.SortedSet(sliceutil.Map(working, func(s *server) string { return s.advertised.Host }))
 	if len(hosts) >= len(c.Brokers) && !slices.Contains(hosts, "") {
-		fix += fmt.Sprintf(" Alternatively, add '127.0.0.1 %s' to the host's /etc/hosts.", strings.Join(hosts, " "))
+		f.Fix = f.Fix.Casef("If you prefer not to add a listener").
+			Thenf("Add '127.0.0.1 %s' to the host's /etc/hosts instead.", strings.Join(hosts, " "))
 	}
-	f.Fix = finding.Advice(fix)
 }

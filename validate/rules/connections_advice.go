@@ -73,8 +73,7 @@ func (e explainer) listener() Explanation {
 	x := Explanation{
 		Cause:  "listener " + name + " is missing",
 		Detail: fmt.Sprintf("%s looks for controller listener %s, which %s does not have", e.client, name, e.server),
-		Fix: fmt.Sprintf("On %s, rename listener %s to %s in all keys and values.",
-			e.client, name, e.Server.Node.ControllerListenerName()),
+		Fix:    RenameListenerFix(e.client, name, e.Server.Node.ControllerListenerName()),
 	}
 	if e.Kind == connection.ToBroker {
 		x.Detail = fmt.Sprintf("%s replicates through listener %s, which %s does not advertise",
@@ -82,6 +81,12 @@ func (e explainer) listener() Explanation {
 		x.Fix = fmt.Sprintf("Set %s to a listener that all brokers advertise.", config.InterBrokerKey)
 	}
 	return x
+}
+
+// RenameListenerFix returns the step that renames a listener of the named node. If only one key
+// changes, the other keys outvote it, and the next finding reverses the edit.
+func RenameListenerFix(node, from, to string) string {
+	return fmt.Sprintf("On %s, rename listener %s to %s in all keys and values.", node, from, to)
 }
 
 func (e explainer) protocol() Explanation {
@@ -134,10 +139,12 @@ func (e explainer) handshake() Explanation {
 }
 
 // keystoreFix returns the steps that give a listener of the named node a keystore. The node exits if a
-// JKS or PKCS12 keystore has no password, or if a PEM keystore has one.
+// JKS or PKCS12 keystore has no password, or if a PEM keystore has one. A broker also exits if it does not
+// trust its own certificate on the inter-broker listener.
 func keystoreFix(node, listener string) string {
-	return fmt.Sprintf("On %s, set ssl.keystore.location, ssl.keystore.type and ssl.keystore.password with the "+
-		"prefix %s\nFor a PEM keystore, omit the password.", node, config.ListenerPrefix(listener))
+	return fmt.Sprintf("On %s, set %[2]s.location, %[2]s.type and %[2]s.password.\n"+
+		"Unless the node already trusts the CA of the nodes' certificates, set the same keys for the truststore.\n"+
+		"For a PEM store, omit the password.", node, config.ListenerPrefix(listener)+"ssl.keystore")
 }
 
 func (e explainer) mechanism() Explanation {
@@ -264,8 +271,10 @@ func (e explainer) credentials() Explanation {
 
 	default:
 		x.Detail = fmt.Sprintf("%s and %s have different passwords for user %s", e.client, e.server, user)
-		x.Fix = fmt.Sprintf("In %s, set the option password on %s and the option user_%s on %s to the same value.",
-			o.Key, e.client, user, e.server)
+
+		// A node also connects to itself, so it cannot simply adopt the password of its peer.
+		x.Fix = fmt.Sprintf("In %[1]s, give user %[2]s the same password on all nodes: in the option user_%[2]s, "+
+			"and in the option password wherever the username is %[2]s.", o.Key, user)
 	}
 	return x
 }

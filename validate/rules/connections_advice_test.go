@@ -42,7 +42,8 @@ func TestExplain(t *testing.T) {
 		},
 		{
 			name: "keystore", client: useTLS + stores, server: useTLS,
-			detail: "node 2 has no certificate for listener CTL", fix: "On node 2, set ssl.keystore.location",
+			detail: "node 2 has no certificate for listener CTL",
+			fix:    "On node 2, set listener.name.ctl.ssl.keystore.location",
 		},
 		{
 			name: "TLS version", client: useTLS + "ssl.enabled.protocols=TLSv1.2",
@@ -51,7 +52,8 @@ func TestExplain(t *testing.T) {
 		},
 		{
 			name: "client certificate", client: useTLS, server: useTLS + stores + "ssl.client.auth=required",
-			detail: "node 2 has ssl.client.auth=required", fix: "On node 1, set ssl.keystore.location",
+			detail: "node 2 has ssl.client.auth=required",
+			fix:    "On node 1, set listener.name.ctl.ssl.keystore.location",
 		},
 		{
 			name: "mechanism", client: useSCRAM, detail: "node 2 enables only PLAIN",
@@ -80,7 +82,7 @@ func TestExplain(t *testing.T) {
 		},
 		{
 			name: "wrong password", server: plain + `user_kafka="hunter2";`,
-			detail: "different passwords for user kafka", fix: "the option user_kafka on node 2",
+			detail: "different passwords for user kafka", fix: "the same password on all nodes",
 		},
 		{
 			name: "unknown SCRAM user", client: useSCRAM, server: useSCRAM,

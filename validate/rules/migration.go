@@ -145,5 +145,8 @@ func checkProcessRolesMissing(c *model.Cluster, r *model.Rule) {
 		if n.Release < release.V4_0 {
 			f.Why = "Kafka " + n.Release.String() + " will start this node as a ZooKeeper broker."
 		}
+		if roles := n.RolesOfListeners().Names(); len(roles) > 0 && !n.IsUnknown(config.ListenersKey) {
+			f.Advise("Set %s=%s.", config.RolesKey, strings.Join(roles, ","))
+		}
 	}
 }

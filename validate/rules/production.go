@@ -36,7 +36,6 @@ func checkControllerListenerPlaintext(n *model.Node, r *model.Rule) {
 	if ok && e.Protocol == "PLAINTEXT" {
 		r.Report(n, n.FirstSetKey(config.ProtocolMapKey, config.ControllerNamesKey),
 			"controller listener %s has no encryption or authentication", e.Name).
-			Advise("Map listener %s to SSL or SASL_SSL in listener.security.protocol.map.", e.Name).
 			AddEvidence("%s is listed in controller.listener.names and uses PLAINTEXT", e.Name).
 			PointAt(listenerEntry(e.Name))
 	}

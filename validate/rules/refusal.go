@@ -59,7 +59,18 @@ var MigrationIBPTooLow = &model.Rule{Rule: failure("migration-ibp-too-low"), Ran
 var ZooKeeperUnsupported = &model.Rule{Rule: failure(manifest.ZooKeeperGone)}
 
 // ListenerUnmapped reports a listener without a security protocol.
-var ListenerUnmapped = &model.Rule{Rule: failure("listener-unmapped")}
+var ListenerUnmapped = &model.Rule{Rule: failure("listener-unmapped"), CheckNode: checkMigrationListenerUnmapped}
+
+// checkMigrationListenerUnmapped reports the only unmapped listener that Kafka's validation misses.
+func checkMigrationListenerUnmapped(n *model.Node, r *model.Rule) {
+	late, isUnmapped := n.UnmappedMigrationListener()
+	isKnown := !n.IsUnknown(config.ProtocolMapKey) && !n.IsUnknown(config.ControllerNamesKey)
+	if isUnmapped && isKnown && n.Verdict.Refusal == nil {
+		r.Report(n, late.Key, "%s", late.Headline).
+			AddEvidence("Kafka's error: %s", late.Message).
+			Advise("%s", text.Sentence(late.Hint))
+	}
+}
 
 // reportRefusals reports Kafka's errors for the node. It must run after all rules, because
 // it omits the errors that a rule has already explained.

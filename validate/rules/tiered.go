@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
@@ -21,7 +22,8 @@ var tieredMetadataUnreachableRule = &model.Rule{
 // for __remote_log_metadata. Later Kafka versions shut down, which [RefusedAtStart] reports.
 func checkTieredMetadataUnreachable(n *model.Node, r *model.Rule) {
 	if n.LacksRemoteMetadataAddress() {
-		r.Report(n, tieringKey, "%s is true, but %s is not set", tieringKey, config.RemoteMetadataListenerKey)
+		r.Report(n, tieringKey, "%s is true, but %s is not set", tieringKey, config.RemoteMetadataListenerKey).
+			Advise("%s", text.Sentence(n.RemoteMetadataListenerHint()))
 	}
 }
 

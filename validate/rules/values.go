@@ -33,10 +33,11 @@ func checkUnresolvedPlaceholder(n *model.Node, r *model.Rule) {
 			continue
 		}
 
+		hint := n.PlaceholderHint(e.Key, shown)
 		if release.SensitiveValue(e.Key, e.Value) {
 			shown = "a placeholder" // the text may be a password that only looks like one
 		}
-		r.Report(n, e.Key, "no config provider resolves %s in %s", shown, e.Key)
+		r.Report(n, e.Key, "no config provider resolves %s in %s", shown, e.Key).Advise("%s", text.Sentence(hint))
 	}
 }
 
@@ -106,6 +107,8 @@ func RuleOfLateFailure(late config.LateFailure) *model.Rule {
 		return PortOutOfRange
 	case config.VoterUnroutable:
 		return VoterUnroutable
+	case config.ListenerUnmapped:
+		return ListenerUnmapped
 	default:
 		return RefusedAtStart
 	}
@@ -123,7 +126,11 @@ func addressFailures(n *model.Node, code config.Code) []config.LateFailure {
 func checkRefusedAtStart(n *model.Node, r *model.Rule) {
 	// A container whose image tag names no version may run one that still accepts the value.
 	isVersionGuessed := n.Source.Deployment != nil && n.Source.Release == nil
-	for _, late := range sliceutil.Reject(n.LateFailures(), config.LateFailure.IsAboutAddress) {
+	for _, late := range n.LateFailures() {
+		if late.IsAboutAddress() || late.Code == config.ListenerUnmapped {
+			continue // these have their own rules
+		}
+
 		f := r.Report(n, late.Key, "%s", late.Headline).
 			AddEvidence("Kafka's error: %s", late.Message).
 			Advise("%s", text.Sentence(late.Hint))

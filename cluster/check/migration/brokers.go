@@ -6,7 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/rules"
@@ -178,13 +178,10 @@ func mapsControllerListener(s *zkmigration.State, broker *zkmigration.Config) bo
 // controller listener.
 func checkListenerMap(p *check.Pass, s *zkmigration.State) {
 	for _, c := range s.ConfigsInMode(zkmigration.ZooKeeperMigrating) {
-		for _, name := range sliceutil.Reject(c.Settings().List(zkmigration.ListenerNamesKey), c.HasProtocolFor) {
-			f := rules.ListenerUnmapped.Finding(c.PlaceOf(zkmigration.ProtocolMapKey),
-				"listener.security.protocol.map has no entry for controller listener %s", name)
-			f = f.WithEvidence(`the broker will fail with "No enum constant ` +
-				`org.apache.kafka.common.security.auth.SecurityProtocol.` + strings.ToUpper(name) + `"`)
-			f.Fix = finding.Advice("Add " + name + ":PLAINTEXT (or the protocol that the controllers use) " +
-				"to listener.security.protocol.map.")
+		if late, isUnmapped := c.Settings().UnmappedMigrationListener(); isUnmapped {
+			f := rules.ListenerUnmapped.Finding(c.PlaceOf(late.Key), "%s", late.Headline)
+			f = f.WithEvidence(`the broker will fail with "` + late.Message + `"`)
+			f.Fix = finding.Advice(text.Sentence(late.Hint))
 			reportForNode(p, c.ID, f)
 		}
 	}

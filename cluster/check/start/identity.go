@@ -213,7 +213,9 @@ func checkDiskOwners(p *check.Pass) {
 		"the log directories have different cluster IDs")
 	f.Fix = finding.Forbidf(finding.Format(), "Do not format the disks.").
 		Thenf("If these directories should belong to one cluster, find the disk that belongs to another " +
-			"cluster, and mount the correct disk in its place.")
+			"cluster, and mount the correct disk in its place.").
+		Thenf("If the nodes of a new cluster were each formatted with their own ID, run 'kraftctl preflight' " +
+			"with their configuration files instead.")
 	p.Report(f.WithEvidence(stated.Evidence("cluster ID")...))
 }
 
@@ -291,7 +293,7 @@ func rejectOtherNode(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	// Another node.id would only move the fault to another directory, or duplicate a node's ID.
 	ownsID := func(other *check.Node) bool {
 		ids := storedNodeIDs(other.Facts)
-		return other.NodeID == *stored && len(ids) > 0 && ids.Prevailing() == *stored
+		return other.NodeID == *stored && (len(ids) == 0 || ids.Prevailing() == *stored)
 	}
 	if ids := storedNodeIDs(n.Facts); ids.Disagree() {
 		f = f.WithEvidence(ids.Evidence("node ID")...)

@@ -57,8 +57,6 @@ func checkJAASEntry(p *check.Pass, n *check.Node, login connection.Login) {
 		if _, err := config.ParseLogin(entry); err != nil {
 			f := rules.LoginUnreadable.Finding(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
 			f.Key = key
-			f.Fix = finding.Advice(`Write the JAAS entry as MODULE required username="..." password="..."; ` +
-				`including the semicolon. Escape quotation marks in a value as \".`)
 			p.Exit(n, f, err.Error())
 		}
 

@@ -105,8 +105,7 @@ func checkBrokerListenerName(p *check.Pass, n *check.Node) {
 
 	f := unknownListenerFinding(n, ids)
 	f.Why = "In a dynamic quorum, a broker that uses another name than the controllers exits or never registers."
-	f.Fix = finding.Fixf("Rename the listener to %s in controller.listener.names and listener.security.protocol.map.",
-		recordedName)
+	f.Fix = finding.Advice(rules.RenameListenerFix(n.Title(), n.ControllerListenerName(), recordedName))
 	p.Exit(n, f, unknownEndpointMessage(ids[0], n))
 }
 

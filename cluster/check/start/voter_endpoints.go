@@ -49,7 +49,7 @@ func checkRecordedListenerName(p *check.Pass, n *check.Node) {
 		f := rules.ControllerListenerNameDiffers.Finding(n.Place("controller.listener.names"),
 			"controller.listener.names is %s on %s, but the metadata log has %s", configured, n.Title(), recorded)
 		f.Why = "The node will exit as soon as it tries to contact another controller."
-		f.Fix = finding.Advice("Rename the controller listener back to " + recorded + ".")
+		f.Fix = finding.Advice(rules.RenameListenerFix(n.Title(), configured, recorded))
 		p.Exit(n, f, fmt.Sprintf("Unknown endpoint for voter id %d for listener name ListenerName(%s)", id, configured))
 		return
 	}

@@ -100,7 +100,7 @@ func UnresolvedHint(reference config.Unresolved) string {
 		return "move the secret to a separate line or variable; if the node has run with the joined path, " +
 			"first move its data from there (see 'kraftctl help move-log-directory')"
 	case !reference.IsDeclared:
-		return fmt.Sprintf("add %[1]s to config.providers and set config.providers.%[1]s.class", reference.Provider)
+		return reference.Hint
 	case reference.Class != "":
 		return "use one of Kafka's built-in config providers"
 	case reference.Shared:

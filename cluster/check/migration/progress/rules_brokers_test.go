@@ -164,14 +164,14 @@ var brokerCases = map[string]ruleCases{
 				stages:  duringMigration,
 				configs: []configSpec{{migratingBroker, "-listener.security.protocol.map"}},
 			},
-			{
-				name:    "the second listener is not in the map",
-				stages:  atPreMigration,
-				configs: []configSpec{{migratingBroker, "controller.listener.names=CONTROLLER,SECOND"}},
-			},
 		},
 		notRaised: []situation{
 			{name: "in the map", stages: duringMigration, configs: []configSpec{{migratingBroker}}},
+			{
+				name:    "an unused second listener is not in the map",
+				stages:  duringMigration,
+				configs: []configSpec{{migratingBroker, "controller.listener.names=CONTROLLER,SECOND"}},
+			},
 			{
 				name:   "in the map, in lowercase",
 				stages: duringMigration,
