@@ -197,9 +197,11 @@ func formatFix(fix finding.Fix) string {
 	return b.String()
 }
 
-// escapeMarkdown escapes the characters that Markdown would read as HTML, emphasis or links.
+// escapeMarkdown escapes the characters that Markdown would read as HTML, escapes, emphasis or links.
 func escapeMarkdown(text string) string {
-	return strings.NewReplacer("<", "&lt;", ">", "&gt;", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`).Replace(text)
+	return strings.NewReplacer(
+		"<", "&lt;", ">", "&gt;", `\`, `\\`, "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`,
+	).Replace(text)
 }
 
 // escapeTableCell is like escapeMarkdown, and also escapes the column separator.
