@@ -98,7 +98,7 @@ func (n *Node) inheritanceHint(listener string, problem *Problem) string {
 	var edits []string
 	for _, key := range n.unwantedStoreKeys(listener) {
 		var needed []string
-		for _, other := range n.usedListenerNames() {
+		for _, other := range n.UsedListenerNames() {
 			otherKey := ListenerPrefix(other) + key
 			inherits := strings.HasSuffix(n.ProtocolMap[other], "SSL") && !n.IsSet(otherKey)
 			if inherits && !slices.Contains(n.unwantedStoreKeys(other), key) {
