@@ -26,7 +26,7 @@ func downgradeFix(r *survey.Result) finding.Fix {
 		}
 		flags = append(flags, "--feature", fmt.Sprintf("%s=%d", f.Name, f.Highest))
 		warnings = append(warnings, downgradeWarnings(f)...)
-		if !isKnownLevel(f.Name, f.Level) {
+		if !IsKnownLevel(f.Name, f.Level) {
 			assurance = ""
 		}
 	}
@@ -69,15 +69,15 @@ func downgradeWarnings(f survey.Feature) []string {
 		}
 	}
 
-	if !isKnownLevel(f.Name, f.Level) {
+	if !IsKnownLevel(f.Name, f.Level) {
 		warnings = append(warnings, fmt.Sprintf("Note that %s level %d is newer than this kraftctl build, "+
 			"so it is unknown whether it can be downgraded and what would be lost.", f.Name, f.Level))
 	}
 	return warnings
 }
 
-// isKnownLevel reports whether any known release supports the level, even as unstable.
-func isKnownLevel(feature string, level int16) bool {
+// IsKnownLevel reports whether any known release supports the level, even as unstable.
+func IsKnownLevel(feature string, level int16) bool {
 	const allowUnstable = true
 	return slices.ContainsFunc(release.All(), func(r release.Release) bool {
 		return survey.SupportedLevels(r, feature, allowUnstable).Has(level)

@@ -228,3 +228,45 @@ func assertFeatureNames(t *testing.T, report *judgedLog, want ...string) {
 		t.Errorf("features on Kafka %s = %q, want %q", report.Release, got, want)
 	}
 }
+
+// A broker does not check the levels that it replays, but must support those that are in effect.
+func TestBrokerNeedsOnlyCurrentLevels(t *testing.T) {
+	broker := withConfig(config.Node{Roles: config.Roles{Broker: true}})
+	enabled := [][]byte{batch(1, metadataVersion(25)), batch(2, featureLevel("share.version", 1))}
+	lowered := append(slices.Clone(enabled), batch(3, featureLevel("share.version", 0)))
+
+	assertFatalMessage(t, check(t, newDirectory(nil, enabled...), "4.0", broker), survey.RegistrationRefused)
+	assertVerdict(t, check(t, newDirectory(nil, lowered...), "4.0", broker), survey.Loads)
+	assertVerdict(t, check(t, newDirectory(nil, lowered...), "4.0"), survey.Fails)
+}
+
+func TestRollbackAfterShareGroups(t *testing.T) {
+	const rule = "share-groups-prevent-rollback"
+	shareState := atVersion(&metadata.TopicRecord{Name: "__share_group_state", TopicId: metadata.UUID{0: 1}}, 0)
+
+	before := newDirectory(nil, batch(1, metadataVersion(25), featureLevel("share.version", 1)), batch(3, shareState))
+	assertTextContains(t, check(t, before, "4.0"), "Stay on Kafka 4.1 or later, because Kafka 4.0 would stop")
+
+	after := newDirectory(nil, batch(1, metadataVersion(25)), batch(2, shareState))
+	requireFinding(t, check(t, after, "4.0"), rule)
+	if hasFinding(check(t, after, "4.1"), rule) {
+		t.Errorf("Kafka 4.1 has the finding %s", rule)
+	}
+}
+
+func TestFencedBrokerBlocksUpgrade(t *testing.T) {
+	register := func(id int32, highest int16, isFenced bool) versionedRecord {
+		feature := metadata.BrokerFeature{Name: "metadata.version",
+			MinSupportedVersion: 7, MaxSupportedVersion: highest}
+		return atVersion(&metadata.RegisterBrokerRecord{
+			BrokerId: id, Fenced: isFenced, Features: []metadata.BrokerFeature{feature},
+		}, 0)
+	}
+	records := batch(1, metadataVersion(21), register(1, 21, false), register(2, 30, true), register(3, 21, true))
+
+	upgrades := loading.DescribeUpgrades([]*survey.Result{check(t, newDirectory(nil, records), "4.3").Result})
+	const want = "blocked by the old registration of the fenced broker 3"
+	if len(upgrades) != 1 || !slices.Contains(upgrades[0].Evidence, want) {
+		t.Errorf("got %v, want the evidence %q", upgrades, want)
+	}
+}

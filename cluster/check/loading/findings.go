@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 )
 
 // Findings yields each fault in r, as its obstacle and its finding, in the order in which Kafka
@@ -62,7 +63,7 @@ func Describe(r *survey.Result, o survey.Obstacle) finding.Finding {
 	switch {
 	case r.IsFatal(o) || o.Effect == survey.Harms:
 		f.Severity = finding.Error
-	case o.Effect == survey.Note:
+	case o.Effect == survey.Note && o.Kind != survey.ShareGroupRecords: // the node starts, but its clients fail
 		f.Severity = finding.Info
 	default:
 		f.Severity = finding.Warning
@@ -129,6 +130,9 @@ func describeKind(r *survey.Result, o survey.Obstacle) finding.Finding {
 	case survey.ZooKeeperBroker:
 		return zkBroker.At(placeOf(o),
 			"a broker registered in ZooKeeper mode during a migration; Kafka %s supports only KRaft mode", r.Release)
+	case survey.ShareGroupRecords:
+		return shareGroupRecords.At(placeOf(o), "a share group has been used, so Kafka 4.0 can stop consumer groups").
+			WithEvidence("the cluster has the topic " + coordinator.ShareStateTopic)
 	case survey.InconsistentRecord:
 		return describeInconsistentRecord(r, o)
 	case survey.TopicConfig:

@@ -41,7 +41,7 @@ func describeUnsupportedRecord(r *survey.Result, o survey.Obstacle) finding.Find
 }
 
 func describeLevel(r *survey.Result, o survey.Obstacle) finding.Finding {
-	rule := featureLevel
+	rule := FeatureLevel
 	if o.Kind == survey.BootstrapLevel {
 		rule = bootstrapLevel
 	}

@@ -112,12 +112,23 @@ var (
 		Fix:      "Use Kafka 3.5 or later.",
 	})
 
-	featureLevel = finding.Register(finding.Rule{
+	// FeatureLevel is also reported for the levels of a cluster that a node is about to join.
+	FeatureLevel = finding.Register(finding.Rule{
 		Slug:     "feature-level-unsupported",
 		Severity: finding.Error,
 		What:     "The metadata log sets a feature level that the Kafka version that you plan to run does not support.",
 		Why:      loadingStops,
 		Fix:      followPreflightSteps,
+	})
+
+	shareGroupRecords = finding.Register(finding.Rule{
+		Slug:     "share-groups-prevent-rollback",
+		Severity: finding.Warning,
+		What: "A share group has been used, and you plan to run Kafka 4.0. Lowering share.version or deleting " +
+			"the group does not remove its records from __consumer_offsets.",
+		Why: "Kafka 4.0 starts, but cannot load a partition of __consumer_offsets that has such records. The " +
+			"consumer groups of that partition then have no coordinator.",
+		Fix: "Stay on Kafka 4.1 or later.",
 	})
 
 	bootstrapLevel = finding.Register(finding.Rule{

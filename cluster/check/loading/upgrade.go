@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -14,7 +15,7 @@ var metadataVersionOutdated = finding.Register(finding.Rule{
 	Slug:     "metadata-version-outdated",
 	Severity: finding.Info,
 	What: "metadata.version is lower than the default of the Kafka version that you plan to run. The finding " +
-		"states whether the upgrade can be reverted, and whether the registration of a removed controller blocks it.",
+		"states whether the upgrade can be reverted, and whether the registration of a removed node blocks it.",
 	Why: "Features that require a later metadata.version remain disabled.",
 	Fix: "Upgrade metadata.version when you no longer need to roll back Kafka; see 'kraftctl help upgrade'.",
 })
@@ -37,6 +38,9 @@ func DescribeUpgrades(surveys []*survey.Result) []finding.Finding {
 	return findings
 }
 
+// maxListedBrokers limits the commands in a fix. All brokers of a stopped cluster are fenced.
+const maxListedBrokers = 3
+
 // describeUpgrade returns the finding for r.Upgrade, which must not be nil.
 func describeUpgrade(r *survey.Result) finding.Finding {
 	upgrade := r.Upgrade
@@ -47,10 +51,25 @@ func describeUpgrade(r *survey.Result) finding.Finding {
 	if !upgrade.Reversible {
 		f = f.WithEvidence("the upgrade cannot be reverted")
 	}
-	if len(upgrade.BlockedBy) == 0 {
+	if len(upgrade.BlockedBy) > 0 {
+		f = withBlockingControllers(f, r)
+	}
+	if len(upgrade.OldBrokers) == 0 {
 		return f
 	}
 
+	f = f.WithEvidence("blocked by the old registration of the fenced " + text.Nodes("broker", upgrade.OldBrokers))
+	f.Fix = f.Fix.Casef("If a fenced broker will return").Thenf("Start it on Kafka %s before the upgrade.", r.Release)
+	for _, id := range upgrade.OldBrokers[:min(maxListedBrokers, len(upgrade.OldBrokers))] {
+		f.Fix = f.Fix.Casef("If broker %d is permanently gone", id).
+			Thenf("Reassign its partitions, then unregister it.").Run(kafkatool.AnyBroker.UnregisterBroker(id))
+	}
+	return f
+}
+
+// withBlockingControllers makes the finding about an upgrade name the former voters that block it.
+func withBlockingControllers(f finding.Finding, r *survey.Result) finding.Finding {
+	upgrade := r.Upgrade
 	removed := text.Nodes("controller", upgrade.BlockedBy)
 	f.Message = fmt.Sprintf("the old registration of %s blocks the upgrade of metadata.version to %s",
 		removed, survey.FormatLevel(release.MetadataVersionFeature, upgrade.To))

@@ -39,6 +39,10 @@ func versionFix(r *survey.Result, o survey.Obstacle) finding.Fix {
 		return refused.Then(alternativesFix(r))
 	}
 	if fix := obsoleteRecordsFix(r); !fix.IsEmpty() && o.Effect == survey.Stops {
+		if r.HasKind(survey.ShareGroupRecords) {
+			fix = finding.Advice("Stay on Kafka 4.1 or later, because Kafka 4.0 would stop consumer groups.").
+				Casef("If you do not use consumer groups").Then(fix)
+		}
 		return fix.Then(recheckFix(r))
 	}
 	return finding.Fix{}

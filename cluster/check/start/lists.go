@@ -74,6 +74,7 @@ var joinChecks = check.List{
 	scramUserCheck,
 	brokerListenerNameCheck,
 	joinCheck,
+	clusterLevelsCheck,
 	quorumListsCheck,
 	acceptedLoginCheck,
 	lostHistoryCheck,

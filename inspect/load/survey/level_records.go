@@ -5,8 +5,10 @@ package survey
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -103,4 +105,35 @@ func (s *scanner) unsupportedLevelObstacle(feature string, level int16, supporte
 		o.Log = []string{applyError}
 	}
 	return o
+}
+
+// RegistrationRefused is what a broker logs if it does not support a feature level of the cluster.
+const RegistrationRefused = "the controller returned error UNSUPPORTED_VERSION"
+
+// applyLevelsAsBroker corrects the obstacles about feature levels for a node without the controller role.
+// A broker does not check the levels that it replays, unless it cannot even look up a metadata.version.
+// The controller rejects its registration if it lacks a level that is in effect (seen on 3.9.2 and 4.0.2).
+func (c *surveyor) applyLevelsAsBroker() {
+	isReplayed := func(o Obstacle) bool {
+		return o.Kind == FeatureLevel && o.Role == ControllerRole &&
+			!c.loaded.isUnknownMetadataVersion(o.Feature, *o.Level)
+	}
+	c.result.Obstacles = slices.DeleteFunc(c.result.Obstacles, func(o Obstacle) bool {
+		return isReplayed(o) && c.loaded.levels[o.Feature] != *o.Level
+	})
+	for i, o := range c.result.Obstacles {
+		if o.Kind == FeatureLevel && o.Role == ControllerRole {
+			c.result.Obstacles[i].Log = []string{RegistrationRefused}
+		}
+	}
+}
+
+// checkShareGroups notes that Kafka 4.0 cannot read what a share group of a later version has left in
+// __consumer_offsets. Kafka creates the topic for the state of share groups when the first one is used.
+func (c *surveyor) checkShareGroups() {
+	usesEarlyAccess := c.node.Bool("group.share.enable") // Kafka 4.0 reads its own records
+	hasShareState := c.prediction.State.Topics.ByName(coordinator.ShareStateTopic) != nil
+	if c.rel == release.V4_0 && hasShareState && !usesEarlyAccess {
+		c.addObstacles(ShareGroupRecords.in(c.dir))
+	}
 }

@@ -35,8 +35,8 @@ type Role string
 const (
 	// AnyRole selects every node, regardless of process.roles.
 	AnyRole Role = "any"
-	// ControllerRole selects controllers and combined nodes. A broker-only node logs the
-	// fault and never becomes ready.
+	// ControllerRole selects controllers and combined nodes. A broker-only node never
+	// becomes ready if the fault still applies at the end of the log.
 	ControllerRole Role = "controller"
 )
 
@@ -72,6 +72,7 @@ const (
 	InconsistentRecord  Kind = "inconsistent-record" // Cause
 	DamagedFile         Kind = "damaged-file"        // Headline, Cause, Type, Details
 	TopicConfig         Kind = "topic-config"
+	ShareGroupRecords   Kind = "share-group-records"
 )
 
 // usualBehavior has the effect of each kind, the nodes that it affects, and when Kafka encounters it.
@@ -105,6 +106,7 @@ var usualBehavior = map[Kind]struct {
 	ZooKeeperBroker:     {Note, ControllerRole, atReplay},
 	DamagedFile:         {Breaks, AnyRole, atEnd},
 	TopicConfig:         {Stops, AnyRole, atEnd},
+	ShareGroupRecords:   {Note, AnyRole, atEnd},
 }
 
 // in returns an obstacle with the usual behavior of k. file is "" if the caller sets it later.

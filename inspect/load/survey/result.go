@@ -110,6 +110,8 @@ type Upgrade struct {
 	Reversible bool  `json:"reversible"` // whether metadata.version can be downgraded to From again
 	// BlockedBy lists former voters whose registrations make Kafka reject the upgrade.
 	BlockedBy []int32 `json:"blockedBy,omitempty"`
+	// OldBrokers lists the fenced brokers whose registrations do the same.
+	OldBrokers []int32 `json:"oldBrokers,omitempty"`
 }
 
 // verdicts lists the verdict that each effect causes, the most severe first.

@@ -72,10 +72,10 @@ func (t *topicConfigTracker) noteCreation(topic string) {
 	maps.Copy(t.revived[topic], inherited)
 }
 
-// revivedConfigs returns [Result.RevivedTopicConfigs]. state is the result of the replay, or nil.
+// revivedConfigs returns [Result.RevivedTopicConfigs]. state is the result of the replay.
 func (t *topicConfigTracker) revivedConfigs(state *image.Image) map[string]map[string]string {
 	for topic := range t.current {
-		if state != nil && state.Topics.ByName(topic) == nil {
+		if state.Topics.ByName(topic) == nil {
 			t.noteCreation(topic) // the configs wait for the next topic of that name
 		}
 	}

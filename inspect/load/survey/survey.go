@@ -122,6 +122,7 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 	// The remaining checks depend on what checkMetadataLog has read.
 	c.checkDamage()
 	c.checkReplay()
+	c.checkShareGroups()
 	if opts.LogFilesOnly {
 		c.result.Obstacles = slices.DeleteFunc(c.result.Obstacles, Obstacle.IsAboutMetaProperties)
 	} else {
@@ -129,6 +130,9 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 		c.checkTopics()
 	}
 
+	if c.isBrokerOnly() {
+		c.applyLevelsAsBroker()
+	}
 	c.tolerateFutureMetadata(opts.IsTarget)
 	c.completeResult()
 	return c.result, nil
@@ -138,9 +142,7 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 func (c *surveyor) completeResult() {
 	result := c.result
 	result.SnapshotConfigs = c.loaded.snapshotConfigs
-	if c.prediction != nil {
-		result.RevivedTopicConfigs = c.loaded.topicConfigs.revivedConfigs(c.prediction.State)
-	}
+	result.RevivedTopicConfigs = c.loaded.topicConfigs.revivedConfigs(c.prediction.State)
 	result.Features = c.loadedFeatures()
 
 	slices.SortStableFunc(result.Obstacles, compareStartupOrder)

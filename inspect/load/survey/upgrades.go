@@ -22,6 +22,7 @@ func (c *surveyor) possibleUpgrade() *Upgrade {
 		To:         target,
 		Reversible: LowestDowngrade(target) <= current,
 		BlockedBy:  c.blockingControllers(target),
+		OldBrokers: c.blockingBrokers(target),
 	}
 }
 
@@ -33,5 +34,15 @@ func (c *surveyor) blockingControllers(level int16) []int32 {
 	return sliceutil.Filter(sliceutil.SortedKeys(c.loaded.controllerMaxLevels), func(id int32) bool {
 		isFormerVoter := len(voters) > 0 && !slices.Contains(voters, id)
 		return isFormerVoter && c.loaded.controllerMaxLevels[id] < level
+	})
+}
+
+// blockingBrokers returns the fenced brokers whose registrations prevent an upgrade of metadata.version to
+// level. Unlike a running broker, such a broker may never register again (observed on 4.3.2: "Broker 3
+// only supports versions 1-21").
+func (c *surveyor) blockingBrokers(level int16) []int32 {
+	brokers := c.prediction.State.Brokers
+	return sliceutil.Filter(sliceutil.SortedKeys(brokers), func(id int32) bool {
+		return brokers[id].Fenced && brokers[id].Features[release.MetadataVersionFeature].Max < level
 	})
 }

@@ -154,10 +154,10 @@ func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, aft
 	fromPath, fromPoint := source.SplitPoint(from)
 	toPath, toPoint := source.SplitPoint(to)
 	if fromPath != toPath {
-		if before, err = loadDiffSide(app, from, flags); err != nil {
+		if before, err = loadDiffSide(app, from); err != nil {
 			return nil, nil, err
 		}
-		after, err = loadDiffSide(app, to, flags)
+		after, err = loadDiffSide(app, to)
 		return before, after, err
 	}
 
@@ -208,7 +208,7 @@ func timelineCommand(app *cli.App, path, from, to string) finding.Command {
 }
 
 // loadDiffSide loads the state at arg, which has the form DIR[@POINT].
-func loadDiffSide(app *cli.App, arg string, flags *diffFlags) (*diffSide, error) {
+func loadDiffSide(app *cli.App, arg string) (*diffSide, error) {
 	loader, err := replay.Open(replayEnv(app), arg)
 	if err != nil {
 		return nil, err

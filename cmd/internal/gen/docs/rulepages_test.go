@@ -108,7 +108,8 @@ var reporters = []struct {
 	{
 		commands: "`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
 		rules: []string{
-			"kraft-version-upgrade-attempted", "metadata-version-outdated", "zookeeper-broker-registered",
+			"kraft-version-upgrade-attempted",
+			"share-groups-prevent-rollback", "metadata-version-outdated", "zookeeper-broker-registered",
 		},
 	},
 }
