@@ -65,6 +65,7 @@ func TestCautionFollowsTheKey(t *testing.T) {
 		{"trailing-backslash", "broker.rack=a\\\nlog.retention.hours=1", deletes},
 		{"unknown-key", "log.retention.hour=1", deletes},
 		{"unknown-key", "num.io.thread=1", ""},
+		{"duplicate-key", "node.id=1\nnode.id=2", "has used the last one"},
 		{"duplicate-key", "log.cleanup.policy=delete\nlog.cleanup.policy=compact", deletes},
 	}
 	for _, test := range tests {

@@ -213,3 +213,24 @@ func TestUnknownImageMaySpellLoginsItself(t *testing.T) {
 		}
 	}
 }
+
+// TestOtherProgramsWithTheNodesVariables verifies that a shared anchor does not make a node.
+func TestOtherProgramsWithTheNodesVariables(t *testing.T) {
+	const compose = `services:
+  kafka:
+    image: apache/kafka:4.1.0
+    environment: &env
+      KAFKA_NODE_ID: 1
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_LISTENERS: PLAINTEXT://:9092,CONTROLLER://:9093
+  ui: {image: tchiotludo/akhq, environment: *env}
+  app: {build: ., environment: *env}
+  registry: {image: confluentinc/cp-schema-registry, environment: {KAFKA_PROCESS_ROLES: broker}}
+`
+	report := checkFiles(t, []exampleFile{{Name: "compose.yaml", Text: compose}}, validate.Options{})
+	if len(report.Files) != 1 || len(report.NotChecked) > 0 {
+		t.Errorf("got %d nodes and the unchecked items %v, want only one node", len(report.Files), report.NotChecked)
+	}
+}

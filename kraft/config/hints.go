@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"math"
+	"math/big"
 	"slices"
 	"strings"
 	"unicode"
@@ -101,6 +103,9 @@ func integerHint(def *release.ConfigKey, value string) string {
 	if unit := unitOf(def.Name); unit != "" && strings.ContainsFunc(value, unicode.IsLetter) {
 		return fmt.Sprintf("convert the value of %s to %s, and write only the number (a %d-bit integer)",
 			def.Name, unit, bits)
+	}
+	if _, isNumber := new(big.Int).SetString(value, 10); isNumber && !strings.HasPrefix(value, "-") {
+		return fmt.Sprintf("set %s to at most %d", def.Name, int64(math.MaxInt64)>>(64-bits))
 	}
 	if strings.ContainsAny(value, ".,") {
 		return fmt.Sprintf("set %s to a whole number (a %d-bit integer), with digits only", def.Name, bits)

@@ -72,18 +72,26 @@ func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFail
 	return LateFailure{}, false
 }
 
+// ListenerKey returns the key that decides a setting for a listener: listener.name.LISTENER.KEY if the
+// node sets it, and otherwise key itself.
+func (n *Node) ListenerKey(listener, key string) string {
+	if prefixed := ListenerPrefix(listener) + key; n.IsSet(prefixed) {
+		return prefixed
+	}
+	return key
+}
+
 // locateListenerProblem sets the position of a problem. It also adds the listener's
 // prefix to the problem's key and to the keys in its hint, if the listener overrides them.
 func (n *Node) locateListenerProblem(listener string, problem *Problem) {
 	// A new key belongs next to the faulty one. Without the prefix, it would affect the other listeners.
 	isOwnSetting := n.IsSet(ListenerPrefix(listener) + problem.Key)
 	effectiveKey := func(key string) string {
-		listenerKey := ListenerPrefix(listener) + key
 		isNew := !n.IsSet(key) || strings.HasSuffix(key, ".type")
-		if n.IsSet(listenerKey) || isOwnSetting && isNew {
-			return listenerKey
+		if isOwnSetting && isNew {
+			return ListenerPrefix(listener) + key
 		}
-		return key
+		return n.ListenerKey(listener, key)
 	}
 	problem.Key = effectiveKey(problem.Key)
 	problem.Hint = tlsKeyPattern().ReplaceAllStringFunc(problem.Hint, effectiveKey)

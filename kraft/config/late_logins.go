@@ -37,16 +37,8 @@ func (n *Node) SASLMechanisms(listener string) []string {
 	return mechanisms
 }
 
-// enabledMechanismsKey returns the key that lists the mechanisms of a listener.
-func (n *Node) enabledMechanismsKey(listener string) string {
-	if key := ListenerPrefix(listener) + EnabledMechanismsKey; n.IsSet(key) {
-		return key
-	}
-	return EnabledMechanismsKey
-}
-
 func (n *Node) enabledMechanisms(listener string) string {
-	key := n.enabledMechanismsKey(listener)
+	key := n.ListenerKey(listener, EnabledMechanismsKey)
 	if n.IsSet(key) {
 		return n.original(key)
 	}
@@ -143,7 +135,7 @@ func (e jaasEntry) mechanismFailure() (LateFailure, bool) {
 	isForControllers := strings.EqualFold(e.listener, n.ControllerListenerName()) &&
 		n.value(ControllerMechanismKey) == e.mechanism
 	isForBrokers := e.listener == n.InterBrokerListenerName && n.value(BrokerMechanismKey) == e.mechanism
-	key := n.enabledMechanismsKey(e.listener)
+	key := n.ListenerKey(e.listener, EnabledMechanismsKey)
 	if isForControllers {
 		key = ControllerMechanismKey
 	}
@@ -154,6 +146,10 @@ func (e jaasEntry) mechanismFailure() (LateFailure, bool) {
 		Message:  "Failed to create SaslClient with mechanism " + e.mechanism,
 		Hint: fmt.Sprintf("on all nodes, rename the mechanism to %s in every value, and to its lower-case form "+
 			"in every key", text.Or(intended)),
+	}
+	isEnabled := func(name string) bool { return slices.Contains(n.SASLMechanisms(e.listener), name) }
+	if !isForControllers && !isForBrokers && slices.ContainsFunc(intended, isEnabled) && len(intended) == 1 {
+		problem.Hint = "remove " + e.mechanism + " from " + key // renaming would replace the working entry
 	}
 	return LateFailure{
 		Problem:            problem,
@@ -195,7 +191,7 @@ func (e jaasEntry) findMissingServiceName() *Problem {
 	}
 
 	_, hasOption := e.login.Options["serviceName"]
-	if hasOption || e.node.IsSet(key) || e.node.IsSet(ListenerPrefix(e.listener)+key) {
+	if hasOption || e.node.IsSet(e.node.ListenerKey(e.listener, key)) {
 		return nil
 	}
 	return &Problem{

@@ -183,7 +183,7 @@ func (c *checker) checkCordonedLogDirs() {
 	c.require(len(missing) == 0, cordonedKey,
 		"All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : "+
 			strings.Join(missing, ", "),
-		"list each directory in cordoned.log.dirs exactly as it appears in log.dirs")
+		"list only the node's log directories in cordoned.log.dirs, with exactly the same spelling")
 }
 
 // checkAdvertisedHostsAreRoutable rejects 0.0.0.0 as an advertised host. Since Kafka 3.9

@@ -1,5 +1,7 @@
 package config
 
+import "strings"
+
 // Store is a keystore or truststore. Either File or Text holds its contents.
 type Store struct {
 	Key      string // the setting that holds the file name or the text
@@ -150,9 +152,11 @@ func (s storeSettings) findKeystorePasswordConflict() *Problem {
 			"SSL key store is not specified, but key store password is specified.",
 			"set ssl.keystore.location, or remove ssl.keystore.password")
 	case !hasPassword && hasFile && !s.isPEM():
-		return s.problem("location",
-			"SSL key store is specified, but key store password is not specified.",
-			"set ssl.keystore.password")
+		hint := "set ssl.keystore.password"
+		if strings.HasSuffix(strings.ToLower(s.get("location")), ".pem") {
+			hint = "set ssl.keystore.type=PEM"
+		}
+		return s.problem("location", "SSL key store is specified, but key store password is not specified.", hint)
 	}
 	return nil
 }

@@ -62,10 +62,7 @@ func (s Setting) List() []string { return java.List(s.Value, ",") }
 // ListenerSetting returns the value of a key for one listener: that of listener.name.LISTENER.KEY if
 // the node sets it, and otherwise that of the key itself.
 func ListenerSetting(n *config.Node, listener, key string) Setting {
-	if prefixed := config.ListenerPrefix(listener) + key; n.IsSet(prefixed) {
-		key = prefixed
-	}
-	return nodeSetting(n, key)
+	return nodeSetting(n, n.ListenerKey(listener, key))
 }
 
 func nodeSetting(n *config.Node, key string) Setting {

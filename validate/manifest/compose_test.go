@@ -122,10 +122,6 @@ func TestComposeServices(t *testing.T) {
 			note:    "kraftctl does not know how image corp/kafka configures Kafka",
 		},
 		{
-			name:    "tool with the brokers' variables",
-			service: "{image: kafbat/kafka-ui, environment: {KAFKA_PROCESS_ROLES: broker, KAFKA_LISTENERS: 'A://:1'}}",
-		},
-		{
 			name:    "KRaft before 3.3",
 			service: "{image: 'apache/kafka:3.2.0', environment: {KAFKA_PROCESS_ROLES: broker}}",
 			note:    "apache/kafka:3.2.0 is older than Kafka 3.3, the first version with production-ready KRaft",

@@ -5,13 +5,13 @@ package manifest
 import (
 	"embed"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -172,23 +172,34 @@ func familyOf(img image, env settings) (f *family, known bool) {
 		// A guess would be wrong, because this image takes the node's ID, roles and
 		// listeners from variables of its own.
 		return nil, false
-	case configuresNode(img, env, "KAFKA_CFG_"):
+	case configuresNode(env, "KAFKA_CFG_"):
 		return bitnamiFamily, false
-	case configuresNode(img, env, "KAFKA_"):
+	case configuresNode(env, "KAFKA_"):
 		return apacheFamily, false
 	}
 	return nil, false
 }
 
 // configuresNode reports whether the variables with a prefix describe a node. The roles are not
-// enough, because a user interface or a schema registry may load the brokers' env file. If that file
-// has the listeners too, the image's name decides.
-func configuresNode(img image, env settings, prefix string) bool {
-	if toolImage().MatchString(path.Base(img.name)) && !env.has(prefix+"NODE_ID") {
-		return false
-	}
+// enough, because a user interface or a schema registry may load the brokers' env file.
+func configuresNode(env settings, prefix string) bool {
 	hasListeners := env.has(prefix+"LISTENERS") || env.has(prefix+"ADVERTISED_LISTENERS")
 	return env.has(prefix+"PROCESS_ROLES") && hasListeners
+}
+
+// borrowsNodeVariables reports whether a container with an unknown image has the variables of a node only
+// because it shares an env file or a YAML anchor with a service that runs a known image.
+func (c *container) borrowsNodeVariables() bool {
+	isPerNode := func(v setting) bool {
+		return strings.HasPrefix(v.name, "KAFKA_") &&
+			(strings.HasSuffix(v.name, "_NODE_ID") || strings.HasSuffix(v.name, "_LISTENERS"))
+	}
+	own := sliceutil.Filter(c.env, isPerNode)
+	return !isKnownImage(c.Image) && !c.hasServerImage() && slices.ContainsFunc(c.services, func(s service) bool {
+		differs := func(v setting) bool { return s.env.get(v.name).value != v.value }
+		hasRoles := s.env.has("KAFKA_PROCESS_ROLES") || s.env.has("KAFKA_CFG_PROCESS_ROLES")
+		return isKnownImage(s.Image) && hasRoles && !slices.ContainsFunc(own, differs)
+	})
 }
 
 // isKnownImage reports whether an image reference belongs to one of the families.

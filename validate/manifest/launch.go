@@ -36,6 +36,9 @@ func newLaunch(c *container) *launch {
 	l := &launch{container: c, image: parseImage(c.Image), env: slices.Clone(c.env)}
 	l.family, l.hasKnownImage = familyOf(l.image, c.env)
 	if !l.hasKnownImage {
+		if c.borrowsNodeVariables() {
+			l.family = nil
+		}
 		return l
 	}
 

@@ -103,10 +103,7 @@ func (c *container) looksLikeNode() bool {
 	hasServerImage := c.hasServerImage()
 	line := c.commandLine()
 
-	// Another program may load the brokers' env file, which lacks what each node sets for itself.
-	isTool := toolImage().MatchString(path.Base(parseImage(c.Image).name))
-	hasOwnSettings := hasVariable("NODE_ID") || hasVariable("_LISTENERS") && !isTool
-	if c.Image != "" && !hasServerImage && !hasOwnSettings {
+	if c.borrowsNodeVariables() {
 		hasKRaftVariable = false
 	}
 

@@ -52,7 +52,12 @@ func (f *Draft) WithCautions(fix finding.Fix) finding.Fix {
 		}
 	}
 
-	for _, caution := range cautionsFor(f.Key, fix.Text) {
+	return WithKeyCautions(fix, f.Key)
+}
+
+// WithKeyCautions returns a fix for key, followed by the cautions for the keys that it can change.
+func WithKeyCautions(fix finding.Fix, key string) finding.Fix {
+	for _, caution := range cautionsFor(key, fix.Text) {
 		fix = withCaution(fix, caution)
 	}
 	return fix
@@ -69,8 +74,8 @@ func withCaution(fix finding.Fix, caution string) finding.Fix {
 // cautionsFor returns the cautions for a finding's key, and for the keys that its fix names, as
 // properties or as variables.
 func cautionsFor(key, fix string) []string {
-	if strings.Contains(fix, "unclean.leader.election.enable=false") {
-		return nil // that change deletes nothing
+	if strings.Contains(fix, "unclean.leader.election.enable=false") || strings.Contains(fix, "that has never run") {
+		return nil // such a change deletes nothing
 	}
 
 	words := strings.FieldsFunc(key+" "+fix, func(r rune) bool {

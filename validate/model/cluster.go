@@ -106,7 +106,9 @@ func MayHaveMoreNodes(nodes []*Node, opts Options) bool {
 
 	// One properties file describes one node, whose peers have files of their own.
 	isSingleFile := len(nodes) == 1 && nodes[0].IsPropertiesFile()
-	hasUncheckedPeers := func(n *Node) bool { return n.Source.Deployment != nil && n.Source.Deployment.LeftOut }
+	hasUncheckedPeers := func(n *Node) bool {
+		return n.HasUncomparedPeer || n.Source.Deployment != nil && n.Source.Deployment.LeftOut
+	}
 	return opts.Partial || isSingleFile || slices.ContainsFunc(nodes, hasUncheckedPeers)
 }
 

@@ -35,6 +35,8 @@ type Node struct {
 	// LacksID means that other nodes have an ID, but this one has none. It is usually a fragment or a
 	// YAML anchor, and is compared with nothing.
 	LacksID bool
+	// HasUncomparedPeer means that a node of the same cluster lacks its ID.
+	HasUncomparedPeer bool
 
 	IsBeingFormatted bool // only the rules that matter before formatting are applied
 

@@ -41,9 +41,9 @@ func checkMigrationInconsistent(c *model.Cluster, r *model.Rule) {
 	}
 }
 
-// migrationEnsemble returns the ZooKeeper servers and chroot of a node that uses them, as a [model.Trait].
+// migrationEnsemble returns the ZooKeeper servers and chroot of a migrating node as a [model.Trait].
 func migrationEnsemble(n *model.Node) string {
-	if !n.Migrating && !n.IsZooKeeperBroker() {
+	if !n.Migrating {
 		return ""
 	}
 	return model.AsSet(group.Ensemble(n))
@@ -59,9 +59,6 @@ var MigrationZooKeeperDiffers = &model.Rule{
 // checkMigrationZooKeeperDiffers reports migrating nodes that connect to another ZooKeeper ensemble
 // than the ZooKeeper brokers, which have the cluster's data there.
 func checkMigrationZooKeeperDiffers(c *model.Cluster, r *model.Rule) {
-	if !slices.ContainsFunc(c.Nodes, func(n *model.Node) bool { return n.Migrating }) {
-		return
-	}
 	peers := c.Nodes
 	brokers := sliceutil.Filter(c.Nodes, (*model.Node).IsZooKeeperBroker)
 	if broker := model.MajorityNode(brokers, migrationEnsemble, nil); broker != nil {

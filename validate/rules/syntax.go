@@ -37,7 +37,7 @@ func checkDuplicateKey(n *model.Node, r *model.Rule) {
 			continue
 		}
 		r.Report(n, earlier.Key, "duplicate key %s overrides the value on line %d", earlier.Key, earlier.KeyPos.Line).
-			Advise("Keep only one %s line.", earlier.Key).
+			Advise("Keep only one %s line. A node that has already run has used the last one.", earlier.Key).
 			AddRelated(n.PlaceAt(earlier.KeyPos.Line, earlier.KeyPos.Column), "this earlier value is ignored")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/model"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -82,6 +83,7 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 			WithEvidence(f.Evidence...)
 		f.Key = "zookeeper.connect"
 	}
+	f.Fix = model.WithKeyCautions(f.Fix, f.Key)
 	p.Exit(n, f, problem.Message)
 
 	// The disks can still be examined, if the file says whose they are and where.
@@ -101,6 +103,7 @@ func warnAboutJoinedSecrets(p *check.Pass, n *check.Node) {
 		}
 		f := rules.JoinedSecret.Finding(n.Place(secret.Key), "a secret is joined to the value of %s", secret.Key)
 		f.Key = secret.Key
+		f.Fix = model.WithKeyCautions(f.Fix, f.Key)
 		p.Report(f)
 	}
 }
@@ -115,7 +118,7 @@ func checkOverlappingLogDirs(p *check.Pass, n *check.Node) {
 		f := rules.LogDirOverlap.Finding(n.Place(overlap.Key), "%s", overlap.Headline)
 		f.Key = overlap.Key
 		f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.Version)
-		f.Fix = finding.Advice(text.Sentence(overlap.Hint))
+		f.Fix = model.WithKeyCautions(finding.Advice(text.Sentence(overlap.Hint)), f.Key)
 
 		// Kafka's other errors depend on the content of the directories.
 		var kafkaMessage string
@@ -140,7 +143,7 @@ func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
 			f = f.WithEvidence("Kafka's error: " + problem.Message)
 		}
 		f.Key = problem.Key
-		f.Fix = finding.Advice(problem.Hint)
+		f.Fix = model.WithKeyCautions(finding.Advice(problem.Hint), f.Key)
 
 		switch {
 		case problem.Stops:

@@ -42,7 +42,13 @@ func (c *surveyor) blockingControllers(level int16) []int32 {
 // only supports versions 1-21").
 func (c *surveyor) blockingBrokers(level int16) []int32 {
 	brokers := c.prediction.State.Brokers
-	return sliceutil.Filter(sliceutil.SortedKeys(brokers), func(id int32) bool {
-		return brokers[id].Fenced && brokers[id].Features[release.MetadataVersionFeature].Max < level
-	})
+	ids := sliceutil.SortedKeys(brokers)
+	supportsLevel := func(id int32) bool { return brokers[id].Features[release.MetadataVersionFeature].Max >= level }
+
+	// Before any node runs the release, a stopped broker is no more of an obstacle than the others.
+	hasBegun := slices.ContainsFunc(ids, supportsLevel)
+	for _, highest := range c.loaded.controllerMaxLevels {
+		hasBegun = hasBegun || highest >= level
+	}
+	return sliceutil.Filter(ids, func(id int32) bool { return hasBegun && brokers[id].Fenced && !supportsLevel(id) })
 }
