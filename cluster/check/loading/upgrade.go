@@ -6,7 +6,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -38,9 +37,6 @@ func DescribeUpgrades(surveys []*survey.Result) []finding.Finding {
 	return findings
 }
 
-// maxListedBrokers limits the commands in a fix. All brokers of a stopped cluster are fenced.
-const maxListedBrokers = 3
-
 // describeUpgrade returns the finding for r.Upgrade, which must not be nil.
 func describeUpgrade(r *survey.Result) finding.Finding {
 	upgrade := r.Upgrade
@@ -60,10 +56,10 @@ func describeUpgrade(r *survey.Result) finding.Finding {
 
 	f = f.WithEvidence("blocked by the old registration of the fenced " + text.Nodes("broker", upgrade.OldBrokers))
 	f.Fix = f.Fix.Casef("If a fenced broker will return").Thenf("Start it on Kafka %s before the upgrade.", r.Release)
-	for _, id := range upgrade.OldBrokers[:min(maxListedBrokers, len(upgrade.OldBrokers))] {
-		f.Fix = f.Fix.Casef("If broker %d is permanently gone", id).
-			Thenf("Reassign its partitions, then unregister it.").Run(kafkatool.AnyBroker.UnregisterBroker(id))
-	}
+
+	// Only the running cluster shows that a broker has no replicas, so doctor prints the command.
+	f.Fix = f.Fix.Casef("If a fenced broker is permanently gone").
+		Thenf("Get the steps that remove its registration.").Run(finding.QueryController)
 	return f
 }
 
