@@ -42,7 +42,8 @@ var maySearchMessages = map[string]string{
 	"internal/finding/fix.go":                  "does not repeat a warning",
 	"cluster/source/pods.go":                   "does not repeat the name of a pod",
 	"validate/rules/refusal.go":                "does not repeat a key",
-	"validate/model/rule.go":                   "does not repeat a caution",
+	"validate/model/caution.go":                "does not repeat a caution",
+	"validate/rules/syntax.go":                 "does not repeat a value with a joined secret",
 
 	// This file rewords a fix, and decides nothing else.
 	"validate/image_values.go": "the keys that a fix names, to complete only its text",
