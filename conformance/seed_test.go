@@ -66,7 +66,7 @@ func TestSeedSnapshot(t *testing.T) {
 				}
 			}
 			mustHaveRecentRecords(t, brokers[0])
-			runCommand(t, controller.dir, kraftctl(t), "inspect", "verify", "--replay",
+			runCommand(t, controller.dir, kraftctl(t), "inspect", "verify",
 				"kafka://"+controller.controllerAddress()).mustSucceed(t, "inspect verify")
 		})
 	}

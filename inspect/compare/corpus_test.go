@@ -125,24 +125,11 @@ func TestVerdictWithDeadVoters(t *testing.T) {
 }
 
 // The snapshot of a real broker has the config of a topic that was created and deleted
-// while the broker caught up. The controller's snapshot does not.
-func TestStatesDifferAtSameOffset(t *testing.T) {
+// while the broker caught up. The controller's snapshot does not, and both nodes are healthy.
+func TestConfigOfDeletedTopicIsNoDisagreement(t *testing.T) {
 	nodes := lab.Logs(t, corpusDir, "snapshots", "4.3.1")
 	report := compareLogs(t, compare.Options{}, nodes["node1"], nodes["broker2"])
-	assertAgreement(t, report, wantDisagreement)
-
-	i := slices.IndexFunc(report.States, func(s compare.StateDifference) bool { return s.SameOffset })
-	if i < 0 {
-		t.Fatalf("state differences = %+v, want one at the same offset", report.States)
-	}
-	const want = "/configs/topic/topic-0107/retention.ms"
-	changes := report.States[i].Changes
-	if len(changes) != 1 {
-		t.Fatalf("changes = %v, want only %s", changes, want)
-	}
-	if got := changes[0].Path; got != want {
-		t.Errorf("changed path = %s, want %s", got, want)
-	}
+	assertAgreement(t, report, wantAgreement)
 }
 
 func TestMissingAndCorruptSnapshots(t *testing.T) {

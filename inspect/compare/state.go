@@ -172,8 +172,8 @@ func haveSameState(c, ref *copies.Copy, refState stateLoader, offset int64) (boo
 	return stateMatchesLog(refState, c.Log, offset)
 }
 
-// stateMatchesLog reports whether the result of load equals the state of log before offset.
-// It returns false if either state is unknown.
+// stateMatchesLog reports whether the result of load certainly agrees with the state of log before
+// offset. It returns false if either state is unknown.
 func stateMatchesLog(load stateLoader, log *metalog.Log, offset int64) (bool, error) {
 	state, err := load()
 	if err != nil || state == nil {
@@ -188,14 +188,16 @@ func stateMatchesLog(load stateLoader, log *metalog.Log, offset int64) (bool, er
 		return false, err
 	}
 
-	// The topics are equal, so exclude them from the diff. Equal configurations are
-	// excluded too, because every topic may have some and maps are faster to compare.
+	// Whether a difference in the configurations counts depends on the topics, which other lacks.
+	if !maps.EqualFunc(state.Configs, other.Configs, maps.Equal) {
+		return false, nil
+	}
+
+	// The topics and the configurations are equal, so exclude them from the diff.
 	trimmed := *state // a shallow copy, so that state is not modified
 	trimmed.Topics = other.Topics
-	if maps.EqualFunc(trimmed.Configs, other.Configs, maps.Equal) {
-		trimmed.Configs = nil
-		other.Configs = nil
-	}
+	trimmed.Configs = nil
+	other.Configs = nil
 
 	for range tree.Disagreements(&trimmed, other) {
 		return false, nil // one change is enough

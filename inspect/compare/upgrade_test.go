@@ -47,6 +47,26 @@ func TestCompareAndReplayAgreeOnSnapshotsOfKafka4(t *testing.T) {
 			log:      records{notMigrated, format, retention, conversion},
 			snapshot: records{retention},
 		},
+		{
+			name: "level of kraft.version in a static quorum",
+			log:  records{&metadata.FeatureLevelRecord{Name: "kraft.version", FeatureLevel: 1}},
+		},
+		{
+			name: "level of another feature",
+			log:  records{&metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1}},
+			want: []string{"/features/group.version"},
+		},
+		{
+			name: "setting of a topic that does not exist",
+			snapshot: records{&metadata.ConfigRecord{
+				ResourceType: image.TopicConfig, ResourceName: "deleted", Name: "retention.ms", Value: metadata.Str("1"),
+			}},
+		},
+		{
+			name:     "setting that the topic never had",
+			snapshot: records{retention},
+			want:     []string{"/configs/topic/1/retention.ms"},
+		},
 		{name: "removed setting is kept", log: records{notMigrated, format}, snapshot: records{format}},
 		{
 			name:     "other migration state",
@@ -111,7 +131,7 @@ func TestCompareAndReplayAgreeOnSnapshotsOfKafka4(t *testing.T) {
 			if !snapshot.Compared {
 				t.Error("the replay did not compare the snapshot")
 			}
-			check("verify --replay", snapshot.Changes)
+			check("verify", snapshot.Changes)
 
 			// The longest log is the reference, and either node can have it.
 			for _, reference := range []*lab.Node{old, upgraded} {

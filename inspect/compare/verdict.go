@@ -57,7 +57,7 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 		v.Start = []int32{}
 		v.Words = append(v.Words, fmt.Sprintf("Do not start the nodes yet. %s and %s have the same records, but "+
 			"different metadata before offset %d, so one of their snapshots is wrong. To find out which, run "+
-			"'kraftctl inspect verify --replay' on each, and compare them with further nodes.",
+			"'kraftctl inspect verify' on each, and compare them with further nodes.",
 			difference.Copy, r.Reference, difference.Offset))
 	} else if len(a.Voters) > 0 && mayBeStarted(a, runningNodes(all)) {
 		v.Words = append(v.Words, a.ExplainStart()...)

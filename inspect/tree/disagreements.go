@@ -10,7 +10,8 @@ import (
 
 // Disagreements is like [Changes] for two states of one cluster that may be based on snapshots of
 // different Kafka versions. It omits what Kafka 4 leaves out of its snapshots on purpose: the state of
-// the migration from ZooKeeper, and the topic configurations that Kafka has removed.
+// the migration from ZooKeeper, a feature level for kraft.version, and the topic configurations that Kafka
+// has removed. It also omits the configurations that a defect of Kafka keeps for a deleted topic.
 //
 // Kafka also leaves out a configuration that is newer than the node. That is a disagreement, because
 // the node still lacks the value after its upgrade. So is an entry that both states have, with
@@ -22,15 +23,24 @@ func Disagreements(a, b *image.Image) iter.Seq[Change] {
 // withoutDroppedEntries returns img without the entries that Kafka 4 may have dropped from other.
 // It does not modify img.
 func withoutDroppedEntries(img, other *image.Image) *image.Image {
-	// A snapshot does not name the version that wrote it, but Kafka 4 never writes a migration state
-	// (org.apache.kafka.image.FeaturesImage). Kafka 3 still uses all of these entries.
-	if other.Migration != nil {
-		return img
-	}
-
 	trimmed := *img
-	trimmed.Migration = nil
+
+	// An upgrade to Kafka 4.0 writes this level for a static quorum, where it has no effect.
+	trimmed.Features = maps.Clone(img.Features)
+	delete(trimmed.Features, release.KRaftVersionFeature)
+
 	trimmed.Configs = maps.Clone(img.Configs)
+	maps.DeleteFunc(trimmed.Configs, func(resource image.Resource, _ map[string]string) bool {
+		return resource.Type == image.TopicConfig && img.Topics.ByName(resource.Name) == nil &&
+			other.Topics.ByName(resource.Name) == nil
+	})
+
+	// A snapshot does not name the version that wrote it, but Kafka 4 never writes a migration state
+	// (org.apache.kafka.image.FeaturesImage). Kafka 3 still uses all of the remaining entries.
+	if other.Migration != nil {
+		return &trimmed
+	}
+	trimmed.Migration = nil
 
 	// A node ignores the keys that it does not define
 	// (org.apache.kafka.server.config.DefaultSupportedConfigChecker).

@@ -1,6 +1,7 @@
 package verify_test
 
 import (
+	"encoding/binary"
 	"bytes"
 	"maps"
 	"strings"
@@ -204,6 +205,27 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 			test.damage(files)
 			test.check(t, verifyDir(t, files, logDir))
 		})
+	}
+}
+
+// rsync reads a segment before its indexes, and a running node appends to both in the meantime.
+func TestOnlyTheLastIndexMayBeAheadOfItsSegment(t *testing.T) {
+	const lengthField, lengthEnd = 8, 12
+	original := corpus.Load(t, corpusDir, "snapshots")
+
+	for _, segment := range []string{lastSegment, middleStem + ".log"} {
+		files := maps.Clone(original)
+		delete(files, logDir+"/00000000000000002114.snapshot") // which a running node has not written yet
+		data := files[segment].Data
+		files[segment] = &fstest.MapFile{Data: data[:lengthEnd+binary.BigEndian.Uint32(data[lengthField:])]}
+
+		isLast := segment == lastSegment
+		report := verifyDir(t, files, logDir)
+		hasNote := strings.Contains(report.Text(false), "may lack its end")
+		if report.Valid != isLast || hasNote != isLast {
+			t.Errorf("%s has only its first batch: got valid=%t and note=%t, want both %t:\n%s",
+				segment, report.Valid, hasNote, isLast, report.Text(true))
+		}
 	}
 }
 

@@ -50,6 +50,9 @@ func (v *verifier) checkSegment(name metalog.Name) {
 	} else if v.endOffset == unknown {
 		v.endOffset = name.Offset
 	}
+	if isLast := name == v.log.Segments[len(v.log.Segments)-1]; isLast && segment.Verdict != Damaged {
+		indexes.dropEntriesAhead(max(summary.NextOffset, name.Offset))
+	}
 	v.addIndexes(indexes, summary.Size, summary.NextOffset)
 }
 

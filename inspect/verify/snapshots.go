@@ -3,7 +3,7 @@ package verify
 import (
 	"errors"
 	"io/fs"
-	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -18,6 +18,9 @@ type CheckedSnapshot struct {
 	Name     string        `json:"snapshot"`
 	Compared bool          `json:"compared"` // false if the log lacks the records that the snapshot covers
 	Changes  []tree.Change `json:"changes"`  // from the replayed state to the snapshot
+
+	// Revived has the paths of the configs that a recreated topic has only in the snapshot.
+	Revived []string `json:"-"`
 }
 
 // CheckSnapshots replays the whole log and compares each snapshot with the replayed state
@@ -33,6 +36,9 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 		covered[i] = metalog.Whole()
 		covered[i].To = snapshot.Offset - 1
 	}
+
+	isDeleted := map[string]bool{} // by topic name
+	opts.OnTopicDeleted = func(topic *image.Topic, _ *metalog.Record) { isDeleted[strings.Clone(topic.Name)] = true }
 
 	b := image.NewBuilder(opts)
 	next := 0 // the index of the first snapshot that the replay has not passed
@@ -67,7 +73,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 			if !sawLogRecord || lacksRecords {
 				continue
 			}
-			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), opts)
+			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), isDeleted, opts)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -83,7 +89,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	endOffset := state.Provenance.Offset + 1
 	hasSnapshotAtEnd := next < len(checked) && log.Snapshots[next].Offset == endOffset
 	if sawLogRecord && !lacksRecords && hasSnapshotAtEnd {
-		result, err := compareSnapshot(log, log.Snapshots[next], state, opts)
+		result, err := compareSnapshot(log, log.Snapshots[next], state, isDeleted, opts)
 		if err != nil {
 			return state, checked, err
 		}
@@ -92,9 +98,10 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	return state, checked, nil
 }
 
-// compareSnapshot compares a snapshot with the replayed state at the same offset.
+// compareSnapshot compares a snapshot with the replayed state at the same offset. isDeleted has
+// the names of the topics that the replay has deleted.
 func compareSnapshot(
-	log *metalog.Log, snapshot metalog.Name, state *image.Image, opts image.Options,
+	log *metalog.Log, snapshot metalog.Name, state *image.Image, isDeleted map[string]bool, opts image.Options,
 ) (CheckedSnapshot, error) {
 	result := CheckedSnapshot{Name: snapshot.Base}
 
@@ -121,8 +128,14 @@ func compareSnapshot(
 	img.Leader = state.Leader
 
 	result.Compared = true
-	result.Changes = slices.Collect(tree.Disagreements(state, img))
-	for _, change := range result.Changes {
+	for change := range tree.Disagreements(state, img) {
+		rest, isTopicConfig := strings.CutPrefix(change.Path, "/configs/topic/")
+		if topic, _, _ := strings.Cut(rest, "/"); isTopicConfig && isDeleted[topic] && change.Operation == tree.Added {
+			result.Revived = append(result.Revived, change.Path)
+			continue
+		}
+
+		result.Changes = append(result.Changes, change)
 		opts.OnProblem(image.Problem{
 			Offset:  snapshot.Offset - 1, // the last record that the snapshot covers
 			Kind:    SnapshotDiffers,

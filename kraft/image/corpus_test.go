@@ -74,31 +74,18 @@ func corpusNodes(t testing.TB, files fs.FS) []string {
 	return nodes
 }
 
-// orphanedConfig remains in the snapshots of one broker of the corpus although its topic
-// was deleted. This is a Kafka bug: ConfigurationsDelta.replay(RemoveTopicRecord) misses
-// configurations that were loaded together with the removal.
-const orphanedConfig = "/configs/topic/topic-0107/retention.ms"
-
-// TestRealLogsAreValid checks that logs of real clusters replay without
-// problems, and that their snapshots match the log except for orphanedConfig.
+// TestRealLogsAreValid checks that logs of real clusters replay without problems, and that their
+// snapshots match the log. One broker's snapshots keep the configuration of a deleted topic, because
+// ConfigurationsDelta.replay(RemoveTopicRecord) misses what was loaded together with the removal.
 func TestRealLogsAreValid(t *testing.T) {
-	const (
-		minCompared = 3
-		wantOrphans = 4 // the snapshots that contain orphanedConfig
-	)
+	const minCompared = 3
 
 	files := corpus.Load(t, corpusDir)
 	compared := 0
-	orphans := 0
 	for _, node := range corpusNodes(t, files) {
 		log := openLog(t, files, node)
 		opts := image.Options{Release: release.Newest()}
 		opts.OnProblem = func(p image.Problem) {
-			isOrphan := p.Kind == verify.SnapshotDiffers && p.Path == orphanedConfig
-			if isOrphan && strings.HasSuffix(node, "/broker2") {
-				orphans++
-				return
-			}
 			t.Errorf("%s: unexpected problem %v at %s", node, &p, p.Path)
 		}
 
@@ -125,9 +112,6 @@ func TestRealLogsAreValid(t *testing.T) {
 
 	if compared < minCompared {
 		t.Errorf("compared %d snapshots, want at least %d", compared, minCompared)
-	}
-	if orphans != wantOrphans {
-		t.Errorf("found %s in %d snapshots, want %d", orphanedConfig, orphans, wantOrphans)
 	}
 }
 

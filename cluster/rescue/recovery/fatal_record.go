@@ -56,7 +56,7 @@ func checkReplayable(e *evidence) error {
 		details.Addf("If you run a fork of Kafka, use its own tools, and do not discard the record.")
 	} else {
 		details.Addf("A controller exits when it replays this record. To list all such records, run: %s",
-			finding.NewCommand("kraftctl", "inspect", "verify", "--replay", e.source.Name))
+			finding.NewCommand("kraftctl", "inspect", "verify", e.source.Name))
 	}
 
 	hint := "pass another node's metadata log or a backup, and select it with --copy"

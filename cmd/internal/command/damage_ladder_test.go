@@ -155,7 +155,7 @@ func checkLadderVerdicts(t *testing.T, config string, wantReport, isCorrupt bool
 	t.Helper()
 	vars := map[string]string{"CONFIG": config, "DIR": strings.TrimSuffix(config, ".properties")}
 	for _, invocation := range []string{
-		"kraftctl inspect verify $DIR --replay",
+		"kraftctl inspect verify $DIR",
 		"kraftctl inspect dump $DIR --type topic",
 		"kraftctl inspect topics $DIR",
 		"kraftctl inspect timeline $DIR",

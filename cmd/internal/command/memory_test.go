@@ -54,7 +54,7 @@ var logReaders = []struct {
 	{line: "inspect tokens DIR"},
 	{line: "inspect topics DIR"},
 	{line: "inspect users DIR"},
-	{line: "inspect verify DIR --replay", alwaysTested: true},
+	{line: "inspect verify DIR", alwaysTested: true},
 	{line: "inspect voters DIR"},
 	{line: "migration DIR", alwaysTested: true},
 	{line: "preflight DIR --kafka-version 4.3", alwaysTested: true},

@@ -35,8 +35,12 @@ func TestReadsOfIntactLog(t *testing.T) {
 
 		// These fields are the number of times that each file of one copy is read.
 		segments, oldSnapshots, newestSnapshot float64
+
+		// replayBase is added for the oldest snapshot, from which a replay of the whole log starts.
+		replayBase float64
 	}{
-		{command: "inspect verify", copies: 1, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
+		// One pass checks the files, and another replays them.
+		{command: "inspect verify", copies: 1, segments: 2, oldSnapshots: 2, newestSnapshot: 2, replayBase: 1},
 		{command: "inspect ls", copies: 1, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 		{command: "inspect compare", copies: 3, segments: 1, oldSnapshots: 1, newestSnapshot: 1},
 		{command: "info", copies: 1, newestSnapshot: 1},
@@ -50,6 +54,8 @@ func TestReadsOfIntactLog(t *testing.T) {
 				switch {
 				case name == newest:
 					want = test.newestSnapshot
+				case name == log.Snapshots[0]:
+					want = test.oldSnapshots + test.replayBase
 				case name.Kind == metalog.Snapshot:
 					want = test.oldSnapshots
 				case name.Kind == metalog.Segment:

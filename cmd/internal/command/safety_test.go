@@ -88,7 +88,7 @@ func hostileInvocations(t *testing.T, parent, node1, node2 string) map[string][]
 		},
 		"inspect state":            {{node1}, {node1, "/"}, {node1, "/topics"}, {node1, "--all"}},
 		"inspect timeline":         {{node1}, {node1, "--verbose"}, {node1, node2}},
-		"inspect verify":           {{node1}, {node1, "--replay"}},
+		"inspect verify":           {{node1}},
 		"migration":                {{node1}},
 		"preflight":                {{node1, "--kafka-version", "4.0"}},
 		"recover":                  {{hostile("plan")}},

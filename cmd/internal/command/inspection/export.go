@@ -293,7 +293,7 @@ func incompleteExportError(app *cli.App, path string) error {
 		Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so exported objects may be missing or stale",
 			path),
 		Hint: "export from another node's log directory or a snapshot; for details, run: " +
-			app.Suggest("inspect verify", path, "--replay").String(),
+			app.Suggest("inspect verify", path).String(),
 	}
 }
 

@@ -14,15 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// verifyFlags holds the flags of inspect verify.
-type verifyFlags struct {
-	quiet  bool // omit valid files from the text report, and hide the progress
-	replay bool // also check that the records and snapshots of each log are consistent
-}
-
 // newInspectVerify returns the "inspect verify" command.
 func newInspectVerify(app *cli.App) *cobra.Command {
-	var flags verifyFlags
+	var quiet bool
 	cmd := &cobra.Command{
 		Use:     "verify PATH...",
 		Aliases: []string{"fsck"},
@@ -31,34 +25,33 @@ func newInspectVerify(app *cli.App) *cobra.Command {
 an archive.
 
 The command checks every batch, record, index and snapshot, as well as related files such as
-meta.properties and quorum-state. For each problem, the report shows which data is lost and what
-Kafka will do at startup. Unless Kafka skips or repairs the damage, the report ends with the
-'kraftctl doctor' command that prints the fix.
+meta.properties and quorum-state. It also replays a whole log, to find inconsistent records and
+snapshots. For each problem, the report shows which data is lost and what Kafka will do at startup.
+Unless Kafka skips or repairs the damage, the report ends with the 'kraftctl doctor' command that
+prints the fix.
 
-The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
+The exit code is 0 if all files are valid, and 1 if a file is corrupt or a log is inconsistent.`,
 		Example: `  kraftctl inspect verify /var/lib/kafka
   kraftctl inspect verify backup.tar.gz --output json`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runVerify(app, args, flags)
+			return runVerify(app, args, quiet)
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.Flags().BoolVar(&flags.replay, "replay", false,
-		"also replay the log to find inconsistent records and snapshots")
-	cmd.Flags().BoolVarP(&flags.quiet, "quiet", "q", false, "list only files with problems, and hide progress")
+	cmd.Flags().BoolVarP(&quiet, "quiet", "q", false, "list only files with problems, and hide progress")
 	app.Declare(cmd, source.NeedsAllCopies)
 	return cmd
 }
 
 // runVerify checks the files at paths and prints the report. The exit code is 1 if a file is
-// corrupt or, with --replay, if a log is inconsistent.
-func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
+// corrupt, or if a log is inconsistent. quiet omits the valid files, and hides the progress.
+func runVerify(app *cli.App, paths []string, quiet bool) error {
 	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
 	if err != nil {
 		return err
 	}
-	if flags.quiet {
+	if quiet {
 		app.Progress.Stop()
 	}
 
@@ -77,18 +70,13 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 		}
 		for _, log := range target.Logs {
 			report.Add(load.Verify(log))
-			if !flags.replay {
-				continue
-			}
 			if err := report.Replay(log); err != nil {
 				return err
 			}
 		}
 	}
 
-	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 || r.Error != "" }
-	isHealthy := report.Valid && !slices.ContainsFunc(report.Replays, hasProblems)
-
+	isHealthy := report.Valid
 	// The search for another distribution reads the logs again, so it needs a reason.
 	var unsupported error
 	if !isHealthy || report.Extensions().Has(metalog.DistributionFeature) {
@@ -98,7 +86,7 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 		report.KeepOnlyBatchProblems()
 	}
 
-	output := report.Text(flags.quiet)
+	output := report.Text(quiet)
 	if !isHealthy && unsupported == nil && slices.ContainsFunc(allLogs, needsRepair) {
 		output += suggestDoctor(app, paths, targets.List)
 	}
