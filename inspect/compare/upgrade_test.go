@@ -59,7 +59,7 @@ func TestCompareAndReplayAgreeOnSnapshotsOfKafka4(t *testing.T) {
 		{
 			name: "setting of a topic that does not exist",
 			snapshot: records{&metadata.ConfigRecord{
-				ResourceType: image.TopicConfig, ResourceName: "deleted", Name: "retention.ms", Value: metadata.Str("1"),
+				ResourceType: image.TopicConfig, ResourceName: "gone", Name: "retention.ms", Value: metadata.Str("1"),
 			}},
 		},
 		{

@@ -1,8 +1,8 @@
 package verify_test
 
 import (
-	"encoding/binary"
 	"bytes"
+	"encoding/binary"
 	"maps"
 	"strings"
 	"testing"

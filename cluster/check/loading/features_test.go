@@ -256,8 +256,10 @@ func TestRollbackAfterShareGroups(t *testing.T) {
 
 func TestFencedBrokerBlocksUpgrade(t *testing.T) {
 	register := func(id int32, highest int16, isFenced bool) versionedRecord {
-		feature := metadata.BrokerFeature{Name: "metadata.version",
-			MinSupportedVersion: 7, MaxSupportedVersion: highest}
+		feature := metadata.BrokerFeature{
+			Name:                "metadata.version",
+			MinSupportedVersion: 7, MaxSupportedVersion: highest,
+		}
 		return atVersion(&metadata.RegisterBrokerRecord{
 			BrokerId: id, Fenced: isFenced, Features: []metadata.BrokerFeature{feature},
 		}, 0)

@@ -129,7 +129,7 @@ func (s *diffSide) jsonObject() map[string]any {
 // runDiff prints the differences between two states, each given as DIR[@POINT]. The exit code
 // is 1 if a log is corrupt, or if there are differences and --exit-code was passed.
 func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
-	before, after, err := loadDiffSides(app, from, to, flags)
+	before, after, err := loadDiffSides(app, from, to)
 	if err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
 
 // loadDiffSides loads the states at from and to, which have the form DIR[@POINT]. Two points in
 // the same log are the ends of a period, and share a loader.
-func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, after *diffSide, err error) {
+func loadDiffSides(app *cli.App, from, to string) (before, after *diffSide, err error) {
 	fromPath, fromPoint := source.SplitPoint(from)
 	toPath, toPoint := source.SplitPoint(to)
 	if fromPath != toPath {
