@@ -44,10 +44,9 @@ type batch struct {
 	minTime, maxTime        int64 // in milliseconds since 1970
 }
 
-// overlaps reports whether the batch has offsets that part selects. Any batch may have the
-// selected times, because a clock can be set back.
+// overlaps reports whether the batch has offsets that part selects, and does not precede the selected times.
 func (b batch) overlaps(part remote.Part) bool {
-	return b.lastOffset >= part.From && b.firstOffset <= part.To
+	return b.lastOffset >= part.From && b.firstOffset <= part.To && b.maxTime >= part.FromTime
 }
 
 const (
@@ -148,6 +147,16 @@ func TestPieces(t *testing.T) {
 		{
 			name:     "between two times",
 			part:     remote.Part{Range: timeRange(middleTime, middleTime+minuteMillis)},
+			maxBytes: logSize + logSize/8,
+		},
+		{
+			name:     "from a recent time",
+			part:     remote.Part{Range: timeRange(all[len(all)-len(all)/20].minTime, math.MaxInt64)},
+			maxBytes: logSize / 4,
+		},
+		{
+			name:     "from a time before the log",
+			part:     remote.Part{Range: timeRange(all[0].minTime-1, math.MaxInt64)},
 			maxBytes: logSize + logSize/8,
 		},
 	}
