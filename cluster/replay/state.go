@@ -111,8 +111,14 @@ func (l *Loader) addStaticVoters(img *image.Image, request Request) (err error) 
 	// running cluster means downloading them.
 	lacksElection := len(img.Voters) == 0 && len(img.ElectionVoters) == 0
 	if lacksElection && l.Log != nil {
-		isOnlySource := len(img.VoterIDs(file)) == 0 && !l.Target.IsLeaderLog()
-		if request.ShowsVoters || isOnlySource {
+		hasOtherSource := len(img.VoterIDs(file)) > 0
+		needsElection := request.ShowsVoters || !hasOtherSource
+		if l.Target.IsLeaderLog() {
+			// The election of the current leader lists the same voters that the leader reports.
+			isReported := hasOtherSource && file.LeaderEpoch == img.Provenance.Epoch
+			needsElection = request.ShowsVoters && !isReported
+		}
+		if needsElection {
 			img.ElectionVoters, err = l.Log.LastElectionVoters(img.Provenance.Offset + 1)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // OpenCluster is for a command that needs a running cluster or a node's configuration file. It
@@ -89,13 +90,24 @@ func (o *Opener) ConnectTo(address string) (*remote.Cluster, error) {
 	return o.Kafka.Connect(options)
 }
 
+// OpenClusterState returns those files of a running cluster's metadata log that a node loads: the newest
+// snapshot and the later records. They stay open until the end of the [Opener.Scope].
+func (o *Opener) OpenClusterState(address string) ([]*metalog.Log, error) {
+	src, err := o.openClusterAddress(address, remote.ViewOptions{OnlyState: true})
+	if err != nil {
+		return nil, err
+	}
+	target, err := o.findLogs(src, "")
+	return target.Logs, err
+}
+
 // openClusterAddress opens the metadata log of the running cluster at address.
-func (o *Opener) openClusterAddress(address string) (*inputfs.Source, error) {
+func (o *Opener) openClusterAddress(address string, viewOptions remote.ViewOptions) (*inputfs.Source, error) {
 	options, err := o.ClusterOptions(address)
 	if err != nil {
 		return nil, err
 	}
-	view, err := o.Kafka.openView(options, remote.ViewOptions{})
+	view, err := o.Kafka.openView(options, viewOptions)
 	if err != nil {
 		return nil, o.Kubernetes.suggestVolume(address, o.Arguments(address), err)
 	}

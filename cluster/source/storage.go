@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -21,7 +22,7 @@ import (
 // against its manifest. hint is shown if the path does not exist.
 func (o *Opener) openSource(path, hint string) (*inputfs.Source, error) {
 	if IsCluster(path) {
-		return o.openClusterAddress(path)
+		return o.openClusterAddress(path, remote.ViewOptions{})
 	}
 
 	if err := o.FetchHosts(context.Background(), []string{path}); err != nil {
