@@ -123,9 +123,13 @@ func (c *cluster) writeNodeFiles(logDir string) error {
 	properties := fmt.Appendf(nil, "version=1\nnode.id=101\ncluster.id=%s\ndirectory.id=%s", clusterID, directoryID)
 	propertiesErr := os.WriteFile(filepath.Join(logDir, "meta.properties"), properties, 0o600)
 
-	// Node 101, the second controller, follows the first and has not voted in this epoch.
+	// Node 101, the second controller, follows the first and has not voted in this epoch. The quorum is
+	// static, so Kafka writes version 0 of the file, which lists the voters.
 	const noVote = -1
-	quorum := metalog.Quorum{DataVersion: 1, LeaderID: firstControllerID, LeaderEpoch: c.log.Epoch, VotedID: noVote}
+	quorum := metalog.Quorum{LeaderID: firstControllerID, LeaderEpoch: c.log.Epoch, VotedID: noVote}
+	for i := range int32(controllerCount) {
+		quorum.Voters = append(quorum.Voters, firstControllerID+i)
+	}
 	partitionErr := writeFiles(c.log.dir, map[string][]byte{
 		"leader-epoch-checkpoint": metalog.MarshalEpochs(c.log.epochs),
 		"partition.metadata":      []byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"),
