@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -173,16 +172,6 @@ func (n *Node) LoadedDirectories() []*facts.Directory {
 func (n *Node) IsOffline(path string) bool {
 	_, offline := n.Offline[path]
 	return offline
-}
-
-// DirectoryWithID returns the node's directory that has the given ID, or nil.
-func (n *Node) DirectoryWithID(id clusterid.ID) *facts.Directory {
-	for _, dir := range n.Facts.Directories {
-		if own := dir.Meta.Value.DirectoryID; own != nil && *own == id {
-			return dir
-		}
-	}
-	return nil
 }
 
 // FindReplica returns the node's replica with a name such as "orders-0", and whether there is one.

@@ -257,7 +257,7 @@ func formerDirectoryID(metadata *image.Image, n *check.Node, dir *facts.Director
 			continue
 		}
 		id := partition.Directories[i]
-		if !id.ReservedDirectory() && n.DirectoryWithID(id) == nil && !slices.Contains(ids, id) {
+		if !id.ReservedDirectory() && n.Facts.DirectoryWithID(id) == nil && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
@@ -315,7 +315,7 @@ func ownNestedLogDirs(n *check.Node, dir *facts.Directory) []string {
 	var names []string
 	for _, name := range sliceutil.SortedKeys(dir.NestedLogDirs) {
 		meta := dir.NestedLogDirs[name]
-		isCopy := meta.DirectoryID != nil && n.DirectoryWithID(*meta.DirectoryID) != nil
+		isCopy := meta.DirectoryID != nil && n.Facts.DirectoryWithID(*meta.DirectoryID) != nil
 		isConfigured := n.Facts.Directory(filepath.Join(dir.Path, name)) != nil
 		clusterID := n.Facts.ClusterID()
 		isOwn := meta.NodeID != nil && *meta.NodeID == n.NodeID &&

@@ -205,7 +205,7 @@ func lostDirectoryOf(n *check.Node, partition *image.Partition, metadata *image.
 		}
 		if !id.ReservedDirectory() {
 			// A new directory inherits the ID of an absent one even if it has only some of its replicas.
-			return !isDirectoryPresent(n, id) || n.DirectoryWithID(id).WillBeFormatted
+			return !isDirectoryPresent(n, id) || n.Facts.DirectoryWithID(id).WillBeFormatted
 		}
 	}
 
@@ -218,7 +218,7 @@ func lostDirectoryOf(n *check.Node, partition *image.Partition, metadata *image.
 
 // isDirectoryPresent reports whether the directory with an ID is in log.dirs and has not been emptied.
 func isDirectoryPresent(n *check.Node, id clusterid.ID) bool {
-	dir := n.DirectoryWithID(id)
+	dir := n.Facts.DirectoryWithID(id)
 	return dir != nil && dir.UsedByBroker && slices.Contains(n.LogDirs, dir.Path)
 }
 

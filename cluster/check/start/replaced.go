@@ -285,14 +285,15 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 	succession := n.Log.Succession
 	own := ownMachine(n)
 	isSuccessor := !own.Is(succession.Original) && slices.ContainsFunc(succession.Successors, own.Is)
+	lacksVoterDisk := n.Facts.LacksVoterDisk(state) || n.Facts.LacksReportedVoterDisk(status)
 	signs := replacementSigns{
 		nodeID:              n.NodeID,
 		isRecovered:         timeline.IsRecoveryBetween(0, epoch),
 		missedRecovery:      hasMissedRecovery(n, epoch),
 		endsBeforeRecovery:  timeline.IsRecoveryBetween(n.Log.EndEpoch, epoch),
 		predatesRecovery:    predatesRecovery(n),
-		isVoter:             voter != nil && n.DirectoryWithID(voter.Directory) != nil,
-		hasOtherVoter:       n.IsController() && (n.Facts.LacksVoterDisk(state) || leaderHasOtherVoter(n, status)),
+		isVoter:             voter != nil && n.Facts.DirectoryWithID(voter.Directory) != nil,
+		hasOtherVoter:       n.IsController() && lacksVoterDisk,
 		wasVoter:            wasVoter(n),
 		hasSuccessor:        hasSuccessor(n),
 		isDisplaced:         isSuccessor && facts.RegisteredMachine(state, n.NodeID).Is(succession.Original),
@@ -309,16 +310,6 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 		signs.foreignAddress = registered[0].Address()
 	}
 	return signs
-}
-
-// leaderHasOtherVoter is like [facts.Node.LacksVoterDisk] for a caller that has not fetched the
-// leader's log. status may be nil.
-func leaderHasOtherVoter(n *check.Node, status *quorum.Status) bool {
-	if status == nil || !status.IsDynamic() || status.Voter(n.NodeID) == nil {
-		return false
-	}
-	id, err := clusterid.Parse(status.Voter(n.NodeID).DirectoryID)
-	return err == nil && n.DirectoryWithID(id) == nil
 }
 
 // hasNewerAddress reports whether the node's registration in state has other endpoints than that in its own log.
@@ -344,7 +335,7 @@ func hasOtherDirectories(n *check.Node, state *image.Image) bool {
 	// A node that has lost a disk, or was passed without it, still has the ID in its log. A log without
 	// any ID may be that of the replacement, which is still catching up.
 	earlier := n.Log.State.DirectoriesOf(n.NodeID)
-	isOwn := func(id clusterid.ID) bool { return n.DirectoryWithID(id) != nil || slices.Contains(earlier, id) }
+	isOwn := func(id clusterid.ID) bool { return n.Facts.DirectoryWithID(id) != nil || slices.Contains(earlier, id) }
 	ids := state.DirectoriesOf(n.NodeID)
 	return len(ids) > 0 && len(earlier) > 0 && !slices.ContainsFunc(ids, isOwn)
 }

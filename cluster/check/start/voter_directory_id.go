@@ -111,7 +111,7 @@ func originalVoterDirectory(n *check.Node) *facts.Directory {
 	if id := n.MetadataDirectory().Meta.Value.DirectoryID; id != nil && *id == voter.Directory {
 		return nil
 	}
-	if dir := n.DirectoryWithID(voter.Directory); dir != nil && !dir.HasMetadataLog {
+	if dir := n.Facts.DirectoryWithID(voter.Directory); dir != nil && !dir.HasMetadataLog {
 		return dir
 	}
 	return nil

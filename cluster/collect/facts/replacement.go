@@ -40,6 +40,27 @@ func (n *Node) LacksVoterDisk(state *image.Image) bool {
 	})
 }
 
+// LacksReportedVoterDisk is like [Node.LacksVoterDisk] for a caller that has not fetched the leader's log.
+// status may be nil.
+func (n *Node) LacksReportedVoterDisk(status *quorum.Status) bool {
+	nodeID := n.Settings().NodeID
+	if status == nil || !status.IsDynamic() || status.Voter(nodeID) == nil {
+		return false
+	}
+	id, err := clusterid.Parse(status.Voter(nodeID).DirectoryID)
+	return err == nil && n.DirectoryWithID(id) == nil
+}
+
+// DirectoryWithID returns the node's directory with the given directory ID, or nil.
+func (n *Node) DirectoryWithID(id clusterid.ID) *Directory {
+	for _, dir := range n.Directories {
+		if own := dir.Meta.Value.DirectoryID; own != nil && *own == id {
+			return dir
+		}
+	}
+	return nil
+}
+
 // IsBehindFollower reports whether a process with the node's ID follows the leader, and has records that
 // the node's metadata log lacks. Unlike being caught up, that is not true of a node that has just stopped.
 // status may be nil.

@@ -5,6 +5,7 @@ package online
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -14,6 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -46,7 +49,7 @@ func compareHistories(
 	var suspects []*facts.Node
 	probes := map[*facts.Node]leaderProbe{}
 	for _, n := range candidates {
-		probe := probeLeader(connector, options, n)
+		probe := probeLeader(connector, options, n, logs[n])
 		probes[n] = probe.Value
 		switch {
 		case n.LeaderComparison.WasRequested():
@@ -67,14 +70,17 @@ func compareHistories(
 }
 
 // A leaderProbe is the leader's answer to the brief query about a node. Its zero value confirms nothing.
+// IsConfirmed is also true if the node only has to truncate records; see [isTruncationHarmless].
 type leaderProbe struct {
 	remote.HistoryProbe
 	status *quorum.Status // nil if the leader has not described the quorum
 }
 
-// probeLeader asks the leader about the history of a node. [promptTimeout] limits only the search for
-// the leader, so the fact is known whenever a leader has answered.
-func probeLeader(connector Connector, options remote.Options, n *facts.Node) facts.Fact[leaderProbe] {
+// probeLeader asks the leader about the history of a node, whose log is files. [promptTimeout] limits only
+// the search for the leader, so the fact is known whenever a leader has answered.
+func probeLeader(
+	connector Connector, options remote.Options, n *facts.Node, files *metalog.Log,
+) facts.Fact[leaderProbe] {
 	cluster, err := connector.Connect(options)
 	if err != nil {
 		return facts.NotKnown[leaderProbe](QueryErrorReason(err))
@@ -95,7 +101,44 @@ func probeLeader(connector Connector, options remote.Options, n *facts.Node) fac
 	if err != nil && !remote.IsClientError(err) {
 		probe.IsConfirmed = false
 	}
+
+	// A former leader routinely has records that were never committed.
+	if err == nil && history.LastKept != nil && !mayBeOtherMachine(n, probe.status) {
+		probe.IsConfirmed = isTruncationHarmless(files, log.NewestSnapshot, *history.LastKept)
+	}
 	return facts.Observe(probe)
+}
+
+// mayBeOtherMachine reports whether the leader's status suggests that the node is not the member with its ID.
+// The checks see that status only if the logs are compared.
+func mayBeOtherMachine(n *facts.Node, status *quorum.Status) bool {
+	isRecovered := timeline.IsRecoveryBetween(0, status.LeaderEpoch)
+	isActive := status.Follower(n.Settings().NodeID) != nil
+	return isOfOtherCluster(n, status) || isActive || isRecovered && n.LacksReportedVoterDisk(status)
+}
+
+// isTruncationHarmless reports whether log has the leader's record lastKept, and the records after it neither
+// create a topic nor are in the log's newest snapshot. It is false if those records cannot be read.
+func isTruncationHarmless(log *metalog.Log, newestSnapshot metalog.Name, lastKept image.Provenance) bool {
+	if newestSnapshot.Offset > lastKept.Offset+1 {
+		return false
+	}
+
+	hasLastKept := false
+	span := metalog.Span{From: lastKept.Offset, To: metalog.End, Known: true}
+	for r, err := range log.Records(span, metalog.SkipNoOps()) {
+		if damage, ok := errors.AsType[*metalog.Damage](err); ok && damage.Tail {
+			continue // Kafka truncates an unfinished write.
+		}
+		_, createsTopic := r.Record.(*metadata.TopicRecord)
+		if err != nil || createsTopic && r.Offset > lastKept.Offset {
+			return false
+		}
+		if r.Offset == lastKept.Offset {
+			hasLastKept = r.Epoch == lastKept.Epoch && r.Timestamp == lastKept.Timestamp
+		}
+	}
+	return hasLastKept
 }
 
 // needsComparison reports whether the node's log must be compared with the leader's whole log. live is the
