@@ -34,12 +34,18 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 	// metadata needs all of them.
 	ondisk.ReadSkippedReplicas(node)
 
+	// A comparison downloads the leader's whole log, so one that has just succeeded is repeated only after a wait.
+	isComparisonCurrent := node.LeaderComparison.Value.Snapshot != nil
+
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
 		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
 		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
 		online.QueryUncleanDefault(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
-		compareAgain(cluster, r.Env.Connector)
+		if !isComparisonCurrent {
+			compareAgain(cluster, r.Env.Connector)
+		}
+		isComparisonCurrent = false
 		report = check.Run(cluster, start.NodeChecks())
 		return start.DecideStart(cluster, report, r.policy(cluster, marker))
 	})
