@@ -125,6 +125,8 @@ func TestHistoryWithCommonOrigin(t *testing.T) {
 	}{
 		{"uncommitted tail", grow(begin(1), 2, 1, 3), begin(1).Append(1, &metadata.NoOpRecord{}), false},
 		{"first leader crashed alone", begin(2), grow(lab.NewNode(1), 1, 1, 0).Append(1, version), false},
+		{"uncommitted epoch", grow(begin(1), 3, 1, 3), grow(begin(1), 2, 0, 2), false},
+		{"reused epoch before a later one", grow(grow(begin(1), 2, 1, 2), 3, 1, 5), grow(begin(1), 2, 0, 5), true},
 		{"reused epoch", grow(begin(1), 2, 1, 5), grow(begin(1), 2, 0, 2), true},
 		{"reused epoch and a longer log", grow(begin(1), 2, 1, 2), grow(begin(1), 2, 0, 5), true},
 	}

@@ -38,6 +38,8 @@ type AgedOptions struct {
 	Hours int
 	// Seed selects one of the possible logs.
 	Seed uint64
+	// ClusterID is the ID in meta.properties. If it is empty, the ID depends on Seed.
+	ClusterID string
 }
 
 // WriteAged generates, in the directory out, the log directory of a controller that has run for a
@@ -59,7 +61,7 @@ func WriteAged(out string, aged AgedOptions) error {
 	if err := c.idleUntil(c.now + int64(aged.Hours)*hourMillis + hourMillis/2); err != nil {
 		return err
 	}
-	return c.writeNodeFiles(out)
+	return c.writeNodeFiles(out, aged.ClusterID)
 }
 
 // idleUntil writes no-op records and rare changes until the time end, and then closes the active

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
@@ -80,6 +82,41 @@ func (q *Quorum) Append(batches []byte) error {
 	q.log = append(q.log, batches...)
 	return q.commitFrom(position)
 }
+
+// FailOver begins a new epoch under q.Leader, whose log lacks the last lostBatches batches. The directory
+// from which q was loaded is then that of a former leader with uncommitted records.
+func (q *Quorum) FailOver(lostBatches int) error {
+	var ends []int // the position after each batch
+	position := 0
+	for position < len(q.log) {
+		batch, err := record.ParseHeader(q.log[position:])
+		if err != nil {
+			return err
+		}
+		position += batch.Size()
+		ends = append(ends, position)
+	}
+	if lostBatches >= len(ends) {
+		return fmt.Errorf("cannot remove %d of %d batches", lostBatches, len(ends))
+	}
+
+	election := metalog.BatchBuilder{Epoch: q.Epoch + 1}
+	timestamp := q.LastTimestamp()
+	q.log = q.log[:ends[len(ends)-1-lostBatches]]
+	q.lastBatches = nil
+	if err := q.commitFrom(0); err != nil {
+		return err
+	}
+
+	election.Next = q.HighWatermark
+	voters := []metadata.LeaderChangeVoter{{VoterId: q.Leader}}
+	change := &metadata.LeaderChangeMessage{LeaderId: q.Leader, Voters: voters, GrantingVoters: voters}
+	election.Control(timestamp, change)
+	return q.Append(election.Data)
+}
+
+// LastTimestamp returns the time of the last batch, in Unix milliseconds.
+func (q *Quorum) LastTimestamp() int64 { return q.lastBatch.MaxTimestamp }
 
 // commitFrom updates the offsets and epochs of q for the batches from a position in q.log onward.
 func (q *Quorum) commitFrom(position int) error {

@@ -70,7 +70,7 @@ func runCluster(out string, opts Options) (*cluster, error) {
 	if log.singleSegment != "" {
 		return c, nil
 	}
-	return c, c.writeNodeFiles(out)
+	return c, c.writeNodeFiles(out, "")
 }
 
 // runUntilSize applies random events until the log has at least size bytes, and then closes
@@ -116,9 +116,9 @@ func newCluster(log *logWriter, opts Options) *cluster {
 }
 
 // writeNodeFiles writes the files that a controller keeps in logDir in addition to
-// segments, indexes and snapshots.
-func (c *cluster) writeNodeFiles(logDir string) error {
-	clusterID := c.randomUUID()
+// segments, indexes and snapshots. An empty clusterID stands for a random ID.
+func (c *cluster) writeNodeFiles(logDir, clusterID string) error {
+	clusterID = cmp.Or(clusterID, c.randomUUID().String())
 	directoryID := c.randomUUID()
 	properties := fmt.Appendf(nil, "version=1\nnode.id=101\ncluster.id=%s\ndirectory.id=%s", clusterID, directoryID)
 	propertiesErr := os.WriteFile(filepath.Join(logDir, "meta.properties"), properties, 0o600)
