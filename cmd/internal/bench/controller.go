@@ -6,40 +6,66 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// controllerArgument stands for the address of a simulated controller that serves the log in DIR/log.
-const controllerArgument = "kafka://CONTROLLER"
+// Placeholders in the arguments of a job that needs a simulated controller.
+const (
+	// controllerAddress stands for the HOST:PORT of a controller that serves the log in DIR/log.
+	controllerAddress  = "CONTROLLER"
+	controllerArgument = "kafka://" + controllerAddress
+
+	// These stand for times before the end of that log.
+	minutesAgo = "END-15m"
+	hoursAgo   = "END-2h"
+)
 
 // controller is the listener of a simulated controller. It counts the traffic to its clients.
 type controller struct {
 	net.Listener
 
+	end  time.Time    // the time of the last record
 	sent atomic.Int64 // in bytes
 }
 
 // startController serves the log in the subdirectory "log" of dir on loopback, until the caller closes
-// the controller.
+// the controller. It lacks the last records, so that directory is the disk of a former leader.
 func startController(dir string) (*controller, error) {
-	const leaderID = 1
+	const (
+		leaderID           = 100
+		uncommittedBatches = 4
+	)
 	quorum, err := simulate.NewQuorum(os.DirFS(filepath.Join(dir, "log")), metalog.PartitionDir)
 	if err != nil {
 		return nil, err
 	}
 	quorum.Leader = leaderID
 	quorum.ClusterID = clusterID
+	if err := quorum.FailOver(uncommittedBatches); err != nil {
+		return nil, err
+	}
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	c := &controller{Listener: listener}
+	c := &controller{Listener: listener, end: time.UnixMilli(quorum.LastTimestamp())}
 	go quorum.ServeController(leaderID, c)
 	return c, nil
+}
+
+// replacePlaceholders returns the arguments of a job with the address and the times of c.
+func (c *controller) replacePlaceholders(args string) string {
+	return strings.NewReplacer(
+		controllerAddress, c.Addr().String(),
+		minutesAgo, c.end.Add(-15*time.Minute).Format(time.RFC3339),
+		hoursAgo, c.end.Add(-2*time.Hour).Format(time.RFC3339),
+	).Replace(args)
 }
 
 // Accept returns a connection that adds its traffic to c.sent.

@@ -166,13 +166,13 @@ func (b *benchmark) runJob(j *job, dir string) (*result, error) {
 
 	args := j.args
 	var server *controller
-	if strings.Contains(args, controllerArgument) {
+	if strings.Contains(args, controllerAddress) {
 		var err error
 		if server, err = startController(dir); err != nil {
 			return nil, err
 		}
 		defer server.Close()
-		args = strings.ReplaceAll(args, controllerArgument, "kafka://"+server.Addr().String())
+		args = server.replacePlaceholders(args)
 	}
 
 	ourCommand := slices.Concat([]string{b.build}, expand(args, dir))

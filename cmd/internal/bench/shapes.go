@@ -29,7 +29,7 @@ type shape struct {
 // job is a command to measure.
 type job struct {
 	// args are the arguments of kraftctl, separated by spaces. DIR stands for the input directory.
-	// See also controllerArgument.
+	// See also controllerAddress.
 	args string
 	// label replaces args in the results.
 	label string
@@ -63,6 +63,12 @@ const (
 	// agedCopies are the log directories of the three controllers that writeAgedLog creates.
 	agedCopies = "DIR/log100 DIR/log DIR/log102"
 
+	// ensureWithLeaderArgs checks the controller in DIR/log while the simulated controller leads.
+	ensureWithLeaderArgs = ensureArgs + " --dry-run --set controller.quorum.voters=100@" + controllerAddress +
+		",101@127.0.0.1:19792,102@127.0.0.1:19793"
+
+	agedHours = 324
+
 	oneTopic = "*-000012" // the generated topics are numbered
 
 	shortJobRepeat = 25 // job.repeat of commands that take only milliseconds
@@ -82,7 +88,7 @@ var shapes = []shape{
 		// the only segment holds 156 hours of records.
 		name:        "aged",
 		description: "Idle cluster after SIZE hours",
-		size:        324,
+		size:        agedHours,
 		generate:    writeAgedLog,
 		jobs: []job{
 			{args: "inspect topics DIR/log", repeat: 5},
@@ -95,8 +101,20 @@ var shapes = []shape{
 			{args: "inspect dump DIR/log --tail 20", repeat: 5},
 			{args: "inspect dump " + controllerArgument + " --tail 20"},
 			{args: "inspect dump " + controllerArgument + " --from 2330000"}, // the last hours of the full size
-			// The generated log ends too long ago for a match, but the search costs the same.
-			{args: "inspect dump " + controllerArgument + " --from 2h"},
+			{args: "inspect dump " + controllerArgument + " --from " + hoursAgo},
+			{args: "inspect timeline " + controllerArgument + " --from " + minutesAgo},
+			{args: "inspect diff " + controllerArgument + " --from " + minutesAgo},
+			{args: "inspect topics " + controllerArgument + " --at " + minutesAgo},
+			{args: "inspect controllers " + controllerArgument},
+			{args: "inspect voters " + controllerArgument},
+			{args: "preflight " + controllerArgument + " --kafka-version 4.4"},
+			{label: "`ensure --dry-run` on a former leader", args: ensureWithLeaderArgs},
+			{
+				label:    "`ensure --dry-run` on another history",
+				args:     ensureWithLeaderArgs + " --set log.dirs=DIR/other",
+				exitCode: 3,
+				setUp:    writeOtherHistory,
+			},
 			{args: "inspect ls DIR/log"},
 			{args: "inspect verify DIR/log"},
 			{label: "`inspect compare` of 3 copies", args: "inspect compare " + agedCopies, mayHaveFindings: true},
@@ -360,7 +378,7 @@ func writeLog(dir string, mebibytes int) error {
 // given number of hours, and the log directories of the other two controllers.
 func writeAgedLog(dir string, hours int) error {
 	logDir := filepath.Join(dir, "log")
-	if err := simulate.WriteAged(logDir, simulate.AgedOptions{Partitions: 1000, Hours: hours, Seed: 1}); err != nil {
+	if err := writeAgedController(logDir, hours, 1); err != nil {
 		return err
 	}
 
@@ -375,6 +393,18 @@ log.dirs=` + logDir + "\n"
 		copyLogDir(logDir, 100),
 		copyLogDir(logDir, 102),
 	)
+}
+
+// writeAgedController writes the log directory of controller 101. Each seed yields another history with
+// the same cluster ID.
+func writeAgedController(logDir string, hours int, seed uint64) error {
+	return simulate.WriteAged(logDir,
+		simulate.AgedOptions{Partitions: 1000, Hours: hours, Seed: seed, ClusterID: clusterID})
+}
+
+// writeOtherHistory writes the disk of an earlier cluster with the same ID to DIR/other.
+func writeOtherHistory(_, dir string) error {
+	return writeAgedController(filepath.Join(dir, "other"), agedHours, 2)
 }
 
 // copyLogDir copies logDir for another node of the same cluster. The path of the copy is logDir
