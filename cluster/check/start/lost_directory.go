@@ -102,7 +102,8 @@ func checkUnreportedMoves(p *check.Pass, n *check.Node) {
 		}
 		id := partition.Directories[index]
 		name := check.PartitionName(topic, &partition)
-		if _, isPresent := n.FindReplica(name); isPresent && !id.ReservedDirectory() && n.Facts.DirectoryWithID(id) == nil {
+		_, isPresent := n.FindReplica(name)
+		if isPresent && !id.ReservedDirectory() && n.Facts.DirectoryWithID(id) == nil {
 			moved = append(moved, name)
 		}
 	}

@@ -44,6 +44,7 @@ func TestIsTruncationHarmless(t *testing.T) {
 	// The logs begin with the offsets 0 and 1, which the leader has too.
 	begin := func() *lab.Node { return lab.NewNode(1).Elect(epoch, 1, 1, 2, 3).Append(epoch, topic) }
 	kept := image.Provenance{Offset: 1, Epoch: epoch, Timestamp: lab.BaseTimestamp + 1000}
+	ofOtherEpoch := image.Provenance{Offset: 1, Epoch: epoch + 1, Timestamp: kept.Timestamp}
 
 	tests := []struct {
 		name     string
@@ -57,10 +58,7 @@ func TestIsTruncationHarmless(t *testing.T) {
 		{"new topic", begin().Append(epoch, noOp).Append(epoch, topic), kept, false},
 		{"corrupt record", begin().Append(epoch, topic).FlipBit(1).Append(epoch, noOp), kept, false},
 		{"other time", begin().Append(epoch, noOp), image.Provenance{Offset: 1, Epoch: epoch, Timestamp: 1}, false},
-		{
-			"other epoch", begin().Append(epoch, noOp),
-			image.Provenance{Offset: 1, Epoch: epoch + 1, Timestamp: kept.Timestamp}, false,
-		},
+		{"other epoch", begin().Append(epoch, noOp), ofOtherEpoch, false},
 		{"log starts later", lab.NewNode(1).StartAt(2).Append(epoch, noOp).Snapshot(2, epoch), kept, false},
 	}
 	for _, test := range tests {
