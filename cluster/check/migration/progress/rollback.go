@@ -21,6 +21,14 @@ const (
 	removeBrokerLogs = "on each broker, move __cluster_metadata-0 out of the log directories, if it exists, " +
 		"so that it is not mistaken for the metadata log of a later migration"
 
+	// A KRaft controller writes its own epoch to the partitions' znodes, and a ZooKeeper controller
+	// refuses to change a partition with a higher epoch than its own (KAFKA-20488). Each KRaft
+	// controller records its epoch in /controller before it writes anything else. /migration also has
+	// an epoch, but may not exist.
+	raiseControllerEpoch = "run 'get /controller' and 'get /controller_epoch' in zookeeper-shell.sh; " +
+		"if kraftControllerEpoch is the higher number, run 'set /controller_epoch EPOCH' with that number, " +
+		"or the next controller will not elect partition leaders (KAFKA-20488)"
+
 	// The active controller writes to ZooKeeper only after it has committed a change, and the
 	// metadata log does not show how far it has got (KRaftMigrationDriver).
 	writeBehindNote = "a rollback loses the changes that ZooKeeper has not received yet, so wait until the " +
@@ -30,7 +38,8 @@ const (
 // rollbackStep returns the instructions for returning the cluster to ZooKeeper.
 func rollbackStep(s *zkmigration.State) Step {
 	fullRollback := []string{
-		removeControllers, deleteControllerZNode, deleteMigrationZNode, removeBrokerSettings, removeBrokerLogs,
+		removeControllers, raiseControllerEpoch, deleteControllerZNode, deleteMigrationZNode,
+		removeBrokerSettings, removeBrokerLogs,
 	}
 	brokersUntouched := len(s.Image.Brokers) == 0 && len(s.ConfigsInMode(zkmigration.ZooKeeperMigrating)) == 0
 	kraftBrokers := s.KRaftBrokers()

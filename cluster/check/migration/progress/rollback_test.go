@@ -1,6 +1,7 @@
 package progress_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,6 +45,27 @@ func TestRollbackAfterBrokersArePrepared(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			steps := strings.Join(examine(t, in).Back.Steps, "\n")
 			assertContains(t, steps, "deleteall /controller", "delete /migration")
+		})
+	}
+}
+
+// The epoch must be raised after the last KRaft controller has stopped, and before a broker becomes
+// the controller.
+func TestRollbackRaisesControllerEpoch(t *testing.T) {
+	logs := map[string]*logBuilder{
+		"pre-migration":     newLog(t).metadataVersion(level39).state(statePreMigration).zkBroker(1),
+		"ZooKeeper brokers": atStage(t, zkmigration.DualWrite),
+		"KRaft brokers":     atStage(t, zkmigration.DualWrite).kraftBroker(1),
+	}
+	for name, log := range logs {
+		t.Run(name, func(t *testing.T) {
+			steps := examineLog(t, log).Back.Steps
+			i := slices.IndexFunc(steps, func(s string) bool { return strings.Contains(s, "set /controller_epoch") })
+			if i < 1 || i == len(steps)-1 {
+				t.Fatalf("rollback = %q, want 'set /controller_epoch' between two other steps", steps)
+			}
+			assertContains(t, steps[i-1], "stop the KRaft controllers")
+			assertContains(t, steps[i+1], "deleteall /controller")
 		})
 	}
 }
