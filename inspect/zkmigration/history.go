@@ -91,6 +91,9 @@ type History struct {
 	MetadataVersion int16
 	// MetadataVersionSetAt is the position of the record that set that level, or nil.
 	MetadataVersionSetAt *Moment
+
+	hasRecords      bool // see HasRecords
+	hasBootstrapped bool // see HasBootstrapped
 }
 
 // newLogHistory returns the history of a cluster without a metadata log.
@@ -115,6 +118,7 @@ func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 	apply := func(step *metalog.Step) (keepGoing bool) {
 		builder.Step(step)
 		h.recordEvent(step.Record)
+		h.recordActivity(step.Record)
 		return true
 	}
 
@@ -174,6 +178,23 @@ func (h *History) recordEvent(r *metalog.Record) {
 	}
 }
 
+// recordActivity records what r shows about the controllers' past. The initial records show nothing,
+// because formatting writes them, to bootstrap.checkpoint or to the snapshot at offset 0.
+func (h *History) recordActivity(r *metalog.Record) {
+	name := r.File.Name
+	if name.Kind == metalog.Bootstrap || name.Kind == metalog.Snapshot && name.Offset == 0 {
+		return
+	}
+	h.hasRecords = true
+
+	// A leader writes control records, and then a transaction with the initial records and the migration state.
+	switch r.Record.(type) {
+	case nil, *metadata.BeginTransactionRecord, *metadata.AbortTransactionRecord:
+	default:
+		h.hasBootstrapped = true
+	}
+}
+
 // recordTransition records the start of a stage if r changed the migration state.
 func (h *History) recordTransition(r *metalog.Record, state int8) {
 	if h.Image.Migration == nil || *h.Image.Migration != state {
@@ -216,14 +237,16 @@ func (h *History) HasMetadataVersion() bool {
 	return h.MetadataVersion > 0
 }
 
-// HasRecords reports whether there is a metadata log whose node has been started. The log
-// of a node that was only formatted has no records.
+// HasRecords reports whether there is a metadata log to which a leader has written. The log of a
+// node that was only formatted, or that is waiting for its first leader, has no records.
 func (h *History) HasRecords() bool {
-	if h.Log == nil {
-		return false
-	}
-	hasFiles := len(h.Log.Segments) > 0 || len(h.Log.Snapshots) > 0
-	return hasFiles && h.Image.Provenance.Offset >= 0
+	return h.hasRecords
+}
+
+// HasBootstrapped reports whether the log has metadata records from an active controller. The first
+// such controller decides whether the cluster can migrate (ActivationRecordsGenerator).
+func (h *History) HasBootstrapped() bool {
+	return h.hasBootstrapped
 }
 
 // isLogTrimmed reports whether the log has records, but no segment that starts at offset 0.

@@ -39,8 +39,11 @@ func (s *State) explainStage() (Origin, string) {
 // explainUnmigrated returns the origin and the explanation for a cluster whose log shows no
 // migration. Evidence from the log takes precedence over the configuration files.
 func (s *State) explainUnmigrated() (Origin, string) {
+	const awaitsLeader = "the metadata log has no metadata records from an active controller yet"
+
 	hasStateRecord := s.Image.Migration != nil
 	isLogDamaged := len(s.Problems) > 0
+	hasStarted := s.Log != nil && len(s.Log.Segments) > 0
 	usesZooKeeper := len(s.ConfigsUsingZooKeeper()) > 0 || len(s.Input.Brokers) > 0
 	for _, dir := range s.Directories {
 		usesZooKeeper = usesZooKeeper || dir.Properties.IsFromZooKeeper()
@@ -56,8 +59,10 @@ func (s *State) explainUnmigrated() (Origin, string) {
 	case s.isLogTrimmed() && s.RunsKafka4():
 		// Kafka 4 omits the migration state from snapshots.
 		return FromUnknown, "the cluster runs in KRaft mode; the metadata log no longer shows whether it was migrated"
-	case s.HasRecords():
+	case s.HasBootstrapped():
 		return FromKRaft, "the metadata log shows no migration, so the cluster was created in KRaft mode"
+	case usesZooKeeper && hasStarted:
+		return FromZooKeeper, "the brokers run in ZooKeeper mode; " + awaitsLeader
 	case usesZooKeeper && s.Log != nil:
 		return FromZooKeeper, "the brokers run in ZooKeeper mode; the controllers are formatted but have never started"
 	case usesZooKeeper && len(s.Input.Logs) > 0:
@@ -65,6 +70,8 @@ func (s *State) explainUnmigrated() (Origin, string) {
 			"the brokers run in ZooKeeper mode, and do not use the metadata log of an earlier migration"
 	case usesZooKeeper:
 		return FromZooKeeper, "the brokers run in ZooKeeper mode, and no metadata log was specified"
+	case hasStarted:
+		return FromUnknown, awaitsLeader
 	case s.Log != nil:
 		return FromUnknown, "the node is formatted but has never started"
 	default:

@@ -144,6 +144,36 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 	}
 }
 
+// The first active controller decides whether a cluster can migrate. Until it has written its
+// records, the log must not be reported as that of a cluster that was created in KRaft mode.
+func TestOriginBeforeFirstActiveController(t *testing.T) {
+	const segment = partitionDir + "00000000000000000000.log"
+	const snapshot = partitionDir + "00000000000000000000-0000000000.checkpoint"
+	initial := snapshotOf(metadataVersionRecord(level39))
+	tests := map[string]fstest.MapFS{
+		"no leader":                {segment: {}},
+		"formatted as standalone":  {snapshot: {Data: initial}},
+		"only an election":         {segment: {Data: newLog(t).segment}},
+		"unfinished first records": {segment: {Data: newLog(t).begin("Bootstrap").metadataVersion(level39).segment}},
+	}
+
+	configs := readConfigs(t, migrationCorpus(t), configSpec{migratingController}, configSpec{zkBroker})
+	for name, fsys := range tests {
+		t.Run(name, func(t *testing.T) {
+			fsys["node/bootstrap.checkpoint"] = &fstest.MapFile{Data: initial}
+			fsys["node/meta.properties"] = metaProperties(controllerID)
+
+			alone := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "node")})
+			assertEqual(t, "Origin without files", alone.Origin, zkmigration.FromUnknown)
+			assertContains(t, textOf(t, alone), "also pass the brokers' configuration files")
+
+			report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "node"), Configs: configs})
+			assertEqual(t, "Origin", report.Origin, zkmigration.FromZooKeeper)
+			assertOmits(t, textOf(t, report), "migration-not-enabled-at-bootstrap")
+		})
+	}
+}
+
 // Kafka 4 omits the migration state from snapshots, so only a log that starts at offset 0
 // proves that there was no migration.
 func TestOriginOnKafka4(t *testing.T) {

@@ -54,9 +54,9 @@ func nextStep(s *zkmigration.State) Step {
 // be done with it.
 func explainNoStep(s *zkmigration.State) string {
 	isLogIntact := len(s.Problems) == 0
-	neverStarted := s.Origin == zkmigration.FromUnknown && !s.HasRecords()
+	isUndecided := s.Origin == zkmigration.FromUnknown && !s.HasBootstrapped()
 	switch {
-	case isLogIntact && neverStarted:
+	case isLogIntact && isUndecided:
 		return "also pass the brokers' configuration files to check whether they use ZooKeeper. " +
 			"A controller that first starts without " + zkmigration.MigrationKey + "=true can never migrate"
 	case isLogIntact && s.Origin == zkmigration.FromKRaft:
