@@ -88,7 +88,7 @@ func (r *Result) checkAuthorization(facts Facts) {
 		r.doubt(StepAuthorization, UnknownValue, server, config.AuthorizerKey)
 	case a.class.Value == "":
 		// Without an authorizer, everything is allowed.
-	case !a.isStandard:
+	case !a.isStandard && !r.isFromControllerToACLAuthorizer():
 		r.doubt(StepAuthorization, UsesPlugin, server, config.AuthorizerKey)
 	case slices.Contains(a.superUsers, r.Principal):
 	case a.isListUnknown:
@@ -102,6 +102,15 @@ func (r *Result) checkAuthorization(facts Facts) {
 	default:
 		r.checkACLs(facts.Metadata)
 	}
+}
+
+// isFromControllerToACLAuthorizer reports whether a dedicated controller connects to a ZooKeeper broker
+// with Kafka's own authorizer, which treats super users as StandardAuthorizer does. Connections between
+// such brokers are not predicted, because they already work with the ACLs in ZooKeeper.
+func (r *Result) isFromControllerToACLAuthorizer() bool {
+	client := r.Client.Node
+	return client.IsController() && !client.IsBroker() && r.Server.Node.IsZooKeeperBroker() &&
+		r.Server.authorizer.class.Value == "kafka.security.authorizer.AclAuthorizer"
 }
 
 // checkACLs checks the permission of a client that is not a super user. It assumes that the client's host

@@ -24,18 +24,23 @@ var MigrationBrokerUnreachable = &model.Rule{
 }
 
 func checkMigrationBrokerUnreachable(c *model.Cluster, r *model.Rule) {
-	nodes := sliceutil.Map(c.Nodes, func(n *model.Node) *config.Node { return n.Node })
 	for _, n := range c.Controllers {
-		if found, ok := findUnreachableBroker(r, ConnectByFiles(n.Node, nodes)); ok {
+		if found, ok := findUnreachableBroker(r, connectInCluster(n, c)); ok {
 			f := r.Report(n, found.Key, "%s", found.Message)
 			f.Severity = found.Severity
 			f.Evidence = found.Evidence
+			f.Why = found.Why
 			f.Fix = found.Fix
-			if found.Severity == finding.Warning {
+			if found.Severity == finding.Warning && found.Key != config.SuperUsersKey {
 				f.ErrorUnless("you start the controller with a JAAS file")
 			}
 		}
 	}
+}
+
+// connectInCluster is [ConnectByFiles] for a controller of c.
+func connectInCluster(controller *model.Node, c *model.Cluster) []connection.Result {
+	return ConnectByFiles(controller.Node, sliceutil.Map(c.Nodes, func(n *model.Node) *config.Node { return n.Node }))
 }
 
 // ConnectsToBroker reports whether controller is migrating and broker runs in ZooKeeper mode.
@@ -57,7 +62,8 @@ func ConnectByFiles(controller *config.Node, nodes []*config.Node) []connection.
 }
 
 // FindUnreachableBroker returns a finding without a place if one of a controller's connections to the
-// ZooKeeper brokers fails. The finding is a warning if a JAAS file could make the connection work.
+// ZooKeeper brokers fails. The finding is a warning if a JAAS file or an ACL could make the
+// connection work.
 func FindUnreachableBroker(results []connection.Result) (finding.Finding, bool) {
 	return findUnreachableBroker(MigrationBrokerUnreachable, results)
 }
@@ -78,7 +84,72 @@ func findUnreachableBroker(rule *model.Rule, results []connection.Result) (findi
 			}
 		}
 	}
-	return doubtful, doubtful.Rule != ""
+	if doubtful.Rule != "" {
+		return doubtful, true
+	}
+
+	if r, isDenied := sliceutil.Find(results, mayDenyController); isDenied {
+		return describeDeniedController(rule, r), true
+	}
+	return finding.Finding{}, false
+}
+
+// mayDenyController reports whether the files suggest that a ZooKeeper broker denies ClusterAction to the
+// controller. The ACLs are in ZooKeeper, so that is never certain.
+func mayDenyController(r connection.Result) bool {
+	dependsOnSuperUsers := slices.ContainsFunc(r.Doubts, func(o connection.Obstacle) bool {
+		return o.Reason == connection.NotSuperUser || o.Reason == connection.UnknownPrincipal
+	})
+	if !dependsOnSuperUsers {
+		return false
+	}
+	if r.Principal == "" {
+		return len(superUsersOnlyOnController(r)) > 0
+	}
+
+	// The brokers are in service, so an ACL allows the principal with which they replicate.
+	follower := connection.NewClient(r.Server.Node, connection.ToBroker)
+	return r.Principal != connection.Authorize(follower, r.Server, connection.ToBroker, connection.Facts{}).Principal
+}
+
+// superUsersOnlyOnController returns the controller's super users that the broker lacks. Voters must be
+// each other's super users, so these probably include the controller's own principal.
+func superUsersOnlyOnController(r connection.Result) []string {
+	return sliceutil.Reject(r.Client.Node.SuperUsers(), func(user string) bool {
+		return config.HasReference(user) || user == config.Anonymous ||
+			slices.Contains(r.Server.Node.SuperUsers(), user)
+	})
+}
+
+// describeDeniedController returns the warning for a connection for which [mayDenyController] is true.
+func describeDeniedController(rule *model.Rule, r connection.Result) finding.Finding {
+	broker := nameZooKeeperBroker(r.Server.Node)
+	evidence := fmt.Sprintf("the controller connects as %s, which is not in super.users on %s", r.Principal, broker)
+	if r.Principal == "" {
+		evidence = fmt.Sprintf("super.users has %s on the controller, but not on %s",
+			strings.Join(superUsersOnlyOnController(r), ";"), broker)
+	}
+
+	f := rule.Finding(finding.Place{}, "%s may deny the requests of the migrating controller", broker).
+		WithEvidence(evidence)
+	f.Severity = finding.Warning
+	f.Key = config.SuperUsersKey
+	f.Why = "Unless an ACL allows the controller ClusterAction, the ZooKeeper brokers will receive no metadata " +
+		"after the controller takes over, and writes will fail."
+	f.Fix = finding.Fixf("Add the principal of each controller to super.users on every node, including the " +
+		"ZooKeeper brokers.")
+	if r.Principal == config.Anonymous {
+		f.Fix = finding.Fixf("Give each controller a keystore for listener %s.", r.Client.Listener).Then(f.Fix)
+	}
+	f.Fix = f.Fix.Thenf("Restart the changed nodes one at a time.")
+	return f
+}
+
+func nameZooKeeperBroker(n *config.Node) string {
+	if n.NodeID < 0 {
+		return "a ZooKeeper broker"
+	}
+	return fmt.Sprint("broker ", n.NodeID)
 }
 
 // isFaultOfServerAlone reports whether the server lacks a keystore or a JAAS entry. No setting of the client
@@ -91,10 +162,7 @@ func isFaultOfServerAlone(r connection.Result) bool {
 func describeUnreachableBroker(
 	rule *model.Rule, r connection.Result, o connection.Obstacle, verb string,
 ) finding.Finding {
-	broker := "a ZooKeeper broker"
-	if id := r.Server.Node.NodeID; id >= 0 {
-		broker = fmt.Sprint("broker ", id)
-	}
+	broker := nameZooKeeperBroker(r.Server.Node)
 	x := Explain(r, o, "the controller", broker)
 	if o.Step == connection.StepListener {
 		x.Detail = fmt.Sprintf("%s selects listener %s on the controller, but %s does not advertise that listener",

@@ -220,7 +220,7 @@ func checkControllerAuthorizer(p *check.Pass, s *zkmigration.State) {
 			"the controller has no authorizer, but brokers do (%s)",
 			broker.PlaceOf(zkmigration.AuthorizerKey))
 		f.Fix = finding.Advice("Set authorizer.class.name=" + zkmigration.KRaftAuthorizer +
-			" and copy super.users from the brokers.")
+			", and list the principals of all brokers and controllers in super.users on every node.")
 		reportForNode(p, c.ID, f)
 	}
 }

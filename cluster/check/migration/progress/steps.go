@@ -88,9 +88,10 @@ func startControllersStep(clusterID string) Step {
 				" and the listener's " + config.EnabledMechanismsKey + " and sasl.jaas.config; for TLS, add a " +
 				"truststore, and a keystore if the brokers require client certificates",
 			"if the brokers use ACLs, set " + zkmigration.AuthorizerKey + "=" + zkmigration.KRaftAuthorizer +
-				" on the controllers, and copy super.users from the brokers",
-			"set " + zkmigration.MigrationKey + "=true and zookeeper.connect on the controllers " +
-				"before you start them for the first time",
+				" on the controllers, and list the principals of all brokers and controllers in super.users on " +
+				"every node",
+			"before you start the controllers for the first time, set " + zkmigration.MigrationKey + "=true on " +
+				"them, and copy zookeeper.connect and the brokers' other zookeeper.* settings, such as zookeeper.ssl.*",
 			"copy the topic defaults, such as default.replication.factor and num.partitions, to the controllers",
 			"format the controllers with the cluster ID of the brokers" + clusterIDHint +
 				" and with node IDs that no broker uses, and start the controllers",
@@ -117,7 +118,8 @@ func registerBrokersStep() Step {
 				", and add the controllers' listener to " + zkmigration.ProtocolMapKey +
 				"; if that listener uses SASL, also set " + config.ControllerMechanismKey + " and the listener's " +
 				"sasl.jaas.config; for TLS, add a truststore, and a keystore if the controllers require client " +
-				"certificates; then restart the brokers one at a time",
+				"certificates; with ACLs, add the controllers' principals to super.users; " +
+				"then restart the brokers one at a time",
 			"wait until the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\"; " +
 				"the metadata is copied after every broker has registered",
 			"take a backup with 'kraftctl backup', so that 'kraftctl migration --compare' can later show whether any " +
@@ -162,7 +164,8 @@ func finalizeStep() Step {
 			"take a backup with 'kraftctl backup'; to check that no metadata is missing, run 'kraftctl migration " +
 				"--compare' with the backup from the start of dual-write",
 			"remove " + zkmigration.MigrationKey +
-				" and zookeeper.connect from the controllers, and restart them one at a time",
+				", zookeeper.connect and the other zookeeper.* settings from the controllers, " +
+				"and restart them one at a time",
 		},
 		Notes: []string{
 			"POINT OF NO RETURN: step 2 finalizes the migration and cannot be undone. " +
