@@ -211,17 +211,22 @@ func (h *History) recordTransition(r *metalog.Record, state int8) {
 
 // CurrentStage returns the stage that corresponds to the migration state of the image.
 func (h *History) CurrentStage() Stage {
-	if h.Image.Migration == nil {
+	return StageOf(h.Image)
+}
+
+// StageOf returns the stage that corresponds to the migration state of img.
+func StageOf(img *image.Image) Stage {
+	if img.Migration == nil {
 		return None
 	}
 
-	switch *h.Image.Migration {
+	switch *img.Migration {
 	case image.StatePreMigration:
 		return PreMigration
 	case image.StateMigration:
 		// Kafka 3.4 wrote this state as soon as the controllers began to wait, so only
 		// a topic shows that the metadata was copied.
-		if h.MetadataVersion == release.LevelMigration && h.Image.Topics.Len() == 0 {
+		if img.Features[image.MetadataVersionFeature] == release.LevelMigration && img.Topics.Len() == 0 {
 			return PreMigration
 		}
 		return DualWrite

@@ -199,7 +199,16 @@ func (s *State) IsNotStarted() bool {
 
 // IsHybrid reports whether brokers still run in ZooKeeper mode during dual-write.
 func (s *State) IsHybrid() bool {
-	return s.Stage == DualWrite && len(s.ZooKeeperBrokers()) > 0
+	return len(BrokersBlockingFinalization(s.Image)) > 0
+}
+
+// BrokersBlockingFinalization returns the sorted IDs of the brokers that are registered in ZooKeeper
+// mode during dual-write. They would stop receiving metadata if the migration were finalized.
+func BrokersBlockingFinalization(img *image.Image) []int32 {
+	if StageOf(img) != DualWrite {
+		return nil
+	}
+	return (&History{Image: img}).ZooKeeperBrokers()
 }
 
 // MetadataVersionName returns a name such as "3.9-IV0", or "unknown".

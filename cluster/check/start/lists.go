@@ -45,6 +45,7 @@ var ownFileChecks = check.List{
 	voterDirectoryIDCheck,
 	zooKeeperAuthorizerCheck,
 	migrationFlagCheck,
+	earlyFinalizationCheck,
 	zooKeeperBrokersCheck,
 }
 

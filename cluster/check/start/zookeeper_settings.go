@@ -2,12 +2,15 @@ package start
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
@@ -25,6 +28,15 @@ var migrationFlagCheck = &check.Check{
 	Needs:    facts.KindConfig | facts.KindMetadataLog | facts.KindVersion,
 	EachNode: checkMigrationFlag,
 	Rules:    []*finding.Rule{BornInKRaft},
+}
+
+// ensure only assumes the version and the configuration. As needs, they would turn the hazard into a warning.
+var earlyFinalizationCheck = &check.Check{
+	Subject:      "the ZooKeeper migration setting",
+	Rules:        []*finding.Rule{&rules.MigrationInconsistent.Rule},
+	Needs:        facts.KindMetadataLog,
+	FindsHazards: true,
+	EachNode:     checkEarlyFinalization,
 }
 
 var zooKeeperBrokersCheck = &check.Check{
@@ -101,6 +113,41 @@ func checkMigrationFlag(p *check.Pass, n *check.Node) {
 	f.Why = "The controller will exit as soon as it is elected leader."
 	f.Fix = finding.Advice("Remove " + key + " from the controller's configuration file.")
 	p.Exit(n, f, "Should not have ZK migrations enabled on a cluster that was created in KRaft mode.")
+}
+
+// checkEarlyFinalization finds a controller that would finalize the migration while brokers run in
+// ZooKeeper mode. On becoming active, it writes POST_MIGRATION regardless of the mode of the brokers
+// (ActivationRecordsGenerator).
+func checkEarlyFinalization(p *check.Pass, n *check.Node) {
+	value, _ := n.ExplicitValue(config.MigrationKey)
+	mayBeEnabled := strings.EqualFold(value, "true") || config.HasReference(value)
+	if !n.Facts.HasConfigFile() || !n.IsController() || mayBeEnabled {
+		return
+	}
+
+	// The brokers may have changed their mode since the controller stopped.
+	metadata := n.Log.State.Image
+	source := "the controller's metadata log"
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		metadata = live.Value.Image
+		source = "the active controller"
+	}
+	brokers := zkmigration.BrokersBlockingFinalization(metadata)
+	if len(brokers) == 0 {
+		return
+	}
+
+	f := rules.MigrationInconsistent.Finding(n.Place(config.MigrationKey),
+		"%s would end the migration while brokers still run in ZooKeeper mode", n.Title()).
+		WithEvidence(source + " lists " + text.Nodes("broker", brokers) + " in ZooKeeper mode")
+	f.Key = config.MigrationKey
+	f.Why = "Once this controller becomes active, the ZooKeeper brokers will stop receiving metadata, and the " +
+		"migration cannot be rolled back."
+	f.Fix = finding.Fixf("Set %s=true and zookeeper.connect on the controller, and do not upgrade it to "+
+		"Kafka 4, until every broker runs in KRaft mode.", config.MigrationKey).
+		Thenf("List the remaining steps.").
+		Run(finding.NewCommand("kraftctl", "migration", n.ConfigArgument()))
+	p.Hazard(check.Hazard{Finding: f, Affected: text.Strings(brokers)})
 }
 
 // explainZooKeeperDisk returns a refusal with the missing migration as its cause, if the node has
