@@ -35,6 +35,7 @@ var earlyFinalizationCheck = &check.Check{
 	Subject:      "the ZooKeeper migration setting",
 	Rules:        []*finding.Rule{&rules.MigrationInconsistent.Rule},
 	Needs:        facts.KindMetadataLog,
+	Wants:        facts.KindConfig,
 	FindsHazards: true,
 	EachNode:     checkEarlyFinalization,
 }
@@ -121,7 +122,7 @@ func checkMigrationFlag(p *check.Pass, n *check.Node) {
 func checkEarlyFinalization(p *check.Pass, n *check.Node) {
 	value, _ := n.ExplicitValue(config.MigrationKey)
 	mayBeEnabled := strings.EqualFold(value, "true") || config.HasReference(value)
-	if !n.Facts.HasConfigFile() || !n.IsController() || mayBeEnabled {
+	if !n.Facts.Config.Known() || !n.IsController() || mayBeEnabled {
 		return
 	}
 
