@@ -35,7 +35,7 @@
 // validate prints, and starts the cluster. If you reword such a fix, update its instructions.
 //
 // TestMigrationGuide takes a cluster with SASL and ACLs through the steps that migration prints,
-// including a rollback. If you add a step to the rollback, teach the test to follow it.
+// and writes during every restart. If you add a step to the rollback, teach the test to follow it.
 //
 // TestLifecycle runs ensure before every start of a node while a cluster goes through
 // random operations and failures. Whenever ensure blocks a node, the test starts Kafka anyway,

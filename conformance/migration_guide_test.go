@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -38,6 +39,11 @@ const (
 	// The blockers with which "kraftctl migration" lists the brokers that are still to be edited.
 	brokerNotPrepared = "migration-broker-not-prepared"
 	brokerOnZooKeeper = "migration-broker-on-zookeeper"
+
+	// trafficTopic receives writes during every restart. Each broker is the preferred leader of one
+	// of its partitions.
+	trafficTopic      = "orders-traffic"
+	trafficPartitions = 2
 )
 
 // guidedCluster is a cluster with SASL and ACLs whose operator follows docs/how-to/upgrade.md.
@@ -48,31 +54,34 @@ type guidedCluster struct {
 	clusterID   string
 	brokers     []*node
 	controllers []*node  // empty before a migration and after a rollback
-	topics      []string // each has one record, whose value is the topic's name
+	topics      []string
+	records     []string // the values of all acknowledged records
 }
 
 // TestMigrationGuide takes a secured cluster through a migration, a rollback, a second migration
-// and the finalization. It edits only keys that "kraftctl migration" names, and checks the
-// commands and the records after every restart.
+// and the finalization. It edits only keys that "kraftctl migration" names, writes with
+// acks=all during every restart, and checks the commands and the records afterwards.
 func TestMigrationGuide(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
 	c := startGuidedCluster(t, fetchKafka(t, "3.9.2"))
 	report := c.checkStep(t, "in ZooKeeper mode", "none")
 
-	report = c.addControllers(t, report, 3000)
+	c.configureControllers(t, report)
+	c.startControllerEarly(t)
+	report = c.startControllers(t, c.controllers[1])
 	report = c.enableMigration(t, report)
 	report = c.convertBrokers(t, report)
 	report = c.rollBack(t, report)
 
-	// With a second controller, the finalization has a step at which the controllers differ.
-	report = c.addControllers(t, report, 3000, 3001)
+	c.configureControllers(t, report)
+	report = c.startControllers(t, c.controllers...)
 	report = c.enableMigration(t, report)
 	report = c.convertBrokers(t, report)
 	c.finalize(t, report)
 }
 
-// startGuidedCluster starts ZooKeeper and two brokers, and creates the users and the ACL.
+// startGuidedCluster starts ZooKeeper and two brokers, and creates the users, the ACL and trafficTopic.
 func startGuidedCluster(t *testing.T, k *kafkaRelease) *guidedCluster {
 	t.Helper()
 	c := &guidedCluster{kafka: k, zooKeeper: startZooKeeper(t, k), brokers: newNodes(t, k, "broker", 1, 2)}
@@ -108,6 +117,12 @@ func startGuidedCluster(t *testing.T, k *kafkaRelease) *guidedCluster {
 	if err != nil || created[0].Err != nil {
 		t.Fatalf("cannot create the ACL: %+v (error: %v)", created, err)
 	}
+
+	eventually(t, "topic "+trafficTopic+" is created", func() error {
+		_, err := kadm.NewClient(client).CreateTopic(requestContext(t), trafficPartitions, 2, nil, trafficTopic)
+		return err
+	})
+	c.topics = []string{trafficTopic}
 	return c
 }
 
@@ -131,11 +146,11 @@ func interBrokerSettings() map[string]string {
 	}
 }
 
-// addControllers starts new controllers. Each begins with the file of a controller that has
-// nothing to do with a migration.
-func (c *guidedCluster) addControllers(t *testing.T, report migrationReport, ids ...int) migrationReport {
+// configureControllers writes the files of two new controllers. Each begins with the file of a
+// controller that has nothing to do with a migration.
+func (c *guidedCluster) configureControllers(t *testing.T, report migrationReport) {
 	t.Helper()
-	c.controllers = newNodes(t, c.kafka, "controller", ids...)
+	c.controllers = newNodes(t, c.kafka, "controller", 3000, 3001)
 	staticQuorum(t, c.controllers...)
 	for _, n := range c.controllers {
 		n.editConf(t, map[string]string{
@@ -153,7 +168,32 @@ func (c *guidedCluster) addControllers(t *testing.T, report migrationReport, ids
 			"super.users":                    "User:kafka",
 		})
 	}
-	c.restart(t, c.controllers...)
+}
+
+// startControllerEarly starts only the first controller. Each of its failed elections increments the
+// KRaft epoch, until that is above any epoch that ZooKeeper reaches before the rollback (KAFKA-20488).
+func (c *guidedCluster) startControllerEarly(t *testing.T) {
+	t.Helper()
+	const wantEpoch = 12
+	first := c.controllers[0]
+	c.ensureAndStart(t, first)
+	eventually(t, fmt.Sprintf("controller %d reaches epoch %d", first.id, wantEpoch), func() error {
+		state, err := os.ReadFile(filepath.Join(first.logDir, "__cluster_metadata-0", "quorum-state"))
+		if err != nil {
+			return err
+		}
+		if epoch := findNumber(t, string(state), `"leaderEpoch":(\d+)`); epoch < wantEpoch {
+			return fmt.Errorf("the epoch is %d", epoch)
+		}
+		return nil
+	})
+	c.checkCommand(t, "migration", "--kafka-version", "3.9", first.conf, first.logDir)
+}
+
+// startControllers starts the controllers that are not running yet, which leads to pre-migration.
+func (c *guidedCluster) startControllers(t *testing.T, controllers ...*node) migrationReport {
+	t.Helper()
+	c.restart(t, controllers...)
 	return c.checkStep(t, "controllers added", "pre-migration", brokerNotPrepared, brokerNotPrepared)
 }
 
@@ -226,6 +266,10 @@ func (c *guidedCluster) rollBack(t *testing.T, report migrationReport) migration
 				}
 			}
 			c.controllers = nil
+		case strings.Contains(action, "set /controller_epoch"):
+			if !raiseControllerEpoch(t, c.kafka, c.zooKeeper, action) {
+				t.Error("the KRaft epoch has not passed that of ZooKeeper, so the step was not tested")
+			}
 		case strings.Contains(action, "zookeeper-shell.sh"):
 			runZooKeeperCommands(t, c.kafka, c.zooKeeper, action)
 		case strings.HasPrefix(action, "remove "+migrationKey):
@@ -288,14 +332,14 @@ func editAsPrinted(t *testing.T, n *node, instructions string, set map[string]st
 	n.editConf(t, set, remove...)
 }
 
-// restart stops the nodes if they are running, and starts them as a service does that runs
-// ensure first. For a new controller, ensure also formats the log directory.
+// restart stops each node if it is running, writes records while the node is down, and starts it.
 func (c *guidedCluster) restart(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
+		c.waitForReplicas(t)
 		n.stop(t)
-		c.checkCommand(t, "ensure", "-c", n.conf, "--cluster-id="+c.clusterID, "--kafka-version", "3.9")
-		n.start(t)
+		c.writeWhileStopped(t, n)
+		c.ensureAndStart(t, n)
 	}
 	for _, n := range nodes {
 		eventually(t, fmt.Sprintf("node %d has started", n.id), func() error {
@@ -307,6 +351,56 @@ func (c *guidedCluster) restart(t *testing.T, nodes ...*node) {
 			}
 			return nil
 		})
+	}
+}
+
+// ensureAndStart starts a node as a service does that runs ensure first. For a new controller, ensure
+// also formats the log directory.
+func (c *guidedCluster) ensureAndStart(t *testing.T, n *node) {
+	t.Helper()
+	c.checkCommand(t, "ensure", "-c", n.conf, "--cluster-id="+c.clusterID, "--kafka-version", "3.9")
+	n.start(t)
+}
+
+// waitForReplicas waits until either broker can take over all partitions of trafficTopic.
+func (c *guidedCluster) waitForReplicas(t *testing.T) {
+	t.Helper()
+	eventually(t, "the replicas of "+trafficTopic+" are in sync", func() error {
+		client := c.connectAs(t, "alice")
+		defer client.Close()
+		topics, err := kadm.NewClient(client).ListTopics(requestContext(t), trafficTopic)
+		if err != nil {
+			return err
+		}
+		for id := range int32(trafficPartitions) {
+			if isr := topics[trafficTopic].Partitions[id].ISR; len(isr) < len(c.brokers) {
+				return fmt.Errorf("partition %d has the ISR %v", id, isr)
+			}
+		}
+		return nil
+	})
+}
+
+// writeWhileStopped writes to each partition of trafficTopic with acks=all. If the stopped node is a
+// broker, that needs a controller that elects leaders and shrinks the ISRs. After the broker's
+// start, the old leaders would serve again, and hide a controller that does neither.
+func (c *guidedCluster) writeWhileStopped(t *testing.T, stopped *node) {
+	t.Helper()
+	// A producer ID would need a controller quorum, which has no majority during a controller's restart.
+	producer := c.connectAs(t, "alice", kgo.RequiredAcks(kgo.AllISRAcks()), kgo.DisableIdempotentWrite(),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))
+	defer producer.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+
+	for id := range int32(trafficPartitions) {
+		value := fmt.Sprintf("record %d", len(c.records))
+		record := &kgo.Record{Topic: trafficTopic, Partition: id, Value: []byte(value)}
+		if err := producer.ProduceSync(ctx, record).FirstErr(); err != nil {
+			t.Fatalf("OUTAGE: a write to %s-%d was not acknowledged while node %d was stopped: %v",
+				trafficTopic, id, stopped.id, err)
+		}
+		c.records = append(c.records, value)
 	}
 }
 
@@ -382,12 +476,16 @@ func (c *guidedCluster) migrationInputs() []string {
 
 func (c *guidedCluster) connectAs(t *testing.T, user string, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	defaults := []kgo.Opt{scramLogin(user, "secret"), kgo.MetadataMinAge(100 * time.Millisecond)}
+	defaults := []kgo.Opt{
+		kgo.SeedBrokers(c.brokers[0].address(), c.brokers[1].address()),
+		scramLogin(user, "secret"),
+		kgo.MetadataMinAge(100 * time.Millisecond),
+	}
 	return connect(t, c.brokers[0].address(), append(defaults, options...)...)
 }
 
 // checkRecords acts as alice. It writes to a new topic on both brokers with a new producer, which
-// needs a controller that reaches the brokers. It then reads the record of every topic.
+// needs a controller that reaches the brokers. It then reads every acknowledged record.
 func (c *guidedCluster) checkRecords(t *testing.T) {
 	t.Helper()
 	topic := fmt.Sprintf("orders-%d", len(c.topics))
@@ -396,6 +494,7 @@ func (c *guidedCluster) checkRecords(t *testing.T) {
 	defer producer.Close()
 	createTopic(t, producer, topic, 2)
 	produce(t, producer, topic, topic)
+	c.records = append(c.records, topic)
 
 	_, err := kadm.NewClient(producer).CreateTopic(requestContext(t), 1, 1, nil, "payments")
 	if !errors.Is(err, kerr.TopicAuthorizationFailed) {
@@ -405,13 +504,13 @@ func (c *guidedCluster) checkRecords(t *testing.T) {
 	consumer := c.connectAs(t, "alice", kgo.ConsumeTopics(c.topics...), kgo.FetchMaxWait(200*time.Millisecond))
 	defer consumer.Close()
 	ctx := requestContext(t)
-	for unread := slices.Clone(c.topics); len(unread) > 0; {
+	for unread := slices.Clone(c.records); len(unread) > 0; {
 		fetches := consumer.PollFetches(ctx)
 		if ctx.Err() != nil {
-			t.Fatalf("LOST: cannot read the records of the topics %v", unread)
+			t.Fatalf("LOST: cannot read the records %q", unread)
 		}
 		for _, record := range fetches.Records() {
-			unread = slices.DeleteFunc(unread, func(name string) bool { return name == string(record.Value) })
+			unread = slices.DeleteFunc(unread, func(value string) bool { return value == string(record.Value) })
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -226,6 +227,8 @@ func (c *migratingCluster) rollBack(t *testing.T) {
 		case strings.HasPrefix(action, "stop the KRaft controllers"):
 			c.controller.stop(t)
 			c.moveControllerAside(t, "rolled-back")
+		case strings.Contains(action, "set /controller_epoch"):
+			raiseControllerEpoch(t, c.kafka, c.zooKeeper, action)
 		case strings.Contains(action, "zookeeper-shell.sh"):
 			runZooKeeperCommands(t, c.kafka, c.zooKeeper, action)
 		case strings.HasPrefix(action, "remove "+migrationKey):
@@ -249,13 +252,50 @@ func moveMetadataLogsAside(t *testing.T, brokers ...*node) {
 	}
 }
 
-// runZooKeeperCommands runs the quoted commands of an instruction for zookeeper-shell.sh.
-func runZooKeeperCommands(t *testing.T, k *kafkaRelease, address, action string) {
+const zooKeeperShell = "org.apache.zookeeper.ZooKeeperMain"
+
+// runZooKeeperCommands runs the quoted commands of an instruction for zookeeper-shell.sh, except those
+// that take a value. It returns their output.
+func runZooKeeperCommands(t *testing.T, k *kafkaRelease, address, action string) string {
 	t.Helper()
+	var output strings.Builder
 	for _, quoted := range regexp.MustCompile(`'(\w+) (/\w+)'`).FindAllStringSubmatch(action, -1) {
-		k.tool(t, "org.apache.zookeeper.ZooKeeperMain", "-server", address, quoted[1], quoted[2]).
-			mustSucceed(t, quoted[0])
+		got := k.tool(t, zooKeeperShell, "-server", address, quoted[1], quoted[2])
+		got.mustSucceed(t, quoted[0])
+		output.WriteString(got.stdout)
 	}
+	return output.String()
+}
+
+// raiseControllerEpoch follows the instruction about /controller_epoch, and reports whether the
+// znode had to be changed.
+func raiseControllerEpoch(t *testing.T, k *kafkaRelease, address, action string) bool {
+	t.Helper()
+	output := runZooKeeperCommands(t, k, address, action)
+	kraftEpoch := findNumber(t, output, `"kraftControllerEpoch":(-?\d+)`)
+	zooKeeperEpoch := findNumber(t, output, `(?m)^(\d+)$`)
+	t.Logf("kraftControllerEpoch is %d, and /controller_epoch is %d", kraftEpoch, zooKeeperEpoch)
+	if kraftEpoch <= zooKeeperEpoch {
+		return false
+	}
+
+	k.tool(t, zooKeeperShell, "-server", address, "set", "/controller_epoch", strconv.Itoa(kraftEpoch)).
+		mustSucceed(t, "set /controller_epoch")
+	return true
+}
+
+// findNumber returns the number that the first group of pattern matches in text.
+func findNumber(t *testing.T, text, pattern string) int {
+	t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(text)
+	if match == nil {
+		t.Fatalf("no match for %s in:\n%s", pattern, text)
+	}
+	number, err := strconv.Atoi(match[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return number
 }
 
 func (c *migratingCluster) runMigrate(t *testing.T) commandResult {
