@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -79,4 +80,19 @@ func (p *Pass) PlaceOfNode(id int32, fallback finding.Place, keys ...string) fin
 // HasRule reports whether f is a finding of one of the rules.
 func HasRule(f finding.Finding, rules ...*finding.Rule) bool {
 	return slices.ContainsFunc(rules, func(rule *finding.Rule) bool { return rule.Slug == f.Rule })
+}
+
+// AwaitsMigration reports whether the cluster's metadata is still in ZooKeeper, and returns that as a
+// reason. metadata then has no topics, and only the brokers that have already enabled the migration.
+func AwaitsMigration(metadata *image.Image) (reason facts.Reason, isPending bool) {
+	// Kafka 4 ignores the migration state, and can create topics without changing it.
+	if zkmigration.StageOf(metadata) != zkmigration.PreMigration || metadata.Topics.Len() > 0 {
+		return facts.Reason{}, false
+	}
+	return facts.Reason{
+		Subject: "the brokers and partitions",
+		Cause:   facts.NotAvailable,
+		Message: "the metadata has not been copied from ZooKeeper yet",
+		Hint:    "run 'kraftctl migration' on this cluster to see what the migration is waiting for",
+	}, true
 }

@@ -213,6 +213,9 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (facts.Certainty, facts.Reas
 		if metadata == nil {
 			return facts.Unknown, p.whyMetadataIsUnobserved()
 		}
+		if reason, isPending := AwaitsMigration(metadata); isPending {
+			return facts.Unknown, reason
+		}
 		if reason, isInvalid := invalidatedBy(metadata.Extensions, c); isInvalid {
 			return facts.Unknown, reason
 		}

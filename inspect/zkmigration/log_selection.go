@@ -21,13 +21,11 @@ type CopyRead struct {
 
 // selectCurrentLogs returns the logs that can show the present stage.
 //
-// A rollback removes the controllers' logs, but Kafka leaves each broker's copy on its disk. The log of
-// a broker in ZooKeeper mode therefore counts only if the broker is known to take part in a migration,
-// and there is no other log. isInDoubt is true if a log was left out because its broker's mode is unknown,
-// or because another broker has already left the migration.
+// A rollback removes the controllers' logs, but Kafka leaves each broker's copy on its disk, and the
+// brokers keep the migration enabled until their last restart. The log of a broker in ZooKeeper mode
+// therefore does not count. isInDoubt is true if a log was left out whose broker may still take part
+// in a migration.
 func selectCurrentLogs(input Input) (logs []*metalog.Log, isInDoubt bool, err error) {
-	var ofMigratingBrokers []*metalog.Log
-	hasBrokerLeft := false
 	for _, log := range input.Logs {
 		properties, err := log.LogDir().Properties()
 		if err != nil || !properties.IsFromZooKeeper() {
@@ -44,26 +42,14 @@ func selectCurrentLogs(input Input) (logs []*metalog.Log, isInDoubt bool, err er
 		switch {
 		case history.CurrentStage() == Finalised: // no rollback can follow
 			logs = append(logs, log)
-		case mode == ZooKeeper:
-			hasBrokerLeft = true
+		case mode == ZooKeeper: // the broker has left the migration
 		case ranInKRaftMode:
 			logs = append(logs, log)
-		case mode == "":
-			isInDoubt = true
 		default:
-			ofMigratingBrokers = append(ofMigratingBrokers, log)
+			isInDoubt = true
 		}
 	}
-
-	switch {
-	case len(logs) > 0 || len(ofMigratingBrokers) == 0:
-		return logs, isInDoubt, nil
-	case hasBrokerLeft:
-		// A rollback disables the migration on one broker at a time, after the controllers are gone.
-		return nil, true, nil
-	default:
-		return ofMigratingBrokers, isInDoubt, nil
-	}
+	return logs, isInDoubt, nil
 }
 
 // brokerMode returns the mode that a broker reports, or else that of its file, or "" if neither is known.

@@ -25,7 +25,7 @@ type Cluster struct {
 	Profile      Profile
 	ClusterID    string          // the ID that the caller expects, or ""
 	Controllers  []*Node         // includes combined nodes
-	Brokers      []*Node         // includes ZooKeeper brokers that are migrating
+	Brokers      []*Node         // includes the ZooKeeper brokers if any node is migrating
 	NodesByID    map[int32]*Node // the first node with each ID
 	Metas        []*MetaFile     // sorted by path
 	VoterSource  *Node           // a node with the most common voter list, or nil if none lists voters
@@ -39,7 +39,7 @@ func (c *Cluster) Survey(opts Options) {
 	c.Profile = opts.Profile
 	c.ClusterID = opts.ClusterID
 	c.Controllers = sliceutil.Filter(c.Nodes, HasControllerRole)
-	c.Brokers = sliceutil.Filter(c.Nodes, (*Node).ServesClients)
+	c.Brokers = listBrokers(c.Nodes)
 	c.VoterSource = MajorityNode(c.Nodes, VoterMap, HasControllerRole)
 	c.Partial = MayHaveMoreNodes(c.Nodes, opts)
 
@@ -61,6 +61,15 @@ func (c *Cluster) Survey(opts Options) {
 
 	// An unknown setting could name another machine, and wildcards alone prove nothing.
 	c.IsLocal = !c.HasNamedHost && allKnown && slices.ContainsFunc(hosts, config.IsLoopback)
+}
+
+// listBrokers returns the brokers among nodes. The ZooKeeper brokers enable a migration one at a time,
+// and after the controllers, so those that have not enabled it yet count too.
+func listBrokers(nodes []*Node) []*Node {
+	hasMigration := slices.ContainsFunc(nodes, IsMigrating)
+	return sliceutil.Filter(nodes, func(n *Node) bool {
+		return n.ServesClients() || hasMigration && n.IsZooKeeperBroker()
+	})
 }
 
 // useStoredSpellings changes the cluster IDs that the user has given to the spelling on the disks, so

@@ -352,3 +352,21 @@ func TestSilentBrokerLeavesTheNodesUnknown(t *testing.T) {
 		t.Errorf("got the unknown conditions %v, want %v", got, want)
 	}
 }
+
+// Before the copy, the controllers know only the ZooKeeper brokers that have enabled the migration.
+func TestVerdictIsUnknownBeforeMigration(t *testing.T) {
+	preMigration := func(f fixture) { f.state.Migration = new(int8(image.StatePreMigration)) }
+	for name, change := range map[string]func(fixture){
+		"enough brokers":  unchanged,
+		"too few brokers": withSetting("offsets.topic.replication.factor", "3"),
+		"no brokers":      func(f fixture) { clear(f.state.Brokers) },
+	} {
+		summary := summarize(all(preMigration, change))
+		refersToMigration := len(summary.NotChecked) == 1 &&
+			strings.Contains(summary.NotChecked[0].Fix.String(), "kraftctl migration")
+		if summary.Verdict != verdict.Unknown || !refersToMigration {
+			t.Errorf("%s: got %q with the gaps %+v, want an unknown verdict that refers to 'kraftctl migration'",
+				name, summary.Conclusion(), summary.NotChecked)
+		}
+	}
+}

@@ -133,7 +133,7 @@ func TestLogOfZooKeeperBrokerMayBeLeftOver(t *testing.T) {
 	}{
 		"rolled back":           {[]string{broker}, []configSpec{{zkBroker}}, zkmigration.None},
 		"mode unknown":          {[]string{broker}, nil, zkmigration.Unknown},
-		"migrating":             {[]string{broker}, []configSpec{{migratingBroker}}, zkmigration.DualWrite},
+		"migrating":             {[]string{broker}, []configSpec{{migratingBroker}}, zkmigration.Unknown},
 		"formatted again":       {[]string{broker, stage0}, nil, zkmigration.None},
 		"second attempt":        {[]string{broker, stage1}, []configSpec{{migratingBroker}}, zkmigration.PreMigration},
 		"controller dual-write": {[]string{broker, stage2}, []configSpec{{zkBroker}}, zkmigration.DualWrite},

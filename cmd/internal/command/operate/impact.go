@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/impact"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/collect/online"
@@ -231,6 +232,9 @@ func requireProvedState(state *online.BrokerState) error {
 // newImpactCluster returns the cluster with the state img, which loader has read. The brokers' static
 // settings come from brokerConfig, which is a file, the address of a running broker, or empty.
 func newImpactCluster(loader *replay.Loader, img *image.Image, brokerConfig string) (*impact.Cluster, error) {
+	if reason, isPending := check.AwaitsMigration(img); isPending {
+		return nil, cli.UsageError(errors.New("cannot predict the effect of a restart: "+reason.Message), reason.Hint)
+	}
 	static, err := loader.ReadStaticConfigs(img, brokerConfig)
 	return &impact.Cluster{State: img, StaticConfigs: static}, err
 }
