@@ -53,7 +53,7 @@ type guidedCluster struct {
 	zooKeeper   string // its address
 	clusterID   string
 	brokers     []*node
-	controllers []*node  // empty before a migration and after a rollback
+	controllers []*node // empty before a migration and after a rollback
 	topics      []string
 	records     []string // the values of all acknowledged records
 }
