@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -35,6 +36,10 @@ type preflightDir struct {
 	dynamic   bool     // the quorum is dynamic
 	hasUser   bool     // the directory is formatted with the SCRAM user alice
 
+	// byKafka selects Kafka's own tool. For an older metadata.version, only that tool writes the
+	// layout of Kafka 4.4.
+	byKafka bool
+
 	// runWith, if set, is a Kafka version that runs on the directory after it is formatted.
 	runWith string
 	// levels are the feature levels to downgrade to during that run.
@@ -51,11 +56,13 @@ var preflightDirs = map[string]preflightDir{
 	"4.4 formatted": {formatFor: "4.4.0", hasUser: true},
 	"4.4 formatted at 4.2": {
 		formatFor: "4.4.0",
+		byKafka:   true,
 		hasUser:   true,
 		args:      []string{"--release-version", "4.2"},
 	},
 	"4.4 formatted and 4.2 run": {
 		formatFor: "4.4.0",
+		byKafka:   true,
 		runWith:   "4.2.1",
 		hasUser:   true,
 		args:      []string{"--release-version", "4.2"},
@@ -192,18 +199,21 @@ func TestPreflightJoining(t *testing.T) {
 // prepare formats the directory, runs Kafka on it if requested, and returns the stopped node.
 func (d *preflightDir) prepare(t *testing.T) *node {
 	t.Helper()
-	version := d.runWith
-	if version == "" {
-		version = d.formatFor
-	}
-	n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
+	n := newNode(t, fetchKafka(t, cmp.Or(d.runWith, d.formatFor)), 1, combinedRoles)
 	d.setQuorum(t, n)
 
 	args := slices.Clone(d.args)
 	if d.hasUser {
 		args = append(args, "--add-scram", alice)
 	}
-	kraftctlFormatterFor(d.formatFor)(t, n, args...).mustSucceed(t, "format")
+	if d.byKafka {
+		running := n.kafka
+		n.kafka = fetchKafka(t, d.formatFor)
+		formatWithKafka(t, n, args...).mustSucceed(t, "format")
+		n.kafka = running
+	} else {
+		kraftctlFormatterFor(d.formatFor)(t, n, args...).mustSucceed(t, "format")
+	}
 	if d.runWith == "" {
 		return n
 	}
