@@ -105,6 +105,12 @@ func probeLeader(
 	// A former leader routinely has records that were never committed.
 	if err == nil && history.LastKept != nil && !mayBeOtherMachine(n, probe.status) {
 		probe.IsConfirmed = isTruncationHarmless(files, log.NewestSnapshot, *history.LastKept)
+
+		// The records that the node keeps do not vouch for its snapshot.
+		if probe.IsConfirmed && log.NewestSnapshot.Offset > 0 {
+			state, err := connector.ClusterState(options)
+			probe.IsConfirmed = err == nil && !mayHaveForeignSnapshot(log, &facts.Metadata{Image: state})
+		}
 	}
 	return facts.Observe(probe)
 }
@@ -150,11 +156,12 @@ func needsComparison(n *facts.Node, probe leaderProbe, live *facts.Metadata) boo
 	if !probe.IsConfirmed || mayBeReplaced || needsRepair {
 		return true
 	}
-	if live == nil {
-		return false
-	}
+	return live != nil && mayHaveForeignSnapshot(log, live)
+}
 
-	// A snapshot can have the right epoch, and the voters or topics of another history.
+// mayHaveForeignSnapshot reports whether log starts from a snapshot, and has other voters than the leader or
+// topics that the leader lacks. A snapshot can have the right epoch, and the contents of another history.
+func mayHaveForeignSnapshot(log *facts.MetadataLog, live *facts.Metadata) bool {
 	hasOtherVoters := !slices.Equal(log.State.VoterKeys(), live.VoterKeys())
 	return log.NewestSnapshot.Offset > 0 && (hasOtherVoters || len(log.State.TopicsMissingFrom(live)) > 0)
 }

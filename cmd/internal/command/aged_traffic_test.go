@@ -91,7 +91,6 @@ func (c *agedCluster) run(t *testing.T, command string, wantCode int, wantText s
 func TestAgedLogTraffic(t *testing.T) {
 	t.Parallel()
 	const (
-		probeBytes = 128 << 10
 		stateBytes = 1 << 20 // the newest snapshot and the later records
 		ensure     = "ensure -c $CONFIG -t " + ownClusterID + " --kafka-version 4.4 --dry-run"
 	)
@@ -115,7 +114,7 @@ func TestAgedLogTraffic(t *testing.T) {
 		{"inspect voters $CLUSTER", "100", stateBytes},
 		{"export all $CLUSTER", "kind: Topic", stateBytes},
 		{"preflight $CLUSTER --kafka-version 4.4", "4.4", stateBytes},
-		{ensure, "already formatted", probeBytes},
+		{ensure, "already formatted", stateBytes},
 	}
 	for _, test := range tests {
 		if got := cluster.run(t, test.command, 0, test.want); got == 0 || got > test.maxBytes {

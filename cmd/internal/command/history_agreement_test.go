@@ -144,6 +144,30 @@ func TestHistoryWithCommonOrigin(t *testing.T) {
 	}
 }
 
+// The records that a former leader keeps do not vouch for its snapshot, which has a topic of another history.
+func TestUncommittedRecordsDoNotHideForeignSnapshot(t *testing.T) {
+	t.Parallel()
+	version := &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 21}
+	foreign := &metadata.TopicRecord{Name: "foreign", TopicId: metadata.UUID{0: 1, 15: 1}}
+	begin := func() *lab.Node { return lab.NewNode(1).Elect(1, 2, 1, 2, 3).Append(1, version) }
+
+	const snapshotEnd = 2
+	former := begin().SnapshotOf([]metadata.Record{version, foreign}, snapshotEnd, 1).Append(1, &metadata.NoOpRecord{})
+	leader := serveLeader(t, logDirOf(t, begin().Elect(2, 2, 1, 2, 3).Append(2, &metadata.NoOpRecord{})))
+
+	disk := mountFormatted(t, logDirOf(t, former), leader)
+	replica := filepath.Join(filepath.Dir(disk.meta), "foreign-0")
+	if err := os.Mkdir(replica, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, filepath.Join(replica, "00000000000000000000.log"), nil)
+	writeFile(t, filepath.Join(replica, "partition.metadata"), []byte("version: 0\ntopic_id: "+foreign.TopicId.String()))
+
+	const combined = " --set process.roles=broker,controller" +
+		" --set listeners=CONTROLLER://127.0.0.1:1,PLAINTEXT://127.0.0.1:3"
+	disk.check(t, "ensure -t "+ownClusterID+combined, outcome{code: 3, text: "[metadata-lost]"})
+}
+
 // TestOtherClusterIDGetsNoRecoveryAdvice passes the ID of the disk, so that only the leader reveals the fault.
 func TestOtherClusterIDGetsNoRecoveryAdvice(t *testing.T) {
 	t.Parallel()
