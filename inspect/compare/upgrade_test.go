@@ -124,9 +124,7 @@ func TestCompareAndReplayAgreeOnSnapshotsOfKafka4(t *testing.T) {
 			}
 
 			replayed := verify.NewReport()
-			if err := replayed.Replay(upgraded.Log(t)); err != nil {
-				t.Fatal(err)
-			}
+			replayed.Replay(upgraded.Log(t))
 			snapshot := replayed.Replays[0].Snapshots[0]
 			if !snapshot.Compared {
 				t.Error("the replay did not compare the snapshot")

@@ -215,16 +215,25 @@ func TestOnlyTheLastIndexMayBeAheadOfItsSegment(t *testing.T) {
 
 	for _, segment := range []string{lastSegment, middleStem + ".log"} {
 		files := maps.Clone(original)
-		delete(files, logDir+"/00000000000000002114.snapshot") // which a running node has not written yet
+
+		// Kafka writes these files when it stops.
+		delete(files, logDir+"/00000000000000002114.snapshot")
+		delete(files, nodeDir+"/.kafka_cleanshutdown")
+
 		data := files[segment].Data
 		files[segment] = &fstest.MapFile{Data: data[:lengthEnd+binary.BigEndian.Uint32(data[lengthField:])]}
 
 		isLast := segment == lastSegment
 		report := verifyDir(t, files, logDir)
-		hasNote := strings.Contains(report.Text(false), "may lack its end")
+		hasNote := strings.Contains(report.Text(true), "may lack its end")
 		if report.Valid != isLast || hasNote != isLast {
 			t.Errorf("%s has only its first batch: got valid=%t and note=%t, want both %t:\n%s",
 				segment, report.Valid, hasNote, isLast, report.Text(true))
+		}
+
+		files[nodeDir+"/.kafka_cleanshutdown"] = &fstest.MapFile{}
+		if verifyDir(t, files, logDir).Valid {
+			t.Errorf("%s has only its first batch after a clean shutdown: got a valid log, want damage", segment)
 		}
 	}
 }

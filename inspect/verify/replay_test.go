@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // A broker that loads the deletion of a topic together with its settings keeps the settings. If
@@ -26,9 +28,7 @@ func TestRevivedSettingOfRecreatedTopicIsOnlyNoted(t *testing.T) {
 		SnapshotOf([]metadata.Record{recreated, retention}, snapshotEnd, epoch)
 
 	report := verify.NewReport()
-	if err := report.Replay(node.Log(t)); err != nil {
-		t.Fatal(err)
-	}
+	report.Replay(node.Log(t))
 
 	text := report.Text(true)
 	if !report.Valid || !strings.Contains(text, "deleted-config-returns") {
@@ -37,5 +37,32 @@ func TestRevivedSettingOfRecreatedTopicIsOnlyNoted(t *testing.T) {
 	want := []string{"/configs/topic/orders/retention.ms"}
 	if got := report.Replays[0].Snapshots[0].Revived; !slices.Equal(got, want) {
 		t.Errorf("got revived configs %v, want %v", got, want)
+	}
+
+	// The defect does not explain a value that the deleted topic never had.
+	other := *retention
+	other.Value = metadata.Str("2000")
+	node = lab.NewNode(1).Elect(epoch, 1, 1).Append(epoch, logged...).
+		SnapshotOf([]metadata.Record{recreated, &other}, snapshotEnd, epoch)
+	report = verify.NewReport()
+	report.Replay(node.Log(t))
+	if report.Valid {
+		t.Errorf("got a valid log for another value, want a difference:\n%s", report.Text(false))
+	}
+}
+
+func TestDamagedSnapshotIsNotCompared(t *testing.T) {
+	files := corpus.Load(t, corpusDir, "snapshots")
+	truncateBy(newestSnapshot, len(files[newestSnapshot].Data)/2)(files)
+	log, err := metalog.OpenLog(files, logDir, logDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	report := verify.NewReport()
+	report.Replay(log)
+	if problems := report.Replays[0].Problems; len(problems) > 0 {
+		t.Errorf("got %d problems such as %v, want none for the entries that the damage hides",
+			len(problems), &problems[0])
 	}
 }

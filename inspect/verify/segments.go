@@ -50,8 +50,14 @@ func (v *verifier) checkSegment(name metalog.Name) {
 	} else if v.endOffset == unknown {
 		v.endOffset = name.Offset
 	}
-	if isLast := name == v.log.Segments[len(v.log.Segments)-1]; isLast && segment.Verdict != Damaged {
-		indexes.dropEntriesAhead(max(summary.NextOffset, name.Offset))
+
+	isLast := name == v.log.Segments[len(v.log.Segments)-1]
+	if isLast && segment.Verdict != Damaged && !v.wasStoppedCleanly() {
+		size := summary.Size
+		if summary.Tail != nil {
+			size = summary.Tail.Position
+		}
+		indexes.dropEntriesAhead(size, max(summary.NextOffset, name.Offset))
 	}
 	v.addIndexes(indexes, summary.Size, summary.NextOffset)
 }

@@ -3,6 +3,7 @@ package verify
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
@@ -19,7 +20,8 @@ type CheckedSnapshot struct {
 	Compared bool          `json:"compared"` // false if the log lacks the records that the snapshot covers
 	Changes  []tree.Change `json:"changes"`  // from the replayed state to the snapshot
 
-	// Revived has the paths of the configs that a recreated topic has only in the snapshot.
+	// Revived has the paths of the configs of a deleted topic that the snapshot gives to a new topic
+	// with the same name.
 	Revived []string `json:"-"`
 }
 
@@ -37,10 +39,11 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 		covered[i].To = snapshot.Offset - 1
 	}
 
-	isDeleted := map[string]bool{} // by topic name
-	opts.OnTopicDeleted = func(topic *image.Topic, _ *metalog.Record) { isDeleted[strings.Clone(topic.Name)] = true }
+	var b *image.Builder
+	deleted := deletedConfigs{}
+	opts.OnTopicDeleted = func(topic *image.Topic, _ *metalog.Record) { deleted.add(b.Image(), topic.Name) }
+	b = image.NewBuilder(opts)
 
-	b := image.NewBuilder(opts)
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
 	lacksRecords := false // the replayed state is incomplete, so an intact snapshot would differ
@@ -73,7 +76,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 			if !sawLogRecord || lacksRecords {
 				continue
 			}
-			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), isDeleted, opts)
+			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), deleted, opts)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -89,7 +92,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	endOffset := state.Provenance.Offset + 1
 	hasSnapshotAtEnd := next < len(checked) && log.Snapshots[next].Offset == endOffset
 	if sawLogRecord && !lacksRecords && hasSnapshotAtEnd {
-		result, err := compareSnapshot(log, log.Snapshots[next], state, isDeleted, opts)
+		result, err := compareSnapshot(log, log.Snapshots[next], state, deleted, opts)
 		if err != nil {
 			return state, checked, err
 		}
@@ -98,10 +101,34 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	return state, checked, nil
 }
 
-// compareSnapshot compares a snapshot with the replayed state at the same offset. isDeleted has
-// the names of the topics that the replay has deleted.
+// deletedConfigs holds the configs that topics had when they were deleted, by topic name and key.
+type deletedConfigs map[string]map[string]string
+
+// add records the configs that a topic has in state.
+func (d deletedConfigs) add(state *image.Image, topic string) {
+	configs := state.Configs[image.Resource{Type: image.TopicConfig, Name: topic}]
+	if len(configs) == 0 {
+		return
+	}
+	if d[topic] == nil {
+		d[strings.Clone(topic)] = map[string]string{}
+	}
+	maps.Copy(d[topic], configs)
+}
+
+// isRevived reports whether change adds a config of a deleted topic, with the same value, to snapshot.
+func (d deletedConfigs) isRevived(change tree.Change, snapshot *image.Image) bool {
+	rest, isTopicConfig := strings.CutPrefix(change.Path, "/configs/topic/")
+	topic, key, _ := strings.Cut(rest, "/")
+	value, wasDeleted := d[topic][key]
+	return isTopicConfig && change.Operation == tree.Added && wasDeleted &&
+		value == snapshot.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][key]
+}
+
+// compareSnapshot compares a snapshot with the replayed state at the same offset. It does not
+// compare a damaged snapshot, because every entry that it hides would be a difference.
 func compareSnapshot(
-	log *metalog.Log, snapshot metalog.Name, state *image.Image, isDeleted map[string]bool, opts image.Options,
+	log *metalog.Log, snapshot metalog.Name, state *image.Image, deleted deletedConfigs, opts image.Options,
 ) (CheckedSnapshot, error) {
 	result := CheckedSnapshot{Name: snapshot.Base}
 
@@ -114,8 +141,16 @@ func compareSnapshot(
 	}
 	defer f.Close()
 
-	img, err := image.LoadFile(f, image.End, image.Options{Damaged: opts.Damaged})
-	if err != nil {
+	isDamaged := false
+	var loadOptions image.Options
+	if opts.Damaged != nil {
+		loadOptions.Damaged = func(damage *metalog.Damage) {
+			isDamaged = true
+			opts.Damaged(damage)
+		}
+	}
+	img, err := image.LoadFile(f, image.End, loadOptions)
+	if err != nil || isDamaged {
 		return result, err
 	}
 
@@ -129,8 +164,7 @@ func compareSnapshot(
 
 	result.Compared = true
 	for change := range tree.Disagreements(state, img) {
-		rest, isTopicConfig := strings.CutPrefix(change.Path, "/configs/topic/")
-		if topic, _, _ := strings.Cut(rest, "/"); isTopicConfig && isDeleted[topic] && change.Operation == tree.Added {
+		if deleted.isRevived(change, img) {
 			result.Revived = append(result.Revived, change.Path)
 			continue
 		}

@@ -519,7 +519,7 @@ var Table = []Key{
 	{"user", Text, "the user that an item applies to"},
 	{"userCount", Number, "the number of SCRAM credentials"},
 	{"usualChangeCount", Number, "the number of routine changes"},
-	{"valid", Bool, "whether no corruption was found"},
+	{"valid", Bool, "whether no corruption or inconsistency was found"},
 	{"value", Any, "the value of a configuration or quota"},
 	{"vanishedTopics", Objects, "the topics that match a missing name, and disappeared in missing or corrupt records"},
 	{"verdict", Text, "the overall result"},

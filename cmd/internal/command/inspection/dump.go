@@ -233,12 +233,8 @@ func followLog(targets *source.Targets, paths []string, opts dump.Options, sink 
 	// Only an offset excludes a segment, which would otherwise be downloaded.
 	log := target.Logs[0]
 	if selected := opts.Filter.Range; selected != nil && selected.FromTime > 0 && target.IsLeaderLog() {
-		start, err := log.FirstEndAt(selected.FromTime - 1)
-		if err != nil && !errors.Is(err, metalog.ErrTooEarly) {
-			return err
-		}
-		if snapshot, ok := log.SnapshotBefore(start); ok {
-			selected.From = max(selected.From, snapshot.Offset)
+		if _, offset, ok := dump.SnapshotBefore(log, selected); ok {
+			selected.From = max(selected.From, offset)
 		}
 	}
 

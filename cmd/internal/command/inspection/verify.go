@@ -70,9 +70,7 @@ func runVerify(app *cli.App, paths []string, quiet bool) error {
 		}
 		for _, log := range target.Logs {
 			report.Add(load.Verify(log))
-			if err := report.Replay(log); err != nil {
-				return err
-			}
+			report.Replay(log)
 		}
 	}
 
