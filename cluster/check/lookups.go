@@ -90,7 +90,7 @@ func AwaitsMigration(metadata *image.Image) (reason facts.Reason, isPending bool
 		return facts.Reason{}, false
 	}
 	return facts.Reason{
-		Subject: "the brokers and partitions",
+		Subject: "the registered nodes and the partitions",
 		Cause:   facts.NotAvailable,
 		Message: "the metadata has not been copied from ZooKeeper yet",
 		Hint:    "run 'kraftctl migration' on this cluster to see what the migration is waiting for",

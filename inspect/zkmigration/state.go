@@ -179,7 +179,18 @@ func listVoters(votersInLogs []int32, img *image.Image, configs []*Config) []int
 
 // RunsKafka4 reports whether the metadata.version requires Kafka 4.0 or later.
 func (s *State) RunsKafka4() bool {
-	return s.MetadataVersion > release.V3_9.LatestStableMetadataVersion().Level
+	return requiresKafka4(s.MetadataVersion)
+}
+
+func requiresKafka4(metadataVersion int16) bool {
+	return metadataVersion > release.V3_9.LatestStableMetadataVersion().Level
+}
+
+// IsInProgress reports whether img is from a migration that has begun and can still be finalized. Kafka 4
+// ignores the migration state, so it may keep an earlier one.
+func IsInProgress(img *image.Image) bool {
+	stage := StageOf(img)
+	return (stage == PreMigration || stage == DualWrite) && !requiresKafka4(img.Features[image.MetadataVersionFeature])
 }
 
 // IsDone reports whether nothing is left to migrate: no node is configured for ZooKeeper,
@@ -205,7 +216,7 @@ func (s *State) IsHybrid() bool {
 // BrokersBlockingFinalization returns the sorted IDs of the brokers that are registered in ZooKeeper
 // mode during dual-write. They would stop receiving metadata if the migration were finalized.
 func BrokersBlockingFinalization(img *image.Image) []int32 {
-	if StageOf(img) != DualWrite {
+	if !IsInProgress(img) || StageOf(img) != DualWrite {
 		return nil
 	}
 	return (&History{Image: img}).ZooKeeperBrokers()

@@ -25,15 +25,26 @@ var MigrationBrokerUnreachable = &model.Rule{
 
 func checkMigrationBrokerUnreachable(c *model.Cluster, r *model.Rule) {
 	for _, n := range c.Controllers {
-		if found, ok := findUnreachableBroker(r, connectInCluster(n, c)); ok {
-			f := r.Report(n, found.Key, "%s", found.Message)
-			f.Severity = found.Severity
-			f.Evidence = found.Evidence
-			f.Why = found.Why
-			f.Fix = found.Fix
-			if found.Severity == finding.Warning && found.Key != config.SuperUsersKey {
-				f.ErrorUnless("you start the controller with a JAAS file")
-			}
+		results := connectInCluster(n, c)
+		found, ok := findUnreachableBroker(r, results)
+		if !ok {
+			continue
+		}
+
+		f := r.Report(n, found.Key, "%s", found.Message)
+		f.Severity = found.Severity
+		f.Evidence = found.Evidence
+		f.Why = found.Why
+		f.Fix = found.Fix
+
+		// The files do not show the principal of a certificate, so that denial remains a warning.
+		denied, _ := sliceutil.Find(results, mayDenyController)
+		switch {
+		case found.Severity != finding.Warning:
+		case found.Key != config.SuperUsersKey:
+			f.ErrorUnless("you start the controller with a JAAS file")
+		case denied.Principal != "":
+			f.ErrorUnless("an ACL allows ClusterAction for the controllers")
 		}
 	}
 }
@@ -138,6 +149,10 @@ func describeDeniedController(rule *model.Rule, r connection.Result) finding.Fin
 		"after the controller takes over, and writes will fail."
 	f.Fix = finding.Fixf("Add the principal of each controller to super.users on every node, including the " +
 		"ZooKeeper brokers.")
+	if r.Principal == "" {
+		f.Fix = finding.Fixf("Use the same super.users on every node, including the ZooKeeper brokers. The list " +
+			"must have the principal of each controller.")
+	}
 	if r.Principal == config.Anonymous {
 		f.Fix = finding.Fixf("Give each controller a keystore for listener %s.", r.Client.Listener).Then(f.Fix)
 	}

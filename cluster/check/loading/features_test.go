@@ -267,8 +267,8 @@ func TestFencedBrokerBlocksUpgrade(t *testing.T) {
 	records := batch(1, metadataVersion(21), register(1, 21, false), register(2, 30, true), register(3, 21, true))
 
 	upgrades := loading.DescribeUpgrades([]*survey.Result{check(t, newDirectory(nil, records), "4.3").Result})
-	const want = "blocked by the old registration of the fenced broker 3"
-	if len(upgrades) != 1 || !slices.Contains(upgrades[0].Evidence, want) {
-		t.Errorf("got %v, want the evidence %q", upgrades, want)
+	const want = "the old registration of the fenced broker 3 blocks the upgrade of metadata.version"
+	if len(upgrades) != 1 || !strings.HasPrefix(upgrades[0].Message, want) {
+		t.Errorf("got %v, want the message %q", upgrades, want)
 	}
 }

@@ -126,8 +126,8 @@ var (
 		Severity: finding.Warning,
 		What: "A share group has been used, and you plan to run Kafka 4.0. Lowering share.version or deleting " +
 			"the group does not remove its records from __consumer_offsets.",
-		Why: "Kafka 4.0 starts, but cannot load a partition of __consumer_offsets that has such records. The " +
-			"consumer groups of that partition then have no coordinator.",
+		Why: "Kafka 4.0 starts, but cannot load a partition of __consumer_offsets that has the records of a later " +
+			"version's share group. The consumer groups of that partition then have no coordinator.",
 		Fix: "Stay on Kafka 4.1 or later.",
 	})
 

@@ -50,15 +50,27 @@ func describeUpgrade(r *survey.Result) finding.Finding {
 	if len(upgrade.BlockedBy) > 0 {
 		f = withBlockingControllers(f, r)
 	}
-	if len(upgrade.OldBrokers) == 0 {
-		return f
+	if len(upgrade.OldBrokers) > 0 {
+		f = withBlockingBrokers(f, r)
+	}
+	return f
+}
+
+// withBlockingBrokers makes the finding about an upgrade name the fenced brokers that block it.
+func withBlockingBrokers(f finding.Finding, r *survey.Result) finding.Finding {
+	brokers := text.Nodes("broker", r.Upgrade.OldBrokers)
+	if len(r.Upgrade.BlockedBy) > 0 {
+		f = f.WithEvidence("also blocked by the old registration of the fenced " + brokers)
+	} else {
+		f.Message = fmt.Sprintf("the old registration of the fenced %s blocks the upgrade of metadata.version to %s",
+			brokers, survey.FormatLevel(release.MetadataVersionFeature, r.Upgrade.To))
+		f.Why = "Kafka rejects the upgrade unless every registered broker supports the level, even a fenced one."
+		f.Fix = finding.Fix{}
 	}
 
-	f = f.WithEvidence("blocked by the old registration of the fenced " + text.Nodes("broker", upgrade.OldBrokers))
-	f.Fix = f.Fix.Casef("If a fenced broker will return").Thenf("Start it on Kafka %s before the upgrade.", r.Release)
-
 	// Only the running cluster shows that a broker has no replicas, so doctor prints the command.
-	f.Fix = f.Fix.Casef("If a fenced broker is permanently gone").
+	f.Fix = f.Fix.Casef("If a fenced broker will return").Thenf("Start it on Kafka %s before the upgrade.", r.Release).
+		Casef("If a fenced broker is permanently gone").
 		Thenf("Get the steps that remove its registration.").Run(finding.QueryController)
 	return f
 }

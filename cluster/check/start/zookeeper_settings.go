@@ -37,7 +37,11 @@ var earlyFinalizationCheck = &check.Check{
 	Needs:        facts.KindMetadataLog,
 	Wants:        facts.KindConfig,
 	FindsHazards: true,
-	EachNode:     checkEarlyFinalization,
+	// The migration may have advanced, or a broker may have gone back, since the controller stopped.
+	NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool {
+		return disablesMigration(n) && zkmigration.IsInProgress(n.Log.State.Image) && !n.IsOnlyController()
+	},
+	EachNode: checkFinalizingStart,
 }
 
 var zooKeeperBrokersCheck = &check.Check{
@@ -116,22 +120,31 @@ func checkMigrationFlag(p *check.Pass, n *check.Node) {
 	p.Exit(n, f, "Should not have ZK migrations enabled on a cluster that was created in KRaft mode.")
 }
 
-// checkEarlyFinalization finds a controller that would finalize the migration while brokers run in
-// ZooKeeper mode. On becoming active, it writes POST_MIGRATION regardless of the mode of the brokers
-// (ActivationRecordsGenerator).
-func checkEarlyFinalization(p *check.Pass, n *check.Node) {
+// disablesMigration reports whether n is a controller whose file certainly does not enable the migration.
+func disablesMigration(n *check.Node) bool {
 	value, _ := n.ExplicitValue(config.MigrationKey)
 	mayBeEnabled := strings.EqualFold(value, "true") || config.HasReference(value)
-	if !n.Facts.Config.Known() || !n.IsController() || mayBeEnabled {
+	return n.Facts.Config.Known() && n.IsController() && !mayBeEnabled
+}
+
+// checkFinalizingStart finds a controller that would finalize the migration while brokers run in
+// ZooKeeper mode. On becoming active, it writes POST_MIGRATION regardless of the mode of the brokers
+// (ActivationRecordsGenerator).
+func checkFinalizingStart(p *check.Pass, n *check.Node) {
+	if !disablesMigration(n) {
 		return
 	}
 
 	// The brokers may have changed their mode since the controller stopped.
 	metadata := n.Log.State.Image
 	source := "the controller's metadata log"
-	if live := p.Cluster.LiveMetadata; live.Known() {
-		metadata = live.Value.Image
+	isLive := p.Cluster.LiveMetadata.Known()
+	if isLive {
+		metadata = p.Cluster.LiveMetadata.Value.Image
 		source = "the active controller"
+	} else if newest := p.Cluster.NodeWithNewestLog(); newest != nil && newest != n.Facts {
+		metadata = newest.MetadataLog.Value.State.Image
+		source = "the most recent metadata log"
 	}
 	brokers := zkmigration.BrokersBlockingFinalization(metadata)
 	if len(brokers) == 0 {
@@ -139,15 +152,23 @@ func checkEarlyFinalization(p *check.Pass, n *check.Node) {
 	}
 
 	f := rules.MigrationInconsistent.Finding(n.Place(config.MigrationKey),
-		"%s would end the migration while brokers still run in ZooKeeper mode", n.Title()).
+		"%s would end the migration while brokers are registered in ZooKeeper mode", n.Title()).
 		WithEvidence(source + " lists " + text.Nodes("broker", brokers) + " in ZooKeeper mode")
 	f.Key = config.MigrationKey
 	f.Why = "Once this controller becomes active, the ZooKeeper brokers will stop receiving metadata, and the " +
 		"migration cannot be rolled back."
-	f.Fix = finding.Fixf("Set %s=true and zookeeper.connect on the controller, and do not upgrade it to "+
-		"Kafka 4, until every broker runs in KRaft mode.", config.MigrationKey).
+	f.Fix = finding.Fixf("Run the controller on Kafka 3.9 with %s=true and zookeeper.connect, until every "+
+		"broker runs in KRaft mode.", config.MigrationKey).
 		Thenf("List the remaining steps.").
 		Run(finding.NewCommand("kraftctl", "migration", n.ConfigArgument()))
+	if slices.ContainsFunc(brokers, func(id int32) bool { return metadata.Brokers[id].Fenced }) {
+		f.Fix = f.Fix.Casef("If a listed broker is permanently gone").
+			Thenf("Get the steps that remove its registration.").Run(finding.QueryController)
+	}
+	if !isLive && !n.IsOnlyController() {
+		f.Fix = f.Fix.Casef("If the migration has been finalized since").
+			Thenf("Try again when the other controllers have a leader.")
+	}
 	p.Hazard(check.Hazard{Finding: f, Affected: text.Strings(brokers)})
 }
 

@@ -131,9 +131,8 @@ func (c *surveyor) applyLevelsAsBroker() {
 // checkShareGroups notes that Kafka 4.0 cannot read what a share group of a later version has left in
 // __consumer_offsets. Kafka creates the topic for the state of share groups when the first one is used.
 func (c *surveyor) checkShareGroups() {
-	usesEarlyAccess := c.node.Bool("group.share.enable") // Kafka 4.0 reads its own records
 	hasShareState := c.prediction.State.Topics.ByName(coordinator.ShareStateTopic) != nil
-	if c.rel == release.V4_0 && hasShareState && !usesEarlyAccess {
+	if c.rel == release.V4_0 && hasShareState {
 		c.addObstacles(ShareGroupRecords.in(c.dir))
 	}
 }
