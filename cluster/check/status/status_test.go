@@ -355,7 +355,7 @@ func TestSilentBrokerLeavesTheNodesUnknown(t *testing.T) {
 
 // Before the copy, the controllers know only the ZooKeeper brokers that have enabled the migration.
 func TestVerdictIsUnknownBeforeMigration(t *testing.T) {
-	preMigration := func(f fixture) { f.state.Migration = new(int8(image.StatePreMigration)) }
+	preMigration := func(f fixture) { f.state.Migration = new(image.StatePreMigration) }
 	for name, change := range map[string]func(fixture){
 		"enough brokers":  unchanged,
 		"too few brokers": withSetting("offsets.topic.replication.factor", "3"),

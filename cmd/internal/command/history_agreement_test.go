@@ -161,7 +161,8 @@ func TestUncommittedRecordsDoNotHideForeignSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(replica, "00000000000000000000.log"), nil)
-	writeFile(t, filepath.Join(replica, "partition.metadata"), []byte("version: 0\ntopic_id: "+foreign.TopicId.String()))
+	topicID := "version: 0\ntopic_id: " + foreign.TopicId.String()
+	writeFile(t, filepath.Join(replica, "partition.metadata"), []byte(topicID))
 
 	const combined = " --set process.roles=broker,controller" +
 		" --set listeners=CONTROLLER://127.0.0.1:1,PLAINTEXT://127.0.0.1:3"
