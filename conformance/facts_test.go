@@ -21,7 +21,7 @@ func TestFacts(t *testing.T) {
 	facts := newestKafka(t).tool(t, source).mustSucceed(t, "KafkaFacts.java").stdout
 
 	table := filepath.Join(t.TempDir(), "table.go")
-	generator := exec.Command("go", "run", "../cmd/internal/gen/facts", table)
+	generator := exec.Command("go", "run", "../cmd/internal/gen/facts", table, "../kraft/metadata/schema")
 	generator.Stdin = strings.NewReader(facts)
 	if out, err := generator.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Fatalf("the tables differ from the jars (error: %v):\n%s", err, out)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -115,7 +116,13 @@ func compareFiles(t *testing.T, k *kafkaRelease, c formatCase) {
 	theirs.writeConf(t)
 
 	args := c.args(ours)
-	ours.format(t, args...)
+	if k.atLeast("4.4") && slices.Contains(args, "--release-version") {
+		// For an older level, format writes the layout of the older versions, and only the drop-in keeps Kafka's.
+		k.dropInStorageTool(t, append([]string{"format", "-c", ours.conf, "-t", clusterID}, args...)...).
+			mustSucceed(t, "the drop-in's format")
+	} else {
+		ours.format(t, args...)
+	}
 	formatWithKafka(t, &theirs, args...).mustSucceed(t, "Kafka's format")
 
 	compareDirectories(t, ours.logDir, theirs.logDir)
