@@ -17,8 +17,8 @@ import (
 const VotersCaution = "Before you change the voters of a cluster that has already run, " +
 	"read 'kraftctl help static-voters'."
 
-const dynamicVotersCaution = "If the cluster has already run, the files do not decide the voters, so also use " +
-	"'kraftctl quorum add-controller' or 'kraftctl quorum remove-controller'."
+const dynamicVotersCaution = "If the cluster has already run, the files do not decide the voters, so also add or " +
+	"remove them as 'kraftctl help controllers' describes."
 
 // keyCautions has the keys that decide where Kafka looks for records, or which ones it keeps.
 var keyCautions = []struct {
