@@ -205,6 +205,9 @@ func warnAboutDeletedTopics(p *check.Pass, n *check.Node) {
 	if len(revived) == 0 || !mayReviveTopicConfigs(p, n) {
 		return
 	}
+	if n.Log.NeedsOtherCopy() {
+		return // the repair replaces the records on which the prediction rests
+	}
 
 	defaults := facts.RetentionDefaults(p.Metadata, n.NodeID, n.Node)
 	topics := sliceutil.Filter(sliceutil.SortedKeys(revived), func(topic string) bool {
