@@ -208,11 +208,18 @@ func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
 		voters = sliceutil.SortedKeys(newest.MetadataLog.Value.State.Voters)
 	}
 
+	// An empty volume can be formatted in the seconds before the leader resigns. It still cannot vote.
+	hasNewVolume := func(id int32) bool {
+		return cluster.LeaderQuery() == nil && slices.ContainsFunc(cluster.Nodes, func(n *facts.Node) bool {
+			return n.Settings().NodeID == id && n.LacksVoterDisk(newest.MetadataLog.Value.State.Image)
+		})
+	}
+
 	var lost []int32
 	var names []string
 	for _, pod := range cluster.Pods {
 		isVoter := pod.NodeID != nil && slices.Contains(voters, *pod.NodeID)
-		if pod.HasEmptyVolume && isVoter {
+		if isVoter && (pod.HasEmptyVolume || hasNewVolume(*pod.NodeID)) {
 			lost = append(lost, *pod.NodeID)
 			names = append(names, pod.Name)
 		}
@@ -228,5 +235,6 @@ func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
 	f.Impact = finding.MetadataLoss
 	f.Fix = finding.Casef("If the original volumes still exist").Thenf("Restore them.").
 		Casef("Otherwise, recover the quorum").Then(recovery.Advice())
-	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}
+	f = f.WithEvidence("voters: "+text.IDList(voters), "pods without their original data: "+text.And(names))
+	return []finding.Finding{f}
 }
