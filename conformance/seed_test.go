@@ -113,9 +113,10 @@ func startWithoutController(t *testing.T, h *jvmHost, brokers []*node) {
 func discardFatalRecord(t *testing.T, c *disasterCluster) {
 	follows(t, procedures.EndSeedEarlier)
 	var offset int64
-	eventually(t, "the metadata log ends with a NoOpRecord", func() error {
+	eventually(t, "the metadata log ends with a batch that has only a NoOpRecord", func() error {
+		log := openNodeLog(t, c.nodes[4])
 		isNoOp := false
-		for record, err := range openNodeLog(t, c.nodes[4]).Records(metalog.Since(0), metalog.AllNoOps()) {
+		for record, err := range log.Records(metalog.Since(0), metalog.AllNoOps()) {
 			if err != nil {
 				return err
 			}
@@ -125,7 +126,13 @@ func discardFatalRecord(t *testing.T, c *disasterCluster) {
 		if !isNoOp {
 			return fmt.Errorf("offset %d has another record", offset)
 		}
-		return nil
+
+		for batch, err := range log.Batches(0) {
+			if err != nil || batch.BaseOffset == offset {
+				return err
+			}
+		}
+		return fmt.Errorf("offset %d shares its batch with earlier records", offset)
 	})
 	c.createTopic(t, lateTopic, 2)
 	c.produce(t, lateTopic, 300)
@@ -158,16 +165,21 @@ func replaceRecord(t *testing.T, n *node, offset int64, replacement metadata.Rec
 	t.Helper()
 	log := openNodeLog(t, n)
 	segment := metalog.BatchBuilder{Next: offset}
+	isReplaced := false
 	for batch, err := range log.Batches(0) {
 		switch {
 		case err != nil:
 			t.Fatal(err)
 		case batch.BaseOffset == offset:
+			isReplaced = true
 			segment.Epoch = batch.LeaderEpoch
 			segment.Values(batch.MaxTimestamp, metadata.AppendFramed(nil, replacement, 0))
 		default:
 			segment.Data = append(segment.Data, batch.Data...)
 		}
+	}
+	if !isReplaced {
+		t.Fatalf("no batch of %s begins at offset %d", log.Path(""), offset)
 	}
 	mustWriteFile(t, log.Path(metalog.SegmentName(0)), string(segment.Data), 0o644)
 
