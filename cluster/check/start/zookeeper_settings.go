@@ -135,14 +135,16 @@ func checkFinalizingStart(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	// The brokers may have changed their mode since the controller stopped.
+	// The brokers may have changed their mode since the controller stopped. Only a leader clears the
+	// node, because ensure sees no other node's log and must give the same answer.
 	metadata := n.Log.State.Image
 	source := "the controller's metadata log"
 	isLive := p.Cluster.LiveMetadata.Known()
+	newest := p.Cluster.NodeWithNewestLog()
 	if isLive {
 		metadata = p.Cluster.LiveMetadata.Value.Image
 		source = "the active controller"
-	} else if newest := p.Cluster.NodeWithNewestLog(); newest != nil && newest != n.Facts {
+	} else if newest != nil && len(zkmigration.BrokersBlockingFinalization(metadata)) == 0 {
 		metadata = newest.MetadataLog.Value.State.Image
 		source = "the most recent metadata log"
 	}
