@@ -32,7 +32,7 @@ var checks = check.List{
 	internalTopicsCheck,
 	interruptionsCheck,
 	majoritySurvivesCheck,
-	podsAndVolumesCheck,
+	podStatesCheck,
 	readinessCheck,
 	ownBrokerListenerCheck,
 	replicaInventoryCheck,

@@ -46,20 +46,19 @@ var podNotReady = finding.Register(finding.Rule{
 		"If the pod still does not become ready, run 'kubectl describe pod'.",
 })
 
-var podsAndVolumesCheck = &check.Check{
+var podStatesCheck = &check.Check{
 	Subject: "the pods",
 	Needs:   facts.KindPods,
-	Cluster: checkPodsAndVolumes,
+	Cluster: checkPodStates,
 }
 
-// checkPodsAndVolumes reports the pods that are not ready, the faults in their logs, and the loss of
-// their volumes.
-func checkPodsAndVolumes(p *check.Pass) {
+// checkPodStates reports the pods that are not ready, and the faults in their logs.
+func checkPodStates(p *check.Pass) {
 	if len(p.Cluster.Pods) == 0 {
 		return
 	}
 
-	for _, f := range slices.Concat(checkPods(p.Cluster.Pods), checkLostVolumes(p.Cluster)) {
+	for _, f := range checkPods(p.Cluster.Pods) {
 		p.Report(f)
 	}
 	for _, pod := range p.Cluster.Pods {
