@@ -88,6 +88,9 @@ var removedProtections = []removedProtection{
 		fault:    `^LOST: \d+ records of ` + uncleanTopic,
 		edits: []sourceEdit{
 			{"cluster/rescue/recovery/unclean.go", "return records, entities", "return nil, nil"},
+
+			// ensure would delay the start of the empty broker.
+			{"cluster/check/start/unclean_election.go", "return isAllowed &&", "return false && isAllowed &&"},
 		},
 	},
 }
