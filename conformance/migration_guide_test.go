@@ -77,6 +77,7 @@ func TestMigrationGuide(t *testing.T) {
 	c.configureControllers(t, report)
 	report = c.startControllers(t, c.controllers...)
 	report = c.enableMigration(t, report)
+	c.finalizeTooEarly(t)
 	report = c.convertBrokers(t, report)
 	c.finalize(t, report)
 }
@@ -216,6 +217,25 @@ func (c *guidedCluster) enableMigration(t *testing.T, report migrationReport) mi
 	report = c.checkStep(t, "migration enabled on broker 1", "pre-migration", brokerNotPrepared)
 	enable(c.brokers[1])
 	return c.checkStep(t, "migration enabled on broker 2", "dual-write", brokerOnZooKeeper, brokerOnZooKeeper)
+}
+
+// finalizeTooEarly disables the migration on a controller while the brokers run in ZooKeeper mode.
+// ensure must refuse the start, and its fix must keep the cluster in dual-write.
+func (c *guidedCluster) finalizeTooEarly(t *testing.T) {
+	t.Helper()
+	n := c.controllers[0]
+	n.stop(t)
+	n.editConf(t, nil, migrationKey, "zookeeper.connect")
+
+	got := runCommand(t, n.dir, kraftctl(t),
+		"ensure", "-c", n.conf, "--cluster-id="+c.clusterID, "--kafka-version", "3.9")
+	if got.code == exitOK || !strings.Contains(got.stderr, "would end the migration") {
+		t.Fatalf("ensure does not refuse the early finalization: %v", got)
+	}
+
+	editAsPrinted(t, n, got.stderr, map[string]string{migrationKey: "true", "zookeeper.connect": c.zooKeeper})
+	c.ensureAndStart(t, n)
+	c.checkStep(t, "early finalization undone", "dual-write", brokerOnZooKeeper, brokerOnZooKeeper)
 }
 
 // convertBrokers restarts each broker in KRaft mode, and compares the result with a backup.
