@@ -158,7 +158,7 @@ func hasAnswered(p *check.Pass, reference *check.Node, id int32) bool {
 // checkMajoritySurvives reports that a majority of the voters may be lost, as strongly as the evidence
 // allows. If the only evidence is a query that found no leader, checkControllersRespond reports it.
 func checkMajoritySurvives(p *check.Pass) {
-	for _, f := range checkLostVolumes(p.Cluster) {
+	for _, f := range checkLostVolumes(p) {
 		p.Report(f)
 	}
 	if !mayHaveLostMajority(p) {

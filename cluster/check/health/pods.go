@@ -195,7 +195,8 @@ const whyEmptyVolumeWaits = "A node with an empty volume can start only while th
 	"In that case, see 'kraftctl recover --help'."
 
 // checkLostVolumes reports a quorum in which too few voters still have a volume.
-func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
+func checkLostVolumes(p *check.Pass) []finding.Finding {
+	cluster := p.Cluster
 	newest := cluster.NodeWithNewestLog()
 	if newest == nil {
 		return nil
@@ -209,7 +210,7 @@ func checkLostVolumes(cluster *facts.Cluster) []finding.Finding {
 
 	// An empty volume can be formatted in the seconds before the leader resigns. It still cannot vote.
 	hasNewVolume := func(id int32) bool {
-		return cluster.LeaderQuery() == nil && slices.ContainsFunc(cluster.Nodes, func(n *facts.Node) bool {
+		return p.Census.LacksLeader && slices.ContainsFunc(cluster.Nodes, func(n *facts.Node) bool {
 			return n.Settings().NodeID == id && n.LacksVoterDisk(newest.MetadataLog.Value.State.Image)
 		})
 	}
