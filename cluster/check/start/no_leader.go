@@ -98,7 +98,13 @@ func checkLeaderExists(p *check.Pass) {
 			}
 			f := NoLeader.At(n.QuorumPlace(), "no leader can be elected: a majority of the voters is not available")
 			f.Fix = f.Fix.Does(finding.Start(voters...))
-			p.NeverReady(n, f.WithEvidence(describeAvailableVoters(p.Nodes, voters)))
+			f = f.WithEvidence(describeAvailableVoters(p.Nodes, voters))
+			if replaced, _ := replacedVoters(p.Nodes); len(replaced) > 0 {
+				ids := sliceutil.Map(replaced, func(n *check.Node) int32 { return n.NodeID })
+				f = f.WithEvidence(text.Nodes("controller", ids) +
+					" cannot vote: the metadata log has another directory ID")
+			}
+			p.NeverReady(n, f)
 		}
 	}
 }
@@ -148,16 +154,12 @@ const ifDisksAreLost = "If the original disks are permanently lost, recover the 
 // reportReplacedDisks records a finding and returns true if a dynamic quorum has lost its
 // majority because voters have disks with other directory IDs.
 func reportReplacedDisks(p *check.Pass) bool {
-	reference := mostUpToDate(p.Nodes, (*check.Node).HasDynamicQuorum)
+	replaced, reference := replacedVoters(p.Nodes)
 	if reference == nil {
 		return false
 	}
 
 	voters := reference.Log.State.Voters
-	replaced := sliceutil.Filter(p.Nodes, func(n *check.Node) bool {
-		voter, isVoter := voters[n.NodeID]
-		return isVoter && n.IsController() && !n.HasDirectoryOf(voter)
-	})
 	if majority.Reached(len(voters)-len(replaced), len(voters)) {
 		return false
 	}
@@ -167,6 +169,20 @@ func reportReplacedDisks(p *check.Pass) bool {
 		p.NeverReady(n, f)
 	}
 	return true
+}
+
+// replacedVoters returns the voters of a dynamic quorum whose directory IDs differ from those in the
+// most recent metadata log, and the node that has that log. Without such a quorum, both are nil.
+func replacedVoters(nodes []*check.Node) (replaced []*check.Node, reference *check.Node) {
+	reference = mostUpToDate(nodes, (*check.Node).HasDynamicQuorum)
+	if reference == nil {
+		return nil, nil
+	}
+	replaced = sliceutil.Filter(nodes, func(n *check.Node) bool {
+		voter, isVoter := reference.Log.State.Voters[n.NodeID]
+		return isVoter && n.IsController() && !n.HasDirectoryOf(voter)
+	})
+	return replaced, reference
 }
 
 // replacedDisksFinding explains why the directory IDs of the replaced controllers differ
