@@ -102,7 +102,7 @@ func checkLeaderExists(p *check.Pass) {
 			if replaced, _ := replacedVoters(p.Nodes); len(replaced) > 0 {
 				ids := sliceutil.Map(replaced, func(n *check.Node) int32 { return n.NodeID })
 				f = f.WithEvidence(text.Nodes("controller", ids) +
-					" cannot vote: the metadata log has another directory ID")
+					" cannot vote: the directory ID is missing or wrong")
 			}
 			p.NeverReady(n, f)
 		}
