@@ -22,7 +22,8 @@ jobs:
           fetch-depth: 0 # the version comes from the tags
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # go.mod would select 1.26.0, which lacks the security fixes
+          check-latest: true
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0, for real Kafka
         with:
           distribution: temurin
@@ -43,7 +44,8 @@ jobs:
           fetch-depth: 0 # the version comes from the tags
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # go.mod would select 1.26.0, which lacks the security fixes
+          check-latest: true
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0, for real Kafka
         with:
           distribution: temurin

@@ -26,7 +26,8 @@ jobs:
           fetch-depth: 0 # the version comes from the tag
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # go.mod would select 1.26.0, which lacks the security fixes
+          check-latest: true
           cache: false
       - run: make test
 
@@ -45,7 +46,8 @@ jobs:
           fetch-depth: 0 # the version comes from the tag
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # go.mod would select 1.26.0, which lacks the security fixes
+          check-latest: true
           cache: false # a release must not contain what another job has compiled
       - run: make package SNAPSHOT=
         env:
