@@ -44,7 +44,7 @@ func (ns *namespace) crashAndLoseTail(t *testing.T, victim string) {
 		inPod(pod, "touch ../off; kill -STOP $(pidof java)")
 	}
 	inPod(victim, "tar xf ../flushed.tar; rm ../off")
-	ns.kubectl("delete", "pods", "--selector=app=kafka", "--now").mustSucceed(t)
+	ns.replacePods(t, "--selector=app=kafka", "--now")
 
 	eventually(t, "Kafka is waiting for a quorum in "+victim, func() error {
 		log := ns.kubectl("logs", victim, "--container=kafka")

@@ -175,7 +175,7 @@ func testWrongClusterID(t *testing.T, ns *namespace) {
 	ns.kubectl("exec", "kafka-2", "--container=kafka", "--", "sed", "-i",
 		"s/^cluster.id=.*/cluster.id="+wrongID+"/", "/var/lib/kafka/data/kafka-logs/meta.properties",
 	).mustSucceed(t)
-	ns.kubectl("delete", "pod", "kafka-2").mustSucceed(t)
+	ns.replacePods(t, "kafka-2")
 	ns.awaitFailure(t, "kafka-2")
 	ns.checkFirstFinding(t, `(?s): error: .*`+wrongID)
 }

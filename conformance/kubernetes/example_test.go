@@ -139,11 +139,11 @@ func (ns *namespace) checkBackup(t *testing.T) {
 }
 
 func deleteOnePod(t *testing.T, ns *namespace) {
-	ns.kubectl("delete", "pod", "kafka-1").mustSucceed(t)
+	ns.replacePods(t, "kafka-1")
 }
 
 func deleteAllPods(t *testing.T, ns *namespace) {
-	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
+	ns.replacePods(t, "--selector=app=kafka")
 }
 
 // replaceVolume replaces the volume of node 0, which must join the cluster instead of

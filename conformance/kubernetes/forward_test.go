@@ -138,7 +138,7 @@ func testForwardedRollingRestart(t *testing.T, ns *namespace) {
 			t.Fatalf("%s\nnodes %v have already been restarted", next, restarted)
 		}
 		restarted = append(restarted, node)
-		ns.kubectl("delete", "pod", "kafka-"+node).mustSucceed(t)
+		ns.replacePods(t, "kafka-"+node)
 	}
 
 	slices.Sort(restarted)

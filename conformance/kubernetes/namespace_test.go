@@ -221,6 +221,23 @@ func (ns *namespace) awaitReady(t *testing.T, replicas int) {
 	})
 }
 
+// replacePods deletes pods that a StatefulSet recreates, and waits until the old pods are gone.
+// args are the arguments of "kubectl delete pods".
+//
+// It does the waiting itself, because kubectl 1.34 occasionally mistakes the new pod for the old one
+// and does not return (see IsDeleted in k8s.io/kubectl/pkg/cmd/wait).
+func (ns *namespace) replacePods(t *testing.T, args ...string) {
+	t.Helper()
+	ns.kubectl(append([]string{"delete", "pods", "--wait=false"}, args...)...).mustSucceed(t)
+	eventually(t, "no pod is terminating", func() error {
+		deletions := ns.kubectl("get", "pods", "--output=jsonpath={.items[*].metadata.deletionTimestamp}")
+		if deletions.stdout != "" {
+			return deletions.unexpected()
+		}
+		return deletions.err()
+	})
+}
+
 // awaitDeletion waits until a pod no longer exists.
 func (ns *namespace) awaitDeletion(t *testing.T, pod string) {
 	t.Helper()

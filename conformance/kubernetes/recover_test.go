@@ -99,7 +99,7 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 
 	// Kubernetes replaces the claims with empty ones when it recreates the pods.
 	ns.kubectl("delete", "pvc", "data-kafka-1", "data-kafka-2", "--wait=false").mustSucceed(t)
-	ns.kubectl("delete", "pods", "kafka-1", "kafka-2", "--now").mustSucceed(t)
+	ns.replacePods(t, "kafka-1", "kafka-2", "--now")
 	if !testing.Short() {
 		// Once the remaining node has lost its quorum, doctor must suggest the recovery.
 		ns.kubectl("wait", "pod/kafka-0", "--for=condition=Ready=false",
@@ -162,7 +162,7 @@ func checkStartsAfterRecovery(t *testing.T, ns *namespace, apply string) {
 		t.Errorf("repeating recover apply printed:\n%s\nwant no node to change", again)
 	}
 
-	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
+	ns.replacePods(t, "--selector=app=kafka")
 	ns.awaitReady(t, exampleReplicas)
 	ns.awaitReplicated(t)
 	ns.checkRecords(t)
@@ -171,7 +171,7 @@ func checkStartsAfterRecovery(t *testing.T, ns *namespace, apply string) {
 	// rejoin like any other node.
 	ns.kubectl("exec", "kafka-0", "--container=kafka", "--",
 		"mv", "/var/lib/kafka/data/kafka-logs", "/var/lib/kafka/data/old").mustSucceed(t)
-	ns.kubectl("delete", "pod", "kafka-0", "--now").mustSucceed(t)
+	ns.replacePods(t, "kafka-0", "--now")
 	eventually(t, "Kafka starts in kafka-0", func() error { return ns.kraftctlIn("kafka-0", "version").err() })
 	ns.checkRecords(t)
 }
