@@ -127,6 +127,9 @@ func quickRetries() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.MetadataMinAge(250 * time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 250 * time.Millisecond }),
+		// A stopping broker can close a new connection before its first response. By default, kgo
+		// then assumes that credentials are missing, and fails the buffered records.
+		kgo.AlwaysRetryEOF(),
 	}
 }
 
