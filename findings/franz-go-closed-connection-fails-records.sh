@@ -23,6 +23,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -31,7 +32,7 @@ import (
 )
 
 // produce writes two records. While the second is buffered, the broker closes the connection during the next three
-// requests with the given key. The client has at most two connections for them, so one of the requests uses a new connection.
+// requests with the given key. The client has at most two connections for such requests, so at least one request uses a new connection.
 func produce(key kmsg.Key, options ...kgo.Opt) string {
 	cluster := kfake.MustCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
 	defer cluster.Close()
@@ -47,8 +48,11 @@ func produce(key kmsg.Key, options ...kgo.Opt) string {
 		log.Fatal(err)
 	}
 
-	for range 3 {
+	const closeCount = 3
+	var closed atomic.Int32
+	for range closeCount {
 		cluster.ControlKey(int16(key), func(kmsg.Request) (kmsg.Response, error, bool) {
+			closed.Add(1)
 			return nil, errors.New("shutting down"), true
 		})
 	}
@@ -57,6 +61,9 @@ func produce(key kmsg.Key, options ...kgo.Opt) string {
 	client.ForceMetadataRefresh()
 	if err := <-result; err != nil {
 		return err.Error()
+	}
+	if closed.Load() != closeCount {
+		log.Fatalf("the broker closed %d connections, want %d", closed.Load(), closeCount)
 	}
 	return "acknowledged"
 }
