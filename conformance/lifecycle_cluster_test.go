@@ -122,7 +122,7 @@ func newLifecycle(t *testing.T, seed uint64) *lifecycle {
 	return c
 }
 
-// quickRetries returns client options that notice a new leader quickly.
+// quickRetries returns client options that tolerate broker restarts and notice a new leader quickly.
 func quickRetries() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.MetadataMinAge(250 * time.Millisecond),
