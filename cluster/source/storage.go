@@ -60,8 +60,8 @@ func (o *Opener) openLocalPath(path, hint string) *openedArchive {
 	}
 	o.CloseWithScope(src)
 
-	collected, err := verifyArchive(src)
-	opened := &openedArchive{src: src, collection: collected, err: err}
+	backup, err := verifyArchive(src)
+	opened := &openedArchive{src: src, backup: backup, err: err}
 	isArchive := src.Root != nil
 	if isArchive {
 		o.archives[path] = opened

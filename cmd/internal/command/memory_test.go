@@ -187,7 +187,7 @@ func generateBigCluster(t *testing.T, epochsAhead string) (logDir string, archiv
 	dir := t.TempDir()
 	logDir = filepath.Join(dir, "node")
 	runGo(t, "run", "../gen/biglog",
-		"--partitions", "1000000", "--collections", dir, "--epochs-ahead", epochsAhead, logDir)
+		"--partitions", "1000000", "--backups", dir, "--epochs-ahead", epochsAhead, logDir)
 
 	archives, err := filepath.Glob(filepath.Join(dir, "*.tar.zst"))
 	if err != nil {

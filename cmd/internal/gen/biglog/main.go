@@ -14,7 +14,7 @@
 // With --hours N, the cluster has been nearly idle for that long, and Kafka's default
 // retention has deleted the oldest files.
 //
-// With --collections DIR, it also writes the archive that 'kraftctl backup' would
+// With --backups DIR, it also writes the archive that 'kraftctl backup' would
 // create on each broker.
 //
 // With --broker-segments N, OUT instead becomes broker 0 of that cluster, with a server.properties
@@ -47,10 +47,10 @@ func main() {
 	flag.IntVar(&tenants.Topics, "topics", 0, "number of small topics with configurations; replaces --partitions")
 	flag.IntVar(&tenants.ACLs, "acls", 0, "number of ACLs for those topics")
 
-	collections := backups.Options{Time: time.Now()}
-	flag.StringVar(&collections.Dir, "collections", "", "directory for a 'kraftctl backup' archive of each broker")
-	flag.IntVar(&collections.LogCount, "collected-logs", 2, "number of those archives that include the metadata log")
-	flag.IntVar(&collections.EpochsAhead, "epochs-ahead", 0, "leader epochs by which the replicas are ahead of the log")
+	archives := backups.Options{Time: time.Now()}
+	flag.StringVar(&archives.Dir, "backups", "", "directory for a 'kraftctl backup' archive of each broker")
+	flag.IntVar(&archives.LogCount, "backed-up-logs", 2, "number of those archives that include the metadata log")
+	flag.IntVar(&archives.EpochsAhead, "epochs-ahead", 0, "leader epochs by which the replicas are ahead of the log")
 
 	var broker simulate.BrokerOptions
 	flag.IntVar(&broker.Segments, "broker-segments", 0, "write a broker whose replicas have this number of segments")
@@ -79,7 +79,7 @@ func main() {
 		broker.Log = logOptions
 		err = writeBroker(out, broker)
 	default:
-		err = writeLog(out, logOptions, collections)
+		err = writeLog(out, logOptions, archives)
 	}
 	if err != nil {
 		log.Fatal("biglog: ", err)
@@ -97,12 +97,12 @@ func writeBroker(out string, opts simulate.BrokerOptions) error {
 }
 
 // writeLog writes the metadata log to out, and then the brokers' archives if requested.
-func writeLog(out string, opts simulate.Options, collections backups.Options) error {
+func writeLog(out string, opts simulate.Options, archives backups.Options) error {
 	if err := simulate.Write(out, opts); err != nil {
 		return err
 	}
-	if collections.Dir == "" {
+	if archives.Dir == "" {
 		return nil
 	}
-	return backups.Write(out, collections)
+	return backups.Write(out, archives)
 }
