@@ -1,5 +1,4 @@
-// This file prepares the facts about a node for the transfer to another machine, and
-// validates them there.
+// This file validates the facts about a node that were decoded from a backup.
 
 package facts
 
@@ -9,16 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
-
-// StorageSettings returns the configuration that consists of [nodeconfig.StorageSettings].
-func (c *Config) StorageSettings() *Config {
-	return ParseConfig(nodeconfig.StorageSettings(c.Node), config.Options{File: c.Node.File, Release: c.Node.Release})
-}
 
 // CheckInventory returns an error unless a decoded node has directories that
 // [ondisk.ReadDirectory] could have returned. Code that reads the directories relies on that.
@@ -90,48 +80,4 @@ func isInside(dir, path string) bool {
 func isEntryName(name string) bool {
 	isSpecial := name == "" || name == "." || name == ".."
 	return !isSpecial && strings.IndexByte(name, '/') < 0 && strings.IndexByte(name, 0) < 0
-}
-
-// StoredNodeID returns the first node ID in the node's directories, or -1 if none has one.
-func (n *Node) StoredNodeID() int32 {
-	for _, dir := range n.Directories {
-		if id := dir.Meta.Value.NodeID; id != nil {
-			return *id
-		}
-	}
-	return UnknownNodeID
-}
-
-// BrokerDirectories returns the directories in which the node stores partitions. There are
-// none if the node is only a controller.
-func (n *Node) BrokerDirectories() []*Directory {
-	if !n.MayHaveOtherDirectories {
-		return sliceutil.Filter(n.Directories, func(dir *Directory) bool {
-			return HoldsReplicas(n.Settings(), dir.Path)
-		})
-	}
-
-	// Without a configuration, only the files show the node's roles.
-	if !slices.ContainsFunc(n.Directories, func(dir *Directory) bool { return dir.UsedByBroker }) {
-		return nil
-	}
-	return sliceutil.Reject(n.Directories, func(dir *Directory) bool {
-		return dir.HasMetadataLog && !dir.UsedByBroker // a separate metadata.log.dir
-	})
-}
-
-// Complements reports whether two collected nodes can be different parts of one node. A node
-// that was collected with its configuration already has all of its directories.
-func (n *Node) Complements(other *Node) bool {
-	areParts := n.MayHaveOtherDirectories && other.MayHaveOtherDirectories
-	overlap := slices.ContainsFunc(other.Directories, func(dir *Directory) bool { return n.Directory(dir.Path) != nil })
-	haveTwoLogs := n.HasMetadataLog() && other.HasMetadataLog()
-	return areParts && !overlap && !haveTwoLogs
-}
-
-// Merge adds the directories of another backup of the same node, unless n already has them.
-func (n *Node) Merge(other *Node) {
-	added := sliceutil.Filter(other.Directories, func(dir *Directory) bool { return n.Directory(dir.Path) == nil })
-	n.Directories = slices.SortedFunc(slices.Values(slices.Concat(n.Directories, added)), compareByPath)
-	n.Running = n.Running || other.Running
 }
