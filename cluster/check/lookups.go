@@ -58,6 +58,20 @@ func Configured(nodes []*Node) []*Node {
 	return sliceutil.Filter(nodes, func(n *Node) bool { return n.Facts.HasConfigFile() })
 }
 
+// PassedNode returns the first of the nodes that are being checked that has the given ID, or nil.
+func (p *Pass) PassedNode(id int32) *Node {
+	n, _ := sliceutil.Find(p.AllNodes, func(n *Node) bool { return n.NodeID == id })
+	return n
+}
+
+// IsPassed reports whether the node with the given ID is among those that are being checked.
+func (p *Pass) IsPassed(id int32) bool { return p.PassedNode(id) != nil }
+
+// Controllers returns the controllers that were passed.
+func (p *Pass) Controllers() []*Node {
+	return sliceutil.Filter(p.AllNodes, (*Node).IsController)
+}
+
 // LocalNode returns the node with an ID if its configuration is known, and otherwise nil.
 func (p *Pass) LocalNode(id int32) *Node {
 	for _, n := range p.AllNodes {

@@ -4,6 +4,7 @@ package check
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -166,4 +167,29 @@ func describeScopes(scopes []scope) string {
 		subjects = sliceutil.Reject(subjects, hasSameNodes)
 	}
 	return strings.Join(phrases, "; ")
+}
+
+// BrokerSkips maps the ID of a broker to the reason why a check could not run for it.
+type BrokerSkips map[int32]*facts.Reason
+
+// Record lists the brokers as a single skipped check with the reason of the first broker,
+// because a large cluster often has the same problem on every broker.
+func (s BrokerSkips) Record(p *Pass, subject string) {
+	ids := sliceutil.SortedKeys(s)
+	if len(ids) == 0 {
+		return
+	}
+
+	// The messages cannot be compared, because each has the address of its broker.
+	first := s[ids[0]]
+	reason := *first
+	switch {
+	case slices.ContainsFunc(ids, func(id int32) bool { return s[id].Cause != first.Cause }):
+		reason.Message = fmt.Sprintf("the reasons differ between the brokers; for broker %d, %s", ids[0], first.Message)
+	case slices.ContainsFunc(ids, func(id int32) bool { return s[id].Message != first.Message }):
+		reason.Message = "for example, " + first.Message
+	}
+	skipped := reason.Skipped(subject + " of " + text.Nodes("broker", ids))
+	skipped.IsFailure = slices.ContainsFunc(ids, func(id int32) bool { return s[id].IsFailure() })
+	p.SkipItem(skipped)
 }

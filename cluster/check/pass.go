@@ -30,7 +30,7 @@ type Pass struct {
 	IsPartial bool
 
 	// Election and Metadata are set by the step of the election. Metadata is nil if there is no
-	// leader, unless a node's own metadata log is used instead; see simulateElection.
+	// leader, unless a node's own metadata log is used instead; see election.Step.
 	Election       Election
 	Metadata       *image.Image
 	MetadataSource MetadataSource

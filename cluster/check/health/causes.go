@@ -5,9 +5,13 @@ package health
 import (
 	"cmp"
 	"slices"
-	"sync"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/advice"
+	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
+	"github.com/kraftctl/kraftctl/cluster/check/health/serverlogs"
+	"github.com/kraftctl/kraftctl/cluster/check/infer"
+	"github.com/kraftctl/kraftctl/cluster/check/logfindings"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -20,26 +24,9 @@ type causeAnalysis struct {
 	nodes []*facts.Node
 }
 
-// rulesBySlug finds the declarations of a finding's rule.
-var rulesBySlug = sync.OnceValue(func() map[string]*finding.Rule {
-	rules := map[string]*finding.Rule{}
-	for _, rule := range finding.Rules() {
-		rules[rule.Slug] = rule
-	}
-	return rules
-})
-
-// ruleOf returns the rule of f. A rule that is not registered has no causes or effects.
-func ruleOf(f finding.Finding) *finding.Rule {
-	if rule := rulesBySlug()[f.Rule]; rule != nil {
-		return rule
-	}
-	return &finding.Rule{Slug: f.Rule}
-}
-
 // group returns one finding for each fault, in the order of the report.
 func (a causeAnalysis) group(findings []finding.Finding) []finding.Finding {
-	return groupSharedSymptoms(a.groupByCause(mergeLoggedWarnings(findings)))
+	return groupSharedSymptoms(a.groupByCause(serverlogs.MergeLoggedWarnings(findings)))
 }
 
 // groupByCause sorts findings, and moves each finding that another one explains into that finding's
@@ -114,19 +101,14 @@ func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
 // printed, because no fix overrules itself. A cause that prohibits a start has its own order of starts,
 // and a mere precaution, such as keeping the remaining voters up, yields to the fix of its cause.
 func contradicts(effect, cause finding.Finding) bool {
-	isPrecaution := effect.Severity != finding.Error || check.HasRule(effect, notReady)
+	isPrecaution := effect.Severity != finding.Error || check.HasRule(effect, clusterrules.NotReady)
 	isProhibited := func(step finding.Step) bool { return effect.Overrules(cause, step.Action) }
 	return !isPrecaution && !cause.Prohibits(finding.Start()) && slices.ContainsFunc(cause.Steps(), isProhibited)
 }
 
-// asRelated returns the line that lists f under another finding.
-func asRelated(f finding.Finding) finding.Related {
-	return finding.Related{Place: f.Place, Rule: f.Rule, Message: f.MessageWithEvidence()}
-}
-
 // withEffect returns cause with effect in its Related list.
 func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding {
-	related := asRelated(effect)
+	related := advice.AsRelated(effect)
 	if cause.Place == effect.Place {
 		related.Excerpt = "" // the cause already quotes this line
 	}
@@ -134,8 +116,9 @@ func (a causeAnalysis) withEffect(cause, effect finding.Finding) finding.Finding
 	// The failed connections to a stopped node, and the quote of a failed write, add nothing to the cause.
 	// The evidence of a node that forbids a stop does: it warns that the quorum has no voter to spare.
 	owner := a.ownerOf(effect)
-	isObvious := owner != nil && owner.IsDown() && check.HasRule(effect, notReady, controllersUnavailable)
-	if isObvious && !effect.Prohibits(finding.Stop()) || check.HasRule(effect, writesNotReplicated) {
+	isObvious := owner != nil && owner.IsDown() &&
+		check.HasRule(effect, clusterrules.NotReady, clusterrules.ControllersUnavailable)
+	if isObvious && !effect.Prohibits(finding.Stop()) || check.HasRule(effect, logfindings.WritesNotReplicated) {
 		related.Headline = effect.Message
 	}
 	if len(effect.NodeIDs) == 0 { // otherwise, effect.Related has a line for each node
@@ -167,13 +150,13 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	// A stopped broker needs a start of its own once an outage is over.
 	owner := a.ownerOf(f)
 	isBroker := owner != nil && !owner.Settings().IsController()
-	isStoppedBroker := isBroker && isStopped(owner) && check.HasRule(f, notReady)
+	isStoppedBroker := isBroker && infer.IsKnownStopped(owner) && check.HasRule(f, clusterrules.NotReady)
 	if isStoppedBroker && isAboutQuorum(cause) && cause.Impact == finding.Outage && !cause.Prohibits(finding.Start()) {
 		return false
 	}
 
-	causes := ruleOf(f).Causes
-	effects := ruleOf(cause).Effects
+	causes := clusterrules.Of(f).Causes
+	effects := clusterrules.Of(cause).Effects
 	switch {
 	case check.HasRule(cause, causes.InCluster...) || check.HasRule(f, effects.InCluster...):
 		return true
@@ -194,8 +177,8 @@ func (a causeAnalysis) isErrorOf(scope finding.ErrorScope, cause, f finding.Find
 	if scope == finding.OfNoNode || !canStopNode {
 		return false
 	}
-	isReversed := f.Severity == finding.Error && canFollow(ruleOf(cause), ruleOf(f))
-	if isReversed || ruleOf(cause).Effects.NotOfItsNode {
+	isReversed := f.Severity == finding.Error && canFollow(clusterrules.Of(cause), clusterrules.Of(f))
+	if isReversed || clusterrules.Of(cause).Effects.NotOfItsNode {
 		return false
 	}
 
@@ -218,7 +201,7 @@ func canFollow(rule, cause *finding.Rule) bool {
 // repeats reports whether two findings describe one fault, and can be printed as one.
 func (a causeAnalysis) repeats(x, y finding.Finding) bool {
 	// The linter finds these faults in the files, and another check finds them in the cluster.
-	if check.HasRule(x, tooFewBrokersRules...) && check.HasRule(y, tooFewBrokersRules...) {
+	if check.HasRule(x, clusterrules.TooFewBrokersRules...) && check.HasRule(y, clusterrules.TooFewBrokersRules...) {
 		return x.Key == y.Key && x.Cluster == y.Cluster
 	}
 	if x.Rule != y.Rule {
@@ -245,7 +228,7 @@ func (a causeAnalysis) repeats(x, y finding.Finding) bool {
 }
 
 func isAboutQuorum(f finding.Finding) bool {
-	return check.HasRule(f, controllersUnavailable) || check.HasRule(f, quorum.Rules...)
+	return check.HasRule(f, clusterrules.ControllersUnavailable) || check.HasRule(f, quorum.Rules...)
 }
 
 // isLessPreciseCopy reports whether a check has reported f, and the linter has reported the

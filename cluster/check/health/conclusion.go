@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/health/settings"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -42,7 +43,7 @@ func (d *Diagnosis) ProtectsData(f finding.Finding) bool {
 	if check.HasRule(f, load.CorruptFile) {
 		return true
 	}
-	return d.threatensData(f) || len(f.Forbids) > 0 || slices.Contains(ephemeralDataRules, f.Rule)
+	return d.threatensData(f) || len(f.Forbids) > 0 || slices.Contains(settings.EphemeralDataRules, f.Rule)
 }
 
 // CanWait reports whether the advice of f would only distract from an error in the same report.

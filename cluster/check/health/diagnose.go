@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // areas is the order in which areas are listed.
@@ -41,7 +41,7 @@ type Diagnosis struct {
 	NeedsSecondLook bool `json:"-"`
 
 	hazardRules []string // the rules of the findings that predict irreversible harm
-	lacksAccess bool     // see isLimitedToPods
+	lacksAccess bool     // see IsLimitedToPods
 }
 
 // Scope is the widest kind of subject that a [Diagnosis] has examined.
@@ -68,15 +68,15 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
 	diagnosis.Checked = []finding.Area{}
 	var preconditions []finding.Precondition
-	var conditions []verdict.Condition
+	var evidence []verdict.Condition
 	for _, cluster := range clusters {
-		report := check.Run(amongOthers(cluster, clusters), Checks())
+		report := check.Run(conditions.AmongOthers(cluster, clusters), Checks())
 		preconditions = append(preconditions, report.Preconditions...)
 		diagnosis.add(cluster, report)
-		conditions = append(conditions, report.Conditions...)
+		evidence = append(evidence, report.Conditions...)
 	}
 
-	diagnosis.assess(clusters, conditions, hasPods)
+	diagnosis.assess(clusters, evidence, hasPods)
 	diagnosis.Findings = causeAnalysis{nodes: nodes}.group(diagnosis.Findings)
 
 	// This step comes last, because it moves a prohibition before the fixes that refer to it.
@@ -89,11 +89,11 @@ func Diagnose(clusters []*facts.Cluster) *Diagnosis {
 
 // assess sets the scope and the verdict. A check that has failed may hide a finding, so it rules out
 // a good verdict even if it examines no condition.
-func (d *Diagnosis) assess(clusters []*facts.Cluster, conditions []verdict.Condition, hasPods bool) {
+func (d *Diagnosis) assess(clusters []*facts.Cluster, evidence []verdict.Condition, hasPods bool) {
 	failed := verdict.FailedChecks(d.NotChecked)
-	if slices.ContainsFunc(clusters, needsQuery) {
+	if slices.ContainsFunc(clusters, conditions.NeedsQuery) {
 		d.Scope = OfRunningCluster
-		d.Assessment = verdict.Decide(RunningConditions, conditions, failed...)
+		d.Assessment = verdict.Decide(conditions.Running, evidence, failed...)
 		d.listGaps()
 		return
 	}
@@ -124,14 +124,6 @@ func (d *Diagnosis) listGaps() {
 
 func oneLine(message string) string { return strings.ReplaceAll(message, "\n", "; ") }
 
-// amongOthers returns a copy of cluster whose premises name the rest of clusters.
-func amongOthers(cluster *facts.Cluster, clusters []*facts.Cluster) *facts.Cluster {
-	diagnosed := *cluster
-	diagnosed.Premises.MayBeCopies = true
-	diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, func(c *facts.Cluster) bool { return c == cluster })
-	return &diagnosed
-}
-
 // sortAndDeduplicate orders Checked and NotChecked, and removes the areas that several
 // checks or clusters have in common.
 func (d *Diagnosis) sortAndDeduplicate() {
@@ -148,7 +140,7 @@ func (d *Diagnosis) sortAndDeduplicate() {
 // add merges the report about one cluster into d.
 func (d *Diagnosis) add(cluster *facts.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
-	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, isLimitedToPods)
+	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, conditions.IsLimitedToPods)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
 	for _, hazard := range report.Hazards {
 		d.hazardRules = append(d.hazardRules, hazard.Rule)
@@ -171,18 +163,4 @@ func (d *Diagnosis) add(cluster *facts.Cluster, report *check.Report) {
 		skipped.Because = oneLine(skipped.Because)
 		d.NotChecked = finding.AppendSkipped(d.NotChecked, skipped)
 	}
-}
-
-// needsQuery reports whether the user has asked about a running cluster, and not only about files
-// or pods.
-func needsQuery(cluster *facts.Cluster) bool {
-	return len(sliceutil.Reject(cluster.Quorums, isLimitedToPods)) > 0 ||
-		slices.ContainsFunc(cluster.Nodes, (*facts.Node).RunsOnHost)
-}
-
-// isLimitedToPods reports whether a query of a k8s:// address has failed because kraftctl lacks the
-// credentials or the permission for Kafka. Many users have access only to Kubernetes.
-func isLimitedToPods(query *facts.QuorumQuery) bool {
-	cause := query.Status.Reason.Cause
-	return query.IsForwarded && (cause == facts.ClientSettings || cause == facts.LoginRefused)
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/cluster/check/advice"
+	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
@@ -37,10 +39,11 @@ func TestSixtyBrokersAreOneFinding(t *testing.T) {
 
 func TestGroupingKeepsEveryProhibition(t *testing.T) {
 	var findings []finding.Finding
-	for id := range int32(2 * maxSeparateFixes) {
-		f := brokerDown.At(finding.Place{}, "broker %d is down", id)
+	for id := range int32(2 * advice.MaxSeparateFixes) {
+		f := clusterrules.BrokerDown.At(finding.Place{}, "broker %d is down", id)
 		f.NodeID = &id
-		f.Fix = finding.Forbidf(finding.Format(id), "Do not format broker %d.", id).Then(startFix("broker", id))
+		f.Fix = finding.Forbidf(finding.Format(id), "Do not format broker %d.", id).
+			Then(advice.StartNodesFix("broker", id))
 		findings = append(findings, f)
 	}
 	if got := groupSharedSymptoms(findings); len(got) != 1 || len(got[0].Forbids) != len(findings) {

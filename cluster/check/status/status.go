@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -80,7 +80,7 @@ type Partitions struct {
 func Summarize(clusters []*facts.Cluster) *Summary {
 	s := &Summary{Version: 1, LeaderID: NoLeader, LeaderEpoch: -1, Nodes: []nodestate.Node{}}
 	if ids := clusterIDs(clusters); len(ids) > 1 && !slices.ContainsFunc(clusters, hasConflicts) {
-		s.decide(health.RunningConditions, nil, verdict.GapFor("the state of the cluster", facts.Reason{
+		s.decide(conditions.Running, nil, verdict.GapFor("the state of the cluster", facts.Reason{
 			Cause:   facts.ClientSettings,
 			Message: "the arguments belong to different clusters (" + text.And(ids) + ")",
 			Hint:    "pass the address or the files of only one cluster",
@@ -103,16 +103,16 @@ func Summarize(clusters []*facts.Cluster) *Summary {
 	unusable := unusableInputs(clusters, hasLeader || hasStored)
 	switch {
 	case slices.ContainsFunc(clusters, func(c *facts.Cluster) bool { return len(c.Quorums) > 0 }):
-		s.decide(health.RunningConditions, health.Conditions(clusters), unusable...)
+		s.decide(conditions.Running, conditions.Assess(clusters), unusable...)
 	case hasStored:
-		s.decide(health.StoredConditions, health.Conditions([]*facts.Cluster{stored}), unusable...)
+		s.decide(conditions.Stored, conditions.Assess([]*facts.Cluster{stored}), unusable...)
 		if s.Verdict == verdict.Healthy {
 			s.Verdict = verdict.NoStoredProblems
 		}
 	case len(unusable) > 0:
-		s.decide(health.RunningConditions, nil, unusable...)
+		s.decide(conditions.Running, nil, unusable...)
 	default:
-		s.decide(health.RunningConditions, nil, verdict.GapFor("the state of the cluster",
+		s.decide(conditions.Running, nil, verdict.GapFor("the state of the cluster",
 			facts.Reason{Message: "the arguments have neither a running cluster nor a metadata log"}))
 	}
 	return s

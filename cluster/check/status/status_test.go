@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/status"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -59,7 +59,7 @@ func fileSettings(keysAndValues ...string) facts.Fact[map[string]remote.BrokerCo
 
 func withSetting(key, value string) func(fixture) {
 	return func(f fixture) {
-		if slices.Contains(health.ConditionKeys(), key) { // the command requests no other keys
+		if slices.Contains(conditions.ConfigKeys(), key) { // the command requests no other keys
 			f.RemoteConfigs[3] = fileSettings(key, value)
 		}
 	}

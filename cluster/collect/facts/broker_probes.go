@@ -2,6 +2,7 @@ package facts
 
 import (
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -49,3 +50,9 @@ func IsNearlyFull(dir remote.LogDir) bool {
 // ReplicaEnds holds the log ends that running brokers have reported, by node ID and partition name.
 // A replica without an entry is unknown, not empty.
 type ReplicaEnds map[int32]map[string]metalog.OffsetAndEpoch
+
+// FindProbe returns the results of querying the broker with the given ID, or nil.
+func FindProbe(probes []*BrokerProbe, id int32) *BrokerProbe {
+	probe, _ := sliceutil.Find(probes, func(probe *BrokerProbe) bool { return probe.NodeID == id })
+	return probe
+}

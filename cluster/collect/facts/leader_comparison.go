@@ -50,7 +50,7 @@ func (n *Node) HasChangedVoters() bool {
 // It is false for a bare directory, which may be an incomplete copy.
 func (n *Node) HasUnidentifiedLog() bool {
 	dir := n.Directory(n.Settings().MetadataLogDir)
-	if dir == nil || !dir.HasMetadataLog || n.MayHaveOtherDirectories || n.Ready || n.Running {
+	if dir == nil || !dir.HasMetadataLog || n.MayHaveOtherDirectories || n.IsAlreadyUp() {
 		return false
 	}
 

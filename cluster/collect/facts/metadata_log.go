@@ -27,7 +27,7 @@ func (m *Metadata) TopicsMissingFrom(other *Metadata) []clusterid.ID {
 // UnlistedReplicas returns the replicas of a stopped node that have held records, and that the
 // usable part of the node's own metadata log does not assign to it. Deleted topics do not count.
 func (n *Node) UnlistedReplicas() []Replica {
-	if n.Ready || n.Running || !n.MetadataLog.Known() {
+	if n.IsAlreadyUp() || !n.MetadataLog.Known() {
 		return nil
 	}
 	log := n.MetadataLog.Value

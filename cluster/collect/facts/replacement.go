@@ -65,7 +65,7 @@ func (n *Node) DirectoryWithID(id clusterid.ID) *Directory {
 // the node's metadata log lacks. Unlike being caught up, that is not true of a node that has just stopped.
 // status may be nil.
 func (n *Node) IsBehindFollower(status *quorum.Status) bool {
-	if status == nil || !n.MetadataLog.Known() || n.Ready || n.Running {
+	if status == nil || !n.MetadataLog.Known() || n.IsAlreadyUp() {
 		return false
 	}
 	end := n.MetadataLog.Value.EndOffset

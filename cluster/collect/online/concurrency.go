@@ -3,7 +3,9 @@
 package online
 
 import (
+	"context"
 	"sync"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -27,4 +29,14 @@ func queryTogether(queries ...func()) {
 // It is for items whose number grows with the size of the cluster.
 func forEachProbe[T any](items []T, probe func(T)) {
 	sliceutil.ForEachConcurrently(items, maxConcurrentProbes, func(_ int, item T) { probe(item) })
+}
+
+// Sleep waits until the duration has elapsed. It returns false if ctx ends first.
+func Sleep(ctx context.Context, duration time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(duration):
+		return true
+	}
 }

@@ -61,3 +61,9 @@ func (n *Node) queryRunningConfig(connector Connector) facts.Fact[map[string]rem
 
 	return queryBrokerConfig(conn, conn.Servers()[0], n.Member.ID)
 }
+
+func (q *Querier) addRunningConfig(node *Node) {
+	if node.isRespondingBroker() {
+		node.RunningConfig = node.queryRunningConfig(q.Connector)
+	}
+}

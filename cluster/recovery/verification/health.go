@@ -4,8 +4,12 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
+	"github.com/kraftctl/kraftctl/cluster/check/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/health"
-	"github.com/kraftctl/kraftctl/cluster/check/infer"
+	"github.com/kraftctl/kraftctl/cluster/check/health/coordinators"
+	"github.com/kraftctl/kraftctl/cluster/check/health/nodes"
+	"github.com/kraftctl/kraftctl/cluster/check/health/settings"
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/start/metadatalog"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
@@ -19,7 +23,7 @@ import (
 // healthChecks returns the checks of doctor, except the linter's. A recovery does not change the
 // configuration files. The guards are omitted too, because they can withdraw a finding that shows a problem.
 func healthChecks() check.Suite {
-	checks := health.Checks().Filter(func(c *check.Check) bool { return c != health.LintCheck })
+	checks := health.Checks().Filter(func(c *check.Check) bool { return c != settings.LintCheck })
 	checks.Guards = nil
 	return checks
 }
@@ -53,7 +57,7 @@ func (v *verifier) findProblems() []finding.Finding {
 	}
 	if len(v.returned) > 0 {
 		duplicates := sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
-			return f.Severity > finding.Info && check.HasRule(f, health.NodeRunsTwice)
+			return f.Severity > finding.Info && check.HasRule(f, nodes.NodeRunsTwice)
 		})
 		return finding.ApplyProhibitions(append(duplicates, v.findingsOfReturnedNodes()...))
 	}
@@ -63,7 +67,7 @@ func (v *verifier) findProblems() []finding.Finding {
 		excused = v.absentNodes()
 	}
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
-		isProblem := isClusterError(f) || check.HasRule(f, health.ReplicasNotInSync)
+		isProblem := isClusterError(f) || check.HasRule(f, clusterrules.ReplicasNotInSync)
 		return isProblem && !isAboutStrays(f) && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
 	})
 }
@@ -85,20 +89,22 @@ func (v *verifier) hasOfflinePartition() bool {
 	return false
 }
 
-func isHangingTransaction(f finding.Finding) bool { return check.HasRule(f, health.HangingTransaction) }
+func isHangingTransaction(f finding.Finding) bool {
+	return check.HasRule(f, coordinators.HangingTransaction)
+}
 
 // hasOtherHistory reports whether a finding is about a node with metadata that the recovery has replaced.
 func hasOtherHistory(f finding.Finding) bool {
 	return !isAboutStrays(f) &&
-		check.HasRule(f, infer.SnapshotDiverged, metadatalog.SnapshotVotersDiffer, infer.MetadataLost,
-			infer.NodeReplaced)
+		check.HasRule(f, clusterrules.SnapshotDiverged, metadatalog.SnapshotVotersDiffer, clusterrules.MetadataLost,
+			clusterrules.NodeReplaced)
 }
 
 // isAboutStrays reports whether doctor has inferred a reset of one node's metadata from its strays, which
 // a recovery may have given up. The check for strays compares them with the plan.
 func isAboutStrays(f finding.Finding) bool {
 	isAboutLog := slices.Contains(f.Procedures, risky.DiscardDivergedLog.Name)
-	return check.HasRule(f, infer.MetadataLost) && f.NodeID != nil && !isAboutLog
+	return check.HasRule(f, clusterrules.MetadataLost) && f.NodeID != nil && !isAboutLog
 }
 
 // checkHealth fails for metadata of another history. For any other problem it is pending, because most
@@ -127,15 +133,15 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 	}
 
 	// The errors that remain are excused, or are listed as remaining work.
-	conditions := sliceutil.Map(v.Health.Conditions, tolerateLostNodes)
-	assessment := verdict.Decide(health.RunningConditions, conditions, verdict.FailedChecks(v.Health.NotChecked)...)
+	tolerated := sliceutil.Map(v.Health.Conditions, tolerateLostNodes)
+	assessment := verdict.Decide(conditions.Running, tolerated, verdict.FailedChecks(v.Health.NotChecked)...)
 	if assessment.Verdict != verdict.Healthy {
 		return CheckPending.resultf("%s", assessment.Conclusion())
 	}
 
 	// Even a denied request must not hide this expected result of lost records.
 	if v.plan.TopicData.MayLoseTransactions {
-		mayHideHang := func(skipped finding.Skipped) bool { return skipped.MayHide(health.HangingTransaction) }
+		mayHideHang := func(skipped finding.Skipped) bool { return skipped.MayHide(coordinators.HangingTransaction) }
 		if skipped, isSkipped := sliceutil.Find(v.Health.NotChecked, mayHideHang); isSkipped {
 			return CheckPending.resultf("the open transactions were NOT checked: %s", skipped.Because)
 		}
@@ -145,7 +151,7 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 	if slices.ContainsFunc(problems, isHangingTransaction) {
 		result.caveats = append(result.caveats, "a hanging transaction blocks read_committed consumers")
 	}
-	for _, problem := range verdict.Decide(health.RunningConditions, v.Health.Conditions).Reasons.Problems {
+	for _, problem := range verdict.Decide(conditions.Running, v.Health.Conditions).Reasons.Problems {
 		if problem.Effect == verdict.RejectsWrites {
 			result.caveats = append(result.caveats, problem.Clause+", so writes with acks=all fail there")
 		}

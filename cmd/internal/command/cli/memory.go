@@ -3,8 +3,11 @@ package cli
 import (
 	"runtime/debug"
 	"runtime/metrics"
+	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/kraftctl/kraftctl/cluster/source"
 )
 
 const (
@@ -22,6 +25,9 @@ const (
 	// readingGCPercent is the value of GOGC while logs are read. It is low enough for two
 	// copies of the metadata of a cluster with a million partitions to fit in 256 MiB.
 	readingGCPercent = 40
+
+	// diagnosingGCPercent is the value of GOGC for a diagnosis that leaves much garbage.
+	diagnosingGCPercent = 30
 )
 
 // hasOwnGCPercent records that [App.CollectAt] has set GOGC, so that opening a log does not
@@ -85,6 +91,21 @@ func leastUsefulLimit() int64 {
 // little, because they keep most of what they allocate or have a small heap.
 func (app *App) CollectLessOften() (stop func()) {
 	return app.CollectAt(relaxedGCPercent)
+}
+
+// TuneForDiagnosis is like [App.LimitMemory], but also chooses GOGC for the checks of set.
+//
+// Most allocations are cluster metadata that stays in use, so frequent garbage collection would
+// free little. The replicas in archives are different: the checks create garbage for each of them,
+// and the collector does not have to scan their packed lists. A leader's log is different too:
+// every response and every replay leaves megabytes of garbage.
+func (app *App) TuneForDiagnosis(set *source.Set) (stop func()) {
+	hasArchives := slices.ContainsFunc(set.Nodes, func(node *source.Node) bool { return node.Backup != nil })
+	mayFetchLog := len(set.Clusters) > 0 || len(set.Configs()) > 0
+	if hasArchives || mayFetchLog {
+		return app.CollectAt(diagnosingGCPercent)
+	}
+	return app.CollectLessOften()
 }
 
 // CollectAt is like [App.LimitMemory], but also sets GOGC for the rest of the process.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/status"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect"
@@ -188,7 +188,7 @@ func (o *statusOptions) summarize(
 	if err != nil {
 		return nil, err
 	}
-	facts := collect.State(ctx, set, needs, health.ConditionKeys()...)
+	facts := collect.State(ctx, set, needs, conditions.ConfigKeys()...)
 	summary := status.Summarize(facts.Clusters)
 
 	// --watch and --wait query the cluster again anyway.

@@ -9,7 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/health"
+	"github.com/kraftctl/kraftctl/cluster/check/advice"
+	"github.com/kraftctl/kraftctl/cluster/check/health/settings"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -131,7 +132,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	checks := start.ClusterChecks()
 	if len(set.Lint.Sources) > 0 {
 		// Only the linter knows the nodes in a Compose file.
-		checks.Health = check.List{health.LintCheck}
+		checks.Health = check.List{settings.LintCheck}
 	}
 	collected, needs, err := o.collectFacts(ctx, app, set, checks, overrides)
 	if err != nil {
@@ -146,7 +147,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 
 	report := &preflightReport{Report: checkStarts(collected, checks)}
 	for _, cluster := range collected.Clusters {
-		check.NameVariables(report.Findings, cluster.Nodes)
+		advice.NameVariables(report.Findings, cluster.Nodes)
 	}
 	for _, file := range set.CopiedConfigs {
 		report.NotChecked = append(report.NotChecked, finding.Skipped{
@@ -159,7 +160,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		report.Findings = append(report.Findings, upgradeFindings(collected)...)
 	}
 
-	check.CompleteCommands(report.Findings, set.ConfigNames(), overrides)
+	advice.CompleteCommands(report.Findings, set.ConfigNames(), overrides)
 	attributeToCopies(report.Findings, set)
 	report.MarkNodesWithErrors()
 	report.Warnings = app.Warnings()
