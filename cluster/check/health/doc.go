@@ -20,7 +20,8 @@
 //	pods           Kubernetes pods, and Strimzi
 //
 // A subject never imports another. What two of them need is a conclusion in package infer, a fix
-// in package advice, or a rule in package clusterrules.
+// in package advice, or a rule in package clusterrules. The folder shared has the code that only
+// health checks need: the conditions of the verdict, and the findings about logged messages.
 //
 // # Where to start reading
 //

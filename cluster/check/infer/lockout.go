@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/peering"
+	"github.com/kraftctl/kraftctl/cluster/check/infer/peering"
 	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/validate/rules"

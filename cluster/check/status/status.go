@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/check/conditions"
+	"github.com/kraftctl/kraftctl/cluster/check/health/shared/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"

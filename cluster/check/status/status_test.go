@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cluster/check/conditions"
+	"github.com/kraftctl/kraftctl/cluster/check/health/shared/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/status"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"

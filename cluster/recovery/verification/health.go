@@ -5,11 +5,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
-	"github.com/kraftctl/kraftctl/cluster/check/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/health"
 	"github.com/kraftctl/kraftctl/cluster/check/health/coordinators"
 	"github.com/kraftctl/kraftctl/cluster/check/health/nodes"
 	"github.com/kraftctl/kraftctl/cluster/check/health/settings"
+	"github.com/kraftctl/kraftctl/cluster/check/health/shared/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/check/start/metadatalog"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"

@@ -3,8 +3,8 @@ package nodes
 import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
+	"github.com/kraftctl/kraftctl/cluster/check/health/shared/logfindings"
 	"github.com/kraftctl/kraftctl/cluster/check/infer"
-	"github.com/kraftctl/kraftctl/cluster/check/logfindings"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
-	"github.com/kraftctl/kraftctl/cluster/check/logfindings"
+	"github.com/kraftctl/kraftctl/cluster/check/health/shared/logfindings"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/source/podstatus"
 	"github.com/kraftctl/kraftctl/internal/fault"

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/advice"
 	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
-	"github.com/kraftctl/kraftctl/cluster/check/logfindings"
+	"github.com/kraftctl/kraftctl/cluster/check/health/shared/logfindings"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/source/podstatus"
 	"github.com/kraftctl/kraftctl/internal/finding"

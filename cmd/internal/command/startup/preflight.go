@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/advice"
+	"github.com/kraftctl/kraftctl/cluster/check/adapt"
 	"github.com/kraftctl/kraftctl/cluster/check/health/settings"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect"
@@ -147,7 +147,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 
 	report := &preflightReport{Report: checkStarts(collected, checks)}
 	for _, cluster := range collected.Clusters {
-		advice.NameVariables(report.Findings, cluster.Nodes)
+		adapt.NameVariables(report.Findings, cluster.Nodes)
 	}
 	for _, file := range set.CopiedConfigs {
 		report.NotChecked = append(report.NotChecked, finding.Skipped{
@@ -160,7 +160,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		report.Findings = append(report.Findings, upgradeFindings(collected)...)
 	}
 
-	advice.CompleteCommands(report.Findings, set.ConfigNames(), overrides)
+	adapt.CompleteCommands(report.Findings, set.ConfigNames(), overrides)
 	attributeToCopies(report.Findings, set)
 	report.MarkNodesWithErrors()
 	report.Warnings = app.Warnings()

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
-	"github.com/kraftctl/kraftctl/cluster/check/conditions"
+	"github.com/kraftctl/kraftctl/cluster/check/health/shared/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/infer"
 	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
