@@ -1,8 +1,10 @@
 package early
 
 import (
+	"iter"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -90,5 +92,18 @@ func (b *Broker) inferUnfenced() {
 	if !b.Known.Has(Fenced) {
 		b.Fenced = false
 		b.Known |= Fenced
+	}
+}
+
+// FencedBrokers yields the IDs of the older brokers that are known to be fenced, in unspecified order. img
+// is the result of the records so far.
+func (s *State) FencedBrokers(img *image.Image) iter.Seq[int32] {
+	return func(yield func(int32) bool) {
+		for id, broker := range s.brokers {
+			isReplaced := s.settled[tree.AffectedPaths(img, &brokerRecord{BrokerId: id})[0]]
+			if broker.Fenced && !isReplaced && !yield(id) {
+				return
+			}
+		}
 	}
 }

@@ -3,6 +3,7 @@ package early
 // The conclusions in this file follow from how Kafka's PartitionChangeBuilder writes its records.
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -82,6 +83,19 @@ func (t *Topic) changePartition(r *metadata.PartitionChangeRecord) *PartitionCha
 	after.Known = c.Before.Known | c.Set
 	t.partitions[r.PartitionId] = *after
 	return c
+}
+
+// OfflinePartitions yields the partitions of older topics that are known to have no leader, in unspecified order.
+func (s *State) OfflinePartitions() iter.Seq2[*Topic, int32] {
+	return func(yield func(*Topic, int32) bool) {
+		for _, topic := range s.topics {
+			for id, p := range topic.partitions {
+				if p.Known.Has(Leader) && p.Offline() && !yield(topic, id) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // clearELR applies a ClearElrRecord. An empty name stands for all topics.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -22,6 +23,7 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	if o.recent != nil {
 		o.recent.abandonments.observeRegistration(old, broker, o.step.Timestamp)
 	}
+	o.trackRegistration(old, broker)
 
 	// A new process can register as soon as the old session has expired, even before the fencing.
 	var how departure
@@ -119,6 +121,7 @@ func (o *observer) observeBrokerChange(id int32) {
 	}
 
 	o.reportFencing(&old, broker)
+	o.trackBrokerChange(&old, broker)
 	o.reportDirectoryChanges(old.Directories, broker)
 	o.reportCordons(&old, broker)
 }
@@ -142,6 +145,58 @@ func (o *observer) reportFencing(old, broker *image.Broker) {
 	}
 	if broker.InControlledShutdown && !old.InControlledShutdown {
 		o.emit(BrokerShutdown, nodes, "broker %d began a controlled shutdown", id)
+	}
+}
+
+// trackBrokerChange begins and ends the outages that a change of a broker's registration shows.
+func (o *observer) trackBrokerChange(old, broker *image.Broker) {
+	o.trackBrokerOutage(old, broker)
+	if broker.InControlledShutdown && !old.InControlledShutdown {
+		o.outages.attribute(broker.ID, o.step.Timestamp, ControlledShutdown)
+	}
+	for _, id := range without(old.Directories, broker.Directories) {
+		o.outages.attribute(broker.ID, o.step.Timestamp, DirectoryFailure)
+		o.outages.beginDirectory(broker.ID, id, o.position())
+	}
+}
+
+// trackRegistration is like [observer.trackBrokerChange] for a new registration. old is nil if the state had none.
+func (o *observer) trackRegistration(old, broker *image.Broker) {
+	if replaced := o.older.ReplacedBroker; replaced != nil && replaced.Known.Has(early.Fenced) {
+		old = &replaced.Broker
+	}
+	if old == nil {
+		old = &image.Broker{Fenced: true} // a broker has no outage before it has served clients
+	}
+	o.trackBrokerOutage(old, broker)
+
+	// A failed directory stays offline until its broker restarts, and a new directory takes its place.
+	hasNewDirectory := len(without(broker.Directories, old.Directories)) > 0
+	o.outages.endDirectories(broker.ID, o.position(), func(id metadata.UUID) Outcome {
+		switch {
+		case slices.Contains(broker.Directories, id):
+			return Recovered
+		case hasNewDirectory:
+			return Removed
+		default:
+			return ""
+		}
+	})
+}
+
+// trackBrokerOutage begins or ends the outage of a broker if the current record fences or unfences it.
+func (o *observer) trackBrokerOutage(old, broker *image.Broker) {
+	switch {
+	case old.Fenced == broker.Fenced:
+	case !broker.Fenced:
+		o.outages.endBroker(broker.ID, o.position(), Recovered)
+	default:
+		cause := Fencing
+		if old.InControlledShutdown {
+			cause = ControlledShutdown
+		}
+		o.outages.attribute(broker.ID, o.step.Timestamp, cause)
+		o.outages.beginBroker(broker.ID, o.position(), cause)
 	}
 }
 

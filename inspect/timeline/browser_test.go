@@ -5,6 +5,7 @@ package timeline_test
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -116,6 +117,48 @@ func checkSplitBrainColor(t *testing.T, page *browser.Tab) {
 	}
 }
 
+// TestPageListsOutages checks that the table of outages has the data of the JSON form, and follows the filters.
+func TestPageListsOutages(t *testing.T) {
+	events := readEvents(t, timeline.DefaultOptions(), quorumLog(t))
+	page := openPage(t, events)
+	listed := func() []string {
+		return browser.Eval[[]string](page, `[...$("outage-rows").rows].map((row) => row.lastChild.textContent)`)
+	}
+
+	outages := readOutages(t, timeline.DefaultOptions(), quorumLog(t))
+	checkOutageTexts(t, outages, listed()...)
+	checkContains(t, page.Text("#outages"), "outages, longest first", "not ended", "A crash appears in the log only")
+
+	// The descriptions name only the first partitions, but the search finds all.
+	page.Do(chromedp.SendKeys(chromedp.CSS("#search"), "t-rf1-3"))
+	outages = slices.DeleteFunc(outages, func(o listedOutage) bool {
+		return !slices.Contains(o.Partitions, timeline.TopicPartition{Topic: "t-rf1", Partition: 3})
+	})
+	checkOutageTexts(t, outages, listed()...)
+
+	page.Do(chromedp.Click(chromedp.CSS("#outage-rows tr")))
+	checkContains(t, page.Text("#detail"), "duration: 35.5s", "t-rf1 (1,3)")
+	checkContains(t, page.Text("#rows .picked"), "2026-11-21T06:20:45.633Z", "partition-offline")
+}
+
+func TestPageKeepsTheAxisInViewWithManyNodes(t *testing.T) {
+	dir := t.TempDir()
+	opts := simulate.Options{Size: 200 << 10, SegmentSize: 1 << 30, Seed: 1, Brokers: 30}
+	if err := simulate.Write(dir, opts); err != nil {
+		t.Fatal(err)
+	}
+	page := openPage(t, readEvents(t, timeline.DefaultOptions(), openLog(t, dir)))
+
+	isVisible := browser.Eval[bool](page, `(() => {
+		const { left, top, bottom } = $("axis").getBoundingClientRect();
+		const isScrolled = $("nodes").scrollHeight > $("nodes").clientHeight;
+		return isScrolled && [top + 1, bottom - 1].every((y) => document.elementFromPoint(left + 200, y) === $("axis"));
+	})()`)
+	if !isVisible {
+		t.Error("the time axis is out of view, or the lanes do not need scrolling")
+	}
+}
+
 // checkSearchAndDetails searches for the election at offset 127, and opens its details.
 func checkSearchAndDetails(t *testing.T, page *browser.Tab, total int) {
 	t.Helper()
@@ -140,7 +183,8 @@ func checkFilters(t *testing.T, page *browser.Tab, events *eventLog) {
 	total := len(events.Events)
 
 	page.Run(`$("search").value = ""; $("level").value = ` + criticalOnly + `; filter()`)
-	critical := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline)
+	critical := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline) +
+		events.count(timeline.UnderMinISR)
 	checkEventCount(t, page, "with only critical events", critical, total)
 
 	page.Run(`$("level").value = ` + allSeverities + `; $("node").value = "2"; filter()`)
@@ -289,7 +333,7 @@ func TestPageSearchesAllPartitions(t *testing.T) {
 		filter();
 		shown.some((i) => events[i][OFFSET] === %d && kinds[events[i][KIND]] === "%s")`
 	for _, e := range events.Events {
-		for topic, ranges := range e.Partitions {
+		for topic, ranges := range e.Ranges {
 			// The last ID in "0-11,14" is 14.
 			lastID := ranges[strings.LastIndexAny(ranges, "-,")+1:]
 			if !browser.Eval[bool](page, fmt.Sprintf(searchFindsEvent, topic, lastID, e.Offset, e.Kind)) {

@@ -3,8 +3,6 @@ package timeline
 // This file handles timestamps that decrease; see [metalog.ClockCorrection].
 
 import (
-	"slices"
-
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -16,19 +14,10 @@ func (t *Timeline) trackClock(p *part, r *metalog.Record) {
 	}
 }
 
-// ClockNote returns the note that the time goes back within the selected range, or "". It is final only
-// after the events have been read.
-func (t *Timeline) ClockNote() string {
+// clockNote returns the note that the time goes back within the selected range, or "".
+func (t *Timeline) clockNote() string {
 	isSelected := func(c metalog.ClockCorrection) bool {
 		return t.opts.Contains(c.Offset, c.To) || t.opts.Contains(c.Offset-1, c.From)
 	}
 	return metalog.DescribeClockCorrections(sliceutil.Filter(t.clock.Corrections, isSelected))
-}
-
-// allNotes returns t.Notes and the note about the clock. Call it after the events have been read.
-func (t *Timeline) allNotes() []string {
-	if note := t.ClockNote(); note != "" {
-		return append(slices.Clip(t.Notes), note)
-	}
-	return t.Notes
 }

@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -127,7 +128,7 @@ func (e *Event) appendDescription(dst []byte) []byte {
 
 	// The subject holds the fixed words around the partitions and the detail.
 	dst = append(dst, e.subject.prefix...)
-	dst = e.appendPartitions(dst)
+	dst = appendPartitions(dst, e.partitions[:e.Count], len(e.Topics))
 	dst = append(dst, e.subject.infix...)
 	dst = append(dst, detail...)
 	dst = append(dst, e.subject.suffix...)
@@ -138,28 +139,28 @@ func (e *Event) appendDescription(dst []byte) []byte {
 }
 
 // appendPartitions appends "partition a-0" or "13 partitions in 4 topics (a-0, a-1, a-2, ...)".
-func (e *Event) appendPartitions(dst []byte) []byte {
-	if e.Count == 1 {
+func appendPartitions(dst []byte, partitions []partitionChange, topicCount int) []byte {
+	if len(partitions) == 1 {
 		dst = append(dst, "partition "...)
-		return e.partitions[0].appendName(dst)
+		return partitions[0].appendName(dst)
 	}
 
-	dst = strconv.AppendInt(dst, int64(e.Count), 10)
+	dst = strconv.AppendInt(dst, int64(len(partitions)), 10)
 	dst = append(dst, " partitions"...)
-	if n := len(e.Topics); n > 1 {
+	if topicCount > 1 {
 		dst = append(dst, " in "...)
-		dst = strconv.AppendInt(dst, int64(n), 10)
+		dst = strconv.AppendInt(dst, int64(topicCount), 10)
 		dst = append(dst, " topics"...)
 	}
 
 	dst = append(dst, " ("...)
-	for i := range min(e.Count, maxExamples) {
+	for i := range min(len(partitions), maxExamples) {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}
-		dst = e.partitions[i].appendName(dst)
+		dst = partitions[i].appendName(dst)
 	}
-	if e.Count > maxExamples {
+	if len(partitions) > maxExamples {
 		dst = append(dst, ", ..."...)
 	}
 	return append(dst, ')')
@@ -194,26 +195,35 @@ func summarizeDetails(changes []partitionChange, unit string) string {
 	return strings.Join(items, ", ")
 }
 
-// listsPartitions reports whether the JSON form has [Event.Partitions]. The text names a single partition.
-func (e *Event) listsPartitions() bool { return len(e.partitions) > 1 }
+// hasRanges reports whether the JSON form has [Event.Ranges].
+func (e *Event) hasRanges() bool { return len(e.partitions) > 1 }
 
 // partitionsByTopic yields the changes of each topic, sorted by topic and partition. It reorders
 // e.partitions, so e must have been described before.
 func (e *Event) partitionsByTopic(yield func(topic string, changes []partitionChange) bool) {
-	slices.SortFunc(e.partitions, func(a, b partitionChange) int {
-		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
-	})
+	slices.SortFunc(e.partitions, comparePartitions)
+	groupByTopic(e.partitions)(yield)
+}
 
-	for remaining := e.partitions; len(remaining) > 0; {
-		topic := remaining[0].topic
-		count := 1
-		for count < len(remaining) && remaining[count].topic == topic {
-			count++
+// comparePartitions orders changes by topic and partition.
+func comparePartitions(a, b partitionChange) int {
+	return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
+}
+
+// groupByTopic yields the changes of each topic in a sorted list.
+func groupByTopic(sorted []partitionChange) iter.Seq2[string, []partitionChange] {
+	return func(yield func(string, []partitionChange) bool) {
+		for remaining := sorted; len(remaining) > 0; {
+			topic := remaining[0].topic
+			count := 1
+			for count < len(remaining) && remaining[count].topic == topic {
+				count++
+			}
+			if !yield(topic, remaining[:count]) {
+				return
+			}
+			remaining = remaining[count:]
 		}
-		if !yield(topic, remaining[:count]) {
-			return
-		}
-		remaining = remaining[count:]
 	}
 }
 

@@ -13,6 +13,9 @@
 // in the queue until it and all older events are complete, so memory use does not grow with
 // the length of the log.
 //
+// The observer also tells an outageTracker when a partition, a broker or a log directory becomes
+// unavailable or returns. After the last record, [Timeline.Outages] has the longest of those periods.
+//
 // [Read] accepts several copies of one cluster's log, typically one from each controller.
 // If the copies have diverged, each branch is a [History] with its own events.
 //

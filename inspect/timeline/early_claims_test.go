@@ -149,16 +149,16 @@ func TestEarlyChangesFollowFromTheCompleteLog(t *testing.T) {
 	})
 }
 
-func TestFirstFencingIsAnOutageOnlyWithProof(t *testing.T) {
+func TestFirstFencingBeginsAnOutageOnlyWithProof(t *testing.T) {
 	election := metadata.NewPartitionChangeRecord()
 	election.Leader = 2
 	tests := []struct {
 		previous metadata.Record
 		want     string
 	}{
-		{previous: &metadata.NoOpRecord{}, want: "# 1 possible broker outage"},
-		{previous: election, want: "# 1 broker outage"},
-		{previous: &metadata.UnfenceBrokerRecord{Id: 2}, want: "# 1 broker outage"},
+		{previous: &metadata.NoOpRecord{}, want: "broker 2 was unavailable\n"},
+		{previous: election, want: "broker 2 was unavailable (fencing)\n"},
+		{previous: &metadata.UnfenceBrokerRecord{Id: 2}, want: "broker 2 was unavailable (fencing)\n"},
 	}
 	for _, test := range tests {
 		cluster := troubledCluster{batches: [][]metadata.Record{
@@ -168,8 +168,8 @@ func TestFirstFencingIsAnOutageOnlyWithProof(t *testing.T) {
 		opts.Kinds = []timeline.Kind{timeline.BrokerFenced}
 
 		text := renderText(t, readEvents(t, opts, cluster.logFrom(t, 1)), 0)
-		if !strings.Contains(text, test.want) || strings.Count(text, "broker outage") != 1 {
-			t.Errorf("after %T: got\n%s\nwant only %q", test.previous, text, test.want)
+		if !strings.Contains(text, test.want) || !strings.Contains(text, "# 1 outage\n") {
+			t.Errorf("after %T: got\n%s\nwant 1 outage with %q", test.previous, text, test.want)
 		}
 	}
 }

@@ -26,12 +26,13 @@ type Event struct {
 	Level      Level  `json:"rating"`
 	Text       string `json:"text"` // a description, not escaped
 
-	// Nodes and Topics are the affected nodes and topics. If several partitions are
-	// affected, Partitions maps each topic to ranges of partition IDs, such as "0-11,14".
-	// Partitions only declares the JSON form: [Event.appendJSON] writes it without building the map.
+	// Nodes, Topics and Partitions are what the event affects. If it combines several changes of
+	// partitions, Ranges also maps each topic to partition IDs, such as "0-11,14". Partitions and
+	// Ranges only declare the JSON form: [Event.appendJSON] writes them without building them.
 	Nodes      []int32           `json:"nodeIds,omitempty"`
 	Topics     []string          `json:"topics,omitempty"`
-	Partitions map[string]string `json:"partitionsByTopic,omitempty"`
+	Ranges     map[string]string `json:"partitionsByTopic,omitempty"`
+	Partitions []TopicPartition  `json:"partitions,omitempty"`
 	Count      int               `json:"count"` // the number of affected partitions or other items
 
 	// Changes has the fields that the records change, with their old and new values, if
@@ -53,16 +54,16 @@ type Event struct {
 	electsLastKnownLeader bool
 	// departure is set for a fencing, and for a registration that replaces an unfenced process.
 	departure departure
-	// mayRepeatFencing is true for the fencing of a broker whose previous state is unknown.
-	mayRepeatFencing bool
 	// isOpen is true while later records can still join the event.
 	isOpen bool
 
+	// topicSizes has the number of partitions of each of Topics, if the event creates or deletes them.
+	topicSizes []int
+
 	// For TopicCreated only.
-	seriesIndex   int32    // the 1-based position in a series of consecutive topic creations
-	nextPartition int32    // the partition ID that is expected next for the last topic
-	newTopicID    string   // set if the topic reuses the name of a deleted topic
-	settings      []string // the initial configuration of the first topic, as KEY=VALUE
+	seriesIndex int32    // the 1-based position in a series of consecutive topic creations
+	newTopicID  string   // set if the topic reuses the name of a deleted topic
+	settings    []string // the initial configuration of the first topic, as KEY=VALUE
 	// awaitsSelectedPartition hides the event unless it gets a partition that the selection includes.
 	awaitsSelectedPartition bool
 
@@ -72,6 +73,20 @@ type Event struct {
 	line       []byte // the description, in place of Text; valid until the next event
 
 	foldWindow int64 // how long after LastTime a record can join, in milliseconds
+}
+
+// A TopicPartition is the JSON form of a partition in an event or an outage.
+type TopicPartition struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+}
+
+// changeCount returns the number of changes that e combines, which does not depend on [Options.Fold].
+func (e *Event) changeCount() int {
+	if e.Kind == TopicCreated {
+		return len(e.Topics)
+	}
+	return max(len(e.partitions), 1)
 }
 
 // accepts reports whether a record with the given timestamp and epoch can still join e.

@@ -1,6 +1,9 @@
 package timeline
 
-import "iter"
+import (
+	"iter"
+	"slices"
+)
 
 // Events is like rawEvents, but sets all exported fields. The tests compare the encoding of these
 // events by package json with the output of [Event.appendJSON].
@@ -17,18 +20,30 @@ func (t *Timeline) Events() iter.Seq2[*Event, error] {
 	}
 }
 
-// fillExportedFields sets Text and Partitions of a folded event.
+// fillExportedFields sets Text, Partitions and Ranges.
 func (e *Event) fillExportedFields() {
 	if len(e.line) > 0 {
 		e.Text = string(e.line)
 	}
 
-	if !e.listsPartitions() {
+	for i, size := range e.topicSizes {
+		for id := range size {
+			e.Partitions = append(e.Partitions, TopicPartition{Topic: e.Topics[i], Partition: int32(id)})
+		}
+	}
+	for topic, changes := range e.partitionsByTopic {
+		for _, change := range changes {
+			e.Partitions = append(e.Partitions, TopicPartition{Topic: topic, Partition: change.partition})
+		}
+	}
+	e.Partitions = slices.Compact(e.Partitions)
+
+	if !e.hasRanges() {
 		return
 	}
-	e.Partitions = make(map[string]string, len(e.Topics))
+	e.Ranges = make(map[string]string, len(e.Topics))
 	for topic, changes := range e.partitionsByTopic {
-		e.Partitions[topic] = string(appendRanges(nil, changes, partitionID))
+		e.Ranges[topic] = string(appendRanges(nil, changes, partitionID))
 	}
 }
 

@@ -28,17 +28,24 @@ var (
 
 // pageData is the DATA constant of the page's script.
 type pageData struct {
-	Kinds       []Kind    `json:"kinds"`
-	Controllers []int32   `json:"controllers"`
-	Brokers     []int32   `json:"brokers"`
-	Copies      []string  `json:"copies"`
-	Histories   []History `json:"histories"`
-	Owners      []string  `json:"owners"` // the nodes of each history
-	Terms       []Term    `json:"terms"`
-	Health      []Health  `json:"health"`
-	Fenced      []*Fence  `json:"fenced"`
-	Topics      []string  `json:"topics"` // events refer to topics by their index in this list
-	Start       int       `json:"start"`  // the index of the event at which the table opens, or -1
+	Kinds       []Kind       `json:"kinds"`
+	Controllers []int32      `json:"controllers"`
+	Brokers     []int32      `json:"brokers"`
+	Copies      []string     `json:"copies"`
+	Histories   []History    `json:"histories"`
+	Owners      []string     `json:"owners"` // the nodes of each history
+	Terms       []Term       `json:"terms"`
+	Health      []Health     `json:"health"`
+	Fenced      []*Fence     `json:"fenced"`
+	Outages     []pageOutage `json:"outages"`
+	Topics      []string     `json:"topics"` // events refer to topics by their index in this list
+	Start       int          `json:"start"`  // the index of the event at which the table opens, or -1
+}
+
+// A pageOutage is a row in the table of outages.
+type pageOutage struct {
+	Cells []string `json:"cells"`
+	Event []any    `json:"event"` // the outage in the form of an event, for the filters
 }
 
 // pageText is the data of the page's template. Either of Incident and Timeline may be nil.
@@ -53,6 +60,10 @@ type timelineText struct {
 	Copies    []string
 	Histories []History
 	Notes     []string
+
+	OutageTitle    string // empty if there are no outages
+	OutageHeadings []string
+	OutageNotes    []string
 }
 
 // A Page is an interactive HTML page that needs neither the network nor other files.
@@ -82,12 +93,22 @@ func NewPage(t *Timeline, incident *Incident) (*Page, error) {
 		}
 	}
 
-	notes := t.allNotes()
-	page.text.Timeline = &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: notes}
+	page.text.Timeline = t.newText()
 	if grouper.bucketMinutes > 0 {
-		page.text.Timeline.Notes = append(slices.Clip(notes), grouper.note())
+		page.text.Timeline.Notes = append(page.text.Timeline.Notes, grouper.note())
 	}
 	return page, nil
+}
+
+// newText returns the text of the page. Call it after the events have been read.
+func (t *Timeline) newText() *timelineText {
+	page := &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.allNotes()}
+	if outages, omitted := t.Outages(); len(outages) > 0 {
+		page.OutageTitle = outageTitle(len(outages), omitted)
+		page.OutageHeadings = outageHeadings
+		page.OutageNotes = explainStarts(outages)
+	}
+	return page
 }
 
 // WriteHTML writes the page. It does not read the log, which may already be closed.
@@ -149,6 +170,11 @@ func (t *Timeline) writeScript(out *bufio.Writer, rows []*pageRow, start int) er
 		fmt.Fprint(out, ",")
 	}
 
+	outages, _ := t.Outages()
+	outageRows := sliceutil.Map(outages, func(o *Outage) pageOutage {
+		return pageOutage{Cells: sliceutil.Map(o.cells(), text.Escape), Event: o.row().cells(&topics, nil)}
+	})
+
 	controllers, brokers := collectNodes(rows)
 	label := func(names ...string) string { return text.Escape(t.label(names)) }
 
@@ -163,6 +189,7 @@ func (t *Timeline) writeScript(out *bufio.Writer, rows []*pageRow, start int) er
 		Terms:       append([]Term{}, t.terms...),
 		Health:      append([]Health{}, t.health.samples...),
 		Fenced:      append([]*Fence{}, t.health.fences...),
+		Outages:     append([]pageOutage{}, outageRows...),
 		Topics:      topics.names,
 		Start:       start,
 	}

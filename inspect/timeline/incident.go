@@ -82,7 +82,7 @@ func findWorst(rows []*pageRow) (index int, ok bool) {
 }
 
 // harmfulKinds are ordered by increasing harm: the loss of replicas, of availability, and of records.
-var harmfulKinds = []Kind{DirectoryFailed, PartitionOffline, LeaderUnclean}
+var harmfulKinds = []Kind{DirectoryFailed, UnderMinISR, PartitionOffline, LeaderUnclean}
 
 // compareHarm compares critical rows by their kind, and then by the number of affected partitions.
 func compareHarm(a, b *pageRow) int {

@@ -7,8 +7,10 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // WriteJSONLines writes each event as a JSON object on its own line.
@@ -51,6 +53,7 @@ func (e *Event) appendJSON(dst []byte) []byte {
 	appendID := func(dst []byte, id int32) []byte { return strconv.AppendInt(dst, int64(id), 10) }
 	dst = appendListMember(dst, `,"nodeIds":[`, e.Nodes, appendID)
 	dst = appendListMember(dst, `,"topics":[`, e.Topics, encode.AppendString)
+	dst = e.appendRangesMember(dst)
 	dst = e.appendPartitionsMember(dst)
 	dst = strconv.AppendInt(append(dst, `,"count":`...), int64(e.Count), 10)
 	dst = appendListMember(dst, `,"changes":[`, e.changes, appendChangeJSON)
@@ -86,9 +89,9 @@ func appendListMember[E any](dst []byte, opening string, list []E, appendElement
 	return append(dst, ']')
 }
 
-// appendPartitionsMember appends the value of [Event.Partitions], unless it is empty.
-func (e *Event) appendPartitionsMember(dst []byte) []byte {
-	if !e.listsPartitions() {
+// appendRangesMember appends the value of [Event.Ranges], unless it is empty. It sorts e.partitions.
+func (e *Event) appendRangesMember(dst []byte) []byte {
+	if !e.hasRanges() {
 		return dst
 	}
 	separator := `,"partitionsByTopic":{`
@@ -101,6 +104,35 @@ func (e *Event) appendPartitionsMember(dst []byte) []byte {
 	return append(dst, '}')
 }
 
+// appendPartitionsMember appends the value of [Event.Partitions], unless it is empty. e.partitions must be sorted.
+func (e *Event) appendPartitionsMember(dst []byte) []byte {
+	const opening = `,"partitions":[`
+	separator := opening
+	add := func(topic string, id int32) {
+		dst = encode.AppendString(append(append(dst, separator...), `{"topic":`...), topic)
+		dst = strconv.AppendInt(append(dst, `,"partition":`...), int64(id), 10)
+		dst = append(dst, '}')
+		separator = ","
+	}
+
+	for i, size := range e.topicSizes {
+		for id := range size {
+			add(e.Topics[i], int32(id))
+		}
+	}
+	for i, p := range e.partitions {
+		isRepeat := i > 0 && p.partition == e.partitions[i-1].partition && p.topic == e.partitions[i-1].topic
+		if !isRepeat {
+			add(p.topic, p.partition)
+		}
+	}
+
+	if separator == opening {
+		return dst
+	}
+	return append(dst, ']')
+}
+
 // appendChangeJSON appends g in the JSON form of a [tree.Change].
 func appendChangeJSON(dst []byte, g changeGroup) []byte {
 	var path [128]byte // keeps most paths on the stack
@@ -108,4 +140,60 @@ func appendChangeJSON(dst []byte, g changeGroup) []byte {
 	dst = encode.AppendString(append(dst, `,"change":`...), string(g.change.Operation))
 	dst = append(append(dst, `,"fields":`...), g.change.fieldsJSON()...)
 	return append(dst, '}')
+}
+
+// outageJSON is the JSON form of an [Outage].
+type outageJSON struct {
+	Kind         Kind            `json:"kind"`
+	StartTime    image.Timestamp `json:"startTime,omitzero"`
+	EndTime      image.Timestamp `json:"endTime,omitzero"` // only if a record has ended the outage
+	DurationMs   int64           `json:"durationMs"`
+	BeganEarlier bool            `json:"beganEarlier"`
+	Outcome      Outcome         `json:"outcome"`
+	Cause        Cause           `json:"cause,omitempty"`
+	FirstOffset  int64           `json:"firstOffset"`
+	EndOffset    int64           `json:"endOffset"`
+	Text         string          `json:"text"`
+
+	Broker     *int32           `json:"nodeId,omitempty"`
+	Directory  metadata.UUID    `json:"directoryId,omitzero"`
+	MinISR     int              `json:"minIsr,omitempty"`
+	Topics     []string         `json:"topics,omitempty"`
+	Partitions []TopicPartition `json:"partitions,omitempty"`
+}
+
+// WriteOutageLines writes each outage as a JSON object on its own line.
+func WriteOutageLines(w io.Writer, outages []*Outage) error {
+	return encode.Lines(w, func(add func(any)) {
+		for _, o := range outages {
+			add(o.jsonForm())
+		}
+	})
+}
+
+func (o *Outage) jsonForm() *outageJSON {
+	form := &outageJSON{
+		Kind:         o.Kind,
+		StartTime:    image.Timestamp(o.Start),
+		DurationMs:   o.Duration().Milliseconds(),
+		BeganEarlier: o.BeganEarlier(),
+		Outcome:      o.Outcome,
+		Cause:        o.Cause(),
+		FirstOffset:  o.Offset,
+		EndOffset:    o.EndOffset,
+		Text:         o.describe(),
+		Directory:    o.Directory,
+		MinISR:       o.MinISR,
+		Topics:       o.topics(),
+		Partitions: sliceutil.Map(o.partitions, func(p partitionChange) TopicPartition {
+			return TopicPartition{Topic: p.topic, Partition: p.partition}
+		}),
+	}
+	if o.HasEnd() {
+		form.EndTime = image.Timestamp(o.End)
+	}
+	if o.Broker != unknownNode {
+		form.Broker = &o.Broker
+	}
+	return form
 }

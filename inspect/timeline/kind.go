@@ -23,6 +23,9 @@ var (
 	LeaderMoved            = newKind("leader-moved", Info)
 	LeaderUnclean          = newKind("leader-unclean", Bad)
 	PartitionOffline       = newKind("partition-offline", Bad)
+	PartitionOnline        = newKind("partition-online", Good)
+	UnderMinISR            = newKind("under-min-isr", Bad)
+	MinISRRestored         = newKind("min-isr-restored", Good)
 	ReplicaMoved           = newKind("replica-moved", Info)
 	PartitionChanged       = newKind("partition-changed", Info) // a minor change, or the previous state is unknown
 	TopicCreated           = newKind("topic-created", Info)
@@ -72,7 +75,7 @@ func Kinds() []Kind { return kinds }
 // partitionKinds are the kinds of events that cannot be derived without partition records.
 var partitionKinds = []Kind{
 	ISRShrunk, ISRExpanded, LeaderMoved, LeaderUnclean, PartitionOffline, ReplicaMoved, PartitionChanged,
-	TopicCreated, TopicDeleted, PartitionsAdded,
+	PartitionOnline, UnderMinISR, MinISRRestored, TopicCreated, TopicDeleted, PartitionsAdded,
 	ReassignmentBegun, ReassignmentEnded, ReassignmentCancelled, TransactionAborted,
 }
 

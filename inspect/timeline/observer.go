@@ -51,6 +51,10 @@ type observer struct {
 	// deletedNames has the names of the deleted topics that have not been created again.
 	deletedNames map[string]bool
 
+	outages            *outageTracker // never nil, but follows only the main history
+	minISRs            minISRSettings
+	judgesAvailability bool // caches [Options.judgesAvailability]
+
 	health       healthTracker
 	tracksHealth bool // true only for the HTML page
 	isFirstPart  bool // no earlier part of the log was read; see samplesCurrentRecord
@@ -161,6 +165,7 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 		o.observeRecord()
 	}
 	o.addChanges(entries)
+	o.followMinISR(step.Record.Record)
 	o.trackTerm()
 }
 
@@ -184,6 +189,8 @@ func (o *observer) observeRecord() {
 		o.observeBrokerChange(r.Id)
 	case *metadata.BrokerRegistrationChangeRecord:
 		o.observeBrokerChange(r.BrokerId)
+	case *metadata.ConfigRecord:
+		o.observeConfig(r)
 	case *metadata.AccessControlEntryRecord:
 		o.observeACL(r)
 	case *metadata.ZkMigrationStateRecord:
@@ -198,7 +205,7 @@ func (o *observer) observeRecord() {
 // observeACL applies and reports a new ACL.
 func (o *observer) observeACL(r *metadata.AccessControlEntryRecord) {
 	o.apply()
-	o.emit(ACLAdded, nil, "ACL added: %s", o.describeACL(r.Id))
+	o.reportACL(ACLAdded, "ACL added: ", r.Id)
 }
 
 // reportBeforeApply queues the events that depend only on a record and the state before it.
@@ -210,6 +217,7 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 		o.reportTopicDeletion(r)
 	case *metadata.UnregisterBrokerRecord:
 		o.trackFencing(r.BrokerId, false) // an unregistered broker no longer counts as fenced
+		o.outages.endNode(r.BrokerId, o.position(), Removed)
 		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d was unregistered", r.BrokerId)
 	case *metadata.AbortTransactionRecord:
 		o.reportAbortedTransaction(r)
@@ -217,14 +225,12 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 		o.reportControllerRegistration(r)
 	case *metadata.UnregisterControllerRecord:
 		o.emit(ControllerUnregistered, []int32{r.ControllerId}, "controller %d was unregistered", r.ControllerId)
-	case *metadata.ConfigRecord:
-		o.reportConfig(r)
 	case *metadata.ClientQuotaRecord:
 		o.reportQuota(r)
 	case *metadata.FeatureLevelRecord:
 		o.reportFeatureLevel(r)
 	case *metadata.RemoveAccessControlEntryRecord:
-		o.emit(ACLRemoved, nil, "ACL removed: %s", o.describeACL(r.Id))
+		o.reportACL(ACLRemoved, "ACL removed: ", r.Id)
 	case *metadata.UserScramCredentialRecord:
 		o.reportCredential(r)
 	case *metadata.RemoveUserScramCredentialRecord:

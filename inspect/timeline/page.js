@@ -1,4 +1,4 @@
-// This script handles the table of events, the filters and the mouse. It follows page_lanes.js,
+// This script handles the tables of events and outages, the filters and the mouse. It follows page_lanes.js,
 // which defines the fields of an event and the state of the page.
 
 const formatTime = (time) => time > 0 ? new Date(time).toISOString() : "";
@@ -76,6 +76,49 @@ function createCell(className, text) {
   return cell;
 }
 
+// The outages
+
+// renderOutages fills the table of outages, which the page lacks if there are none.
+function renderOutages(outages) {
+  const MAX_ROWS = 500; // more rows would slow down typing in the search field
+
+  if (DATA.outages.length === 0) return;
+  const listed = outages.slice(0, MAX_ROWS);
+  $("outage-rows").replaceChildren(...listed.map(createOutageRow));
+
+  let count = "";
+  if (listed.length < outages.length) {
+    count = `(showing the longest ${listed.length}; search or zoom to see others)`;
+  } else if (listed.length < DATA.outages.length) {
+    count = `(showing ${listed.length})`;
+  }
+  $("outage-count").textContent = count;
+}
+
+function createOutageRow(outage) {
+  const row = document.createElement("tr");
+  row.className = outage.event[LEVEL];
+  row.onclick = () => pickOutage(outage);
+  for (const text of outage.cells) {
+    row.insertCell().textContent = text;
+  }
+  return row;
+}
+
+// pickOutage selects the event with which an outage began, and shows the details of the outage.
+function pickOutage({ event: outage, cells }) {
+  const index = shown.find((index) => {
+    const event = events[index];
+    const includesStart = event[OFFSET] <= outage[OFFSET] && outage[OFFSET] <= event[LAST_OFFSET];
+    const sharesTopic = outage[TOPICS].length === 0 || event[TOPICS].some((topic) => outage[TOPICS].includes(topic));
+    return event[HISTORY] === 0 && event[KIND] === outage[KIND] && includesStart && sharesTopic;
+  });
+  if (index !== undefined) pick(index, { scroll: true });
+
+  const [start, end, duration] = cells;
+  $("detail").textContent = formatDetails(outage, `start: ${start}; end: ${end}; duration: ${duration}`);
+}
+
 // The selection
 
 // select highlights an event and shows its details. The option scroll brings its row into view.
@@ -96,10 +139,12 @@ function pick(index, options) {
   select(index, options);
 }
 
-function formatDetails(event) {
-  let times = formatTime(event[TIME]);
-  if (event[LAST_TIME] > event[TIME]) times += " to " + formatTime(event[LAST_TIME]);
+function formatTimes(event) {
+  const isInstant = event[LAST_TIME] <= event[TIME];
+  return formatTime(event[TIME]) + (isInstant ? "" : " to " + formatTime(event[LAST_TIME]));
+}
 
+function formatDetails(event, times = formatTimes(event)) {
   const topics = topicNames(event);
   for (const [i, ranges] of event[PARTITIONS].entries()) {
     if (ranges !== ANY_PARTITION) topics[i] += ` (${ranges})`;
@@ -149,10 +194,12 @@ function followLink() {
 // The search and the filters
 
 // A search covers an event's text, kind, epoch, controller, topics and log copies.
-const searchTexts = events.map((event) => {
+function searchTextOf(event) {
   const fields = [event[TEXT], kinds[event[KIND]], "e" + event[EPOCH], "c" + event[CONTROLLER]];
   return fields.concat(topicNames(event), copyNames(event)).join(" ").toLowerCase();
-});
+}
+
+const searchTexts = events.map(searchTextOf);
 
 // rangesInclude reports whether a list such as "0-11,14" includes a partition ID.
 function rangesInclude(ranges, id) {
@@ -172,16 +219,15 @@ function concernsPartition(event, topicSuffix, id) {
   });
 }
 
-// parseSearchTerm returns a predicate on the index of an event. The lowercase word is text, an
+// parseSearchTerm returns a predicate on an event and its search text. The lowercase word is text, an
 // offset, a part of a time (06:21) or a partition (orders-17).
 function parseSearchTerm(word) {
   const offset = /^\d+$/.test(word) ? Number(word) : -1;
   const looksLikeTime = /^[\dt:.z-]*\d[:-]\d[\dt:.z-]*$/.test(word);
   const partition = /^(?<topic>.+)-(?<id>\d+)$/.exec(word)?.groups;
 
-  return (index) => {
-    const event = events[index];
-    if (searchTexts[index].includes(word)) return true;
+  return (event, searchText) => {
+    if (searchText.includes(word)) return true;
     if (offset >= event[OFFSET] && offset <= event[LAST_OFFSET]) return true;
     if (looksLikeTime && formatTime(event[TIME]).toLowerCase().includes(word)) return true;
     return partition !== undefined && concernsPartition(event, partition.topic, Number(partition.id));
@@ -190,7 +236,7 @@ function parseSearchTerm(word) {
 
 const kindCheckboxes = () => document.querySelectorAll("#kinds input");
 
-// filter shows the events in the view that pass the filters and match every search term.
+// filter shows the events and outages in the view that pass the filters and match every search term.
 function filter() {
   const words = $("search").value.toLowerCase().split(/\s+/).filter(Boolean);
   const searchTerms = words.map(parseSearchTerm);
@@ -202,14 +248,22 @@ function filter() {
     if (!checkbox.checked) hiddenKinds.add(Number(checkbox.value));
   }
 
+  const passes = (event, searchText) => {
+    if (hiddenKinds.has(event[KIND])) return false;
+    if (severityOf(event) < minSeverity) return false;
+    if (node !== "" && !concernsNode(event, Number(node))) return false;
+    return searchTerms.every((matches) => matches(event, searchText));
+  };
+
   shown = [];
   for (const [index, event] of events.entries()) {
-    if (hiddenKinds.has(event[KIND])) continue;
-    if (severityOf(event) < minSeverity) continue;
-    if (node !== "" && !concernsNode(event, Number(node))) continue;
     if (isZoomed && !isInView(event[TIME])) continue;
-    if (searchTerms.every((matches) => matches(index))) shown.push(index);
+    if (passes(event, searchTexts[index])) shown.push(index);
   }
+  const overlapsView = (event) => positionOf(event[TIME]) <= view.to && positionOf(event[LAST_TIME]) >= view.from;
+  renderOutages(DATA.outages.filter(({ event }) => {
+    return (!isZoomed || overlapsView(event)) && passes(event, searchTextOf(event));
+  }));
 
   $("count").textContent = `${shown.length} of ${events.length} events`;
   renderRows(shown.indexOf(picked)); // the top of the list if the selected event is hidden
@@ -348,10 +402,10 @@ canvas.onmousemove = continueDrag;
 canvas.onwheel = zoom;
 window.onmouseup = endDrag; // a drag can end outside the chart
 window.onhashchange = followLink;
-window.onresize = () => {
-  renderRows();
-  draw();
-};
+
+// The sizes also change when the outages are folded away, or when the details need more room.
+new ResizeObserver(() => renderRows()).observe($("list"));
+new ResizeObserver(draw).observe(canvas);
 
 filter();
 if (DATA.start >= 0) select(DATA.start, { scroll: true });

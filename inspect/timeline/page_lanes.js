@@ -168,7 +168,8 @@ function isInView(time) {
   return position >= view.from && position <= view.to;
 }
 
-// The layout, in CSS pixels. From top to bottom: the lanes, the plots and the axis.
+// The layout, in CSS pixels. From top to bottom: the lanes, the plots and the axis. The axis has its
+// own canvas, which stays in view while the rest scrolls.
 
 const PLOT_LABELS = ["epoch", "under-replicated", "no leader", "events"];
 const CHART_LEFT = hasDiverged ? 150 : 110; // the labels are to the left of the chart
@@ -183,11 +184,13 @@ const IDLE_LABEL_HEIGHT = 16;
 
 const laneTop = (index) => index * LANE_HEIGHT;
 const plotTop = (index) => laneTop(lanes.length) + index * PLOT_HEIGHT;
-const axisTop = plotTop(PLOT_LABELS.length);
-const canvasHeight = axisTop + AXIS_HEIGHT + (idlePeriods.length > 0 ? IDLE_LABEL_HEIGHT : 0);
+const canvasHeight = plotTop(PLOT_LABELS.length);
+const axisHeight = AXIS_HEIGHT + (idlePeriods.length > 0 ? IDLE_LABEL_HEIGHT : 0);
 
 const canvas = $("lanes");
-canvas.style.height = canvasHeight + "px"; // the page scrolls if the chart is taller than the window
+canvas.style.height = canvasHeight + "px";
+const axisCanvas = $("axis");
+axisCanvas.style.height = axisHeight + "px";
 
 const chartWidth = () => canvas.clientWidth - CHART_LEFT - RIGHT_MARGIN;
 
@@ -205,26 +208,33 @@ const fencedPeriods = DATA.fenced
   .map((fence) => ({ ...fence, to: fence.to || period.to }))
   .filter((fence) => fence.to >= period.from);
 
-// draw redraws the whole chart.
-function draw() {
+// clear empties a canvas, and returns a context that draws on it in CSS pixels.
+function clear(element) {
   const ratio = devicePixelRatio || 1;
-  const width = canvas.clientWidth;
-  canvas.width = width * ratio;
-  canvas.height = canvas.clientHeight * ratio;
+  element.width = element.clientWidth * ratio;
+  element.height = element.clientHeight * ratio;
 
-  const ctx = canvas.getContext("2d");
+  const ctx = element.getContext("2d");
   ctx.setTransform(ratio, 0, 0, ratio, 0, 0);
   ctx.font = "11px system-ui, sans-serif";
   ctx.textBaseline = "middle";
-  ctx.clearRect(0, 0, width, canvasHeight);
+  return ctx;
+}
 
+// draw redraws the whole chart.
+function draw() {
+  const width = canvas.clientWidth;
+  const ctx = clear(canvas);
   drawLanes(ctx, width);
   drawEvents(ctx);
   const peaks = drawPlots(ctx, width);
-  drawAxis(ctx, width);
-  drawIdlePeriods(ctx);
+  hatchIdlePeriods(ctx);
   drawSelection(ctx);
   drawLabels(ctx, peaks);
+
+  const axisCtx = clear(axisCanvas);
+  drawAxis(axisCtx, width);
+  labelIdlePeriods(axisCtx);
 }
 
 function drawSelection(ctx) {
@@ -493,8 +503,8 @@ function drawAxis(ctx, width) {
     if (isOutside || overlaps) continue;
 
     drawnAt.push(left);
-    ctx.fillRect(left, axisTop, 1, 5);
-    ctx.fillText(mark.text, left + 3, axisTop + 12);
+    ctx.fillRect(left, 0, 1, 5);
+    ctx.fillText(mark.text, left + 3, 12);
   }
 }
 
@@ -505,26 +515,30 @@ function formatDuration(duration) {
   return Math.round(duration / SECOND) + " s";
 }
 
-// drawIdlePeriods hatches and labels the periods that are compressed on the time axis.
-function drawIdlePeriods(ctx) {
+// idleBounds returns the horizontal coordinates of the visible part of an idle period.
+const idleBounds = (idle) => ({ left: Math.max(CHART_LEFT, x(idle.from)), right: Math.min(canvas.clientWidth, x(idle.to)) });
+
+// hatchIdlePeriods marks the periods that are compressed on the time axis.
+function hatchIdlePeriods(ctx) {
   const HATCH_SPACING = 6;
+
+  ctx.globalAlpha = 0.6;
+  ctx.fillStyle = color("line");
+  for (const { left, right } of idlePeriods.map(idleBounds)) {
+    for (let pixel = left + 2; pixel < right; pixel += HATCH_SPACING) {
+      ctx.fillRect(pixel, 0, 1, canvasHeight);
+    }
+  }
+  ctx.globalAlpha = 1;
+}
+
+// labelIdlePeriods writes the durations of those periods below the marks of the axis.
+function labelIdlePeriods(ctx) {
   const MIN_LABELED_WIDTH = 24;
 
+  ctx.fillStyle = color("soft");
   for (const idle of idlePeriods) {
-    const left = Math.max(CHART_LEFT, x(idle.from));
-    const right = x(idle.to);
-    if (right <= left) continue;
-
-    ctx.globalAlpha = 0.6;
-    ctx.fillStyle = color("line");
-    for (let pixel = left + 2; pixel < right; pixel += HATCH_SPACING) {
-      ctx.fillRect(pixel, 0, 1, axisTop);
-    }
-    ctx.globalAlpha = 1;
-
-    if (right - left > MIN_LABELED_WIDTH) {
-      ctx.fillStyle = color("soft");
-      ctx.fillText("quiet " + formatDuration(idle.duration), left + 3, canvasHeight - 9);
-    }
+    const { left, right } = idleBounds(idle);
+    if (right - left > MIN_LABELED_WIDTH) ctx.fillText("quiet " + formatDuration(idle.duration), left + 3, axisHeight - 9);
   }
 }

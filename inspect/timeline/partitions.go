@@ -76,9 +76,16 @@ func (o *observer) reportTransition(t *image.Transition) {
 		o.sampleHealth()
 	}
 	o.isMatch = o.opts.MatchesPartition(t.Topic, before) || o.opts.MatchesPartition(t.Topic, after)
-	if !o.isSelected || !o.isMatch {
-		return
+	if o.isSelected && o.isMatch {
+		o.reportChangedFields(t)
 	}
+	o.judgeTransition(t.Topic, before, after)
+}
+
+// reportChangedFields queues the events for the fields that a selected transition changes.
+func (o *observer) reportChangedFields(t *image.Transition) {
+	before := &t.Before
+	after := &t.After
 
 	// A transition has the directories only if the record can have changed them.
 	fields := o.opts.partitionFields()

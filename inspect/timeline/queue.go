@@ -159,6 +159,7 @@ func (q *queue) makeRoom(e *Event) {
 func (q *queue) recycle(e *Event) {
 	nodes := e.Nodes[:0]
 	topics := e.Topics[:0]
+	topicSizes := e.topicSizes[:0]
 	partitions := e.partitions[:0]
 	changes := e.changes
 	*e = Event{}
@@ -167,6 +168,7 @@ func (q *queue) recycle(e *Event) {
 	e.Nodes = nodes
 	if cap(topics) <= maxRecycledPartitions {
 		e.Topics = topics
+		e.topicSizes = topicSizes
 	}
 	if cap(changes) <= maxRecycledPartitions {
 		clear(changes) // let the garbage collector free their fields

@@ -26,7 +26,7 @@ type pageRow struct {
 	count              int
 
 	absorbed int    // the number of events in addition to the first
-	ranges   string // the values of [Event.Partitions] in the order of topics, separated by spaces
+	ranges   string // the values of [Event.Ranges] in the order of topics, separated by spaces
 }
 
 // rowOf returns a row without text and ranges, which shares its slices with e.
@@ -48,9 +48,35 @@ func rowOf(e *Event) pageRow {
 	}
 }
 
+// row returns o as a row that lasts from its start to its end.
+func (o *Outage) row() *pageRow {
+	row := &pageRow{
+		offset:     o.Offset,
+		lastOffset: o.EndOffset,
+		time:       o.Start,
+		lastTime:   o.End,
+		epoch:      -1,
+		controller: unknownNode,
+		kind:       o.Kind,
+		level:      levels[o.Kind],
+		text:       o.describe(),
+	}
+	if o.Broker != unknownNode {
+		row.nodes = []int32{o.Broker}
+	}
+
+	var ranges []byte
+	for topic, partitions := range groupByTopic(o.partitions) {
+		row.topics = append(row.topics, topic)
+		ranges = append(appendRanges(ranges, partitions, partitionID), ' ')
+	}
+	row.ranges = string(ranges)
+	return row
+}
+
 // rangesOfTopics returns the value of [pageRow.ranges] for an event that has been described.
 func (e *Event) rangesOfTopics() string {
-	if !e.listsPartitions() {
+	if !e.hasRanges() {
 		return ""
 	}
 	byTopic := map[string][]partitionChange{}

@@ -80,17 +80,16 @@ func (o *observer) matchesAnyPartition(topic *image.Topic) bool {
 	return !o.opts.selectsSomePartitions()
 }
 
-// matchesOlder reports whether the selection includes the current record, which changes or deletes a
+// matchesOlder reports whether the selection includes a record at offset, which changes or deletes a
 // topic that is older than the first record.
-func (o *observer) matchesOlder(topic *early.Topic) bool {
+func (o *observer) matchesOlder(topic *early.Topic, record metadata.Record, offset int64) bool {
 	partitions := selector.Selection{Partition: o.opts.Partition, Broker: o.olderReplicas}
 
 	// The log does not show which partitions a deleted topic had.
-	record := o.step.Record.Record
 	if _, isDeletion := record.(*metadata.RemoveTopicRecord); isDeletion {
 		partitions.Partition = nil
 	}
-	return o.opts.AllowsTopic(topic.Name, topic.ID) && partitions.MatchesRecord(record, o.step.Offset)
+	return o.opts.AllowsTopic(topic.Name, topic.ID) && partitions.MatchesRecord(record, offset)
 }
 
 // learnReplicas returns a selector that has learned which partitions have a replica on a broker during

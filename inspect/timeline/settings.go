@@ -2,10 +2,12 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -99,13 +101,11 @@ func formatConfigValue(value string, isSet, isMasked bool) string {
 
 // reportQuota reports a client quota that is set, changed or removed.
 func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
-	entity := image.QuotaEntityName(r)
-
 	before := "none"
 	if o.older.IsPreviousUnknown {
 		before = unknownValue
 	}
-	if quota := o.state().Quotas[entity]; quota != nil {
+	if quota := o.state().Quotas[image.QuotaEntityName(r)]; quota != nil {
 		if value, ok := quota.Values[r.Key]; ok {
 			before = formatQuota(value)
 		}
@@ -115,7 +115,20 @@ func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
 		after = formatQuota(r.Value)
 	}
 
-	o.emit(QuotaChanged, nil, "quota %s for %s changed from %s to %s", r.Key, entity, before, after)
+	o.emit(QuotaChanged, nil, "quota %s for %s changed from %s to %s", r.Key, describeEntity(r), before, after)
+}
+
+// describeEntity returns a phrase such as "client-id(app)_user(<default>)". Unlike
+// [image.QuotaEntityName], which is part of a path, it spells the names as Kafka does.
+func describeEntity(r *metadata.ClientQuotaRecord) string {
+	components := sliceutil.Map(r.Entity, func(e metadata.QuotaEntity) string {
+		if !e.EntityName.Valid {
+			return e.EntityType + "(" + tree.DefaultName + ")"
+		}
+		return e.EntityType + "(" + e.EntityName.String + ")"
+	})
+	slices.Sort(components)
+	return strings.Join(components, "_")
 }
 
 // formatQuota formats a quota value without an exponent.
@@ -144,6 +157,20 @@ func formatFeatureLevel(feature string, level int16) string {
 		}
 	}
 	return strconv.Itoa(int(level))
+}
+
+// reportACL reports an ACL that the state has, if the log shows it.
+func (o *observer) reportACL(kind Kind, prefix string, id metadata.UUID) {
+	if !o.wants(kind) {
+		return
+	}
+	e := o.startEvent(kind)
+	e.Text = prefix + o.describeACL(id)
+
+	acl := o.state().ACLs[id]
+	if acl != nil && acl.ResourceType == "TOPIC" && acl.PatternType == "LITERAL" && acl.ResourceName != "*" {
+		e.Topics = append(e.Topics, acl.ResourceName)
+	}
 }
 
 // describeACL returns a description such as "User:alice ALLOW READ on TOPIC orders

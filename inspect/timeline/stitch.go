@@ -32,14 +32,16 @@ func requirePredecessors(parts []part) {
 	}
 }
 
-// leadsTo reports whether the replay of p ends with the state that next starts from.
-func (p *part) leadsTo(next *part) bool {
-	end := p.span.To
+// end returns the offset before which the replay of p stops.
+func (p *part) end() int64 {
 	if len(p.sequels) > 0 {
-		end = p.sequels[len(p.sequels)-1].to
+		return p.sequels[len(p.sequels)-1].to
 	}
-	return next.canContinue && end == next.from
+	return p.span.To
 }
+
+// leadsTo reports whether the replay of p ends with the state that next starts from.
+func (p *part) leadsTo(next *part) bool { return next.canContinue && p.end() == next.from }
 
 // continueWith appends the records of next that precede the offset end to p.
 func (p *part) continueWith(next *part, end int64) {

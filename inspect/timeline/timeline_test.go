@@ -305,8 +305,8 @@ func TestJSONLines(t *testing.T) {
 		if got.Text == "" {
 			t.Errorf("event %s has no text", line)
 		}
-		if want := events.Events[i].Partitions; !maps.Equal(got.Partitions, want) {
-			t.Errorf("event %s has partitions %v, want %v", line, got.Partitions, want)
+		if want := events.Events[i].Ranges; !maps.Equal(got.Ranges, want) {
+			t.Errorf("event %s has partitions %v, want %v", line, got.Ranges, want)
 		}
 	}
 }

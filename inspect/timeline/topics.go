@@ -57,7 +57,7 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 	default:
 		// previous is the event that the remaining topics of the series share.
 		previous.Topics = append(previous.Topics, name)
-		previous.nextPartition = 0
+		previous.topicSizes = append(previous.topicSizes, 0)
 		previous.LastOffset = o.step.Offset
 		previous.LastTime = o.step.Timestamp
 		o.recordEvents = append(o.recordEvents, previous)
@@ -109,6 +109,7 @@ func (o *observer) closeEventsOf(name string) {
 func (o *observer) startCreation(name string, seriesIndex int32) {
 	e := o.startEvent(TopicCreated)
 	e.Topics = append(e.Topics, name)
+	e.topicSizes = append(e.topicSizes, 0)
 	e.Count = 0 // each PartitionRecord increments it
 	e.seriesIndex = seriesIndex
 	e.awaitsSelectedPartition = o.opts.selectsSomePartitions()
@@ -125,6 +126,7 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 	if topic == nil {
 		return
 	}
+	o.outages.endTopic(topic.ID, o.position(), Removed)
 	if o.tracksHealth {
 		for p := range topic.Partitions() {
 			o.health.remove(&p)
@@ -140,6 +142,7 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 
 	e := o.startEvent(TopicDeleted)
 	e.Topics = append(e.Topics, topic.Name)
+	e.topicSizes = append(e.topicSizes, topic.Len())
 	e.Count = topic.Len()
 	e.Text = "topic " + topic.Name + " was deleted (" + text.Count(topic.Len(), "partition") + ")"
 }
@@ -179,14 +182,14 @@ func (o *observer) reportNewPartition(topic *image.Topic, p *image.Partition) {
 		created.awaitsSelectedPartition = created.awaitsSelectedPartition && !o.isMatch
 		created.addPartitionChange(topic.Name, p.ID, o.partitionChange)
 		created.Count++
-		created.nextPartition++
+		created.topicSizes[len(created.topicSizes)-1]++
 		created.LastOffset = o.step.Offset
 		created.LastTime = o.step.Timestamp
-		return
+	} else {
+		key := foldKey{kind: PartitionsAdded, format: "added %s to topic %s", group: topic.Name}
+		o.fold(topic, p.ID, key, topic.Name, nil)
 	}
-
-	key := foldKey{kind: PartitionsAdded, format: "added %s to topic %s", group: topic.Name}
-	o.fold(topic, p.ID, key, topic.Name, nil)
+	o.judgeTransition(topic, nil, p)
 }
 
 // continuesCreation reports whether a partition is the next one of the topic that is being
@@ -199,8 +202,8 @@ func (o *observer) continuesCreation(topic *image.Topic, partitionID int32) bool
 	// The answer must not depend on Options.Fold, which only decides how long the event stays open.
 	isNextRecord := o.step.Offset == max(o.setupOffset, created.LastOffset+1)
 	isSameOperation := isNextRecord || o.step.Timestamp == created.LastTime
-	lastTopic := created.Topics[len(created.Topics)-1]
-	return isSameOperation && lastTopic == topic.Name && partitionID == created.nextPartition
+	last := len(created.Topics) - 1
+	return isSameOperation && created.Topics[last] == topic.Name && int(partitionID) == created.topicSizes[last]
 }
 
 // findCreationEnd returns the first offset from end on whose record cannot continue the creation of a

@@ -38,24 +38,25 @@ const resetColor = "\x1b[0m"
 
 // TextOptions configure [WriteText].
 type TextOptions struct {
-	// Limit is the number of events to write, counted from the end. 0 means all.
+	// Limit is the number of events to write, counted from the end. 0 means all, and also
+	// lists the outages that the overview omits otherwise.
 	Limit int
 	// EndsWithSummary writes the overview after the events, where it stays visible on a terminal.
 	EndsWithSummary bool
 	// Colored highlights events by level.
 	Colored bool
-	// Wrap, unless it is nil, is applied to each event's line, for example to fit a terminal.
+	// Wrap, unless it is nil, is applied to the overview and to each event's line, for example to fit a terminal.
 	Wrap func(line string) string
 }
 
 // WriteText writes the notes of t, an overview of all events, and one line for each of the
-// latest events. If there are no events, it writes only the notes. It returns the number of
+// latest events. If there are no events, it writes only the notes and outages. It returns the number of
 // events that it omitted because of the limit.
 //
 // Without a limit, the log is read twice, so that the events do not have to be stored until
 // the overview is complete.
 func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err error) {
-	counts := overview{byKind: map[Kind]*kindTotal{}, outages: map[int32]*outageTotal{}}
+	counts := overview{byKind: map[Kind]*kindTotal{}}
 	latest := latestEvents{ring[Event]{limit: opts.Limit}}
 	for e, err := range t.undescribedEvents() {
 		if err != nil {
@@ -71,12 +72,13 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 	for _, note := range t.allNotes() {
 		fmt.Fprintf(out, "# %s\n", text.Escape(note))
 	}
+	summary := counts.format(t, opts)
 	if counts.total == 0 {
+		fmt.Fprint(out, summary)
 		return 0, out.Flush()
 	}
 	if !opts.EndsWithSummary {
-		counts.write(out, t.leaderGaps())
-		fmt.Fprint(out, "#\n")
+		fmt.Fprint(out, summary, "#\n")
 	}
 
 	events := t.rawEvents()
@@ -89,8 +91,7 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 	}
 	err = t.writeEvents(out, events, opts)
 	if err == nil && opts.EndsWithSummary {
-		fmt.Fprint(out, "#\n")
-		counts.write(out, t.leaderGaps())
+		fmt.Fprint(out, "#\n", summary)
 	}
 	return omitted, errors.Join(err, out.Flush())
 }

@@ -14,6 +14,17 @@ func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
 	return t.filter(t.lists.isUnsettled)
 }
 
+// HasUnsettled reports whether [Topics.Unsettled] includes a partition of t. Unlike that method,
+// it does not sort the topics.
+func (t *Topic) HasUnsettled() bool {
+	for _, p := range t.stored {
+		if t.lists.isUnsettled(p) {
+			return true
+		}
+	}
+	return false
+}
+
 // Offline is like [Topics.All], but yields only the partitions that have no leader.
 func (t *Topics) Offline() iter.Seq2[*Topic, Partition] {
 	return t.filter(func(p *partition) bool { return p.leader < 0 })

@@ -31,6 +31,16 @@ func NewStream(app *App, itemsKey string, searched func() ([]source.Searched, er
 	return Stream{Writer: bufio.NewWriterSize(sink, streamBufferSize), sink: sink, searched: searched}
 }
 
+// StartList ends the current array of --output json, and begins another with the given key.
+func (s Stream) StartList(key string) error {
+	err := s.Flush()
+	s.sink.pending = strings.TrimSuffix(s.sink.pending, ",") + `],"` + key + `":[` + "\n"
+	return err
+}
+
+// AddMember adds a member to the object of --output json. value must be valid JSON.
+func (s Stream) AddMember(key, value string) { s.sink.members += `,"` + key + `":` + value }
+
 // Close flushes the stream and, with --output json, ends the object.
 func (s Stream) Close() error {
 	if err := s.Flush(); err != nil {
@@ -52,7 +62,7 @@ func (s Stream) Close() error {
 	// No comma follows the last element. If the array is empty, the opening is still pending and
 	// must be written.
 	pending := strings.TrimSuffix(s.sink.pending, ",")
-	_, err = fmt.Fprintf(s.sink.out, "%s],\"searched\":%s}\n", pending, scope)
+	_, err = fmt.Fprintf(s.sink.out, "%s]%s,\"searched\":%s}\n", pending, s.sink.members, scope)
 	return err
 }
 
@@ -68,6 +78,7 @@ type streamSink struct {
 	// pending is the punctuation that must precede the next byte of an array: the opening at the
 	// start, "," after a complete line, and "" within a line.
 	pending string
+	members string // the members that follow the last array, each after a comma
 	buf     []byte // reused by each Write
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -45,7 +46,7 @@ func newInspectTimeline(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "timeline DIR...",
 		Aliases: []string{"events"},
-		Short:   "Show a timeline of cluster events, such as elections and ISR changes",
+		Short:   "Show a timeline of cluster events, such as elections and outages",
 		Long: `Show the metadata log as a timeline of events. Use this command to reconstruct an incident, or to
 see what happened to a topic, partition, broker or user.
 
@@ -53,16 +54,16 @@ DIR is a node's log directory, a backup archive, or a running cluster (kafka://H
 k8s://NAMESPACE/NAME). If you pass the directories of several nodes, the timeline marks events that
 are missing from some of their logs.
 
-The timeline includes:
-  - controller elections, and fenced and restarted brokers
-  - ISR changes, partition leader changes and reassignments (unclean elections are shown in red)
-  - failed log directories, and metadata snapshots
-  - changes to topics, configurations, ACLs, quotas, users, features and voters
+The timeline shows elections, fenced and restarted brokers, failed log directories, changes of
+partitions and snapshots. It also shows changes to topics, configurations, ACLs, quotas, users,
+features and voters.
 
-The text output lists the latest 200 events; use --limit to change that number. JSON Lines output
-and the HTML page always include all events. A summary counts the events of each kind, the gaps in
-which the quorum had no leader, and the outages of each broker. On a terminal, the summary follows
-the events; otherwise it precedes them.
+A summary counts the changes of each kind, and lists the gaps without a quorum leader and the
+outages of partitions, brokers and log directories. On a terminal, it follows the events.
+
+Text output has the latest 200 events and the 10 longest outages of each kind; --limit 0 lists all.
+With --output json, the result has all "events", the "outages", and the period that was "searched".
+JSON Lines output has only the events.
 
 Each line shows the time, the offsets, the quorum's epoch and leader, the kind of event and a
 description. The epoch and leader are abbreviated, so "e3 c1" means epoch 3, controller 1.
@@ -85,13 +86,11 @@ includes the first record of that creation.
 --kind also selects the events that may be of that kind, if the previous state is unknown. Missing
 or corrupt records in the range are shown regardless of --kind and the selection.
 
-With --output json, the result has the "events" and the period that was "searched".
-
 To get the timeline as a self-contained web page with search and filters, pass --html FILE.`,
 		Example: `  kraftctl inspect timeline /var/lib/kafka --from 1h
   kraftctl inspect timeline /var/lib/kafka --topic orders --limit 0
   kraftctl inspect timeline /var/lib/kafka --partition orders-0 --verbose
-  kraftctl inspect timeline /var/lib/kafka --user alice
+  kraftctl inspect timeline /var/lib/kafka --kind partition-offline,under-min-isr
   kraftctl inspect timeline controller1 controller2 controller3 --html incident.html
   kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline -o jsonl --verbose`,
 		Args: cobra.MinimumNArgs(1),
@@ -311,12 +310,17 @@ func printEvents(app *cli.App, events *timeline.Timeline, scope searchScope, lim
 	} else {
 		err = timeline.WriteJSONLines(out, events)
 	}
+	if err == nil && app.Output == cli.OutputJSON {
+		err = addOutages(out, events)
+	}
 	if err := errors.Join(err, out.Close()); err != nil {
 		return err
 	}
 
-	if note := events.ClockNote(); note != "" && app.Output != cli.OutputText { // the text form has the note
-		app.Notes().Note(note)
+	if app.Output != cli.OutputText { // the text form has these notes
+		for _, note := range events.LateNotes() {
+			app.Notes().Note(note)
+		}
 	}
 	// The note goes to standard error, so that a user who filters the output with grep sees it.
 	if omitted > 0 {
@@ -327,4 +331,19 @@ func printEvents(app *cli.App, events *timeline.Timeline, scope searchScope, lim
 		return noteEmpty(app, "events", scope)
 	}
 	return nil
+}
+
+// addOutages adds the outages to the object of --output json, after the events have been read.
+func addOutages(out cli.Stream, events *timeline.Timeline) error {
+	outages, omitted := events.Outages()
+	if omitted > 0 {
+		out.AddMember("omittedOutageCount", strconv.Itoa(omitted))
+	}
+	if events.HasUnknownMinISR() {
+		out.AddMember("minIsrUnknown", "true")
+	}
+	if err := out.StartList("outages"); err != nil {
+		return err
+	}
+	return timeline.WriteOutageLines(out, outages)
 }
