@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/find"
@@ -115,13 +116,8 @@ func TestParseSettingsErrors(t *testing.T) {
 		input   string
 		wantErr string
 	}{
-		{
-			name:    "misspelled rule",
-			input:   "severities: {log-dir-in-temp: error}",
-			wantErr: "did you mean log-dir-in-tmp?",
-		},
 		{name: "invalid severity", input: "severities: {unknown-key: bad}", wantErr: "no severity"},
-		{name: "unknown rule", input: "ignore: [{rule: nonsense-altogether}]", wantErr: "--list-rules"},
+		{name: "no rule", input: "ignore: [{path: dev/*}]", wantErr: `must have the form "- rule: RULE"`},
 		{name: "unknown key", input: "severity: {unknown-key: error}", wantErr: `unknown key "severity"`},
 		{name: "ignore is no list", input: "ignore: 7", wantErr: "line 1: ignore must be a list"},
 		{name: "ignore lists names", input: "ignore: [unknown-key]", wantErr: `must have the form "- rule: RULE"`},
@@ -139,6 +135,34 @@ func TestParseSettingsErrors(t *testing.T) {
 					test.input, err, test.wantErr)
 			}
 		})
+	}
+}
+
+func TestUnknownRuleMattersOnlyIfItCanFailTheJob(t *testing.T) {
+	tests := []struct {
+		input                    string
+		failLevel                finding.Severity
+		wantHarmless, wantHiding int
+	}{
+		{input: "ignore: [{rule: gone}, {rule: gone, path: a}]", failLevel: finding.Info, wantHarmless: 1},
+		{input: "ignore: [{rule: '*'}, {rule: not-checked}, {rule: unknown-key}]", failLevel: finding.Info},
+		{input: "severities: {gone: off}", failLevel: finding.Info, wantHarmless: 1},
+		{input: "severities: {gone: info}", failLevel: finding.Info, wantHiding: 1},
+		{input: "severities: {gone: warning}", failLevel: finding.Error, wantHarmless: 1},
+		{input: "severities: {gone: warning}", failLevel: finding.Warning, wantHiding: 1},
+		{input: "severities: {gone: error, unknown-key: error}", failLevel: finding.Error, wantHiding: 1},
+		{input: "{severities: {gone: error}, ignore: [{rule: gone, path: a}]}", failLevel: finding.Error, wantHiding: 1},
+	}
+	for _, test := range tests {
+		settings, err := validate.ParseSettings([]byte(test.input))
+		if err != nil {
+			t.Fatalf("ParseSettings(%q): %v", test.input, err)
+		}
+		harmless, hiding := settings.UnknownRules(test.failLevel)
+		if len(harmless) != test.wantHarmless || len(hiding) != test.wantHiding {
+			t.Errorf("UnknownRules(%s) for %q = %v, %v; want %d harmless rules and %d others",
+				test.failLevel, test.input, harmless, hiding, test.wantHarmless, test.wantHiding)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package collect
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -58,9 +59,21 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.
 
 			DescribesDeployed: true,
 		})
-		report.NotChecked = append(report.NotChecked, input.NotChecked...)
+		report.NotChecked = slices.Concat(report.NotChecked, input.NotChecked, unknownRules(c.needs.LintSettings))
 		return report, nil
 	})
+}
+
+// unknownRules lists the rules in the settings that do not exist, so that their entries have no effect.
+func unknownRules(settings *validate.Settings) []finding.Skipped {
+	var skipped []finding.Skipped
+	for _, slug := range slices.Concat(settings.UnknownRules(finding.Error)) {
+		skipped = append(skipped, finding.Skipped{
+			What:    fmt.Sprintf("the entry for rule %q in %s", slug, validate.SettingsName),
+			Because: validate.CheckSlug(slug).Error(),
+		})
+	}
+	return skipped
 }
 
 // linterInput returns the configurations that were found in the targets, together with

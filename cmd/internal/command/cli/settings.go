@@ -6,13 +6,25 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// DefaultSettings reads the kraftctl settings file in the working directory. It returns nil if
-// there is none.
+// DefaultSettings is [SettingsInWorkingDir] and [CheckSettingsRules] for a command that fails on warnings.
+// The facts of the linter list the harmless unknown rules as not checked.
 func DefaultSettings(fsys fsx.Reader) (*validate.Settings, error) {
+	settings, err := SettingsInWorkingDir(fsys)
+	if err != nil {
+		return nil, err
+	}
+	_, err = CheckSettingsRules(settings, validate.SettingsName, finding.Warning)
+	return settings, err
+}
+
+// SettingsInWorkingDir reads the kraftctl settings file in the working directory. It returns nil if
+// there is none.
+func SettingsInWorkingDir(fsys fsx.Reader) (*validate.Settings, error) {
 	// After sudo -u kafka, the working directory is often one that the user cannot search
 	// or list.
 	_, err := os.Lstat(validate.SettingsName) //nolint:forbidigo // the settings file, not a node
@@ -39,4 +51,21 @@ func ReadSettings(fsys fsx.Reader, name string) (*validate.Settings, error) {
 		return nil, UsageError(fmt.Errorf("%s: %w", name, err), "")
 	}
 	return settings, nil
+}
+
+// CheckSettingsRules returns a note for each unknown rule in the settings file called name, or a usage
+// error if the command was meant to fail on such a rule. settings may be nil.
+func CheckSettingsRules(
+	settings *validate.Settings, name string, failLevel finding.Severity,
+) (notes []string, err error) {
+	harmless, mayHideFault := settings.UnknownRules(failLevel)
+	if len(mayHideFault) > 0 {
+		return nil, UsageError(fmt.Errorf("%s: %w", name, validate.CheckSlug(mayHideFault[0])),
+			"correct or remove the entry under severities; kraftctl's changelog names the successors of removed rules")
+	}
+
+	for _, slug := range harmless {
+		notes = append(notes, fmt.Sprintf("%s: an entry has no effect: %v", name, validate.CheckSlug(slug)))
+	}
+	return notes, nil
 }

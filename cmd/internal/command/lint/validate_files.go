@@ -78,7 +78,7 @@ func (o *validateOptions) loadSettings() (settings *validate.Settings, notes []s
 		return settings, nil, err
 	}
 
-	settings, err = cli.DefaultSettings(files)
+	settings, err = cli.SettingsInWorkingDir(files)
 	if errors.Is(err, fsx.ErrOutside) {
 		notes = append(notes, validate.SettingsName+" was ignored, because it is a symbolic link that "+
 			"leads out of the working directory; to use the file, pass its target with --settings")

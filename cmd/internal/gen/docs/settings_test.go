@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -98,7 +99,7 @@ func compileSettingsSchema(t *testing.T) *jsonschema.Schema {
 	return schema
 }
 
-// TestSettingsSchema checks that the schema and kraftctl accept the same settings.
+// TestSettingsSchema checks that the schema and kraftctl object to the same settings.
 func TestSettingsSchema(t *testing.T) {
 	schema := compileSettingsSchema(t)
 	tests := []struct {
@@ -130,8 +131,12 @@ func TestSettingsSchema(t *testing.T) {
 			if err := schema.Validate(settings); (err != nil) != test.wantErr {
 				t.Errorf("schema.Validate(%q) = %v, want error: %t", test.text, err, test.wantErr)
 			}
-			if _, err := validate.ParseSettings([]byte(test.text)); (err != nil) != test.wantErr {
-				t.Errorf("ParseSettings(%q) = %v, want error: %t", test.text, err, test.wantErr)
+
+			parsed, err := validate.ParseSettings([]byte(test.text))
+			unknown := slices.Concat(parsed.UnknownRules(finding.Error))
+			if (err != nil || len(unknown) > 0) != test.wantErr {
+				t.Errorf("ParseSettings(%q) = %v with the unknown rules %q, want an objection: %t",
+					test.text, err, unknown, test.wantErr)
 			}
 		})
 	}
