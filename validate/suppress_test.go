@@ -151,7 +151,7 @@ func TestUnknownRuleMattersOnlyIfItCanFailTheJob(t *testing.T) {
 		{input: "severities: {gone: warning}", failLevel: finding.Error, wantHarmless: 1},
 		{input: "severities: {gone: warning}", failLevel: finding.Warning, wantHiding: 1},
 		{input: "severities: {gone: error, unknown-key: error}", failLevel: finding.Error, wantHiding: 1},
-		{input: "{severities: {gone: error}, ignore: [{rule: gone, path: a}]}", failLevel: finding.Error, wantHiding: 1},
+		{input: "{severities: {gone: error}, ignore: [{rule: gone}]}", failLevel: finding.Error, wantHiding: 1},
 	}
 	for _, test := range tests {
 		settings, err := validate.ParseSettings([]byte(test.input))
