@@ -32,9 +32,9 @@ var (
 	// clientFileKeys are in the order in which their files are searched for an address.
 	clientFileKeys = []string{"command-config", "broker-command-config", "controller-command-config"}
 
-	// savedKeys are the valid keys. All but the address are names of flags. A flag that confirms a
-	// change or accepts a loss must never be added.
-	savedKeys = slices.Concat([]string{addressKey}, clientFileKeys, []string{
+	// SavedKeys are the valid keys of a saved cluster. All but the address are names of flags.
+	// A flag that confirms a change or accepts a loss must never be added.
+	SavedKeys = slices.Concat([]string{addressKey}, clientFileKeys, []string{
 		"resolve", "timeout", "kafka-version", "remote-command", "remote-timeout", "context", "kubeconfig", "image",
 		"allow-helper-containers", "allow-operator-identity",
 	})
@@ -85,9 +85,9 @@ func (r *Resolver) findSaved(argument string) (*savedCluster, error) {
 
 	saved := &savedCluster{Name: name, File: file, Flags: map[string]string{}}
 	for _, key := range sliceutil.SortedKeys(clusters[name]) {
-		if !slices.Contains(savedKeys, key) {
+		if !slices.Contains(SavedKeys, key) {
 			return nil, fault.New(fault.Usage,
-				"valid keys are "+text.And(savedKeys)+". Put TLS and SASL settings in the file of command-config",
+				"valid keys are "+text.And(SavedKeys)+". Put TLS and SASL settings in the file of command-config",
 				"%s: unknown key %q for cluster %s", file, key, name)
 		}
 		if release.AssignsSecret(clusters[name][key]) {
