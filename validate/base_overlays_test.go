@@ -4,32 +4,43 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-func TestChangedOverlayIsNotChecked(t *testing.T) {
+// A changed file that affects a node is either compared or listed as not checked.
+func TestChangedOverlay(t *testing.T) {
 	const overlay = "services: {kafka: {volumes: ['/old:/var/lib/kafka/data']}}"
 	for _, test := range []struct {
-		name, text string
-		want       int
+		name, text         string
+		isNew              bool
+		changes, unchecked int
 	}{
-		{"compose.prod.yaml", overlay, 1},
-		{"prod/storage.yaml", overlay, 1},
-		{"compose.prod.yaml", "name: old", 1},
-		{"all.yaml", "name: old\ninclude: [compose.yaml]", 1},
-		{"all/all.yaml", "name: old\ninclude: [{path: ../compose.yaml}]", 1},
-		{"compose.override.yaml", overlay, 0},
-		{"compose.prod.yaml", "services: {app: {image: old}}", 0},
-		{"compose.prod.yaml", "services: {kafka: {restart: always}}", 0},
+		{name: "compose.prod.yaml", text: overlay, changes: 1},
+		{name: "compose.prod.yaml", text: overlay, isNew: true, unchecked: 1},
+		{name: "prod/storage.yaml", text: overlay, changes: 1},
+		{name: "compose.prod.yaml", text: "name: old", unchecked: 1},
+		{name: "all.yaml", text: "name: old\ninclude: [compose.yaml]", changes: 1},
+		{name: "all/all.yaml", text: "name: old\ninclude: [{path: ../compose.yaml}]", changes: 1},
+		{name: "compose.override.yaml", text: overlay, changes: 1},
+		{name: "compose.override.yaml", text: overlay, isNew: true, changes: 1},
+		{name: "compose.prod.yaml", text: "services: {app: {image: old}}"},
+		{name: "compose.prod.yaml", text: "services: {kafka: {restart: always}}"},
 	} {
-		report := checkFiles(t, []exampleFile{
+		files := []exampleFile{
 			{"base/compose.yaml", composeCluster["compose.yaml"]},
 			{"compose.yaml", composeCluster["compose.yaml"]},
-			{"base/" + test.name, test.text},
 			{test.name, strings.ReplaceAll(test.text, "old", "new")},
-		}, validate.Options{})
-		if len(report.NotChecked) != test.want {
-			t.Errorf("%s with %q: got %v, want %d entries", test.name, test.text, report.NotChecked, test.want)
+		}
+		if !test.isNew {
+			files = append(files, exampleFile{"base/" + test.name, test.text})
+		}
+
+		report := checkFiles(t, files, validate.Options{})
+		changes := sliceutil.Filter(report.Findings, func(f finding.Finding) bool { return f.Rule == "unsafe-change" })
+		if len(changes) != test.changes || len(report.NotChecked) != test.unchecked {
+			t.Errorf("%+v: got the changes %v, and not checked %v", test, changes, report.NotChecked)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -16,6 +17,17 @@ import (
 func joinDeployments(parts []*model.Cluster) []*model.Cluster {
 	var clusters []*model.Cluster
 	for _, related := range connectParts(parts) {
+		// An overlay repeats the nodes of its bases, so it must not be joined with them or their peers.
+		overlays := sliceutil.Filter(related, isOverlay)
+		related = sliceutil.Reject(related, isOverlay)
+		for _, overlay := range overlays {
+			markPeersOfOverlay(overlay, related)
+		}
+		clusters = append(clusters, overlays...)
+		if len(related) == 0 {
+			continue
+		}
+
 		for _, set := range divideParts(related) {
 			if len(set) == 1 {
 				clusters = append(clusters, set[0])
@@ -30,6 +42,20 @@ func joinDeployments(parts []*model.Cluster) []*model.Cluster {
 		}
 	}
 	return clusters
+}
+
+func isOverlay(part *model.Cluster) bool { return len(part.Deployment().Bases) > 0 }
+
+// markPeersOfOverlay sets [model.Node.HasUncomparedPeer] if other files may start the rest of an
+// overlay's cluster, as with one Compose file for each machine.
+func markPeersOfOverlay(overlay *model.Cluster, related []*model.Cluster) {
+	hasPeers := slices.ContainsFunc(related, func(part *model.Cluster) bool {
+		isBase := slices.Contains(overlay.Deployment().Bases, filepath.Clean(part.Deployment().File))
+		return !isBase && (lacksNodes(part.Nodes) || lacksNodes(overlay.Nodes))
+	})
+	for _, n := range overlay.Nodes {
+		n.HasUncomparedPeer = n.HasUncomparedPeer || hasPeers
+	}
 }
 
 // linksOf returns the names through which a part is related to others: the hosts of its controllers,

@@ -1,0 +1,317 @@
+package deployfile
+
+// This file decides which Compose files form a project. Only the command line of Compose knows
+// that for certain, so the decision follows from Compose's defaults and from what a file lacks.
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// The files that Compose reads by default. It takes the first of each list that exists.
+var (
+	defaultNames  = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
+	overrideNames = []string{
+		"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml",
+	}
+)
+
+// composeInputs has the results of the Compose files that were passed to [Read], by their clean paths.
+type composeInputs map[string]*Result
+
+// firstIn returns the first of the named files that dir has, or nil.
+func (inputs composeInputs) firstIn(dir string, names []string) *Result {
+	for _, name := range names {
+		if r := inputs[filepath.Join(dir, name)]; r != nil {
+			return r
+		}
+	}
+	return nil
+}
+
+// findProjects loads the Compose projects among results, and returns those that run by themselves.
+func (w *workspace) findProjects(results []Result) []*project {
+	inputs := w.parseComposeFiles(results)
+	inputsByDir := map[string][]*Result{}
+	for _, name := range sliceutil.SortedKeys(inputs) {
+		inputsByDir[filepath.Dir(name)] = append(inputsByDir[filepath.Dir(name)], inputs[name])
+	}
+
+	var projects []*project
+	projectsByDir := map[string][]*project{}
+	for _, dir := range sliceutil.SortedKeys(inputsByDir) {
+		projectsByDir[dir] = w.loadDirectory(inputsByDir[dir], inputs)
+		projects = append(projects, projectsByDir[dir]...)
+	}
+
+	uses := findUses(projects)
+	var runnable []*project
+	for _, p := range projects {
+		p.result.AffectsNodes = len(p.sources) > 1 && p.mentionsKafka()
+		if uses.isOnlyPart(p) {
+			p.result.Merged = true
+			continue
+		}
+		p.isExtended = uses.extended[p.file()] != nil
+		runnable = append(runnable, p.withBases(projectsByDir))
+	}
+	return sliceutil.Filter(runnable, (*project).mentionsKafka)
+}
+
+// refersToFiles matches the keys with which a Compose file takes services from another file.
+var refersToFiles = text.LazyRegexp(`\b(?:include|extends)["']?\s*:`)
+
+// parseComposeFiles returns the Compose files among results. [workspace.load] has parsed those that
+// mention Kafka. Any other is parsed only if it may be merged with one of them.
+func (w *workspace) parseComposeFiles(results []Result) composeInputs {
+	hasKafka := map[string]bool{}
+	for _, r := range results {
+		if slices.ContainsFunc(r.documents(), isComposeDocument) {
+			hasKafka[filepath.Dir(r.File)] = true
+		}
+	}
+
+	inputs := composeInputs{}
+	for i := range results {
+		r := &results[i]
+		isOverride := slices.Contains(overrideNames, filepath.Base(r.File))
+		switch {
+		case MentionsKafka(r.Data) || !MayBeCompose(r.File, r.Data):
+		case hasKafka[filepath.Dir(r.File)] || refersToFiles().Match(r.Data):
+			w.parseFile(r)
+			if !isOverride {
+				r.Err = nil // nothing shows that the file concerns Kafka
+			}
+		default:
+			continue
+		}
+
+		name := filepath.Clean(r.File)
+		if r.parsed != nil || MentionsKafka(r.Data) {
+			w.documents[name] = r.parsed
+		}
+		if isOverride || slices.ContainsFunc(r.documents(), isComposeDocument) {
+			inputs[name] = r
+		}
+	}
+	return inputs
+}
+
+// isComposeDocument reports whether a YAML document defines or includes services.
+func isComposeDocument(doc *node) bool {
+	if doc.get("services") != nil {
+		return doc.get("apiVersion") == nil
+	}
+	return doc.get("include") != nil && hasOnlyComposeKeys(doc)
+}
+
+// topLevelKeys are the keys of a Compose file other than extensions, which start with "x-".
+var topLevelKeys = strings.Fields("version name include services jobs models networks volumes configs secrets")
+
+// hasOnlyComposeKeys tells a Compose file from the other formats that have services or includes.
+func hasOnlyComposeKeys(doc *node) bool {
+	return !slices.ContainsFunc(doc.pairs(), func(f field) bool {
+		return !slices.Contains(topLevelKeys, f.key.value) && !strings.HasPrefix(f.key.value, "x-")
+	})
+}
+
+// loadDirectory returns the project that "docker compose" runs in a directory, and a project for each
+// other file there.
+func (w *workspace) loadDirectory(files []*Result, inputs composeInputs) []*project {
+	var projects []*project
+	if defaults := w.defaultFiles(files[0], inputs); len(defaults) > 0 {
+		p := w.loadProject(defaults[0], sliceutil.Map(defaults, func(r *Result) string { return r.File }))
+		p.isDefault = true
+		projects = append(projects, p)
+		for _, override := range defaults[1:] {
+			override.Merged = override.parsed != nil && p.mentionsKafka()
+			override.AffectsNodes = override.Err != nil && slices.ContainsFunc(p.readServices(), service.mayBeNode)
+		}
+		files = sliceutil.Reject(files, func(r *Result) bool { return slices.Contains(defaults, r) })
+	}
+
+	for _, r := range files {
+		projects = append(projects, w.loadProject(r, []string{r.File}))
+	}
+	return projects
+}
+
+// defaultFiles returns the files that Compose merges in the directory of a file if no -f is passed.
+func (w *workspace) defaultFiles(neighbor *Result, inputs composeInputs) []*Result {
+	dir := filepath.Dir(neighbor.File)
+	dotenv := (&project{workspace: w, result: neighbor}).newScope(dir, nil).dotenv
+	if list := dotenv["COMPOSE_FILE"]; list != "" {
+		separators := cmp.Or(dotenv["COMPOSE_PATH_SEPARATOR"], ":;") // the default is ";" on Windows
+		names := strings.FieldsFunc(list, func(c rune) bool { return strings.ContainsRune(separators, c) })
+		listed := sliceutil.Map(names, func(name string) *Result { return inputs[filepath.Join(dir, name)] })
+		if len(listed) > 0 && !slices.Contains(listed, nil) && filepath.Dir(listed[0].File) == dir {
+			return listed
+		}
+	}
+
+	main := inputs.firstIn(dir, defaultNames)
+	if main == nil {
+		return nil
+	}
+	if override := inputs.firstIn(dir, overrideNames); override != nil {
+		return []*Result{main, override}
+	}
+	return []*Result{main}
+}
+
+// fileUses tells what the projects take from other files, by the clean paths of those files.
+type fileUses struct {
+	merged   map[string]bool            // the file is included, or listed in COMPOSE_FILE
+	extended map[string]map[string]bool // the names of the extended services
+	// isFromWithin is true if a project in or below the file's directory uses the file.
+	isFromWithin map[string]bool
+}
+
+func findUses(projects []*project) fileUses {
+	uses := fileUses{merged: map[string]bool{}, extended: map[string]map[string]bool{}, isFromWithin: map[string]bool{}}
+	for _, p := range projects {
+		for _, use := range p.uses {
+			if use.file == p.file() {
+				continue
+			}
+			if relative, err := filepath.Rel(filepath.Dir(use.file), p.file()); err == nil && filepath.IsLocal(relative) {
+				uses.isFromWithin[use.file] = true
+			}
+
+			switch {
+			case use.service == "":
+				uses.merged[use.file] = true
+			case uses.extended[use.file] == nil:
+				uses.extended[use.file] = map[string]bool{use.service: true}
+			default:
+				uses.extended[use.file][use.service] = true
+			}
+		}
+	}
+
+	// A default project runs as it is, even if a variant builds on it.
+	for _, p := range projects {
+		if p.isDefault && uses.isFromWithin[p.file()] {
+			delete(uses.merged, p.file())
+			delete(uses.extended, p.file())
+		}
+	}
+	return uses
+}
+
+// isOnlyPart reports whether other projects use the file of p, and it has no Kafka node of its own.
+func (uses fileUses) isOnlyPart(p *project) bool {
+	extended := uses.extended[p.file()]
+	if extended == nil || uses.merged[p.file()] {
+		return uses.merged[p.file()]
+	}
+	return !slices.ContainsFunc(p.readServices(), func(s service) bool {
+		return s.mayBeNode() && !s.isTemplate() && !extended[s.title()]
+	})
+}
+
+// mayBeNode reports whether the service may run Kafka, whether variables or a file configure it.
+func (s service) mayBeNode() bool { return s.mayRunBroker() || s.hasServerImage() }
+
+// isTemplate reports whether a Kafka service lacks an identity, so that it must be extended.
+func (s service) isTemplate() bool {
+	isID := func(v setting) bool {
+		return strings.HasSuffix(v.name, "_NODE_ID") || strings.HasSuffix(v.name, "_BROKER_ID")
+	}
+	return s.mayBeNode() && !slices.ContainsFunc(s.env, isID) && s.hostConfigSource() == ""
+}
+
+// incompleteServices returns the names of the services without an image, which Compose rejects unless
+// another file defines them too.
+func (p *project) incompleteServices() []string {
+	var names []string
+	for _, f := range p.model.pairs("services") {
+		if !isComplete(f.value) {
+			names = append(names, f.key.value)
+		}
+	}
+	return names
+}
+
+func isComplete(definition *node) bool {
+	return cmp.Or(definition.get("image"), definition.get("build"), definition.get("extends")) != nil
+}
+
+// defines reports whether the project has a complete service with the given name.
+func (p *project) defines(name string) bool { return isComplete(p.model.get("services", name)) }
+
+// withBases returns the project in which p is an overlay on the files that define its incomplete
+// services. It returns p if there are no such files, or if p changes no Kafka node.
+func (p *project) withBases(projectsByDir map[string][]*project) *project {
+	incomplete := p.incompleteServices()
+	if len(incomplete) == 0 || !hasOnlyComposeKeys(p.model) {
+		return p
+	}
+	bases := p.findBases(incomplete, projectsByDir)
+	if len(bases) == 0 {
+		return p
+	}
+
+	merged := p.loadProject(p.result, slices.Concat(bases, p.files))
+	own := p.model.get("services").byKey()
+	if !slices.ContainsFunc(merged.readServices(), func(s service) bool { return s.mayBeNode() && own[s.title()] != nil }) {
+		return p
+	}
+
+	merged.bases = bases
+	isUsualPair := len(bases) == 1 && filepath.Dir(bases[0]) == filepath.Dir(p.file()) &&
+		slices.Contains(defaultNames, filepath.Base(bases[0]))
+	if !isUsualPair {
+		merged.guessed = incomplete
+	}
+	return merged
+}
+
+// findBases returns the files that define the missing services: the nearest default file, and the
+// only other file in the directory of p that has all the remaining ones. With -f, Compose does not
+// read the override file.
+func (p *project) findBases(missing []string, projectsByDir map[string][]*project) []string {
+	var bases []string
+	if file := p.nearestDefaultFile(projectsByDir); file != "" {
+		if main := p.loadProject(p.result, []string{file}); slices.ContainsFunc(missing, main.defines) {
+			bases = append(bases, file)
+			missing = sliceutil.Reject(missing, main.defines)
+		}
+	}
+	if len(missing) == 0 {
+		return bases
+	}
+
+	siblings := sliceutil.Filter(projectsByDir[filepath.Dir(p.file())], func(other *project) bool {
+		isLacking := func(name string) bool { return !other.defines(name) }
+		return !other.isDefault && !slices.ContainsFunc(missing, isLacking)
+	})
+	if len(siblings) == 1 {
+		bases = append(bases, siblings[0].file())
+	}
+	return bases
+}
+
+// nearestDefaultFile returns the default file of another project in or above the directory of p, or "".
+func (p *project) nearestDefaultFile(projectsByDir map[string][]*project) string {
+	dir := filepath.Dir(p.file())
+	for _, name := range defaultNames {
+		// The file is not among the projects if the user has passed only the overlay.
+		if file := filepath.Join(dir, name); !p.isDefault && p.readDocument(file) != nil {
+			return file
+		}
+	}
+
+	for dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+		if projects := projectsByDir[dir]; len(projects) > 0 && projects[0].isDefault {
+			return projects[0].file()
+		}
+	}
+	return ""
+}
