@@ -20,9 +20,13 @@ type Kustomization struct {
 	ConfigMaps []string // the names of the ConfigMaps that it generates
 	Images     []ImageChange
 
+	SelectorLabels []string // the keys of the labels that it sets in pod templates and in selectors
+	TemplateLabels []string // the keys of the labels that it sets in pod templates, but not in selectors
+
 	Namespace  string // replaces the namespace of all resources, unless it is empty
-	Renames    bool   // it adds a prefix or a suffix to names
-	Transforms bool   // it has replacements, variables or transformers, which can change any field
+	NamePrefix string
+	NameSuffix string
+	Transforms bool // it has replacements, variables or transformers, which can change any field
 
 	inputs           []string // patches and other files that change resources
 	changesResources bool     // it does more than list and label resources
@@ -133,8 +137,16 @@ func (k *Kustomization) addChanges(field string, value any) {
 	switch field {
 	case "namespace":
 		k.Namespace, _ = value.(string)
-	case "nameprefix", "namesuffix":
-		k.Renames = true
+	case "nameprefix":
+		k.NamePrefix, _ = value.(string)
+	case "namesuffix":
+		k.NameSuffix, _ = value.(string)
+	case "commonlabels":
+		k.SelectorLabels = slices.AppendSeq(k.SelectorLabels, maps.Keys(mappingOf(value)))
+	case "labels":
+		for _, entry := range listOf(value) {
+			k.addLabels(entry)
+		}
 	case "replacements", "vars", "transformers":
 		k.Transforms = true
 	case "replicas":
@@ -144,6 +156,20 @@ func (k *Kustomization) addChanges(field string, value any) {
 	case "images", "imagetags":
 		for _, entry := range listOf(value) {
 			k.Images = append(k.Images, ImageChange{Name: stringAt(entry, "name"), NewName: stringAt(entry, "newname")})
+		}
+	}
+}
+
+// addLabels records an entry of labels. By default, an entry changes only the metadata of resources.
+func (k *Kustomization) addLabels(entry any) {
+	isSet := func(field string) bool { return slices.Contains(valuesAt(entry, field), any(true)) }
+	for _, pairs := range valuesAt(entry, "pairs") {
+		keys := maps.Keys(mappingOf(pairs))
+		switch {
+		case isSet("includeselectors") || valuesAt(entry, "fields") != nil:
+			k.SelectorLabels = slices.AppendSeq(k.SelectorLabels, keys)
+		case isSet("includetemplates"):
+			k.TemplateLabels = slices.AppendSeq(k.TemplateLabels, keys)
 		}
 	}
 }

@@ -95,7 +95,7 @@ var catalogue = []*model.Rule{
 	singleControllerRule,
 	QuorumTooLarge,
 	controllersOnOneHostRule,
-	votersDifferRule,
+	VotersDiffer,
 	mixedQuorumConfigRule,
 	VoterEndpointMismatch,
 	voterNotAControllerRule,
