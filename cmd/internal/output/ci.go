@@ -3,6 +3,7 @@
 package output
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -49,9 +50,10 @@ func GitHub(out io.Writer, report *validate.Report, _ Options) error {
 var gitlabSeverities = [...]string{finding.Info: "info", finding.Warning: "minor", finding.Error: "critical"}
 
 // GitLab writes a code quality report, which GitLab shows in merge requests.
-func GitLab(out io.Writer, report *validate.Report, _ Options) error {
+func GitLab(out io.Writer, report *validate.Report, o Options) error {
 	issues := []object{} // encoded as [] instead of null
 	for _, f := range allFindings(report) {
+		f.File = repositoryPath(f.File, o)
 		issues = append(issues, object{
 			"description": f.MessageWithEvidence(),
 			"check_name":  f.Rule,
@@ -64,6 +66,19 @@ func GitLab(out io.Writer, report *validate.Report, _ Options) error {
 		})
 	}
 	return encode.JSON(out, "  ").Encode(issues)
+}
+
+// repositoryPath returns a path as GitLab requires it: relative to the repository, and without "./".
+func repositoryPath(file string, o Options) string {
+	absolute := file
+	if !filepath.IsAbs(file) {
+		absolute = filepath.Join(o.WorkingDir, file)
+	}
+	relative, err := filepath.Rel(cmp.Or(o.RepositoryDir, o.WorkingDir), absolute)
+	if err != nil || !filepath.IsLocal(relative) || file == "-" {
+		return filepath.Clean(file)
+	}
+	return relative
 }
 
 // fingerprint identifies a finding across runs. It omits the line number, so that edits

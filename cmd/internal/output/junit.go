@@ -22,6 +22,8 @@ type junitSuite struct {
 	Name string `xml:"name,attr"`
 	junitCounts
 	Cases []junitCase `xml:"testcase"`
+
+	nameUses map[string]int
 }
 
 type junitCounts struct {
@@ -52,7 +54,7 @@ func JUnit(out io.Writer, report *validate.Report, o Options) error {
 	all := junitReport{Name: "kraftctl validate"}
 	paths, findings := groupByFile(report)
 	for _, path := range paths {
-		suite := junitSuite{Name: path}
+		suite := junitSuite{Name: path, nameUses: map[string]int{}}
 		for _, f := range findings[path] {
 			suite.add(f, o.FailLevel)
 		}
@@ -82,8 +84,15 @@ func (s *junitSuite) add(f finding.Finding, failLevel finding.Severity) {
 		fails = f.Severity == finding.Error // --fail-level does not apply
 	}
 
+	// GitLab shows only the first of the test cases that have the same name.
+	name := fmt.Sprintf("%s line %d", f.Rule, f.Line)
+	s.nameUses[name]++
+	if uses := s.nameUses[name]; uses > 1 {
+		name += fmt.Sprintf(" (%d)", uses)
+	}
+
 	testCase := junitCase{
-		Name:      fmt.Sprintf("%s line %d", f.Rule, f.Line),
+		Name:      name,
 		ClassName: f.File,
 		File:      f.File,
 		Line:      f.Line,

@@ -364,3 +364,38 @@ func TestLimitsKeepEssentialFindings(t *testing.T) {
 		t.Errorf("detailed findings = %+v, want first, loss and hold", got)
 	}
 }
+
+func TestJUnitNamesAreUnique(t *testing.T) {
+	f := finding.Finding{Rule: "unknown-key", Place: finding.Place{File: "compose.yaml", Line: 3}}
+	report := reportOf(f)
+	report.Findings = append(report.Findings, f)
+
+	got := render(t, "junit", report, output.Options{})
+	for _, name := range []string{`name="unknown-key line 3"`, `name="unknown-key line 3 (2)"`} {
+		if strings.Count(got, name) != 1 {
+			t.Errorf("want one test case with %s:\n%s", name, got)
+		}
+	}
+}
+
+// GitHub limits the description of a rule to 1,024 characters.
+func TestSARIFDescriptionsFit(t *testing.T) {
+	for _, rule := range finding.Rules() {
+		var log struct {
+			Runs []struct {
+				Tool struct {
+					Driver struct {
+						Rules []struct{ FullDescription struct{ Text string } }
+					}
+				}
+			}
+		}
+		got := render(t, "sarif", reportOf(finding.Finding{Rule: rule.Slug}), output.Options{})
+		if err := json.Unmarshal([]byte(got), &log); err != nil {
+			t.Fatal(err)
+		}
+		if text := log.Runs[0].Tool.Driver.Rules[0].FullDescription.Text; text == "" || len(text) > 1024 {
+			t.Errorf("the description of %s has %d characters: %s", rule.Slug, len(text), text)
+		}
+	}
+}

@@ -34,6 +34,9 @@ type Options struct {
 	// FailLevel is the lowest severity that fails the run. JUnit output marks findings
 	// below that level as skipped.
 	FailLevel finding.Severity
+	// WorkingDir and RepositoryDir are absolute paths, with which GitLab output locates a file in the
+	// repository. If RepositoryDir is empty, the repository is the working directory.
+	WorkingDir, RepositoryDir string
 }
 
 // Names lists the values of --output in the order in which the help shows them.

@@ -21,7 +21,8 @@ const sarifSchema = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/
 var sarifLevels = [...]string{finding.Info: "note", finding.Warning: "warning", finding.Error: "error"}
 
 // SARIF writes a SARIF 2.1.0 log (OASIS, errata 01) with a single run. The log describes
-// only the rules that have findings. Suppressed findings are results with a suppression.
+// only the rules that have findings. It omits the suppressed findings, because GitHub ignores
+// SARIF's suppressions and would open an alert for each.
 func SARIF(out io.Writer, report *validate.Report, o Options) error {
 	// SARIF requires arrays, so the slices must not be nil.
 	rules := sarifRules{}
@@ -29,12 +30,6 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 	for _, f := range report.Findings {
 		ruleIndex := rules.add(f.Rule)
 		results = append(results, sarifResult(f, ruleIndex))
-	}
-	for _, f := range report.Suppressed {
-		ruleIndex := rules.add(f.Rule)
-		result := sarifResult(f.Finding, ruleIndex)
-		result["suppressions"] = []object{sarifSuppression(f)}
-		results = append(results, result)
 	}
 
 	driver := object{"name": "kraftctl", "version": o.Version, "informationUri": projectURL, "rules": rules}
@@ -49,16 +44,6 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 		"results":     results,
 	}
 	return encode.JSON(out, "  ").Encode(object{"$schema": sarifSchema, "version": "2.1.0", "runs": []object{run}})
-}
-
-// sarifSuppression describes how a finding was suppressed. SARIF distinguishes comments in
-// the checked file from all other suppressions.
-func sarifSuppression(f validate.Suppressed) object {
-	kind := "external"
-	if f.By == "comment" {
-		kind = "inSource"
-	}
-	return object{"kind": kind, "justification": f.Reason}
 }
 
 // sarifNotifications returns a notification for everything that was not read or checked.
@@ -94,8 +79,8 @@ func (s *sarifRules) add(slug string) int {
 		"id":                   slug,
 		"helpUri":              RulePage(slug),
 		"defaultConfiguration": object{"level": sarifLevels[rule.Severity]},
-		"shortDescription":     sarifText(rule.What),
-		"fullDescription":      sarifText(rule.What + " " + rule.Why),
+		"shortDescription":     sarifDescription(rule.What),
+		"fullDescription":      sarifDescription(rule.What + " " + rule.Why),
 		"help":                 sarifText(rule.Why + "\nFix: " + fixLines(GeneralFix(rule))),
 	})
 	return len(*s) - 1
@@ -137,6 +122,15 @@ func sarifLocation(place finding.Place) object {
 
 func sarifText(text string) object {
 	return object{"text": text}
+}
+
+// sarifDescription shortens the description of a rule to the sentences that fit into GitHub's limit.
+func sarifDescription(description string) object {
+	const maxLength = 1024
+	if len(description) > maxLength {
+		description = description[:strings.LastIndex(description[:maxLength], ". ")+1]
+	}
+	return sarifText(description)
 }
 
 // artifactURI converts a path to a URI reference. A relative path stays relative, and an
