@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -28,12 +27,6 @@ type Overlap struct {
 //
 // Only the drop-in for kafka-storage decides this itself, because it follows Kafka's tool.
 func (n *Node) DirectoryOverlaps(disk FS) []Overlap {
-	findIn := func(dirs []string, path string) (string, bool) {
-		return sliceutil.Find(dirs, func(dir string) bool {
-			return filepath.Clean(dir) == filepath.Clean(path) || disk != nil && fsx.Same(disk, dir, path)
-		})
-	}
-
 	// Since Kafka 3.7, a node reads meta.properties once for each spelling of a path, and exits because
 	// it finds a directory ID twice (MetaPropertiesEnsemble.verify). Earlier versions compare only
 	// the entries of log.dirs, and only on a broker (LogManager.createAndValidateLogDirs).
@@ -48,11 +41,13 @@ func (n *Node) DirectoryOverlaps(disk FS) []Overlap {
 	}
 
 	var overlaps []Overlap
+	indexOfEntry := indexDirs(entries, disk)
 	for i, dir := range entries {
-		earlier, isDuplicate := findIn(entries[:i], dir)
-		if !isDuplicate {
+		first := indexOfEntry(dir)
+		if first == i {
 			continue
 		}
+		earlier := entries[first]
 		stops := n.IsBroker() || rejectsOtherSpelling
 		if earlier == dir {
 			stops = n.IsBroker() && !dropsRepeats
@@ -65,7 +60,10 @@ func (n *Node) DirectoryOverlaps(disk FS) []Overlap {
 	}
 
 	hasOwnMetadataDir := n.MetadataLogDir != "" && !slices.Contains(n.LogDirs, n.MetadataLogDir)
-	if other, found := findIn(n.LogDirs, n.MetadataLogDir); found && hasOwnMetadataDir {
+	indexOfLogDir := indexDirs(n.LogDirs, disk)
+	if i := indexOfLogDir(n.MetadataLogDir); i >= 0 && hasOwnMetadataDir {
+		other := n.LogDirs[i]
+
 		// Before Kafka 3.7, a broker locks the directory twice unless the paths differ only in their
 		// slashes, or in the working directory (KafkaRaftManager).
 		areComparable := filepath.IsAbs(other) == filepath.IsAbs(n.MetadataLogDir)
@@ -84,11 +82,12 @@ func (n *Node) DirectoryOverlaps(disk FS) []Overlap {
 	}
 	for _, dir := range n.Directories() {
 		dirKey := key
-		if !slices.Contains(n.LogDirs, dir) {
+		if hasOwnMetadataDir && dir == n.MetadataLogDir {
 			dirKey = MetadataDirKey
 		}
 		for _, parent := range fsx.Ancestors(filepath.Clean(dir)) {
-			if outer, found := findIn(n.LogDirs, parent); found {
+			if i := indexOfLogDir(parent); i >= 0 {
+				outer := n.LogDirs[i]
 				overlaps = append(overlaps, Overlap{
 					Key: dirKey, Dir: dir, Other: outer, IsNested: true, Stops: true,
 					Headline: fmt.Sprintf("log directory %s is inside log directory %s", dir, outer),
@@ -99,4 +98,27 @@ func (n *Node) DirectoryOverlaps(disk FS) []Overlap {
 		}
 	}
 	return overlaps
+}
+
+// indexDirs returns a function that finds the first of dirs that is the same directory as a path, or
+// returns -1. disk may be nil.
+func indexDirs(dirs []string, disk FS) func(path string) int {
+	if disk != nil {
+		return func(path string) int {
+			return slices.IndexFunc(dirs, func(dir string) bool {
+				return filepath.Clean(dir) == filepath.Clean(path) || fsx.Same(disk, dir, path)
+			})
+		}
+	}
+
+	indexes := map[string]int{}
+	for i, dir := range slices.Backward(dirs) {
+		indexes[filepath.Clean(dir)] = i
+	}
+	return func(path string) int {
+		if i, found := indexes[filepath.Clean(path)]; found {
+			return i
+		}
+		return -1
+	}
 }
