@@ -106,7 +106,7 @@ func TestReadRejectsTamperedArchive(t *testing.T) {
 		},
 		{name: "missing file", edit: removeFile(properties), want: "meta.properties is missing"},
 		{name: "duplicate file", edit: insertFile(properties), want: "meta.properties does not match its checksum"},
-		{name: "path outside the archive", edit: insertFile("../x"), want: "invalid path"},
+		{name: "path outside the archive", edit: insertFile("../x"), want: "x does not match its checksum"},
 		{name: "extra file", edit: appendFile("x"), want: "x does not match its checksum"},
 		{name: "missing manifest", edit: removeFile(archive.ManifestName), want: "not a kraftctl archive"},
 		{

@@ -75,6 +75,11 @@ func (s *Source) openTar(archive Content) error {
 		if header.Typeflag == tar.TypeDir {
 			files.addDir(strings.Clone(header.Name))
 		}
+		if header.Typeflag == tar.TypeLink {
+			if err := s.addHardLink(files, header); err != nil {
+				return err
+			}
+		}
 		if header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse {
 			continue
 		}
@@ -103,6 +108,25 @@ func (s *Source) openTar(archive Content) error {
 		}
 	}
 }
+
+// addHardLink adds a file that has the content of an earlier entry. tar stores each file only once,
+// so the copies that "cp -al" or "rsync --link-dest" make are such links.
+func (s *Source) addHardLink(files tree, header *tar.Header) error {
+	name := strings.Clone(header.Name)
+	target := files[cleanPath(header.Linkname)]
+	if target == nil || target.isDir {
+		target = &node{open: func() (Content, error) { return Content{}, errLinkTargetMissing }}
+	}
+	if err := s.charge(target.Size()); err != nil {
+		return err
+	}
+	if err := files.addNode(name, *target); err != nil {
+		return fmt.Errorf("%s: %w", s.DisplayPath, err)
+	}
+	return nil
+}
+
+var errLinkTargetMissing = errors.New("the file is a hard link to a file that is not in the archive")
 
 // unpackTarEntry copies the entry with the given number, counted from 1, into a spool.
 func (s *Source) unpackTarEntry(archive Content, number int) (Content, error) {
@@ -156,11 +180,27 @@ func (s *Source) openZip(archive Content) error {
 		if !entry.Mode().IsRegular() {
 			continue
 		}
+		if err := s.checkZipEntry(entry); err != nil {
+			return err
+		}
 		content := Content{Size: int64(entry.UncompressedSize64), Modified: entry.Modified}
 		open := sync.OnceValues(func() (Content, error) { return s.openZipEntry(archive, entry) })
 		if err := files.addLazy(entry.Name, content, open); err != nil {
 			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
+	}
+	return nil
+}
+
+// checkZipEntry returns an error for a healthy entry that cannot be read, and that would look corrupt.
+func (s *Source) checkZipEntry(entry *zip.File) error {
+	const encryptedFlag = 1
+	switch {
+	case entry.Flags&encryptedFlag != 0:
+		return fault.New(fault.Usage, unpackFirst, "%s: the zip archive is encrypted", s.DisplayPath)
+	case entry.Method != zip.Store && entry.Method != zip.Deflate:
+		return fault.New(fault.Usage, unpackFirst,
+			"%s: kraftctl cannot read the zip archive's compression method %d", s.DisplayPath, entry.Method)
 	}
 	return nil
 }

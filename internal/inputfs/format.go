@@ -1,6 +1,7 @@
 package inputfs
 
 import (
+	"archive/tar"
 	"bytes"
 	"errors"
 	"fmt"
@@ -8,41 +9,57 @@ import (
 	"strings"
 	"time"
 
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
+	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// This file detects the format of content, and decompresses it.
+// This file detects the format of content, and opens it accordingly.
 
-// maxZstdWindow is the largest zstd window in bytes, as in the zstd command's default.
-const maxZstdWindow = 128 << 20
-
-// format is the encoding of a file.
-type format int
+// format is the encoding of a file. Its value is the name for messages.
+type format string
 
 const (
-	formatPlain format = iota
-	formatGzip
-	formatZstd
-	formatZip
-	formatTar
+	formatPlain format = ""
+	formatZip   format = "zip"
+	formatTar   format = "tar"
+	formatGzip  format = "gzip"
+	formatZstd  format = "zstd"
+	formatXz    format = "xz"
+	formatBzip2 format = "bzip2"
 )
 
-// isCompressed reports whether f is a compressed stream, as opposed to a file or an archive.
-func (f format) isCompressed() bool { return f == formatGzip || f == formatZstd }
+// isCompressed reports whether f is a compressed stream that can be read.
+func (f format) isCompressed() bool { return extensions[f] != "" }
 
-// extensions has the file name extension of each compressed format.
-var extensions = map[format]string{formatGzip: ".gz", formatZstd: ".zst"}
+// extensions has the file name extension of each compressed format that can be read.
+var extensions = map[format]string{formatGzip: ".gz", formatZstd: ".zst", formatXz: ".xz", formatBzip2: ".bz2"}
 
-// The magic bytes that identify each format. All but tarMagic are at the start of the file.
+// magics are the bytes with which each format begins. A Kafka segment begins with an offset, whose
+// first byte is zero. The formats that cannot be read are listed too, so that a healthy archive is
+// never called a corrupt log.
+var magics = []struct {
+	prefix string
+	format format
+}{
+	{"\x1f\x8b\x08", formatGzip},
+	{"\x28\xb5\x2f\xfd", formatZstd},
+	{"\x50\x2a\x4d\x18", formatZstd}, // the skippable frame with which pzstd begins
+	{"\xfd7zXZ\x00", formatXz},
+	{"BZh", formatBzip2},
+	{"PK\x03\x04", formatZip},
+	{"\x04\x22\x4d\x18", "lz4"},
+	{"\x1f\x9d\x90", "compress"},
+	{"LZIP\x01", "lzip"},
+	{"\x89LZO\x00", "lzop"},
+	{"7z\xbc\xaf\x27\x1c", "7z"},
+	{"Rar!\x1a\x07", "RAR"},
+}
+
+// A tar archive begins with a header, which has a magic string unless it is of the oldest format or
+// the label of a volume.
 const (
-	gzipMagic = "\x1f\x8b\x08"
-	zstdMagic = "\x28\xb5\x2f\xfd"
-	zipMagic  = "PK\x03\x04"
-	tarMagic  = "ustar"
-
+	tarHeaderSize  = 512
+	tarMagic       = "ustar"
 	tarMagicOffset = 257
-	tarMagicEnd    = tarMagicOffset + len(tarMagic)
 )
 
 // IsPacked reports whether a file that begins with head is an archive or is compressed.
@@ -51,23 +68,24 @@ func IsPacked(head []byte) bool {
 	return detected != formatPlain
 }
 
-// detectFormat identifies content by its magic bytes.
+// detectFormat identifies content by its first bytes.
 func detectFormat(content Content) (format, error) {
-	head := make([]byte, tarMagicEnd)
+	head := make([]byte, tarHeaderSize)
 	n, err := content.Reader().ReadAt(head, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return formatPlain, err
 	}
 
-	head = head[:n]
-	switch {
-	case bytes.HasPrefix(head, []byte(gzipMagic)):
-		return formatGzip, nil
-	case bytes.HasPrefix(head, []byte(zstdMagic)):
-		return formatZstd, nil
-	case bytes.HasPrefix(head, []byte(zipMagic)):
-		return formatZip, nil
-	case n == tarMagicEnd && bytes.HasSuffix(head, []byte(tarMagic)):
+	// The checksum of a header is stronger evidence than the magic bytes, which a file name can spell.
+	if _, err := tar.NewReader(bytes.NewReader(head[:n])).Next(); err == nil {
+		return formatTar, nil
+	}
+	for _, magic := range magics {
+		if bytes.HasPrefix(head[:n], []byte(magic.prefix)) {
+			return magic.format, nil
+		}
+	}
+	if bytes.HasPrefix(head[tarMagicOffset:], []byte(tarMagic)) {
 		return formatTar, nil
 	}
 	return formatPlain, nil
@@ -104,6 +122,9 @@ func (s *Source) openDetected(detected format, content Content, name string) err
 	return s.openUncompressed(innerFormat, inner, strings.TrimSuffix(name, extensions[detected]))
 }
 
+// unpackFirst is the hint for a healthy archive that cannot be read.
+const unpackFirst = "unpack the archive, and pass the directory"
+
 // openUncompressed opens a zip archive, a tar archive or a plain file.
 func (s *Source) openUncompressed(f format, content Content, name string) error {
 	switch f {
@@ -111,38 +132,10 @@ func (s *Source) openUncompressed(f format, content Content, name string) error 
 		return s.openZip(content)
 	case formatTar:
 		return s.openTar(content)
-	default:
+	case formatPlain:
 		return s.openPlain(content, name)
 	}
-}
-
-// decompress unpacks gzip or zstd content into a spool.
-func (s *Source) decompress(f format, content Content) (Content, error) {
-	r, err := newDecompressor(f, content)
-	if err != nil {
-		return Content{}, fmt.Errorf("%s: %w", s.DisplayPath, err)
-	}
-	inner, err := s.copyToSpool(r)
-	_ = r.Close() // Read errors were already returned by the copy.
-	if err != nil {
-		return Content{}, err
-	}
-	inner.Modified = content.Modified
-	return inner, nil
-}
-
-// newDecompressor returns a reader for gzip or zstd content.
-func newDecompressor(f format, content Content) (io.ReadCloser, error) {
-	if f == formatGzip {
-		return gzip.NewReader(content.Reader())
-	}
-
-	decoder, err := zstd.NewReader(content.Reader(),
-		zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
-	if err != nil {
-		return nil, err
-	}
-	return decoder.IOReadCloser(), nil
+	return fault.New(fault.Usage, unpackFirst, "%s: kraftctl cannot read the %s format", s.DisplayPath, f)
 }
 
 // openPlain makes the source a single file with the given name.

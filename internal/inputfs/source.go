@@ -1,6 +1,6 @@
 // Package inputfs opens the input of a command as an [fs.FS] whose files implement
 // [io.ReaderAt]. The input can be a directory, a file, a stream, a tar or zip archive, or a
-// path inside an archive. Files and archives may be compressed with gzip or zstd.
+// path inside an archive. Files and archives may be compressed with gzip, zstd, xz or bzip2.
 //
 // Compressed data and streams do not allow random access, so they are first unpacked
 // into a [Spool], which bounds memory use and leaves no files behind.

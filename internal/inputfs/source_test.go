@@ -1,7 +1,6 @@
 package inputfs_test
 
 import (
-	"archive/tar"
 	"archive/zip"
 	"bytes"
 	"io"
@@ -95,20 +94,6 @@ func TestOpenMissingFile(t *testing.T) {
 	checkOpenFails(t, filepath.Join(t.TempDir(), "none"), inputfs.Options{}, "no such file")
 }
 
-// escapingTarball returns a tar archive with an entry outside its root.
-func escapingTarball(t *testing.T) []byte {
-	t.Helper()
-	var escaping bytes.Buffer
-	w := tar.NewWriter(&escaping)
-	if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "../../x", Mode: 0o644}); err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return escaping.Bytes()
-}
-
 func TestOpenInvalidFile(t *testing.T) {
 	const maxUnpacked = 1000
 	oversized := make([]byte, 1000*maxUnpacked)
@@ -124,7 +109,6 @@ func TestOpenInvalidFile(t *testing.T) {
 		data    []byte
 		wantErr string
 	}{
-		{name: "escaping.tar", data: escapingTarball(t), wantErr: "invalid path"},
 		{name: "bomb.gz", data: gzipped(t, oversized), wantErr: "exceeds the limit of 1000 bytes"},
 		{name: "twice.gz", data: gzipped(t, gzipped(t, []byte("x"))), wantErr: "compressed twice"},
 		{name: "truncated.gz", data: gzipped(t, []byte("x"))[:gzipCut], wantErr: "the archive is truncated"},

@@ -63,10 +63,10 @@ func (t tree) addDir(name string) {
 }
 
 // cleanPath converts the name of an archive's entry to a path in a tree. Archives can contain
-// absolute paths and Windows separators.
+// Windows separators, and paths that start with "/" or "../", which tar also removes.
 func cleanPath(name string) string {
 	slashed := strings.ReplaceAll(name, `\`, "/")
-	return path.Clean(strings.TrimLeft(slashed, "/"))
+	return cmp.Or(path.Clean("/" + slashed)[1:], ".")
 }
 
 // addNode names n and stores it at the cleaned path name.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/mikelolasagasti/xz"
+
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
@@ -21,12 +23,19 @@ func (s *Source) copyToSpool(r io.Reader) (Content, error) {
 	if err != nil {
 		return Content{}, s.unpackError(err)
 	}
-	s.unpackBudget -= n
-	if s.unpackBudget < 0 {
-		return Content{}, fmt.Errorf("%s: the uncompressed size exceeds the limit of %d bytes",
-			s.DisplayPath, s.opts.MaxUnpacked)
+	if err := s.charge(n); err != nil {
+		return Content{}, err
 	}
 	return Content{R: spool, Size: n}, nil
+}
+
+// charge accounts for bytes that the source provides in addition to its own.
+func (s *Source) charge(size int64) error {
+	s.unpackBudget -= size
+	if s.unpackBudget < 0 {
+		return fmt.Errorf("%s: the uncompressed size exceeds the limit of %d bytes", s.DisplayPath, s.opts.MaxUnpacked)
+	}
+	return nil
 }
 
 // unpackError turns an error from unpacking into a message with a hint for the user.
@@ -34,7 +43,11 @@ func (s *Source) unpackError(err error) error {
 	if spoolErr, ok := errors.AsType[*SpoolError](err); ok {
 		return fault.New(fault.Failure, spoolErr.Hint(), "cannot unpack %s: %w", s.DisplayPath, err)
 	}
-	if errors.Is(err, io.ErrUnexpectedEOF) {
+	if errors.Is(err, xz.ErrMemlimit) {
+		return fault.New(fault.Usage, unpackFirst,
+			"%s: the archive needs a dictionary of more than %d MiB", s.DisplayPath, maxWindow>>20)
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, xz.ErrBuf) {
 		return fault.New(fault.Usage,
 			"copy the archive from its source again; the previous copy may have been interrupted",
 			"%s: the archive is truncated and cannot be unpacked", s.DisplayPath)
