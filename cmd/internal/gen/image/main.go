@@ -1,5 +1,6 @@
-// Command image writes a multi-platform container image that contains only kraftctl and the
-// licenses. The output is a tar archive of an OCI image layout. No container runtime is needed.
+// Command image writes a multi-platform container image that contains only kraftctl, the
+// public certificate authorities and the licenses. The output is a tar archive of an OCI image layout.
+// No container runtime is needed.
 //
 // Each argument names an architecture and the Linux binary for it:
 //
@@ -11,12 +12,16 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"encoding/pem"
 	"flag"
 	"fmt"
 	"log"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
 func main() {
@@ -100,14 +105,32 @@ func buildArchive(version string, binaries []string, licenses []file) ([]byte, e
 	return tarFiles(image.files...)
 }
 
-// temporaryDir is the only directory in the image. Large metadata logs and archives need it.
+// temporaryDir is the only writable directory in the image. Large metadata logs and archives need it.
 const temporaryDir = "tmp/"
+
+// authorityFiles returns the certificate authorities that Mozilla trusts, where Go looks for them. A TLS
+// connection without a truststore needs them, as to a hosted cluster or an identity provider.
+func authorityFiles() []file {
+	var certificates []byte
+	for root := range bundle.Roots() {
+		if root.Constraint == nil { // a PEM file cannot express the constraint
+			block := &pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}
+			certificates = append(certificates, pem.EncodeToMemory(block)...)
+		}
+	}
+	return []file{
+		{name: "etc/"},
+		{name: "etc/ssl/"},
+		{name: "etc/ssl/certs/"},
+		{name: "etc/ssl/certs/ca-certificates.crt", data: certificates},
+	}
+}
 
 // addPlatform adds the image for one architecture, and returns its manifest's descriptor.
 func (l *layout) addPlatform(arch string, binary []byte, licenses []file) (object, error) {
 	program := file{name: "kraftctl", data: binary, isExecutable: true}
 	tmp := file{name: temporaryDir}
-	layerData, err := tarFiles(append([]file{program, tmp}, licenses...)...)
+	layerData, err := tarFiles(slices.Concat([]file{program, tmp}, authorityFiles(), licenses)...)
 	if err != nil {
 		return nil, err
 	}
@@ -163,8 +186,11 @@ func tarFiles(files ...file) ([]byte, error) {
 		if f.isExecutable {
 			header.Mode = 0o755
 		}
-		if f.name == temporaryDir {
+		if strings.HasSuffix(f.name, "/") {
 			header.Typeflag = tar.TypeDir
+			header.Mode = 0o755
+		}
+		if f.name == temporaryDir {
 			header.Mode = 0o1777
 		}
 		if err := w.WriteHeader(header); err != nil {
