@@ -24,7 +24,8 @@ const (
 	// maxMetadataBytes limits the list of all topics, in which a partition takes about 42 bytes.
 	maxMetadataBytes = 64 << 20
 
-	// maxListBytes limits the lists of all ACLs, reassignments, or replicas of a broker.
+	// maxListBytes limits the lists of all ACLs or reassignments, and of the replicas, groups or
+	// committed offsets of a broker.
 	maxListBytes = 16 << 20
 
 	// maxResponseBytes limits all other responses.
@@ -50,10 +51,10 @@ func responseLimit(req kmsg.Request) int64 {
 			return maxMetadataBytes
 		}
 	case *kmsg.DescribeLogDirsRequest:
-		if req.Topics == nil {
-			return maxListBytes
-		}
-	case *kmsg.DescribeACLsRequest, *kmsg.ListPartitionReassignmentsRequest:
+		// Kafka 3.3 and 3.6 list every topic even if the request selects no partition (ReplicaManager).
+		return maxListBytes
+	case *kmsg.DescribeACLsRequest, *kmsg.ListPartitionReassignmentsRequest, *kmsg.ListGroupsRequest,
+		*kmsg.OffsetFetchRequest:
 		return maxListBytes
 	}
 	return maxResponseBytes

@@ -130,7 +130,7 @@ func TestTokenEndpointFailures(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			options := oauthOptions(test.url)
 			options.Servers = []string{server}
-			options.Timeout = 2 * time.Second
+			options.Timeout = 4 * time.Second
 			cluster, err := remote.Connect(options)
 			must(t, err)
 			defer cluster.Close()
@@ -149,6 +149,43 @@ func TestTokenEndpointFailures(t *testing.T) {
 			if strings.Contains(err.Error(), secretPrefix) {
 				t.Errorf("error %q reveals the secret", err)
 			}
+		})
+	}
+}
+
+// Kafka's clients obtain a token from each of these servers.
+func TestTokenEndpointsThatKafkaAccepts(t *testing.T) {
+	accessToken := fmt.Sprintf(`{"access_token": %q}`, validToken)
+	tests := []struct {
+		name             string
+		scope, wantScope string
+		failures         []int // the statuses of the first responses
+		response         string
+	}{
+		{name: "temporary failures", failures: []int{503, 429}, response: accessToken},
+		{name: "ID token", response: fmt.Sprintf(`{"access_token": " ", "id_token": %q}`, validToken)},
+		{name: "scope as in Kafka 3.9", scope: "a+b c&d", wantScope: "a+b c&d", response: accessToken},
+		{name: "scope as in Kafka 4.1", scope: "a+b%3Ac", wantScope: "a b:c", response: accessToken},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			var requests atomic.Int32
+			endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				switch i := int(requests.Add(1)) - 1; {
+				case i < len(test.failures):
+					w.WriteHeader(test.failures[i])
+				case test.scope != "" && r.PostFormValue("scope") != test.wantScope:
+					http.Error(w, `{"error": "invalid_scope"}`, http.StatusBadRequest)
+				default:
+					fmt.Fprint(w, test.response)
+				}
+			}))
+			defer endpoint.Close()
+
+			options := oauthOptions(endpoint.URL)
+			options.Settings.Properties["sasl.oauthbearer.scope"] = test.scope
+			_, err := describe(t, options, serve(t, newSASLServer(t).Serve))
+			must(t, err)
 		})
 	}
 }

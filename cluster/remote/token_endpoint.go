@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -23,6 +24,11 @@ const (
 
 	// maxTokenReuse is how long the connections of one command share a token.
 	maxTokenReuse = time.Minute
+
+	// The wait before a retry starts as in Kafka, and doubles. Kafka continues for 10 seconds, but these
+	// retries end after 1.5 seconds, so that a command reports the cause before its own timeout expires.
+	firstTokenBackoff = 100 * time.Millisecond
+	maxTokenRetries   = 4
 )
 
 // tokenEndpoint obtains tokens from an authorization server (RFC 6749, section 3.2).
@@ -35,6 +41,9 @@ type tokenEndpoint struct {
 	clientID, clientSecret string
 
 	form string // the body of the request
+	// rawForm is sent if the server rejects the scope in form. It is empty unless the versions of
+	// Kafka would send different scopes.
+	rawForm string
 }
 
 // newTokenEndpoint reads the URL and the credentials of the token endpoint from the client
@@ -57,9 +66,16 @@ func newTokenEndpoint(properties, options map[string]string) (*tokenEndpoint, er
 		clientSecret: oauthSetting(properties, "client.credentials.client.secret", options["clientSecret"]),
 		form:         "grant_type=client_credentials",
 	}
-	if scope := oauthSetting(properties, "scope", options["scope"]); scope != "" {
-		endpoint.form += "&scope=" + scope
+
+	// Kafka 3.9 always encodes the scope. Kafka 4.1 does so only on request, so its users may have
+	// written a scope that is already encoded.
+	if scope := strings.TrimSpace(cmp.Or(properties["sasl.oauthbearer.scope"], options["scope"])); scope != "" {
+		if !encodesCredentials(properties) && strings.ContainsAny(scope, "+%&") {
+			endpoint.rawForm = endpoint.form + "&scope=" + scope
+		}
+		endpoint.form += "&scope=" + url.QueryEscape(scope)
 	}
+
 	if endpoint.clientID == "" || endpoint.clientSecret == "" {
 		return nil, unusable("sasl.jaas.config", "set the clientId and clientSecret options of OAuthBearerLoginModule",
 			errors.New("the client ID or the client secret is missing"))
@@ -72,10 +88,14 @@ func newTokenEndpoint(properties, options map[string]string) (*tokenEndpoint, er
 // result is URL-encoded if the properties ask for that.
 func oauthSetting(properties map[string]string, name, moduleOption string) string {
 	value := strings.TrimSpace(cmp.Or(properties["sasl.oauthbearer."+name], moduleOption))
-	if strings.EqualFold(properties["sasl.oauthbearer.header.urlencode"], "true") {
+	if encodesCredentials(properties) {
 		return url.QueryEscape(value)
 	}
 	return value
+}
+
+func encodesCredentials(properties map[string]string) bool {
+	return strings.EqualFold(properties["sasl.oauthbearer.header.urlencode"], "true")
 }
 
 // parseHTTPURL parses an http or https URL. It does not return the error of [url.Parse],
@@ -116,7 +136,10 @@ func (e *tokenEndpoint) sharedToken(ctx context.Context) (string, error) {
 		return cached.value, nil
 	}
 
-	token, reuse, err := e.requestToken(ctx)
+	token, reuse, err := e.requestWithRetries(ctx, e.form)
+	if failed, ok := errors.AsType[*statusError](err); ok && failed.code == "invalid_scope" && e.rawForm != "" {
+		token, reuse, err = e.requestWithRetries(ctx, e.rawForm)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -125,9 +148,56 @@ func (e *tokenEndpoint) sharedToken(ctx context.Context) (string, error) {
 	return token, nil
 }
 
+// requestWithRetries is like requestToken, but repeats a request whose failure may be temporary, as
+// Kafka's HttpJwtRetriever does. If all attempts fail, it returns the first error.
+func (e *tokenEndpoint) requestWithRetries(ctx context.Context, form string) (string, time.Duration, error) {
+	token, reuse, firstErr := e.requestToken(ctx, form)
+	err := firstErr
+	for retry := 0; retry < maxTokenRetries && mayBeTemporary(err); retry++ {
+		select {
+		case <-ctx.Done():
+			return "", 0, firstErr
+		case <-time.After(firstTokenBackoff << retry):
+			token, reuse, err = e.requestToken(ctx, form)
+		}
+	}
+	if mayBeTemporary(err) || err != nil && ctx.Err() != nil {
+		return "", 0, firstErr
+	}
+	return token, reuse, err
+}
+
+// statusError is a response of the token endpoint without a token.
+type statusError struct {
+	host   string
+	status int
+	code   string // one of oauthErrorCodes, or ""
+}
+
+func (e *statusError) Error() string {
+	message := fmt.Sprintf("the token endpoint at %s returned HTTP status %d", e.host, e.status)
+	if e.code != "" {
+		message += " (" + e.code + ")"
+	}
+	return message
+}
+
+// finalStatuses are the statuses after which Kafka does not repeat a request (HttpJwtRetriever).
+var finalStatuses = []int{400, 401, 402, 403, 404, 405, 406, 407, 409, 410, 411, 412, 413, 414, 415, 501, 505}
+
+// mayBeTemporary reports whether a token request is worth repeating. A redirect is not, because it is
+// never followed.
+func mayBeTemporary(err error) bool {
+	if failed, ok := errors.AsType[*statusError](err); ok {
+		return failed.status >= http.StatusBadRequest && !slices.Contains(finalStatuses, failed.status)
+	}
+	_, isNetworkError := errors.AsType[*net.OpError](err)
+	return isNetworkError || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+}
+
 // requestToken returns a new token, and how long to use it.
-func (e *tokenEndpoint) requestToken(ctx context.Context) (token string, reuse time.Duration, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url.String(), strings.NewReader(e.form))
+func (e *tokenEndpoint) requestToken(ctx context.Context, form string) (token string, reuse time.Duration, err error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url.String(), strings.NewReader(form))
 	if err != nil {
 		return "", 0, e.requestError(ctx, err)
 	}
@@ -193,19 +263,23 @@ var oauthErrorCodes = []string{
 func (e *tokenEndpoint) parseResponse(status int, body []byte) (token string, reuse time.Duration, err error) {
 	var response struct {
 		AccessToken string      `json:"access_token"`
+		IDToken     string      `json:"id_token"`
 		ExpiresIn   json.Number `json:"expires_in"`
 		Error       string      `json:"error"`
 	}
 	_ = json.Unmarshal(body, &response) // the fields that cannot be decoded stay empty
 
 	if status != http.StatusOK && status != http.StatusCreated {
-		code := ""
+		failed := &statusError{host: e.url.Host, status: status}
 		if slices.Contains(oauthErrorCodes, response.Error) {
-			code = " (" + response.Error + ")"
+			failed.code = response.Error
 		}
-		return "", 0, fmt.Errorf("the token endpoint at %s returned HTTP status %d%s", e.url.Host, status, code)
+		return "", 0, failed
 	}
-	if response.AccessToken == "" {
+
+	// Kafka's JwtResponseParser also accepts the ID token of OpenID Connect.
+	token = cmp.Or(strings.TrimSpace(response.AccessToken), strings.TrimSpace(response.IDToken))
+	if token == "" {
 		return "", 0, fmt.Errorf("the token endpoint at %s returned no access_token", e.url.Host)
 	}
 
@@ -215,5 +289,5 @@ func (e *tokenEndpoint) parseResponse(status int, body []byte) (token string, re
 		reuseSeconds := min(lifetimeSeconds/2, maxTokenReuse.Seconds())
 		reuse = time.Duration(reuseSeconds * float64(time.Second))
 	}
-	return response.AccessToken, reuse, nil
+	return token, reuse, nil
 }
