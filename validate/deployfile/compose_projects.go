@@ -179,7 +179,8 @@ func findUses(projects []*project) fileUses {
 			if use.file == p.file() {
 				continue
 			}
-			if relative, err := filepath.Rel(filepath.Dir(use.file), p.file()); err == nil && filepath.IsLocal(relative) {
+			relative, err := filepath.Rel(filepath.Dir(use.file), p.file())
+			if err == nil && filepath.IsLocal(relative) {
 				uses.isFromWithin[use.file] = true
 			}
 
@@ -224,94 +225,4 @@ func (s service) isTemplate() bool {
 		return strings.HasSuffix(v.name, "_NODE_ID") || strings.HasSuffix(v.name, "_BROKER_ID")
 	}
 	return s.mayBeNode() && !slices.ContainsFunc(s.env, isID) && s.hostConfigSource() == ""
-}
-
-// incompleteServices returns the names of the services without an image, which Compose rejects unless
-// another file defines them too.
-func (p *project) incompleteServices() []string {
-	var names []string
-	for _, f := range p.model.pairs("services") {
-		if !isComplete(f.value) {
-			names = append(names, f.key.value)
-		}
-	}
-	return names
-}
-
-func isComplete(definition *node) bool {
-	return cmp.Or(definition.get("image"), definition.get("build"), definition.get("extends")) != nil
-}
-
-// defines reports whether the project has a complete service with the given name.
-func (p *project) defines(name string) bool { return isComplete(p.model.get("services", name)) }
-
-// withBases returns the project in which p is an overlay on the files that define its incomplete
-// services. It returns p if there are no such files, or if p changes no Kafka node.
-func (p *project) withBases(projectsByDir map[string][]*project) *project {
-	incomplete := p.incompleteServices()
-	if len(incomplete) == 0 || !hasOnlyComposeKeys(p.model) {
-		return p
-	}
-	bases := p.findBases(incomplete, projectsByDir)
-	if len(bases) == 0 {
-		return p
-	}
-
-	merged := p.loadProject(p.result, slices.Concat(bases, p.files))
-	own := p.model.get("services").byKey()
-	if !slices.ContainsFunc(merged.readServices(), func(s service) bool { return s.mayBeNode() && own[s.title()] != nil }) {
-		return p
-	}
-
-	merged.bases = bases
-	isUsualPair := len(bases) == 1 && filepath.Dir(bases[0]) == filepath.Dir(p.file()) &&
-		slices.Contains(defaultNames, filepath.Base(bases[0]))
-	if !isUsualPair {
-		merged.guessed = incomplete
-	}
-	return merged
-}
-
-// findBases returns the files that define the missing services: the nearest default file, and the
-// only other file in the directory of p that has all the remaining ones. With -f, Compose does not
-// read the override file.
-func (p *project) findBases(missing []string, projectsByDir map[string][]*project) []string {
-	var bases []string
-	if file := p.nearestDefaultFile(projectsByDir); file != "" {
-		if main := p.loadProject(p.result, []string{file}); slices.ContainsFunc(missing, main.defines) {
-			bases = append(bases, file)
-			missing = sliceutil.Reject(missing, main.defines)
-		}
-	}
-	if len(missing) == 0 {
-		return bases
-	}
-
-	siblings := sliceutil.Filter(projectsByDir[filepath.Dir(p.file())], func(other *project) bool {
-		isLacking := func(name string) bool { return !other.defines(name) }
-		return !other.isDefault && !slices.ContainsFunc(missing, isLacking)
-	})
-	if len(siblings) == 1 {
-		bases = append(bases, siblings[0].file())
-	}
-	return bases
-}
-
-// nearestDefaultFile returns the default file of another project in or above the directory of p, or "".
-func (p *project) nearestDefaultFile(projectsByDir map[string][]*project) string {
-	dir := filepath.Dir(p.file())
-	for _, name := range defaultNames {
-		// The file is not among the projects if the user has passed only the overlay.
-		if file := filepath.Join(dir, name); !p.isDefault && p.readDocument(file) != nil {
-			return file
-		}
-	}
-
-	for dir != filepath.Dir(dir) {
-		dir = filepath.Dir(dir)
-		if projects := projectsByDir[dir]; len(projects) > 0 && projects[0].isDefault {
-			return projects[0].file()
-		}
-	}
-	return ""
 }

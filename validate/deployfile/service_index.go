@@ -36,7 +36,8 @@ func (index *serviceIndex) add(service resource) {
 	index.all = append(index.all, service)
 
 	if service.text("spec", "clusterIP") != "None" && service.text("spec", "type") != "ExternalName" {
-		link := localName{path.Dir(service.File), strings.ToUpper(strings.ReplaceAll(service.name(), "-", "_")) + "_PORT"}
+		variable := strings.ToUpper(strings.ReplaceAll(service.name(), "-", "_")) + "_PORT"
+		link := localName{path.Dir(service.File), variable}
 		index.byLink[link] = append(index.byLink[link], service)
 	}
 }

@@ -1,0 +1,147 @@
+package deployfile
+
+// This file recognizes an overlay, which is a Compose file that cannot run without another one.
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// incompleteServices returns the names of the services without an image, which Compose rejects unless
+// another file defines them too.
+func (p *project) incompleteServices() []string {
+	var names []string
+	for _, f := range p.model.pairs("services") {
+		if !isComplete(f.value) {
+			names = append(names, f.key.value)
+		}
+	}
+	return names
+}
+
+// fragmentsOfDefaultNodes returns the names of the services that repeat the image of a KRaft node in
+// the default file, perhaps with another tag, but have only some of its settings.
+func (p *project) fragmentsOfDefaultNodes() []string {
+	selectsMode := func(v setting) bool {
+		return strings.HasSuffix(v.name, "_PROCESS_ROLES") || strings.HasSuffix(v.name, "_ZOOKEEPER_CONNECT")
+	}
+	fragments := sliceutil.Filter(p.readServices(), func(s service) bool {
+		return s.isTemplate() && !slices.ContainsFunc(s.env, selectsMode) && s.whyEnvIncomplete == ""
+	})
+	if len(fragments) == 0 {
+		return nil
+	}
+	file := p.defaultFileBeside()
+	if file == "" {
+		return nil
+	}
+
+	images := map[string]string{}
+	for _, s := range p.loadProject(p.result, []string{file}).readServices() {
+		if isKRaft(s.env) {
+			images[s.title()] = parseImage(s.Image).name
+		}
+	}
+	var names []string
+	for _, s := range fragments {
+		if image, isNode := images[s.title()]; isNode && image == parseImage(s.Image).name {
+			names = append(names, s.title())
+		}
+	}
+	return names
+}
+
+func isComplete(definition *node) bool {
+	return cmp.Or(definition.get("image"), definition.get("build"), definition.get("extends")) != nil
+}
+
+// defines reports whether the project has a complete service with the given name.
+func (p *project) defines(name string) bool { return isComplete(p.model.get("services", name)) }
+
+// withBases returns the project in which p is an overlay on the files that define its incomplete
+// services. It returns p if there are no such files, or if p changes no Kafka node.
+func (p *project) withBases(projectsByDir map[string][]*project) *project {
+	if !hasOnlyComposeKeys(p.model) {
+		return p
+	}
+	incomplete := slices.Concat(p.incompleteServices(), p.fragmentsOfDefaultNodes())
+	if len(incomplete) == 0 {
+		return p
+	}
+	bases := p.findBases(incomplete, projectsByDir)
+	if len(bases) == 0 {
+		return p
+	}
+
+	merged := p.loadProject(p.result, slices.Concat(bases, p.files))
+	own := p.model.get("services").byKey()
+	isChangedNode := func(s service) bool { return s.mayBeNode() && own[s.title()] != nil }
+	if !slices.ContainsFunc(merged.readServices(), isChangedNode) {
+		return p
+	}
+
+	merged.bases = bases
+	isUsualPair := len(bases) == 1 && filepath.Dir(bases[0]) == filepath.Dir(p.file()) &&
+		slices.Contains(defaultNames, filepath.Base(bases[0]))
+	if !isUsualPair {
+		merged.guessed = incomplete
+	}
+	return merged
+}
+
+// findBases returns the files that define the missing services: the nearest default file, and the
+// only other file in the directory of p that has all the remaining ones. With -f, Compose does not
+// read the override file.
+func (p *project) findBases(missing []string, projectsByDir map[string][]*project) []string {
+	var bases []string
+	if file := p.nearestDefaultFile(projectsByDir); file != "" {
+		if main := p.loadProject(p.result, []string{file}); slices.ContainsFunc(missing, main.defines) {
+			bases = append(bases, file)
+			missing = sliceutil.Reject(missing, main.defines)
+		}
+	}
+	if len(missing) == 0 {
+		return bases
+	}
+
+	siblings := sliceutil.Filter(projectsByDir[filepath.Dir(p.file())], func(other *project) bool {
+		isLacking := func(name string) bool { return !other.defines(name) }
+		return !other.isDefault && !slices.ContainsFunc(missing, isLacking)
+	})
+	if len(siblings) == 1 {
+		bases = append(bases, siblings[0].file())
+	}
+	return bases
+}
+
+// defaultFileBeside returns the default file of another project in the directory of p, or "". It need
+// not be among the inputs, because the user may have passed only the overlay.
+func (p *project) defaultFileBeside() string {
+	for _, name := range defaultNames {
+		file := filepath.Join(filepath.Dir(p.file()), name)
+		if !p.isDefault && file != p.file() && p.readDocument(file) != nil {
+			return file
+		}
+	}
+	return ""
+}
+
+// nearestDefaultFile returns the default file of another project in or above the directory of p, or "".
+func (p *project) nearestDefaultFile(projectsByDir map[string][]*project) string {
+	if file := p.defaultFileBeside(); file != "" {
+		return file
+	}
+
+	dir := filepath.Dir(p.file())
+	for dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+		if projects := projectsByDir[dir]; len(projects) > 0 && projects[0].isDefault {
+			return projects[0].file()
+		}
+	}
+	return ""
+}
