@@ -107,7 +107,7 @@ func (d *dumper) pollSegment(
 	// pass prints the backlog, which is the records that the segment already contains.
 	const backlogPass = 2
 	for pass := 1; ; pass++ {
-		if err := metalog.Work(d.preparePrinters(), chunks.Next); err != nil {
+		if err := metalog.Print(d.preparePrinters(), chunks.Next); err != nil {
 			return nil, err
 		}
 

@@ -17,16 +17,43 @@ type Worker interface {
 	Deliver() (more bool, err error)
 }
 
-// Work distributes the chunks that next returns to the workers, each of which runs on its
-// own goroutine, until next returns nil. Calls to next are serialized. The first error is
+// Work distributes the chunks that next returns to the workers, which run
+// concurrently, until next returns nil. Calls to next are serialized. The first error is
 // returned after all earlier chunks have been delivered. There must be at least one worker.
 func Work[W Worker](workers []W, next func() (*Chunk, error)) error {
-	queue := &chunkQueue{next: next, lastDone: make(chan error, 1)}
+	return distribute(workers, len(workers), next)
+}
+
+// A snapshot's batch can have 8 MiB, and its text is five times as large.
+const (
+	largeChunkSize   = 1 << 20
+	maxLargePrinters = 2
+)
+
+// Print is like [Work] for workers that keep the text of a whole chunk until they deliver it. Only the
+// first of them receive large chunks, so that the memory does not grow with the number of cores.
+func Print[W Worker](workers []W, next func() (*Chunk, error)) error {
+	return distribute(workers, maxLargePrinters, next)
+}
+
+// distribute implements [Work]. Only the first largeCount workers receive large chunks.
+func distribute[W Worker](workers []W, largeCount int, next func() (*Chunk, error)) error {
+	queue := &chunkQueue{
+		next:         next,
+		lastDone:     make(chan error, 1),
+		idleForAny:   make(chan Worker, len(workers)),
+		idleForSmall: make(chan Worker, len(workers)),
+	}
 	queue.lastDone <- nil // The first chunk has no predecessor to wait for.
 
 	var wg sync.WaitGroup
-	for _, worker := range workers {
-		wg.Go(func() { queue.run(worker) })
+	for i, worker := range workers {
+		if i < largeCount {
+			queue.idleForAny <- worker
+		} else {
+			queue.idleForSmall <- worker
+		}
+		wg.Go(queue.run)
 	}
 	wg.Wait()
 
@@ -51,6 +78,9 @@ type chunkQueue struct {
 	next     func() (*Chunk, error)
 	err      error      // why there are no more chunks
 	lastDone chan error // channel of the most recent chunk
+
+	// The workers that have no chunk, by the size of the chunks that they may receive.
+	idleForAny, idleForSmall chan Worker
 }
 
 // task is a chunk and its place in the order of delivery. The channels are set even if there
@@ -59,6 +89,9 @@ type task struct {
 	chunk        *Chunk
 	previousDone <-chan error // outcome of the previous task
 	done         chan<- error // outcome of this task
+
+	worker Worker        // nil if there is no chunk
+	idle   chan<- Worker // where worker returns afterwards
 }
 
 // take returns the next task. If there are no more chunks, it also returns errDone or the
@@ -78,15 +111,32 @@ func (q *chunkQueue) take() (task, error) {
 	done := make(chan error, 1)
 	t := task{chunk: chunk, previousDone: q.lastDone, done: done}
 	q.lastDone = done
+	if q.err == nil {
+		// The lock makes the chunks get their workers in order, so no worker waits for a chunk that has none.
+		t.worker, t.idle = q.waitForWorker(chunk)
+	}
 	return t, q.err
 }
 
+// waitForWorker takes a worker that may receive chunk, and returns it with the channel that it came from.
+func (q *chunkQueue) waitForWorker(chunk *Chunk) (Worker, chan<- Worker) {
+	if len(chunk.data) >= largeChunkSize {
+		return <-q.idleForAny, q.idleForAny
+	}
+	select {
+	case worker := <-q.idleForAny:
+		return worker, q.idleForAny
+	case worker := <-q.idleForSmall:
+		return worker, q.idleForSmall
+	}
+}
+
 // run processes and delivers chunks until the queue ends or any worker stops.
-func (q *chunkQueue) run(worker Worker) {
+func (q *chunkQueue) run() {
 	for {
 		t, err := q.take()
 		if err == nil {
-			err = worker.Work(t.chunk)
+			err = t.worker.Work(t.chunk)
 			chunkPool.Put(t.chunk)
 		}
 
@@ -95,10 +145,13 @@ func (q *chunkQueue) run(worker Worker) {
 			err = previousErr
 		}
 		if err == nil {
-			err = deliver(worker)
+			err = deliver(t.worker)
 		}
 
 		t.done <- err
+		if t.worker != nil {
+			t.idle <- t.worker
+		}
 		if err != nil {
 			return
 		}

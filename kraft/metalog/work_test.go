@@ -2,6 +2,7 @@ package metalog_test
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -158,5 +159,40 @@ func TestWorkReadFailure(t *testing.T) {
 	}
 	if got := len(recorder.positions); got != readableChunks {
 		t.Errorf("Work delivered %d chunks, want %d", got, readableChunks)
+	}
+}
+
+// countingWorker is a Worker that counts its chunks.
+type countingWorker struct{ chunks int }
+
+func (w *countingWorker) Work(*metalog.Chunk) error {
+	w.chunks++
+	return nil
+}
+
+func (w *countingWorker) Deliver() (bool, error) { return true, nil }
+
+func TestPrintGivesLargeChunksToFewWorkers(t *testing.T) {
+	const large, small = 1 << 20, 1 << 16
+	segment := encodeBatches(40_000, 40)
+	if len(segment) < 2*defaultWorkers*large {
+		t.Fatalf("the segment has %d bytes, want two large chunks for each worker", len(segment))
+	}
+
+	for chunkSize, want := range map[int64]int{large: 2, small: defaultWorkers} {
+		workers := make([]*countingWorker, defaultWorkers)
+		for i := range workers {
+			workers[i] = new(countingWorker)
+		}
+		chunks := newChunkReader(t, openSegment(t, segment), chunkSize)
+		if err := metalog.Print(workers, chunks.Next); err != nil {
+			t.Fatal(err)
+		}
+
+		// The last chunk can be small.
+		busy := slices.DeleteFunc(workers, func(w *countingWorker) bool { return w.chunks <= 1 })
+		if len(busy) != want {
+			t.Errorf("chunks of %d bytes: %d workers were busy, want %d", chunkSize, len(busy), want)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package compat
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -43,7 +44,7 @@ func (d *DumpLog) printSegment(file *metalog.File) error {
 	}
 
 	chunks := file.ChunksBetween(0, min(size, int64(d.MaxBytes)), chunkSize)
-	return metalog.Work(printers, chunks.Next)
+	return metalog.Print(printers, chunks.Next)
 }
 
 // addInitialGap adds the first offset of a segment to the report of non-consecutive offsets.
@@ -204,6 +205,10 @@ func (p *printer) printBatch(batch *record.Batch, data []byte, position int64, i
 	if !p.printsRecords() {
 		return
 	}
+
+	// A snapshot's batch can be several megabytes. Growing the buffer in small steps would leave much garbage.
+	const outputBytesPerInputByte = 5 // an estimate
+	p.text = slices.Grow(p.text, outputBytesPerInputByte*len(data))
 
 	p.records.Start(batch, data)
 	for p.records.Next() {
