@@ -44,7 +44,8 @@ func resolveTopic(t *testing.T, fsys fs.FS, pattern string) *selector.Topic {
 	t.Helper()
 	topic := selector.NewTopic(pattern)
 	opts := &dump.Options{Filter: dump.Filter{Selection: selector.Selection{Topic: topic}}, Workers: 2}
-	if err := dump.LearnTopics([]*metalog.File{openFile(t, fsys, logFile)}, opts); err != nil {
+	file := dump.LazyFile{Open: func() (*metalog.File, error) { return openFile(t, fsys, logFile), nil }}
+	if err := dump.LearnTopics([]dump.LazyFile{file}, opts); err != nil {
 		t.Fatal(err)
 	}
 	if !topic.HasID() {

@@ -90,7 +90,7 @@ func dumpWithNotes(t *testing.T, log *metalog.Log, opts Options) string {
 		}
 		return files
 	}
-	if err := LearnTopics(open(TopicSourceFiles(log, &opts.Filter)), &opts); err != nil {
+	if err := LearnTopics(LazyFiles(log, TopicSourceFiles(log, &opts.Filter)), &opts); err != nil {
 		t.Fatal(err)
 	}
 

@@ -2,6 +2,7 @@ package inspection
 
 import (
 	"errors"
+	"iter"
 	"path"
 	"runtime"
 	"slices"
@@ -133,9 +134,8 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		app.Progress.Stop() // the command is mostly idle, waiting for new records
 		err = followLog(targets, paths, opts, dump.Sink{Out: out, Flush: out.Flush, Damaged: damage.report})
 	} else {
-		selectFiles := func(log *metalog.Log) []metalog.Name { return dump.Files(log, &opts.Filter) }
 		part := &remote.Part{Range: flags.within, Backward: flags.Reverse, Uncommitted: flags.uncommitted}
-		err = dump.Run(targets.Files(selectFiles, part), opts, out, damage.report)
+		err = dump.Run(selectedFiles(targets, &opts.Filter, part), opts, out, damage.report)
 	}
 	err = errors.Join(err, out.Close())
 	if isOutputClosed(err) {
@@ -164,6 +164,23 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 	return cli.Verdict(err, !damage.foundCorruption)
 }
 
+// selectedFiles yields the files of targets that can have records for filter. It closes each file after
+// its use, because a log can have more segments than a process may open.
+func selectedFiles(targets *source.Targets, filter *dump.Filter, part *remote.Part) iter.Seq2[*metalog.File, error] {
+	names := func(log *metalog.Log) []metalog.Name { return dump.Files(log, filter) }
+	return func(yield func(*metalog.File, error) bool) {
+		for f, err := range targets.Files(names, part) {
+			wantsMore := yield(f, err)
+			if err == nil {
+				_ = f.Close() // the file was only read
+			}
+			if !wantsMore {
+				return
+			}
+		}
+	}
+}
+
 // checkEnds reports the selected offsets that the logs of the targets have lost at their start or end.
 func checkEnds(targets *source.Targets, filter *dump.Filter, damage *damageReporter) error {
 	for _, target := range targets.List {
@@ -187,9 +204,8 @@ func narrowToTail(targets *source.Targets, opts dump.Options, flags *dumpFlags) 
 		return cli.UsageError(errors.New("--tail cannot be used with an index"), "pipe the output to tail")
 	}
 
-	selectFiles := func(log *metalog.Log) []metalog.Name { return dump.Files(log, &opts.Filter) }
 	part := &remote.Part{Range: flags.within, Backward: true, Uncommitted: flags.uncommitted}
-	start, err := dump.FindTail(targets.Files(selectFiles, part), opts)
+	start, err := dump.FindTail(selectedFiles(targets, &opts.Filter, part), opts)
 	flags.within.From = max(flags.within.From, start)
 	return err
 }

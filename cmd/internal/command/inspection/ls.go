@@ -63,7 +63,7 @@ func runLs(app *cli.App, paths []string) error {
 	opts := listing.Options{Workers: runtime.GOMAXPROCS(0)}
 	var files []*listing.Summary
 	for _, target := range targets.List {
-		listed, err := listTarget(targets, target, opts)
+		listed, err := listTarget(target, opts)
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func runLs(app *cli.App, paths []string) error {
 }
 
 // listTarget returns a summary of each segment and snapshot of a target.
-func listTarget(targets *source.Targets, target source.Target, opts listing.Options) ([]*listing.Summary, error) {
+func listTarget(target source.Target, opts listing.Options) ([]*listing.Summary, error) {
 	if target.File != "" {
 		if err := target.RequireRecords(); err != nil {
 			return nil, err
@@ -94,7 +94,7 @@ func listTarget(targets *source.Targets, target source.Target, opts listing.Opti
 		if err != nil {
 			return nil, cli.UsageError(err, "")
 		}
-		targets.CloseWithScope(f)
+		defer f.Close()
 
 		summary, err := listing.Summarize(f, opts)
 		if err != nil {
