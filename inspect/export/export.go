@@ -62,7 +62,7 @@ type Options struct {
 // encoding or write error.
 func WriteYAML(out io.Writer, img *image.Image, opts Options) error {
 	format := documentFormat{
-		encode:    encode.YAML,
+		encode:    new(encode.YAMLEncoder).Encode,
 		separator: "\n---\n",
 		suffix:    "\n",
 	}

@@ -1,10 +1,6 @@
 package encode
 
 import (
-	"encoding/json"
-	"fmt"
-	"io"
-	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -12,53 +8,40 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// nodeFromJSON converts a JSON value to a node of the YAML library, keeping the order of its keys.
-func nodeFromJSON(in io.Reader) (*yaml.Node, error) {
-	decoder := json.NewDecoder(in)
-	decoder.UseNumber()
-	return decodeNode(decoder)
+// takesOneLine reports whether a JSON value is a scalar, an empty object, a list of scalars, or an object
+// whose first key is "partition", because a report can list many partitions.
+func takesOneLine(value string) bool {
+	switch value[0] {
+	case '{':
+		return value == "{}" || strings.HasPrefix(value, `{"partition":`)
+	case '[':
+		for item := range jsonChildren(value) {
+			if item[0] == '{' || item[0] == '[' {
+				return false
+			}
+		}
+	}
+	return true
 }
 
-// decodeNode converts the next JSON value to a node with the styles that [YAML] documents.
-func decodeNode(in *json.Decoder) (*yaml.Node, error) {
-	token, err := in.Token()
-	if err != nil {
-		return nil, err
+// flowNode converts a JSON value to a node that takes one line, keeping the order of its keys.
+func flowNode(value string) *yaml.Node {
+	node := &yaml.Node{Style: yaml.FlowStyle}
+	switch value[0] {
+	case '"':
+		return stringNode(jsonString(value))
+	case '[':
+		node.Kind = yaml.SequenceNode
+	case '{':
+		node.Kind = yaml.MappingNode
+	default: // a number, a boolean or null
+		return &yaml.Node{Kind: yaml.ScalarNode, Value: value}
 	}
 
-	switch token := token.(type) {
-	case string:
-		return stringNode(token), nil
-	case json.Delim:
-		children, err := decodeChildren(in)
-		if err != nil {
-			return nil, err
-		}
-		if token == '[' {
-			return sequenceNode(children), nil
-		}
-		return mappingNode(children), nil
-	case nil:
-		return &yaml.Node{Kind: yaml.ScalarNode, Value: "null"}, nil
-	default: // a number or a boolean
-		return &yaml.Node{Kind: yaml.ScalarNode, Value: fmt.Sprint(token)}, nil
+	for child := range jsonChildren(value) {
+		node.Content = append(node.Content, flowNode(child))
 	}
-}
-
-// decodeChildren converts the rest of a JSON list or object. The children of an object are
-// alternating keys and values.
-func decodeChildren(in *json.Decoder) ([]*yaml.Node, error) {
-	var children []*yaml.Node
-	for in.More() {
-		child, err := decodeNode(in)
-		if err != nil {
-			return nil, err
-		}
-		children = append(children, child)
-	}
-
-	_, err := in.Token() // the closing bracket
-	return children, err
+	return node
 }
 
 // yaml11NonString matches what YAML 1.1 reads as a special key ("<<"), a boolean ("yes") or
@@ -71,26 +54,6 @@ func stringNode(s string) *yaml.Node {
 	node := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: s}
 	if yaml11NonString().MatchString(s) || strings.ContainsFunc(s, text.IsControl) {
 		node.Style = yaml.DoubleQuotedStyle
-	}
-	return node
-}
-
-// sequenceNode returns a list, which takes one line if all of its items are scalars.
-func sequenceNode(items []*yaml.Node) *yaml.Node {
-	node := &yaml.Node{Kind: yaml.SequenceNode, Content: items}
-	isCollection := func(item *yaml.Node) bool { return item.Kind != yaml.ScalarNode }
-	if !slices.ContainsFunc(items, isCollection) {
-		node.Style = yaml.FlowStyle
-	}
-	return node
-}
-
-// mappingNode returns a mapping, which takes one line if its first key is "partition", because a
-// report can list many partitions.
-func mappingNode(keysAndValues []*yaml.Node) *yaml.Node {
-	node := &yaml.Node{Kind: yaml.MappingNode, Content: keysAndValues}
-	if len(keysAndValues) > 0 && keysAndValues[0].Value == "partition" {
-		node.Style = yaml.FlowStyle
 	}
 	return node
 }

@@ -65,6 +65,7 @@ func randomString() *rapid.Generator[string] {
 	special := rapid.SampledFrom([]string{
 		"partition", "true", "No", "null", "0x1f", "1e3", "08", "a: b", "a #b",
 		"-", "---", "~", ".inf", "2026-01-01", "*", "User:a", "\u202e", "😀",
+		"", "a\nb\n", `"}],:\`,
 		strings.Repeat("a long key ", 20),
 	})
 	return rapid.OneOf(alphanumeric, printableASCII, anyUnicode, special)
