@@ -13,6 +13,21 @@ import (
 // owner, group and permissions. If the current content differs from before, Replace fails
 // and changes nothing. path must be a regular file, not a symbolic link.
 func Replace(fsys fsx.FS, path string, before, after []byte) error {
+	return ReplaceIf(fsys, path, after, func() error {
+		current, err := fsys.ReadFile(path)
+		if err != nil {
+			return WrapError("read", err)
+		}
+		if !bytes.Equal(current, before) {
+			return fmt.Errorf("file %s has changed since it was read; run the command again", path)
+		}
+		return nil
+	})
+}
+
+// ReplaceIf is like [Replace], but lets check examine the current file. If check returns an error,
+// ReplaceIf fails with it and changes nothing.
+func ReplaceIf(fsys fsx.FS, path string, after []byte, check func() error) error {
 	info, err := fsys.Lstat(path)
 	if err != nil {
 		return WrapError("access", err)
@@ -23,13 +38,9 @@ func Replace(fsys fsx.FS, path string, before, after []byte) error {
 
 	// The draft stays private until it receives the permissions of the original.
 	_, err = replaceWithDraft(fsys, path, Secret, func(draft fsx.Draft) error {
-		// Compare while holding the draft's lock, which excludes other kraftctl processes.
-		current, err := fsys.ReadFile(path)
-		if err != nil {
-			return WrapError("read", err)
-		}
-		if !bytes.Equal(current, before) {
-			return fmt.Errorf("file %s has changed since it was read; run the command again", path)
+		// Check while holding the draft's lock, which excludes other kraftctl processes.
+		if err := check(); err != nil {
+			return err
 		}
 
 		if _, err := draft.Write(after); err != nil {

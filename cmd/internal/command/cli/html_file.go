@@ -21,8 +21,7 @@ type HTMLFile struct {
 	path      string
 	overwrite bool
 
-	// previous is the content of the page that will be replaced, or nil if the file is new.
-	previous []byte
+	replacesPage bool // the file exists
 }
 
 // Register adds the flags to cmd. what names the content of the page, as in "the timeline".
@@ -60,6 +59,12 @@ func (f *HTMLFile) Check() error {
 		}
 	}
 
+	f.replacesPage = true
+	return f.checkIsPage()
+}
+
+// checkIsPage returns an error unless the file is a page. It reads only the start, because a page can be large.
+func (f *HTMLFile) checkIsPage() error {
 	// In "--overwrite --html server.properties", the user has forgotten the name of the page.
 	notPage := &ExitError{
 		Code: ExitConflict,
@@ -69,11 +74,17 @@ func (f *HTMLFile) Check() error {
 	if info, err := (fsx.OS{}).Lstat(f.path); err != nil || info.Mode()&fs.ModeType != 0 {
 		return notPage
 	}
-	f.previous, err = fsx.OS{}.ReadFile(f.path)
+	file, err := fsx.OS{}.Open(f.path)
 	if err != nil {
 		return stage.WrapError("read", err)
 	}
-	if !bytes.HasPrefix(f.previous, []byte(htmlPrefix)) {
+	defer file.Close()
+
+	start, err := io.ReadAll(io.LimitReader(file, int64(len(htmlPrefix))))
+	if err != nil {
+		return stage.WrapError("read", err)
+	}
+	if string(start) != htmlPrefix {
 		return notPage
 	}
 	return nil
@@ -86,7 +97,7 @@ func (f *HTMLFile) Write(app *App, mode fs.FileMode, write func(io.Writer) error
 	switch {
 	case f.IsStdout():
 		return write(app.Out)
-	case f.previous == nil:
+	case !f.replacesPage:
 		return NewFile(f.path, mode, write)
 	}
 
@@ -98,5 +109,5 @@ func (f *HTMLFile) Write(app *App, mode fs.FileMode, write func(io.Writer) error
 	// Replacing takes only a moment, and a signal would leave the temporary file behind.
 	_, stop := Interruptible()
 	defer stop()
-	return stage.Replace(fsx.OS{}, f.path, f.previous, page.Bytes())
+	return stage.ReplaceIf(fsx.OS{}, f.path, page.Bytes(), f.checkIsPage)
 }
