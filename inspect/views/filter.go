@@ -28,7 +28,8 @@ type Filter struct {
 
 	RevealsSecrets bool // the cells have secrets instead of masks
 
-	resourceType string // in the list of configurations; empty for all types
+	resourceType string   // in the list of configurations; empty for all types
+	directories  []string // the Names that are IDs of log directories, in the list of partitions
 }
 
 // NewFilter returns the filter that selects all rows.

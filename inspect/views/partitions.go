@@ -47,7 +47,7 @@ func topicRows(img *image.Image, f *Filter, add func(...any)) {
 func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 	// There can be millions of rows. To avoid allocations, all rows share p and row, the topic
 	// name is stored in row once per topic, and the lists are passed as pointers into p.
-	const columns = 13
+	const columns = 14
 	var p image.Partition
 	row := make([]any, columns)
 
@@ -61,7 +61,7 @@ func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 			copy(row[1:], []any{
 				p.ID, cellIf(p.Leader, !p.Offline()), p.LeaderEpoch,
 				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, f.partitionState(topic.Name, &p),
-				from, to, catchingUp,
+				from, to, catchingUp, cellIf(&p.Directories, p.HasDirectories()),
 			})
 			add(row...)
 		}

@@ -30,6 +30,7 @@ var Partitions = &View{
 	Name:                "partitions",
 	Noun:                "partitions",
 	Rows:                partitionRows,
+	rowsApplyingTo:      partitionsInDirectory,
 	ListsPartitions:     true,
 	NeedsPartitions:     true,
 	HasTopicFilter:      true,
@@ -48,6 +49,7 @@ var Partitions = &View{
 		{Heading: "FROM", Key: "fromReplicas", fromBroker: BasicState, HideOrder: 2, describesReassignment: true},
 		{Heading: "TO", Key: "toReplicas", fromBroker: BasicState, HideOrder: 3, describesReassignment: true},
 		{Heading: "WAITS FOR", Key: "waitsFor", fromBroker: BasicState, describesReassignment: true},
+		{Heading: "DIRECTORIES", Key: "directoryIds", wideOnly: true, hasDirectories: true},
 	},
 }
 

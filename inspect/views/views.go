@@ -42,6 +42,10 @@ type Column struct {
 
 	hasUsers bool // the cells have user names or principals
 
+	// hasDirectories is true if the cells point to lists of directory IDs. Their text is built only when it
+	// is needed. The column is shown in spite of wideOnly if [TableOptions.ShowsDirectories] is set.
+	hasDirectories bool
+
 	// fromBroker is the answer of a broker that has the values. By default, only the metadata log has
 	// them, and the cells are empty if the state comes from a broker.
 	fromBroker BrokerAnswers
@@ -88,6 +92,9 @@ func (v *View) Select(img *image.Image, f *Filter) *Selection {
 	f.Topic = resolveTopicID(img, f.Topic)
 	for i, name := range f.Names {
 		f.Names[i] = resolveTopicID(img, name)
+		if v.ListsPartitions && isDirectoryIn(img, f.Names[i]) {
+			f.directories = append(f.directories, f.Names[i])
+		}
 		s.named = append(s.named, v.rowsNamed(img, f, f.Names[i]))
 	}
 	return s
@@ -114,6 +121,9 @@ func (s *Selection) UnmatchedNames() []string {
 	unfiltered.IsUnderMinISR = s.filter.IsUnderMinISR
 
 	isMatched := map[string]bool{}
+	for _, name := range s.filter.directories {
+		isMatched[name] = true // an empty directory is not a mistake either
+	}
 	s.view.Rows(s.img, &unfiltered, func(row ...any) {
 		for i, name := range s.filter.Names {
 			if !isMatched[name] && s.named[i](row) {
@@ -156,7 +166,7 @@ func (v *View) TopicSelectors(f *Filter) []string {
 	case !v.HasTopicFilter:
 		return nil
 	case v.NeedsPartitions:
-		return append([]string{f.Topic}, f.Names...)
+		return append([]string{f.Topic}, sliceutil.Reject(f.Names, f.IsDirectory)...)
 	default: // in the list of configurations, a name is usually a key
 		return []string{f.Topic}
 	}
@@ -170,12 +180,13 @@ func (v *View) Objects(rows RowSource) encode.Items {
 		sortedColumns = append(sortedColumns, slices.Index(keys, key))
 	}
 
+	var directories directoryFormatter
 	return func(addItem func(any)) {
 		rows(func(row []any) {
 			addItem(encode.Members(func(addMember func(string, any)) {
 				for _, i := range sortedColumns {
 					if row[i] != nil {
-						addMember(keys[i], row[i])
+						addMember(keys[i], directories.format(row[i]))
 					}
 				}
 			}))

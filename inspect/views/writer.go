@@ -17,6 +17,7 @@ import (
 type TableOptions struct {
 	IsWide             bool // include the columns that the default table has no room for
 	ShowsReassignments bool // include the columns that describe a reassignment
+	ShowsDirectories   bool // include the log directories of the replicas
 	NoHeaders          bool // omit the column headings
 }
 
@@ -27,7 +28,7 @@ func (v *View) visibleColumns(opts TableOptions) []int {
 		if c.describesReassignment && !opts.ShowsReassignments {
 			continue
 		}
-		if opts.IsWide || !c.wideOnly {
+		if opts.IsWide || !c.wideOnly || (c.hasDirectories && opts.ShowsDirectories) {
 			visible = append(visible, i)
 		}
 	}
@@ -45,11 +46,12 @@ func (v *View) WriteTable(out io.Writer, width int, opts TableOptions, rows RowS
 		})
 	}
 
+	var directories directoryFormatter
 	cells := make([]any, len(visible))
 	return t.Stream(out, width, func(add func(...any)) error {
 		rows(func(row []any) {
 			for i, index := range visible {
-				cells[i] = row[index]
+				cells[i] = directories.format(row[index])
 			}
 			add(cells...)
 		})
@@ -72,6 +74,8 @@ func appendCell(line []byte, cell any) []byte {
 		}
 	case string:
 		shown = v
+	case *[]string:
+		shown = strings.Join(*v, ",")
 	case []string:
 		shown = strings.Join(v, ",")
 	default:

@@ -126,6 +126,7 @@ var Table = []Key{
 	{"directory", Text, "the path of a log directory"},
 	{"directoryCount", Number, "the number of log directories of a broker"},
 	{"directoryId", Text, "the ID of a log directory"},
+	{"directoryIds", Texts, "the ID of the log directory of each replica, in the order of replicas"},
 	{"disks", Object, "the state and the log directories of the node in a backup"},
 	{"done", Bool, "whether an operation or step has finished"},
 	{

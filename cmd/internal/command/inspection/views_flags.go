@@ -1,6 +1,8 @@
 package inspection
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -68,6 +70,7 @@ func (f *viewFlags) tableOptions(format string) views.TableOptions {
 	return views.TableOptions{
 		IsWide:             format == outputWide,
 		ShowsReassignments: f.Requires(views.Reassigning),
+		ShowsDirectories:   slices.ContainsFunc(f.Names, f.IsDirectory),
 		NoHeaders:          f.noHeaders,
 	}
 }

@@ -16,7 +16,7 @@ var viewCommands = []viewCommand{
 		View:     views.Partitions,
 		short:    "List partitions",
 		example:  " --topic orders --offline",
-		nameHelp: "a topic name or topic ID",
+		nameHelp: "a topic name, a topic ID, or the ID of a log directory that has a replica",
 	},
 	{
 		View:        views.Brokers,
