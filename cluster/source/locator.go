@@ -98,6 +98,9 @@ func (l Locator) EndsAt(log *metalog.Log, from, to string) (start, end int64, er
 		return fromPoint.endOffset(), toPoint.endOffset(), nil
 	}
 
+	if err := l.rejectUnixTimes([]logExtent{extent}, fromPoint, toPoint); err != nil {
+		return 0, 0, err
+	}
 	fromPoint, toPoint, err = l.completePeriod(fromPoint, toPoint, l.windowOf([]logExtent{extent}))
 	if err != nil {
 		return 0, 0, err
@@ -246,10 +249,14 @@ func (l Locator) Range(period Period, targets ...Target) (metalog.Range, error) 
 	// The extent of a running cluster's log takes additional requests.
 	var extents []logExtent
 	var err error
-	if period.From.isIncomplete() || period.To.isIncomplete() || period.Only.isIncomplete() {
+	if period.From.needsExtent() || period.To.needsExtent() || period.Only.needsExtent() {
 		if extents, err = extentsOf(targets); err != nil {
 			return metalog.Range{}, err
 		}
+	}
+
+	if err := l.rejectUnixTimes(extents, period.From, period.To, period.Only); err != nil {
+		return metalog.Range{}, err
 	}
 
 	logs := l.windowOf(extents)

@@ -115,6 +115,19 @@ func (l Locator) complete(p Point, logs window, rule dayRule) (Point, error) {
 	if p.written.hasDate {
 		instants = instantsOn(clock, clock, zone)
 	}
+	if p.written.lacksOnlyYear {
+		rule = lastWithin(logs) // a start shortly after the log does not mean the previous year
+		instants = instantsInYearsAround(logs.last, clock, zone)
+	}
+
+	// An abbreviation such as IST or CST stands for several zones, so only the local one is accepted.
+	if name := p.written.zoneName; name != "" {
+		instants = slices.DeleteFunc(instants, func(t time.Time) bool { return t.Format("MST") != name })
+		if len(instants) == 0 {
+			return p, fault.New(fault.Usage, "replace "+name+" with its UTC offset, such as +01:00, or set TZ",
+				"%q is ambiguous, because %s is not the local time zone", p.text, name)
+		}
+	}
 	if len(instants) == 0 {
 		return p, fault.New(fault.Usage, offsetHint,
 			"%q does not exist in the local time zone, whose clocks skipped that time", p.text)
@@ -122,14 +135,14 @@ func (l Locator) complete(p Point, logs window, rule dayRule) (Point, error) {
 	instant := rule.choose(instants)
 
 	twins := instantsOn(instant, clock, zone)
-	if len(twins) > 1 && logs.contains(twins[0]) && logs.contains(twins[1]) {
+	if len(twins) > 1 && p.written.zoneName == "" && logs.contains(twins[0]) && logs.contains(twins[1]) {
 		hint := fmt.Sprintf("specify %s for the first occurrence, or %s for the second",
 			twins[0].Format(time.RFC3339Nano), twins[1].Format(time.RFC3339Nano))
 		return p, fault.New(fault.Usage, hint, "%q occurred twice, because the local clocks were set back", p.text)
 	}
 
 	var details []string
-	if !p.written.hasDate && logs.contains(instant.AddDate(0, 0, -1)) {
+	if !p.written.hasDate && !p.written.lacksOnlyYear && logs.contains(instant.AddDate(0, 0, -1)) {
 		details = append(details, "To select an earlier day, add the date.")
 	}
 	meaning := text.FormatTime(instant.UnixMilli())
@@ -138,6 +151,30 @@ func (l Locator) complete(p Point, logs window, rule dayRule) (Point, error) {
 	}
 	l.console.Note(fmt.Sprintf("read %q as %s", p.text, meaning), details...)
 	return instantPoint(p.text, instant), nil
+}
+
+// rejectUnixTimes returns an error if an offset lies beyond the logs, and is more likely the output of
+// "date +%s". Such an offset would silently select the whole log, or nothing.
+func (l Locator) rejectUnixTimes(extents []logExtent, points ...Point) error {
+	// Scripts pass numbers such as 2147483647 to mean the end of the log, so only plausible times count.
+	latest := l.now
+	lastOffset := int64(0)
+	for _, extent := range extents {
+		lastOffset = max(lastOffset, extent.Last.Offset)
+		if t := time.UnixMilli(extent.Last.Time); t.After(latest) {
+			latest = t
+		}
+	}
+
+	for _, p := range points {
+		if !p.mayBeUnixTime() || p.offset <= lastOffset || p.offset > latest.AddDate(1, 0, 0).Unix() {
+			continue
+		}
+		asTime := time.Unix(p.offset, 0).UTC().Format(time.RFC3339)
+		return fault.New(fault.Usage, "to select that time, pass "+asTime,
+			"%s is ambiguous: it reads as a Unix time, and as an offset it lies beyond the end of the log", p.text)
+	}
+	return nil
 }
 
 // zoneOf returns the zone in p, or else the local zone.

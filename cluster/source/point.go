@@ -41,6 +41,15 @@ func (p Point) IsTime() bool { return p.kind == timeKind }
 // isIncomplete reports whether p is a time that lacks its date or its zone.
 func (p Point) isIncomplete() bool { return p.IsTime() && (!p.written.hasDate || !p.written.hasZone) }
 
+// mayBeUnixTime reports whether p is an offset that could also be a time in seconds since KRaft exists.
+func (p Point) mayBeUnixTime() bool {
+	const startOf2021 = 1609459200
+	return p.kind == offsetKind && p.offset >= startOf2021
+}
+
+// needsExtent reports whether the meaning of p depends on the records that a log has.
+func (p Point) needsExtent() bool { return p.isIncomplete() || p.mayBeUnixTime() }
+
 // String describes p for a message. A complete time is in UTC.
 func (p Point) String() string {
 	switch {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
@@ -132,6 +133,7 @@ func (r *Resolver) addSchemes(args []string) []string {
 // addNamespace applies --namespace to args. As in kubectl, an argument can name an object in it.
 func (r *Resolver) addNamespace(args []string) ([]string, error) {
 	namespace := r.flag("namespace")
+	isNumber := strings.Trim(namespace, "0123456789") == ""
 	for i, arg := range args {
 		switch {
 		case IsCluster(arg) || IsPod(arg):
@@ -139,6 +141,8 @@ func (r *Resolver) addNamespace(args []string) ([]string, error) {
 				err := fmt.Errorf("--namespace %s conflicts with the address %s", namespace, arg)
 				return nil, fault.AsUsage(err, "remove --namespace")
 			}
+		case isNumber && HasMetadataLog(arg):
+			// The user means a number of lines, as in tail, so kubectl must not be asked about the directory.
 		case r.Needs.Names == NoNames && mayBeWorkloadName(arg):
 			args[i] = namespaceAddress(namespace, arg)
 		}

@@ -16,6 +16,9 @@ type writtenTime struct {
 	clock   time.Time // is in UTC unless hasZone, and on an arbitrary day unless hasDate
 	hasDate bool
 	hasZone bool
+
+	lacksOnlyYear bool   // hasDate is false, but clock has the month and the day
+	zoneName      string // an abbreviation such as CET, which does not count as a zone
 }
 
 // A time is any combination of these layouts. The seconds may have a fraction, after a period or,
@@ -24,6 +27,19 @@ var (
 	dateLayouts  = []string{"2006-01-02T", "2006-01-02 ", ""}
 	clockLayouts = []string{"15:04:05", "15:04"}
 	zoneLayouts  = []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z07", " UTC"}
+)
+
+// The default output of date and journalctl, with single spaces. ZONE stands for the time zone.
+var (
+	namedZoneLayouts = []string{
+		"Mon Jan 2 15:04:05 ZONE 2006",   // date in the C locale, and on macOS
+		"Mon Jan 2 3:04:05 PM ZONE 2006", // en_US
+		"Mon 2 Jan 2006 3:04:05 PM ZONE", // en_US with older versions of glibc
+		"Mon 2 Jan 15:04:05 ZONE 2006",   // en_GB
+		"Mon 2 Jan 2006 15:04:05 ZONE",   // other English locales
+		"Mon 2006-01-02 15:04:05 ZONE",   // journalctl --output short-full, and systemctl status
+	}
+	journalLayout = "Jan 2 15:04:05"
 )
 
 // backupTimeLayout is the layout of {time} in the name of a backup.
@@ -58,6 +74,36 @@ func parseWrittenTime(text string) (written writtenTime, ok bool) {
 			}
 		}
 	}
+	return parseToolTime(strings.Fields(text))
+}
+
+// parseToolTime parses the words of a time from date or journalctl.
+func parseToolTime(words []string) (written writtenTime, ok bool) {
+	if clock, err := time.Parse(journalLayout, strings.Join(words, " ")); err == nil {
+		return writtenTime{clock: clock, lacksOnlyYear: true}, true
+	}
+
+	for _, layout := range namedZoneLayouts {
+		i := slices.Index(strings.Fields(layout), "ZONE")
+		if i >= len(words) {
+			continue
+		}
+
+		// Package time would take an abbreviation that it does not know for UTC.
+		zone := words[i]
+		text := strings.Join(slices.Replace(slices.Clone(words), i, i+1, "ZONE"), " ")
+		clock, err := time.Parse(layout, text)
+		if err != nil {
+			continue
+		}
+		if zone == "UTC" || zone == "GMT" {
+			zone = "Z"
+		}
+		if !isZone(zone) {
+			return writtenTime{clock: clock, hasDate: true, zoneName: zone}, true
+		}
+		return parseWrittenTime(clock.Format("2006-01-02T15:04:05.999999999") + zone)
+	}
 	return writtenTime{}, false
 }
 
@@ -73,7 +119,7 @@ func isZone(text string) bool {
 // value means the same on every node.
 func ParseTime(text string) (time.Time, error) {
 	written, ok := parseWrittenTime(text)
-	if !ok || !written.hasDate {
+	if !ok || !written.hasDate || written.zoneName != "" {
 		return time.Time{}, errors.New("must be a time, such as 2026-01-31T12:00:00Z")
 	}
 	return written.clock, nil
@@ -107,6 +153,19 @@ func instantsAround(t, clock time.Time, zone *time.Location) []time.Time {
 	for distance := -days; distance <= days; distance++ {
 		date := time.Date(year, month, day+distance, 0, 0, 0, 0, time.UTC)
 		instants = append(instants, instantsOn(date, clock, zone)...)
+	}
+	return instants
+}
+
+// instantsInYearsAround is like [instantsOn] for the month and the day of clock in the years around t.
+func instantsInYearsAround(t, clock time.Time, zone *time.Location) []time.Time {
+	const years = 4 // enough to include a February 29
+
+	var instants []time.Time
+	for year := t.Year() - years; year <= t.Year()+1; year++ {
+		if date := time.Date(year, clock.Month(), clock.Day(), 0, 0, 0, 0, time.UTC); date.Day() == clock.Day() {
+			instants = append(instants, instantsOn(date, clock, zone)...)
+		}
 	}
 	return instants
 }
