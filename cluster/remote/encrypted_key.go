@@ -9,7 +9,6 @@ import (
 	"crypto/sha1"
 	"crypto/sha256"
 	"crypto/sha512"
-	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/binary"
@@ -80,11 +79,11 @@ func (k *encryptedKey) decrypt(password string) (any, error) {
 	if _, err := asn1.Unmarshal(decrypted, &value); err != nil || value.Tag != asn1.TagSequence {
 		return nil, errWrongKeyPassword
 	}
-	key, err := x509.ParsePKCS8PrivateKey(value.FullBytes)
-	if err != nil {
+	key, err := parsePKCS8(value.FullBytes)
+	if err != nil && !errors.Is(err, ErrUnsupported) {
 		return nil, errWrongKeyPassword
 	}
-	return key, nil
+	return key, err
 }
 
 func unsupportedAlgorithm(algorithm pkix.AlgorithmIdentifier) error {

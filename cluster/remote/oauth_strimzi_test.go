@@ -78,7 +78,7 @@ func TestStrimziOAuthErrors(t *testing.T) {
 		``:         "missing option oauth.token.endpoint.uri or oauth.access.token",
 		client:     "missing option oauth.client.secret",
 		withSecret: "sasl.jaas.config: cannot get a token from 127.0.0.1:1",
-		withSecret + `oauth.ssl.truststore.location="a" oauth.ssl.truststore.type="BCFKS"`: "BCFKS is not a supported",
+		withSecret + `oauth.ssl.truststore.location="a" oauth.ssl.truststore.type="BCFKS"`: "BCFKS is not supported",
 	}
 	for options, want := range tests {
 		_, err := describe(t, strimziOptions(options), server)

@@ -113,6 +113,9 @@ func (s *security) loadTruststore(properties map[string]string) error {
 		return err
 	}
 	s.trust.anchors, err = truststore.certificates()
+	if errors.Is(err, ErrUnsupported) {
+		return unusable(truststore.settingName, "give kraftctl the CA's certificate in a PEM truststore", err)
+	}
 	if err != nil {
 		return unusable(truststore.settingName,
 			"check that ssl.truststore.password is correct, and that the certificates were added with "+
@@ -132,14 +135,14 @@ func (s *security) loadKeystore(properties map[string]string) error {
 	if !isSet {
 		keyPassword = keystore.password // Kafka's default
 	}
-	cert, err := keystore.keyPair(keyPassword)
+	pairs, err := keystore.keyPairs(keyPassword)
 	if err != nil {
 		return unusable(keystore.settingName, keystoreHint(err), err)
 	}
 
 	s.hasPBES2Key = keystore.hasPBES2Key()
-	s.tls.Certificates = []tls.Certificate{cert}
-	s.principal = "User:" + cert.Leaf.Subject.String()
+	s.tls.Certificates = pairs // crypto/tls sends the first one that the server accepts
+	s.principal = "User:" + pairs[0].Leaf.Subject.String()
 	return nil
 }
 

@@ -3,7 +3,8 @@ package remote
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
+	"fmt"
+	"unicode"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 
@@ -13,11 +14,27 @@ import (
 // isJKS reports whether data starts with the magic number of a Java keystore.
 func isJKS(data []byte) bool { return bytes.HasPrefix(data, []byte{0xfe, 0xed, 0xfe, 0xed}) }
 
+// jksPassword encodes a password for the library, which takes each byte for one of Java's characters.
+func jksPassword(password string) ([]byte, error) {
+	var encoded []byte
+	for _, c := range password {
+		if c > unicode.MaxLatin1 {
+			return nil, fmt.Errorf("a JKS password that is not Latin-1 is %w by kraftctl", ErrUnsupported)
+		}
+		encoded = append(encoded, byte(c))
+	}
+	return encoded, nil
+}
+
 // loadJKS parses a JKS file. The checksum depends on the password, so Java does not verify
 // it if there is no password.
 func loadJKS(data []byte, password string) (keystore.KeyStore, error) {
 	jks := keystore.New(keystore.WithCaseExactAliases(), keystore.WithOrderedAliases())
-	err := jks.Load(bytes.NewReader(data), []byte(password))
+	encoded, err := jksPassword(password)
+	if err != nil {
+		return jks, err
+	}
+	err = jks.Load(bytes.NewReader(data), encoded)
 
 	// Load reads the entries before it verifies the checksum. If there are entries, they are
 	// used although the checksum cannot match without the password.
@@ -47,29 +64,34 @@ func jksCertificates(data []byte, password string) ([][]byte, error) {
 	return entries, nil
 }
 
-// jksKeyPair returns the first private key in a JKS file, with its certificate chain.
-func jksKeyPair(data []byte, password, keyPassword string) (tls.Certificate, error) {
+// jksKeyPairs returns the private keys in a JKS file, each with its certificate chain.
+func jksKeyPairs(data []byte, password, keyPassword string) ([]tls.Certificate, error) {
 	jks, err := loadJKS(data, password)
 	if err != nil {
-		return tls.Certificate{}, err
+		return nil, err
 	}
-	alias, found := sliceutil.Find(jks.Aliases(), jks.IsPrivateKeyEntry)
-	if !found {
-		return tls.Certificate{}, errNoPrivateKey
-	}
-
-	entry, err := jks.GetPrivateKeyEntry(alias, []byte(keyPassword))
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	key, err := x509.ParsePKCS8PrivateKey(entry.PrivateKey)
-	if err != nil {
-		return tls.Certificate{}, err
+	aliases := sliceutil.Filter(jks.Aliases(), jks.IsPrivateKeyEntry)
+	if len(aliases) == 0 {
+		return nil, errNoPrivateKey
 	}
 
-	pair := tls.Certificate{PrivateKey: key}
-	for _, cert := range entry.CertificateChain {
-		pair.Certificate = append(pair.Certificate, cert.Content)
+	var pairs []tls.Certificate
+	for _, alias := range aliases {
+		encoded, err := jksPassword(keyPassword)
+		if err != nil {
+			return nil, err
+		}
+		entry, err := jks.GetPrivateKeyEntry(alias, encoded)
+		if err != nil {
+			return nil, err
+		}
+		key, err := parsePKCS8(entry.PrivateKey)
+		if err != nil {
+			return nil, err
+		}
+
+		chain := sliceutil.Map(entry.CertificateChain, func(cert keystore.Certificate) []byte { return cert.Content })
+		pairs = append(pairs, tls.Certificate{PrivateKey: key, Certificate: chain})
 	}
-	return pair, nil
+	return pairs, nil
 }

@@ -2,7 +2,6 @@ package remote
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -108,7 +107,10 @@ func parsePrivateKey(der []byte, password string) (any, error) {
 		return encrypted.decrypt(password)
 	}
 
-	key, err := x509.ParsePKCS8PrivateKey(der)
+	key, err := parsePKCS8(der)
+	if errors.Is(err, ErrUnsupported) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, fmt.Errorf(
 			"the private key is not in PKCS#8 format (convert it with 'openssl pkcs8 -topk8 -nocrypt -in FILE'): %w",

@@ -4,12 +4,14 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"fmt"
 	"net"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -29,7 +31,8 @@ type Stores struct {
 }
 
 // OpenStores loads the keystore and truststore that the client properties name, using read
-// for files. The error is [ErrDependsOnJava], or names the setting to correct.
+// for files. The error wraps [ErrUnsupported] or [ErrDependsOnJava] if kraftctl cannot tell what Kafka
+// does with the stores. Any other error names the setting to correct.
 func OpenStores(properties map[string]string, read func(name string) ([]byte, error)) (*Stores, error) {
 	s := &security{read: read}
 	if err := s.useTLS(properties); err != nil {
@@ -42,12 +45,37 @@ func OpenStores(properties map[string]string, read func(name string) ([]byte, er
 		return &Stores{trust: s.trust}, nil // There is no keystore.
 	}
 
-	keyPair := s.tls.Certificates[0] // useTLS loads at most one
-	own, err := x509.ParseCertificates(slices.Concat(keyPair.Certificate...))
+	// Java chooses a key for each handshake, by the peer's algorithms and authorities.
+	if len(s.tls.Certificates) > 1 {
+		return nil, fmt.Errorf("checking a keystore with several private keys is %w by kraftctl", ErrUnsupported)
+	}
+	own, err := parseCertificates(s.tls.Certificates[0].Certificate)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.trust.checkVerifiable(own); err != nil {
+		return nil, err
+	}
 	return &Stores{Own: own, trust: s.trust}, nil
+}
+
+// checkVerifiable returns an [ErrUnsupported] if Go cannot verify a signature in a chain that Java may
+// accept, such as one with SHA-1. Go would report such a chain as not trusted.
+func (t *trust) checkVerifiable(chain []*x509.Certificate) error {
+	for _, cert := range sliceutil.Reject(chain, isSelfSigned) {
+		isForeign := slices.Contains(unverifiableAlgorithms, cert.SignatureAlgorithm)
+		hasForeignIssuer := slices.ContainsFunc(slices.Concat(chain, t.anchors), func(issuer *x509.Certificate) bool {
+			return isNamedIssuer(issuer, cert) && issuer.PublicKeyAlgorithm == x509.UnknownPublicKeyAlgorithm
+		})
+		if isForeign || hasForeignIssuer {
+			return fmt.Errorf("the signature algorithm of %s is %w by kraftctl", cert.Subject, ErrUnsupported)
+		}
+	}
+	return nil
+}
+
+var unverifiableAlgorithms = []x509.SignatureAlgorithm{
+	x509.UnknownSignatureAlgorithm, x509.SHA1WithRSA, x509.ECDSAWithSHA1, x509.DSAWithSHA1, x509.DSAWithSHA256,
 }
 
 // NewStores returns the stores of a node whose certificate chain is own and whose truststore
@@ -64,6 +92,14 @@ func (s *Stores) MatchesHost(host string) bool { return MatchesHost(s.Own[0], ho
 // if it would accept it. Host names are not checked. Validity periods are compared with now,
 // or with the system clock if now is zero.
 func (s *Stores) VerifyPeer(other *Stores, usage x509.ExtKeyUsage, now time.Time) error {
+	// A server sends the names of its trusted certificates, and a Java client presents its own only if
+	// one of them is an issuer in its chain. It does not help that the server trusts the certificate itself.
+	hasListedIssuer := slices.ContainsFunc(other.Own, func(cert *x509.Certificate) bool {
+		return slices.ContainsFunc(s.anchors, func(ca *x509.Certificate) bool { return isNamedIssuer(ca, cert) })
+	})
+	if usage == x509.ExtKeyUsageClientAuth && s.Holds(other.Own[0]) && !hasListedIssuer {
+		return x509.UnknownAuthorityError{Cert: other.Own[0]}
+	}
 	return s.verifyChain(other.Own, usage, now)
 }
 

@@ -1,4 +1,8 @@
 // Command kraftctl prepares, checks and examines the storage of Apache Kafka KRaft nodes.
+//
+// Java accepts a certificate with a negative serial number, so Kafka's truststores can have one.
+//
+//go:debug x509negativeserial=1
 package main
 
 import (
