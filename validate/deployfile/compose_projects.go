@@ -144,14 +144,10 @@ func (w *workspace) loadDirectory(files []*Result, inputs composeInputs) []*proj
 // defaultFiles returns the files that Compose merges in the directory of a file if no -f is passed.
 func (w *workspace) defaultFiles(neighbor *Result, inputs composeInputs) []*Result {
 	dir := filepath.Dir(neighbor.File)
-	dotenv := (&project{workspace: w, result: neighbor}).newScope(dir, nil).dotenv
-	if list := dotenv["COMPOSE_FILE"]; list != "" {
-		separators := cmp.Or(dotenv["COMPOSE_PATH_SEPARATOR"], ":;") // the default is ";" on Windows
-		names := strings.FieldsFunc(list, func(c rune) bool { return strings.ContainsRune(separators, c) })
-		listed := sliceutil.Map(names, func(name string) *Result { return inputs[filepath.Join(dir, name)] })
-		if len(listed) > 0 && !slices.Contains(listed, nil) && filepath.Dir(listed[0].File) == dir {
-			return listed
-		}
+	names := w.listedFiles(neighbor)
+	listed := sliceutil.Map(names, func(name string) *Result { return inputs[filepath.Join(dir, name)] })
+	if len(listed) > 0 && !slices.Contains(listed, nil) && filepath.Dir(listed[0].File) == dir {
+		return listed
 	}
 
 	main := inputs.firstIn(dir, defaultNames)
@@ -162,6 +158,20 @@ func (w *workspace) defaultFiles(neighbor *Result, inputs composeInputs) []*Resu
 		return []*Result{main, override}
 	}
 	return []*Result{main}
+}
+
+// listedFiles returns the names in the variable COMPOSE_FILE of the .env next to a file.
+func (w *workspace) listedFiles(neighbor *Result) []string {
+	const variable = "COMPOSE_FILE"
+	dir := filepath.Dir(neighbor.File)
+	mentionsVariable := func(line string) bool { return strings.Contains(line, variable) }
+	if !slices.ContainsFunc(w.readLines(filepath.Join(dir, ".env")), mentionsVariable) {
+		return nil
+	}
+
+	dotenv := (&project{workspace: w, result: neighbor}).newScope(dir, nil).dotenv
+	separators := cmp.Or(dotenv["COMPOSE_PATH_SEPARATOR"], ":;") // the default is ";" on Windows
+	return strings.FieldsFunc(dotenv[variable], func(c rune) bool { return strings.ContainsRune(separators, c) })
 }
 
 // fileUses tells what the projects take from other files, by the clean paths of those files.
