@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/redact"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -64,9 +65,18 @@ func (c *checker) hideSecrets(problem *Problem) {
 	}
 
 	value, _ := c.Props.Get(problem.Key)
-	if release.ContainsSecret(value) {
-		problem.Message = release.HideSecrets(problem.Message)
-		problem.Hint = release.HideSecrets(problem.Hint)
-		problem.Headline = release.HideSecrets(problem.Headline)
+	if !release.ContainsSecret(value) {
+		return
 	}
+
+	// Kafka can quote an address up to its at sign, where the password is no longer recognizable.
+	hide := func(message string) string {
+		for _, secret := range release.FindSecrets(value) {
+			message = strings.ReplaceAll(message, ":"+secret, ":"+release.Redacted)
+		}
+		return release.HideSecrets(message)
+	}
+	problem.Message = hide(problem.Message)
+	problem.Hint = hide(problem.Hint)
+	problem.Headline = hide(problem.Headline)
 }

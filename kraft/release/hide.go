@@ -30,7 +30,7 @@ const (
 
 	// suspectName matches further names that often have a secret value.
 	suspectName = `[\w.\-]*(?:token|jaas[._-]config|keystore[._-]key|user[._-]info)[\w.\-]*` +
-		`|[\w.\-]*(?:[._-]|store|key)pass`
+		`|[\w.\-]*(?:[._-]|store|key)pass|[\w.\-]*[._-](?:license|creds)`
 
 	// exactValue captures a value without its quotes.
 	exactValue = `(?:"(?P<secret>(?:[^"\\]|\\.)*)"` + // "SECRET", which may have escapes
@@ -55,6 +55,11 @@ const (
 	afterHostOrListener = `:(?://|(?:\d{2,5}|(?:sasl_)?(?:ssl|plaintext))(?:[,/\s]|$))`
 
 	urlScheme = `[a-z][a-z0-9+.\-]*://`
+
+	// bareLogin matches USER:SECRET@HOST without a scheme. Its first alternatives skip a principal such as
+	// User:kafka@EXAMPLE.COM, and voters that lack a comma, as in 1@a:9093;2@b:9093.
+	bareLogin = `(?:(?:User|Group|RULE):[^\s,]*|\d+@[\w.\-]+:\d+(?:[;|/:][^\s,@]*)?@[\w.\-]+` +
+		`|(?:\d+@)?[\w.\-]+:(?P<secret>/?[^\s,/][^\s,]*)@(?:[A-Za-z][\w.\-]*|\d+(?:\.\d+){3}|\[[\w:]+\]))`
 )
 
 // A secretPattern finds one form of secret.
@@ -76,7 +81,7 @@ type secretPattern struct {
 }
 
 // nameClues are the clues for secretName and suspectName.
-var nameClues = []string{"pass", "pwd", "secret", "credential", "private", "key", "user", "token", "jaas"}
+var nameClues = []string{"pass", "pwd", "secret", "cred", "private", "key", "user", "token", "jaas", "license"}
 
 var secretPatterns = []secretPattern{
 	{
@@ -169,6 +174,18 @@ var secretPatterns = []secretPattern{
 		// A password with an at sign in a URL, which may also have slashes: https://user:S@EC/RET@host.
 		clues:      []string{"@"},
 		expression: text.LazyRegexp(`(?i)` + urlScheme + `[^/\s:@\[]*:(?P<secret>[^\s,"@]*@[^\s,"]*)@`),
+		isExact:    true,
+	},
+	{
+		// The password in an address without a scheme: user:SECRET@host:9093.
+		clues:      []string{"@"},
+		expression: text.LazyRegexp(`(?:^|[\s,="'\[(])` + bareLogin + `:\d{1,5}\b`),
+		isExact:    true,
+	},
+	{
+		// The same without a port. Other text has that form too, so it must be a whole entry of a list.
+		clues:      []string{"@"},
+		expression: text.LazyRegexp(`(?m)(?:^|[,=] ?)` + bareLogin + `(?:,|[ \r]*$)`),
 		isExact:    true,
 	},
 	{

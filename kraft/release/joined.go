@@ -220,12 +220,15 @@ func isNameByte(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '.' || c == '_' || c == '-'
 }
 
-// secretWord matches the end of a name that is a secret without further evidence.
-var secretWord = text.LazyRegexp(
-	`(?:(?i:password|passphrase|passwd|[._](?:secret|token)|(?:api|access|secret|private)[._]?key)|SECRET|TOKEN)$`)
+// continuesAddress matches what follows the colon after a host or a listener, such as
+// kafka.private:9092 or VPC_PRIVATE:SSL. assignmentsIn turns a placeholder into dollar signs.
+var continuesAddress = text.LazyRegexp(`(?i)^(?://|\$|(?:-?\d+|(?:sasl_)?(?:ssl|plaintext)|)(?:[,;/]|\s*$|\s+\S*[#:]))`)
 
-// startsWithPort matches what follows the colon in an address.
-var startsWithPort = text.LazyRegexp(`^\d{1,5}(?:[,/\s]|$)`)
+// The values of a label whose name resembles that of a secret.
+var (
+	trivialValue = text.LazyRegexp(`^(?:[a-z0-9]|true|false)(?:,?/[a-z]|\s*$)`)      // as in env_private=1
+	restOfPath   = text.LazyRegexp(`^[a-z0-9-]+(?:/[a-z][a-z0-9._-]*)+/?(?:,|\s*$)`) // as in /mnt/zone.key=eu1/kafka
+)
 
 // setsSecret reports whether the name is that of a secret, of Kafka or of a plugin.
 func (a assignment) setsSecret() bool {
@@ -237,18 +240,20 @@ func (a assignment) setsSecret() bool {
 
 	firstSeparator := strings.IndexAny(a.name, "._")
 	if a.separator == ':' && firstSeparator >= 0 {
-		return secretWord().MatchString(a.name) && !startsWithPort().MatchString(a.rest)
+		// A host name can have a secret word anywhere.
+		return endsWithSecretWord(a.name) && !continuesAddress().MatchString(a.rest)
 	}
 	if !a.isPlausible() {
 		return false
 	}
 
-	// A short name such as zone.key is more likely a part of a path or a label.
+	// A short name may be a label in a path or a rack. Cutting that would stop a healthy node.
 	if firstSeparator == strings.LastIndexAny(a.name, "._") {
-		return secretWord().MatchString(a.name)
+		isLabel := trivialValue().MatchString(a.rest) || a.follows("/") && restOfPath().MatchString(a.rest)
+		return LooksSecret(a.name) && !isLabel
 	}
 
-	// The first segment may be the end of a path, as in /mnt/private.disk=1.
+	// The first segment may be the end of a path, as in /mnt/private.disk.id=1.
 	if a.follows("/") {
 		return LooksSecret(a.name[firstSeparator:])
 	}

@@ -11,7 +11,9 @@ func TestCutJoinedSecret(t *testing.T) {
 	names := []string{
 		"listener.name.a.scram-sha-256.sasl.jaas.config", "listener.name.a.ssl.keystore.key",
 		"KAFKA_SSL_KEY_PASSWORD", "ldap.bind.password", "rsm.config.secret.access.key", "PGPASSWORD",
+		"confluent.license", "encryption.key", "ldap.pass",
 	}
+	names = append(names, secretWords...)
 	for _, key := range configKeys {
 		if isPassword(key.Type) {
 			names = append(names, key.Name)
@@ -61,6 +63,8 @@ func TestHideJoinedSecrets(t *testing.T) {
 		{`broker.rack=a\nssl.key.password\=Zq7`, `broker.rack=a\nssl.key.password\=(redacted)`, onFirstLine},
 		{"broker.rack=aldap.bind.password: Zq7", "broker.rack=aldap.bind.password:(redacted)", onFirstLine},
 		{"broker.rack=as3.secret.access.key:Zq7", "broker.rack=as3.secret.access.key:(redacted)", onFirstLine},
+		{"broker.rack=aconfluent.license: Zq7", "broker.rack=aconfluent.license:(redacted)", onFirstLine},
+		{"broker.rack=/a/secret=Zq7/abc", "broker.rack=/a/secret=(redacted)", onFirstLine},
 		{"broker.rack=aapikey=Zq7", "broker.rack=aapikey=(redacted)", onFirstLine},
 		{"broker.rack=aplugin.url=https://a:Zq7@b", "broker.rack=aplugin.url=(redacted)", onFirstLine},
 		{
@@ -91,7 +95,11 @@ func TestHideJoinedSecretsKeepsIntendedValues(t *testing.T) {
 		"log.dirs=/mnt/private.disk=1/kafka",
 		"log.dirs=/mnt/secret=1,/mnt/env=prod,/srv/password-service",
 		"log.dirs=/mnt/zone.key=a/kafka",
+		"log.dirs=/mnt/zone.key=eu-west-1a/kafka,/mnt/token=true",
 		"log.dirs=/mnt/env_private=1",
+		"listeners=VPC_PRIVATE://kafka.private:${PORT},OAUTH_TOKEN://kafka.private:",
+		"listener.security.protocol.map=VPC_PRIVATE:SSL,OAUTH_TOKEN:SASL_SSL",
+		"max.connections.per.ip.overrides=app.private:100000,b.private:5",
 		"broker.rack=subnet_private=a",
 		"advertised.listeners=A://kafka.secret:9092,B://a.token:9093",
 		"ssl.keystore.location=/etc/ssl.keystore.key",

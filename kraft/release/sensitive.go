@@ -78,10 +78,15 @@ func LooksSecret(name string) bool {
 	if slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(normalized, word) }) {
 		return true
 	}
+	return strings.Contains(normalized, ".pass.") || endsWithSecretWord(name) || isTypoOf(name, isPassword)
+}
 
-	// "pass" counts only as a whole segment, so that ldap.bypass.cache is not a secret.
-	hasPassSegment := strings.HasSuffix(normalized, ".pass") || strings.Contains(normalized, ".pass.")
-	return hasPassSegment || strings.HasSuffix(normalized, "key") || isTypoOf(name, isPassword)
+// endsWithSecretWord reports whether name ends like that of a secret. "pass" counts only as a whole
+// segment, so that ldap.bypass is not a secret.
+func endsWithSecretWord(name string) bool {
+	normalized := NormalizeName(name)
+	isSuffix := func(word string) bool { return strings.HasSuffix(normalized, word) }
+	return slices.ContainsFunc(secretWords, isSuffix) || isSuffix(".pass") || isSuffix("key")
 }
 
 // trimListenerPrefix removes "listener.name.LISTENER." from the start of name.
