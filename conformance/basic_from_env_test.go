@@ -201,11 +201,14 @@ func (c *imageContainer) envArgs(env map[string]string, command ...string) []str
 	return sliceutil.Map(append(args, command...), c.relocate.Replace)
 }
 
-// start runs ensure with a deadline, and then starts Kafka's command. It returns ensure's output.
+// start runs ensure, with a deadline unless that is empty, and then starts Kafka's command. It returns
+// ensure's output.
 func (c *imageContainer) start(t *testing.T, deadline string) string {
 	t.Helper()
 	args := c.envArgs(c.ensureEnv, slices.Concat([]string{kraftctl(t)}, c.ensureArgs)...)
-	args[slices.Index(args, "--first-deployment-until=past")] = "--first-deployment-until=" + deadline
+	if deadline != "" {
+		args = append(args, "--first-deployment-until="+deadline)
+	}
 	ensured := runCommand(t, c.node.dir, "env", args...).mustSucceed(t, "ensure")
 
 	c.node.starts++
@@ -265,7 +268,7 @@ func TestImageRecipes(t *testing.T) {
 
 			for _, round := range []struct{ deadline, want string }{
 				{deadline: nearDeadline(), want: "Formatting"},
-				{deadline: "past", want: "already formatted"},
+				{want: "already formatted"},
 			} {
 				for _, c := range containers {
 					if got := c.start(t, round.deadline); !strings.Contains(got, round.want) {

@@ -374,11 +374,15 @@ func (c *guidedCluster) restart(t *testing.T, nodes ...*node) {
 	}
 }
 
-// ensureAndStart starts a node as a service does that runs ensure first. For a new controller, ensure
-// also formats the log directory.
+// ensureAndStart starts a node as a service does that runs ensure first. A new controller gets a
+// deadline, with which ensure also formats the log directory.
 func (c *guidedCluster) ensureAndStart(t *testing.T, n *node) {
 	t.Helper()
-	c.checkCommand(t, "ensure", "-c", n.conf, "--cluster-id="+c.clusterID, "--kafka-version", "3.9")
+	args := []string{"ensure", "-c", n.conf, "--cluster-id=" + c.clusterID, "--kafka-version", "3.9"}
+	if !exists(n.logDir) {
+		args = append(args, "--first-deployment-until", nearDeadline())
+	}
+	c.checkCommand(t, args...)
 	n.start(t)
 }
 

@@ -314,7 +314,7 @@ func (l *metadataLab) replaceDiskAndDeleteTopics(t *testing.T) {
 	if err := os.Rename(l.broker.logDir, secondDisk(l.broker)); err != nil {
 		t.Fatal(err)
 	}
-	l.broker.format(t)
+	formatWithKafka(t, l.broker).mustSucceed(t, "format") // kraftctl refuses to lose the only replicas
 
 	l.start(t, l.broker)
 	l.deleteTopic(t, "again")

@@ -97,12 +97,11 @@ func (c *diskLossCluster) startOthers(t *testing.T, h *jvmHost) {
 	}
 }
 
-// ensure runs "kraftctl ensure" for broker 13, after the end of the first deployment.
+// ensure runs "kraftctl ensure" for broker 13, with no flag but the cluster ID and the version.
 func (c *diskLossCluster) ensure(t *testing.T) commandResult {
 	t.Helper()
 	return runCommand(t, c.doomed.dir, kraftctl(t), "ensure", "-c", c.doomed.conf, "-t", c.clusterID,
-		"--kafka-version", c.kafka.version,
-		"--first-deployment-until", "past")
+		"--kafka-version", c.kafka.version)
 }
 
 // ensureUntil repeats ensure until isDone accepts the result, and returns that result.
@@ -127,16 +126,35 @@ func (c *diskLossCluster) runPrintedElection(t *testing.T, got commandResult) {
 		t.Fatalf("ensure must refuse and print an election command, got %v", got)
 	}
 	c.mustNotBeFormatted(t)
-	followProcedure(t, c.kafka, risky.ElectUncleanLeader,
-		"ensure", "-c", c.doomed.conf, "-t", c.clusterID, "--first-deployment-until", "past")
+	followProcedure(t, c.kafka, risky.ElectUncleanLeader, "ensure", "-c", c.doomed.conf, "-t", c.clusterID)
 	c.ensure(t).mustSucceed(t, "ensure, when another replica leads")
 }
 
-// mustNotBeFormatted checks that ensure has not recreated the lost log directory.
+// mustRefuseFormat checks that format refuses the new disk of the last in-sync replica, but only for
+// this cluster.
+func (c *diskLossCluster) mustRefuseFormat(t *testing.T) {
+	t.Helper()
+	var flags []string
+	if strings.Contains(c.doomed.property("log.dirs"), ",") {
+		flags = []string{"--ignore-formatted"}
+	}
+	for _, args := range [][]string{append(flags, "--dry-run"), flags} {
+		got := formatWithKraftctl(t, c.doomed, args...)
+		if got.code != exitRefused || !strings.Contains(got.stderr, "[last-replica-lost]") {
+			t.Fatalf("format %q must refuse the last replica, got %v", args, got)
+		}
+		c.mustNotBeFormatted(t)
+	}
+
+	formatWithKraftctl(t, c.doomed, "-t", "6T7tzqz1TfqDwRgDFjJ3rA", "--set", "log.dirs="+c.lostDir, "--dry-run").
+		mustSucceed(t, "format for another cluster")
+}
+
+// mustNotBeFormatted checks that kraftctl has not recreated the lost log directory.
 func (c *diskLossCluster) mustNotBeFormatted(t *testing.T) {
 	t.Helper()
 	if exists(c.lostDir) {
-		t.Fatalf("ensure created %s, although the broker must not start yet", c.lostDir)
+		t.Fatalf("kraftctl created %s, although the broker must not start yet", c.lostDir)
 	}
 }
 
@@ -165,12 +183,14 @@ func (c *diskLossCluster) mustHaveAllRecords(t *testing.T) {
 	}
 }
 
-// TestEmptyDisk verifies that doctor and ensure protect a partition whose last in-sync
+// TestEmptyDisk verifies that doctor, ensure and format protect a partition whose last in-sync
 // replica has lost its disk. Kafka would elect the new, empty replica, and the other
 // replicas would delete their records.
 func TestEmptyDisk(t *testing.T) {
 	t.Parallel()
-	diskCountByVersion := map[string]int{"4.3.1": 1, "3.9.2": 2}
+
+	// The controllers of Kafka 3.6 do not report their cluster ID.
+	diskCountByVersion := map[string]int{newestVersion: 1, "4.3.1": 1, "3.9.2": 2, "3.6.2": 1}
 	for version, disks := range diskCountByVersion {
 		t.Run(version, func(t *testing.T) {
 			if version != "3.9.2" {
@@ -193,6 +213,7 @@ func TestEmptyDisk(t *testing.T) {
 			if first, _, _ := strings.Cut(got.stdout, "\n"); !strings.HasSuffix(first, "[last-replica-lost]") {
 				t.Errorf("the first finding of doctor is not last-replica-lost:\n%s", got.stdout)
 			}
+			c.mustRefuseFormat(t)
 			c.runPrintedElection(t, c.ensure(t))
 			c.mustHaveAllRecords(t)
 		})

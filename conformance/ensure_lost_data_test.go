@@ -18,14 +18,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// ensure runs "kraftctl ensure" for the node after the end of the first deployment. Later flags
-// take precedence.
+// ensure runs "kraftctl ensure" for the node. Later flags take precedence.
 func (n *node) ensure(t *testing.T, flags ...string) commandResult {
 	t.Helper()
-	args := []string{
-		"ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", n.kafka.version,
-		"--first-deployment-until", "past",
-	}
+	args := []string{"ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", n.kafka.version}
 	return runCommand(t, n.dir, kraftctl(t), append(args, flags...)...)
 }
 

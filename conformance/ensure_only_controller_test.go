@@ -58,7 +58,7 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 			allowAging(nodes...)
 			for _, n := range nodes {
 				n.writeConf(t)
-				formatAsPrinted(t, n, "cluster is new")
+				formatAsPrinted(t, n, "has never run")
 			}
 
 			h := newHost(t, k)
@@ -156,7 +156,7 @@ func TestSingleNodeLosesSmallFiles(t *testing.T) {
 			test.quorum(t, n)
 			allowAging(n)
 			n.writeConf(t)
-			formatAsPrinted(t, n, "cluster is new")
+			formatAsPrinted(t, n, "has never run")
 
 			h := newHost(t, k)
 			h.start(t, n)
@@ -204,7 +204,7 @@ func TestNewQuorumAsPrinted(t *testing.T) {
 		quorum     func(*testing.T, ...*node)
 		conditions []string // selects the option of the fix for each node
 	}{
-		{"static", staticQuorum, []string{"cluster is new", "cluster is new"}},
+		{"static", staticQuorum, []string{"has never run", "has never run"}},
 		{"dynamic", dynamicQuorum, []string{"the first controller", "another controller"}},
 	}
 	for _, test := range tests {

@@ -34,7 +34,10 @@ func TestEnsure(t *testing.T) {
 			secondDir := n.logDir + "2"
 			n.set("log.dirs", n.logDir+","+secondDir)
 			staticQuorum(t, n)
-			mustEnsure(t, n, ensureReportsChange)
+			if got := runEnsure(t, n, clusterID); got.code != exitRefused || exists(n.logDir) {
+				t.Fatalf("without a deadline, ensure must refuse an empty disk; got %v", got)
+			}
+			mustEnsure(t, n, ensureReportsChange, "--first-deployment-until", nearDeadline())
 			startAll(t, n)
 			mustRoundTripRecord(t, n.address())
 			mustEnsure(t, n, ensureReportsNoChange) // while the node is running
@@ -103,9 +106,9 @@ func readDirectoryID(t *testing.T, file string) string {
 }
 
 // mustEnsure runs ensure and checks whether it changed anything.
-func mustEnsure(t *testing.T, n *node, wantChanged bool) {
+func mustEnsure(t *testing.T, n *node, wantChanged bool, flags ...string) {
 	t.Helper()
-	out := runEnsure(t, n, clusterID).mustSucceed(t, "ensure")
+	out := runEnsure(t, n, clusterID, flags...).mustSucceed(t, "ensure")
 	var got ensureReport
 	if err := json.Unmarshal([]byte(out.stdout), &got); err != nil {
 		t.Fatalf("cannot parse the output of ensure: %v\n%s", err, out.stdout)
@@ -135,8 +138,8 @@ func mustRefuseOtherCluster(t *testing.T, n *node) {
 }
 
 // runEnsure runs "kraftctl ensure" on a node for the given cluster ID.
-func runEnsure(t *testing.T, n *node, cluster string) commandResult {
+func runEnsure(t *testing.T, n *node, cluster string, flags ...string) commandResult {
 	t.Helper()
-	return runCommand(t, n.dir, kraftctl(t), "ensure", "-c", n.conf, "-t", cluster,
-		"--kafka-version", n.kafka.version, "--output", "json")
+	args := []string{"ensure", "-c", n.conf, "-t", cluster, "--kafka-version", n.kafka.version, "--output", "json"}
+	return runCommand(t, n.dir, kraftctl(t), append(args, flags...)...)
 }

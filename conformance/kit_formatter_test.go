@@ -4,6 +4,9 @@ package conformance
 
 import (
 	"os"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -32,8 +35,32 @@ func kraftctlFormatterFor(version string) formatter {
 	return func(t *testing.T, n *node, args ...string) commandResult {
 		t.Helper()
 		command := []string{"format", "-c", n.conf, "-t", clusterID, "--kafka-version", version}
-		return runCommand(t, n.dir, kraftctl(t), append(command, args...)...)
+		return runCommand(t, n.dir, kraftctl(t), slices.Concat(command, avoidLookups(t, n), args)...)
 	}
+}
+
+var (
+	quorumSetting = regexp.MustCompile(`(?m)^controller\.quorum\.(?:voters|bootstrap\.servers)=.*$`)
+	namedAddress  = regexp.MustCompile(`([=,@] *)[A-Za-z][\w.-]*:\d+`)
+)
+
+// avoidLookups returns the flags that replace the controllers' host names with a closed port. format
+// looks for a leader, and only the JVMs can resolve the names of the tests without a DNS query.
+func avoidLookups(t *testing.T, n *node) []string {
+	t.Helper()
+	var flags []string
+	for _, setting := range quorumSetting.FindAllString(mustReadFile(t, n.conf), -1) {
+		replaced := namedAddress.ReplaceAllStringFunc(setting, func(address string) string {
+			if strings.Contains(address, "localhost:") {
+				return address
+			}
+			return namedAddress.ReplaceAllString(address, "${1}127.0.0.1:1")
+		})
+		if replaced != setting {
+			flags = append(flags, "--set", replaced)
+		}
+	}
+	return flags
 }
 
 // formatterUnderTest returns kraftctl's formatter, or Kafka's if the environment selects

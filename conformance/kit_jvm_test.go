@@ -151,9 +151,13 @@ var toolClasses = map[string]toolClass{
 	"kafka-cluster.sh":         {name: "org.apache.kafka.tools.ClusterTool"},
 	"kafka-transactions.sh":    {name: "org.apache.kafka.tools.TransactionsCommand"},
 	"kafka-features.sh":        {name: "org.apache.kafka.tools.FeatureCommand"},
-	"kafka-leader-election.sh": {name: "org.apache.kafka.tools.LeaderElectionCommand"},
 	"kafka-consumer-groups.sh": {name: "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"},
 	"kafka-share-groups.sh":    {name: "org.apache.kafka.tools.consumer.group.ShareGroupCommand"},
+	"kafka-leader-election.sh": {
+		name:       "org.apache.kafka.tools.LeaderElectionCommand",
+		legacyName: "kafka.admin.LeaderElectionCommand",
+		movedIn:    "3.7",
+	},
 	"kafka-console-consumer.sh": {
 		name:       "org.apache.kafka.tools.consumer.ConsoleConsumer",
 		legacyName: "kafka.tools.ConsoleConsumer",

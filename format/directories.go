@@ -3,6 +3,7 @@ package format
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -150,27 +151,37 @@ func (r *Request) checkPaths() error {
 	return nil
 }
 
-// checkNotDefaultByMistake rejects an unformatted directory that the node would use only because
-// the key for its directories is misspelled.
-func (r *Request) checkNotDefaultByMistake(dir string) error {
-	if r.Exact {
-		return nil // Kafka's tool does not make this check.
-	}
-	misspelling, isMisspelled := r.Node.MisspelledDirectoryKey(dir)
-	if !isMisspelled {
-		return nil
-	}
+// CheckNotMisread returns a usage error if formatting would create a log directory that node uses only
+// because of a mistake in its configuration; see [config.Node.MisreadDirectory]. [NewPlan] and [Ensure]
+// make this check too.
+func CheckNotMisread(node *config.Node) error {
+	for _, dir := range node.Directories() {
+		misreading, isMisread := node.MisreadDirectory(dir)
+		if !isMisread || isInUse(node.Disk, dir) {
+			continue
+		}
 
-	// Renaming the key would move a node away from the data that it already has in dir.
-	partitions, _ := datadir.Partitions(fsx.Dir(r.Node.Disk, dir))
-	if hasMetadataLog(r.Node.Disk, dir) || len(partitions) > 0 {
-		return nil
+		hint := misreading.Hint
+		if defaultDir, found := node.DefaultLogDir(); found && dir == defaultDir {
+			hint += "; if the node is meant to use the default directory, set log.dirs=" + dir + " instead"
+		}
+		place := ""
+		if line := misreading.Pos.Line; line > 0 {
+			place = fmt.Sprintf("%s:%d: ", node.File, line)
+		}
+		return usageErrorf(hint, "%s%s; nothing was formatted", place, misreading.Headline)
 	}
+	return nil
+}
 
-	hint := fmt.Sprintf("rename %s to %s; if the node is meant to use the default directory, set log.dirs=%s instead",
-		misspelling.Key, misspelling.Intended, dir)
-	return r.configErrorf(misspelling.Key, hint, "cannot format the default log directory %s, because %s is "+
-		"misspelled as %s", dir, misspelling.Intended, misspelling.Key)
+// isInUse reports whether dir is formatted, has data, or cannot be examined. Correcting its path could
+// then move a node away from its data.
+func isInUse(fsys fsx.FS, dir string) bool {
+	if _, err := fsys.Stat(metaprops.FileIn(dir)); !errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	partitions, _ := datadir.Partitions(fsx.Dir(fsys, dir)) // a missing directory has none
+	return hasMetadataLog(fsys, dir) || len(partitions) > 0
 }
 
 // checkOutsideLogDirs rejects a new directory inside another node's log directory, because a broker

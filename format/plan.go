@@ -2,9 +2,11 @@ package format
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -111,6 +113,11 @@ func (p *Plan) build() error {
 	if err := p.addDirectories(scan.unformatted, scan.usedIDs); err != nil {
 		return err
 	}
+	if !p.Exact {
+		if err := CheckNotMisread(p.Node); err != nil {
+			return err
+		}
+	}
 
 	p.addWarnings()
 	return nil
@@ -209,11 +216,22 @@ func (p *Plan) Lines() []string {
 }
 
 // Apply writes the planned files. Each directory is formatted atomically (see
-// [stage.Make]), so an interrupted run can be completed by formatting again. fsys is
-// p.Node.Disk, or the result of [Plan.Target].
+// [stage.Make]), so an interrupted run can be completed by formatting again with
+// [Request.IgnoreFormatted]. fsys is p.Node.Disk, or the result of [Plan.Target].
 func (p *Plan) Apply(ctx context.Context, fsys config.FS) error {
 	if err := removeBlankProperties(fsys, p.Directories); err != nil {
 		return err
 	}
-	return stage.Make(ctx, fsys, p.Directories...)
+
+	err := stage.Make(ctx, fsys, p.Directories...)
+	failure, isExplained := errors.AsType[*fault.Error](err)
+	if !isExplained || p.IgnoreFormatted {
+		return err
+	}
+
+	// The directories are completed in order. After the first, the same request would be refused.
+	if failure.Code == fault.Failure && hasMetaProperties(fsys, p.Directories[0].Dir) {
+		failure.Hint += "; add --ignore-formatted to skip the completed directories"
+	}
+	return err
 }

@@ -28,9 +28,6 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 			continue
 		}
 
-		if err := p.checkNotDefaultByMistake(dir); err != nil {
-			return err
-		}
 		if err := p.checkOutsideLogDirs(dir); err != nil {
 			return err
 		}

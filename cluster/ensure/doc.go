@@ -8,6 +8,7 @@
 //	wait     query the controllers again while other nodes have to start first
 //	format   write the files, but only if the node may start
 //
-// The ensure command and 'recover apply' both call Run. The package reads no recovery plan. It
-// learns which losses the operator has accepted from a [RecoveryMarker] on the node's disk.
+// The ensure command and 'recover apply' both call Run, and the format command calls [RefusePlan].
+// The package reads no recovery plan. It learns which losses the operator has accepted from a
+// [RecoveryMarker] on the node's disk.
 package ensure

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -45,7 +46,7 @@ type Request struct {
 	// leaves it to [Run] whether a controller bootstraps a dynamic quorum or joins it.
 	FirstVoter int32
 	// FirstDeploymentUntil is the time after which an empty disk is formatted only if the
-	// cluster is running. The zero value means that there is no such time.
+	// cluster is running. The zero value stands for a time in the past.
 	FirstDeploymentUntil time.Time
 
 	Wait   time.Duration // how long to wait for nodes that must start first
@@ -77,6 +78,11 @@ func Run(ctx context.Context, request Request) (result Result, err error) {
 		return Result{}, err
 	}
 
+	// An empty disk is a lost disk, unless the operator has declared a new cluster.
+	if request.FirstDeploymentUntil.IsZero() {
+		request.FirstDeploymentUntil = quorum.PastDeadline()
+	}
+
 	for range lockAttempts {
 		result, err = request.attempt(ctx)
 		if !isConcurrentRun(err) {
@@ -94,14 +100,7 @@ func Run(ctx context.Context, request Request) (result Result, err error) {
 //
 // The checks work on a [facts.Cluster]. Here, that cluster has only the local node.
 func (r *Request) attempt(ctx context.Context) (Result, error) {
-	// The broker is down while ensure runs, so a routine restart reads as little as possible.
-	isRoutine := !r.Strict
-	cluster := r.Node.collect(ctx, &r.Env, isRoutine)
-	cluster.Intent = facts.Intent{
-		ClusterID:            r.ExplicitClusterID(),
-		FirstDeploymentUntil: r.FirstDeploymentUntil,
-		HasVersion:           r.Node.input.Version.Certainty == facts.Observed,
-	}
+	cluster := r.readNode(ctx)
 	r.askForClusterID(cluster)
 
 	formatting, err := r.planIfNeeded(ctx, cluster)
@@ -122,6 +121,19 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 
 	report, decision := r.awaitDecision(ctx, cluster)
 	return r.applyDecision(ctx, cluster, formatting, decision, report.NotChecked)
+}
+
+// readNode returns the facts about the node's disks, and what the operator has stated.
+func (r *Request) readNode(ctx context.Context) *facts.Cluster {
+	// The broker is down while ensure runs, so a routine restart reads as little as possible.
+	isRoutine := !r.Strict
+	cluster := r.Node.collect(ctx, &r.Env, isRoutine)
+	cluster.Intent = facts.Intent{
+		ClusterID:            r.ExplicitClusterID(),
+		FirstDeploymentUntil: r.FirstDeploymentUntil,
+		HasVersion:           r.Node.input.Version.Certainty == facts.Observed,
+	}
+	return cluster
 }
 
 // isRefusal reports whether an error from planning means that the node cannot be formatted in its present

@@ -114,7 +114,7 @@ log.dirs=`
 	return newRequest(t, release.V3_9, settings+filepath.ToSlash(logDirs))
 }
 
-// newRequest returns the request for a node with the given configuration file.
+// newRequest returns the request for a node of a new cluster with the given configuration file.
 func newRequest(t *testing.T, version release.Release, settings string) (ensure.Request, *fakeProcess) {
 	t.Helper()
 	process := &fakeProcess{now: time.Date(2026, time.March, 1, 0, 0, 0, 0, time.UTC)}
@@ -131,6 +131,8 @@ func newRequest(t *testing.T, version release.Release, settings string) (ensure.
 		Node:       node,
 		Format:     format.Request{ClusterID: clusterID},
 		FirstVoter: -1,
+
+		FirstDeploymentUntil: process.now.Add(time.Hour),
 	}, process
 }
 
@@ -218,6 +220,20 @@ func readFiles(t *testing.T, dir string) map[string]string {
 		t.Fatal(err)
 	}
 	return files
+}
+
+func TestRunWithoutDeadlineLeavesDiskEmpty(t *testing.T) {
+	logDir := filepath.Join(t.TempDir(), "data")
+	request, _ := newBroker(t, logDir)
+	request.FirstDeploymentUntil = time.Time{}
+
+	result, err := ensure.Run(t.Context(), request)
+	if err != nil || result.Decision.Action != start.Wait {
+		t.Errorf("Run() = %q, error %v, want %q", result.Decision.Action, err, start.Wait)
+	}
+	if _, err := os.Stat(logDir); err == nil {
+		t.Errorf("Run() created %s, want no change", logDir)
+	}
 }
 
 func TestRunWaitsForClusterAfterFirstDeployment(t *testing.T) {

@@ -46,11 +46,8 @@ func (r *Request) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
 
 	switch {
 	case isDynamicController(node) && !hasFirstVoter && !joinsQuorum:
-		hint := "pass --first-voter, or --no-initial-controllers to join an existing cluster"
-		if node.IsOnlyController() {
-			hint = "for a new cluster with one controller, pass --standalone, and replace auto with a fixed ID " +
-				"from 'kraftctl random-uuid'; otherwise, " + hint
-		}
+		const hint = "for a new cluster, pass --first-voter and --first-deployment-until; to join an existing " +
+			"cluster, pass --no-initial-controllers"
 		return fault.New(fault.Usage, hint,
 			"--cluster-id auto requires --first-voter on the controllers of a dynamic quorum")
 	case r.FirstVoter == node.NodeID && !node.IsController():

@@ -24,6 +24,7 @@ func Check(text []byte, opts Options) *Verdict {
 	// After a malformed escape, props still holds the readable entries.
 	props, err := java.ParseProperties(text)
 	c := newChecker(props, opts)
+	c.text = text
 	for _, secret := range joined {
 		c.joined = append(c.joined,
 			JoinedSecret{Key: secret.Key, Line: secret.Line, FollowsBackslash: secret.FollowsBackslash})

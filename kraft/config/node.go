@@ -76,6 +76,7 @@ type Node struct {
 	// Props holds the entries of the file, followed by the overrides, which have no position.
 	Props *Properties
 
+	text           []byte            // the file, without joined secrets
 	originals      map[string]string // the explicit values, after providers and synonyms are applied
 	unparsable     map[string]bool   // keys with invalid values, for which the default is used
 	unresolvedRefs map[string]string // for each key, a reference that its provider did not resolve

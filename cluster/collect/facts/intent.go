@@ -16,8 +16,8 @@ type Intent struct {
 	// ClusterID is the cluster that the nodes must belong to. It is empty if any will do.
 	ClusterID string `json:"clusterId,omitempty"`
 
-	// FirstDeploymentUntil is the time after which the cluster is known to exist, so that
-	// unreachable controllers mean an outage. It is zero if the operator did not state it.
+	// FirstDeploymentUntil is the time after which the cluster is assumed to exist, so that
+	// unreachable controllers mean an outage. It is zero for every command but ensure.
 	FirstDeploymentUntil time.Time `json:"firstDeploymentUntil,omitzero"`
 
 	// InitialVoters are the voters of the dynamic quorum that formatting will bootstrap.
@@ -28,7 +28,7 @@ type Intent struct {
 	HasVersion bool `json:"hasVersion,omitempty"`
 }
 
-// IsDeployed reports whether the operator has stated that the cluster exists by now.
+// IsDeployed reports whether ensure must assume that the cluster exists by now.
 func (c *Cluster) IsDeployed() bool {
 	deadline := c.Intent.FirstDeploymentUntil
 	return !deadline.IsZero() && !c.Time.Before(deadline)

@@ -129,6 +129,42 @@ func classifyQueryError(err error) facts.Cause {
 // promptTimeout limits a query that delays a start that is probably routine.
 const promptTimeout = 2 * time.Second
 
+// HasLeader reports whether the controllers in a node's configuration promptly lead to a quorum leader
+// of the given cluster. It is false after any failure, such as a rejected login.
+func HasLeader(connector Connector, settings *config.Node, clusterID string) bool {
+	// The whole command must be done within promptTimeout, even if a firewall drops the packets.
+	const limit = promptTimeout - 200*time.Millisecond
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+
+	// In a new cluster, nothing is listening. Opening a keystore would take longer than formatting.
+	controllers := quorum.ControllerOptions(settings)
+	if !acceptsConnection(ctx, connector, controllers.Servers) {
+		return false
+	}
+
+	cluster, err := connector.Connect(controllers)
+	if err != nil {
+		return false
+	}
+	defer cluster.Close()
+	return cluster.HasLeaderOf(context.Background(), clusterID, limit)
+}
+
+// acceptsConnection reports whether one of servers accepts a TCP connection before ctx ends.
+func acceptsConnection(ctx context.Context, connector Connector, servers []string) bool {
+	cluster, err := connector.Connect(remote.Options{Servers: servers, KeepsProperties: true})
+	if err != nil {
+		return false
+	}
+	defer cluster.Close()
+
+	answers := remote.First(ctx, servers, func(ctx context.Context, server string) (struct{}, error) {
+		return struct{}{}, cluster.Probe(ctx, server)
+	})
+	return answers[0].Err == nil
+}
+
 // QueryClusterIDs returns [facts.Cluster.ReportedClusterIDs] for the controllers in a node's
 // configuration. The fact is unknown if no controller reports an ID promptly. A controller
 // reports none before Kafka 3.7, or until it has followed a leader.

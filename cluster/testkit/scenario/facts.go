@@ -147,6 +147,9 @@ func LimitToEnsure(cluster *facts.Cluster) {
 	cluster.Nodes = cluster.Nodes[:1]
 	cluster.Partial = true
 	cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, NamedID("cluster"))
+	if cluster.Intent.FirstDeploymentUntil.IsZero() {
+		cluster.Intent.FirstDeploymentUntil = quorum.PastDeadline()
+	}
 
 	first := cluster.Nodes[0]
 	first.Config = facts.Assume(first.Config.Value,

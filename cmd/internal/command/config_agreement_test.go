@@ -200,8 +200,9 @@ func TestCommandsAgreeOnConfigurations(t *testing.T) {
 		{version: "4.4", setting: "advertised.listeners=PLAINTEXT://127.0.0.1:99999", fault: "99999", isLate: true},
 	}
 	for _, test := range tests {
-		// The name becomes part of the temporary directory, where a comma would split log.dirs.
-		t.Run(test.version+" "+strings.ReplaceAll(test.setting, ",", " "), func(t *testing.T) {
+		// The name becomes part of the temporary directory, which must not look like a list or a setting.
+		name := strings.NewReplacer(",", " ", "=", " ", "$", "").Replace(test.setting)
+		t.Run(test.version+" "+name, func(t *testing.T) {
 			t.Chdir(t.TempDir()) // a path that is relative by mistake must not lead into the source tree
 			vars := map[string]string{"ID": "9hANfTgJTMySCwMeIZSG7g"}
 			configure := func(setting string) {
@@ -228,7 +229,7 @@ func TestCommandsAgreeOnConfigurations(t *testing.T) {
 
 			starts := test.fault == ""
 			if !test.isLate {
-				for _, command := range []string{"format $FILE -t $ID", "ensure $FILE -t $ID"} {
+				for _, command := range []string{"format $FILE -t $ID", "ensure $FILE -t $ID " + newCluster} {
 					useNewNode()
 					expect(command, starts, test.fault)
 				}

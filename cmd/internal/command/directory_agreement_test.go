@@ -61,10 +61,13 @@ func (l diskLayout) hasConflict() bool {
 	return l.has("corrupt") || l.has("foreign") || l.hasMisplacedLog()
 }
 
+// newCluster makes ensure assume, as format does, that the cluster is new.
+const newCluster = "--first-deployment-until 2999-01-01"
+
 // The command lines that are compared.
 const (
 	formatLine    = "kraftctl format $FILE -t $ID --kafka-version 4.3 --ignore-formatted"
-	ensureLine    = "kraftctl ensure $FILE -t $ID --kafka-version 4.3"
+	ensureLine    = "kraftctl ensure $FILE -t $ID --kafka-version 4.3 " + newCluster
 	infoFileLine  = "kraftctl info $FILE --kafka-version 4.3"
 	infoDirsLine  = "kraftctl info"
 	preflightLine = "kraftctl preflight $FILE --kafka-version 4.3"
