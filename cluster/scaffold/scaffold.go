@@ -4,7 +4,7 @@
 // result, so the files pass both Kafka's own checks and the linter's production profile. If
 // the request asks for something that the profile warns about, such as combined nodes, the
 // files contain a kraftctl:ignore comment with the reason. [Next] returns the commands that
-// format and start the nodes.
+// format and start the nodes, and [Identity] the file that keeps the IDs in those commands.
 package scaffold
 
 import (
@@ -85,7 +85,7 @@ type Request struct {
 	// Ports lists the free ports for Local, PortsPerNode for each node.
 	Ports []int
 
-	// The remaining fields are needed only for the commands that [Next] returns.
+	// The remaining fields are needed only by [Next] and [Identity].
 
 	Dir          string // the directory that contains the generated files
 	ClusterID    clusterid.ID
@@ -94,11 +94,11 @@ type Request struct {
 	Start        string         // the local kafka-server-start.sh; empty to use the PATH
 }
 
-// File is the generated configuration of one node.
+// File is a generated file.
 type File struct {
 	Name string // for example "broker-1.properties"
 	Text string // the content of the file
-	Node Node
+	Node Node   // the node that the file configures; zero for the result of [Identity]
 }
 
 // Node is a node of the generated cluster.
@@ -156,10 +156,32 @@ func Plan(r Request) ([]File, error) {
 		files[i] = File{Name: node.Name + ".properties", Text: properties.String(), Node: node}
 	}
 
+	// A controller and a broker have all of the directories.
+	if err := r.checkDirectories(files[0], files[len(files)-1]); err != nil {
+		return nil, err
+	}
 	if err := r.lint(files); err != nil {
 		return nil, err
 	}
 	return files, nil
+}
+
+// checkDirectories returns an error if 'kraftctl format' would refuse a directory in one of files.
+func (r *Request) checkDirectories(files ...File) error {
+	hint := "choose another path for --log-dir or --metadata-dir"
+	if r.Local {
+		hint = "choose a directory with another path"
+	}
+
+	for _, file := range files {
+		node := config.Check([]byte(file.Text), config.Options{Release: r.Release}).Node
+		for _, dir := range node.Directories() {
+			if misreading, isMisread := node.MisreadDirectory(dir); isMisread {
+				return fault.New(fault.Usage, hint, "%s", misreading.Headline)
+			}
+		}
+	}
+	return nil
 }
 
 // flagHints replaces the fix of a finding in the generated files, which names

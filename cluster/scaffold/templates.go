@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"embed"
+	"fmt"
 	"path"
 	"strings"
 	"sync"
@@ -27,10 +28,27 @@ func escapeValue(value string) string {
 	return java.EscapeValue(value, java.ToStream)
 }
 
+// IdentityName is the name of the file that [Identity] returns.
+const IdentityName = "cluster.env"
+
+// Identity returns the file that keeps the generated IDs for scripts, as NAME=VALUE lines: the cluster
+// ID, and the initial voters of a dynamic quorum. files is the result of [Plan].
+func Identity(r Request, files []File) File {
+	return File{Name: IdentityName, Text: render("cluster.env.tmpl", r, files)}
+}
+
 // Next returns instructions, with shell commands, for turning the files that [Plan]
 // generated into a running cluster. The files are assumed to be in r.Dir.
 func Next(r Request, files []File) string {
-	data := nextStepsData{templateData: templateData{Request: r}}
+	if r.Local {
+		return render("local.tmpl", r, files)
+	}
+	return render("next.tmpl", r, files)
+}
+
+// render executes a template about the whole cluster.
+func render(name string, r Request, files []File) string {
+	data := clusterData{templateData: templateData{Request: r}}
 	for _, file := range files {
 		data.nodes = append(data.nodes, file.Node)
 		data.Names += " " + file.Node.Name
@@ -42,18 +60,14 @@ func Next(r Request, files []File) string {
 		}
 	}
 
-	name := "next.tmpl"
-	if r.Local {
-		name = "local.tmpl"
-	}
-	var steps strings.Builder
+	var result strings.Builder
 	// Writing to a strings.Builder cannot fail, and the embedded templates are tested.
-	_ = templates().ExecuteTemplate(&steps, name, data)
-	return steps.String()
+	_ = templates().ExecuteTemplate(&result, name, data)
+	return result.String()
 }
 
-// nextStepsData is the input of next.tmpl and local.tmpl.
-type nextStepsData struct {
+// clusterData is the input of the templates about the whole cluster.
+type clusterData struct {
 	templateData
 	Controller string // the path of the first controller's file
 	Broker     string // the path of the first dedicated broker's file, if there is one
@@ -70,6 +84,15 @@ type templateData struct {
 // Voters returns the controllers.
 func (d templateData) Voters() []Node {
 	return d.nodes[:d.Controllers]
+}
+
+// InitialControllers returns the value of --initial-controllers for a dynamic quorum.
+func (d templateData) InitialControllers() string {
+	var voters []string
+	for i, n := range d.Voters() {
+		voters = append(voters, fmt.Sprintf("%d@%s:%d:%s", n.ID, n.Host, n.ControllerPort, d.DirectoryIDs[i]))
+	}
+	return strings.Join(voters, ",")
 }
 
 // Bind returns the host to which the listeners bind, or "" for all interfaces.

@@ -3,6 +3,7 @@ package startup
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -31,7 +32,8 @@ func NewInit(app *cli.App) *cobra.Command {
 		Use:   "init DIR",
 		Short: "Generate configuration files for a new cluster",
 		Long: `Generate a configuration file for each node of a new cluster, and print the commands that format the
-nodes. The files are written to DIR.
+nodes. The files are written to DIR. For scripts, DIR/cluster.env sets CLUSTER_ID and, with --dynamic,
+INITIAL_CONTROLLERS.
 
 TLS is enabled by default. You must provide two files in --tls-dir on each node:
   node.pem  the node's private key and certificate, with the node's host name as the CN
@@ -120,10 +122,11 @@ func runInit(app *cli.App, o *initOptions) error {
 	if err := o.completeRequest(app); err != nil {
 		return err
 	}
-	files, err := scaffold.Plan(o.Request)
+	nodeFiles, err := scaffold.Plan(o.Request)
 	if err != nil {
 		return cli.UsageError(err, "")
 	}
+	files := slices.Concat(nodeFiles, []scaffold.File{scaffold.Identity(o.Request, nodeFiles)})
 
 	if o.dryRun {
 		return printFiles(app, o.Dir, files)
@@ -136,7 +139,7 @@ func runInit(app *cli.App, o *initOptions) error {
 	for _, file := range files {
 		message.WriteString(text.Escapef("wrote %s\n", fsx.Join(o.Dir, file.Name)))
 	}
-	message.WriteString(scaffold.Next(o.Request, files))
+	message.WriteString(scaffold.Next(o.Request, nodeFiles))
 	return cli.Text(message.String())(app.Out)
 }
 
