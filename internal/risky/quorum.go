@@ -144,7 +144,7 @@ var MoveMetadataLogBack = &Procedure{
 // FormatNewDisk formats a node so that it joins the existing cluster.
 var FormatNewDisk = &Procedure{
 	Name:     "format-new-disk",
-	Action:   "If a node or its disk is new, format the empty log directory with 'kraftctl ensure'.",
+	Action:   "If a node or its disk is new, format the empty log directory.",
 	ReliesOn: []*Fact{DirectoryHasNoData},
 }
 
