@@ -42,6 +42,7 @@ var disasterSettings = map[string]string{
 	"replica.high.watermark.checkpoint.interval.ms": "1000",
 	"log.initial.task.delay.ms":                     "1000",
 	"log.retention.check.interval.ms":               "1000",
+	"log.cleaner.backoff.ms":                        "1000",
 	"authorizer.class.name":                         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 	"super.users":                                   "User:ANONYMOUS",
 }

@@ -52,6 +52,8 @@ var disasters = []struct {
 		layout: layout{roles: dedicatedNodes, separateBrokerJVM: true},
 		run:    replaceStaleBackups,
 	},
+	{name: "revived compaction", layout: layout{roles: dedicatedNodes}, run: reviveCompaction},
+	{name: "deleted segments", layout: layout{roles: dedicatedNodes}, run: deleteOlderSegments},
 	{name: "accepted loss", layout: layout{roles: dedicatedNodes}, run: loseEveryReplica},
 	{name: "leftover seed", layout: layout{roles: dedicatedNodes}, run: replaceDiskOfSeedNode},
 	{name: "dead voters with disks", layout: layout{roles: dedicatedNodes}, run: moveLogsOfDeadVoters},

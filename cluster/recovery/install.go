@@ -100,13 +100,18 @@ func (p Rollout) needsPlannedID(nodeID int32) bool {
 }
 
 // Commit atomically replaces a node's metadata log with the files that [Rollout.Stage] has written.
-// The same step restores [Plan.Strays].
+// The same step restores [Plan.Strays], and moves [TopicData.Refetches] aside.
 func (p Rollout) Commit(ctx context.Context, machine *Machine) error {
 	if !machine.needsSwap() {
 		return nil
 	}
 	swap := p.swapToSeed(machine, nil)
-	swap.WhileHeld = func() error { return p.restoreStrays(machine) }
+	swap.WhileHeld = func() error {
+		if err := p.restoreStrays(machine); err != nil {
+			return err
+		}
+		return p.setReplicasAside(machine)
+	}
 	return swap.Commit(ctx, machine.FS)
 }
 
@@ -146,8 +151,12 @@ func (p Rollout) swapToSeed(machine *Machine, open SeedReader) *stage.Swap {
 	return swap
 }
 
-// SetAsideLog renames a node's metadata log, so that the node fetches the leader's log.
-func (p Rollout) SetAsideLog(machine *Machine) error {
+// PrepareToJoin moves [TopicData.Refetches] aside, and renames a node's metadata log, so that the node
+// fetches the leader's log.
+func (p Rollout) PrepareToJoin(machine *Machine) error {
+	if err := p.setReplicasAside(machine); err != nil || machine.Disk == NoLog {
+		return err
+	}
 	return p.swap(machine).MoveOldAside(machine.FS)
 }
 

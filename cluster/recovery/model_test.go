@@ -471,7 +471,7 @@ func (m *model) commit(c *controller, machine *Machine, action Action) error {
 		}
 		return err
 	case action == Join && machine.Disk != NoLog:
-		return m.plan.Rollout().SetAsideLog(machine)
+		return m.plan.Rollout().PrepareToJoin(machine)
 	case action == Join && machine.DirectoryID == "":
 		return m.plan.Rollout().FormatDataDirectory(
 			m.t.Context(),

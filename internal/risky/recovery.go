@@ -15,6 +15,12 @@ var (
 		Statement:    "You know which retention the topic had just before the failure.",
 		HowToFindOut: "Look up the topic in your configuration management, or ask its owner.",
 	}
+
+	// CleanupPolicyIsKnown holds if the operator knows how a topic was compacted just before the failure.
+	CleanupPolicyIsKnown = &Fact{
+		Statement:    "You know which cleanup.policy and compaction lags the topic had just before the failure.",
+		HowToFindOut: "Look up the topic in your configuration management, or ask its owner.",
+	}
 )
 
 // The risky steps after a recovery.
@@ -24,6 +30,13 @@ var (
 		Name:     "resume-retention",
 		Action:   "Set the retention of a topic again after a recovery has suspended it.",
 		ReliesOn: []*Fact{RecoveryIsComplete, RetentionIsKnown},
+	}
+
+	// ResumeCompaction ends the unlimited compaction lag that a recovery has set.
+	ResumeCompaction = &Procedure{
+		Name:     "resume-compaction",
+		Action:   "Set the cleanup policy or the compaction lags of a topic after a recovery has suspended compaction.",
+		ReliesOn: []*Fact{RecoveryIsComplete, CleanupPolicyIsKnown},
 	}
 
 	// ResumeUncleanElections restores a setting that a recovery has disabled.

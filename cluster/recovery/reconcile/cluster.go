@@ -34,7 +34,7 @@ type cluster struct {
 
 // newCluster indexes the brokers and replicas in the input.
 func newCluster(in *Input) (*cluster, error) {
-	index, err := indexReplicas(&in.Metadata.Topics, examinedDirectories(in))
+	index, err := indexReplicas(in, examinedDirectories(in))
 	if err != nil {
 		return nil, err
 	}

@@ -20,5 +20,6 @@
 //	dead nodes ──┘                └─► which topic records are lost, and how certainly
 //
 // Replicas are ranked as Kafka ranks logs: by the leader epoch of the last record batch,
-// and then by end offset. Only the best replicas remain eligible to become leader.
+// and then by end offset. Only the best replicas remain eligible to become leader. A replica
+// whose older segments were deleted ranks last, and is fetched again; see [Refetch].
 package reconcile

@@ -14,7 +14,7 @@ import (
 )
 
 // replicaIndex finds the replicas of a partition in all inventories. A cluster can have
-// millions of replicas, so the index keeps only what the decisions need, in about 12 bytes
+// millions of replicas, so the index keeps only what the decisions need, in about 16 bytes
 // for each replica, and never holds more than one loaded directory.
 //
 // The index is built in four passes: addDirectory appends the replicas to their topics,
@@ -49,15 +49,15 @@ type indexedPartition struct {
 	start uint32
 }
 
-// indexReplicas indexes the replicas in directories. topics are those in the metadata.
-func indexReplicas(topics *image.Topics, directories []examinedDirectory) (*replicaIndex, error) {
+// indexReplicas indexes the replicas in directories.
+func indexReplicas(in *Input, directories []examinedDirectory) (*replicaIndex, error) {
 	index := &replicaIndex{
 		directories: directories,
 		topics:      map[clusterid.ID]*indexedTopic{},
 		lostWrites:  map[int32]bool{},
 	}
 	for i := range directories {
-		if err := index.addDirectory(&directories[i], topics); err != nil {
+		if err := index.addDirectory(&directories[i], in); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +81,7 @@ func indexReplicas(topics *image.Topics, directories []examinedDirectory) (*repl
 }
 
 // addDirectory appends the replicas in a directory to their topics, in no particular order.
-func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics) error {
+func (x *replicaIndex) addDirectory(dir *examinedDirectory, in *Input) error {
 	loaded, err := dir.Load()
 	if err != nil {
 		return err
@@ -95,8 +95,9 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 			continue
 		}
 
-		if topic := x.topicOf(&replica, topics); topic != nil {
+		if topic := x.topicOf(&replica, &in.Metadata.Topics); topic != nil {
 			found := newFoundReplica(&replica, dir)
+			found.start = newLogStart(&replica, dir, in)
 			topic.appendUnranked(&found)
 			if found.hasLostWrites() {
 				x.lostWrites[dir.brokerID] = true

@@ -83,17 +83,20 @@ func (t *indexedTopic) partition(number int32) packedPartition {
 
 // pack appends a replica, without its partition number. Its end offset is stored relative to
 // base, because the replicas of a partition usually end at nearly the same offset.
-// The high watermark and the last batch's epoch are also stored as small differences.
+// The high watermark, the start and the last batch's epoch are also stored as small differences.
 func (t *indexedTopic) pack(replica *foundReplica, base int64) {
 	// The names are stored only in the rare case that they do not follow from the topic.
 	hasOwnName := replica.topic != t.name || replica.nonstandardName != ""
 
 	// unpack must read the fields in this order.
 	w := &t.packed
-	w.Flags(replica.hasRecords, replica.lacksEpochs, replica.isTorn, hasOwnName)
+	w.Flags(replica.hasRecords, replica.lacksEpochs, replica.isTorn, hasOwnName,
+		replica.start.hasDeletedSegments, replica.start.isRetained)
 	w.Int(int64(replica.directoryIndex))
 	w.Int(replica.end.EndOffset - base)
 	w.Int(replica.end.EndOffset - replica.highWatermark)
+	w.Int(replica.end.EndOffset - replica.start.offset)
+	w.Int(replica.start.offset - replica.start.firstSegment)
 	w.Int32(replica.latestEpoch)
 	w.Int32(replica.latestEpoch - replica.end.LeaderEpoch)
 	if hasOwnName {
@@ -106,10 +109,13 @@ func (t *indexedTopic) pack(replica *foundReplica, base int64) {
 // topic and number.
 func (x *replicaIndex) unpack(r *varint.Reader, replica *foundReplica, base int64) {
 	var hasOwnName bool
-	r.Flags(&replica.hasRecords, &replica.lacksEpochs, &replica.isTorn, &hasOwnName)
+	r.Flags(&replica.hasRecords, &replica.lacksEpochs, &replica.isTorn, &hasOwnName,
+		&replica.start.hasDeletedSegments, &replica.start.isRetained)
 	replica.examinedDirectory = &x.directories[r.Int()]
 	replica.end.EndOffset = base + r.Int()
 	replica.highWatermark = replica.end.EndOffset - r.Int()
+	replica.start.offset = replica.end.EndOffset - r.Int()
+	replica.start.firstSegment = replica.start.offset - r.Int()
 	replica.latestEpoch = r.Int32()
 	replica.end.LeaderEpoch = replica.latestEpoch - r.Int32()
 	if hasOwnName {

@@ -21,6 +21,10 @@ type Input struct {
 	// deleted. It receives the topics that are on the disks but not in Metadata. It may be nil.
 	FindDeletedTopics func(unknown map[clusterid.ID]bool) (map[clusterid.ID]bool, error)
 
+	// RetainsAllRecords reports whether the retention on a stopped broker is known to keep even the
+	// oldest record of a replica. It may be nil.
+	RetainsAllRecords func(brokerID int32, replica *facts.Replica) bool
+
 	// TieredTopics are the names of topics that the operator has declared to be tiered.
 	TieredTopics []string
 

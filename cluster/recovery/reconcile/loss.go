@@ -26,6 +26,9 @@ const (
 	// NoIntactReplica means that no in-sync replica is both intact and on a disk that is known to
 	// be current.
 	NoIntactReplica Cause = "no-intact-replica"
+	// OlderSegmentsDeleted means that the first segments of every best replica were deleted, and not
+	// by Kafka. Any other replica deletes those records when it follows the leader.
+	OlderSegmentsDeleted Cause = "older-segments-deleted"
 
 	// RemoteDataDeleted means that a tiered partition starts again at offset 0, after which
 	// Kafka deletes its remote segments (observed on 4.3.1).
@@ -51,10 +54,15 @@ const (
 	SetAside Cause = "set-aside"
 )
 
+// KeepsLogEnd reports whether the partition's leader still has its newest local records.
+func (c Cause) KeepsLogEnd() bool {
+	return c == OlderSegmentsDeleted || c == RemoteDataUnlisted || c == SetAside
+}
+
 // causes lists all causes, the most serious first.
 var causes = []Cause{
-	NoReplica, Diverged, OutOfSync, NoIntactReplica, RemoteDataDeleted, RemoteDataUnlisted, RemoteEpochsMissing,
-	NewerOnLostDisks, NotExamined, OpenTransaction, SetAside,
+	NoReplica, Diverged, OutOfSync, NoIntactReplica, OlderSegmentsDeleted, RemoteDataDeleted, RemoteDataUnlisted,
+	RemoteEpochsMissing, NewerOnLostDisks, NotExamined, OpenTransaction, SetAside,
 }
 
 // Risk says whether the committed records of a partition are kept, possibly lost or lost, and why.

@@ -1,5 +1,5 @@
 // This file collects the evidence about one partition and decides its new state. The
-// steps of the decision are in assignment.go, election.go and partition_loss.go.
+// steps of the decision are in older_segments.go, assignment.go, election.go and partition_loss.go.
 
 package reconcile
 
@@ -73,6 +73,7 @@ func (c *cluster) gatherEvidence(topicID clusterid.ID, old *image.Partition, buf
 		}
 		ev.committedOffset = max(ev.committedOffset, replica.highWatermark)
 	}
+	ev.demoteIncompleteReplicas()
 	return ev
 }
 
@@ -164,7 +165,7 @@ func (ev *partitionEvidence) allFound(brokerIDs []int32, condition func(*foundRe
 // isBest reports whether a broker has a replica that no other replica is ahead of.
 func (ev *partitionEvidence) isBest(brokerID int32) bool {
 	replica := ev.replicaOn(brokerID)
-	return replica != nil && replica.end == ev.bestReplica().end
+	return replica != nil && !replica.mustRefetch && replica.end == ev.bestReplica().end
 }
 
 // isAdopted reports whether the partition is only on the disks, not in the metadata. Such

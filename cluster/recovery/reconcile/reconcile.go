@@ -28,6 +28,9 @@ type Result struct {
 	// Losses are sorted, the most serious first. A partition can be in several of them.
 	Losses []Loss
 
+	// Refetches are the replicas that lack older segments which the next leader has.
+	Refetches Refetches
+
 	// MayLoseTransactions is true if records of __transaction_state may be lost.
 	MayLoseTransactions bool
 
@@ -113,6 +116,7 @@ func Reconcile(in *Input) (*Result, error) {
 // setAside names the partitions that have records in a stray or future directory.
 func (r *Result) summarize(setAside []string) {
 	losses := lossList{}
+	refetches := refetchList{}
 	assigned := map[int32]bool{}
 	leading := map[int32]bool{}
 	var transactions openTransactions
@@ -138,11 +142,15 @@ func (r *Result) summarize(setAside []string) {
 		}
 		ends.add(&partition, candidates, ev)
 		transactions.add(&partition, ev)
+		refetches.add(ev)
 
 		for _, risk := range []Risk{partition.Missing, partition.Truncation} {
 			if risk != noRisk {
 				losses.add(risk, partition.Name())
 			}
+		}
+		if ev.lacksOlderSegments() {
+			losses.add(likely(OlderSegmentsDeleted), partition.Name())
 		}
 		if partition.Missing == noRisk && ev.dependsOnUnflushedRecords(candidates) {
 			r.UnflushedCount++
@@ -173,6 +181,7 @@ func (r *Result) summarize(setAside []string) {
 	}
 
 	r.Losses = losses.sorted()
+	r.Refetches = refetches.sorted()
 	r.MayLoseTransactions = transactions.mayBeForgotten()
 	r.Ends = ends.ends
 	r.LeadingBrokers = sliceutil.SortedKeys(leading)

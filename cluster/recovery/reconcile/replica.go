@@ -50,6 +50,7 @@ type foundReplica struct {
 	// differently, such as orders-01 instead of orders-1. It is usually empty.
 	nonstandardName string
 
+	start      logStart
 	end        Position
 	hasRecords bool
 	// latestEpoch is the highest leader epoch in the log or its leader-epoch-checkpoint.
@@ -60,6 +61,9 @@ type foundReplica struct {
 	isTorn bool
 	// highWatermark is the offset up to which the broker knew the records to be committed.
 	highWatermark int64
+
+	// mustRefetch is set by [partitionEvidence.demoteIncompleteReplicas], and is not in the index.
+	mustRefetch bool
 }
 
 func newFoundReplica(replica *facts.Replica, dir *examinedDirectory) foundReplica {

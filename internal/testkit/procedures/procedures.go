@@ -62,6 +62,7 @@ func All() []*risky.Procedure {
 		risky.RestoreStrimziClusterID,
 		risky.RestoreTieringSetting,
 		risky.ResumeRetention,
+		risky.ResumeCompaction,
 		risky.ResumeUncleanElections,
 		risky.RollBackMigration,
 		risky.MoveDeletedReplicas,
