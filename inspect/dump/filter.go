@@ -139,6 +139,7 @@ func isNewerThan(b *metalog.Batch, timestamp int64) bool {
 
 	// The header has no minimum, and the first record need not be the oldest.
 	var records record.Iterator
+	records.Decompressor.Limit = b.File.DecompressionLimit()
 	records.Start(&b.Batch, b.Data)
 	for records.Next() {
 		if b.Timestamp(records.Record()) <= timestamp {

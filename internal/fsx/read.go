@@ -14,6 +14,22 @@ import (
 // of any configuration file.
 const MaxRead = 16 << 20
 
+// A TooLargeError reports that an input exceeds a limit of kraftctl. Kafka may well be able to read it.
+type TooLargeError struct {
+	Subject string // such as "the file"
+	Limit   int64  // in bytes, a multiple of 1 MiB
+}
+
+func (e *TooLargeError) Error() string {
+	return fmt.Sprintf("%s exceeds the size limit of %d MiB", e.Subject, e.Limit>>20)
+}
+
+// IsTooLarge reports whether err wraps a [*TooLargeError].
+func IsTooLarge(err error) bool {
+	_, ok := errors.AsType[*TooLargeError](err)
+	return ok
+}
+
 // ReadFile implements [FS]. The restrictions of [OS.Open] and [MaxRead] apply.
 func (o OS) ReadFile(name string) ([]byte, error) {
 	opened, err := o.openRegular(name)
@@ -46,10 +62,14 @@ func readSized(in io.Reader, size int64, name string) ([]byte, error) {
 // ReadAll reads in to its end, and fails if it has more than [MaxRead] bytes. name is used
 // in the error.
 func ReadAll(in io.Reader, name string) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(in, MaxRead+1))
-	if err == nil && len(data) > MaxRead {
-		cause := fmt.Errorf("the file exceeds the size limit of %d MiB", MaxRead>>20)
-		err = &fs.PathError{Op: "read", Path: name, Err: cause}
+	return ReadAtMost(in, name, MaxRead)
+}
+
+// ReadAtMost is like [ReadAll] with another limit, which is a multiple of 1 MiB.
+func ReadAtMost(in io.Reader, name string, limit int64) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(in, limit+1))
+	if err == nil && int64(len(data)) > limit {
+		err = &fs.PathError{Op: "read", Path: name, Err: &TooLargeError{Subject: "the file", Limit: limit}}
 	}
 	return data, err
 }

@@ -8,10 +8,16 @@ import (
 	"math"
 	"path"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // maxFileSize is the size in bytes of the largest file that Kafka opens (FileRecords.open).
 const maxFileSize = math.MaxInt32
+
+// MaxTopicDataSize is the size in bytes of the largest batch, index or producer snapshot of a topic that
+// is read. Their sizes depend on settings and clients, so a larger one is an error, but never [Damage].
+const MaxTopicDataSize = 256 << 20
 
 // File is an open segment, snapshot or index.
 type File struct {
@@ -119,6 +125,14 @@ func (f *File) Size() (int64, error) {
 		return 0, err
 	}
 	return info.Size(), nil
+}
+
+// DecompressionLimit returns the [record.Decompressor.Limit] for the batches of f.
+func (f *File) DecompressionLimit() int {
+	if f.IsTopic {
+		return MaxTopicDataSize
+	}
+	return record.DefaultLimit
 }
 
 // ReadAt implements [io.ReaderAt].

@@ -59,9 +59,9 @@ func (f *File) seek(isBefore func(extent) bool) (int64, error) {
 // and also satisfies isBefore. The CRC does not cover the base offset and the epoch, so a
 // single header cannot be trusted.
 func (s *scanner) nextBatchConfirms(pos int64, batch *extent, isBefore func(extent) bool) bool {
-	nextPos := pos + plausibleSize(s.peekHeader(pos))
+	nextPos := pos + s.plausibleSize(s.peekHeader(pos))
 	header := s.peekHeader(nextPos)
-	if plausibleSize(header) == 0 {
+	if s.plausibleSize(header) == 0 {
 		return false
 	}
 	next := parseExtent(header)

@@ -53,8 +53,7 @@ var errLimit = errors.New("limit")
 // Decompressor decompresses records into memory that it reuses. The zero value is ready to use.
 // A Decompressor is not safe for concurrent use.
 type Decompressor struct {
-	// Limit is the maximum decompressed size of a batch in bytes, or 0 for [DefaultLimit]. It
-	// must not change after the first use.
+	// Limit is the maximum decompressed size of a batch in bytes, or 0 for [DefaultLimit].
 	Limit int
 
 	out  bytes.Buffer // the decompressed records
@@ -62,6 +61,8 @@ type Decompressor struct {
 	gzip gzip.Reader
 	lz4  *lz4.Reader
 	zstd *zstd.Decoder
+
+	zstdLimit int // the limit with which zstd was created
 }
 
 // Records returns the uncompressed records of the complete batch in data. The result aliases
@@ -110,7 +111,7 @@ func (d *Decompressor) decompress(c Compression, src []byte, limit int) error {
 	r, err := d.streamReader(c, limit)
 	if err == nil {
 		// Read one byte more than the limit, to detect content that exceeds it.
-		_, err = d.out.ReadFrom(io.LimitReader(r, int64(limit)+1))
+		err = d.readAtMost(r, limit+1)
 	}
 
 	// The zstd decoder enforces its own memory limit, and may stop before d.out is full.
@@ -119,6 +120,33 @@ func (d *Decompressor) decompress(c Compression, src []byte, limit int) error {
 		return errLimit
 	}
 	return err
+}
+
+// readAtMost reads up to size bytes into d.out. Unlike [bytes.Buffer.ReadFrom], it never allocates
+// more than that.
+func (d *Decompressor) readAtMost(r io.Reader, size int) error {
+	const minCapacity, growth = 4 << 10, 4
+	out := d.out.AvailableBuffer()
+	defer func() { d.out = *bytes.NewBuffer(out) }()
+
+	for len(out) < size {
+		if len(out) == cap(out) {
+			capacity := max(growth*len(out), minCapacity)
+			if capacity > size/2 {
+				capacity = size
+			}
+			out = append(make([]byte, 0, capacity), out...)
+		}
+		n, err := r.Read(out[len(out):min(cap(out), size)])
+		out = out[:len(out)+n]
+		if err == io.EOF { //nolint:errorlint // a decoder wraps io.EOF if its input is cut short
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // streamReader returns a reused decoder for gzip, LZ4 or zstd that reads from d.in.
@@ -138,10 +166,10 @@ func (d *Decompressor) streamReader(c Compression, limit int) (io.Reader, error)
 	}
 }
 
-// zstdReader returns the reused zstd decoder, which reads from d.in. The limit of the first
-// call determines how much memory the decoder may use.
+// zstdReader returns the reused zstd decoder, which reads from d.in. limit determines
+// how much memory the decoder may use.
 func (d *Decompressor) zstdReader(limit int) (io.Reader, error) {
-	if d.zstd == nil {
+	if d.zstd == nil || d.zstdLimit != limit {
 		decoder, err := zstd.NewReader(nil,
 			zstd.WithDecoderConcurrency(1),
 			zstd.WithDecoderLowmem(true),
@@ -151,6 +179,7 @@ func (d *Decompressor) zstdReader(limit int) (io.Reader, error) {
 			return nil, err
 		}
 		d.zstd = decoder
+		d.zstdLimit = limit
 	}
 	err := d.zstd.Reset(&d.in)
 	return d.zstd, err

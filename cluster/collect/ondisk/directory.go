@@ -179,6 +179,7 @@ func ReadMeta(disk fsx.FS, path string) facts.Fact[facts.Meta] {
 // of this process. Such an error says nothing about what Kafka will be able to read.
 func isOwnLimitation(err error) bool {
 	return errors.Is(err, fs.ErrPermission) ||
+		fsx.IsTooLarge(err) ||
 		errors.Is(err, syscall.EMFILE) ||
 		errors.Is(err, syscall.ENFILE) ||
 		errors.Is(err, syscall.ENOMEM)

@@ -139,7 +139,7 @@ func readLatestProducers(files fs.FS, directory string, entries []fs.DirEntry) [
 	return nil
 }
 
-// readProducerSnapshot parses an OFFSET.snapshot file of up to [fsx.MaxRead] bytes.
+// readProducerSnapshot parses an OFFSET.snapshot file of up to [metalog.MaxTopicDataSize] bytes.
 func readProducerSnapshot(files fs.FS, name string) ([]datadir.ProducerStateEntry, error) {
 	file, err := files.Open(name)
 	if err != nil {
@@ -147,7 +147,7 @@ func readProducerSnapshot(files fs.FS, name string) ([]datadir.ProducerStateEntr
 	}
 	defer file.Close()
 
-	data, err := fsx.ReadAll(file, name)
+	data, err := fsx.ReadAtMost(file, name, metalog.MaxTopicDataSize)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,6 @@ import (
 const (
 	chunkSize        = 256 << 10 // the part of a segment that a printer formats at a time
 	minMessageLength = 14        // Kafka's LegacyRecord.RECORD_OVERHEAD_V0
-	maxBatchSize     = 256 << 20 // the largest batch that is read
 	maxRegionSize    = 1 << 20   // the read limit for a region that is not a complete batch
 )
 
@@ -78,6 +77,7 @@ type printer struct {
 // newPrinter returns a printer for file, with its own decoders.
 func (d *DumpLog) newPrinter(file *metalog.File) *printer {
 	p := &printer{DumpLog: d, file: file, metadata: metadata.Decoder{AnyVersion: true}}
+	p.records.Decompressor.Limit = file.DecompressionLimit()
 	if topic := coordinator.TopicOf(d.Topic); topic != nil {
 		p.coordinator = coordinator.NewDecoder(topic)
 	}
@@ -180,10 +180,10 @@ func (p *printer) readRegionHeader(damage *metalog.Damage) (batch record.Batch, 
 }
 
 // readRegion returns the first batchSize bytes of a region. If batchSize exceeds the region or
-// maxBatchSize, it returns up to maxRegionSize bytes instead. It reads at least a header.
+// [metalog.MaxTopicDataSize], it returns up to maxRegionSize bytes instead. It reads at least a header.
 func (p *printer) readRegion(damage *metalog.Damage, batchSize int64) []byte {
 	size := batchSize
-	if batchSize > damage.Length || batchSize > maxBatchSize {
+	if batchSize > damage.Length || batchSize > metalog.MaxTopicDataSize {
 		size = min(damage.Length, maxRegionSize)
 	}
 	data := make([]byte, max(size, record.HeaderSize))
@@ -208,7 +208,8 @@ func (p *printer) printBatch(batch *record.Batch, data []byte, position int64, i
 
 	// A snapshot's batch can be several megabytes. Growing the buffer in small steps would leave much garbage.
 	const outputBytesPerInputByte = 5 // an estimate
-	p.text = slices.Grow(p.text, outputBytesPerInputByte*len(data))
+	const maxEstimatedBytes = 8 << 20 // a larger batch has a few large values, which may not be printed
+	p.text = slices.Grow(p.text, outputBytesPerInputByte*min(len(data), maxEstimatedBytes))
 
 	p.records.Start(batch, data)
 	for p.records.Next() {
