@@ -248,17 +248,26 @@ func (d *preflightDir) setQuorum(t *testing.T, n *node) {
 // lowerLevels downgrades feature levels, like "kafka-features downgrade".
 func lowerLevels(t *testing.T, n *node, levels map[string]int16) {
 	t.Helper()
-	if len(levels) == 0 {
-		return
+	if len(levels) > 0 {
+		updateLevels(t, n, levels, safeDowngrade)
 	}
+}
 
-	const safeDowngrade = 2
+// The values of UpgradeType in an UpdateFeatures request.
+const (
+	featureUpgrade = 1
+	safeDowngrade  = 2
+)
+
+// updateLevels sends an UpdateFeatures request, which must succeed.
+func updateLevels(t *testing.T, n *node, levels map[string]int16, upgradeType int8) {
+	t.Helper()
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	for name, level := range levels {
 		update := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
 		update.Feature = name
 		update.MaxVersionLevel = level
-		update.UpgradeType = safeDowngrade
+		update.UpgradeType = upgradeType
 		request.FeatureUpdates = append(request.FeatureUpdates, update)
 	}
 

@@ -111,15 +111,12 @@ func (s *scanner) unsupportedLevelObstacle(feature string, level int16, supporte
 const RegistrationRefused = "the controller returned error UNSUPPORTED_VERSION"
 
 // applyLevelsAsBroker corrects the obstacles about feature levels for a node without the controller role.
-// A broker does not check the levels that it replays, unless it cannot even look up a metadata.version.
-// The controller rejects its registration if it lacks a level that is in effect (seen on 3.9.2 and 4.0.2).
+// A broker does not check the levels that it replays. For a metadata.version that it cannot even look up,
+// it logs an error and skips the record (seen on 3.5.2 and 4.0.2, in a segment and in a snapshot). The
+// controller rejects its registration if it lacks a level that is in effect (seen on 3.9.2 and 4.0.2).
 func (c *surveyor) applyLevelsAsBroker() {
-	isReplayed := func(o Obstacle) bool {
-		return o.Kind == FeatureLevel && o.Role == ControllerRole &&
-			!c.loaded.isUnknownMetadataVersion(o.Feature, *o.Level)
-	}
 	c.result.Obstacles = slices.DeleteFunc(c.result.Obstacles, func(o Obstacle) bool {
-		return isReplayed(o) && c.loaded.levels[o.Feature] != *o.Level
+		return o.Kind == FeatureLevel && o.Role == ControllerRole && c.loaded.levels[o.Feature] != *o.Level
 	})
 	for i, o := range c.result.Obstacles {
 		if o.Kind == FeatureLevel && o.Role == ControllerRole {
