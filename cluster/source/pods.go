@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/kraftctl/kraftctl/cluster/source/kube"
 	"github.com/kraftctl/kraftctl/cluster/source/transport"
@@ -24,13 +22,6 @@ import (
 func (k *Kubernetes) RunOnVolumes(ctx context.Context, tasks []*kube.Task) error {
 	ctx, stop := k.env.Interruptible(ctx)
 	defer stop()
-
-	// Closing the terminal must not leave temporary pods behind either.
-	if !signal.Ignored(syscall.SIGHUP) {
-		var stopOnHangup context.CancelFunc
-		ctx, stopOnHangup = signal.NotifyContext(ctx, syscall.SIGHUP)
-		defer stopOnHangup()
-	}
 
 	endStep := k.env.Console.BeginStep("Accessing the volumes of the pods")
 	defer endStep()

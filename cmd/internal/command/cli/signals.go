@@ -11,15 +11,23 @@ import (
 	"time"
 )
 
-// This file handles Ctrl-C and SIGTERM.
+// This file handles interrupts: Ctrl-C, SIGTERM, and the SIGHUP of a terminal that is closed.
+
+// interrupts returns the signals that ask the process to end. Under nohup, SIGHUP stays ignored.
+func interrupts() []os.Signal {
+	if signal.Ignored(syscall.SIGHUP) {
+		return []os.Signal{os.Interrupt, syscall.SIGTERM}
+	}
+	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
+}
 
 // signalHandlers counts the contexts of [Interruptible] that are active or were interrupted.
 // While the count is not zero, the command handles signals itself, and [closeOnSignal] must
 // not end the process. The variable is global because signals apply to the whole process.
 var signalHandlers atomic.Int32
 
-// Interruptible returns a context that is canceled by Ctrl-C or SIGTERM, so that work in
-// progress can be rolled back. Neither signal ends the process until stop is called.
+// Interruptible returns a context that is canceled by an interrupt, so that work in
+// progress can be rolled back. No interrupt ends the process until stop is called.
 func Interruptible() (ctx context.Context, stop context.CancelFunc) {
 	return WithInterrupt(context.Background())
 }
@@ -27,7 +35,7 @@ func Interruptible() (ctx context.Context, stop context.CancelFunc) {
 // WithInterrupt is like [Interruptible], but derives the context from parent.
 func WithInterrupt(parent context.Context) (ctx context.Context, stop context.CancelFunc) {
 	signalHandlers.Add(1)
-	ctx, stopNotifying := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+	ctx, stopNotifying := signal.NotifyContext(parent, interrupts()...)
 
 	return ctx, sync.OnceFunc(func() {
 		// After a signal the handler stays counted, so that closeOnSignal does not end
@@ -39,7 +47,7 @@ func WithInterrupt(parent context.Context) (ctx context.Context, stop context.Ca
 	})
 }
 
-// closeOnSignal closes a forwarder before Ctrl-C or SIGTERM ends the process. If the command
+// closeOnSignal closes a forwarder before an interrupt ends the process. If the command
 // handles the signal itself, the forwarder stays open until the command returns. The
 // caller must call stop to remove the handler.
 func closeOnSignal(forwarder io.Closer) (stop func()) {
@@ -68,7 +76,7 @@ func closeOnSignal(forwarder io.Closer) (stop func()) {
 	}
 }
 
-// runBeforeSignal calls cleanUp at the first Ctrl-C or SIGTERM. The signal then has the effect
+// runBeforeSignal calls cleanUp at the first interrupt. The signal then has the effect
 // that it would have had otherwise.
 func runBeforeSignal(cleanUp func()) {
 	signals := notifyInterrupts()
@@ -91,10 +99,10 @@ func runBeforeSignal(cleanUp func()) {
 	}()
 }
 
-// notifyInterrupts returns a channel that receives Ctrl-C and SIGTERM, unless they are ignored.
+// notifyInterrupts returns a channel that receives the interrupts that are not ignored.
 func notifyInterrupts() chan os.Signal {
 	signals := make(chan os.Signal, 1)
-	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
+	for _, sig := range interrupts() {
 		if !signal.Ignored(sig) {
 			signal.Notify(signals, sig)
 		}
