@@ -189,22 +189,23 @@ func (s *Source) openRegularFile(name string, info fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	s.closers = append(s.closers, f)
 
 	reader := f.(io.ReaderAt) // All files of package fsx support random access.
 	content := Content{R: reader, Size: info.Size(), Modified: info.ModTime()}
 	detected, err := detectFormat(content)
 	if err != nil {
-		return err
+		return errors.Join(err, f.Close())
 	}
 	if detected != formatPlain {
+		s.closers = append(s.closers, f)
 		return s.openDetected(detected, content, info.Name())
 	}
 
-	// A plain file is read in place, through its directory.
+	// A plain file is read in place, through its directory. It does not stay open, because a
+	// pattern in the shell can name thousands of segments.
 	s.FS = fsx.Dir(fsx.OS{}, filepath.Dir(name))
 	s.Name = info.Name()
-	return nil
+	return f.Close()
 }
 
 // openDir opens a local directory, or its parent if its name is [Options.Part].

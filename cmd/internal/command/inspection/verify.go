@@ -56,10 +56,8 @@ func runVerify(app *cli.App, paths []string, quiet bool) error {
 	}
 
 	report := verify.NewReport()
-	var allLogs []*metalog.Log
+	allLogs := targets.EnclosingLogs()
 	for _, target := range targets.List {
-		allLogs = append(allLogs, target.EnclosingLogs()...)
-
 		if target.File != "" {
 			result, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
 			if err != nil {
