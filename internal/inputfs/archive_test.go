@@ -44,6 +44,9 @@ func TestZstdErrors(t *testing.T) {
 	const maxUnpacked = 1000
 	archive := zstdArchiveWithTrailer(t)
 	oversized := make([]byte, 1000*maxUnpacked)
+
+	// This is the header of a frame with a window of 256 MiB, and an empty last block (RFC 8878).
+	largeWindow := []byte{0x28, 0xb5, 0x2f, 0xfd, 0, 18 << 3, 1, 0, 0}
 	tests := []struct {
 		name    string
 		data    []byte
@@ -52,6 +55,7 @@ func TestZstdErrors(t *testing.T) {
 		{name: "first half", data: archive[:len(archive)/2], wantErr: "the archive is truncated"},
 		{name: "gzip inside", data: zstdCompressed(t, gzipped(t, []byte("x"))), wantErr: "compressed twice"},
 		{name: "too large", data: zstdCompressed(t, oversized), wantErr: "exceeds the limit of 1000"},
+		{name: "large window", data: largeWindow, wantErr: "needs a window of more than 128 MiB"},
 		{name: "trailing garbage", data: append(zstdCompressed(t, []byte("x")), "rubbish"...), wantErr: "magic"},
 	}
 	for _, test := range tests {

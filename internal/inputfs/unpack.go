@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/klauspost/compress/zstd"
 	"github.com/mikelolasagasti/xz"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -46,6 +47,10 @@ func (s *Source) unpackError(err error) error {
 	if errors.Is(err, xz.ErrMemlimit) {
 		return fault.New(fault.Usage, unpackFirst,
 			"%s: the archive needs a dictionary of more than %d MiB", s.DisplayPath, maxWindow>>20)
+	}
+	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
+		return fault.New(fault.Usage, unpackFirst,
+			"%s: the archive needs a window of more than %d MiB", s.DisplayPath, maxWindow>>20)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, xz.ErrBuf) {
 		return fault.New(fault.Usage,

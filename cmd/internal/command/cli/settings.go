@@ -11,6 +11,10 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
+// maxSettingsSize is the size limit of a settings file in bytes, and allows thousands of entries. Decoding
+// YAML can take 300 times the size of the text in memory.
+const maxSettingsSize = 256 << 10
+
 // DefaultSettings is [SettingsInWorkingDir] and [CheckSettingsRules] for a command that fails on warnings.
 // The facts of the linter list the harmless unknown rules as not checked.
 func DefaultSettings(fsys fsx.Reader) (*validate.Settings, error) {
@@ -42,6 +46,9 @@ func SettingsInWorkingDir(fsys fsx.Reader) (*validate.Settings, error) {
 // ReadSettings reads the kraftctl settings file called name, which must exist.
 func ReadSettings(fsys fsx.Reader, name string) (*validate.Settings, error) {
 	text, err := fsys.ReadFile(name)
+	if len(text) > maxSettingsSize || fsx.IsTooLarge(err) {
+		err = fmt.Errorf("%s exceeds the size limit of %d KiB", name, maxSettingsSize>>10)
+	}
 	if err != nil {
 		return nil, UsageError(fmt.Errorf("cannot read the kraftctl settings file: %w", err), "")
 	}
