@@ -43,6 +43,16 @@ func newWorkspace(t *testing.T, files map[string]string) string {
 	return dir
 }
 
+// buildBinary builds kraftctl and returns its path.
+func buildBinary(t *testing.T) string {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "kraftctl")
+	if out, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput(); err != nil {
+		t.Fatalf("building kraftctl: %v\n%s", err, out)
+	}
+	return binary
+}
+
 // readYAML decodes a file in the repository root.
 func readYAML(t *testing.T, name string, into any) {
 	t.Helper()

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -107,10 +106,7 @@ KAFKA_LOG_DIRS=/var/lib/kafka/data
 func TestHooksWithPreCommit(t *testing.T) {
 	requirePrograms(t, "pre-commit", "git", "bash", "curl", "tar")
 	dir := t.TempDir()
-	binary := filepath.Join(dir, "kraftctl")
-	if out, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput(); err != nil {
-		t.Fatalf("building kraftctl: %v\n%s", err, out)
-	}
+	binary := buildBinary(t)
 
 	env := append(os.Environ(),
 		"SCRIPT="+repoPath(t, ".ci/kraftctl"), "HOOKS="+repoPath(t, ".pre-commit-hooks.yaml"), "KRAFTCTL="+binary,

@@ -78,7 +78,24 @@ func (r *Reader) NullCount(field string) int {
 		r.fail(pos, field, LargeCount, n, r.Remaining())
 		return 0
 	}
+	if !r.addElements(max(n, 0), pos, field) {
+		return 0
+	}
 	return max(n, -1)
+}
+
+// MaxElements is the highest number of array elements and tagged fields in one record. An element can
+// take a hundred times its encoded size in memory. Kafka's longest arrays list a partition's replicas.
+const MaxElements = 100_000
+
+// addElements counts n elements that begin at pos, and reports whether they are within [MaxElements].
+func (r *Reader) addElements(n, pos int, field string) bool {
+	r.elements += n
+	if r.elements > MaxElements {
+		r.fail(pos, field, "the record exceeds the limit of %d array elements and tagged fields", MaxElements)
+		return false
+	}
+	return true
 }
 
 // Int32s reads an int32 array that cannot be null.

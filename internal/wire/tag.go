@@ -37,7 +37,16 @@ func (r *Reader) EarlyTag(number uint32, field string) {
 
 // TagCount reads the number of tagged fields of a structure. As in Kafka, the number is
 // interpreted as an int32, and a negative number is treated as 0.
-func (r *Reader) TagCount() int { return max(0, int(int32(r.Uvarint()))) }
+func (r *Reader) TagCount() int {
+	pos := r.pos
+	n := int(int32(r.Uvarint()))
+
+	// A number beyond the end of the input fails while the fields are read, as in Kafka.
+	if n <= 0 || !r.addElements(min(n, r.Remaining()), pos, "") {
+		return 0
+	}
+	return n
+}
 
 // UnknownTag reads size bytes as the value of a tagged field that is not in the schema.
 func (r *Reader) UnknownTag(number, size uint32) Tag {

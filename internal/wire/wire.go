@@ -43,6 +43,7 @@ type Reader struct {
 	maxVersion int16 // highest version in the schema
 
 	unknownTags []uint32 // see UnknownTags
+	elements    int      // the number of array elements and tagged fields since the last Reset
 
 	// The arrays returned since the last Reset are parts of these buffers, which avoids an
 	// allocation per array. Their size settles at about twice what the largest input needs.
@@ -60,6 +61,7 @@ func (r *Reader) Reset(buf []byte) {
 	r.buf = buf
 	r.pos = 0
 	r.err = nil
+	r.elements = 0
 	r.unknownTags = r.unknownTags[:0]
 	r.ints = r.ints[:0]
 	r.uuids = r.uuids[:0]

@@ -117,6 +117,9 @@ func (it *Iterator) read() error {
 	if headerCount < 0 || int(headerCount) > rd.Remaining() {
 		return it.errorf("invalid header count %d", headerCount)
 	}
+	if headerCount > wire.MaxElements {
+		return it.errorf("the record exceeds the limit of %d headers", wire.MaxElements)
+	}
 	for range headerCount {
 		if rd.Failed() {
 			break

@@ -41,6 +41,8 @@ func Main(argv []string, app *cli.App) int {
 		return code
 	}
 
+	app.GuardMemory(int(cli.ExitFailure))
+
 	// Names in the input may contain control characters, which must be escaped.
 	flush := app.PrintSafely()
 	defer flush()

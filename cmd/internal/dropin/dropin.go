@@ -53,6 +53,7 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 		return 0, false
 	}
 	app.RemoveProgress() // Kafka's tools show no progress, and those that run instead may prompt.
+	app.GuardMemory(exitFailure)
 
 	// Provisioning tools run Kafka's tools as root on files of any owner, and correct the owners afterwards.
 	if app.OwnsProcess {

@@ -1,0 +1,24 @@
+package cli
+
+import "testing"
+
+func TestMemoryCeiling(t *testing.T) {
+	const mib = 1 << 20
+	tests := []struct {
+		name    string
+		ceiling memoryCeiling
+		use     memoryUse
+		want    bool
+	}{
+		{"a million partitions", memoryCeiling{bytes: 256 * mib}, memoryUse{total: 234 * mib, live: 208 * mib}, false},
+		{"a small container", memoryCeiling{bytes: 32 * mib}, memoryUse{total: 20 * mib, live: 10 * mib}, false},
+		{"garbage fills the reserve", memoryCeiling{bytes: 1024 * mib}, memoryUse{total: 970 * mib}, true},
+		{"no room for garbage", memoryCeiling{bytes: 1024 * mib}, memoryUse{total: 920 * mib, live: 900 * mib}, true},
+		{"other mappings", memoryCeiling{bytes: 256 * mib, outsideRuntime: 64 * mib}, memoryUse{total: 190 * mib}, true},
+	}
+	for _, test := range tests {
+		if got := test.ceiling.isReached(test.use); got != test.want {
+			t.Errorf("%s: %+v.isReached(%+v) = %t, want %t", test.name, test.ceiling, test.use, got, test.want)
+		}
+	}
+}
