@@ -196,9 +196,6 @@ func (d *Details) describeRecords(files *logFiles, log *examinedLog) {
 	if hasValidRecords(extent) && len(extent.Pieces) > 0 {
 		d.LastTime = text.FormatTime(extent.LastTime)
 	}
-	if extent.End == 0 && log.damage == nil {
-		d.warnf("the backup contains no metadata because the log is empty and there is no snapshot")
-	}
 }
 
 // mayHaveLostRecords reports whether a node without segments and snapshots may have had some. A read

@@ -10,38 +10,56 @@ const (
 	Keep             Decision = iota // it is among the newest backups
 	KeepDamaged                      // it may be the only evidence of the damage
 	KeepOtherCluster                 // it belongs to another series with the same file names
-	KeepLonger                       // it may be the only copy of records that the cluster has lost
+	KeepLonger                       // the latest backup is behind it, so the cluster may have lost records
+	KeepBeforeReset                  // the next backup is behind it, although the log has since grown again
+	KeepAfterReset                   // it is that next backup, without which a later run could not see the reset
 	Delete
 )
 
-// Retention decides which older backups of a series to delete.
-type Retention struct {
-	latest *Details
-	limit  int
-	kept   int
-}
+// Retain decides about each of the older backups of a series, which must be sorted with the newest first.
+// limit is the number of backups to keep, including latest, or 0 to keep all. A backup without an intact
+// metadata log supersedes nothing.
+func Retain(latest *Details, older []*Details, limit int) []Decision {
+	decisions := make([]Decision, len(older))
+	next := -1 // the index of the next backup whose end is known, or -1 for latest
+	for i, old := range older {
+		isSameCluster := identity.SameCluster(old.ClusterID, latest.ClusterID)
+		switch {
+		case !old.HasIntactLog():
+			decisions[i] = KeepDamaged
+		case !isSameCluster:
+			decisions[i] = KeepOtherCluster
+		case latest.HasIntactLog() && latest.isBehind(old):
+			decisions[i] = KeepLonger
+		case next >= 0 && older[next].isBehind(old):
+			decisions[i] = KeepBeforeReset
+		}
 
-// NewRetention returns the retention of limit backups, which include the latest one. A limit of 0 keeps all.
-func NewRetention(latest *Details, limit int) *Retention {
-	return &Retention{latest: latest, limit: limit, kept: 1}
-}
-
-// KeepsAll reports whether no backup will be deleted. One without an intact metadata log supersedes nothing.
-func (r *Retention) KeepsAll() bool { return r.limit == 0 || !r.latest.HasIntactLog() }
-
-// Decide must be called for the older backups in order, the newest first.
-func (r *Retention) Decide(old *Details) Decision {
-	switch {
-	case !old.HasIntactLog():
-		return KeepDamaged
-	case !identity.SameCluster(old.ClusterID, r.latest.ClusterID):
-		return KeepOtherCluster
-	case old.EndOffset > r.latest.EndOffset:
-		return KeepLonger
-	case r.KeepsAll() || r.kept < r.limit:
-		r.kept++
-		return Keep
-	default:
-		return Delete
+		isAheadOfNext := decisions[i] == KeepLonger || decisions[i] == KeepBeforeReset
+		if isAheadOfNext && next >= 0 && decisions[next] == Keep {
+			decisions[next] = KeepAfterReset
+		}
+		if isSameCluster && (old.HasIntactLog() || old.HasEmptyLog()) {
+			next = i
+		}
 	}
+
+	kept := 1
+	for i, decision := range decisions {
+		if decision != Keep {
+			continue
+		}
+		kept++
+		if limit > 0 && kept > limit && latest.HasIntactLog() {
+			decisions[i] = Delete
+		}
+	}
+	return decisions
+}
+
+// isBehind reports whether the log of d cannot continue the log of an earlier backup. Within one history,
+// neither the offset nor the leader epoch decreases. An idle cluster adds 2 records a second, so the
+// offset alone would soon hide a new history.
+func (d *Details) isBehind(earlier *Details) bool {
+	return d.EndOffset < earlier.EndOffset || d.LastEpoch < earlier.LastEpoch
 }
