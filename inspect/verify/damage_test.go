@@ -3,8 +3,10 @@ package verify_test
 import (
 	"bytes"
 	"encoding/binary"
+	"io/fs"
 	"maps"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/fstest"
 
@@ -235,6 +237,27 @@ func TestOnlyTheLastIndexMayBeAheadOfItsSegment(t *testing.T) {
 		if verifyDir(t, files, logDir).Valid {
 			t.Errorf("%s has only its first batch after a clean shutdown: got a valid log, want damage", segment)
 		}
+	}
+}
+
+// failingStat is a file system on which one file cannot be examined.
+type failingStat struct {
+	fstest.MapFS
+	name string
+}
+
+func (f failingStat) Stat(name string) (fs.FileInfo, error) {
+	if name == f.name {
+		return nil, &fs.PathError{Op: "stat", Path: name, Err: syscall.EIO}
+	}
+	return f.MapFS.Stat(name)
+}
+
+func TestUnreadableShutdownMarkerIsNotAbsent(t *testing.T) {
+	files := failingStat{MapFS: corpus.Load(t, corpusDir, "snapshots"), name: nodeDir + "/.kafka_cleanshutdown"}
+	report := verifyDir(t, files, logDir)
+	if output := report.Text(true); report.Valid || !strings.Contains(output, ".kafka_cleanshutdown") {
+		t.Errorf("got valid=%t, want a problem with the marker:\n%s", report.Valid, output)
 	}
 }
 
