@@ -82,12 +82,10 @@ func visitTopics(img *image.Image, opts *Options, yield func(object)) {
 // commonReplicationFactor returns the most frequent replication factor in t, or 0 if
 // there are no partitions. In a tie, the number that reached that frequency first wins.
 func commonReplicationFactor(t *image.Topic) int {
-	const maxFactor = 63 // Larger factors are capped, so that the counts need no allocation.
-	var counts [maxFactor + 1]int
-
+	counts := map[int]int{}
 	mostCommon := 0
 	for p := range t.Partitions() {
-		factor := min(p.ReplicationFactor(), maxFactor)
+		factor := p.ReplicationFactor()
 		counts[factor]++
 		if counts[factor] > counts[mostCommon] {
 			mostCommon = factor
