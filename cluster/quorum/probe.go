@@ -3,6 +3,7 @@ package quorum
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -82,8 +83,12 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, listed ...string) 
 	}
 
 	var group sync.WaitGroup
-	probes.Endpoints = make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
+	probes.Endpoints = make([]EndpointProbe, len(servers))
 	for i := range probes.Endpoints {
+		if i >= maxProbedEndpoints {
+			probes.Endpoints[i] = skippedProbe(servers[i])
+			continue
+		}
 		isListed := slices.Contains(c.Servers(), servers[i]) || slices.Contains(listed, servers[i])
 		group.Go(func() { probes.Endpoints[i] = probeEndpoint(ctx, c, servers[i], s, isListed) })
 	}
@@ -166,12 +171,23 @@ func probeBriefly(ctx context.Context, c *remote.Cluster, s *Status, servers, li
 	defer cancel()
 
 	var group sync.WaitGroup
-	probes := make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
+	probes := make([]EndpointProbe, len(servers))
 	for i := range probes {
+		if i >= maxProbedEndpoints {
+			probes[i] = skippedProbe(servers[i])
+			continue
+		}
 		group.Go(func() { probes[i] = probeEndpoint(ctx, c, servers[i], s, slices.Contains(listed, servers[i])) })
 	}
 	group.Wait()
 	return probes
+}
+
+// skippedProbe is the result for a server beyond [maxProbedEndpoints].
+func skippedProbe(server string) EndpointProbe {
+	reason := fmt.Sprintf("%s was not contacted, because the quorum has more than %d addresses",
+		server, maxProbedEndpoints)
+	return EndpointProbe{Server: server, Error: reason, Inconclusive: true}
 }
 
 // voterServers returns the distinct endpoints of the voters as HOST:PORT, in sorted order.

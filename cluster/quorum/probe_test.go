@@ -1,8 +1,10 @@
 package quorum_test
 
 import (
+	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,5 +35,18 @@ func TestProbesKeepUnansweredRequests(t *testing.T) {
 		if !slices.ContainsFunc(probes.Endpoints, isInconclusive) {
 			t.Errorf("%s: probes = %+v, want an inconclusive error", name, probes.Endpoints)
 		}
+	}
+}
+
+func TestProbesKeepServersBeyondTheLimit(t *testing.T) {
+	var servers []string
+	for i := range 101 {
+		servers = append(servers, fmt.Sprintf("127.0.1.%d:1", i+1))
+	}
+	cluster := connect(t, servers[0])
+	probes := quorum.ProbeListed(t.Context(), cluster, &quorum.Status{}, servers).Endpoints
+	if len(probes) != len(servers) || !strings.Contains(probes[100].Error, "was not contacted") {
+		t.Errorf("got %d probes that end with %+v, want %d that end with a skipped one",
+			len(probes), probes[len(probes)-1], len(servers))
 	}
 }

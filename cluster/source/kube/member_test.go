@@ -249,3 +249,11 @@ func TestClassifyContainer(t *testing.T) {
 		})
 	}
 }
+
+func TestTooManyReplicasAreRefused(t *testing.T) {
+	var set statefulSet
+	set.Spec.Replicas = maxReplicas + 1
+	if members, err := membersOfSet(&set, nil, nil); err == nil {
+		t.Errorf("membersOfSet() returned %d members, want an error", len(members))
+	}
+}

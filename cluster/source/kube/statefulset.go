@@ -14,7 +14,7 @@ import (
 )
 
 // maxReplicas bounds the pods that are derived from the replica count of a StatefulSet.
-const maxReplicas = 1000
+const maxReplicas = 10_000
 
 // membersOfSet returns a member for each pod that a StatefulSet has or should have.
 //
@@ -26,10 +26,14 @@ func membersOfSet(set *statefulSet, pods []*pod, claims []*claim) ([]*Member, er
 	if replicas == 0 {
 		replicas = formerReplicas(set, claims)
 	}
+	if replicas > maxReplicas {
+		return nil, fmt.Errorf("StatefulSet %s has %d replicas, but kraftctl supports at most %d",
+			set.Metadata.Name, replicas, maxReplicas)
+	}
 
 	// The value is nil for a pod that should exist but does not.
 	podsByOrdinal := map[int]*pod{}
-	for i := range min(replicas, maxReplicas) {
+	for i := range replicas {
 		podsByOrdinal[set.Spec.Ordinals.Start+i] = nil
 	}
 	for _, p := range pods {
