@@ -15,9 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// maxOwnershipChecks bounds the number of files whose owner is examined in one log directory.
-const maxOwnershipChecks = 50_000
-
 // rootUID is the ID of the superuser, who can access every file.
 const rootUID = 0
 
@@ -28,9 +25,8 @@ type ownershipScan struct {
 	entries []fs.DirEntry // the entries of the log directory
 	user    fsx.User      // Kafka's user
 
-	examined  map[string]bool         // the subdirectories whose files have been examined
-	remaining int                     // the number of files that may still be examined
-	found     *facts.InaccessibleFile // nil until such a file is found
+	examined map[string]bool         // the subdirectories whose files have been examined
+	found    *facts.InaccessibleFile // nil until such a file is found
 }
 
 // newOwnershipScan determines Kafka's user, and examines the entries of the log directory
@@ -41,12 +37,11 @@ func newOwnershipScan(disk fsx.FS, path string, entries []fs.DirEntry) *ownershi
 	kafkaEntries := sliceutil.Filter(entries, isCreatedByKafka)
 
 	scan := &ownershipScan{
-		disk:      disk,
-		path:      path,
-		entries:   entries,
-		user:      mostCommonOwner(slices.Concat(kafkaEntries, metadataFiles)),
-		examined:  map[string]bool{},
-		remaining: maxOwnershipChecks,
+		disk:     disk,
+		path:     path,
+		entries:  entries,
+		user:     mostCommonOwner(slices.Concat(kafkaEntries, metadataFiles)),
+		examined: map[string]bool{},
 	}
 	scan.examine("", sliceutil.Reject(entries, isForeignDirectory))
 	scan.examine(metalog.PartitionDir, metadataFiles)
@@ -55,7 +50,7 @@ func newOwnershipScan(disk fsx.FS, path string, entries []fs.DirEntry) *ownershi
 
 // isDone reports whether examining further files cannot change the result.
 func (s *ownershipScan) isDone() bool {
-	return s.found != nil || s.remaining <= 0 || s.user.UID == rootUID
+	return s.found != nil || s.user.UID == rootUID
 }
 
 // examine checks the entries of a subdirectory, or of the log directory itself if
@@ -66,7 +61,6 @@ func (s *ownershipScan) examine(subdirectory string, entries []fs.DirEntry) {
 		if s.isDone() {
 			return
 		}
-		s.remaining--
 
 		info, err := entry.Info()
 		if err != nil || entry.Name() == lostAndFound {
