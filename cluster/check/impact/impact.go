@@ -54,9 +54,9 @@ type Cluster struct {
 	// LacksLog is true if State comes from a broker instead of the metadata log.
 	LacksLog bool
 
-	// restarted lists the nodes that a simulated rolling restart has brought back. They count
+	// restarted has the nodes that a simulated rolling restart has brought back. They count
 	// as up and in sync, regardless of State and Silent.
-	restarted []int32
+	restarted map[int32]bool
 	// evaluations, if not nil, counts how often the effect on a partition is computed. Tests
 	// use it to check that the work does not grow with the number of brokers.
 	evaluations *int
@@ -83,6 +83,8 @@ type Partition struct {
 	// WaitsFor lists the unavailable replicas that can lead an offline partition when they
 	// return.
 	WaitsFor []int32 `json:"waitsForNodeIds"`
+
+	isMinISRAssumed bool
 }
 
 // TopicPartition identifies the partition.
@@ -118,11 +120,16 @@ type Report struct {
 	// metadata nor the static configs have a value.
 	Assumed []string `json:"assumed"`
 
-	worst Effect // worst effect in Partitions
+	worst    Effect // worst effect in Partitions
+	doubtful int    // the number of Partitions for which [isDoubtful] is true
 }
 
 // Loss reports whether the outage affects availability or can lose records.
-func (r *Report) Loss() bool { return !r.losses().isZero() }
+func (r *Report) Loss() bool { return r.losses().isCertain() }
+
+// MayRejectWrites reports whether the outage causes no loss with Kafka's default for [facts.MinISR],
+// which the prediction had to assume, but would cause one with a value of 2.
+func (r *Report) MayRejectWrites() bool { return r.losses().mayRejectWrites }
 
 // AssumesMinISR reports whether the prediction rests on Kafka's default for [facts.MinISR].
 func (r *Report) AssumesMinISR() bool { return slices.Contains(r.Assumed, assumedMinISR) }
@@ -176,7 +183,7 @@ func (c *Cluster) quorum(down []int32) *Quorum {
 	}
 
 	for _, id := range q.Voters {
-		isAlreadyDown := slices.Contains(c.Silent, id) && !slices.Contains(c.restarted, id)
+		isAlreadyDown := slices.Contains(c.Silent, id) && !c.restarted[id]
 		if !isAlreadyDown && !slices.Contains(down, id) {
 			q.Left = append(q.Left, id)
 		}

@@ -236,6 +236,7 @@ func TestQuorumMajority(t *testing.T) {
 func TestRollingRestartsFencedBrokerFirst(t *testing.T) {
 	const fencedBroker = 13
 	cluster := newCluster(newPartition([]int32{11, fencedBroker}, []int32{11}), nil, fencedBroker)
+	cluster.ConfirmDefaultMinISR()
 
 	var order []int32
 	for _, step := range cluster.Rolling(impact.AllReports) {
@@ -379,6 +380,7 @@ func TestParallelGroupsBrokersByRack(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := newInSyncCluster(11, 12)
+			cluster.ConfirmDefaultMinISR()
 			for id, rack := range test.racks {
 				cluster.State.Brokers[id].Rack = metadata.Str(rack)
 			}
@@ -503,6 +505,36 @@ func TestStallLastsWhileQuorumIsLost(t *testing.T) {
 		report := impact.Report{Down: []int32{1}, Pausing: 1, Quorum: &impact.Quorum{Majority: test.hasMajority}}
 		if got := report.Text(); !strings.Contains(got, test.want) {
 			t.Errorf("with a majority: %t, Text() = %q, want %q", test.hasMajority, got, test.want)
+		}
+	}
+}
+
+func TestUnknownMinISRMattersOnlyForALastCopy(t *testing.T) {
+	tests := []struct {
+		name        string
+		replicas    []int32
+		isConfirmed bool
+		want        bool
+	}{
+		{name: "two replicas", replicas: []int32{11, 12}, want: true},
+		{name: "two replicas and a known minimum", replicas: []int32{11, 12}, isConfirmed: true},
+		{name: "three replicas", replicas: []int32{11, 12, 13}},
+		{name: "a certain loss", replicas: []int32{11}},
+	}
+	for _, test := range tests {
+		cluster := newInSyncCluster(test.replicas...)
+		if test.isConfirmed {
+			cluster.ConfirmDefaultMinISR()
+		}
+		answers := map[string]bool{
+			"PredictOutage": cluster.PredictOutage([]int32{11}).MayRejectWrites(),
+			"Rolling":       slices.ContainsFunc(cluster.Rolling(impact.LossReports), impact.Step.MayRejectWrites),
+			"Parallel":      slices.ContainsFunc(cluster.Parallel(), (*impact.Next).MayRejectWrites),
+		}
+		for method, got := range answers {
+			if got != test.want {
+				t.Errorf("%s: %s may reject writes: %t, want %t", test.name, method, got, test.want)
+			}
 		}
 	}
 }

@@ -58,6 +58,9 @@ func stop(reason string, report *Report) *Next {
 // returns true if n has no report, which is the case while waiting and when all are done.
 func (n *Next) Loss() bool { return n.Report == nil || n.Report.Loss() }
 
+// MayRejectWrites is [Report.MayRejectWrites] for the restart of n.Nodes.
+func (n *Next) MayRejectWrites() bool { return n.Report != nil && n.Report.MayRejectWrites() }
+
 // StopOnImpact returns n if its nodes are known to restart without affecting availability.
 // Otherwise, it returns a decision that has no nodes and explains the impact.
 func (n *Next) StopOnImpact() *Next {
@@ -161,13 +164,14 @@ func (c *Cluster) safestStep(pending []Step, group Grouping, cache *reportCache)
 			best = &Next{Version: jsonVersion, Nodes: nodes, Reason: "restart " + name + " next", Report: report}
 			best.name = name
 		}
-		if !best.Report.Loss() {
+		if best.Report.losses().isZero() {
 			return best // no later step can be safer
 		}
 	}
 
-	// Every step causes a loss.
-	best.Reason += ", although this will affect availability: " + strings.Join(best.Report.lines(), "; ")
+	if best.Report.Loss() {
+		best.Reason += ", although this will affect availability: " + strings.Join(best.Report.lines(), "; ")
+	}
 	return best
 }
 

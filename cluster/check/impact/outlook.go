@@ -24,11 +24,14 @@ type outlook struct {
 	// alreadyAffected counts the under-replicated partitions that have an effect even while
 	// no node is stopped. It becomes [Report.Already].
 	alreadyAffected int
+	// lacksMajority is true if the quorum has no majority even while no node is stopped.
+	lacksMajority bool
 }
 
 // nodeOutlook is the effect of stopping a node on the partitions that have a replica on it.
 type nodeOutlook struct {
-	broker brokerState // before the first restart
+	broker  brokerState // before the first restart
+	isVoter bool
 
 	// healthy holds the effects on the partitions whose replicas are all available and in
 	// sync. Restarts of other nodes do not change it.
@@ -40,6 +43,8 @@ type nodeOutlook struct {
 	// countByEffect counts the degraded partitions by their effect while the node is
 	// stopped. A partition that the stop does not make worse is counted under None.
 	countByEffect [Offline + 1]int
+	// doubtful counts the degraded partitions for whose effect [isDoubtful] is true.
+	doubtful int
 }
 
 // degradedPartition is a partition with a replica that is unavailable or out of sync.
@@ -51,6 +56,7 @@ type degradedPartition struct {
 	configs map[string]string
 
 	minISR            int
+	isMinISRAssumed   bool
 	isShortOfReplicas bool
 
 	// effect is the partition's state after the restarts so far, while no node is stopped.
@@ -92,11 +98,15 @@ func countInSync(replicas []replicaOutlook, down *nodeOutlook) int {
 // newOutlook evaluates all partitions for the state before the first restart.
 func (c *Cluster) newOutlook() *outlook {
 	o := &outlook{Cluster: *c, nodes: map[int32]*nodeOutlook{}}
+	o.restarted = map[int32]bool{}
 	o.evaluator = o.newScenario()
+	o.lacksMajority = o.losesMajority()
+	voters := c.voters()
 	for _, step := range c.Nodes() {
 		o.nodes[step.Node] = &nodeOutlook{
 			broker:  o.evaluator.brokers[step.Node],
-			healthy: o.newScenarioWith(o.evaluator.brokers, step.Node),
+			isVoter: slices.Contains(voters, step.Node),
+			healthy: o.newScenarioWith(o.evaluator.brokers, o.evaluator.configs, step.Node),
 		}
 	}
 
@@ -147,12 +157,13 @@ func (o *outlook) addHealthy(topic *image.Topic, p *image.Partition, replicas []
 
 // addDegraded registers a degraded partition with the nodes of its replicas, and evaluates it.
 func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition, replicas []replicaOutlook) {
-	minISR, _ := o.evaluator.configs.MinISR(topic.Name, p)
+	minISR, isAssumed := o.evaluator.configs.MinISR(topic.Name, p)
 	degraded := &degradedPartition{
 		topic:             topic,
 		id:                p.ID,
 		configs:           o.evaluator.configs.Overrides(topic.Name),
 		minISR:            minISR,
+		isMinISRAssumed:   isAssumed,
 		isShortOfReplicas: o.evaluator.configs.IsShortOfReplicas(topic.Name, p),
 		replicas:          replicas,
 	}
@@ -167,8 +178,11 @@ func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition, replicas [
 
 // restart records that a node is up and in sync again.
 func (o *outlook) restart(id int32) {
-	o.restarted = append(o.restarted, id)
-	o.evaluator = o.newScenario()
+	o.restarted[id] = true
+	o.lacksMajority = o.losesMajority()
+	if broker := o.State.Brokers[id]; broker != nil {
+		o.evaluator.brokers[id] = brokerState{Broker: broker, isUp: true, hasRestarted: true}
+	}
 
 	node := o.nodes[id]
 	for _, degraded := range node.degraded {
@@ -210,6 +224,12 @@ func (o *outlook) evaluate(degraded *degradedPartition) {
 		}
 		replica.node.countByEffect[replica.afterStop]--
 		replica.node.countByEffect[effect]++
+		if isDoubtful(replica.afterStop, degraded.isMinISRAssumed) {
+			replica.node.doubtful--
+		}
+		if isDoubtful(effect, degraded.isMinISRAssumed) {
+			replica.node.doubtful++
+		}
 		replica.afterStop = effect
 	}
 }
@@ -245,7 +265,14 @@ func (o *outlook) lossesIfStopped(id int32) losses {
 			partitions += count
 		}
 	}
-	return newLosses(o.quorum([]int32{id}), worst, partitions)
+	losesMajority := o.lacksMajority || node.isVoter && o.losesMajority(id)
+	return newLosses(losesMajority, worst, partitions, node.healthy.doubtful+node.doubtful)
+}
+
+// losesMajority reports whether the quorum is known to have no majority without the nodes in down.
+func (o *outlook) losesMajority(down ...int32) bool {
+	remaining := o.quorum(down)
+	return remaining != nil && !remaining.Majority
 }
 
 // reportIfStopped predicts what happens while one node is down.
@@ -253,9 +280,10 @@ func (o *outlook) reportIfStopped(id int32) *Report {
 	node := o.nodes[id]
 
 	// Start from the stored result for the healthy partitions, and add the degraded ones.
-	s := o.newScenarioWith(o.evaluator.brokers, id)
+	s := o.newScenarioWith(o.evaluator.brokers, o.evaluator.configs, id)
 	s.Partitions = slices.Clip(node.healthy.Partitions) // makes s.add append to a copy
 	s.worst = node.healthy.worst
+	s.doubtful = node.healthy.doubtful
 	s.Pausing = node.healthy.Pausing
 	s.Already = o.alreadyAffected
 	maps.Copy(s.assumed, node.healthy.assumed)

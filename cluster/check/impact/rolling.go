@@ -21,14 +21,17 @@ type Step struct {
 // Loss reports whether the step affects availability or can lose records.
 func (s Step) Loss() bool { return s.Report != nil && s.Report.Loss() }
 
+// MayRejectWrites is [Report.MayRejectWrites] for the step.
+func (s Step) MayRejectWrites() bool { return s.Report != nil && s.Report.MayRejectWrites() }
+
 // A Detail selects the steps of a rolling restart that get a report.
 type Detail int
 
 const (
 	// AllReports sets the report of every step.
 	AllReports Detail = iota
-	// LossReports leaves the report of a step nil unless the step causes a loss. That is much
-	// faster if many partitions are under-replicated.
+	// LossReports leaves the report of a step nil unless the step may cause a loss. That is
+	// much faster if many partitions are under-replicated.
 	LossReports
 )
 
@@ -87,7 +90,7 @@ func (c *Cluster) Parallel() []*Next {
 	cache := newReportCache(c)
 	for len(pending) > 0 {
 		next := c.safestStep(pending, ByRack, cache)
-		if next.Report.Loss() {
+		if !next.Report.losses().isZero() {
 			single := c.safestStep(pending, ByNode, cache)
 			if single.Report.losses().isLessThan(next.Report.losses()) {
 				next = single

@@ -34,7 +34,7 @@ func (b brokerState) canServe(p *image.Partition) bool { return b.isUp && b.HasO
 func (c *Cluster) brokerStates() map[int32]brokerState {
 	states := map[int32]brokerState{}
 	for id, b := range c.State.Brokers {
-		hasRestarted := slices.Contains(c.restarted, id)
+		hasRestarted := c.restarted[id]
 		isActive := b.IsActive() && !slices.Contains(c.Silent, id)
 		states[id] = brokerState{Broker: b, isUp: hasRestarted || isActive, hasRestarted: hasRestarted}
 	}
@@ -43,17 +43,19 @@ func (c *Cluster) brokerStates() map[int32]brokerState {
 
 // newScenario returns an empty scenario in which the nodes in down are stopped.
 func (c *Cluster) newScenario(down ...int32) *scenario {
-	return c.newScenarioWith(c.brokerStates(), down...)
+	return c.newScenarioWith(c.brokerStates(), facts.NewConfigResolver(c.State, c.StaticConfigs), down...)
 }
 
-// newScenarioWith is like newScenario, but lets many scenarios share the broker states.
-func (c *Cluster) newScenarioWith(brokers map[int32]brokerState, down ...int32) *scenario {
+// newScenarioWith is like newScenario, but lets many scenarios share what takes a pass over the brokers.
+func (c *Cluster) newScenarioWith(
+	brokers map[int32]brokerState, configs facts.ConfigResolver, down ...int32,
+) *scenario {
 	return &scenario{
 		cluster: c,
 		Report:  Report{Version: jsonVersion, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
 		brokers: brokers,
 		assumed: map[string]bool{},
-		configs: facts.NewConfigResolver(c.State, c.StaticConfigs),
+		configs: configs,
 	}
 }
 
@@ -69,6 +71,9 @@ func (s *scenario) add(topic string, p *image.Partition, before Effect) {
 	case after.Effect > before:
 		s.Partitions = append(s.Partitions, after)
 		s.worst = max(s.worst, after.Effect)
+		if isDoubtful(after.Effect, after.isMinISRAssumed) {
+			s.doubtful++
+		}
 	case after.Effect > None:
 		s.Already++
 	}
@@ -116,6 +121,8 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 		InSync:    []int32{},
 		MinISR:    minISR,
 		WaitsFor:  []int32{},
+
+		isMinISRAssumed: isAssumed,
 	}
 
 	// A leader that is elected from outside the ISR becomes its only member.

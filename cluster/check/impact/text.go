@@ -167,7 +167,7 @@ func RollingText(steps []Step, source Source) string {
 		}
 		b.WriteByte('\n')
 
-		if s.Loss() {
+		if s.Loss() || s.MayRejectWrites() {
 			for _, line := range s.Report.lines() {
 				fmt.Fprintf(&b, "       %s\n", line)
 			}

@@ -3,7 +3,6 @@ package operate
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -78,7 +77,7 @@ controller listener and the ClusterAction permission on the cluster.
 Exit codes without --next:
   0  no step would affect availability
   1  a step would affect availability
-  2  invalid arguments or security settings, or a broker's metadata cannot rule out an impact
+  2  invalid arguments or security settings, or an impact cannot be ruled out
 
 Exit codes with --next:
   0  a node ID was printed, or all nodes have been restarted (standard output is then empty)
@@ -193,15 +192,9 @@ func printNextRestart(app *cli.App, address string, flags restartFlags) error {
 	return restart.run()
 }
 
-// A restartStep restarts one node or, with --parallel, several brokers of a rack.
-type restartStep interface {
-	// Loss reports whether the step would affect availability.
-	Loss() bool
-}
-
 // printRestartOrder prints the steps of a rolling restart of the cluster at origin. describe
 // returns their text form. The exit code is 1 if any step would affect availability.
-func printRestartOrder[S restartStep](
+func printRestartOrder[S prediction](
 	app *cli.App, steps []S, describe func([]S, impact.Source) string, origin impact.Source,
 ) error {
 	items := encode.Items(func(add func(any)) {
@@ -212,5 +205,5 @@ func printRestartOrder[S restartStep](
 
 	report := encode.Sorted(map[string]any{"version": 1, "steps": items})
 	err := app.Print(report, cli.Text(describe(steps, origin)))
-	return cli.Verdict(err, !slices.ContainsFunc(steps, S.Loss))
+	return impactError(err, steps...)
 }
