@@ -49,7 +49,7 @@ type Node struct {
 	exits  map[string]int // the number of calls of [Pass.Exit], by rule
 
 	replicaIndex     *facts.ReplicaIndex // see indexOfReplicas
-	runningIndex     *facts.ReplicaIndex // see findRunningReplica
+	runningIndex     *facts.ReplicaIndex // see FindRunningReplica
 	reportedReplicas map[string]bool     // see MarkReplicasReported
 }
 

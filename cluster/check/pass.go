@@ -2,6 +2,7 @@ package check
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -246,6 +247,9 @@ func (p *Pass) Exit(n *Node, f finding.Finding, kafkaMessage string) {
 	n.exits[f.Rule]++
 	if n.exits[f.Rule] <= maxExitsPerRule {
 		p.Report(f)
+	} else {
+		p.Skip("further "+f.Rule+" findings of "+n.Title(),
+			fmt.Sprintf("only the first %d are listed; fix those, then run this check again", maxExitsPerRule))
 	}
 	if n.Outcome == Starts && p.Assumption == "" {
 		n.Outcome = Exits

@@ -88,6 +88,7 @@ func (c *collector) newContainerLog(log *kube.Log, err error) facts.ContainerLog
 	if log != nil {
 		content := source.NewServerLog(log.Address, log.Text)
 		collected.Log = c.newServerLog(content, log.Idle)
+		collected.Log.IsCut = log.IsCut
 		collected.Log.Errors = c.findErrors(content)
 	}
 	return collected

@@ -162,6 +162,7 @@ func (c *collector) newServerLog(log *source.ServerLog, idle time.Duration) *fac
 	}
 	return &facts.ServerLog{
 		Path:           log.Path,
+		IsCut:          log.IsCut(),
 		Recurring:      c.findRecurring(log, idle),
 		ShutDownAt:     shutDownAt,
 		LastEntries:    findLastEntries(newest, c.allSettings()),

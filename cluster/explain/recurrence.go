@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -24,8 +25,8 @@ type Recurrence struct {
 
 // The limits of [ReadRecurrences]. Times are in seconds.
 const (
-	recurrenceWindow      = 60 * 60 // how far back entries are counted
-	maxRecurrencesPerNode = 3
+	recurrenceWindow    = 60 * 60 // how far back entries are counted
+	maxOtherRecurrences = 3
 
 	// A message has stopped if it is absent for this many of its average intervals, and for at
 	// least minQuietSeconds.
@@ -109,15 +110,16 @@ func (b Blame) IsRefusedClient() bool {
 	return b.entry.level == levelInfo && refusedClient().MatchString(b.entry.line)
 }
 
-// ReadRecurrences returns up to three recurring messages for each node in a log, the most
-// informative first. It considers the last hour of the node's last run, and only the messages that
-// have not stopped. idle is the time since the log was last written, or 0 for a copy of a log.
+// ReadRecurrences returns the recurring messages of each node in a log, the most informative first: all
+// that have specific advice, and up to three others. It considers the last hour of the node's last run, and only
+// the messages that have not stopped. idle is the time since the log was last written, or 0 for a copy of a log.
 // Entries caused by clients with the given IDs are ignored.
 func ReadRecurrences(log string, idle time.Duration, ignoredClientIDs ...string) []Recurrence {
 	var all []Recurrence
 	for _, run := range splitByNode(log) {
 		found := findRecurrences(run.entriesWithout(ignoredClientIDs), int(idle.Seconds()))
-		for _, recurrence := range found[:min(len(found), maxRecurrencesPerNode)] {
+		specific := len(sliceutil.Filter(found, func(r Recurrence) bool { return r.usefulness() == hasSpecificAdvice }))
+		for _, recurrence := range found[:min(len(found), specific+maxOtherRecurrences)] {
 			recurrence.Source = run.source
 			all = append(all, recurrence)
 		}
@@ -171,6 +173,9 @@ func findRecurrences(entries []entry, idleSeconds int) []Recurrence {
 	return found
 }
 
+// hasSpecificAdvice is the highest [Recurrence.usefulness].
+const hasSpecificAdvice = 2
+
 // usefulness ranks a message with specific advice above one that only shows a symptom.
 func (r Recurrence) usefulness() int {
 	switch {
@@ -179,7 +184,7 @@ func (r Recurrence) usefulness() int {
 	case r.Known.isTransient || r.Known.Wrapper:
 		return 1
 	default:
-		return 2
+		return hasSpecificAdvice
 	}
 }
 

@@ -50,7 +50,7 @@ type link struct {
 	// These fields are guarded by state.mu.
 	users     int  // the number of unreleased results of serverState.acquire
 	lane      lane // the lane of those users
-	isExpired bool // the link has reached linkLifetime
+	isExpired bool // the link has reached linkLifetime, or its tunnel must make room
 }
 
 // Even an idle kgo client requests the metadata at regular intervals, and then connects to the brokers in

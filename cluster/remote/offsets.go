@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // The timestamps that select the ends of a log in a ListOffsets request.
@@ -38,11 +39,36 @@ func (c *Cluster) LogStartOffsets(
 	return c.listOffsets(ctx, server, replicaID, partitions, earliestTimestamp)
 }
 
-// listOffsets queries the given timestamp, in as many requests as the size of a response requires.
+// LogStartEpochs is like [Cluster.LogStartOffsets], but returns the leader epochs at those offsets. An
+// epoch is -1 if the broker does not know it.
+func (c *Cluster) LogStartEpochs(
+	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition,
+) (map[metadata.TopicPartition]int64, error) {
+	positions, err := c.listPositions(ctx, server, replicaID, partitions, earliestTimestamp)
+	epochs := map[metadata.TopicPartition]int64{}
+	for name, position := range positions {
+		epochs[name] = int64(position.Epoch)
+	}
+	return epochs, err
+}
+
+// listOffsets returns only the offsets of [Cluster.listPositions].
 func (c *Cluster) listOffsets(
 	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition, timestamp int64,
 ) (map[metadata.TopicPartition]int64, error) {
-	offsets := map[metadata.TopicPartition]int64{}
+	positions, err := c.listPositions(ctx, server, replicaID, partitions, timestamp)
+	offsets := make(map[metadata.TopicPartition]int64, len(positions))
+	for name, position := range positions {
+		offsets[name] = position.Offset
+	}
+	return offsets, err
+}
+
+// listPositions queries the given timestamp, in as many requests as the size of a response requires.
+func (c *Cluster) listPositions(
+	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition, timestamp int64,
+) (map[metadata.TopicPartition]metalog.OffsetAndEpoch, error) {
+	offsets := map[metadata.TopicPartition]metalog.OffsetAndEpoch{}
 	var firstErr error
 	for chunk := range slices.Chunk(partitions, partitionsPerRequest) {
 		reported, err := c.requestOffsets(ctx, server, replicaID, chunk, timestamp)
@@ -58,7 +84,7 @@ func (c *Cluster) listOffsets(
 // requestOffsets sends one ListOffsets request. The map is nil if the whole request fails.
 func (c *Cluster) requestOffsets(
 	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition, timestamp int64,
-) (map[metadata.TopicPartition]int64, error) {
+) (map[metadata.TopicPartition]metalog.OffsetAndEpoch, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = replicaID
 	request.Topics = offsetQueries(partitions, timestamp)
@@ -68,7 +94,7 @@ func (c *Cluster) requestOffsets(
 		return nil, err
 	}
 
-	offsets := map[metadata.TopicPartition]int64{}
+	offsets := map[metadata.TopicPartition]metalog.OffsetAndEpoch{}
 	var firstErr error
 	for _, topic := range response.Topics {
 		for _, answer := range topic.Partitions {
@@ -77,7 +103,7 @@ func (c *Cluster) requestOffsets(
 				firstErr = cmp.Or(firstErr, fmt.Errorf("%s: partition %s: %w", server, name, err))
 				continue
 			}
-			offsets[name] = answer.Offset
+			offsets[name] = metalog.OffsetAndEpoch{Offset: answer.Offset, Epoch: answer.LeaderEpoch}
 		}
 	}
 

@@ -165,6 +165,9 @@ func (s *serverConn) awaitDial(ctx context.Context) error {
 
 // acquire returns the link for a type of request. It does not open a link after ctx has ended.
 func (s *serverConn) acquire(ctx context.Context, key kmsg.Key) (*link, error) {
+	if s.cluster.options.addressKeyOf(s.server).isTunneled {
+		s.cluster.session.noteTunnelUse(s.state)
+	}
 	return s.state.acquire(key, func() (*link, error) {
 		// The goroutine of an abandoned request can get here after Close has closed the links. Close would
 		// then wait for the new link. The check runs under the lock that Close takes, so it cannot race.

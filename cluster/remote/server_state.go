@@ -138,6 +138,16 @@ func (s *serverState) expire(l *link) {
 	l.closeIfExpired()
 }
 
+// expireAll closes each link as soon as no request uses it.
+func (s *serverState) expireAll() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.links {
+		l.isExpired = true
+		l.closeIfExpired()
+	}
+}
+
 // isConnected reports whether there is an open connection.
 func (s *serverState) isConnected() bool {
 	s.mu.Lock()

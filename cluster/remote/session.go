@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 )
@@ -37,6 +38,7 @@ type Session struct {
 	mu        sync.Mutex // guards the following fields
 	servers   map[serverKey]*serverState
 	addresses map[addressKey]*addressState
+	tunneled  []*serverState // the most recently used servers behind tunnels, with the latest last
 
 	pending   int           // the number of calls that are waiting for a server
 	since     time.Time     // when pending last rose from 0
@@ -163,6 +165,24 @@ func (s *Session) server(key serverKey) *serverState {
 		s.servers[key] = &serverState{session: s, answers: map[string]*call{}, timeouts: timeouts{}}
 	}
 	return s.servers[key]
+}
+
+// MaxTunneledServers is the number of servers behind tunnels to which a [Session] keeps idle connections.
+// Each tunnel can be a process, which its owner may stop only while it has no connection.
+const MaxTunneledServers = 48
+
+// noteTunnelUse records a request to a server behind a tunnel. Beyond [MaxTunneledServers], it closes the
+// connections to the server that has been unused for the longest time.
+func (s *Session) noteTunnelUse(server *serverState) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.tunneled = slices.DeleteFunc(s.tunneled, func(other *serverState) bool { return other == server })
+	s.tunneled = append(s.tunneled, server)
+	if len(s.tunneled) > MaxTunneledServers {
+		s.tunneled[0].expireAll()
+		s.tunneled = s.tunneled[1:]
+	}
 }
 
 // addressState holds what the attempts to connect to an address have shown.

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -414,6 +416,26 @@ func TestAbandonedRequestDoesNotConnect(t *testing.T) {
 		defer n.mu.Unlock()
 		if len(n.conns) != 0 {
 			t.Errorf("the request opened %d connections, want 0", len(n.conns))
+		}
+	})
+}
+
+func TestSessionLeavesUnusedTunnels(t *testing.T) {
+	simulateNetwork(t, time.Millisecond, func(t *testing.T, n *network) {
+		var servers []string
+		for i := range 2 * remote.MaxTunneledServers {
+			servers = append(servers, fmt.Sprintf("broker%d:9092", i))
+		}
+		cluster, err := remote.Connect(remote.Options{Servers: servers, Session: n.session, Dial: n.dial})
+		must(t, err)
+
+		// The second round has to connect again.
+		for _, server := range slices.Concat(servers, servers) {
+			_, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), cluster.At(server))
+			must(t, err)
+		}
+		if got, want := cluster.Connected(), servers[remote.MaxTunneledServers:]; !slices.Equal(got, want) {
+			t.Errorf("the session is connected to %v, want %v", got, want)
 		}
 	})
 }

@@ -14,9 +14,9 @@ import (
 
 // This file reaches Kafka nodes that run in Kubernetes, through kubectl port-forward.
 
-// MaxForwardedServers limits the brokers, and the TLS listeners, that a command queries through
-// port-forwards. Each port-forward is a kubectl process.
-const MaxForwardedServers = 16
+// MaxConcurrentForwards limits the port-forwards that one task of a command starts at once. Each is a
+// kubectl process.
+const MaxConcurrentForwards = 16
 
 // forwardTo returns the connection options for the controllers or a broker at address, and opens their
 // port-forwards. Without a client file for the role, the options may have the identity of the Strimzi
@@ -117,21 +117,21 @@ func (k *Kubernetes) readOperatorIdentity(workload *kube.Workload) (map[string]s
 	return workload.OperatorIdentity(ctx)
 }
 
-// ForwardToBrokers opens port-forwards to at most [MaxForwardedServers] running brokers of a
-// workload, and returns their addresses by node ID. [Opener.ClusterOptions] must have succeeded
-// for the workload.
+// ForwardToBrokers returns the addresses of the running brokers of a workload by node ID. It opens
+// the first [MaxConcurrentForwards] port-forwards, and the others open when they are needed.
+// [Opener.ClusterOptions] must have succeeded for the workload.
 func (k *Kubernetes) ForwardToBrokers(workload *kube.Workload) map[int32]string {
 	addresses := map[int32]string{}
 	var servers []string
 	for _, listener := range workload.BrokerListeners() {
-		if listener.Member.IsKafkaRunning() && len(servers) < MaxForwardedServers {
+		if listener.Member.IsKafkaRunning() {
 			addresses[listener.NodeID] = listener.Server
 			servers = append(servers, listener.Server)
 		}
 	}
 
 	// If a port-forward cannot be opened, the first request to that broker reports the error.
-	_ = workload.Prepare(k.forwarder, servers)
+	_ = workload.Prepare(k.forwarder, servers[:min(len(servers), MaxConcurrentForwards)])
 	return addresses
 }
 

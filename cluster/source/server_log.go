@@ -28,6 +28,7 @@ type ServerLog struct {
 	disk   fsx.FS // nil for standard input, whose content is already in tail
 	isRead bool   // whether tail and err are set
 	tail   string
+	isCut  bool // the file or stream has more than tail
 	err    error
 
 	rotated []*ServerLog // the earlier files of the same log, newest first
@@ -38,30 +39,44 @@ func NewServerLog(name, content string) *ServerLog {
 	return &ServerLog{Path: name, isRead: true, tail: content}
 }
 
+// ReadEnd reads a stream to its end, which shows the node's state. If the stream has at least twice
+// minBytes, the result has only the last minBytes or more, and isCut is true.
+func ReadEnd(in io.Reader, minBytes int) (end string, isCut bool, err error) {
+	var previous []byte
+	for {
+		chunk, err := io.ReadAll(io.LimitReader(in, int64(minBytes)))
+		if err != nil || len(chunk) < minBytes {
+			return string(previous) + string(chunk), isCut, err
+		}
+		isCut = previous != nil
+		previous = chunk
+	}
+}
+
 // ReadMessages returns the end of each server log if all args are files, and otherwise the arguments
-// themselves as one text.
-func ReadMessages(args []string) ([]string, error) {
+// themselves as one text. isCut is true if the start of a log is omitted.
+func ReadMessages(args []string) (texts []string, isCut bool, err error) {
 	if len(sliceutil.Reject(args, mayBeServerLog)) > 0 {
-		return []string{strings.Join(args, " ")}, nil
+		return []string{strings.Join(args, " ")}, false, nil
 	}
 	var files []*ServerLog
 	for _, path := range args {
 		file, err := openServerLog(path)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		files = append(files, file)
 	}
 
-	var tails []string
 	for _, log := range JoinRotatedLogs(files) {
 		tail, err := log.Tail()
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
-		tails = append(tails, tail)
+		texts = append(texts, tail)
+		isCut = isCut || log.IsCut()
 	}
-	return tails, nil
+	return texts, isCut, nil
 }
 
 // mayBeServerLog reports whether an argument is meant as a file rather than as a keyword or a message.
@@ -122,8 +137,15 @@ func (l *ServerLog) FileTail() (string, error) {
 	if !l.isRead {
 		l.isRead = true
 		l.tail, l.err = readTail(l.disk, l.Path)
+		l.isCut = len(l.tail) == logTailBytes
 	}
 	return l.tail, l.err
+}
+
+// IsCut reports whether [ServerLog.Tail] omits the start of the log.
+func (l *ServerLog) IsCut() bool {
+	tail, _ := l.Tail() // the caller of Tail reports the error
+	return l.isCut || len(l.rotated) > 0 && len(tail) == logTailBytes
 }
 
 // readTail returns up to logTailBytes from the end of a file.
@@ -154,7 +176,7 @@ func (l *ServerLog) IdleTime(now time.Time) time.Duration {
 	return max(0, now.Sub(info.ModTime()))
 }
 
-// Head returns the start of the log. It is empty for standard input, whose tail has everything.
+// Head returns the start of the log. It is empty for standard input, which has a much longer tail.
 func (l *ServerLog) Head() (string, error) {
 	if l.disk == nil {
 		return "", nil

@@ -16,6 +16,13 @@ type AbandonedReplica struct {
 	Directory metadata.UUID   `json:"directoryId"`
 	TopicID   metadata.UUID   `json:"topicId"`
 	Partition int32           `json:"partition"`
+
+	// FirstNewEpoch is the lowest leader epoch in which the restarted broker can have led the partition.
+	// A log that has an earlier epoch was not empty.
+	FirstNewEpoch int32 `json:"firstNewEpoch,omitempty"`
+	// IsKept is true if the log shows that the new directory has the old files. A caller that finds an
+	// earlier epoch on the running leader can also set it.
+	IsKept bool `json:"isKept,omitempty"`
 }
 
 // maxRegistrationDelayMillis is the default of initial.broker.registration.timeout.ms.
@@ -31,7 +38,8 @@ type abandonmentFinder struct {
 
 type pendingMove struct {
 	AbandonedReplica
-	wasFenced bool
+	wasFenced      bool
+	isNewDirectory bool // no earlier registration has the directory to which the replica has moved
 }
 
 func newAbandonmentFinder() *abandonmentFinder {
@@ -45,25 +53,40 @@ func (f *abandonmentFinder) observeReplaced(old *image.Broker) {
 	}
 }
 
-// observeMove records that a replica has left its directory. broker may be nil.
-func (f *abandonmentFinder) observeMove(replica AbandonedReplica, before *image.Partition, broker *image.Broker) {
+// observeMove records that a replica has left its directory for the directory to. broker may be nil.
+func (f *abandonmentFinder) observeMove(
+	replica AbandonedReplica, to metadata.UUID, before *image.Partition, broker *image.Broker,
+) {
 	if broker == nil || !slices.Equal(before.Candidates(), []int32{broker.ID}) {
 		return
 	}
+
+	// A process that has not registered yet, or is still fenced, has not been the leader.
+	replica.FirstNewEpoch = before.LeaderEpoch + 1
 	if lacksDirectory(broker, replica.Directory) {
+		if !broker.Fenced {
+			replica.FirstNewEpoch = before.LeaderEpoch
+		}
+
 		// A second process with the same node ID cannot register, but can still assign the replicas
 		// to its own directory. The registered broker then assigns them back (seen on 4.3.1).
 		if owner, isKnown := f.owners[replica.Directory]; isKnown && owner == broker.ID {
+			_, isOldDirectory := f.owners[to]
+			replica.IsKept = !isOldDirectory && wasShutDownCleanly(before, broker)
 			f.found = append(f.found, replica)
 		}
 		return
 	}
-	f.pending[broker.ID] = append(f.pending[broker.ID], pendingMove{replica, broker.Fenced})
+	f.pending[broker.ID] = append(f.pending[broker.ID], pendingMove{
+		AbandonedReplica: replica,
+		wasFenced:        broker.Fenced,
+		isNewDirectory:   lacksDirectory(broker, to),
+	})
 }
 
 // observeRegistration settles the pending moves of a broker. old is the previous registration, or nil.
 // now is in Unix milliseconds.
-func (f *abandonmentFinder) observeRegistration(old, broker *image.Broker, now int64) {
+func (f *abandonmentFinder) observeRegistration(state *image.Image, old, broker *image.Broker, now int64) {
 	if old != nil {
 		f.observeReplaced(old)
 	}
@@ -71,6 +94,8 @@ func (f *abandonmentFinder) observeRegistration(old, broker *image.Broker, now i
 		// After a crash, the new process can start before the old one is fenced.
 		isByNewProcess := move.wasFenced || now-int64(move.Time) <= maxRegistrationDelayMillis
 		if isByNewProcess && lacksDirectory(broker, move.Directory) {
+			partition, _ := state.Topics.ByID(move.TopicID).Partition(move.Partition)
+			move.IsKept = move.isNewDirectory && wasShutDownCleanly(&partition, broker)
 			f.found = append(f.found, move.AbandonedReplica)
 		}
 	}
@@ -84,6 +109,12 @@ func (f *abandonmentFinder) observeChange(old, broker *image.Broker) {
 	if !broker.Fenced {
 		delete(f.pending, broker.ID)
 	}
+}
+
+// wasShutDownCleanly reports whether a broker has remained an eligible leader after a registration. That
+// requires the marker of a clean shutdown in each of its directories (KIP-966), which an empty disk lacks.
+func wasShutDownCleanly(partition *image.Partition, broker *image.Broker) bool {
+	return slices.Contains(partition.ELR, broker.ID)
 }
 
 func lacksDirectory(broker *image.Broker, id metadata.UUID) bool {

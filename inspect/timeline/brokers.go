@@ -21,7 +21,7 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	broker := o.state().Brokers[r.BrokerId]
 	o.trackFencing(broker.ID, broker.Fenced)
 	if o.recent != nil {
-		o.recent.abandonments.observeRegistration(old, broker, o.step.Timestamp)
+		o.recent.abandonments.observeRegistration(o.state(), old, broker, o.step.Timestamp)
 	}
 	o.trackRegistration(old, broker)
 
@@ -118,6 +118,9 @@ func (o *observer) observeBrokerChange(id int32) {
 	o.trackFencing(id, broker.Fenced)
 	if o.recent != nil {
 		o.recent.abandonments.observeChange(&old, broker)
+		if old.Fenced && !broker.Fenced {
+			o.recent.elections.observeUnfencing(id)
+		}
 	}
 
 	o.reportFencing(&old, broker)

@@ -12,10 +12,12 @@ import (
 
 // faultsSince returns the unclean elections of recent from a time on, and the largest number of
 // elections or fencings of one node.
-func faultsSince(recent *timeline.Recent, start image.Timestamp) (elections []timeline.Change, repetitions int) {
-	for _, change := range recent.Changes {
-		if change.Kind == timeline.LeaderUnclean && change.Time >= start {
-			elections = append(elections, change)
+func faultsSince(
+	recent *timeline.Recent, start image.Timestamp,
+) (elections []timeline.UncleanElection, repetitions int) {
+	for _, election := range recent.Elections {
+		if election.Time >= start {
+			elections = append(elections, election)
 		}
 	}
 	counts := map[[2]any]int{}

@@ -158,10 +158,6 @@ func (f *interruptionFinder) confirm(pending map[int32]*Interruption, node int32
 }
 
 func (f *interruptionFinder) add(interruption *Interruption) {
-	// Dropping half of the entries at once keeps the cost per entry constant.
-	if len(f.found) == 2*maxRecentEvents {
-		f.found = slices.Delete(f.found, 0, maxRecentEvents)
-	}
 	f.found = append(f.found, interruption)
 }
 

@@ -133,9 +133,10 @@ func TestInterruptions(t *testing.T) {
 	}
 }
 
-func TestInterruptionsAreBounded(t *testing.T) {
-	events := slices.Repeat([]string{"broker-fenced 1 unclear", "broker-unfenced 1"}, 10*maxRecentEvents)
-	if got := len(interruptionsOf(t, events)); got < maxRecentEvents || got > 2*maxRecentEvents {
-		t.Errorf("got %d interruptions, want %d to %d", got, maxRecentEvents, 2*maxRecentEvents)
+func TestInterruptionsAreNotDropped(t *testing.T) {
+	const count = 10_000
+	events := slices.Repeat([]string{"broker-fenced 1 unclear", "broker-unfenced 1"}, count)
+	if got := len(interruptionsOf(t, events)); got != count {
+		t.Errorf("got %d interruptions, want %d", got, count)
 	}
 }

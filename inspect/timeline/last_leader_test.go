@@ -1,29 +1,53 @@
 package timeline
 
-import "testing"
+import (
+	"slices"
+	"testing"
 
-func TestRecentMarksOnlyUnplannedElectionsOfLastKnownLeader(t *testing.T) {
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+func TestElectionFinder(t *testing.T) {
 	const recovered = RecoveryEpochStep
+	replicas := []int32{1, 2, 3, 4}
+	lastKnown := image.Partition{Replicas: replicas, LastKnownELR: []int32{1}}
+	outOfSync := image.Partition{Replicas: replicas, ISR: []int32{2}}
+	onlyReplica := image.Partition{Replicas: []int32{1}, LastKnownELR: []int32{1}}
+
+	// Broker 1 is elected. Brokers 2 and 3 are fenced, and broker 4 is running.
 	tests := []struct {
 		name                       string
-		format                     string
+		before                     image.Partition
 		outageEpoch, electionEpoch int32
-		want                       bool
+		returns                    int32 // the broker that is unfenced afterward
+		isReported                 bool
+		wantAbsent                 []int32
 	}{
-		{"after a crash", lastKnownLeaderFormat, 3, 4, true},
-		{"on request", outOfSyncLeaderFormat, 3, 4, false},
-		{"planned by a recovery", lastKnownLeaderFormat, recovered, recovered + 1, false},
-		{"after a crash of a recovered cluster", lastKnownLeaderFormat, recovered + 1, recovered + 2, true},
+		{"the last known leader", lastKnown, 3, 4, 0, true, []int32{2, 3}},
+		{"an out-of-sync replica", outOfSync, 3, 4, 0, true, []int32{2}},
+		{"the previous leader has returned", outOfSync, 3, 4, 2, true, nil},
+		{"the only replica", onlyReplica, 3, 4, 0, false, nil},
+		{"planned by a recovery", lastKnown, recovered, recovered + 1, 0, false, nil},
+		{"a crash after a recovery", lastKnown, recovered + 1, recovered + 2, 3, true, []int32{2}},
 	}
 	for _, test := range tests {
-		q := queue{subjects: map[foldKey]*subject{}}
-		isMarked := q.subjectFor(foldKey{kind: LeaderUnclean, format: test.format}).electsLastKnownLeader
+		state := image.New()
+		for _, id := range replicas {
+			state.Brokers[id] = &image.Broker{ID: id, Fenced: id == 2 || id == 3}
+		}
+		after := image.Partition{Replicas: test.before.Replicas, Leader: 1}
+		at := func(epoch int32) *metalog.Step { return &metalog.Step{Record: &metalog.Record{Epoch: epoch}} }
 
-		summary := newRecentSummary(0)
-		summary.add(&Event{Kind: PartitionOffline, Epoch: test.outageEpoch})
-		summary.add(&Event{Kind: LeaderUnclean, Epoch: test.electionEpoch, electsLastKnownLeader: isMarked})
-		if got := summary.result().Changes[0].ElectsLastKnownLeader; got != test.want {
-			t.Errorf("%s: ElectsLastKnownLeader = %t, want %t", test.name, got, test.want)
+		finder := newRecentSummary(0).elections
+		finder.observeOutage(at(test.outageEpoch))
+		finder.observeElection(at(test.electionEpoch), state, &image.Topic{}, &test.before, &after)
+		finder.observeUnfencing(test.returns)
+
+		isReported := len(finder.found) == 1
+		if isReported != test.isReported || isReported && !slices.Equal(finder.found[0].Absent, test.wantAbsent) {
+			t.Errorf("%s: got the elections %+v, want reported %t with the absent brokers %v",
+				test.name, finder.found, test.isReported, test.wantAbsent)
 		}
 	}
 }

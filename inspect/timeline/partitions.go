@@ -34,7 +34,6 @@ func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 		e.Level = s.level
 		e.subject = s
 		e.isOpen = true
-		e.electsLastKnownLeader = s.electsLastKnownLeader
 		e.endsReassignment = s.endsReassignment
 		e.foldWindow = o.opts.Fold.Milliseconds()
 		o.push(e)
@@ -201,10 +200,16 @@ func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.P
 			previous += "; " + describeLeaderEpoch(after)
 		}
 		o.fold(topic, after.ID, key, previous, nodes)
+		if o.recent != nil {
+			o.recent.elections.observeOutage(o.step)
+		}
 
 	case isUncleanElection(before, after):
 		key := foldKey{kind: LeaderUnclean, format: uncleanFormat(before, after), previousLeader: previousLeader}
 		o.fold(topic, after.ID, key, o.describeNewLeader(topic, after), nodes)
+		if o.recent != nil {
+			o.recent.elections.observeElection(o.step, o.state(), topic, before, after)
+		}
 
 	case o.wants(LeaderMoved):
 		key := foldKey{kind: LeaderMoved, format: leaderMovedFormat, previousLeader: previousLeader}

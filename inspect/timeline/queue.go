@@ -57,10 +57,9 @@ type isrSubjects [isrChangeCount]*subject
 // A subject holds what all events with the same foldKey share: their kind, the fixed words of
 // their description, and the event that the next change can join.
 type subject struct {
-	kind                  Kind
-	level                 Level
-	endsReassignment      bool
-	electsLastKnownLeader bool
+	kind             Kind
+	level            Level
+	endsReassignment bool
 
 	// These are the parts of foldKey.format before, between and after its two %s verbs.
 	prefix, infix, suffix string
@@ -108,13 +107,12 @@ func (q *queue) subjectFor(key foldKey) *subject {
 	prefix, remainder, _ := strings.Cut(format, "%s")
 	infix, suffix, _ := strings.Cut(remainder, "%s")
 	s := &subject{
-		kind:                  key.kind,
-		level:                 levels[key.kind],
-		endsReassignment:      key.group == reassignedGroup,
-		electsLastKnownLeader: key.format == lastKnownLeaderFormat,
-		prefix:                prefix,
-		infix:                 infix,
-		suffix:                suffix,
+		kind:             key.kind,
+		level:            levels[key.kind],
+		endsReassignment: key.group == reassignedGroup,
+		prefix:           prefix,
+		infix:            infix,
+		suffix:           suffix,
 	}
 	q.subjects[key] = s
 	return s

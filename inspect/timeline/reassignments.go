@@ -99,6 +99,6 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 			TopicID:   topic.ID,
 			Partition: after.ID,
 		}
-		o.recent.abandonments.observeMove(replica, before, o.state().Brokers[broker])
+		o.recent.abandonments.observeMove(replica, to, before, o.state().Brokers[broker])
 	}
 }

@@ -88,24 +88,6 @@ func TestRecentDoesNotValidateTheSnapshot(t *testing.T) {
 	}
 }
 
-func TestRecentKeepsTheNewestEvents(t *testing.T) {
-	const dropped = 7
-	summary := newRecentSummary(0)
-	for i := range int64(maxRecentEvents + dropped) {
-		summary.add(&Event{Kind: TopicDeleted, Time: i})
-	}
-
-	got := summary.result().Changes
-	if len(got) != maxRecentEvents {
-		t.Fatalf("got %d changes, want %d", len(got), maxRecentEvents)
-	}
-	for i, change := range got {
-		if want := image.Timestamp(i + dropped); change.Time != want {
-			t.Fatalf("change %d: got time %d, want %d", i, change.Time, want)
-		}
-	}
-}
-
 func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 	busy := openBusyLog(t)
 	log := busy.log
@@ -113,7 +95,8 @@ func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 
 	// With this end, the recent events begin right after the newest snapshot.
 	end := loadState(t, log).Provenance
-	end.Offset = newestSnapshot.Offset + maxRecentRecords
+	end.Offset = newestSnapshot.Offset + recentRecords
+	end.Timestamp += 2 * FaultPeriod.Milliseconds()
 	want := mustReadRecent(t, log, end).Interruptions
 
 	// ReadRecent must fall back to the older snapshot and return the same events.
@@ -133,7 +116,7 @@ func TestRecentReadsOnlyTheLastEarlyRecords(t *testing.T) {
 	log.Snapshots = log.Snapshots[1:]
 	from := (log.FirstOffset() + log.Snapshots[0].Offset) / 2
 
-	timeline, err := Read([]*metalog.Log{log}, recentOptions(from+maxRecentRecords))
+	timeline, err := Read([]*metalog.Log{log}, recentOptions(from))
 	if err != nil {
 		t.Fatal(err)
 	}

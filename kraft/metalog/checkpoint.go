@@ -3,6 +3,7 @@ package metalog
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -126,4 +127,30 @@ func parseCheckpointEntry(line string, lineNumber int, layout string) (checkpoin
 			lineNumber, ErrCheckpointNumber, line, layout)
 	}
 	return checkpointEntry{topic: topic, number: int32(number), offset: offset}, nil
+}
+
+// EndOfCommonEpochs returns the offset up to which a replica that ends at end has the same records as a
+// leader, by the rule with which a follower truncates its log (KIP-279). epochs and leaderEpochs are their
+// leader epoch checkpoints. If they share no epoch, isExact is false, and the logs may differ earlier.
+func EndOfCommonEpochs(
+	epochs []EpochStart, end OffsetAndEpoch, leaderEpochs []EpochStart, leaderEnd int64,
+) (offset int64, isExact bool) {
+	for _, start := range slices.Backward(epochs) {
+		isSameEpoch := func(other EpochStart) bool { return other.Epoch == start.Epoch }
+		if start.Epoch <= end.Epoch && slices.ContainsFunc(leaderEpochs, isSameEpoch) {
+			ownEnd := endOfEpoch(start.Epoch, epochs, end.Offset)
+			return min(ownEnd, endOfEpoch(start.Epoch, leaderEpochs, leaderEnd)), true
+		}
+	}
+	return endOfEpoch(end.Epoch, leaderEpochs, leaderEnd), false
+}
+
+// endOfEpoch returns the offset at which the first later epoch in epochs starts, or else logEnd.
+func endOfEpoch(epoch int32, epochs []EpochStart, logEnd int64) int64 {
+	for _, start := range epochs {
+		if start.Epoch > epoch {
+			return min(start.Offset, logEnd)
+		}
+	}
+	return logEnd
 }

@@ -138,34 +138,30 @@ type NoContact struct {
 	// These fields describe the failure of one of the brokers.
 	NodeID  int32
 	Address string
-	Error   string
+	Failure facts.Reason
 
-	// SettingsHint describes how to correct the client settings. It is empty unless they are the cause.
-	SettingsHint string
-
-	// IsExpected is true if kraftctl has not reached the cluster in the way that clients do. The
-	// cluster can then be healthy, and the verdict must say so.
-	IsExpected bool
+	// IsForwarded is true if the connection went through a port-forward, which no advertised address
+	// or firewall affects.
+	IsForwarded bool
 }
 
 // Skipped returns the entry for the list of what was not checked.
 func (n *NoContact) Skipped() finding.Skipped {
-	skipped := finding.Skipped{What: "the brokers at their advertised addresses", Because: n.Error}
-	if n.SettingsHint != "" {
-		skipped.Fix = finding.Advice(text.Sentence(n.SettingsHint))
-		return skipped
+	skipped := finding.Skipped{What: "the brokers at their advertised addresses", Because: n.Failure.Message}
+	hasWrongSettings := n.Failure.Cause == facts.LoginRefused || n.Failure.Cause == facts.ClientSettings
+	switch {
+	case (hasWrongSettings || n.IsForwarded) && n.Failure.Hint != "":
+		skipped.Fix = finding.Advice(text.Sentence(n.Failure.Hint))
+	case n.IsForwarded:
+		skipped.Fix = finding.Fixf("Check the pod of broker %d.", n.NodeID)
+	default:
+		skipped.Because = "no broker answers at its advertised address (" + n.Failure.Message + ")"
+		skipped.Fix = finding.Fixf("Check advertised.listeners and any firewall. Broker %d advertises %s.",
+			n.NodeID, n.Address).
+			Casef("If only clients on another network use these addresses").
+			Thenf("Run kraftctl on that network, or map the addresses with --resolve.")
 	}
-	if n.IsExpected {
-		skipped.Fix = finding.Advice(
-			"This is expected behind Docker or a port-forward. Otherwise, check advertised.listeners.")
-		return skipped
-	}
-
-	skipped.Because = "no broker answers at its advertised address (" + n.Error + ")"
-	skipped.Fix = finding.Fixf("Check advertised.listeners and any firewall. Broker %d advertises %s.",
-		n.NodeID, n.Address).
-		Casef("If only clients on another network use these addresses").
-		Thenf("Run kraftctl on that network, or map the addresses with --resolve.")
+	skipped.Fix = skipped.Fix.Casef("To check only the controllers").Thenf("Use 'kraftctl quorum status'.")
 	return skipped
 }
 

@@ -6,12 +6,10 @@ package nodestate
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // route is an advertised address that does not work from this machine.
@@ -147,50 +145,12 @@ func (f inputs) noContact(nodes []Node) *NoContact {
 		shouldAnswer := node.IsBroker() && !contact.WasFenced && (node.State == Up || node.State == Unknown)
 		if shouldAnswer && contact.Failure != nil {
 			return &NoContact{
-				NodeID:       node.ID,
-				Address:      contact.Address,
-				Error:        contact.Failure.Message,
-				IsExpected:   f.bypassesClientPath(contact),
-				SettingsHint: settingsHint(*contact.Failure),
+				NodeID:      node.ID,
+				Address:     contact.Address,
+				Failure:     *contact.Failure,
+				IsForwarded: contact.IsForwarded,
 			}
 		}
 	}
 	return nil
-}
-
-// settingsHint returns the hint of a failure that the client's settings have caused, or "".
-func settingsHint(failure facts.Reason) string {
-	if failure.Cause == facts.LoginRefused || failure.Cause == facts.ClientSettings {
-		return failure.Hint
-	}
-	return ""
-}
-
-// bypassesClientPath reports whether kraftctl has reached the cluster in a way that clients do not
-// use, so that a failed contact says nothing about them.
-func (f inputs) bypassesClientPath(contact facts.Contact) bool {
-	entry := contact.Entry
-	isTunnel := entry.Loopback != "" && !f.isAdvertised(entry.Loopback)
-
-	// A firewall refuses or ignores a connection. Only the broker itself accepts one and then hangs.
-	hangs := contact.Failure.IsSilent
-
-	// The settings for the controller listener in a node's file often suit no listener of the brokers.
-	lacksSettings := entry.IsConfigFile && slices.ContainsFunc(f.AdvertisedHosts, func(h *facts.AdvertisedHost) bool {
-		return h.NodeID == contact.NodeID && h.AcceptsConnections
-	})
-	return contact.IsForwarded || entry.UsesResolve || isTunnel || (entry.IsController || lacksSettings) && !hangs
-}
-
-// isAdvertised reports whether a broker advertises a loopback HOST:PORT, under any of its names.
-func (f inputs) isAdvertised(loopback string) bool {
-	normalize := strings.NewReplacer("localhost:", "127.0.0.1:", "[::1]:", "127.0.0.1:").Replace
-	isSame := func(address string) bool { return normalize(address) == normalize(loopback) }
-	isSameEndpoint := func(endpoint image.Endpoint) bool { return isSame(endpoint.Address()) }
-	for id, broker := range f.metadata.Brokers {
-		if slices.ContainsFunc(broker.Endpoints, isSameEndpoint) || isSame(f.Contact(id).Address) {
-			return true
-		}
-	}
-	return false
 }

@@ -227,10 +227,6 @@ func (s *Summary) addStored(cluster *facts.Cluster) {
 func (s *Summary) addNodes(table nodestate.Table) {
 	s.Nodes = table.Nodes
 	s.NeedsSecondLook = table.IsInTransition && s.Directory == ""
-	if noContact := table.NoContact; noContact != nil && noContact.IsExpected {
-		s.Notes = append(s.Notes, "the verdict rests on the metadata, because no broker could be queried at its "+
-			"advertised address ("+noContact.Error+")")
-	}
 
 	var unused []int32
 	for _, node := range table.Nodes {

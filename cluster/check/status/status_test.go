@@ -317,7 +317,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-func TestCaveats(t *testing.T) {
+func TestMissingEvidenceIsNeverHealthy(t *testing.T) {
 	skipBroker := func(f fixture) { f.Contacts = f.Contacts[:1] }
 	denySettings := func(f fixture) {
 		denied := facts.NotKnown[map[string]remote.BrokerConfig](facts.Reason{Cause: facts.ClientSettings})
@@ -326,14 +326,33 @@ func TestCaveats(t *testing.T) {
 	}
 	addOffsetsTopic := func(f fixture) { f.state.Topics.Put(metadata.UUID{2}, "__consumer_offsets", nil) }
 
-	for want, change := range map[string]func(fixture){
-		"the cluster is healthy": all(denySettings, addOffsetsTopic),
-		"the cluster is healthy, but the offsets topic could not be checked":         denySettings,
-		"the cluster is healthy, but kraftctl did not contact 1 broker":              skipBroker,
-		"the cluster is degraded: node 2 is down; kraftctl did not contact 1 broker": all(skipBroker, stopVoter),
-	} {
-		if got := summarize(change).Conclusion(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+	addThirdBroker := func(f fixture) {
+		f.state.Brokers[2] = &image.Broker{ID: 2}
+		f.Contacts = append(f.Contacts, &facts.Contact{NodeID: 2, Address: "b:9092"})
+		f.RemoteConfigs[2] = f.RemoteConfigs[3]
+	}
+	refuseAll := func(f fixture) {
+		for _, contact := range f.Contacts {
+			contact.Failure = &facts.Reason{Cause: facts.NoAnswer, Message: "refused"}
+		}
+	}
+
+	const healthy, unknown = "the cluster is healthy", "cannot tell whether the cluster is healthy: "
+	tests := []struct {
+		name   string
+		change func(fixture)
+		want   string
+	}{
+		{"the offsets topic exists", all(denySettings, addOffsetsTopic), healthy},
+		{"enough brokers for the default factor", all(denySettings, addThirdBroker), healthy},
+		{"too few brokers for the default factor", denySettings, unknown + "__consumer_offsets does not exist yet"},
+		{"a broker was not contacted", skipBroker, unknown + "broker 4 was not contacted"},
+		{"no broker answers", refuseAll, unknown + "no broker answers at its advertised address"},
+		{"a problem outweighs the gap", all(skipBroker, stopVoter), "the cluster is degraded: node 2 is down"},
+	}
+	for _, tt := range tests {
+		if got := summarize(tt.change).Conclusion(); !strings.HasPrefix(got, tt.want) {
+			t.Errorf("%s: got %q, want prefix %q", tt.name, got, tt.want)
 		}
 	}
 }

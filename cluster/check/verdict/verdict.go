@@ -78,10 +78,6 @@ type Condition struct {
 	Problems []Problem
 	Evidence []string // the details of the first problem
 	Gaps     []Gap
-
-	// Caveats are lowercase clauses that limit the condition, although they do not affect its status.
-	// They name only brokers that were not contacted, and an offsets topic that could not be checked.
-	Caveats []string
 }
 
 // Refute adds a problem to c.
@@ -151,8 +147,11 @@ func (c *Condition) add(other Condition) {
 	if len(c.Problems) == 0 {
 		c.Evidence = other.Evidence
 	}
-	c.Problems = appendNew(c.Problems, other.Problems)
-	c.Caveats = appendNew(c.Caveats, other.Caveats)
+	for _, problem := range other.Problems {
+		if !slices.Contains(c.Problems, problem) {
+			c.Problems = append(c.Problems, problem)
+		}
+	}
 	for _, gap := range other.Gaps {
 		if !slices.ContainsFunc(c.Gaps, func(listed Gap) bool { return listed.Duplicates(gap.Skipped) }) {
 			c.Gaps = append(c.Gaps, gap)
@@ -160,20 +159,11 @@ func (c *Condition) add(other Condition) {
 	}
 }
 
-func appendNew[T comparable](list, items []T) []T {
-	for _, item := range items {
-		if !slices.Contains(list, item) {
-			list = append(list, item)
-		}
-	}
-	return list
-}
-
 // Result is the JSON form of a [Condition].
 type Result struct {
 	Type    Type   `json:"type"`
 	Status  Status `json:"status"`
-	Message string `json:"message,omitempty"` // why the condition is not true, or what limits it
+	Message string `json:"message,omitempty"` // why the condition is not true
 }
 
 func (c Condition) result() Result {
@@ -181,7 +171,7 @@ func (c Condition) result() Result {
 	for _, gap := range c.Gaps {
 		clauses = append(clauses, gap.Because)
 	}
-	return Result{Type: c.Type, Status: c.Status(), Message: strings.Join(append(clauses, c.Caveats...), "; ")}
+	return Result{Type: c.Type, Status: c.Status(), Message: strings.Join(clauses, "; ")}
 }
 
 // Assessment is a verdict together with its reasons. The zero value has no verdict.
@@ -244,29 +234,15 @@ func Decide(required []Type, observed []Condition, otherGaps ...Gap) Assessment 
 func (a Assessment) Conclusion() string {
 	switch a.Verdict {
 	case Healthy:
-		return "the cluster is healthy" + a.Caveats()
+		return "the cluster is healthy"
 	case Degraded:
-		return "the cluster is degraded: " + strings.Join(a.Reasons.Clauses(), "; ") + a.Caveats()
+		return "the cluster is degraded: " + strings.Join(a.Reasons.Clauses(), "; ")
 	case NoStoredProblems:
 		return "the stored metadata shows no problems, but the present state is unknown"
 	case Unknown:
 		return "cannot tell whether the cluster is healthy: " + a.Reasons.Gaps[0].Because
 	default:
 		return "the cluster is unhealthy: " + strings.Join(a.Reasons.Clauses(), "; ")
-	}
-}
-
-// Caveats continues a verdict with its limits, as in ", but no broker could be checked". It is
-// empty if there are none, or if they could not make the verdict any worse.
-func (a Assessment) Caveats() string {
-	caveats := strings.Join(a.Reasons.Caveats, ", and ")
-	switch {
-	case caveats == "" || a.Verdict == Unhealthy:
-		return ""
-	case a.Verdict == Degraded:
-		return "; " + caveats
-	default:
-		return ", but " + caveats
 	}
 }
 

@@ -31,7 +31,6 @@ func doubted(t verdict.Type) verdict.Condition {
 func TestDecide(t *testing.T) {
 	const unknown = "cannot tell whether the cluster is healthy: "
 	quorum, up, online := proved(required[0]), proved(required[1]), proved(required[2])
-	limited := verdict.Condition{Type: verdict.Nodes, Caveats: []string{"1 was skipped"}}
 
 	tests := []struct {
 		name     string
@@ -39,7 +38,6 @@ func TestDecide(t *testing.T) {
 		want     string
 	}{
 		{"all proved", []verdict.Condition{quorum, online, up}, "the cluster is healthy"},
-		{"caveat", []verdict.Condition{quorum, online, up, limited}, "the cluster is healthy, but 1 was skipped"},
 		{"no evidence", nil, unknown + "no check could examine it"},
 		{"one check has not run", []verdict.Condition{quorum, online}, unknown + "no check could examine it"},
 		{"a gap outweighs a proof", []verdict.Condition{quorum, online, up, doubted(up.Type)}, unknown + "timed out"},
@@ -52,11 +50,6 @@ func TestDecide(t *testing.T) {
 			"a problem outweighs a gap",
 			[]verdict.Condition{quorum, doubted(online.Type), refuted(up.Type)},
 			"the cluster is degraded: not Nodes",
-		},
-		{
-			"the problem comes before a caveat",
-			[]verdict.Condition{quorum, online, limited, refuted(up.Type)},
-			"the cluster is degraded: not Nodes; 1 was skipped",
 		},
 		{
 			"an outage outweighs a gap",

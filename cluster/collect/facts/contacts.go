@@ -20,9 +20,6 @@ type Contact struct {
 
 	Failure *Reason `json:"failure,omitempty"` // nil if the node has answered
 
-	// Entry is set only if no broker has answered.
-	Entry Entry `json:"entry,omitzero"`
-
 	// Progress is empty for a controller, and for a broker that reports no metadata offset.
 	Progress      Progress `json:"progress,omitempty"`
 	AppliedOffset int64    `json:"appliedOffset,omitempty"`
@@ -56,17 +53,4 @@ func (c Contact) HasAnswered() bool { return c.Address != "" && c.Failure == nil
 // IsConclusiveFailure reports whether a client on this machine would have failed in the same way.
 func (c Contact) IsConclusiveFailure() bool {
 	return c.Failure != nil && !c.IsForwarded && c.Failure.Cause != TimedOut && c.Failure.Cause != LocalError
-}
-
-// Entry describes the connection through which kraftctl has reached a cluster.
-type Entry struct {
-	// IsController is true if addresses were passed, and lead only to controllers.
-	IsController bool `json:"controller,omitempty"`
-	// IsConfigFile is true if no address was passed, so that all come from the files of nodes.
-	IsConfigFile bool `json:"configFile,omitempty"`
-	// UsesResolve is true if the user has redirected addresses with --resolve.
-	UsesResolve bool `json:"resolve,omitempty"`
-	// Loopback is the loopback HOST:PORT of a broker that the user has passed. It is set only if that
-	// address still answered after the advertised addresses had failed.
-	Loopback string `json:"loopback,omitempty"`
 }

@@ -164,10 +164,11 @@ func (r Reason) Skipped(what string) finding.Skipped {
 	}
 }
 
-// IsFailure reports whether a request or a read has failed, as opposed to being denied, unsupported
-// or impossible from here.
+// IsFailure reports whether a request or a read has failed. It is false for a request that Kafka
+// denies or does not support, and for a fact that is not available from here.
 func (r Reason) IsFailure() bool {
-	return slices.Contains([]Cause{NoAnswer, ConnectionClosed, TimedOut, LocalError, InternalError}, r.Cause)
+	failures := []Cause{NoAnswer, ConnectionClosed, TimedOut, PermissionDenied, LocalError, InternalError}
+	return slices.Contains(failures, r.Cause)
 }
 
 // IsFailedHandshake reports whether a server has answered, but the TLS handshake or the authentication

@@ -9,6 +9,9 @@ type ServerLog struct {
 	// IsArgument is true if the user has passed the log, and false if kraftctl has found it.
 	IsArgument bool `json:"isArgument,omitempty"`
 
+	// IsCut is true if only the end of the log was searched.
+	IsCut bool `json:"isCut,omitzero"`
+
 	// Errors are the most significant errors since the last start. For a ready node, they
 	// are collected only from an argument, or by [collect.Result.LookAgain].
 	Errors Fact[[]LogError] `json:"errors,omitzero"`

@@ -2,6 +2,7 @@ package online
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -118,6 +119,8 @@ func listBrokers(connector Connector, options remote.Options) ([]*facts.Advertis
 // classifyConnectionError returns the cause of a failure to connect to one server.
 func classifyConnectionError(err error) facts.Cause {
 	switch {
+	case errors.Is(err, errNoListener):
+		return facts.ClientSettings
 	case remote.IsLate(err):
 		return facts.TimedOut
 	case remote.IsLocal(err) || remote.IsUnusable(err):

@@ -13,9 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// maxLookups limits the advertised hosts that [collect.Collect] looks up.
-const maxLookups = 3 * maxProbedBrokers
-
 // lookUpAdvertisedHosts looks up and connects to each listener of each unfenced broker. The
 // cluster metadata must be known. It returns nil for a cluster behind port-forwards,
 // whose host names are not valid on this machine.
@@ -36,12 +33,11 @@ func (c *Cluster) lookUpAdvertisedHosts(connector Connector) []*facts.Advertised
 			hosts = append(hosts, host)
 		}
 	}
-	hosts = hosts[:min(maxLookups, len(hosts))]
 
 	// All lookups share one deadline, so that a silent name server delays doctor only once.
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	forEachProbe(hosts, func(host *facts.AdvertisedHost) { host.Resolves = lookUp(ctx, host, connector) })
+	ForEachQuery(hosts, func(host *facts.AdvertisedHost) { host.Resolves = lookUp(ctx, host, connector) })
 
 	// A firewall often hides one listener of every broker, which must cost only one timeout.
 	ForEachQuery(hosts, func(host *facts.AdvertisedHost) {

@@ -2,12 +2,14 @@ package online
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -25,7 +27,7 @@ type BrokerQuery struct {
 	// Controllers and Status are the options with which the quorum was reached, and its answer.
 	Controllers remote.Options
 	Status      *quorum.Status
-	// Forwarded has the address of each broker to which a port-forward is open. If it is not
+	// Forwarded has the address of each broker that a port-forward can reach. If it is not
 	// nil, QueryBrokerValues skips the other brokers.
 	Forwarded map[int32]string
 }
@@ -44,12 +46,12 @@ func (query BrokerQuery) inputs() (*Cluster, brokerAccess) {
 func QueryBrokerValues(connector Connector, query BrokerQuery, keys ...string) (map[int32]map[string]string, error) {
 	c, access := query.inputs()
 	isReachable := func(id int32) bool { return query.Forwarded == nil || query.Forwarded[id] != "" }
-	targets, _ := splitAtLimit(c.brokerTargets(isReachable), maxProbedBrokers)
+	targets := c.brokerTargets(isReachable)
 
 	var mutex sync.Mutex
 	var lastErr error
 	values := map[int32]map[string]string{}
-	forEachProbe(targets, func(target *brokerTarget) {
+	forEachLimited(targets, c.metadataRoute().concurrency(maxConcurrentProbes), func(target *brokerTarget) {
 		var configs map[string]remote.BrokerConfig
 		err := c.connectToBroker(connector, target, func() brokerAccess { return access })
 		if err == nil {
@@ -145,9 +147,12 @@ func (c *Cluster) tryRegisteredListeners(
 			return c.tryServers(connector, target, candidate, servers)
 		}
 	}
-	return fmt.Errorf("broker %d has no listener with the security protocol that kraftctl is using; "+
-		"pass the client settings for the brokers with --broker-command-config", target.NodeID)
+	return fault.New(fault.Usage, "pass the client settings for the brokers with --broker-command-config",
+		"broker %d %w", target.NodeID, errNoListener)
 }
+
+// errNoListener means that the client settings suit none of the listeners of a broker.
+var errNoListener = errors.New("has no listener with the security protocol that kraftctl is using")
 
 // tryServers sets the connection and the address of a target to the first of servers that
 // answers as that broker.

@@ -39,7 +39,7 @@ func connectBrokers(connector Connector, query BrokerQuery, peer *config.Node, i
 	}
 
 	targets := c.brokerTargets(isSelected)
-	forEachProbe(targets, func(target *brokerTarget) {
+	forEachLimited(targets, c.metadataRoute().concurrency(maxConcurrentProbes), func(target *brokerTarget) {
 		var firstErr error
 		for _, access := range candidates {
 			err := c.connectToBroker(connector, target, func() brokerAccess { return access })

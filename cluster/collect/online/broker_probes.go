@@ -7,19 +7,16 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/internal/once"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// These limits bound the requests to a large cluster. What exceeds them is not checked.
-const (
-	maxConcurrentProbes = 32
-	maxProbedBrokers    = 200
-	maxProbedPartitions = 100_000 // in the whole cluster, for open transactions
-)
+// maxProbedPartitions limits the partitions of a cluster that are searched for open transactions. The
+// others are listed as not checked.
+const maxProbedPartitions = 100_000
 
 // brokerTarget holds the connection to a broker, and the partitions to query there.
 type brokerTarget struct {
@@ -37,33 +34,16 @@ type brokerFilter func(id int32) bool
 
 func allBrokers(int32) bool { return true }
 
-// brokerLimit returns the largest number of brokers to query in a cluster that was reached by r.
-func (r *Route) brokerLimit() int {
-	if r.IsForwarded {
-		return source.MaxForwardedServers
-	}
-	return maxProbedBrokers
-}
-
 // probeBrokers queries the unfenced brokers that isSelected accepts. The cluster metadata
 // must be known.
 func (q *Querier) probeBrokers(cluster *Cluster, isSelected brokerFilter) []*facts.BrokerProbe {
 	state := cluster.Metadata.Value.Image
-	candidates := cluster.brokerTargets(isSelected)
-	probes := make([]*facts.BrokerProbe, len(candidates))
-	for i, candidate := range candidates {
-		probes[i] = candidate.BrokerProbe
-	}
-
-	limit := cluster.metadataRoute().brokerLimit()
-	targets, skipped := splitAtLimit(candidates, limit)
-	for _, target := range skipped {
-		target.Failure = limitReason(limit, "brokers")
-	}
+	targets := cluster.brokerTargets(isSelected)
+	probes := sliceutil.Map(targets, func(target *brokerTarget) *facts.BrokerProbe { return target.BrokerProbe })
 
 	// Finding the settings for remote brokers takes requests, so it is done only on demand.
 	access := once.Value(func() brokerAccess { return cluster.findBrokerAccess(q.Connector) })
-	forEachProbe(targets, func(target *brokerTarget) {
+	forEachLimited(targets, cluster.metadataRoute().concurrency(maxConcurrentProbes), func(target *brokerTarget) {
 		if err := cluster.connectToBroker(q.Connector, target, access); err != nil {
 			target.Failure = new(facts.ReasonOf(classifyConnectionError(err), err))
 			return
@@ -106,12 +86,6 @@ func queryCoordinators(targets []*brokerTarget) {
 			target.queryCoordinator(producerIDs)
 		}
 	})
-}
-
-// splitAtLimit returns up to limit items from the start of items, and the remainder.
-func splitAtLimit[T any](items []T, limit int) (within, beyond []T) {
-	count := min(limit, len(items))
-	return items[:count], items[count:]
 }
 
 // limitReason returns the reason for skipping a query that exceeds a limit. pluralNoun

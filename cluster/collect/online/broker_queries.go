@@ -13,11 +13,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// These limits bound the queries to one broker. What exceeds them is not checked.
-const (
-	maxSizedReplicas      = 5000 // replicas whose sizes are requested if a disk is nearly full
-	maxUnstablePartitions = 50   // partitions whose open transactions are requested
-)
+// maxUnstablePartitions limits the partitions of one broker whose open transactions are requested. The
+// others are listed as not checked.
+const maxUnstablePartitions = 50
+
+// sizesPerRequest keeps a response with the sizes of replicas small.
+const sizesPerRequest = 5000
 
 // recentWrite is how recently a producer must have written for its open transaction to count
 // as in progress. The coordinators are not queried about such a transaction.
@@ -38,9 +39,18 @@ func (t *brokerTarget) queryLogDirs(state *image.Image) {
 			partitions = append(partitions, metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID})
 		}
 	}
-	partitions = partitions[:min(maxSizedReplicas, len(partitions))]
-	if detailed := t.describeLogDirs(partitions); detailed.Known() {
-		t.LogDirs = detailed
+	sizes := map[string][]remote.ReplicaSize{} // by the path of the directory
+	for chunk := range slices.Chunk(partitions, sizesPerRequest) {
+		detailed := t.describeLogDirs(chunk)
+		if !detailed.Known() {
+			return // partial sizes would name the wrong topics as the largest
+		}
+		for _, dir := range detailed.Value {
+			sizes[dir.Path] = append(sizes[dir.Path], dir.Replicas...)
+		}
+	}
+	for i, dir := range t.LogDirs.Value {
+		t.LogDirs.Value[i].Replicas = sizes[dir.Path]
 	}
 }
 

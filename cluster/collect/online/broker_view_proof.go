@@ -49,8 +49,7 @@ func chooseBroker(
 
 	chosen = first
 	var mutex sync.Mutex
-	brokers, _ := splitAtLimit(cluster.Brokers, maxProbedBrokers)
-	ForEachQuery(brokers, func(broker kmsg.DescribeClusterResponseBroker) {
+	ForEachQuery(cluster.Brokers, func(broker kmsg.DescribeClusterResponseBroker) {
 		address := remote.Server(broker.Host, broker.Port)
 		if address == server {
 			return
@@ -69,7 +68,7 @@ func chooseBroker(
 			chosen = watch
 		}
 	})
-	return chosen, brokers, nil
+	return chosen, cluster.Brokers, nil
 }
 
 // unfencedServers returns the HOST:PORT of each unfenced broker in a view, by node ID.
@@ -142,7 +141,6 @@ func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster
 		// No name was refused, so a stopped broker alone is no reason to suspect hidden topics.
 		ids = sliceutil.SortedKeys(servers)
 	}
-	ids, skipped := splitAtLimit(ids, maxProbedBrokers)
 	ForEachQuery(ids, func(id int32) {
 		var topics []string
 		err := fmt.Errorf("broker %d is fenced", id)
@@ -173,7 +171,7 @@ func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster
 			reason.Cause = classifyQueryError(err)
 			reason.Hint = "" // no permission would help
 		}
-	case len(skipped) > 0 || len(ids) == 0:
+	case len(ids) == 0:
 		reason.Message += "may hide others"
 	case access == remote.AccessRestricted && !s.listsFenced:
 		// A hidden topic whose brokers are all dead is offline, and leaves no trace in any response.

@@ -4,19 +4,22 @@ package online
 
 import (
 	"context"
-	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// These limits bound the queries that run at once. The remaining queries wait for their turn.
+const (
+	// maxConcurrentQueries is high, so that silent servers usually cost only one timeout in total.
+	maxConcurrentQueries = 256
+	maxConcurrentProbes  = 32
 )
 
 // ForEachQuery calls query for all items concurrently, and waits for the calls to return.
 func ForEachQuery[T any](items []T, query func(T)) {
-	var group sync.WaitGroup
-	for _, item := range items {
-		group.Go(func() { query(item) })
-	}
-	group.Wait()
+	forEachLimited(items, maxConcurrentQueries, query)
 }
 
 // queryTogether calls all queries at once, and waits for them to return. Their requests to one server
@@ -25,10 +28,22 @@ func queryTogether(queries ...func()) {
 	ForEachQuery(queries, func(query func()) { query() })
 }
 
-// forEachProbe is like [ForEachQuery], but runs at most maxConcurrentProbes calls at once.
-// It is for items whose number grows with the size of the cluster.
+// forEachProbe is like [ForEachQuery], for queries whose responses can be large.
 func forEachProbe[T any](items []T, probe func(T)) {
-	sliceutil.ForEachConcurrently(items, maxConcurrentProbes, func(_ int, item T) { probe(item) })
+	forEachLimited(items, maxConcurrentProbes, probe)
+}
+
+func forEachLimited[T any](items []T, limit int, query func(T)) {
+	sliceutil.ForEachConcurrently(items, limit, func(_ int, item T) { query(item) })
+}
+
+// concurrency returns how many brokers to query at once in a cluster that was reached by r, given the
+// limit for direct connections.
+func (r *Route) concurrency(limit int) int {
+	if r.Options.Dial != nil {
+		return source.MaxConcurrentForwards
+	}
+	return limit
 }
 
 // Sleep waits until the duration has elapsed. It returns false if ctx ends first.

@@ -15,10 +15,10 @@ import (
 )
 
 // TestContactBrokersThroughPortForwards checks that the brokers of another StatefulSet, to which no
-// port-forward is open yet, are contacted up to the limit.
+// port-forward is open yet, are all contacted.
 func TestContactBrokersThroughPortForwards(t *testing.T) {
 	state := image.New()
-	for id := range int32(source.MaxForwardedServers + 1) {
+	for id := range int32(3 * source.MaxConcurrentForwards) {
 		endpoint := image.Endpoint{Host: fmt.Sprintf("kafka-broker-%d", id), Port: 9092}
 		state.Brokers[id] = &image.Broker{ID: id, Endpoints: []image.Endpoint{endpoint}}
 	}
@@ -30,7 +30,7 @@ func TestContactBrokersThroughPortForwards(t *testing.T) {
 	cluster := &Cluster{Routes: []*Route{route}, Metadata: facts.Observe(&facts.Metadata{Image: state})}
 
 	contacts := (&Querier{Connector: testConnector{}}).contactBrokers(cluster)
-	if len(contacts) != source.MaxForwardedServers {
-		t.Errorf("contacted %d of %d brokers, want %d", len(contacts), len(state.Brokers), source.MaxForwardedServers)
+	if len(contacts) != len(state.Brokers) {
+		t.Errorf("contacted %d of %d brokers, want all", len(contacts), len(state.Brokers))
 	}
 }

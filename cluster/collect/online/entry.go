@@ -1,5 +1,5 @@
-// This file records how kraftctl has reached a cluster whose brokers do not answer at their
-// advertised addresses. Package nodestate decides what follows from that.
+// This file queries the broker at the address that the user passed, if no broker answers at its
+// advertised address. A setting can prove an outage, whatever the route.
 
 package online
 
@@ -13,31 +13,16 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// addEntry sets [facts.Contact.Entry] for the contacts with the brokers, if none of them has answered.
-func (q *Querier) addEntry(cluster *Cluster, brokers []*facts.Contact) {
+// addConfigOfEntry sets [facts.Contact.Config] for one of the brokers, if none of them has answered.
+func (q *Querier) addConfigOfEntry(cluster *Cluster, brokers []*facts.Contact) {
 	if len(brokers) == 0 || slices.ContainsFunc(brokers, (*facts.Contact).HasAnswered) {
 		return
 	}
-
-	passed := sliceutil.Filter(cluster.Routes, func(r *Route) bool { return r.Address != "" && !r.IsViaLocalBroker })
-	entry := facts.Entry{UsesResolve: len(q.Opener.Kafka.Resolve) > 0}
-	entry.IsConfigFile = len(passed) == 0
-	entry.IsController = len(passed) > 0
-	for _, r := range passed {
-		if r.broker == "" {
-			continue
-		}
-		entry.IsController = false
-		if entry.Loopback != "" || r.IsForwarded || !r.brokerStillAnswers(q.Connector) {
-			continue
-		}
-		if facts.IsLoopback(r.broker) {
-			entry.Loopback = r.broker
-		}
-		q.queryConfigOfEntry(r, brokers) // a setting can prove an outage, whatever the route
-	}
-	for _, contact := range brokers {
-		contact.Entry = entry
+	entry, found := sliceutil.Find(cluster.Routes, func(r *Route) bool {
+		return r.Address != "" && r.broker != "" && !r.IsViaLocalBroker && !r.IsForwarded
+	})
+	if found {
+		q.queryConfigOfEntry(entry, brokers)
 	}
 }
 
@@ -68,19 +53,4 @@ func (q *Querier) queryConfigOfEntry(r *Route, brokers []*facts.Contact) {
 	id := running[idKey].Value
 	index := slices.IndexFunc(brokers, func(b *facts.Contact) bool { return id != nil && *id == fmt.Sprint(b.NodeID) })
 	brokers[max(index, 0)].Config = facts.Observe(running)
-}
-
-// brokerStillAnswers queries r.broker again. ApiVersions would not suffice, because a broker whose
-// request threads hang can still answer it.
-func (r *Route) brokerStillAnswers(connector Connector) bool {
-	options := r.Options
-	options.Fresh = true
-	conn, err := connector.Connect(options)
-	if err != nil {
-		return false
-	}
-	defer conn.Close()
-
-	_, err = conn.DescribeCluster(context.Background(), r.broker)
-	return err == nil
 }

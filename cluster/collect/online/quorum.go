@@ -21,7 +21,7 @@ type Route struct {
 	*facts.QuorumQuery
 	Options remote.Options
 
-	// forwardedBrokers has, by node ID, the listener of each broker to which a port-forward is open.
+	// forwardedBrokers has, by node ID, the listener of each broker that a port-forward can reach.
 	forwardedBrokers map[int32]string
 
 	// These fields are set together with Status.

@@ -16,24 +16,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// maxProbedListeners limits the TLS listeners whose certificates [collect.Collect] fetches.
-const maxProbedListeners = 600
-
 // probeCertificates fetches the certificates that the cluster's TLS listeners present.
 func (c *Cluster) probeCertificates(connector Connector) []*facts.TLSListener {
 	var dial remote.DialFunc
-	limit := maxProbedListeners
+	concurrency := maxConcurrentProbes
 	if leader := c.LeaderRoute(); leader != nil && leader.IsForwarded {
 		dial = leader.Options.Dial
-		limit = source.MaxForwardedServers
+		concurrency = source.MaxConcurrentForwards
 	}
 
 	listeners := slices.Concat(c.localTLSListeners(), c.registeredTLSListeners())
-	probed, skipped := splitAtLimit(listeners, limit)
-	for _, listener := range skipped {
-		listener.Certificate = facts.NotKnown[facts.ServedCertificate](*limitReason(limit, "TLS listeners"))
-	}
-	forEachProbe(probed, func(listener *facts.TLSListener) {
+	forEachLimited(listeners, concurrency, func(listener *facts.TLSListener) {
 		listener.Certificate = readCertificate(connector, listener.Address, dial)
 	})
 	return append(listeners, c.probeFailedAddresses(connector)...)

@@ -68,20 +68,8 @@ func gradeDivergence(ranked []foundReplica, histories map[int32][]metalog.EpochS
 // gradeConflict determines whether a replica that has diverged from the best one knew its
 // conflicting records to be committed.
 func gradeConflict(replica, best *foundReplica, history, bestHistory []metalog.EpochStart) divergence {
-	// The logs are identical up to the end of the latest epoch that both have (KIP-279). Without
-	// such an epoch, the conflict may begin before this offset.
-	conflictStart := endOfEpoch(replica.end.LeaderEpoch, bestHistory, best.end.EndOffset)
-	hasCommonEpoch := false
-	for _, start := range slices.Backward(history) {
-		isSameEpoch := func(other metalog.EpochStart) bool { return other.Epoch == start.Epoch }
-		if start.Epoch <= replica.end.LeaderEpoch && slices.ContainsFunc(bestHistory, isSameEpoch) {
-			hasCommonEpoch = true
-			conflictStart = min(
-				endOfEpoch(start.Epoch, history, replica.end.EndOffset),
-				endOfEpoch(start.Epoch, bestHistory, best.end.EndOffset))
-			break
-		}
-	}
+	end := metalog.OffsetAndEpoch{Offset: replica.end.EndOffset, Epoch: replica.end.LeaderEpoch}
+	conflictStart, hasCommonEpoch := metalog.EndOfCommonEpochs(history, end, bestHistory, best.end.EndOffset)
 
 	// A broker writes its high watermarks only every few seconds, and at a clean shutdown. The
 	// value is also 0 if the checkpoint file is missing or corrupt.
@@ -95,16 +83,6 @@ func gradeConflict(replica, best *foundReplica, history, bestHistory []metalog.E
 	default:
 		return diverged
 	}
-}
-
-// endOfEpoch returns the offset at which the first later epoch in history starts, or else logEnd.
-func endOfEpoch(epoch int32, history []metalog.EpochStart, logEnd int64) int64 {
-	for _, start := range history {
-		if start.Epoch > epoch {
-			return min(start.Offset, logEnd)
-		}
-	}
-	return logEnd
 }
 
 // divergesFromHistory reports whether a follower whose log ends at end has records that a

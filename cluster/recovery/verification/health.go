@@ -147,7 +147,6 @@ func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 		}
 	}
 	result := CheckPassed.resultf("every partition is online, and in sync on all running brokers")
-	result.caveats = assessment.Reasons.Caveats
 	if slices.ContainsFunc(problems, isHangingTransaction) {
 		result.caveats = append(result.caveats, "a hanging transaction blocks read_committed consumers")
 	}

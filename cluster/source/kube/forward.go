@@ -33,8 +33,9 @@ const (
 	// podLookupTimeout bounds the request that distinguishes a stopped pod from a broken tunnel.
 	podLookupTimeout = 3 * time.Second
 
-	// maxForwards bounds the kubectl processes, because a server can advertise any address.
-	maxForwards = 64
+	// maxForwards bounds the kubectl processes that run at once. It leaves room for the controllers and
+	// for the requests in progress, in addition to the idle connections of a session.
+	maxForwards = remote.MaxTunneledServers + 16
 
 	// maxForwardOutput is the number of bytes that are kept from the end of kubectl's output.
 	maxForwardOutput = 8 << 10
@@ -50,15 +51,18 @@ var (
 )
 
 // Forwarder keeps one "kubectl port-forward" process for each port that is in use, and
-// replaces a process that has ended. It is safe for concurrent use.
+// replaces a process that has ended. At maxForwards, it stops an unused process before it starts
+// another. It is safe for concurrent use.
 type Forwarder struct {
 	client    *Client
 	ctx       context.Context // ends all processes
 	cancel    context.CancelFunc
 	processes sync.WaitGroup
 
-	mu       sync.Mutex
+	mu       sync.Mutex // guards the following fields, and those of the forwards that say so
 	forwards map[podPort]*forward
+	releases int           // counts the calls of release
+	released chan struct{} // closed and replaced by each call of release
 }
 
 // podPort is the destination of a port-forward.
@@ -70,6 +74,12 @@ type podPort struct {
 
 // forward is one kubectl process.
 type forward struct {
+	stop context.CancelFunc
+
+	// These fields are guarded by Forwarder.mu.
+	users   int // the callers of open that have not called release
+	lastUse int // Forwarder.releases after the latest release of this forward
+
 	listening chan struct{} // closed when kubectl accepts connections
 	address   string        // the local HOST:PORT; set before listening is closed
 
@@ -104,7 +114,9 @@ func (f *forward) awaitFailure(fallback error) error {
 // NewForwarder returns a forwarder that has no processes yet. The caller must close it.
 func (c *Client) NewForwarder() *Forwarder {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Forwarder{client: c, ctx: ctx, cancel: cancel, forwards: map[podPort]*forward{}}
+	return &Forwarder{
+		client: c, ctx: ctx, cancel: cancel, forwards: map[podPort]*forward{}, released: make(chan struct{}),
+	}
 }
 
 // Close stops all kubectl processes and waits for them to exit.
@@ -118,66 +130,117 @@ func (f *Forwarder) Close() error {
 	return nil
 }
 
-// open returns a forward that is listening. Unless ctx was canceled, the error is a
-// [*remote.TunnelError].
+// open returns a forward that is listening, which the caller must release. Unless ctx was canceled,
+// the error is a [*remote.TunnelError].
 func (f *Forwarder) open(ctx context.Context, target podPort) (*forward, error) {
-	current, err := f.findOrStart(target)
-	if err != nil {
-		return nil, err
+	current, released, err := f.findOrStart(target)
+	for current == nil {
+		if err != nil {
+			return nil, err
+		}
+		select {
+		case <-released:
+			current, released, err = f.findOrStart(target)
+		case <-ctx.Done():
+			return nil, lateForwardError(ctx, target)
+		}
 	}
 
 	select {
 	case <-current.listening:
 		return current, nil
 	case <-current.ended:
-		return nil, current.failure
+		err = current.failure
 	case <-ctx.Done():
-		if errors.Is(context.Cause(ctx), context.Canceled) {
-			return nil, context.Canceled
-		}
-		late := fault.New(fault.Failure, "check the connection to Kubernetes, or "+remote.TimeoutHint,
-			"'kubectl port-forward' to pod %s did not start in time", target.pod)
-		return nil, &remote.TunnelError{Reason: late.Recommending(remote.TimeoutFlag)}
+		err = lateForwardError(ctx, target)
 	}
+	f.release(current)
+	return nil, err
 }
 
-// findOrStart returns the usable forward to target, and starts kubectl if there is none.
-// The forward may not be listening yet.
-func (f *Forwarder) findOrStart(target podPort) (*forward, error) {
+// lateForwardError returns the error for a forward that was not listening when ctx ended.
+func lateForwardError(ctx context.Context, target podPort) error {
+	if errors.Is(context.Cause(ctx), context.Canceled) {
+		return context.Canceled
+	}
+	late := fault.New(fault.Failure, "check the connection to Kubernetes, or "+remote.TimeoutHint,
+		"'kubectl port-forward' to pod %s did not start in time", target.pod)
+	return &remote.TunnelError{Reason: late.Recommending(remote.TimeoutFlag)}
+}
+
+// release undoes open. The process keeps running until another forward needs its place.
+func (f *Forwarder) release(current *forward) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	current.users--
+	f.releases++
+	current.lastUse = f.releases
+	close(f.released)
+	f.released = make(chan struct{})
+}
+
+// findOrStart returns the usable forward to target, and starts kubectl if there is none. The
+// forward may not be listening yet. If all of maxForwards are in use, findOrStart instead returns a
+// channel that is closed when another attempt is worthwhile.
+func (f *Forwarder) findOrStart(target podPort) (current *forward, released <-chan struct{}, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
 	maps.DeleteFunc(f.forwards, func(_ podPort, existing *forward) bool { return existing.isBroken() })
 
 	if f.ctx.Err() != nil {
-		return nil, tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
+		return nil, nil, tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
 	}
 	if existing := f.forwards[target]; existing != nil {
-		return existing, nil
+		existing.users++
+		return existing, nil, nil
 	}
-	if len(f.forwards) >= maxForwards {
-		return nil, tunnelFailure("", "cannot reach pod %s: %d port-forwards are already open", target.pod, maxForwards)
+	if len(f.forwards) >= maxForwards && !f.stopUnused() {
+		return nil, f.released, nil
 	}
 
+	ctx, stop := context.WithCancel(f.ctx)
 	started := &forward{
+		stop:      stop,
+		users:     1,
 		listening: make(chan struct{}),
 		broken:    make(chan struct{}),
 		ended:     make(chan struct{}),
 	}
 	f.forwards[target] = started
-	f.processes.Go(func() { f.run(started, target) })
-	return started, nil
+	f.processes.Go(func() { f.run(ctx, started, target) })
+	return started, nil, nil
 }
 
-// run runs kubectl until it fails or the forwarder is closed. It reports the progress
-// through the channels of current.
-func (f *Forwarder) run(current *forward, target podPort) {
+// stopUnused stops the forward that has been unused for the longest time, and reports whether there
+// was one. It requires f.mu.
+func (f *Forwarder) stopUnused() bool {
+	var oldest *forward
+	var oldestTarget podPort
+	for target, candidate := range f.forwards {
+		if candidate.users == 0 && (oldest == nil || candidate.lastUse < oldest.lastUse) {
+			oldest = candidate
+			oldestTarget = target
+		}
+	}
+	if oldest == nil {
+		return false
+	}
+	oldest.stop()
+	delete(f.forwards, oldestTarget)
+	return true
+}
+
+// run runs kubectl until it fails or ctx ends. It reports the progress through the channels of current.
+func (f *Forwarder) run(ctx context.Context, current *forward, target podPort) {
 	// On Linux, endWithParent ties the process to the thread that started it, so that
 	// thread must stay alive while kubectl runs.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
-	ctx, kill := context.WithCancel(f.ctx)
+	defer current.stop()
+	processCtx, kill := context.WithCancel(ctx)
 	defer kill()
 	markBroken := sync.OnceFunc(func() { close(current.broken) })
 
@@ -196,16 +259,19 @@ func (f *Forwarder) run(current *forward, target podPort) {
 		},
 	}
 
-	process := f.client.portForwardCommand(ctx, target)
+	process := f.client.portForwardCommand(processCtx, target)
 	process.Stdout = stdout
 	process.Stderr = stderr
 	err := process.Run()
 	markBroken()
 
-	if hasStarted := process.ProcessState != nil; hasStarted {
-		current.failure = f.explainExit(target, stderr.tail, stdout.hasMatched)
-	} else {
+	switch {
+	case ctx.Err() != nil:
+		current.failure = tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
+	case process.ProcessState == nil:
 		current.failure = tunnelFailure("", "cannot run kubectl: %w", err)
+	default:
+		current.failure = f.explainExit(target, stderr.tail, stdout.hasMatched)
 	}
 	close(current.ended)
 }
@@ -236,8 +302,6 @@ func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool
 	reported := &commandError{client: f.client, verb: "port-forward", namespace: target.namespace, stderr: stderr}
 
 	switch {
-	case f.ctx.Err() != nil:
-		return tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
 	case portRefused().MatchString(stderr):
 		return serverDown("pod %s refused the connection on port %d", target.pod, target.port)
 	case podNotFound().MatchString(stderr):

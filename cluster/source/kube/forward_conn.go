@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 )
 
@@ -21,11 +22,14 @@ func (f *Forwarder) dial(ctx context.Context, target podPort, translate func(err
 
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", current.address)
 	if err != nil {
+		defer f.release(current)
+
 		// The local port belongs to kubectl, so this error does not mean that the pod is down.
 		fallback := tunnelFailure("", "cannot connect to the port-forward for pod %s: %s", target.pod, err.Error())
 		return nil, translate(current.awaitFailure(fallback))
 	}
-	return &forwardedConn{Conn: conn, forward: current, translate: translate}, nil
+	release := sync.OnceFunc(func() { f.release(current) })
+	return &forwardedConn{Conn: conn, forward: current, release: release, translate: translate}, nil
 }
 
 // forwardedConn is a connection through a port-forward. Until the server has sent a byte, an
@@ -33,8 +37,14 @@ func (f *Forwarder) dial(ctx context.Context, target podPort, translate func(err
 type forwardedConn struct {
 	net.Conn
 	forward     *forward
+	release     func()
 	translate   func(error) error // see [Forwarder.dial]
 	hasReceived atomic.Bool       // whether the server has sent a byte
+}
+
+func (c *forwardedConn) Close() error {
+	defer c.release()
+	return c.Conn.Close()
 }
 
 func (c *forwardedConn) Read(data []byte) (int, error) {

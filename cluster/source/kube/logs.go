@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 
 // The limits of a [Log]. Kubernetes can select the end of a log only by lines.
 const (
-	tailOption  = "--tail=5000"
+	maxLogLines = 5000
 	maxLogBytes = 1 << 20
 )
 
@@ -24,11 +25,13 @@ type Log struct {
 	Address string        // of the pod
 	Text    string        // not redacted
 	Idle    time.Duration // the time since the last line was written, or 0 if it is unknown
+	IsCut   bool          // the container has logged more than Text
 }
 
 // readLog runs the "kubectl logs" command in args for a pod.
 func (c *Client) readLog(ctx context.Context, pod Address, args []string, now time.Time) (*Log, error) {
-	output, err := c.request(ctx, pod.Namespace, nil, append(args, tailOption, "--timestamps")...)
+	args = append(args, "--tail="+strconv.Itoa(maxLogLines), "--timestamps")
+	output, err := c.request(ctx, pod.Namespace, nil, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -50,6 +53,7 @@ func parseLog(pod Address, output string, now time.Time) *Log {
 
 	// A cut within a line could separate a secret from the key that identifies it.
 	log.Text = content.String()
+	log.IsCut = len(log.Text) > maxLogBytes || strings.Count(log.Text, "\n") >= maxLogLines
 	if excess := len(log.Text) - maxLogBytes; excess > 0 {
 		_, log.Text, _ = strings.Cut(log.Text[excess:], "\n")
 	}
@@ -92,15 +96,14 @@ func (w *Workload) addLog(ctx context.Context, member *Member, summary *Descript
 // ReadOperatorLog returns what the Strimzi operator has logged about the workload since it last
 // reconciled the workload successfully. The result is nil for other kinds of workloads.
 func (w *Workload) ReadOperatorLog(ctx context.Context, now time.Time) (*Log, error) {
-	// Each operator may watch other namespaces, and only one of its replicas is active.
-	const maxOperators = 4
-
 	if w.Kind != Strimzi {
 		return nil, nil
 	}
 	operators, err := w.findOperators(ctx)
 	subject := "Kafka(" + w.Address.Namespace + "/" + w.Strimzi.Name + ")"
-	for _, operator := range operators[:min(len(operators), maxOperators)] {
+
+	// Each operator may watch other namespaces, and only one of its replicas is active.
+	for _, operator := range operators {
 		args := []string{"logs", operator.Name(), "--container=" + operator.pod.Spec.Containers[0].Name}
 		log, logErr := w.client.readLog(ctx, operator.Address, args, now)
 		if logErr == nil && strings.Contains(log.Text, subject) {

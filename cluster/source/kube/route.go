@@ -176,7 +176,10 @@ func (w *Workload) Prepare(f *Forwarder, servers []string) error {
 	results := make(chan error, len(targets))
 	for _, target := range targets {
 		go func() {
-			_, err := f.open(ctx, target)
+			opened, err := f.open(ctx, target)
+			if err == nil {
+				f.release(opened)
+			}
 			results <- err
 		}()
 	}

@@ -40,7 +40,8 @@
 //     Only the listed nodes are checked.
 //   - "voters: [1]" sets the static voters.
 //   - "metadata" changes the cluster metadata in every node's log and in liveMetadata.
-//   - "liveMetadata: {}" means that the cluster is running, with that metadata.
+//   - "liveMetadata: {}" means that the cluster is running, with that metadata. Once a quorum has
+//     a leader, the unfenced brokers that it lists answer, unless the scenario has "contacts".
 //   - "roles: controller" sets a node's process.roles. By default, a voter has both roles and
 //     any other node is a broker.
 //   - "disk" is the state of a node's disks, or of one directory: used (the default), empty,

@@ -104,10 +104,12 @@ func (files Files) expand(t testing.TB) object {
 // buildCluster converts expanded facts, and derives those that facts.yaml cannot express.
 func buildCluster(t testing.TB, cluster object) *facts.Cluster {
 	t.Helper()
+	wasRunning := facts.Reason{Cause: facts.NotProvided, Message: "the node was running"}
 	facts := decodeCluster(t, cluster)
 	for _, node := range facts.Nodes {
 		if node.Running {
 			node.RunningDirectories = node.Directories // this field has no JSON form
+			node.ForgetReplicas(wasRunning)
 		}
 	}
 	for _, query := range facts.Quorums {
@@ -115,6 +117,7 @@ func buildCluster(t testing.TB, cluster object) *facts.Cluster {
 			query.Progress.State = quorum.Advancing
 		}
 	}
+	addAnswers(facts)
 	return facts
 }
 

@@ -139,7 +139,7 @@ func TestDoctorDownloadsOlderRecordsOnlyIfInDoubt(t *testing.T) {
 	t.Parallel()
 	const (
 		lastHours = 2 * 60 * 60 // no earlier offset is needed for the last hour
-		unclean   = "an out-of-sync replica of topic orders was elected leader"
+		unclean   = "partition orders-0 had an unclean leader election"
 	)
 	tests := []struct {
 		name             string

@@ -54,6 +54,7 @@ type fakeBrokers struct {
 //	KEY=VALUE    the brokers report a setting, or hide the value if it is empty; needs "configs"
 //	ID:KEY=VALUE only one broker reports the setting
 //	features     the brokers report metadata.version 4.1-IV1 and kraft.version 1
+//	groups       the topic __consumer_offsets exists
 //	lagging      broker 5 is not in the ISR of topic orders
 func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
 	b := &fakeBrokers{conditions: args, ports: map[int32]int32{}}
@@ -231,6 +232,9 @@ func (b *fakeBrokers) metadata(req kmsg.Request) kmsg.Response {
 	}
 	if !b.has("deny") && !b.has("prefix") {
 		add("audit", []int32{5}, b.unfenced()[1:])
+	}
+	if b.has("groups") {
+		add("__consumer_offsets", []int32{4}, []int32{4})
 	}
 	return resp
 }

@@ -20,14 +20,14 @@ func (f onWrite) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// TestStatusFollowsRecovery starts a broker as soon as status has reported that it is down.
+// TestStatusFollowsRecovery reconnects a broker as soon as status has reported that it is cut off.
 func TestStatusFollowsRecovery(t *testing.T) {
 	tests := []struct {
 		flag string
 		want string // matches standard output
 	}{
-		{flag: "--watch=false", want: `\ACluster (.*\n)+12 +broker +up +0\n\nnote: .*\n\nThe cluster is healthy.*\n\z`},
-		{flag: "--watch", want: `12 is down\n.*\n\S+Z node 12 is up \(was down\)\n\S+Z the cluster is healthy.*\n\z`},
+		{flag: "--watch=false", want: `\ACluster (.*\n)+12 +broker +up +0\n\nThe cluster is healthy\.\n\z`},
+		{flag: "--watch", want: `12 is cut off.*\n.*\n\S+Z node 12 is up \(was cut.*\n\S+Z the cluster is healthy\n\z`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.flag, func(t *testing.T) {
@@ -38,7 +38,18 @@ func TestStatusFollowsRecovery(t *testing.T) {
 			app, stdout, stderr := newCapturingApp()
 			app.Out = io.MultiWriter(stdout, startBroker)
 			app.Err = io.MultiWriter(stderr, startBroker)
-			code := command.Main([]string{"kraftctl", "status", address, "--wait", "1m", tt.flag}, app)
+			broker, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer broker.Close()
+			go serveRecordedBroker(broker, quorum.ClusterID)
+
+			code := command.Main([]string{
+				"kraftctl", "status", address, "--wait", "1m", tt.flag,
+				"--resolve=127.0.0.1:19211=" + broker.Addr().String(),
+				"--resolve=127.0.0.1:19212=" + broker.Addr().String(),
+			}, app)
 			if code != 0 || !regexp.MustCompile(tt.want).MatchString(stdout.String()) {
 				t.Errorf("got exit code %d and:\n%s%s\nwant 0 and a match of %s", code, stdout, stderr, tt.want)
 			}

@@ -2,11 +2,14 @@ package coordinators
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/infer"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
@@ -55,7 +58,41 @@ func reportUncreatableTopic(p *check.Pass, topic infer.InternalTopic) {
 	}
 	f.Key = topic.FactorKey
 	f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.Feature, topic.Name)
-	f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
-		topic.FactorKey, len(metadata.Brokers)).Does(finding.Restart())
+	unregistered := findUnregisteredBrokers(p, metadata)
+	if len(unregistered) > 0 {
+		// Kafka keeps the replication factor with which it has created the topic.
+		f = f.WithEvidence("not registered: " + text.Nodes("node", unregistered))
+		f.IsSymptom = true
+		f.Fix = finding.Fixf("Do not lower %s yet.", topic.FactorKey).
+			Thenf("Find out why no broker has registered on %s. The server log shows any rejection.",
+				text.Nodes("node", unregistered))
+	} else {
+		f.Fix = finding.Casef("If the cluster should have more brokers").
+			Thenf("Start the missing brokers.").Does(finding.Start()).
+			Casef("Otherwise").
+			Thenf("Set %s=%d on all brokers and restart them.", topic.FactorKey, len(metadata.Brokers)).
+			Does(finding.Restart())
+	}
 	p.Report(f)
+}
+
+// findUnregisteredBrokers returns the sorted IDs of the nodes that should be brokers, but have no registration.
+func findUnregisteredBrokers(p *check.Pass, metadata *image.Image) []int32 {
+	var ids []int32
+	for _, n := range check.Configured(p.AllNodes) {
+		if n.IsBroker() && n.NodeID >= 0 {
+			ids = append(ids, n.NodeID)
+		}
+	}
+
+	// A broker fetches the metadata log even if the controller rejects its registration.
+	for _, node := range infer.NodeStates(p).Nodes {
+		if node.Fetches && len(node.Roles) == 0 {
+			ids = append(ids, node.ID)
+		}
+	}
+
+	ids = slices.DeleteFunc(ids, func(id int32) bool { return metadata.Brokers[id] != nil })
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }

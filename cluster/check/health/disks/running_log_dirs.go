@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/advice"
 	"github.com/kraftctl/kraftctl/cluster/check/clusterrules"
-	"github.com/kraftctl/kraftctl/cluster/check/infer"
 	"github.com/kraftctl/kraftctl/cluster/check/replicadiff"
 	"github.com/kraftctl/kraftctl/cluster/check/start/storage"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
@@ -58,11 +57,6 @@ func checkReportedLogDirs(p *check.Pass) {
 			case facts.IsNearlyFull(dir):
 				reportFullLogDir(p, probe, dir)
 			}
-		}
-	}
-	if noContact := infer.NodeStates(p).NoContact; noContact != nil && noContact.IsExpected {
-		for id, failure := range unreached {
-			unreached[id] = &facts.Reason{Cause: facts.Unreachable, Message: failure.Message, Hint: failure.Hint}
 		}
 	}
 	unreached.Record(p, "the disks, transactions and reassignments")

@@ -28,8 +28,8 @@ var partitionRecreated = finding.Register(finding.Rule{
 	Impact:   finding.Degraded,
 	What: "A broker registered without a log directory that had the last in-sync replica of a partition, and " +
 		"reported that replica in another directory. After an hour, the finding is only informational.",
-	Why: "Unless the files were moved by hand, Kafka started each partition again at offset 0. The earlier " +
-		"records are only on the missing disk.",
+	Why: "Unless the files were copied, or the directory has only got a new ID, Kafka started each partition " +
+		"again at offset 0. The earlier records are then only on the missing disk.",
 	Fix: "If the disk still exists, stop the producers and the broker.\nAdd the disk to log.dirs again, and run " +
 		"'kraftctl preflight' before you start the broker.",
 })
@@ -62,7 +62,8 @@ func checkAbandonedReplicas(p *check.Pass) {
 	abandoned := sliceutil.Filter(p.Cluster.Recent.Value.Abandoned, func(r timeline.AbandonedReplica) bool {
 		broker := state.Brokers[r.Broker]
 		isAbsent := broker != nil && !slices.Contains(broker.Directories, r.Directory)
-		return isAbsent && state.Topics.ByID(r.TopicID) != nil
+		topic := state.Topics.ByID(r.TopicID)
+		return isAbsent && topic != nil && !hasKeptRecords(p, r, topic.Name)
 	})
 	directoryOf := func(r timeline.AbandonedReplica) clusterid.ID { return r.Directory }
 	for _, replicas := range sliceutil.GroupBy(abandoned, directoryOf) {
@@ -83,12 +84,30 @@ func checkAbandonedReplicas(p *check.Pass) {
 		f.NodeID = &last.Broker
 		f.AddTopics(topics...)
 		f.Fix = returnDiskFix(p, last.Broker)
+		skipUnreadReplicas(p, last.Broker)
 
 		// The metadata cannot show that the operator has accepted the loss.
 		if infer.TimeBetween(last.Time, infer.PresentTime(p)) > timeline.FaultPeriod {
 			f.Severity = finding.Info
 		}
 		p.Report(f)
+	}
+}
+
+// hasKeptRecords reports whether a replica still has its earlier records, as it does if its directory has
+// only got a new ID or was copied.
+func hasKeptRecords(p *check.Pass, r timeline.AbandonedReplica, topic string) bool {
+	replica, _, isKnown := readReplica(p, r.Broker, metadata.PartitionName(topic, r.Partition), r.TopicID)
+	return r.IsKept || isKnown && len(replica.Epochs) > 0 && replica.Epochs[0].Epoch < r.FirstNewEpoch
+}
+
+// skipUnreadReplicas lists that the disks of a broker were passed, but could not show whether it has its records.
+func skipUnreadReplicas(p *check.Pass, broker int32) {
+	for _, n := range p.AllNodes {
+		certainty, reason := p.Cluster.Certainty(n.Facts, facts.KindReplicas)
+		if n.NodeID == broker && certainty == facts.Unknown && reason.Cause != facts.NotCollected {
+			p.SkipUnknown(fmt.Sprintf("whether broker %d has kept its records", broker), reason)
+		}
 	}
 }
 

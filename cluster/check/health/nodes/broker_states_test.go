@@ -62,8 +62,8 @@ func (o observed) cluster() *facts.Cluster {
 	}
 	cluster.Quorums = []*facts.QuorumQuery{{Address: "kafka://kafka1:9093", Status: facts.Observe(leader)}}
 	cluster.Quorums[0].Progress.State = quorum.Advancing
-	noSettings := facts.Observe(map[string]remote.BrokerConfig{})
-	cluster.RemoteConfigs = facts.BrokerConfigs{4: noSettings, 5: noSettings}
+	settings := facts.Observe(map[string]remote.BrokerConfig{"offsets.topic.replication.factor": {Value: new("2")}})
+	cluster.RemoteConfigs = facts.BrokerConfigs{4: settings, 5: settings}
 	cluster.Contacts = []*facts.Contact{{NodeID: 4, Address: "kafka4:9092", Progress: facts.Applying}, contact}
 	return cluster
 }

@@ -27,6 +27,7 @@ func checkRunningPodLog(p *check.Pass, pod *facts.Pod) {
 	if pod.Log == nil || !isContainerRunning(pod) {
 		return
 	}
+	logfindings.SkipOlderMessages(p, pod.Log)
 	log := *pod.Log
 	owner := "pod " + pod.Name
 

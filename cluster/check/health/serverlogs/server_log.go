@@ -37,6 +37,9 @@ var UnattributedLogsCheck = &check.Check{
 func checkServerLog(p *check.Pass, n *check.Node) {
 	wasQueried := n.Facts.Readiness.Known() || n.Facts.Readiness.Reason.Cause != facts.NotCollected
 	log := n.Facts.ServerLog
+	if log != nil && (log.IsArgument || !n.Facts.Ready) {
+		logfindings.SkipOlderMessages(p, log)
+	}
 
 	switch {
 	case log == nil:
@@ -102,6 +105,7 @@ func checkUnattributedLogs(p *check.Pass) {
 		if log.Errors.Known() {
 			p.MarkChecked(check.AreaLogs)
 		}
+		logfindings.SkipOlderMessages(p, log)
 		logfindings.ReportErrors(p, log, "")
 		logfindings.ReportRecurringMessages(p, log, "", log.Errors.Value)
 	}

@@ -4,8 +4,6 @@ package evidence
 
 import (
 	"cmp"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -345,20 +343,7 @@ func (w *world) passes(got result) bool {
 		return strings.Contains(got.output, complete)
 	}
 
-	// A controller's address is one of the exceptions for which the brokers may be out of reach.
-	isExcused := strings.Contains(got.output, "but no broker could be checked")
-	if isExcused && strings.HasSuffix(w.view.command, "$address1") {
-		return false
-	}
 	return got.code == cli.ExitOK
-}
-
-// admitsDenial reports whether doctor has listed a file that it may not read. Like a request that Kafka
-// denies, such a file does not keep doctor from passing.
-func (w *world) admitsDenial(f failure, got result) bool {
-	unwrapped := strings.Join(strings.Fields(got.output), " ")
-	return strings.HasPrefix(w.view.command, "doctor") && errors.Is(f.err, fs.ErrPermission) &&
-		strings.Contains(unwrapped, "permission denied")
 }
 
 func (w *world) showsSymptom(got result) bool {
@@ -399,7 +384,7 @@ func (w *world) failEachOperation() {
 	var passed []string
 	var firstOutput string
 	for _, f := range w.selectFailures(full.operations) {
-		if got := w.run(f); w.passes(got) && !w.admitsDenial(f, got) {
+		if got := w.run(f); w.passes(got) {
 			passed = append(passed, f.String())
 			firstOutput = cmp.Or(firstOutput, got.output)
 		}

@@ -138,7 +138,7 @@ func formatSummary(diagnosis *health.Diagnosis) string {
 	case problems > 0 && isRunning && diagnosis.Verdict == verdict.Unknown:
 		return found + "; cannot tell whether the cluster is healthy"
 	case problems > 0 && isRunning && diagnosis.HasProblems():
-		return found + "; the cluster is " + string(diagnosis.Verdict) + diagnosis.Caveats()
+		return found + "; the cluster is " + string(diagnosis.Verdict)
 	case problems > 0:
 		return found
 	case diagnosis.HasProblems():
@@ -148,7 +148,7 @@ func formatSummary(diagnosis *health.Diagnosis) string {
 	case diagnosis.Verdict == verdict.Unknown:
 		return "Cannot tell whether there are problems"
 	case isRunning:
-		return "No problems found" + diagnosis.Caveats()
+		return "No problems found"
 	case diagnosis.Scope == health.OfPods:
 		return "No problems found, but Kafka itself was not queried"
 	default:

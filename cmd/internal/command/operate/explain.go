@@ -62,9 +62,12 @@ Exit codes:
 			return ruleNames(), cobra.ShellCompDirectiveDefault
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			inputs, err := readExplainInputs(app, args)
+			inputs, isCut, err := readExplainInputs(app, args)
 			if err != nil {
 				return err
+			}
+			if isCut {
+				app.Notes().Note("searched only the end of a long log; to explain an earlier entry, paste it")
 			}
 			return explainInputs(app, inputs)
 		},
@@ -74,34 +77,23 @@ Exit codes:
 }
 
 // readExplainInputs returns standard input for "-", the content of each argument if all are files,
-// or else the arguments as one text.
-func readExplainInputs(app *cli.App, args []string) ([]string, error) {
+// or else the arguments as one text. isCut is true if the start of a log is omitted.
+func readExplainInputs(app *cli.App, args []string) (inputs []string, isCut bool, err error) {
 	joined := strings.Join(args, " ")
 	if joined == "-" {
 		app.Progress.Stop() // a progress indicator would disturb a user who is pasting text
-		pasted, err := readEnd(app.In)
+		pasted, isCut, err := source.ReadEnd(app.In, minTailBytes)
 		if err != nil {
-			return nil, &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot read standard input: %w", err)}
+			err = fmt.Errorf("cannot read standard input: %w", err)
+			return nil, false, &cli.ExitError{Code: cli.ExitFailure, Err: err}
 		}
-		return []string{pasted}, nil
+		return []string{pasted}, isCut, nil
 	}
 
 	if _, isRule := finding.Lookup(joined); isRule {
-		return []string{joined}, nil
+		return []string{joined}, false, nil
 	}
 	return source.ReadMessages(args)
-}
-
-// readEnd returns at least the last minTailBytes of a stream. The end of a log shows the node's state.
-func readEnd(in io.Reader) (string, error) {
-	var previous []byte
-	for {
-		chunk, err := io.ReadAll(io.LimitReader(in, minTailBytes))
-		if err != nil || len(chunk) < minTailBytes {
-			return string(previous) + string(chunk), err
-		}
-		previous = chunk
-	}
 }
 
 // explainInputs prints the rule that the input names, or the Kafka messages that the inputs contain.

@@ -179,9 +179,6 @@ func formatVerdict(s *status.Summary, doctor finding.Command) string {
 			}
 		}
 	}
-	if s.Caveats() != "" {
-		b.WriteString(text.Sentence(strings.Join(s.Reasons.Caveats, ", and ")) + "\n")
-	}
 	return b.String() + nextStep
 }
 

@@ -168,13 +168,10 @@ func examineNodes(p *check.Pass) {
 	}
 
 	if hasMetadata && !p.Cluster.StoredMetadata.Known() {
-		switch noContact := infer.NodeStates(p).NoContact; {
-		case noContact == nil:
+		if noContact := infer.NodeStates(p).NoContact; noContact != nil {
+			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: noContact.Skipped(), Reason: noContact.Failure})
+		} else {
 			requireAnswers(p, &c)
-		case noContact.IsExpected:
-			c.Caveats = []string{"no broker could be checked at its advertised address"}
-		default:
-			c.Gaps = append(c.Gaps, verdict.Gap{Skipped: noContact.Skipped()})
 		}
 	}
 	p.Conclude(c)
@@ -192,7 +189,6 @@ func unfencedBrokers(p *check.Pass) []nodestate.Node {
 // A failed handshake is a problem instead, because the broker itself has caused it.
 func requireAnswers(p *check.Pass, c *verdict.Condition) {
 	faults := infer.AddressFaults(p)
-	var uncontacted []int32
 	for _, node := range unfencedBrokers(p) {
 		contact := p.Cluster.Contact(node.ID)
 		gap := verdict.Gap{}
@@ -222,18 +218,13 @@ func requireAnswers(p *check.Pass, c *verdict.Condition) {
 		case contact.HasAnswered():
 			continue
 		case contact.Failure == nil:
-			uncontacted = append(uncontacted, node.ID)
-			continue
+			gap.Because = fmt.Sprintf("broker %d was not contacted", node.ID)
+			gap.Fix = finding.Fix{}
 		default:
 			gap = verdict.GapFor(gap.What, *contact.Failure)
 			gap.Because = fmt.Sprintf("broker %d has not answered: %s", node.ID, gap.Because)
 		}
 		c.Gaps = append(c.Gaps, gap)
-	}
-
-	// The numbers of connections and of port-forwards are limited.
-	if len(uncontacted) > 0 {
-		c.Caveats = append(c.Caveats, "kraftctl did not contact "+text.Count(len(uncontacted), "broker"))
 	}
 }
 
@@ -350,6 +341,10 @@ func countWithDownLeader(metadata *image.Image, table nodestate.Table) int {
 	return count
 }
 
+// defaultOffsetsFactor is Kafka's default of offsets.topic.replication.factor. A cluster with fewer
+// brokers cannot create the offsets topic unless its operator has lowered the setting.
+const defaultOffsetsFactor = 3
+
 // examineGroups concludes [verdict.Groups].
 func examineGroups(p *check.Pass) {
 	metadata := assessedMetadata(p)
@@ -368,6 +363,8 @@ func examineGroups(p *check.Pass) {
 		factors = infer.SettingsInFiles(p, infer.OffsetsTopic.FactorKey)
 	}
 	factor, isTooHigh := infer.FindExcessiveFactor(p, infer.OffsetsTopic, factors)
+	mayLackBrokers := len(factors) == 0 && len(metadata.Brokers) < defaultOffsetsFactor &&
+		metadata.Topics.ByName(infer.OffsetsTopic.Name) == nil
 
 	switch {
 	case len(unfencedBrokers(p)) == 0:
@@ -375,13 +372,25 @@ func examineGroups(p *check.Pass) {
 	case isTooHigh:
 		cause := infer.OffsetsTopic.DescribeFactor(factor, metadata)
 		c.Refute(verdict.Outage, "consumer groups cannot work, because "+cause)
-	case infer.NodeStates(p).NoContact != nil: // the caveat of examineNodes already says that no broker was checked
-	case len(factors) == 0 && metadata.Topics.ByName(infer.OffsetsTopic.Name) == nil:
-		c.Caveats = []string{"the offsets topic could not be checked"}
+	case infer.NodeStates(p).NoContact != nil:
+		c.IsProved = c.IsProved && !mayLackBrokers // examineNodes has the reason
+	case mayLackBrokers:
+		c.Doubt("whether consumer groups can work", unknownFactorReason(len(metadata.Brokers)))
 	}
 
 	requireSettings(p, &c)
 	p.Conclude(c)
+}
+
+// unknownFactorReason returns why it is unknown whether a small cluster can create the offsets topic.
+func unknownFactorReason(brokers int) facts.Reason {
+	return facts.Reason{
+		Message: fmt.Sprintf("%s does not exist yet, and %s could not be read; its default is %d, but the cluster has "+
+			"only %s", infer.OffsetsTopic.Name, infer.OffsetsTopic.FactorKey, defaultOffsetsFactor,
+			text.Count(brokers, "broker")),
+		Hint: "start any consumer group, which creates the topic, or query a broker as a user with the " +
+			"DescribeConfigs permission on the cluster",
+	}
 }
 
 // requireSettings adds a gap to c if a broker has not reported its settings. Reading them takes a

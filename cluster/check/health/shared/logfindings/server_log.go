@@ -291,3 +291,11 @@ func describeRepetition(recurring facts.LogError) string {
 // WhyNoFatalError explains the last error of a node that stopped without a fatal error.
 const WhyNoFatalError = "The log does not show that this error stopped the node. The process may have been " +
 	"stopped or killed."
+
+// SkipOlderMessages lists the start of a long log as not checked.
+func SkipOlderMessages(p *check.Pass, log *facts.ServerLog) {
+	if log.IsCut {
+		p.Skip("the older messages in "+log.Path,
+			"only the end of a long log is searched; to check an earlier part, save it as a separate file")
+	}
+}
