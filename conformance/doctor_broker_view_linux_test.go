@@ -178,7 +178,9 @@ func (c *hiddenCluster) verifyHiddenTopics(t *testing.T) {
 
 // verifyOnlyDescribe uses the smallest permissions that the connection guide documents.
 func (c *hiddenCluster) verifyOnlyDescribe(t *testing.T) {
-	c.expect(t, "monitor", 4, "status", 0, `is healthy, but the offsets topic could not be checked\.$`)
+	// Three brokers are enough for the default replication factor of the offsets topic.
+	c.expect(t, "monitor", 4, "status", 0, `The cluster is healthy\.$`)
+	c.expect(t, "monitor", 4, "doctor", 0, `No problems found \(checked`)
 
 	createAssignedTopic(t, connect(t, c.brokers[4].address()), "__consumer_offsets", nil, []int32{4, 5, 6})
 	c.expect(t, "monitor", 4, "status", 0, `The cluster is healthy\.$`)

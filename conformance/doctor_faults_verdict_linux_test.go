@@ -129,17 +129,12 @@ func expectedBehindBlockedPorts(p *faultPlan) []string {
 	reachesNoBroker := p.event.effect == hidesAllBrokers || len(p.nodeIDs("broker")) == 1
 	stopsGroups := p.setting == tooManyOffsetReplicas
 
-	// Whoever passes a controller or a port-forward is not expected to be on the clients' network.
-	metadataDecides := reachesNoBroker && (p.passesController || p.route == forwardedRoute)
-
 	switch {
 	case stopsGroups && reachesNoBroker && p.passesController:
 		// The setting is in the brokers' files, which a dedicated controller does not know.
-		return []string{verdictUnhealthy, verdictHealthy}
+		return []string{verdictUnhealthy, verdictUnknown}
 	case stopsGroups:
 		return []string{verdictUnhealthy}
-	case metadataDecides:
-		return []string{verdictHealthy}
 	case p.event.effect == refusesClientPort && !reachesNoBroker:
 		// A refusal may count as proof that a partition leader does not serve. A timeout never does.
 		return []string{verdictUnhealthy, verdictUnknown}
@@ -241,7 +236,7 @@ func TestExpectedVerdicts(t *testing.T) {
 		{"dropped packets, no group", dropsClientPort, []int{5}, stopGroups, failing, []string{unhealthy}},
 		{"refused connections", refusesClientPort, []int{5}, nil, failing, []string{unhealthy, unknown}},
 		{"hidden brokers", hidesAllBrokers, []int{4}, useRemoteAddress, failing, []string{unknown}},
-		{"hidden brokers, port-forward", hidesAllBrokers, []int{4}, usePortForward, failing, []string{healthy}},
+		{"hidden brokers, port-forward", hidesAllBrokers, []int{4}, usePortForward, failing, []string{unknown}},
 		{
 			"offline disk behind a firewall", failsDisk,
 			[]int{5},
@@ -249,7 +244,7 @@ func TestExpectedVerdicts(t *testing.T) {
 			working,
 			[]string{degraded, unknown},
 		},
-		{"hidden brokers, controller", hidesAllBrokers, []int{4}, useController, failing, []string{healthy}},
+		{"hidden brokers, controller", hidesAllBrokers, []int{4}, useController, failing, []string{unknown}},
 	}
 	for _, test := range tests {
 		p := &faultPlan{

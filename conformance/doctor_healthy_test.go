@@ -65,7 +65,10 @@ func TestDoctorIsSilent(t *testing.T) {
 	mustBeSilent(t, "two releases", mixed)
 	for _, target := range []string{forwarded.address(), forwarded.controllerAddress()} {
 		address, _ := startPortForward(t, target)
-		mustBeSilent(t, "a cluster behind a port-forward", nil, "kafka://"+address)
+		report := runDoctor(t, nil, "kafka://"+address)
+		if len(report.Findings) > 0 || report.Verdict != "unknown" {
+			t.Errorf("behind a port-forward: got %q, want no finding and the verdict unknown", report.firstFinding())
+		}
 	}
 
 	putUnderLoad(t, single)

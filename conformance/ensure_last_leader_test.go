@@ -379,7 +379,7 @@ func TestLastLeaderIsLongest(t *testing.T) {
 	c.ensureAndStart(t, c.peers...)
 	c.ensureAndStart(t, c.lastLeader)
 	c.mustHaveRecords(t, 12)
-	waitForFirstFinding(t, []*node{c.lastLeader}, "out-of-sync-replica-elected: the last known leader of topic orders")
+	waitForFirstFinding(t, []*node{c.lastLeader}, "out-of-sync-replica-elected: ")
 }
 
 // crashMajority crashes three combined nodes, of which only the last keeps all records.

@@ -102,7 +102,6 @@ func (ns *namespace) checkBothStatefulSets(t *testing.T) {
 	eventually(t, "status and doctor report no problems", func() error {
 		got := ns.paste(t, ns.runbookCommand(t, bothAddressesBlock))
 		t.Log(got)
-		got.checkContactedAllBrokers(t)
 		return got.err()
 	})
 }

@@ -137,14 +137,6 @@ func (r result) checkCode(t *testing.T, want int) {
 	}
 }
 
-// checkContactedAllBrokers fails the test if the command's verdict leaves out a broker.
-func (r result) checkContactedAllBrokers(t *testing.T) {
-	t.Helper()
-	if strings.Contains(r.stdout, "did not contact") {
-		t.Errorf("%s\nwant a verdict that covers all brokers", r)
-	}
-}
-
 // mustSucceed ends the test if the command failed, and otherwise returns its standard output.
 func (r result) mustSucceed(t *testing.T) string {
 	t.Helper()

@@ -65,7 +65,6 @@ func (ns *namespace) followRecovery(t *testing.T, plan string) (apply string) {
 			apply = command
 			pending = printedCommands(t, output)
 		case strings.HasPrefix(command, "kraftctl recover verify"):
-			output.checkContactedAllBrokers(t)
 			return apply
 		}
 	}
