@@ -54,8 +54,12 @@ var SharedHistoryCheck = &check.Check{
 }
 
 func checkAbandonedReplicas(p *check.Pass) {
+	if len(p.Cluster.Recent.Value.Abandoned) == 0 {
+		return
+	}
 	state, place := infer.LastKnownMetadata(p)
 	if state == nil {
+		p.Skip("the replicas that have moved to another disk", noMetadata)
 		return
 	}
 

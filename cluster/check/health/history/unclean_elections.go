@@ -42,6 +42,9 @@ var UncleanElectionsCheck = &check.Check{
 	Cluster: checkUncleanElections,
 }
 
+// noMetadata is why an event cannot be judged: its partition may no longer exist.
+const noMetadata = "the cluster metadata could not be read"
+
 // A lastCopy is a replica on an absent broker that may have records which the new leader lacks.
 type lastCopy struct {
 	broker    int32
@@ -53,8 +56,12 @@ type lastCopy struct {
 }
 
 func checkUncleanElections(p *check.Pass) {
+	if len(p.Cluster.Recent.Value.Elections) == 0 {
+		return
+	}
 	state, source := infer.LastKnownMetadata(p)
 	if state == nil {
+		p.Skip("the unclean elections", noMetadata)
 		return
 	}
 
