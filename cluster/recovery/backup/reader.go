@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/archive"
@@ -26,6 +28,10 @@ const (
 // maxSmallFileSize is the size in bytes of the largest file that is read into memory.
 const maxSmallFileSize = 4 << 20
 
+// maxOpenFiles is the number of files that stay open during an attempt, so that they can be read even
+// if the node deletes them. It leaves room under the lowest usual limit, which is 256 descriptors.
+const maxOpenFiles = 64
+
 // defaultFileMode is the mode of generated files, and of files whose mode is unknown.
 const defaultFileMode fs.FileMode = 0o644
 
@@ -36,6 +42,10 @@ type nodeReader struct {
 
 	log       *metalog.Log // the listing of Dir; nil until openLog is called, or if Dir is missing
 	openFiles []io.Closer
+
+	// change is the first changedError of a [reopenedFile]. The check of a log would otherwise report
+	// the file as unreadable.
+	change atomic.Pointer[error]
 }
 
 // openLog lists the metadata log and sets r.log. It must be called before any file is opened.
@@ -76,7 +86,7 @@ func (r *nodeReader) displayPath(sourcePath string) string {
 	return path.Join(r.DisplayRoot, sourcePath)
 }
 
-// open opens a file and keeps it open until r is closed. If the file does not exist, the
+// open returns a file that is readable until r is closed. If the file does not exist, the
 // error is a changedError, since the node must have deleted it after it was listed.
 func (r *nodeReader) open(name string) (archive.File, error) {
 	sourcePath := r.sourcePath(name)
@@ -107,8 +117,46 @@ func (r *nodeReader) open(name string) (archive.File, error) {
 	}
 
 	readerAt := file.(io.ReaderAt) // required of every file in r.FS
+
+	// SameFile is false for a file in an archive, which needs no descriptor.
+	if len(r.openFiles) > maxOpenFiles && os.SameFile(info, info) {
+		r.openFiles = r.openFiles[:len(r.openFiles)-1]
+		_ = file.Close() // nothing was written
+		readerAt = reopenedFile{node: r, sourcePath: sourcePath, info: info}
+	}
 	content := inputfs.Content{R: readerAt, Size: info.Size(), Modified: info.ModTime()}
 	return archive.File{Name: name, Mode: mode, Content: content}, nil
+}
+
+// reopenedFile opens its file for each read, because a log can have more files than a process may open.
+type reopenedFile struct {
+	node       *nodeReader
+	sourcePath string
+	info       fs.FileInfo // identifies the file
+}
+
+// ReadAt implements [io.ReaderAt]. It returns a changedError if the file was deleted or replaced.
+func (f reopenedFile) ReadAt(p []byte, pos int64) (n int, err error) {
+	defer func() {
+		if isChanged(err) {
+			f.node.change.CompareAndSwap(nil, new(err))
+		}
+	}()
+
+	file, err := f.node.FS.Open(f.sourcePath)
+	if err != nil {
+		return 0, f.node.openError(f.sourcePath, err)
+	}
+	defer file.Close()
+
+	info, err := file.Stat()
+	if err != nil {
+		return 0, f.node.openError(f.sourcePath, err)
+	}
+	if !os.SameFile(info, f.info) {
+		return 0, changedError(f.node.displayPath(f.sourcePath) + " was replaced")
+	}
+	return file.(io.ReaderAt).ReadAt(p, pos)
 }
 
 // openIfExists is like open, but a missing file is not an error. It is for files that were
