@@ -35,12 +35,16 @@ func findInYAMLTree(t *testing.T, lookupEnv func(string) (string, bool), paths .
 func TestFindYAMLInDirectory(t *testing.T) {
 	found := findInYAMLTree(t, nil, "d")
 
-	var paths []string
+	var paths, failures []string
 	for _, source := range found.Sources {
-		paths = append(paths, source.Path)
-		if source.Err != nil {
-			t.Errorf("%s: unexpected error: %v", source.Path, source.Err)
+		if source.Err == nil {
+			paths = append(paths, source.Path)
+		} else {
+			failures = append(failures, source.Path+": "+source.Err.Error())
 		}
+	}
+	if len(failures) != 1 || !strings.HasPrefix(failures[0], "d/other/broken-k.yaml: line 3") {
+		t.Errorf("got the errors %q, want only line 3 of d/other/broken-k.yaml", failures)
 	}
 	wantPaths := []string{"d/compose.yaml#k1", "d/compose.yaml#k2", "d/compose.yaml#k3"}
 	if !slices.Equal(paths, wantPaths) {
@@ -54,15 +58,8 @@ func TestFindYAMLInDirectory(t *testing.T) {
 		t.Errorf("Notes = %q, want only the detected Kafka version", found.Notes)
 	}
 	skipped := find.GroupSkipped(found.NotChecked)
-	if len(skipped) != 2 {
-		t.Fatalf("GroupSkipped() = %+v, want 2 entries", skipped)
-	}
-	invalid := skipped[0]
-	if !strings.Contains(invalid.What, "d/other/broken-k.yaml") || !strings.Contains(invalid.Because, "line 3") {
-		t.Errorf("first entry = %+v, want line 3 of d/other/broken-k.yaml", invalid)
-	}
-	if want := "1 template (d/other/helm.yaml)"; skipped[1].What != want {
-		t.Errorf("second entry = %+v, want %q", skipped[1], want)
+	if want := "1 template (d/other/helm.yaml)"; len(skipped) != 1 || skipped[0].What != want {
+		t.Errorf("GroupSkipped() = %+v, want only %q", skipped, want)
 	}
 }
 

@@ -195,6 +195,10 @@ type Skipped struct {
 	// only a part of a node was skipped.
 	Kind string `json:"kind,omitempty"`
 
+	// IsOutOfScope is true if the item has a Kind, but is no KRaft node that would be deployed. Examples
+	// are a ZooKeeper broker and the backup copy of a file.
+	IsOutOfScope bool `json:"-"`
+
 	// Rules are the rules of the checks that skipped the item. See [Skipped.MayHide].
 	Rules []*Rule `json:"-"`
 

@@ -39,10 +39,22 @@ type fileReference struct {
 	service string // the service that is extended; empty if the whole file is merged
 }
 
+// newProject returns a project without files, whose nodes and errors belong to r.
+func (w *workspace) newProject(r *Result) *project {
+	return &project{
+		workspace:          w,
+		result:             r,
+		sections:           map[string]map[string]*node{},
+		invalidEnvFiles:    map[string]error{},
+		unreadableEnvFiles: map[string]error{},
+	}
+}
+
 // loadProject merges files, of which the first determines the project's directory. The project's
 // nodes and errors belong to r.
 func (w *workspace) loadProject(r *Result, files []string) *project {
-	p := &project{workspace: w, result: r, files: sliceutil.Map(files, filepath.Clean)}
+	p := w.newProject(r)
+	p.files = sliceutil.Map(files, filepath.Clean)
 	p.root = p.newScope(filepath.Dir(files[0]), nil)
 	p.name = p.findName()
 	p.model = p.root.loadFiles(p.files, 0)

@@ -33,6 +33,29 @@ func (p *project) readMounts(definition *node, s *service) {
 	}
 }
 
+// markEmptyVolumes marks the volumes in which nothing can put a server.properties: Docker creates
+// them, and only images that run their own start script mount them.
+func markEmptyVolumes(services []service) {
+	mayWrite := func(s service) bool {
+		return len(s.words()) > 0 || s.hasUnknownLayout || !isKnownImage(s.Image) || !s.mayBeNode()
+	}
+	mayBeFilled := map[string]bool{}
+	for _, s := range services {
+		for _, m := range s.mounts {
+			volume, _, _ := strings.Cut(m.source, "/") // without a subpath
+			mayBeFilled[volume] = mayBeFilled[volume] || m.source != "" && !m.isReadOnly && mayWrite(s)
+		}
+	}
+
+	for _, s := range services {
+		for i, m := range s.mounts {
+			if m.isNew && !mayBeFilled[m.source] && !mayWrite(s) {
+				s.mounts[i].isEmpty = true
+			}
+		}
+	}
+}
+
 // readFileMount converts an entry of a service's configs or secrets. A relative target is in dir.
 // The mount has neither a source nor content if the file comes from Docker or from a variable.
 func (p *project) readFileMount(entry *node, section, dir string) mount {
@@ -42,7 +65,7 @@ func (p *project) readFileMount(entry *node, section, dir string) mount {
 		target = path.Join(dir, target)
 	}
 
-	definition := p.model.get(section, name)
+	definition := p.definition(section, name)
 	m := mount{target: path.Clean(target), place: entry.Place, isFile: true, isReadOnly: true}
 	m.content = definition.get("content")
 	if file := definition.get("file"); file != nil && file.value != "" {
@@ -65,7 +88,7 @@ func (p *project) readVolume(entry *node) mount {
 	}
 	m.place = entry.Place
 	m.isVolume = isVolumeName(m.source)
-	m.isNew = entry.text("type") != "tmpfs" && p.createsVolume(m.source)
+	m.isNew = cmp.Or(entry.text("type"), "volume") == "volume" && p.createsVolume(m.source)
 
 	// Docker requires a subpath to exist, so something else has prepared the volume.
 	if subpath := entry.text("volume", "subpath"); subpath != "" && m.isVolume {
@@ -153,7 +176,7 @@ func cutVolumeField(spec string) (field, rest string, found bool) {
 
 // createsVolume reports whether Compose creates an ordinary volume for the source of a mount.
 func (p *project) createsVolume(source string) bool {
-	definition := p.model.get("volumes", source)
+	definition := p.definition("volumes", source)
 	hasOtherDriver := cmp.Or(definition.text("driver"), "local") != "local"
 	if isExternal(definition) || hasOtherDriver || definition.get("driver_opts") != nil {
 		return false

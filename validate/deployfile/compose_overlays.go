@@ -60,7 +60,7 @@ func isComplete(definition *node) bool {
 }
 
 // defines reports whether the project has a complete service with the given name.
-func (p *project) defines(name string) bool { return isComplete(p.model.get("services", name)) }
+func (p *project) defines(name string) bool { return isComplete(p.definition("services", name)) }
 
 // withBases returns the project in which p is an overlay on the files that define its incomplete
 // services. It returns p if there are no such files, or if p changes no Kafka node.

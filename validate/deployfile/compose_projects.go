@@ -169,7 +169,7 @@ func (w *workspace) listedFiles(neighbor *Result) []string {
 		return nil
 	}
 
-	dotenv := (&project{workspace: w, result: neighbor}).newScope(dir, nil).dotenv
+	dotenv := w.newProject(neighbor).newScope(dir, nil).dotenv
 	separators := cmp.Or(dotenv["COMPOSE_PATH_SEPARATOR"], ":;") // the default is ";" on Windows
 	return strings.FieldsFunc(dotenv[variable], func(c rune) bool { return strings.ContainsRune(separators, c) })
 }

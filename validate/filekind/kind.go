@@ -144,9 +144,10 @@ var (
 	}
 
 	// The reason for these kinds is the error of the individual file.
-	InvalidYAML = &Kind{Noun: "invalid YAML file", Fix: "Correct the YAML."}
-	Unreadable  = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it."}
-	Outside     = &Kind{
+	Oversized  = &Kind{Noun: "oversized file", Fix: "Split the file, or pass only its Kafka nodes."}
+	TooDeep    = &Kind{Noun: "deep path", Fix: "Pass the directory to 'kraftctl validate'."}
+	Unreadable = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it."}
+	Outside    = &Kind{
 		Noun:   "symbolic link",
 		Reason: "the target is outside the given paths or in .git, or cannot be resolved",
 		Fix:    "If you trust the link, also pass the directory of its target, or pass --resolve-references.",

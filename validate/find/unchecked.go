@@ -2,10 +2,12 @@ package find
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
@@ -19,7 +21,18 @@ func UncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skip
 		What:    name,
 		Kind:    kind.Noun,
 		Because: cmp.Or(reason, kind.Reason),
+
+		IsOutOfScope: kind == filekind.Backup,
 	}.WithFix(kind.FixFor(name))
+}
+
+// addUnchecked lists a file that was read, but from which no node was checked.
+func (f *finder) addUnchecked(file *inputFile, kind *filekind.Kind, reason string) {
+	skipped := UncheckedFile(file.name, kind, reason)
+	if file.usesZooKeeper || filekind.UsesOnlyZooKeeper(file.text) {
+		skipped.IsOutOfScope = true
+	}
+	f.unchecked = append(f.unchecked, skipped)
 }
 
 // listUnchecked adds to f.NotChecked every file that configures a node but was neither checked
@@ -41,7 +54,14 @@ func (f *finder) listUnchecked(files []*inputFile) {
 		case f.Covered[filepath.Clean(file.name)]:
 			continue
 		case file.kind != nil:
-			f.unchecked = append(f.unchecked, UncheckedFile(file.name, file.kind, ""))
+			f.addUnchecked(file, file.kind, "")
+		case file.isTruncated:
+			// Nobody writes a script or a template of that size, so the file does not fail the run.
+			f.NotChecked = append(f.NotChecked, finding.Skipped{
+				File:    file.name,
+				What:    "the remaining text",
+				Because: fmt.Sprintf("only the first %d MiB of a file are searched for nodes", fsx.MaxRead>>20),
+			})
 		case file.named:
 			f.Notes = append(f.Notes, "found no Kafka node in "+displayName(file.name))
 		}

@@ -26,7 +26,7 @@ func (f *finder) addPath(arg string) error {
 	case arg == "":
 		return errors.New("PATH must not be empty")
 	case statErr == nil && info.IsDir():
-		f.walk(arg, f.addNamed) // an unreadable directory fails the run
+		f.walk(arg, 0, f.addNamed) // an unreadable directory fails the run
 	case statErr == nil:
 		f.addNamed(arg, nil)
 	case strings.ContainsAny(arg, globChars):
@@ -109,10 +109,20 @@ func literalDir(fsys fsx.Reader, name string) string {
 	return dir
 }
 
+// maxTreeDepth limits the levels of directories that are searched. Each level is opened by its
+// whole path, whose links are resolved first, so the time grows with the cube of the depth.
+const maxTreeDepth = 100
+
 // walk adds the files below a directory. Like grep -r, it follows symbolic links to files,
 // but not to directories, which could form a cycle. It calls onError for each directory that
 // cannot be read, except for hidden ones and those below them.
-func (f *finder) walk(dir string, onError func(dir string, err error)) {
+func (f *finder) walk(dir string, depth int, onError func(dir string, err error)) {
+	if depth > maxTreeDepth {
+		reason := fmt.Sprintf("the directory exceeds the limit of %d levels below the path", maxTreeDepth)
+		f.unchecked = append(f.unchecked, UncheckedFile(dir, filekind.TooDeep, reason))
+		return
+	}
+
 	entries, err := f.fsys.ReadDir(dir)
 	if err != nil {
 		onError(dir, err)
@@ -126,11 +136,13 @@ func (f *finder) walk(dir string, onError func(dir string, err error)) {
 			continue
 		case entry.IsDir() && strings.HasPrefix(entry.Name(), "."):
 			// Private directories such as .ssh are common, and must not fail the run.
-			f.walk(name, func(dir string, err error) {
-				f.unchecked = append(f.unchecked, UncheckedFile(dir, filekind.Unreadable, withoutPath(err).Error()))
+			f.walk(name, depth+1, func(dir string, err error) {
+				skipped := UncheckedFile(dir, filekind.Unreadable, withoutPath(err).Error())
+				skipped.IsOutOfScope = true
+				f.unchecked = append(f.unchecked, skipped)
 			})
 		case entry.IsDir():
-			f.walk(name, onError)
+			f.walk(name, depth+1, onError)
 		case filekind.ByName(name) != nil:
 			f.candidates = append(f.candidates, name)
 		}

@@ -1,7 +1,7 @@
 package packaging
 
 import (
-	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -56,7 +56,7 @@ type ImageChange struct {
 func ParseKustomization(data []byte) (Kustomization, error) {
 	const maxSize = 1 << 20 // decoding can take a hundred times the size of the text
 	if len(data) > maxSize {
-		return Kustomization{}, errors.New("the file is too large")
+		return Kustomization{}, fmt.Errorf("the file exceeds the size limit of %d MiB", maxSize>>20)
 	}
 
 	var fields map[string]any

@@ -135,7 +135,7 @@ func (t *textReport) writeSummary(report *validate.Report) {
 		t.printf("%s could not be read.\n", text.Count(files.unreadable, "file"))
 	}
 	if report.FailsAsIncomplete() {
-		t.b.WriteString("The run failed because fail-on-unchecked is set and not all nodes were checked.\n")
+		t.b.WriteString("The run failed because not all KRaft nodes were checked.\n")
 	}
 }
 

@@ -45,6 +45,7 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 		t.printf("note: %s\n", plain(note))
 	}
 	t.b.WriteString(Renderer{Verbose: true}.NotChecked(find.GroupSkipped(report.NotChecked)))
+	t.writeExemptions(report)
 	t.writeNodeTable(report, o.TableWidth)
 	if o.Verbose {
 		t.writeClusterTable(report.Clusters, o.TableWidth)

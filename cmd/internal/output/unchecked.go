@@ -3,9 +3,11 @@
 package output
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/filekind"
@@ -35,6 +37,26 @@ func describeUnchecked(report *validate.Report) string {
 	return text.And(phrases)
 }
 
+// writeExemptions writes the settings with which the unchecked files would not fail the run.
+func (t *textReport) writeExemptions(report *validate.Report) {
+	const maxEntries = 10
+
+	failing := sliceutil.Filter(report.NotChecked, report.FailsFor)
+	files := sliceutil.SortedSet(sliceutil.Map(failing, func(s finding.Skipped) string { return s.File }))
+	if len(files) == 0 || report.FailsWithoutNode() {
+		return // a run without any node would still fail
+	}
+
+	t.printf("To exempt what cannot be checked, add this to %s:\n  ignore:\n", validate.SettingsName)
+	for _, file := range files[:min(len(files), maxEntries)] {
+		t.printf("    - %s\n", plain(validate.ExemptionFor(file)))
+	}
+	if omitted := len(files) - maxEntries; omitted > 0 {
+		t.printf("    # and %s; a path can also be a directory\n", text.Count(omitted, "more file"))
+	}
+	t.b.WriteByte('\n')
+}
+
 // uncheckedFindings describes what was not checked, for formats that have only findings.
 // The findings are errors only if they fail the run.
 func uncheckedFindings(report *validate.Report) []finding.Finding {
@@ -49,8 +71,10 @@ func uncheckedFindings(report *validate.Report) []finding.Finding {
 		if !skipped.Fix.IsEmpty() {
 			f.Message = strings.TrimSuffix(f.Message, ".") + ". " + skipped.Fix.Text
 		}
-		if report.FailOnUnchecked && skipped.IsNode() {
+		if report.FailsFor(skipped) {
 			f.Severity = finding.Error
+			f.Message = fmt.Sprintf("%s. To exempt the file, add this entry to the ignore list in %s: %s",
+				strings.TrimSuffix(f.Message, "."), validate.SettingsName, validate.ExemptionFor(skipped.File))
 		}
 		all = append(all, f)
 	}

@@ -30,11 +30,7 @@ var addListenerFirst = finding.Advice("Use three rolling restarts: add a second 
 
 // checkConnections reports the steps of a connection that fail between old and new nodes.
 func (c *comparison) checkConnections() {
-	// A few peers of each role stand for the others, which keeps the time linear.
-	const sampleSize = 3
-	controllers := sliceutil.Filter(c.pairs, func(p nodePair) bool { return p.before.Controller })
-	brokers := sliceutil.Filter(c.pairs, func(p nodePair) bool { return p.before.Broker })
-	peers := slices.Concat(controllers[:min(len(controllers), sampleSize)], brokers[:min(len(brokers), sampleSize)])
+	peers := c.samplePeers()
 
 	// The first node that makes a change is reported. Controllers come first, because the other nodes
 	// only follow their listeners.
@@ -56,6 +52,45 @@ func (c *comparison) checkConnections() {
 			}
 		}
 	}
+}
+
+// samplePeers returns the nodes that stand for all others as the peers of a restarted node, which keeps
+// the time linear. The nodes that it leaves out accept and open the same connections as one in the
+// result, or else are listed as not checked.
+func (c *comparison) samplePeers() []nodePair {
+	const (
+		perKind  = 2 // a node is not its own peer
+		maxKinds = 20
+	)
+
+	kinds := sliceutil.GroupBy(c.pairs, func(p nodePair) string {
+		return connectionMark(p.before) + connectionMark(p.after)
+	})
+	if len(kinds) > maxKinds {
+		c.notChecked = append(c.notChecked, finding.Skipped{
+			File:    kinds[maxKinds][0].after.DefiningFile(),
+			What:    "some connections during a rolling restart",
+			Because: fmt.Sprintf("the cluster exceeds the limit of %d nodes with different security settings", maxKinds),
+		})
+		kinds = kinds[:maxKinds]
+	}
+
+	var peers []nodePair
+	for _, kind := range kinds {
+		peers = append(peers, kind[:min(len(kind), perKind)]...)
+	}
+	return peers
+}
+
+// connectionMark is equal for the nodes that take part in the cluster's connections in the same way.
+func connectionMark(n *model.Node) string {
+	listener, _ := model.FindEndpoint(n.ValidListeners, n.ControllerName())
+	mark := fmt.Sprint(n.ValidRoles(), listener.Port)
+	for _, kind := range []connection.Kind{connection.ToController, connection.ToBroker} {
+		client, server := connection.Ends(n.Node, n.Node, kind)
+		mark += fmt.Sprint(client.Fingerprint(), server.Fingerprint())
+	}
+	return mark
 }
 
 // A topic groups the failures that share one finding.

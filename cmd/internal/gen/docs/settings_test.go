@@ -56,9 +56,11 @@ func addSettingsSchema(pages map[string][]byte) error {
 			"description": "which rules apply",
 			"enum":        []model.Profile{model.DefaultProfile, model.Production},
 		},
-		"severities":        closedObject(severityByRule),
-		"fail-on-unchecked": object{"description": "fail if a node was not checked", "type": "boolean"},
-		"ignore":            object{"type": "array", "items": ignoreEntry},
+		"severities": closedObject(severityByRule),
+		"fail-on-unchecked": object{
+			"description": "fail if a KRaft node was not checked", "type": "boolean", "default": true,
+		},
+		"ignore": object{"type": "array", "items": ignoreEntry},
 	})
 	schema["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	schema["title"] = "Settings of kraftctl validate: " + validate.SettingsName
