@@ -19,7 +19,7 @@ inputs:
     description: The least severity that fails the job, error, warning or info
     default: error
   base:
-    description: The commit or branch to compare with, to warn about changes that would harm a running cluster; empty for none
+    description: The commit or branch to compare with, to report changes that would harm a running cluster; empty for none
     default: ${{ github.event.pull_request.base.sha || github.event.merge_group.base_sha || github.event.before }}
   sarif-file:
     description: A file for a SARIF report, to be uploaded with github/codeql-action/upload-sarif; empty for none
@@ -30,7 +30,7 @@ inputs:
 
 outputs:
   exit-code:
-    description: 0 nothing at the fail level, 1 findings, 2 wrong usage, no node checked, or a named file that cannot be read
+    description: 0 nothing at the fail level, 1 findings or an unchecked KRaft node, 2 wrong usage, no node checked, or an unreadable or invalid file
     value: ${{ steps.validate.outputs.exit-code }}
 
 runs:

@@ -2,7 +2,7 @@
 
 package conformance
 
-// This file deploys the changes that "validate --base" warns about. Other tests cover another cluster
+// This file deploys the changes that "validate --base" reports. Other tests cover another cluster
 // ID (TestBrokerIdentities) and added static voters (TestAddStaticVoters).
 
 import (
@@ -33,12 +33,12 @@ func reviewChange(t *testing.T, extension string, before, after []string) string
 	return runCommand(t, "", kraftctl(t), args...).stdout
 }
 
-// mustWarn checks that a report has one finding about a change, or none if warning is empty.
-func mustWarn(t *testing.T, report, warning string) {
+// mustReportChange checks that a report has one finding about a change, or none if headline is empty.
+func mustReportChange(t *testing.T, report, headline string) {
 	t.Helper()
-	want := min(len(warning), 1)
-	if strings.Count(report, "To accept this change") != want || !strings.Contains(report, warning) {
-		t.Errorf("got the report\n%s\nwant %d findings about a change: %q", report, want, warning)
+	want := min(len(headline), 1)
+	if strings.Count(report, "To accept this change") != want || !strings.Contains(report, headline) {
+		t.Errorf("got the report\n%s\nwant %d findings about a change: %q", report, want, headline)
 	}
 }
 
@@ -71,10 +71,10 @@ func TestChangesToOneNode(t *testing.T) {
 	h.send(t, "stop 1")
 
 	base := mustReadFile(t, n.conf)
-	change := func(warning string, replacements ...string) {
+	change := func(headline string, replacements ...string) {
 		t.Helper()
 		head := strings.NewReplacer(replacements...).Replace(base)
-		mustWarn(t, reviewChange(t, ".properties", []string{base}, []string{head}), warning)
+		mustReportChange(t, reviewChange(t, ".properties", []string{base}, []string{head}), headline)
 		mustWriteFile(t, n.conf, head, 0o644)
 	}
 	hasTopic := func() bool {
@@ -133,7 +133,7 @@ func TestChangesToOneNode(t *testing.T) {
 	older := fetchKafka(t, "4.1.2")
 	report := reviewChange(t, ".yaml",
 		[]string{fmt.Sprintf(service, n.kafka.version)}, []string{fmt.Sprintf(service, older.version)})
-	mustWarn(t, report, "downgraded from Kafka 4.3 to 4.1")
+	mustReportChange(t, report, "downgraded from Kafka 4.3 to 4.1")
 	mustWriteFile(t, n.conf, base, 0o644)
 	mustExit(t, newHost(t, older), n, "UnsupportedVersionException")
 }
@@ -144,8 +144,8 @@ func portOf(n *node, listener string) string {
 }
 
 // beginRollout changes the files of all nodes, restarts only the first node, and writes. The write must
-// fail if and only if validate has a warning.
-func (c *namedCluster) beginRollout(t *testing.T, first *node, warning string, replacements ...string) {
+// fail if and only if validate has a headline.
+func (c *namedCluster) beginRollout(t *testing.T, first *node, headline string, replacements ...string) {
 	t.Helper()
 	t.Logf("replacing %q", replacements)
 	var before, after []string
@@ -154,10 +154,10 @@ func (c *namedCluster) beginRollout(t *testing.T, first *node, warning string, r
 		after = append(after, strings.NewReplacer(replacements...).Replace(before[i]))
 		mustWriteFile(t, n.conf, after[i], 0o644)
 	}
-	mustWarn(t, reviewChange(t, ".properties", before, after), warning)
+	mustReportChange(t, reviewChange(t, ".properties", before, after), headline)
 
 	c.restart(t, first)
-	if warning == "" {
+	if headline == "" {
 		c.mustWrite(t)
 	} else if c.write(t) == nil {
 		t.Errorf("%q: the writes succeeded during the rolling restart, want a failure", replacements)
@@ -171,9 +171,9 @@ func TestChangesToBrokerListener(t *testing.T) {
 	c := startNamedCluster(t, false)
 	c.mustWrite(t)
 
-	roll := func(warning string, replacements ...string) {
+	roll := func(headline string, replacements ...string) {
 		t.Helper()
-		c.beginRollout(t, c.nodes[2], warning, replacements...)
+		c.beginRollout(t, c.nodes[2], headline, replacements...)
 
 		// Only the transition is harmful.
 		c.restart(t, c.nodes[3])

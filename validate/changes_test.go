@@ -234,6 +234,7 @@ func TestChanges(t *testing.T) {
 		base, head memoryFS
 		edit       []string
 		want       string
+		isWarning  bool
 	}{
 		{name: "node ID", base: props, edit: []string{"id=12", "id=13"}, want: "b12.properties:2 node.id changes"},
 		{
@@ -270,7 +271,8 @@ func TestChanges(t *testing.T) {
 		{name: "one voter's host", base: props, edit: []string{"c3:", "c4:"}},
 		{
 			name: "two voters' hosts", base: props, edit: []string{"c2:", "d2:", "c3:", "d3:"},
-			want: "c1.properties:4 2 of the 3 static voters",
+			want:      "c1.properties:4 2 of the 3 static voters",
+			isWarning: true,
 		},
 		{name: "static to dynamic", base: props, head: dynamic, want: "c1.properties:4 the quorum changes"},
 		{
@@ -284,27 +286,33 @@ func TestChanges(t *testing.T) {
 		{name: "controller as a template", base: dynamic, edit: []string{"node.id=3", "node.id={{ id }}"}},
 		{
 			name: "controller port", base: props, edit: []string{"9093", "9193"},
-			want: "c1.properties:3 the port of controller listener CONTROLLER changes from 9093 to 9193",
+			want:      "c1.properties:3 the port of controller listener CONTROLLER changes from 9093 to 9193",
+			isWarning: true,
 		},
 		{
 			name: "controller port in a dynamic quorum", base: dynamic, edit: []string{"9093", "9193"},
-			want: "c1.properties:3 the port",
+			want:      "c1.properties:3 the port",
+			isWarning: true,
 		},
 		{
 			name: "controller listener name", base: props, edit: []string{"CONTROLLER", "QUORUM"},
-			want: "c1.properties:5 controller.listener.names changes",
+			want:      "c1.properties:5 controller.listener.names changes",
+			isWarning: true,
 		},
 		{
 			name: "controller protocol", base: props, edit: []string{"CONTROLLER:PLAINTEXT", "CONTROLLER:SSL"},
-			want: "c1.properties:7 the protocol of listener CONTROLLER",
+			want:      "c1.properties:7 the protocol of listener CONTROLLER",
+			isWarning: true,
 		},
 		{
 			name: "inter-broker listener name", base: props, edit: []string{"INTERNAL", "REPLICATION"},
-			want: "b11.properties:4 the inter-broker listener changes",
+			want:      "b11.properties:4 the inter-broker listener changes",
+			isWarning: true,
 		},
 		{
 			name: "inter-broker protocol", base: props, edit: []string{"INTERNAL:PLAINTEXT", "INTERNAL:SSL"},
-			want: "b11.properties:8 the protocol of listener INTERNAL",
+			want:      "b11.properties:8 the protocol of listener INTERNAL",
+			isWarning: true,
 		},
 		{
 			name: "version in the settings", base: withSettings, edit: []string{`"4.2"`, `"4.1"`},
@@ -361,7 +369,10 @@ func TestChanges(t *testing.T) {
 			name: "renamed service with an anonymous volume", base: compose.edit("[store:", "["),
 			edit: []string{"  kafka:", "  other:"}, want: "compose.yaml:2 renaming service kafka to service other",
 		},
-		{name: "hidden volume", base: compose.edit("/data]", "]"), head: compose, want: "compose.yaml:4 the node's"},
+		{
+			name: "hidden volume", base: compose.edit("/data]", "]"), head: compose, want: "compose.yaml:4 the node's",
+			isWarning: true,
+		},
 		{name: "unnamed volume", base: compose.edit("[store:", "["), head: compose, want: "compose.yaml:4 the node's"},
 		{name: "tmpfs", base: compose.edit("volumes: [store:", "tmpfs: ["), head: compose},
 		{name: "listeners of the only node", base: compose, edit: []string{"9093", "9193"}},
@@ -476,12 +487,14 @@ func TestChanges(t *testing.T) {
 		},
 		{
 			name: "role of a pool", base: strimzi, edit: []string{"[broker]\n", "[broker, controller]\n"},
-			want: "kafka.yaml:21 process.roles changes",
+			want:      "kafka.yaml:21 process.roles changes",
+			isWarning: true,
 		},
 		{
 			name: "broker role of the controllers", base: strimzi,
-			edit: []string{"[controller]", "[controller, broker]"},
-			want: "kafka.yaml:13 process.roles changes",
+			edit:      []string{"[controller]", "[controller, broker]"},
+			want:      "kafka.yaml:13 process.roles changes",
+			isWarning: true,
 		},
 		{name: "Strimzi downgrade", base: strimzi, edit: []string{"4.1.0", "4.0.0"}, want: "kafka.yaml:6 the version"},
 		{
@@ -515,8 +528,12 @@ func TestChanges(t *testing.T) {
 			f := changes[0]
 			file := strings.TrimPrefix(f.File, "head/")
 			got := fmt.Sprintf("%s:%d %s", file, f.Line, f.Message)
-			if !strings.HasPrefix(got, test.want) || f.Severity != finding.Warning {
-				t.Errorf("got the %s %q, want the warning %q", f.Severity, got, test.want)
+			wantSeverity := finding.Error
+			if test.isWarning {
+				wantSeverity = finding.Warning
+			}
+			if !strings.HasPrefix(got, test.want) || f.Severity != wantSeverity {
+				t.Errorf("got the %s %q, want the %s %q", f.Severity, got, wantSeverity, test.want)
 			}
 			fixes.CheckReport(t, changes)
 

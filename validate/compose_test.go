@@ -184,13 +184,13 @@ func TestComposeNetwork(t *testing.T) {
 
 func TestVariablesWithAnotherImagesPrefix(t *testing.T) {
 	const (
-		ignored = "warning unknown-key"
+		ignored = "error unknown-key"
 		add     = "&kafka => &kafka\n      "
 		bitnami = "apache/kafka:4.1.0 => bitnamilegacy/kafka:4.0.0 | KAFKA_ => KAFKA_CFG_ | "
 	)
 	runAddressTests(t, composeWithClient, []addressTest{
 		{"Apache", "KAFKA_ADV => KAFKA_CFG_ADV", ignored, "to KAFKA_ADVERTISED_LISTENERS."},
-		{"other value", add + "KAFKA_CFG_NODE_ID: 2", ignored, "Remove KAFKA_CFG_NODE_ID"},
+		{"other value", add + "KAFKA_CFG_NODE_ID: 2", "warning unknown-key", "Remove KAFKA_CFG_NODE_ID"},
 		{"same value", add + "KAFKA_CFG_NODE_ID: 1", "", ""},
 		{"log directory", add + "KAFKA_CFG_LOG_DIRS: /data", ignored, "move-log-directory"},
 		{"unknown image", "apache/ => example/ | KAFKA_ADV => KAFKA_CFG_ADV", "", ""},

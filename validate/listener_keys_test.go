@@ -42,7 +42,7 @@ func TestSeparatorsInListenerVariables(t *testing.T) {
 		}
 
 		wantFix := "Rename KAFKA_LISTENER_NAME_" + written + " to KAFKA_LISTENER_NAME_" + want + "."
-		if got != "warning unknown-key" || faults[0].Fix.Text != wantFix {
+		if got != "error unknown-key" || faults[0].Fix.Text != wantFix {
 			t.Errorf("%s: got findings %v, want only unknown-key with the fix %q", written, faults, wantFix)
 		}
 		if _, left := faultsIn(t, fmt.Sprintf(compose, want)); left != "" {
@@ -53,7 +53,7 @@ func TestSeparatorsInListenerVariables(t *testing.T) {
 	// Bitnami's image has no escapes, so no variable works.
 	bitnami := strings.NewReplacer("apache/kafka:4.1.0", "bitnamilegacy/kafka:4.0.0", "KAFKA_", "KAFKA_CFG_")
 	faults, got := faultsIn(t, bitnami.Replace(fmt.Sprintf(compose, "MY_APP_MAX_CONNECTIONS")))
-	if got != "warning unknown-key" || !strings.Contains(faults[0].Fix.Text, "mounted server.properties") {
+	if got != "error unknown-key" || !strings.Contains(faults[0].Fix.Text, "mounted server.properties") {
 		t.Errorf("Bitnami: got findings %v, want only unknown-key with the advice to mount a file", faults)
 	}
 }

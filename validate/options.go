@@ -34,7 +34,7 @@ type Options struct {
 	// Metas are the meta.properties files of the sources.
 	Metas []find.Meta
 	// Base, if not nil, is the previous version of the sources. Changes that would harm a cluster
-	// that runs it are reported as warnings.
+	// that runs it are reported.
 	Base *find.Base
 	// NotChecked is [find.Found.NotChecked]. A node of Base that may be among them is not reported as removed.
 	NotChecked []finding.Skipped

@@ -53,6 +53,7 @@ func (r *Report) addChanges(nodes []*model.Node, opts Options) {
 		BaseOptions: baseOpts.modelOptions(),
 		Unread:      unread,
 		Partial:     opts.Partial,
+		HadError:    newBaseErrorSearch(oldComments, baseOpts, opts),
 		OldVersion:  versionIn(base.OldSettings),
 		NewVersion:  versionIn(base.NewSettings),
 	})

@@ -119,7 +119,7 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "backslash before a comment",
 			release: release.V4_3,
 			text:    strings.Replace(broker, "/data\n", "/data\\\n# the end\n", 1),
-			want:    "warning trailing-backslash log.dirs:5",
+			want:    "error trailing-backslash log.dirs:5",
 		},
 
 		// JAAS and TLS settings
@@ -185,7 +185,7 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "Windows path",
 			release: release.V4_3,
 			text:    strings.Replace(broker, "/data", `C:\kafka\data`, 1),
-			want:    "warning windows-path log.dirs:5",
+			want:    "error windows-path log.dirs:5",
 		},
 		{
 			name:    "Windows path with forward slashes",
@@ -203,7 +203,7 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "URL of a directory",
 			release: release.V4_3,
 			text:    strings.Replace(broker, "/data", "file:/tmp/data", 1),
-			want:    "warning log-dir-relative log.dirs:5",
+			want:    "error log-dir-relative log.dirs:5",
 		},
 		{
 			name:    "a directory that only looks volatile",
@@ -265,13 +265,13 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "key in another case",
 			release: release.V4_3,
 			text:    broker + "LOG.RETENTION.HOURS=1\n",
-			want:    "warning unknown-key LOG.RETENTION.HOURS:6",
+			want:    "error unknown-key LOG.RETENTION.HOURS:6",
 		},
 		{
 			name:    "key with underscores",
 			release: release.V4_3,
 			text:    broker + "log_retention_hours=1\n",
-			want:    "warning unknown-key log_retention_hours:6",
+			want:    "error unknown-key log_retention_hours:6",
 		},
 		{
 			name:    "secret key without a successor set",

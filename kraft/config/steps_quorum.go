@@ -193,8 +193,8 @@ func (c *checker) checkBrokerIsNotVoter() {
 	c.require(!slices.Contains(c.VoterIDs(), int32(id)), "node.id",
 		fmt.Sprintf("If process.roles contains just the 'broker' role, the node id %d must not be included in the "+
 			"set of voters %s=%s", id, VotersKey, c.formatVoterSet()),
-		fmt.Sprintf("set node.id to an ID that no controller uses, or add controller to process.roles if node %d "+
-			"is a controller", id))
+		fmt.Sprintf("if no controller has ID %d, remove that entry from %s on every node; otherwise correct "+
+			"process.roles, or node.id, which must stay as in meta.properties once the node has run", id, VotersKey))
 }
 
 func (c *checker) checkBrokerHasControllerNames() {

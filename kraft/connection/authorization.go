@@ -34,7 +34,7 @@ func (a authorizer) mayAllowEveryone() bool {
 }
 
 // findPrincipal returns the principal that the server assigns to the client, or "" if it is unknown.
-// isSubject is true if the principal is certainly the unchanged subject of the client's certificate.
+// isSubject is true if the principal certainly derives from the subject of the client's certificate.
 //
 // Source: DefaultKafkaPrincipalBuilder.
 func findPrincipal(client *Client, server *Server, stores *Stores) (principal string, isSubject bool) {
@@ -45,7 +45,7 @@ func findPrincipal(client *Client, server *Server, stores *Stores) (principal st
 
 	if client.UsesSASL() {
 		if user := client.Username(); user != "" {
-			return "User:" + user, false
+			return userPrefix + user, false
 		}
 		return "", false
 	}
@@ -55,23 +55,52 @@ func findPrincipal(client *Client, server *Server, stores *Stores) (principal st
 		return config.Anonymous, false
 	}
 
-	// Mapping rules are Java's regular expressions, which are not evaluated here.
-	isMapped := server.mappingRules.IsUnknown || server.mappingRules.IsSet && server.mappingRules.Value != "DEFAULT"
 	switch {
-	case isMapped || clientAuth == "":
+	case server.mappingRules.IsUnknown || clientAuth == "":
 		return "", false
-	case stores != nil && !mayConnectAnonymously(server, stores):
+	case stores == nil || mayConnectAnonymously(server, stores):
+		return "", clientAuth == "required"
+	case stores.ClientPrincipal == "" || stores.ClientPrincipal == config.Anonymous:
 		return stores.ClientPrincipal, true
 	}
-	return "", clientAuth == "required"
+
+	if name, _ := server.mapSubject(stores.ClientPrincipal); name != "" {
+		return userPrefix + name, true
+	}
+	return "", false
+}
+
+const userPrefix = "User:"
+
+// MapsSubjects reports whether the server has rules that change the subjects of certificates.
+func (s *Server) MapsSubjects() bool {
+	return s.mappingRules.IsSet && s.mappingRules.Value != "DEFAULT"
+}
+
+// mapSubject is [config.MapSubject] with the server's rules, for a principal such as User:CN=kafka1.
+func (s *Server) mapSubject(principal string) (name string, isKnown bool) {
+	subject := strings.TrimPrefix(principal, userPrefix)
+	if !s.MapsSubjects() {
+		return subject, true
+	}
+	return config.MapSubject(s.mappingRules.Value, subject)
 }
 
 // mayBeSuperUser reports whether a principal that is not known can be one of the super users.
-func (a authorizer) mayBeSuperUser(isSubject bool) bool {
-	if isSubject {
-		return slices.ContainsFunc(a.superUsers, func(user string) bool { return strings.Contains(user, "=") })
+func (s *Server) mayBeSuperUser(isSubject bool) bool {
+	if !isSubject {
+		return len(s.authorizer.superUsers) > 0
 	}
-	return len(a.superUsers) > 0
+
+	return slices.ContainsFunc(s.authorizer.superUsers, func(user string) bool {
+		if !strings.Contains(user, "=") {
+			return s.MapsSubjects()
+		}
+
+		// The entry is a subject. If the rules reduce it to a short name, the entry matches no client.
+		name, _ := s.mapSubject(user)
+		return name == "" || strings.Contains(name, "=")
+	})
 }
 
 // checkAuthorization checks that the server allows the client ClusterAction, which nodes need for votes,
@@ -93,7 +122,7 @@ func (r *Result) checkAuthorization(facts Facts) {
 	case slices.Contains(a.superUsers, r.Principal):
 	case a.isListUnknown:
 		r.doubt(StepAuthorization, UnknownValue, server, config.SuperUsersKey)
-	case r.Principal == "" && a.mayBeSuperUser(isSubject):
+	case r.Principal == "" && r.Server.mayBeSuperUser(isSubject):
 		r.doubt(StepAuthorization, UnknownPrincipal, server, config.SuperUsersKey)
 	case r.Kind == BetweenVoters:
 		// Until there is a leader, StandardAuthorizer cannot load the ACLs, and accepts only super users,

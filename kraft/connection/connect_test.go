@@ -453,6 +453,26 @@ func TestConnectAuthorization(t *testing.T) {
 		{
 			name: "mapping rules with the prefix", kind: BetweenVoters,
 			both:  mutual + "super.users=User:c1\n" + prefix + mappingRulesKey + "=RULE:^CN=(.*)$/$1/",
+			facts: Facts{Stores: &Stores{ClientPrincipal: "User:CN=c1"}},
+		},
+		{
+			name: "mapped to another name", kind: BetweenVoters,
+			both:  mutual + "super.users=User:c1\n" + mappingRulesKey + "=RULE:^CN=(.*)$/$1/",
+			facts: Facts{Stores: &Stores{ClientPrincipal: "User:CN=c2"}}, want: notSuperUser,
+		},
+		{
+			name: "mapping rules and full subjects", kind: BetweenVoters,
+			both:  mutual + "super.users=User:CN=c1\n" + mappingRulesKey + "=RULE:^CN=(.*)$/$1/,DEFAULT",
+			facts: Facts{Stores: &Stores{}}, want: notSuperUser,
+		},
+		{
+			name: "mapping rules for other subjects", kind: BetweenVoters,
+			both:  mutual + "super.users=User:CN=c1\n" + mappingRulesKey + "=RULE:^OU=(.*)$/$1/,DEFAULT",
+			facts: Facts{Stores: &Stores{}}, want: unknownPrincipal,
+		},
+		{
+			name: "mapping rules that only Java can evaluate", kind: BetweenVoters,
+			both:  mutual + "super.users=User:CN=c1\n" + mappingRulesKey + "=RULE:^(?!x)CN=(.*)$/$1/",
 			facts: Facts{Stores: &Stores{ClientPrincipal: "User:CN=c1"}}, want: unknownPrincipal,
 		},
 

@@ -69,17 +69,23 @@ func (p *project) withBases(projectsByDir map[string][]*project) *project {
 		return p
 	}
 	incomplete := slices.Concat(p.incompleteServices(), p.fragmentsOfDefaultNodes())
-	if len(incomplete) == 0 {
-		return p
+	hasNoServices := setsOnlyNameOrVolumes(p.model)
+
+	var bases []string
+	if len(incomplete) > 0 {
+		bases = p.findBases(incomplete, projectsByDir)
+	} else if hasNoServices && p.defaultFileBeside() != "" {
+		bases = []string{p.defaultFileBeside()}
 	}
-	bases := p.findBases(incomplete, projectsByDir)
 	if len(bases) == 0 {
 		return p
 	}
 
 	merged := p.loadProject(p.result, slices.Concat(bases, p.files))
-	own := p.model.get("services").byKey()
-	isChangedNode := func(s service) bool { return s.mayBeNode() && own[s.title()] != nil }
+	isChangedNode := func(s service) bool {
+		return s.mayBeNode() &&
+			(hasNoServices || p.definition("services", s.title()) != nil || slices.ContainsFunc(s.mounts, p.decidesVolume))
+	}
 	if !slices.ContainsFunc(merged.readServices(), isChangedNode) {
 		return p
 	}
@@ -91,6 +97,12 @@ func (p *project) withBases(projectsByDir map[string][]*project) *project {
 		merged.guessed = incomplete
 	}
 	return merged
+}
+
+// decidesVolume reports whether the project's name or its definition of a volume decides what m mounts.
+func (p *project) decidesVolume(m mount) bool {
+	volume, _, _ := strings.Cut(m.source, "/") // without a subpath
+	return m.isVolume && (p.definition("volumes", volume) != nil || m.location.InProject && p.model.get("name") != nil)
 }
 
 // findBases returns the files that define the missing services: the nearest default file, and the

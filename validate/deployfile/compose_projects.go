@@ -95,7 +95,8 @@ func (w *workspace) parseComposeFiles(results []Result) composeInputs {
 		if r.parsed != nil || MentionsKafka(r.Data) {
 			w.documents[name] = r.parsed
 		}
-		if isOverride || slices.ContainsFunc(r.documents(), isComposeDocument) {
+		isProjectWide := isNamedLikeCompose(r.File) && slices.ContainsFunc(r.documents(), setsOnlyNameOrVolumes)
+		if isOverride || isProjectWide || slices.ContainsFunc(r.documents(), isComposeDocument) {
 			inputs[name] = r
 		}
 	}
@@ -108,6 +109,12 @@ func isComposeDocument(doc *node) bool {
 		return doc.get("apiVersion") == nil
 	}
 	return doc.get("include") != nil && hasOnlyComposeKeys(doc)
+}
+
+// setsOnlyNameOrVolumes reports whether a YAML document can be an overlay that has no services, but
+// decides which volumes they get.
+func setsOnlyNameOrVolumes(doc *node) bool {
+	return !isComposeDocument(doc) && hasOnlyComposeKeys(doc) && cmp.Or(doc.get("name"), doc.get("volumes")) != nil
 }
 
 // topLevelKeys are the keys of a Compose file other than extensions, which start with "x-".

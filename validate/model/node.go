@@ -328,7 +328,7 @@ func (n *Node) DefiningFile() string {
 // the zero value unless the base is a directory.
 type Position struct {
 	File    string // relative to the root of the version
-	DirName string // the name of the file's directory; the base's root has that of the current root
+	DirName string // the name of the project's directory; the base's root has that of the current root
 }
 
 // Written returns the value of a key as it is written, or "" if a script provides it.

@@ -83,12 +83,12 @@ func ParseKustomization(data []byte) (Kustomization, error) {
 	return k, nil
 }
 
-// changesResources reports whether a case-folded field does more than list and label resources,
+// changesResources reports whether a case-folded field does more than list, label and rename resources,
 // or set metadata and output options.
 func changesResources(field string) bool {
 	switch field {
 	case "kind", "resources", "bases", "apiversion", "metadata", "namespace", "labels", "commonlabels",
-		"commonannotations", "sortoptions", "buildmetadata", "generatoroptions":
+		"nameprefix", "namesuffix", "commonannotations", "sortoptions", "buildmetadata", "generatoroptions":
 		return false
 	}
 	return true

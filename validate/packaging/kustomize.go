@@ -29,7 +29,8 @@ type overlay struct {
 	files            []string        // the first is the top-level kustomization
 	seen             map[string]bool // the elements of files
 	loaded           []string        // the kustomizations among files that have been examined
-	changesResources bool            // some kustomization does more than list and label resources
+	changesResources bool            // some kustomization does more than list, label and rename resources
+	renames          bool            // some kustomization adds a prefix or a suffix to the names
 	isComponent      bool            // the top-level kustomization is a component
 	isIncomplete     bool            // some file is remote, missing or invalid
 
@@ -67,6 +68,9 @@ func (o *overlay) load(file string) {
 	}
 	if k.usesHelm {
 		o.usesHelm = true
+	}
+	if k.NamePrefix != "" || k.NameSuffix != "" {
+		o.renames = true
 	}
 	if k.changesResources {
 		o.changesResources = true
@@ -155,6 +159,7 @@ func discoverOverlays(fsys fsx.Reader, names []string) []Project {
 			File:     o.root(),
 			Members:  o.files,
 			Plain:    o.onlyLists(names),
+			Renames:  o.renames,
 			usesHelm: o.usesHelm,
 		})
 	}

@@ -38,6 +38,8 @@ type Project struct {
 	// Plain is true for a kustomization that only lists files that were passed to
 	// Discover. Those files can be checked without rendering.
 	Plain bool
+	// Renames is true for a kustomization that adds a prefix or a suffix to the names of resources.
+	Renames bool
 
 	hasDependencies bool // the chart declares other charts as dependencies
 	usesHelm        bool // the overlay has helmCharts

@@ -37,6 +37,10 @@ func CheckNode(n *model.Node, profile model.Profile) {
 		n.Drafts = slices.DeleteFunc(n.Drafts, func(f *model.Draft) bool { return f.Origin.Textual && f.File != file })
 	}
 
+	if canBeCheckedBy(n, logDirRelativeRule) {
+		reportMisreadDirectories(n)
+	}
+
 	// No cluster completes this node. The report counts even the suppressed findings of an ignored one.
 	if n.IsIgnored || n.LacksID {
 		n.Peers = []*model.Node{n}

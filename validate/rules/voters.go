@@ -101,3 +101,30 @@ func checkVoterNotAController(c *model.Cluster, r *model.Rule) {
 			PointAt(func(entry string) bool { return strings.HasPrefix(entry, fmt.Sprintf("%d@", missing[0])) })
 	}
 }
+
+// adviseBrokerInVoters returns the fix for a broker whose ID is in its own voter list. A node that has
+// run cannot take another ID, so that is the advice only if the entry belongs to another node.
+func adviseBrokerInVoters(n *model.Node) finding.Fix {
+	voter, _ := n.Voter(n.ID)
+	hasSameID := func(peer *model.Node) bool { return peer != n && peer.Controller && peer.HasID && peer.ID == n.ID }
+	isOwnHost := model.IsNamed(voter.Host) && len(n.Hosts()) > 0 && n.MayRunOn(voter.Host) ||
+		isContainerName(n, voter.Host)
+
+	removeEntry := finding.Fixf("Remove voter %d from %s on every node.", n.ID, config.VotersKey).
+		Thenf("If node %d has run as a controller, keep the entry, and restore its controller role and listener "+
+			"instead.", n.ID)
+	changeID := finding.Fixf("If the broker has never run, set %s to an ID that no other node uses.", n.IDKey()).
+		Thenf("Otherwise, set %s to the ID in the broker's meta.properties.", n.IDKey())
+
+	switch {
+	case slices.ContainsFunc(n.Peers, hasSameID):
+		return changeID
+	case n.RolesOfListeners().Controller:
+		return finding.Fixf("Add controller to %s.", config.RolesKey).
+			Thenf("If node %d has never been a controller, remove it from %s on every node instead, and remove "+
+				"its controller listener.", n.ID, config.VotersKey)
+	case isOwnHost:
+		return removeEntry
+	}
+	return changeID.Thenf("If that ID is %d, remove voter %[1]d from %s on every node.", n.ID, config.VotersKey)
+}

@@ -31,6 +31,7 @@ var addListenerFirst = finding.Advice("Use three rolling restarts: add a second 
 // checkConnections reports the steps of a connection that fail between old and new nodes.
 func (c *comparison) checkConnections() {
 	peers := c.samplePeers()
+	count := len(c.changes)
 
 	// The first node that makes a change is reported. Controllers come first, because the other nodes
 	// only follow their listeners.
@@ -51,6 +52,11 @@ func (c *comparison) checkConnections() {
 				}
 			}
 		}
+	}
+
+	// The new configuration works if all nodes restart together.
+	for _, ch := range c.changes[count:] {
+		ch.risk()
 	}
 }
 
@@ -87,8 +93,12 @@ func connectionMark(n *model.Node) string {
 	listener, _ := model.FindEndpoint(n.ValidListeners, n.ControllerName())
 	mark := fmt.Sprint(n.ValidRoles(), listener.Port)
 	for _, kind := range []connection.Kind{connection.ToController, connection.ToBroker} {
-		client, server := connection.Ends(n.Node, n.Node, kind)
-		mark += fmt.Sprint(client.Fingerprint(), server.Fingerprint())
+		client, _ := connection.Ends(n.Node, n.Node, kind)
+		mark += fmt.Sprint(client.Fingerprint())
+	}
+	for _, e := range n.ValidListeners {
+		_, isAdvertised := model.FindEndpoint(n.ValidAdvertised, e.Name)
+		mark += fmt.Sprint(connection.NewServer(n.Node, e.Name).Fingerprint(), isAdvertised)
 	}
 	return mark
 }

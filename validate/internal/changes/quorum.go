@@ -114,7 +114,8 @@ func (c *comparison) checkVoters(p nodePair) {
 			"%d of the %d static voters change their hosts", len(moved), len(oldIDs)).
 			explain("Unless the old and new names lead to the same nodes, the quorum will lose its majority "+
 				"during a rolling restart. Voters with empty disks can elect a leader that has no topics.",
-				finding.Advice("Change the host of one voter at a time.").See("static-voters"))
+				finding.Advice("Change the host of one voter at a time.").See("static-voters")).
+			risk()
 	}
 }
 

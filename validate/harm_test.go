@@ -1,0 +1,241 @@
+package validate_test
+
+// This file tests the files that Kafka accepts, but that certainly do not do what they say.
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/model"
+)
+
+// faultsOf returns the errors and warnings of files, and their severities and rules as one text.
+func faultsOf(t *testing.T, files memoryFS) (faults []finding.Finding, summary string) {
+	t.Helper()
+	var list []exampleFile
+	for name, text := range files {
+		list = append(list, exampleFile{name, text})
+	}
+
+	report := checkFiles(t, list, validate.Options{Release: release.V4_1})
+	faults = sliceutil.Filter(report.Findings, func(f finding.Finding) bool { return f.Severity > finding.Info })
+	rules := sliceutil.Map(faults, func(f finding.Finding) string { return f.Severity.String() + " " + f.Rule })
+	return faults, strings.Join(slices.Compact(rules), ", ")
+}
+
+// A lineTest adds lines to a valid configuration.
+type lineTest struct {
+	lines string
+	want  string // the only finding; empty if there is none
+	fix   string // a part of its fix
+}
+
+func runLineTests(t *testing.T, valid string, tests []lineTest) {
+	t.Helper()
+	for _, test := range tests {
+		faults, got := faultsOf(t, memoryFS{"server.properties": valid + test.lines + "\n"})
+		if got != test.want || got != "" && !strings.Contains(faults[0].Fix.Text, test.fix) {
+			t.Errorf("with %q: got %v, want %q with the fix %q", test.lines, faults, test.want, test.fix)
+		}
+	}
+}
+
+const (
+	lostSetting  = "error unknown-key"
+	harmlessTypo = "warning unknown-key"
+	secureBroker = broker + "listeners=INTERNAL://b1:9092\ninter.broker.listener.name=INTERNAL\n" +
+		"listener.security.protocol.map=CONTROLLER:PLAINTEXT,INTERNAL:SASL_SSL\n" +
+		"sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\nssl.keystore.location=/node.p12\n" +
+		"ssl.keystore.password=secret\n"
+	jaasEntry = `.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required ` +
+		`username="a" password="b" user_a="b";` + "\n"
+)
+
+func TestIgnoredKeys(t *testing.T) {
+	runLineTests(t, broker, []lineTest{
+		{"log.retention.hour=8760", lostSetting, "to log.retention.hours."},
+		{"log.retention.days=365", lostSetting, "with log.retention.hours=8760."},
+		{"log.retention.seconds=90", lostSetting, "with log.retention.ms=90000."},
+		{"log.retention.days=-1", lostSetting, "convert the value"},
+		{"log.retention.days=9223372036854775807", lostSetting, "convert the value"},
+		{"log.retention.gb=2", lostSetting, "with log.retention.bytes=2147483648."},
+		{"offsets.retention.days=30", lostSetting, "with offsets.retention.minutes=43200."},
+		{"retention.hours=24", lostSetting, "to log.retention.hours."},
+		{"retention.ms=-1", lostSetting, "to log.retention.ms."},
+		{"cleanup.policy=compact", lostSetting, "to log.cleanup.policy."},
+		{"max.message.bytes=9000000", lostSetting, "to message.max.bytes."},
+		{"log.segment.ms=60000", lostSetting, "to log.roll.ms."},
+		{"flush.ms=1000", lostSetting, "to log.flush.interval.ms."},
+		{"advertised.listener=PLAINTEXT://b1:9092", lostSetting, "to advertised.listeners."},
+		{"KAFKA_NUM_PARTITIONS=3", lostSetting, "to num.partitions."},
+		{"log.retention.minute=5\nlog.retention.hours=1", lostSetting, "to log.retention.minutes."},
+
+		{"log.retention.hour=1\nlog.retention.hours=2", harmlessTypo, "Remove log.retention.hour."},
+		{"log.retention.hour=1\nlog.retention.ms=2", harmlessTypo, "Remove log.retention.hour."},
+		{"retention.ms=1\nlog.retention.hours=2", harmlessTypo, "Remove retention.ms."},
+		{"brokr.id=11", harmlessTypo, "Remove brokr.id."},
+		{"fetch.min.bytes=1", harmlessTypo, "look up the intended key"},
+
+		{"acme.audit.retention.days=30", "", ""},
+		{"rsm.config.retention.ms=1", "", ""},
+		{"kafka.logs.dir=/var/log/kafka", "", ""},
+	})
+}
+
+func TestForeignKeyOmitsUnknownKeys(t *testing.T) {
+	files := filesOf(broker + "retention.ms=1\nlog.retention.days=1\n")
+	report := checkFiles(t, files, validate.Options{Release: release.V4_1, Profile: model.Production})
+	if got := findingsOfRule(report.Findings, "foreign-key"); len(got) > 0 {
+		t.Errorf("got %v, want the keys to be reported only by unknown-key", got)
+	}
+}
+
+func TestIgnoredSecuritySettings(t *testing.T) {
+	const (
+		login   = "listener.name.internal" + jaasEntry
+		rename  = "to listener.name.internal.plain.sasl.jaas.config."
+		unknown = "listener-prefix-unknown"
+	)
+	runLineTests(t, secureBroker, []lineTest{
+		{login, "", ""},
+		{"listener.name.internl" + jaasEntry, "error " + unknown, rename},
+		{"listener.name.sasl_ssl" + jaasEntry, "error " + unknown, rename},
+		{"listener.name.INTERNAL" + jaasEntry, "error jaas-config-missing, error listener-prefix-case", ""},
+		{login + "listener.name.external" + jaasEntry, "warning " + unknown, ""},
+		{login + "listener.name.internal2.ssl.client.auth=required", "warning " + unknown, "Correct the listener"},
+		{login + "listener.name.internal.ssl.client.aut=required", lostSetting, "internal.ssl.client.auth."},
+		{login + "listener.name.internal.ssl.keystore.locaton=/node.p12", harmlessTypo, "keystore.location."},
+		{login + "listener.name.internal.acme.timeout.ms=1", "", ""},
+
+		{login + "ssl.truststore.location=/ca.p12 # the CA", "error inline-comment", ""},
+		{login + `ssl.truststore.location="/ca.p12"`, "error quoted-value", ""},
+		{login + "ssl.key.password=a # b", "warning inline-comment", ""},
+		{login + "ssl.key.password=${file:/secrets:key}", "error unresolved-placeholder", "Add file to config.providers"},
+		{login + "ssl.key.password=${vault:kafka/tls:key}", "error unresolved-placeholder", "config.providers"},
+		{login + "broker.rack=${rack:a}", "warning unresolved-placeholder", ""},
+		{login + "broker.rack=${RACK}", "warning unresolved-placeholder", ""},
+	})
+	runLineTests(t, broker, []lineTest{{"ssl.keystore.location=/unused.p12 # later", "warning inline-comment", ""}})
+}
+
+func TestMisreadDirectories(t *testing.T) {
+	runLineTests(t, strings.Replace(broker, "log.dirs=/data\n", "", 1), []lineTest{
+		{"log.dirs=/data # first disk", "error inline-comment", "own line"},
+		{`log.dirs="/data"`, "error quoted-value", "Remove the quotes"},
+		{"log.dirs=/data;/disk2", "error log-dir-relative", "only commas"},
+		{"log.dirs=/data /disk2", "error log-dir-relative", "only commas"},
+		{"log.dirs=~/data", "error log-dir-relative", "absolute"},
+		{"log.dirs=file:///data", "error log-dir-relative", "absolute"},
+		{"log.dirs=/data/${ID}", "error unresolved-placeholder", "template"},
+		{"log.dirs=/data/$ID", "error unresolved-placeholder", "Replace the variable"},
+		{`log.dirs=C:\kafka\data`, "error windows-path", "move-log-directory"},
+		{"log.dirs=/data\u00a0", "error non-ascii", "move-log-directory"},
+		{"log.dirs=/data\\\nnum.partitions=3", "error trailing-backslash", "Remove the backslash"},
+		{"log.dirs=/data\nmetadata.log.dirs=/meta", lostSetting, "to metadata.log.dir."},
+		{"log.dirs=/data\nmetadata.log.dir=/meta # SSD", "error inline-comment", "own line"},
+		{"log.dirs=data", "warning log-dir-relative", ""},
+		{"log.dirs=/Volumes/My Disk/kafka", "", ""},
+	})
+
+	// Compose keeps the quotes of a variable in a list.
+	const quoted = "services:\n  kafka:\n    image: apache/kafka:4.1.0\n    environment:\n      - KAFKA_NODE_ID=1\n" +
+		"      - KAFKA_PROCESS_ROLES=controller\n      - KAFKA_CONTROLLER_QUORUM_VOTERS=1@kafka:9093\n" +
+		"      - KAFKA_LISTENERS=CONTROLLER://:9093\n      - KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER\n" +
+		"      - KAFKA_LOG_DIRS=\"/tmp/data\"\n"
+	if faults, got := faultsIn(t, quoted); got != "error quoted-value" || faults[0].Line != 10 {
+		t.Errorf("got %v, want only the error quoted-value on line 10", faults)
+	}
+}
+
+func TestDataBesideTheVolume(t *testing.T) {
+	const (
+		lost     = "error data-not-on-volume"
+		doubtful = "warning data-not-on-volume"
+		logDirs  = " | &kafka => &kafka\n      KAFKA_LOG_DIRS: "
+	)
+	for edits, want := range map[string]string{
+		"['store:/var/lib/kafka/data']":                                                       lost,
+		"['store:/bitnami/kafka']":                                                            lost,
+		"['store:/tmp/kraft-combined-logs']":                                                  lost,
+		"['kafka-data:/mnt/disk']":                                                            lost,
+		"['store:/var/lib/kafka']" + logDirs + "/var/lib/kafka/data":                          lost,
+		"['one:/tmp/data1', 'two:/tmp/data2']" + logDirs + "/tmp/data1,/tmp/date2":            lost,
+		"['logs:/var/log/kafka']":                                                             doubtful,
+		"['shared:/mnt/exchange']":                                                            doubtful,
+		"['store:/var/lib/kafka/data', 'two:/backup/data']" + logDirs + "/var/lib/kafka/data": "",
+	} {
+		text := composeWithClient
+		for edit := range strings.SplitSeq("#broker => volumes: "+edits, " | ") {
+			from, to, _ := strings.Cut(edit, " => ")
+			text = strings.Replace(text, from, to, 1)
+		}
+
+		faults, _ := faultsIn(t, text)
+		got := ""
+		for _, f := range findingsOfRule(faults, "data-not-on-volume") {
+			got = f.Severity.String() + " " + f.Rule
+		}
+		if got != want {
+			t.Errorf("with the volumes %s: got %v, want %q", edits, faults, want)
+		}
+	}
+}
+
+func TestPortPublishedAtAnotherAddress(t *testing.T) {
+	const remote = "HOST://localhost => HOST://192.168.1.5 | "
+	runAddressTests(t, composeWithClient, []addressTest{
+		{"loopback", "'9092: => '127.0.0.1:9092:", "", ""},
+		{"only loopback", remote + "'9092: => '127.0.0.1:9092:", badPublished, "with 192.168.1.5:9092:9092."},
+		{"both addresses", remote + "'9092:9092' => '127.0.0.1:9092:9092', '192.168.1.5:9092:9092'", "", ""},
+		{"NAT", remote + "'9092: => '10.0.0.5:9092:", "", ""},
+		{"name", "HOST://localhost => HOST://kafka.test | '9092: => '127.0.0.1:9092:", "", ""},
+		{"not on loopback", "'9092: => '10.0.0.5:9092:", badPublished, "as 127.0.0.1:9092:9092."},
+	})
+}
+
+func TestOtherPortOnTheSameHost(t *testing.T) {
+	const advertised = "\nadvertised.listeners=PLAINTEXT://b1:9094"
+	runLineTests(t, broker, []lineTest{
+		{"listeners=PLAINTEXT://b1:9095" + advertised, badPort, "advertised.listeners=PLAINTEXT://b1:9095."},
+		{"listeners=PLAINTEXT://:9095" + advertised, "", ""},
+		{"listeners=PLAINTEXT://10.0.0.1:9095" + advertised, "", ""},
+	})
+}
+
+func TestFixForBrokerInVoters(t *testing.T) {
+	cluster := propertiesCluster().edit("3@c3:9093", "3@c3:9093,4@c4:9093")
+	tests := []struct {
+		name  string
+		edits []string
+		want  string // the start of the fix
+	}{
+		{"own host", []string{"4@c4", "11@b11"}, "Remove voter 11 from controller.quorum.voters on every node."},
+		{"other host", []string{"4@c4", "11@c4"}, "If the broker has never run, set node.id"},
+	}
+	for _, test := range tests {
+		faults, _ := faultsOf(t, cluster.edit(test.edits...))
+		got := findingsOfRule(faults, "broker-in-voters")
+		if len(got) != 1 || !strings.HasPrefix(got[0].Fix.Text, test.want) {
+			t.Errorf("%s: got %v, want broker-in-voters with the fix %q", test.name, faults, test.want)
+		}
+	}
+}
+
+// A broker whose roles are wrong is still meant to be a broker, so its peers keep their redundancy.
+func TestBrokerWithoutRolesCounts(t *testing.T) {
+	for _, roles := range []string{"", "process.roles=\n", "process.roles=brokr\n"} {
+		files := propertiesCluster().edit("log.dirs=", "offsets.topic.replication.factor=2\nlog.dirs=")
+		files["b12.properties"] = strings.Replace(files["b12.properties"], "process.roles=broker\n", roles, 1)
+
+		faults, got := faultsOf(t, files)
+		mentionsFactor := func(f finding.Finding) bool { return strings.Contains(f.String(), "replication.factor") }
+		if !strings.HasPrefix(got, "error") || slices.ContainsFunc(faults, mentionsFactor) {
+			t.Errorf("with %q: got %v, want only an error about the roles", roles, faults)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package validate_test
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// checkChange fails unless the changes from base to head have the severities in want.
+func checkChange(t *testing.T, name string, base, head memoryFS, want ...finding.Severity) {
+	t.Helper()
+	changes := findChanges(t, base, head)
+	var got []finding.Severity
+	for _, f := range changes {
+		got = append(got, f.Severity)
+	}
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("%s: got the changes %v, want the severities %v", name, changes, want)
+	}
+}
+
+func TestRepairIsOnlyAWarning(t *testing.T) {
+	props := propertiesCluster()
+	editOne := func(files memoryFS, old, replacement string) memoryFS {
+		edited := maps.Clone(files)
+		edited["b12.properties"] = strings.Replace(files["b12.properties"], old, replacement, 1)
+		return edited
+	}
+	duplicateID := props.edit("id=12", "id=11")
+	comment := editOne(props, "=/data", "=/data # disk")
+	besideVolume := composeCluster.edit("store:/var/lib/kafka/data", "store:/var/lib/kafka")
+
+	checkChange(t, "duplicate ID", duplicateID, props, finding.Warning)
+	checkChange(t, "duplicate ID, on the other node", duplicateID,
+		editOne(props.edit("id=11", "id=13"), "id=12", "id=11"), finding.Warning)
+	checkChange(t, "brokers among the voters", props.edit("3@c3:9093", "3@c3:9093,11@b11:9093"), props, finding.Warning)
+	checkChange(t, "misspelled key", editOne(props, "log.dirs", "metadata.log.dirs=/meta\nlog.dirs"),
+		editOne(props, "log.dirs", "metadata.log.dir=/meta\nlog.dirs"), finding.Warning)
+	checkChange(t, "misread directory", editOne(props, "=/data", "=/data;/disk"),
+		editOne(props, "=/data", "=/data,/disk"), finding.Warning)
+	checkChange(t, "data beside the volume", besideVolume, composeCluster, finding.Warning)
+
+	// The error must be about the same setting of the same node, and must have failed the base's run.
+	checkChange(t, "other setting", comment, editOne(comment, "id=12", "id=13"), finding.Error)
+	checkChange(t, "other node", comment, comment.edit("id=11\n", "id=11\nmetadata.log.dir=/meta\n"), finding.Error)
+	ignored := besideVolume.edit("services:", "# kraftctl:ignore data-not-on-volume\nservices:")
+	checkChange(t, "ignored error", ignored, composeCluster, finding.Error)
+}
+
+func TestChangeOfTheUser(t *testing.T) {
+	apache := composeCluster.edit("@localhost", "@kafka")
+	bitnami := apache.edit("apache/kafka:4.1.0", "bitnamilegacy/kafka:4.0.0",
+		"/var/lib/kafka/data", "/bitnami/kafka/data", "KAFKA_", "KAFKA_CFG_", "CLUSTER_ID", "KAFKA_CLUSTER_ID")
+	const image = "    image:"
+	const owner = "  owner: {image: busybox, volumes: ['store:/data']}\nvolumes:\n"
+
+	checkChange(t, "other image", bitnami, apache, finding.Error)
+	checkChange(t, "root before", apache.edit(image, "    user: root\n"+image), apache, finding.Error)
+	checkChange(t, "root afterward", bitnami, apache.edit(image, "    user: '0:0'\n"+image))
+	checkChange(t, "same user", bitnami.edit(image, "    user: '1000'\n"+image), apache)
+	checkChange(t, "service that can change the owner", bitnami, apache.edit("\nvolumes:\n", "\n"+owner))
+	checkChange(t, "unknown image", apache.edit("apache/", "example/"), apache)
+
+	withContext := func(fields string) memoryFS {
+		return claimCluster.edit("      containers:", "      securityContext: {"+fields+"}\n      containers:")
+	}
+	checkChange(t, "runAsUser", claimCluster, withContext("runAsUser: 2000"), finding.Error)
+	checkChange(t, "fsGroup", claimCluster, withContext("runAsUser: 2000, fsGroup: 2000"))
+}
+
+// Any peer can be the one that a restarted node cannot reach, however many come before it.
+func TestRestartIsComparedWithEveryKindOfPeer(t *testing.T) {
+	base := propertiesCluster()
+	for id := 13; id <= 19; id++ {
+		base[fmt.Sprintf("b%d.properties", id)] = strings.ReplaceAll(base["b12.properties"], "12", fmt.Sprint(id))
+	}
+	base["b19.properties"] = strings.Replace(base["b19.properties"], ",OTHER://b19:9094", "", 1)
+
+	head := maps.Clone(base)
+	head["b19.properties"] = strings.ReplaceAll(base["b12.properties"], "12", "19")
+	head["b11.properties"] = strings.Replace(base["b11.properties"], "name=INTERNAL", "name=OTHER", 1)
+	checkChange(t, "listener that the last broker lacks", base, head, finding.Warning)
+}
