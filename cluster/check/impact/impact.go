@@ -163,7 +163,7 @@ func (c *Cluster) AffectedPartitions() []Partition {
 	// None and no node stopped, those are all partitions that are affected now.
 	now := c.newScenario()
 	candidates := c.State.Topics.Unsettled()
-	if len(facts.UncappedBrokers(c.State)) > 0 {
+	if len(c.State.UncappedBrokers()) > 0 {
 		candidates = c.State.Topics.All()
 	}
 	for topic, p := range candidates {

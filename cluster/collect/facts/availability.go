@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // The topic configs that determine whether a partition is available, and Kafka's defaults for them.
@@ -72,30 +71,12 @@ func LacksMinISR(state *image.Image) bool {
 	return !isSet && state.Topics.Len() > 0
 }
 
-// UncappedBrokers returns the brokers that run a Kafka version before 3.7, in no particular order.
-// Later versions cap [MinISR] at the number of replicas.
-func UncappedBrokers(state *image.Image) []int32 {
-	if state.Features[release.MetadataVersionFeature] >= release.LevelCappedISR {
-		return nil
-	}
-
-	var ids []int32
-	for id, broker := range state.Brokers {
-		// A ZooKeeper broker registers its inter.broker.protocol.version, which does not show its version.
-		supported, isKnown := broker.Features[release.MetadataVersionFeature]
-		if isKnown && !broker.MigratingZK && supported.Max < release.LevelCappedISR {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
 // A ConfigResolver finds the effective configs of topics.
 type ConfigResolver struct {
 	state  *image.Image
 	static StaticConfigs
 
-	uncapped []int32 // the result of [UncappedBrokers]
+	uncapped []int32 // the result of [image.Image.UncappedBrokers]
 
 	// These fields cache the lookups, which would otherwise be repeated per partition.
 	topic     string                     // most recently used topic
@@ -120,7 +101,7 @@ func NewConfigResolver(state *image.Image, static StaticConfigs) ConfigResolver 
 	return ConfigResolver{
 		state:     state,
 		static:    static,
-		uncapped:  UncappedBrokers(state),
+		uncapped:  state.UncappedBrokers(),
 		inherited: map[nodeConfig]configValue{},
 	}
 }
