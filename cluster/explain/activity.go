@@ -60,7 +60,8 @@ func entriesOfOnlyNode(log string, ignoredClientIDs []string) []entry {
 // no time zone, so the result is only good for ordering the files of one log.
 func EndTime(log string) time.Time {
 	for _, line := range slices.Backward(strings.Split(log, "\n")) {
-		if e, beginsEntry := parseEntry(line); beginsEntry && !e.date.IsZero() {
+		_, content := cutPrefixes(line)
+		if e, beginsEntry := parseEntry(content); beginsEntry && !e.date.IsZero() {
 			return e.date.Add(time.Duration(e.second) * time.Second)
 		}
 	}
@@ -81,7 +82,7 @@ func LastError(log string, ignoredClientIDs ...string) string {
 		// The entry ends where the next one begins.
 		var run nodeRun
 		for line := range strings.Lines(log[start:]) {
-			line = strings.TrimRight(line, "\r\n")
+			_, line = cutPrefixes(line)
 			if _, beginsEntry := parseEntry(line); beginsEntry && len(run.entries) > 0 {
 				break
 			}

@@ -89,7 +89,7 @@ var (
 	// exceptionLine matches the line of a stack trace that names an exception, such as
 	// "java.io.IOException: ..." or "Caused by: kafka.common.Failure: ...".
 	exceptionLine = text.LazyRegexp(`^(Caused by: [a-z]\w*(\.[\w$]+)+|` +
-		`(\t|Exception in thread "[^"]*" )?[a-z]\w*(\.[\w$]+)*\.[A-Z][\w$]*(Exception|Error|Fault|Throwable)\b)`)
+		`(Exception in thread "[^"]*" )?[a-z]\w*(\.[\w$]+)*\.[A-Z][\w$]*(Exception|Error|Fault|Throwable)\b)`)
 
 	// externalError matches a fatal error that Kafka's launcher, the JVM or the kernel prints.
 	externalError = text.LazyRegexp(`^(` +
@@ -122,9 +122,10 @@ var (
 // parseEntry parses a line, and reports whether the line begins a new entry. For a line without a
 // level, the result is an error entry, because the line may be a pasted exception.
 func parseEntry(line string) (e entry, beginsEntry bool) {
+	line = trimIndentation(line)
 	e = entry{level: levelError, second: unknownTime, line: line}
 	switch {
-	case strings.HasPrefix(line, "\tat "):
+	case strings.HasPrefix(line, "at "):
 		return e, false // a stack frame
 	case exceptionLine().MatchString(line):
 		// Only an uncaught exception begins an entry. Others belong to the preceding message.

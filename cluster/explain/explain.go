@@ -166,7 +166,8 @@ func messagesContaining(fragment string) []*Message {
 func (m *Message) withLastException(text string) *Message {
 	extended := *m
 	for rawLine := range strings.Lines(text) {
-		line := strings.TrimSpace(rawLine)
+		_, content := cutPrefixes(rawLine)
+		line := strings.TrimSpace(trimIndentation(content))
 		if exceptionLine().MatchString(line) {
 			exception := quotable(strings.TrimPrefix(line, "Caused by: "))
 			extended.Cause = m.Cause + " The exception is: " + exception

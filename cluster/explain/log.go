@@ -78,6 +78,8 @@ type nodeRun struct {
 	source  string // the name of the node, or "" if the log does not name its nodes
 	entries []entry
 	isLog   bool // at least one line could only come from a log; see provesLog
+
+	suppressedDepth int // the indentation of the suppressed exception that is being skipped, or 0
 }
 
 // entriesWithout returns the entries that were not caused by a client with one of the given IDs.
@@ -96,7 +98,7 @@ func (r *nodeRun) entriesWithout(clientIDs []string) []entry {
 func splitByNode(log string) []*nodeRun {
 	var runs []*nodeRun
 	runBySource := map[string]*nodeRun{}
-	for rawLine := range strings.Lines(log) {
+	for rawLine := range strings.Lines(oldestFirst(log)) {
 		source, content := unwrapLine(rawLine)
 		run := runBySource[source]
 		if run == nil {
@@ -113,7 +115,20 @@ func splitByNode(log string) []*nodeRun {
 
 // addLine adds the next line of the node's log, which begins a new entry or continues
 // the last one. A line that shows a restart discards the entries collected so far.
-func (r *nodeRun) addLine(line string) {
+func (r *nodeRun) addLine(indented string) {
+	line := trimIndentation(indented)
+
+	// Only its indentation tells the cause of a suppressed exception from that of the entry.
+	depth := len(indented) - len(line)
+	switch {
+	case r.suppressedDepth > 0 && depth >= r.suppressedDepth:
+		return
+	case strings.HasPrefix(line, "Suppressed: "):
+		r.suppressedDepth = depth
+	default:
+		r.suppressedDepth = 0
+	}
+
 	if scriptStart().MatchString(line) {
 		r.entries = nil
 		return

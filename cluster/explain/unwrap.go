@@ -1,12 +1,13 @@
 package explain
 
-// This file removes the prefixes, colors and JSON encoding that Docker, Kubernetes and
-// syslog add to the lines of a node's log.
+// This file removes the prefixes, colors and JSON encoding that Docker, Kubernetes,
+// syslog, Grafana and grep add to the lines of a node's log.
 
 import (
 	"cmp"
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -22,8 +23,27 @@ var (
 // timestampPrefix matches the timestamps that log collectors add to each line.
 var timestampPrefix = text.LazyRegexp(`^(?:` +
 	`\d{4}-\d\d-\d\dT\S+ std(?:out|err) [FP] |` + // a container log file on a Kubernetes node
-	`\d{4}-\d\d-\d\dT[\d:.]+Z |` + // docker and kubectl with --timestamps
+	`\d{4}-\d\d-\d\dT\S+ \{.*?\} |` + // Loki's logcli, with the labels
+	`\d{4}-\d\d-\d\dT[\d:.]+Z[ \t]|` + // docker and kubectl with --timestamps; a download from Grafana
 	`(?:\w{3} [ \d]\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) \S+ [^\s:]+: )`) // syslog and journald
+
+// displayedTime matches the time next to a line in Grafana. A Log4j layout can begin in the same way.
+var displayedTime = text.LazyRegexp(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d+)?[ \t]`)
+
+// grep ends each of its prefixes with a colon on a matching line, and with a hyphen on a line of context.
+var (
+	// grepFile matches the name of a log, which may be rotated, or any path on a matching line. A
+	// space follows the path in a shell's own messages.
+	grepFile = text.LazyRegexp(`^(?:[^\s:\[{]*(?:\.log|\.out|\.txt|/messages|/syslog)` +
+		`(?:\.\d{4}-\d\d-\d\d(?:-\d\d)?|\.\d+)?(?:\.gz)?[:-]|[^\s:\[{]*/[^\s:]+:(?P<next>[^ ]|$))`)
+	// lineNumber also matches the output of cat -n, and the Unix time in a download from Grafana.
+	lineNumber = text.LazyRegexp(`^\d+[:\t-]`)
+	// leadingTime matches the dates and times that lineNumber would mistake for a number.
+	leadingTime = text.LazyRegexp(`^(?:\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d[^:])`)
+)
+
+// indentation has the characters with which tickets, mails and web pages indent or quote a line.
+const indentation = " \t\u00a0>"
 
 // ansiEscape matches a terminal control sequence, such as a change of color.
 var ansiEscape = text.LazyRegexp(`\x1b\[[0-9;]*[A-Za-z]`)
@@ -31,21 +51,90 @@ var ansiEscape = text.LazyRegexp(`\x1b\[[0-9;]*[A-Za-z]`)
 // unwrapLine returns what the node wrote, without colors and prefixes, and the name of the node if
 // a prefix has one. The result has several lines if the input is a JSON entry with exceptions.
 func unwrapLine(line string) (source, content string) {
-	line = strings.TrimRight(line, "\r\n")
-	if strings.HasPrefix(line, "{") {
-		line = convertJSONEntry(line)
+	source, content = cutPrefixes(line)
+	if object := trimIndentation(content); strings.HasPrefix(object, "{") {
+		innerSource, innerContent := cutPrefixes(convertJSONEntry(object))
+		return cmp.Or(source, innerSource), innerContent
 	}
-	line = ansiEscape().ReplaceAllString(line, "")
+	return source, content
+}
+
+// cutPrefixes is like [unwrapLine], but does not decode JSON. It keeps the indentation that follows
+// the last prefix.
+func cutPrefixes(line string) (source, content string) {
+	line = ansiEscape().ReplaceAllString(strings.TrimRight(line, "\r\n"), "")
+	unindented := trimIndentation(line)
+	if unindented == "--" {
+		return "", "" // grep's separator between matches
+	}
 
 	// The timestamp can precede or follow the name.
-	source, content = cutNodeName(trimTimestamp(line))
-	return source, trimTimestamp(content)
+	source, content = cutNodeName(trimTimestamp(trimGrepPrefix(unindented)))
+	content = trimTimestamp(content)
+	if content == unindented {
+		return "", line
+	}
+	return source, content
+}
+
+func trimIndentation(line string) string { return strings.TrimLeft(line, indentation) }
+
+// trimGrepPrefix removes a file name and a line number. The file does not identify a node, because
+// one node's log consists of several files.
+func trimGrepPrefix(line string) string {
+	line = grepFile().ReplaceAllString(line, "${next}")
+	if leadingTime().MatchString(line) {
+		return line
+	}
+	return strings.TrimPrefix(line, lineNumber().FindString(line))
 }
 
 // trimTimestamp removes the timestamp that a log collector added to the start of a line.
 func trimTimestamp(line string) string {
-	return strings.TrimPrefix(line, timestampPrefix().FindString(line))
+	if prefix := timestampPrefix().FindString(line); prefix != "" {
+		return line[len(prefix):]
+	}
+	prefix := displayedTime().FindString(line)
+	if prefix == "" {
+		return line
+	}
+
+	// The time is the entry's own if it is the only one before the level.
+	rest := line[len(prefix):]
+	heading := leveledLine().FindString(rest)
+	if heading != "" && !timestamp().MatchString(heading) && !strings.HasSuffix(prefix, "\t") {
+		return line
+	}
+	return rest
 }
+
+// grafanaRow matches the start of a row in a download from Grafana. Group 1 is the Unix time in milliseconds.
+var grafanaRow = text.LazyRegexp(`(?m)^(\d{13})\t`)
+
+// oldestFirst returns a log in chronological order. Grafana can list the newest row first.
+func oldestFirst(log string) string {
+	if !grafanaRow().MatchString(log[:min(len(log), grafanaHeaderBytes)]) {
+		return log
+	}
+
+	rows := grafanaRow().FindAllStringSubmatchIndex(log, -1)
+	timeOf := func(row []int) string { return log[row[2]:row[3]] }
+	if timeOf(rows[0]) <= timeOf(rows[len(rows)-1]) {
+		return log
+	}
+
+	// A row can have several lines, which keep their order.
+	var reversed strings.Builder
+	end := len(log)
+	for _, row := range slices.Backward(rows) {
+		reversed.WriteString(strings.TrimSuffix(log[row[0]:end], "\n") + "\n")
+		end = row[0]
+	}
+	return reversed.String()
+}
+
+// grafanaHeaderBytes leaves room for the labels and statistics above the first row.
+const grafanaHeaderBytes = 4 << 10
 
 // cutNodeName removes the prefixes that name a node, and returns the first of their names.
 // The name is empty if the line has no such prefix.
