@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -99,9 +100,27 @@ func ParseAddress(address string) ([]string, error) {
 	if !ok || list == "" {
 		return nil, fault.New(fault.Usage, addressHint, "invalid cluster address %q", address)
 	}
-	servers := strings.Split(strings.TrimSuffix(list, "/"), ",")
+	return ParseServers(strings.TrimSuffix(list, "/"))
+}
+
+// listenerPrefix matches the text before HOST:PORT in an entry of advertised.listeners.
+var listenerPrefix = text.LazyRegexp(`^[\w%.-]*://`)
+
+// ParseServers returns the servers in a list such as bootstrap.servers, each as HOST:PORT. Like Kafka's
+// clients, it ignores a prefix such as SASL_SSL://, which does not select a security protocol.
+//
+// Source: getHost and getPort in org.apache.kafka.common.utils.Utils.
+func ParseServers(list string) ([]string, error) {
+	servers := strings.Fields(strings.ReplaceAll(list, ",", " "))
+	if len(servers) == 0 {
+		return nil, fault.New(fault.Usage, addressHint, "invalid address %q: must be HOST:PORT", list)
+	}
+
 	for i, server := range servers {
-		servers[i] = strings.TrimSpace(server) // as in bootstrap.servers
+		// An invalid entry stays as it was typed, for the error message.
+		if address := listenerPrefix().ReplaceAllString(server, ""); isHostPort(address) {
+			servers[i] = address
+		}
 	}
 	return servers, checkServers(servers)
 }
@@ -131,7 +150,7 @@ func HasPassword(servers string) bool {
 // isHostPort reports whether server consists of a host and a port from 1 to 65535.
 func isHostPort(server string) bool {
 	host, port, err := net.SplitHostPort(server)
-	if err != nil || host == "" {
+	if err != nil || host == "" || strings.ContainsAny(host, "/@") {
 		return false
 	}
 	number, err := strconv.ParseUint(port, 10, 16)

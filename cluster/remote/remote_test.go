@@ -150,9 +150,26 @@ func TestParseAddress(t *testing.T) {
 	}
 }
 
+func TestParseServers(t *testing.T) {
+	tests := map[string][]string{
+		"PLAINTEXT://a:9092":                {"a:9092"},
+		"SASL_SSL://a:1, my-net://[::1]:2,": {"a:1", "[::1]:2"},
+		"PLAINTEXT://a":                     nil,
+		"PLAINTEXT://:9092":                 nil,
+		"SSL://user@a:1":                    nil,
+		"":                                  nil,
+	}
+	for list, want := range tests {
+		got, err := remote.ParseServers(list)
+		if (err != nil) != (want == nil) || err == nil && !slices.Equal(got, want) {
+			t.Errorf("ParseServers(%q) = %q, %v, want %q", list, got, err, want)
+		}
+	}
+}
+
 func TestParseAddressRejectsInvalidInput(t *testing.T) {
 	addresses := []string{
-		"", "kafka://", "kafka://a", "kafka://a:9093,", "kafka://:9093", "kafka://a:0", "kafka://a:x", "http://a:1",
+		"", "kafka://", "kafka://a", "kafka://,", "kafka://:9093", "kafka://a:0", "kafka://a:x", "http://a:1",
 	}
 	for _, address := range addresses {
 		if servers, err := remote.ParseAddress(address); err == nil {

@@ -49,14 +49,16 @@ func IsPod(argument string) bool {
 
 // The parts of hostPortList.
 const (
-	ipv6HostPattern = `\[[0-9A-Fa-f:.]+\]` // such as [::1]
-	hostNamePattern = `[\w.-]+`            // also matches an IPv4 address
+	ipv6HostPattern = `\[[0-9A-Fa-f:.]+\]`    // such as [::1]
+	hostNamePattern = `[\w.-]+`               // also matches an IPv4 address
+	listenerPattern = `([A-Z][A-Z0-9_]*://)?` // such as SSL://, unlike the schemes of other arguments
 	hostPortPattern = `(` + ipv6HostPattern + `|` + hostNamePattern + `):\d{1,5}`
 )
 
 // hostPortList matches a comma-separated list of HOST:PORT addresses, such as
-// "kafka1:9093,10.0.0.2:9093,[::1]:9093".
-var hostPortList = text.LazyRegexp(`^(` + hostPortPattern + `(,|$))+$`)
+// "kafka1:9093,SSL://10.0.0.2:9093,[::1]:9093". It only tells such an argument from a path or a
+// name; [remote.ParseServers] parses it.
+var hostPortList = text.LazyRegexp(`^(` + listenerPattern + hostPortPattern + `(,|$))+$`)
 
 // ClusterAddress returns the value of a flag such as --bootstrap-server as the address of a
 // running cluster. The value may already have a scheme, or name a saved cluster.
@@ -64,7 +66,11 @@ func ClusterAddress(value string) string {
 	if IsCluster(value) || isSaved(value) {
 		return value
 	}
-	return remote.Scheme + value
+	servers, err := remote.ParseServers(value)
+	if err != nil {
+		return remote.Scheme + value // opening the address reports the error
+	}
+	return remote.Scheme + strings.Join(servers, ",")
 }
 
 // isBareAddress reports whether arg is a list of HOST:PORT addresses without a scheme.

@@ -188,23 +188,15 @@ func (k *Kafka) addressInClientFile(file string) (string, error) {
 	}
 
 	list := cmp.Or(settings.Properties["bootstrap.servers"], settings.Properties["bootstrap.controllers"])
-	servers := strings.Fields(strings.ReplaceAll(list, ",", " "))
-	if len(servers) == 0 {
+	if strings.TrimSpace(list) == "" {
 		return "", nil
 	}
-	for i, server := range servers {
-		// Kafka's client ignores a prefix such as SASL_SSL://.
-		if _, rest, hasProtocol := strings.Cut(server, "://"); hasProtocol {
-			servers[i] = rest
-		}
-	}
-
-	address := strings.Join(servers, ",")
-	if !hostPortList().MatchString(address) {
+	if _, err := remote.ParseServers(list); err != nil {
+		// The error would quote the value, which may come from a config provider.
 		return "", fault.New(fault.Usage, "correct the file, or pass kafka://HOST:PORT",
 			"%s: the bootstrap servers must be a list of HOST:PORT", file)
 	}
-	return ClusterAddress(address), nil
+	return ClusterAddress(list), nil
 }
 
 // readClientFile reads the settings of a Kafka client. The files that they name, including

@@ -10,6 +10,7 @@ import (
 
 	"github.com/magiconair/properties"
 
+	"github.com/kraftctl/kraftctl/cluster/remote"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -115,7 +116,7 @@ func (r *Resolver) savedAddress(saved *savedCluster) (string, error) {
 		if err := RejectPasswords(address); err != nil {
 			return "", err
 		}
-		if !IsCluster(address) && !hostPortList().MatchString(address) {
+		if _, err := remote.ParseServers(address); err != nil && !IsCluster(address) {
 			return "", fault.New(fault.Usage, "",
 				"%s: %s.address must be kafka://HOST:PORT or k8s://NAMESPACE/NAME", saved.File, saved.Name)
 		}

@@ -52,7 +52,11 @@ func (inv *invocation) quorumCommand() *cobra.Command {
 // connect connects to the bootstrap servers and fetches the state of the quorum from its
 // leader. The caller must close the cluster.
 func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
-	options := remote.Options{Servers: slices.Concat(q.brokers, q.controllers)}
+	servers, err := remote.ParseServers(strings.Join(slices.Concat(q.brokers, q.controllers), ","))
+	if err != nil {
+		return nil, nil, err
+	}
+	options := remote.Options{Servers: servers}
 	if q.configPath != "" {
 		settings, err := q.Opener.Kafka.ClientSettings(q.configPath)
 		if err != nil {
