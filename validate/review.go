@@ -62,7 +62,7 @@ func (r *Report) addChanges(nodes []*model.Node, opts Options) {
 	maskValues := newValueMasker(slices.Concat(nodes, oldNodes))
 	maskAll := func(s string) string { return release.HideSecrets(maskValues(s)) }
 	for _, change := range result.Changes {
-		f := finishChange(change, maskAll)
+		f := finishChange(change, opts.Settings, maskAll)
 		r.Findings = append(r.Findings, f)
 		r.oldValues[changeIDOf(&f)] = maskAll(change.OldValue)
 	}
@@ -97,12 +97,12 @@ func versionIn(f find.SettingsFile) changes.Version {
 }
 
 // finishChange returns the finding for a change. Its fix ends with the way to accept the change.
-func finishChange(change changes.Change, maskAll func(string) string) finding.Finding {
+func finishChange(change changes.Change, settings *Settings, maskAll func(string) string) finding.Finding {
 	first := change.Drafts[0]
 	if change.IsFileGone {
 		first.Fix = first.Fix.Thenf(
 			"To accept this change, add this entry to the ignore list in %s: {rule: %s, reason: %q}",
-			SettingsName, first.Rule, oldValueMark+change.OldValue)
+			settings.FileName(), first.Rule, oldValueMark+change.OldValue)
 	} else {
 		first.Fix = first.Fix.Thenf("To accept this change, add this comment to the file: # %s %s %s%s",
 			ignoreMark, first.Rule, oldValueMark, change.OldValue)

@@ -69,7 +69,7 @@ func unknownRules(settings *validate.Settings) []finding.Skipped {
 	var skipped []finding.Skipped
 	for _, slug := range slices.Concat(settings.UnknownRules(finding.Error)) {
 		skipped = append(skipped, finding.Skipped{
-			What:    fmt.Sprintf("the entry for rule %q in %s", slug, validate.SettingsName),
+			What:    fmt.Sprintf("the entry for rule %q in %s", slug, settings.FileName()),
 			Because: validate.CheckSlug(slug).Error(),
 		})
 	}

@@ -3,6 +3,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -37,6 +38,11 @@ func describeUnchecked(report *validate.Report) string {
 	return text.And(phrases)
 }
 
+// settingsFile returns the file that the exemptions of a report belong in.
+func settingsFile(report *validate.Report) string {
+	return plain(cmp.Or(report.SettingsFile, validate.SettingsName))
+}
+
 // writeExemptions writes the settings with which the unchecked files would not fail the run.
 func (t *textReport) writeExemptions(report *validate.Report) {
 	const maxEntries = 10
@@ -47,7 +53,7 @@ func (t *textReport) writeExemptions(report *validate.Report) {
 		return // a run without any node would still fail
 	}
 
-	t.printf("To exempt what cannot be checked, add this to %s:\n  ignore:\n", validate.SettingsName)
+	t.printf("To exempt what cannot be checked, add this to %s:\n  ignore:\n", settingsFile(report))
 	for _, file := range files[:min(len(files), maxEntries)] {
 		t.printf("    - %s\n", plain(validate.ExemptionFor(file)))
 	}
@@ -74,7 +80,7 @@ func uncheckedFindings(report *validate.Report) []finding.Finding {
 		if report.FailsFor(skipped) {
 			f.Severity = finding.Error
 			f.Message = fmt.Sprintf("%s. To exempt the file, add this entry to the ignore list in %s: %s",
-				strings.TrimSuffix(f.Message, "."), validate.SettingsName, validate.ExemptionFor(skipped.File))
+				strings.TrimSuffix(f.Message, "."), settingsFile(report), validate.ExemptionFor(skipped.File))
 		}
 		all = append(all, f)
 	}

@@ -4,9 +4,7 @@ package lint
 // runs in CI on a pull request, whose author must not gain access to anything else.
 
 import (
-	"cmp"
 	"errors"
-	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -52,37 +50,45 @@ func (o *validateOptions) environment(app *cli.App) func(string) (string, bool) 
 	return app.LookupEnv
 }
 
-// settingsInPaths returns the settings file in the directory of the paths. It returns "" if there
-// is none, or if the working directory has one, which takes precedence.
-func settingsInPaths(files fileSystem, paths []string) string {
-	if _, err := (fsx.OS{}).Stat(validate.SettingsName); err == nil {
-		return ""
-	}
-
-	name := filepath.Join(find.CommonDir(files, paths), validate.SettingsName)
-	if info, err := files.Stat(name); err != nil || !info.Mode().IsRegular() {
-		return ""
-	}
-	return name
-}
-
-// loadSettings reads the file that --settings names, or the one in the working directory. It
-// ignores the latter if it is a link to another place, and returns a note about that.
-func (o *validateOptions) loadSettings() (settings *validate.Settings, notes []string, err error) {
-	files, err := o.filesUnder([]string{cmp.Or(o.settingsFile, ".")})
-	if err != nil {
-		return nil, nil, err
-	}
+// loadSettings reads the file that --settings names, or else the settings file in the working directory,
+// or else the one in the directory of the paths. pathFiles is the file system of the paths.
+func (o *validateOptions) loadSettings(
+	pathFiles fileSystem, paths []string,
+) (settings *validate.Settings, notes []string, err error) {
 	if o.settingsFile != "" {
-		settings, err = cli.ReadSettings(files, o.settingsFile)
+		settings, err = o.readSettings(o.settingsFile, o.settingsFile)
 		return settings, nil, err
 	}
 
-	settings, err = cli.SettingsInWorkingDir(files)
-	if errors.Is(err, fsx.ErrOutside) {
-		notes = append(notes, validate.SettingsName+" was ignored, because it is a symbolic link that "+
-			"leads out of the working directory; to use the file, pass its target with --settings")
-		return nil, notes, nil
+	name, err := cli.FindSettings(".")
+	if err != nil {
+		return nil, nil, err
+	}
+	if name != "" {
+		settings, err = o.readSettings(name, ".")
+		if errors.Is(err, fsx.ErrOutside) {
+			note := name + " was ignored, because it is a symbolic link that " +
+				"leads out of the working directory; to use the file, pass its target with --settings"
+			return nil, []string{note}, nil
+		}
+		return settings, nil, err
+	}
+
+	name, err = cli.FindSettings(find.CommonDir(pathFiles, paths))
+	if name == "" {
+		return nil, nil, err
+	}
+	if info, statErr := pathFiles.Stat(name); statErr == nil && info.Mode().IsRegular() {
+		settings, err = o.readSettings(name, name)
 	}
 	return settings, nil, err
+}
+
+// readSettings reads a settings file with the access that the path root allows.
+func (o *validateOptions) readSettings(name, root string) (*validate.Settings, error) {
+	files, err := o.filesUnder([]string{root})
+	if err != nil {
+		return nil, err
+	}
+	return cli.ReadSettings(files, name)
 }
