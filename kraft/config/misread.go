@@ -187,7 +187,8 @@ var pathPatterns = []struct {
 		},
 	},
 	{
-		pattern: text.LazyRegexp(`;|\s(?:[A-Za-z]:)?[/\\]|[^/\\]{2}:/`),
+		// A colon before a slash is a separator, except after a drive, as in c:/kafka or /C:/kafka.
+		pattern: text.LazyRegexp(`;|\s(?:[A-Za-z]:)?[/\\]|(?:[^/\\]{2}|/[^A-Z]?|\w/[A-Z]):/`),
 		mistake: pathMistake{
 			cause: WrongListSyntax,
 			fault: "only a comma separates paths",
