@@ -24,7 +24,7 @@ func CheckBeforeFormatting(text []byte, reading config.Options, extra ...*model.
 
 	ignores := ignoresIn(text, propertiesSyntax)
 	return slices.DeleteFunc(collectFindings([]*model.Node{n}), func(f finding.Finding) bool {
-		isIgnored := slices.ContainsFunc(ignores, func(i Ignore) bool { return i.suppresses(f.Rule, f.File) })
+		isIgnored := slices.ContainsFunc(ignores, func(i Ignore) bool { return i.coversRule(f.Rule) })
 		return isIgnored || !rules.MattersForFormatting(n, f)
 	})
 }

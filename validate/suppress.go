@@ -44,10 +44,8 @@ func findSuppression(
 ) (suppression, bool) {
 	// An ignore that names an old value accepts only that change. A comment must name it, because
 	// the comment stays in the file and would otherwise hide later changes.
-	commentApplies := func(i Ignore) bool { return i.suppresses(f.Rule, f.File) && i.oldValue() == oldValue }
-	applies := func(i Ignore) bool {
-		return i.suppresses(f.Rule, f.File) && (i.oldValue() == "" || i.oldValue() == oldValue)
-	}
+	commentApplies := func(i Ignore) bool { return i.coversRule(f.Rule) && i.oldValue() == oldValue }
+	applies := func(i Ignore) bool { return i.oldValue() == "" || i.oldValue() == oldValue }
 
 	if ignore, ok := sliceutil.Find(comments[f.File], commentApplies); ok {
 		return suppression{by: "comment", reason: ignore.Reason}, true
@@ -55,10 +53,8 @@ func findSuppression(
 	if slices.Contains(opts.Ignored, f.Rule) {
 		return suppression{by: "flag"}, true
 	}
-	if opts.Settings != nil {
-		if ignore, ok := sliceutil.Find(opts.Settings.Ignores, applies); ok {
-			return suppression{by: "settings", reason: ignore.Reason}, true
-		}
+	if ignore, ok := sliceutil.Find(opts.Settings.ignoresFor(f.Rule, f.File), applies); ok {
+		return suppression{by: "settings", reason: ignore.Reason}, true
 	}
 	return suppression{}, false
 }
@@ -66,11 +62,8 @@ func findSuppression(
 // ignoresEveryRule reports whether the settings, which may be nil, or the file's own comments
 // suppress all rules in a file. An entry that names an old value accepts only one change.
 func ignoresEveryRule(file string, comments []Ignore, settings *Settings) bool {
-	coversFile := func(i Ignore) bool { return i.suppresses(anyRule, file) && i.oldValue() == "" }
-	if slices.ContainsFunc(comments, coversFile) {
-		return true
-	}
-	return settings != nil && slices.ContainsFunc(settings.Ignores, coversFile)
+	coversFile := func(i Ignore) bool { return i.coversRule(anyRule) && i.oldValue() == "" }
+	return slices.ContainsFunc(slices.Concat(comments, settings.ignoresFor(anyRule, file)), coversFile)
 }
 
 // noteUnknownRules adds a note for each ignore comment whose rule does not exist.

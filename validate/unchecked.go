@@ -3,6 +3,7 @@ package validate
 // This file decides which of the things that were not checked fail a run.
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -33,41 +34,30 @@ func (r *Report) FailsAsIncomplete() bool { return slices.ContainsFunc(r.NotChec
 
 // WithoutIgnored deletes the entries that settings ignore. settings may be nil.
 func WithoutIgnored(skipped []finding.Skipped, settings *Settings) []finding.Skipped {
-	if settings == nil {
-		return skipped
-	}
-
-	isIgnored := func(s finding.Skipped) bool {
-		return slices.ContainsFunc(settings.Ignores, func(i Ignore) bool {
-			return i.suppresses(NotCheckedRule, s.File)
-		})
-	}
-
-	return slices.DeleteFunc(skipped, isIgnored)
+	isExempt := func(file string) bool { return len(settings.ignoresFor(NotCheckedRule, file)) > 0 }
+	return slices.DeleteFunc(skipped, func(s finding.Skipped) bool {
+		return isExempt(s.File) || s.Project != "" && isExempt(s.Project)
+	})
 }
 
 // WithoutIgnoredInvalid deletes the invalid files that settings, which may be nil, exempt by their
 // paths, such as the fixtures of a test. An entry for all files accepts only what is unknown.
 func WithoutIgnoredInvalid(sources []find.Source, settings *Settings) []find.Source {
-	if settings == nil {
-		return sources
-	}
-
+	selectsFiles := func(i Ignore) bool { return i.Path != "" || i.File != "" }
 	return slices.DeleteFunc(sources, func(s find.Source) bool {
-		return s.IsInvalid && slices.ContainsFunc(settings.Ignores, func(i Ignore) bool {
-			return i.Path != "" && i.suppresses(NotCheckedRule, s.Path)
-		})
+		return s.IsInvalid && slices.ContainsFunc(settings.ignoresFor(NotCheckedRule, s.Path), selectsFiles)
 	})
 }
 
 // plainPath matches a path that needs no quotes in a YAML flow mapping.
 var plainPath = text.LazyRegexp(`^[\w./][\w./-]*$`)
 
-// ExemptionFor returns the entry for the ignore list of [Settings] that exempts an unchecked file.
-func ExemptionFor(file string) string {
-	pattern := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(file)
-	if !plainPath().MatchString(pattern) || strings.EqualFold(pattern, "null") {
-		pattern = strconv.Quote(pattern)
+// ExemptionFor returns the entry for the ignore list of r.SettingsFile that exempts the file of an
+// entry of NotChecked, and no other file. The exemption works from every working directory.
+func (r *Report) ExemptionFor(skipped finding.Skipped) string {
+	name := relativeToSettings(r.SettingsFile, cmp.Or(skipped.Project, skipped.File))
+	if !plainPath().MatchString(name) || strings.EqualFold(name, "null") {
+		name = strconv.Quote(name)
 	}
-	return fmt.Sprintf("{rule: %s, path: %s}", NotCheckedRule, pattern)
+	return fmt.Sprintf("{rule: %s, file: %s}", NotCheckedRule, name)
 }

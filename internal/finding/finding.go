@@ -199,6 +199,10 @@ type Skipped struct {
 	// are a ZooKeeper broker and the backup copy of a file.
 	IsOutOfScope bool `json:"-"`
 
+	// Project is the Chart.yaml of the Helm chart that File belongs to, if any. An exemption of the
+	// chart includes its files.
+	Project string `json:"-"`
+
 	// Rules are the rules of the checks that skipped the item. See [Skipped.MayHide].
 	Rules []*Rule `json:"-"`
 

@@ -6,10 +6,12 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/validate/packaging"
 )
 
 // Confine returns the file system for checking paths whose content is not trusted. It
-// contains the directories among the paths, and the directory of each file or pattern.
+// contains the directories among the paths, and the directory of each file or pattern. It also
+// contains the Chart.yaml of each Helm chart that a path leads through.
 //
 // Confine fails for a path that a link in the working directory leads out of it. It
 // ignores paths that do not exist, which [Sources] reports.
@@ -37,6 +39,13 @@ func Confine(paths []string) (*fsx.Confined, error) {
 		}
 		if err != nil {
 			return nil, err
+		}
+
+		for _, chart := range packaging.PossibleCharts(filepath.ToSlash(name)) {
+			// Unlike a path that the user named, a link must not make its target readable.
+			if info, err := os.Lstat(chart); err == nil && info.Mode().IsRegular() {
+				_ = confined.AllowFile(chart) // if the file is refused, the chart is not recognized
+			}
 		}
 	}
 	return confined, nil

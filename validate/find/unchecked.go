@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
+	"github.com/kraftctl/kraftctl/validate/packaging"
 )
 
 // UncheckedFile describes a file from which no node was checked. An empty reason stands for
@@ -31,6 +32,12 @@ func (f *finder) addUnchecked(file *inputFile, kind *filekind.Kind, reason strin
 	skipped := UncheckedFile(file.name, kind, reason)
 	if file.usesZooKeeper || filekind.UsesOnlyZooKeeper(file.text) {
 		skipped.IsOutOfScope = true
+	}
+
+	// The paths may select only some files of a chart, as in a job that checks the changed files.
+	if chart, isMember := packaging.ChartOf(f.fsys, file.name); isMember {
+		skipped = skipped.WithFix(uncheckedProject(chart).Fix)
+		skipped.Project = chart.File
 	}
 	f.unchecked = append(f.unchecked, skipped)
 }

@@ -104,6 +104,34 @@ func Discover(fsys fsx.Reader, names []string) []Project {
 	return append(charts, discoverOverlays(fsys, names)...)
 }
 
+// PossibleCharts returns the path that Chart.yaml would have in each directory of a path, from the
+// innermost to the outermost.
+func PossibleCharts(name string) []string {
+	var files []string
+	for child := path.Clean(name); path.Dir(child) != child; child = path.Dir(child) {
+		files = append(files, path.Join(path.Dir(child), chartFile))
+	}
+	return files
+}
+
+// ChartOf returns the top-level chart that a file is an input of. Unlike [Discover], it does not need
+// the other files of the chart, and does not list the members.
+func ChartOf(fsys fsx.Reader, name string) (Project, bool) {
+	charts := map[string][]string{}
+	for _, file := range PossibleCharts(name) {
+		if _, err := fsys.Stat(file); err == nil {
+			charts[path.Dir(file)] = nil
+		}
+	}
+
+	dir, found := owningChart(charts, name)
+	if !found {
+		return Project{}, false
+	}
+	hasDependencies := len(readChartMetadata(fsys, dir).Dependencies) > 0
+	return Project{Tool: Helm, File: path.Join(dir, chartFile), hasDependencies: hasDependencies}, true
+}
+
 // chartMetadata holds the fields of Chart.yaml that discovery needs.
 type chartMetadata struct {
 	Name         string

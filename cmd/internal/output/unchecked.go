@@ -48,17 +48,17 @@ func (t *textReport) writeExemptions(report *validate.Report) {
 	const maxEntries = 10
 
 	failing := sliceutil.Filter(report.NotChecked, report.FailsFor)
-	files := sliceutil.SortedSet(sliceutil.Map(failing, func(s finding.Skipped) string { return s.File }))
-	if len(files) == 0 || report.FailsWithoutNode() {
+	entries := sliceutil.SortedSet(sliceutil.Map(failing, report.ExemptionFor))
+	if len(entries) == 0 || report.FailsWithoutNode() {
 		return // a run without any node would still fail
 	}
 
 	t.printf("To exempt what cannot be checked, add this to %s:\n  ignore:\n", settingsFile(report))
-	for _, file := range files[:min(len(files), maxEntries)] {
-		t.printf("    - %s\n", plain(validate.ExemptionFor(file)))
+	for _, entry := range entries[:min(len(entries), maxEntries)] {
+		t.printf("    - %s\n", plain(entry))
 	}
-	if omitted := len(files) - maxEntries; omitted > 0 {
-		t.printf("    # and %s; a path can also be a directory\n", text.Count(omitted, "more file"))
+	if omitted := len(entries) - maxEntries; omitted > 0 {
+		t.printf("    # and %s; to exempt a directory, use path in place of file\n", text.Count(omitted, "more file"))
 	}
 	t.b.WriteByte('\n')
 }
@@ -80,7 +80,7 @@ func uncheckedFindings(report *validate.Report) []finding.Finding {
 		if report.FailsFor(skipped) {
 			f.Severity = finding.Error
 			f.Message = fmt.Sprintf("%s. To exempt the file, add this entry to the ignore list in %s: %s",
-				strings.TrimSuffix(f.Message, "."), settingsFile(report), validate.ExemptionFor(skipped.File))
+				strings.TrimSuffix(f.Message, "."), settingsFile(report), report.ExemptionFor(skipped))
 		}
 		all = append(all, f)
 	}

@@ -38,10 +38,12 @@ func addSettingsSchema(pages map[string][]byte) error {
 
 	ignoreEntry := closedObject(object{
 		"rule":   object{"description": "the rule whose findings are accepted; * for all", "enum": slugs},
-		"path":   object{"description": "a file, a directory or a pattern; all files without it", "type": "string"},
+		"path":   object{"description": "a directory or a pattern at any depth; by default, all files", "type": "string"},
+		"file":   object{"description": "exactly one file, relative to the settings file", "type": "string"},
 		"reason": object{"description": "why they are accepted", "type": "string"},
 	})
 	ignoreEntry["required"] = []string{"rule"}
+	ignoreEntry["not"] = object{"required": []string{"path", "file"}}
 
 	schema := closedObject(object{
 		"kafka-version": object{
@@ -122,6 +124,8 @@ func TestSettingsSchema(t *testing.T) {
 		{name: "unknown severity", text: "severities: {rack-unbalanced: bad}", wantErr: true},
 		{name: "severity of an unknown rule", text: "severities: {rack-balanced: warning}", wantErr: true},
 		{name: "ignore entry with an unknown rule", text: "ignore: [{rule: nonsense-altogether}]", wantErr: true},
+		{name: "ignore entry for one file", text: "ignore: [{rule: not-checked, file: a.yaml}]"},
+		{name: "path and file", text: "ignore: [{rule: not-checked, path: dev, file: a.yaml}]", wantErr: true},
 		{name: "ignore entry without a rule", text: "ignore: [{path: dev/*}]", wantErr: true},
 	}
 	for _, test := range tests {

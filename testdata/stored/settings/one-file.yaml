@@ -1,0 +1,2 @@
+ignore:
+  - {rule: not-checked, file: charts/kafka/Chart.yaml}
