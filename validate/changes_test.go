@@ -191,7 +191,7 @@ func TestChangesThatCannotBeCompared(t *testing.T) {
 		{"repaired node", exiting, compose, "previous configuration is incomplete"},
 		{"template", props, props.edit("id=12", "id={{ id }}"), "files that were not checked"},
 		{"unknown replicas", pods, pods.edit("replicas: 3", "replicas: ${COUNT}"), "number of replicas"},
-		{"default namespace", pods, pods.edit(", namespace: prod", ""), "the namespace is set in only one"},
+		{"default namespace", pods.edit("prod", "default"), pods.edit(", namespace: prod", ""), ""},
 		{"unknown volume", compose, compose.edit("{}", "{name: '${NAME}'}"), "the same volume"},
 		{"unknown version", compose, compose.edit("4.1.0", "latest"), "known in only one"},
 		{"dropped resource", pods.withOverlays(), pods.withOverlays().edit("kafka.yaml", ""), "no kustomization"},
@@ -201,6 +201,9 @@ func TestChangesThatCannotBeCompared(t *testing.T) {
 			var got string
 			if skipped := reviewChange(t, test.base, test.head).NotChecked; len(skipped) > 0 {
 				got = skipped[0].Because
+				if isSetting := strings.Contains(got, "known in only one"); skipped[0].IsNode() == isSetting {
+					t.Errorf("got %+v, want everything but a single setting to count as an unchecked node", skipped[0])
+				}
 			}
 			if !strings.Contains(got, test.want) || test.want == "" && got != "" {
 				t.Errorf("got the reason %q, want %q", got, test.want)
@@ -434,6 +437,14 @@ func TestChanges(t *testing.T) {
 			want: "env1/kustomization.yaml:2 the namespace changes from b to c",
 		},
 		{name: "added overlay", base: pods.withOverlays("a"), head: pods.withOverlays("a", "b")},
+		{
+			name: "namespace removed", base: pods, edit: []string{", namespace: prod", ""},
+			want: "kafka.yaml:3 the new version does not",
+		},
+		{
+			name: "namespace added", base: pods.edit(", namespace: prod", ""), head: pods,
+			want: "kafka.yaml:3 the new version specifies namespace prod",
+		},
 		{name: "overridden namespaces", base: pods.withOverlays("a"), edit: []string{"prod", "x", "inner", "y"}},
 		{name: "namespace moved to an overlay", base: pods, head: pods.edit("prod", "x").withOverlays("prod")},
 		{name: "subPath", base: pods, edit: []string{"data}]", "data, subPath: a}]"}, want: "kafka.yaml:18 the node's"},
