@@ -189,7 +189,7 @@ func TestComposeAddresses(t *testing.T) {
 		{"no published port", "'9092:9092' => ", "", ""},
 		{"probed controller port", "//:9093 => //:9094" + probe, "error voter-endpoint-mismatch", "1@kafka:9094."},
 		{"probed port", "IN://:29092 => IN://:9094 | 'kafka:29092 => ' | kafka:29092 => kafka:9092 | " +
-			"HOST://:9092, =>  | ,HOST://localhost:9092 => " + probe, doubtfulPort, "IN://kafka:9094."},
+			"HOST://:9092, =>  | ,HOST://localhost:9092 => " + probe, badPort, "IN://kafka:9094."},
 		{"wrong listener published", "9092:9092 => 9092:29092", doubtfulPublished, "mapping with 9092:9092"},
 		{"listener for tools in the container", "9092:9092 => 29092:29092", "", ""},
 		{"port at an IP address", "localhost:9092 => 192.0.2.1:9094", doubtfulPublished, "192.0.2.1:9092."},

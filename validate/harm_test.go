@@ -61,7 +61,8 @@ func TestIgnoredKeys(t *testing.T) {
 		{"log.retention.hour=8760", lostSetting, "to log.retention.hours."},
 		{"log.retention.days=365", lostSetting, "with log.retention.hours=8760."},
 		{"log.retention.seconds=90", lostSetting, "with log.retention.ms=90000."},
-		{"log.retention.days=-1", lostSetting, "convert the value"},
+		{"log.retention.days=-1", lostSetting, "with log.retention.hours=-1."},
+		{"log.retention.days=0.5", lostSetting, "convert the value"},
 		{"log.retention.days=9223372036854775807", lostSetting, "convert the value"},
 		{"log.retention.gb=2", lostSetting, "with log.retention.bytes=2147483648."},
 		{"offsets.retention.days=30", lostSetting, "with offsets.retention.minutes=43200."},
@@ -75,14 +76,32 @@ func TestIgnoredKeys(t *testing.T) {
 		{"KAFKA_NUM_PARTITIONS=3", lostSetting, "to num.partitions."},
 		{"log.retention.minute=5\nlog.retention.hours=1", lostSetting, "to log.retention.minutes."},
 
-		{"log.retention.hour=1\nlog.retention.hours=2", harmlessTypo, "Remove log.retention.hour."},
-		{"log.retention.hour=1\nlog.retention.ms=2", harmlessTypo, "Remove log.retention.hour."},
-		{"retention.ms=1\nlog.retention.hours=2", harmlessTypo, "Remove retention.ms."},
+		{"retention.ms=-1\nlog.retention.hours=2", lostSetting, "to log.retention.ms."},
+		{"authorizer.class=a.B", lostSetting, "to authorizer.class.name."},
+		{"auto.create.topics=false", lostSetting, "to auto.create.topics.enable."},
+		{"metadata.dir=/meta", lostSetting, "to metadata.log.dir."},
+		{"kafka.log.retention.hours=720", lostSetting, "to log.retention.hours."},
+		{"kafka.log.retention.days=30", lostSetting, "with log.retention.hours=720."},
+		{"KAFKA_CFG_NUM_PARTITIONS=3", lostSetting, "to num.partitions."},
+
+		// The lines of Kafka's sample file are no decisions.
+		{"retention.ms=-1\nlog.retention.hours=168", lostSetting, "to log.retention.ms."},
+		{"log.retention.days=30\nlog.retention.hours=168", lostSetting, "with log.retention.hours=720."},
+		{"log.retention.hour=720\nlog.retention.hours=168", lostSetting, "Remove log.retention.hours, which"},
+		{"num.partition=3\nnum.partitions=1", lostSetting, "Remove num.partitions, which"},
+
+		{"log.retention.days=7\nlog.retention.hours=168", harmlessTypo, "Remove log.retention.days."},
+		{"retention.ms=7200000\nlog.retention.hours=2", harmlessTypo, "Remove retention.ms."},
+		{"retention.ms=-1\nlog.retention.hours=-1", harmlessTypo, "Remove retention.ms."},
+		{"log.retention.hour=1\nlog.retention.hours=2", harmlessTypo, "Check that log.retention.hours has"},
+		{"log.retention.hour=1\nlog.retention.hours=168\nlog.retention.ms=2", harmlessTypo, "that log.retention.ms has"},
 		{"brokr.id=11", harmlessTypo, "Remove brokr.id."},
 		{"fetch.min.bytes=1", harmlessTypo, "look up the intended key"},
 
 		{"acme.audit.retention.days=30", "", ""},
 		{"rsm.config.retention.ms=1", "", ""},
+		{"kafka.ssl.keystore.location=/client.p12\nkafka.request.timeout.ms=1\nkafka.retention.ms=1", "", ""},
+		{"acme.authorizer.class=a.B", "", ""},
 		{"kafka.logs.dir=/var/log/kafka", "", ""},
 	})
 }
@@ -97,9 +116,10 @@ func TestForeignKeyOmitsUnknownKeys(t *testing.T) {
 
 func TestIgnoredSecuritySettings(t *testing.T) {
 	const (
-		login   = "listener.name.internal" + jaasEntry
-		rename  = "to listener.name.internal.plain.sasl.jaas.config."
-		unknown = "listener-prefix-unknown"
+		login     = "listener.name.internal" + jaasEntry
+		rename    = "to listener.name.internal.plain.sasl.jaas.config."
+		unknown   = "listener-prefix-unknown"
+		wrongCase = "listener-prefix-case"
 	)
 	runLineTests(t, secureBroker, []lineTest{
 		{login, "", ""},
@@ -110,6 +130,14 @@ func TestIgnoredSecuritySettings(t *testing.T) {
 		{login + "listener.name.internal2.ssl.client.auth=required", "warning " + unknown, "Correct the listener"},
 		{login + "listener.name.internal.ssl.client.aut=required", lostSetting, "internal.ssl.client.auth."},
 		{login + "listener.name.internal.ssl.keystore.locaton=/node.p12", harmlessTypo, "keystore.location."},
+		{login + "listener.name.internl.ssl.client.auth=required", "error " + unknown, "internal.ssl.client.auth."},
+		{login + "listener.name.INTERNAL.ssl.client.auth=required", "error " + wrongCase, "internal.ssl.client.auth."},
+		{login + "listener.name.INTERNL.ssl.client.auth=required", "error " + wrongCase, "internal.ssl.client.auth."},
+		{login + "ssl.client.auth=required\nlistener.name.INTERNAL.ssl.client.auth=required", "error " + wrongCase, ""},
+		{login + "listener.name.INTERNAL.ssl.client.auth=none", "warning " + wrongCase, ""},
+		{login + "listener.name.INTERNAL.ssl.keystore.location=/node.p12", "warning " + wrongCase, ""},
+		{login + "listener.name.CONTROLLER.ssl.client.auth=required", "warning " + wrongCase, ""},
+		{login + "listener.name.INTERNAL.acme.timeout.ms=1", "warning " + wrongCase, ""},
 		{login + "listener.name.internal.acme.timeout.ms=1", "", ""},
 
 		{login + "ssl.truststore.location=/ca.p12 # the CA", "error inline-comment", ""},
@@ -120,7 +148,19 @@ func TestIgnoredSecuritySettings(t *testing.T) {
 		{login + "broker.rack=${rack:a}", "warning unresolved-placeholder", ""},
 		{login + "broker.rack=${RACK}", "warning unresolved-placeholder", ""},
 	})
-	runLineTests(t, broker, []lineTest{{"ssl.keystore.location=/unused.p12 # later", "warning inline-comment", ""}})
+
+	// Kafka never reads these values.
+	const (
+		noHostCheck = `ssl.endpoint.identification.algorithm=""`
+		clientTLS   = "listeners=PLAINTEXT://b1:9092,SSL://b1:9094\nssl.keystore.location=/node.p12\n" +
+			"ssl.keystore.password=secret\n" +
+			"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL\n"
+	)
+	runLineTests(t, broker, []lineTest{
+		{"ssl.keystore.location=/unused.p12 # later", "warning inline-comment", ""},
+		{clientTLS + noHostCheck, "warning quoted-value", ""},
+		{clientTLS + "listener.name.plaintext.ssl.truststore.location=/ca.p12 # later", "warning inline-comment", ""},
+	})
 }
 
 func TestMisreadDirectories(t *testing.T) {
@@ -205,6 +245,52 @@ func TestOtherPortOnTheSameHost(t *testing.T) {
 		{"listeners=PLAINTEXT://:9095" + advertised, "", ""},
 		{"listeners=PLAINTEXT://10.0.0.1:9095" + advertised, "", ""},
 	})
+}
+
+func TestOtherPortInAContainer(t *testing.T) {
+	const (
+		noClient = "BROKERS: 'kafka:29092' => A: b | "
+		doubtful = "warning listener-address-mismatch"
+		fix      = "KAFKA_ADVERTISED_LISTENERS=IN://kafka:29093"
+	)
+	runAddressTests(t, composeWithClient, []addressTest{
+		{"same host", noClient + "IN://:29092 => IN://kafka:29093", badPort, fix},
+		{"only listener", noClient + "IN://:29092,HOST://:9092 => IN://:29093 | " +
+			",HOST://localhost:9092 => ", badPort, fix},
+		{"spare listener", noClient + "IN://:29092 => IN://:29093", doubtful, fix},
+	})
+}
+
+func TestUnmountedClaim(t *testing.T) {
+	const (
+		mount    = "volumeMounts: [{name: store, mountPath: /var/lib/kafka/data}]"
+		template = "  volumeClaimTemplates:\n    - metadata: {name: store}"
+		add      = "Add {name: store, mountPath: /var/lib/kafka/data, subPath: kraft} to"
+	)
+	tests := []struct {
+		name  string
+		edits []string
+		want  string // a part of the fix; empty if there is no error
+	}{
+		{"mounted", nil, ""},
+		{"no mount", []string{mount, ""}, add},
+		{"existing claim", []string{
+			mount, "", template, "      volumes: [{name: store, persistentVolumeClaim: {claimName: a}}]",
+		}, add},
+		{"emptyDir", []string{
+			"name: store, mount", "name: tmp, mount", "data/kraft", "data",
+			template, "      volumes: [{name: tmp, emptyDir: {}}]\n" + template,
+		}, "Remove the mount of volume tmp. " + add},
+		{"claim of a sidecar", []string{mount, "\n        - name: agent\n          " + mount}, ""},
+	}
+	for _, test := range tests {
+		faults, _ := faultsOf(t, claimCluster.edit(test.edits...))
+		got := findingsOfRule(faults, "data-not-on-volume")
+		isReported := len(got) == 1 && got[0].Severity == finding.Error && strings.Contains(got[0].Fix.Text, test.want)
+		if test.want == "" && len(got) > 0 || test.want != "" && !isReported {
+			t.Errorf("%s: got %v, want data-not-on-volume with the fix %q", test.name, faults, test.want)
+		}
+	}
 }
 
 func TestFixForBrokerInVoters(t *testing.T) {

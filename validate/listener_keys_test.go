@@ -42,7 +42,11 @@ func TestSeparatorsInListenerVariables(t *testing.T) {
 		}
 
 		wantFix := "Rename KAFKA_LISTENER_NAME_" + written + " to KAFKA_LISTENER_NAME_" + want + "."
-		if got != "error unknown-key" || faults[0].Fix.Text != wantFix {
+		wantFinding := lostSetting
+		if strings.HasSuffix(written, "_SSL_KEY_PASSWORD") {
+			wantFinding = harmlessTypo // the listener does not use TLS
+		}
+		if got != wantFinding || faults[0].Fix.Text != wantFix {
 			t.Errorf("%s: got findings %v, want only unknown-key with the fix %q", written, faults, wantFix)
 		}
 		if _, left := faultsIn(t, fmt.Sprintf(compose, want)); left != "" {

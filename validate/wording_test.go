@@ -86,7 +86,7 @@ func TestAdviceForUnknownKeys(t *testing.T) {
 			name:   "correct key is set",
 			rule:   "unknown-key",
 			config: "log.dir=/a\nlogs.dir=/b\n",
-			want:   "Remove logs.dir.",
+			want:   "Check that log.dir has the value that you want, and remove logs.dir.",
 		},
 		{
 			name:   "second line of a JAAS configuration",

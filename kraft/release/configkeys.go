@@ -133,9 +133,34 @@ func IsReadOutsideConfigDef(name string) bool {
 
 // SimilarConfigKey returns the key of r that name most likely misspells. The comparison
 // ignores case and the kind of separator, and allows up to two edits, or fewer for a
-// short name. A word with a meaning of its own is not a typo; see isOtherWord.
+// short name. A word with a meaning of its own is not a typo; see isOtherWord. The name may
+// also lack a word that adds no meaning, as in authorizer.class or metadata.dir.
 func SimilarConfigKey(r Release, name string) (string, bool) {
-	return closestConfigKey(r, name, differsInMeaning)
+	if key, found := closestConfigKey(r, name, differsInMeaning); found {
+		return key, true
+	}
+	return completeConfigKey(r, name)
+}
+
+// fillerWords can be left out of a key without changing what it says. A unit cannot.
+var fillerWords = []string{"log", "enable", "class", "name"}
+
+// completeConfigKey returns the key of r that consists of name and one of fillerWords.
+func completeConfigKey(r Release, name string) (string, bool) {
+	words := strings.Split(NormalizeName(name), ".")
+	if len(words) < 2 {
+		return "", false // a single word, such as "dir", can mean anything
+	}
+
+	for i := range len(words) + 1 {
+		for _, filler := range fillerWords {
+			key := strings.Join(slices.Concat(words[:i], []string{filler}, words[i:]), ".")
+			if _, exists := LookupConfigKey(r, key); exists {
+				return key, true
+			}
+		}
+	}
+	return "", false
 }
 
 // ResemblesConfigKey reports whether name is spelled almost like a key of r. Unlike

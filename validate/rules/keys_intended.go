@@ -18,53 +18,101 @@ import (
 
 // An intention is the setting that an unknown key stands for.
 type intention struct {
-	key string
-	// rivals are the keys that also decide the setting. If one of them is set, the file has two
-	// statements about the setting, and Kafka follows one.
-	rivals []string
-
-	// hasOtherUnit is true if the value must be converted. The result is value, or else unknown.
+	key          string
+	value        string // in the unit of key; empty if the written value cannot be converted
 	hasOtherUnit bool
-	value        string
 }
 
 // findIntention returns what an unknown key stands for. It finds nothing for a plugin's key.
 func findIntention(n *model.Node, unknown string) (intention, bool) {
 	// A variable may have been pasted into a properties file.
 	name := release.NormalizeName(strings.TrimPrefix(unknown, "KAFKA_"))
+	if rest, isPrefixed := cutKafkaPrefix(n.Release, release.NormalizeName(unknown)); isPrefixed {
+		name = rest
+	}
+	value := n.WrittenValue(unknown)
 
-	if meant, found := findBrokerKeyOfTopicConfig(n.Release, name); found {
-		return meant, true
+	if key, found := findBrokerKeyOfTopicConfig(n.Release, name); found {
+		return intention{key: key, value: value}, true
 	}
-	if similar, found := release.SimilarConfigKey(n.Release, name); found {
-		return intention{key: similar, rivals: keysOverriding(n.Release, similar)}, true
+	if key, found := release.SimilarConfigKey(n.Release, name); found {
+		return intention{key: key, value: value}, true
 	}
-	return findKeyWithOtherUnit(n.Release, name, n.WrittenValue(unknown))
+	return findKeyWithOtherUnit(n.Release, name, value)
 }
+
+// sharedKey matches the server keys that clients have too.
+var sharedKey = text.LazyRegexp(
+	`^(ssl|sasl|security|metrics?|config|compression|fetch|connections|socket\.connection)\.|^request\.timeout\.ms$`)
+
+// cutKafkaPrefix returns the server key in a name such as kafka.log.retention.hours. Plugins use the same
+// prefix for the settings of their own clients, so only a key that no client has counts.
+func cutKafkaPrefix(r release.Release, name string) (rest string, found bool) {
+	rest, hasPrefix := strings.CutPrefix(name, "kafka.")
+	rest = strings.TrimPrefix(rest, "cfg.") // Bitnami's variables
+	if !hasPrefix || sharedKey().MatchString(rest) {
+		return "", false
+	}
+
+	_, isKey := release.LookupConfigKey(r, rest)
+	return rest, isKey || strings.HasPrefix(rest, retentionStem)
+}
+
+// retentionStem starts the keys of the retention, for all of which -1 means "unlimited".
+const retentionStem = "log.retention."
 
 // setKey returns the key with which the user has already decided the setting, or "".
 func (i intention) setKey(n *model.Node) string {
-	key, _ := sliceutil.Find(append([]string{i.key}, i.rivals...), func(key string) bool { return isSetByUser(n, key) })
+	keys := append(keysOverriding(n.Release, i.key), i.key)
+	key, _ := sliceutil.Find(keys, func(key string) bool { return isSetByUser(n, key) })
 	return key
 }
 
 func isSetByUser(n *model.Node, key string) bool { return n.IsSet(key) && !n.IsImageDefault(key) }
 
+// restatesDefault reports whether key is set to Kafka's default. Many files began as a copy of Kafka's
+// sample, which has lines such as log.retention.hours=168, so such a line is no decision.
+func restatesDefault(n *model.Node, key string) bool {
+	definition, exists := release.LookupConfigKey(n.Release, key)
+	return exists && definition.Kind == release.DefaultValue && n.WrittenValue(key) == definition.Default
+}
+
+// keyWithSameEffect returns the key that already gives the node the intended value, or "".
+func (i intention) keyWithSameEffect(n *model.Node) string {
+	durations := keysWithStem(n.Release, stemOf(i.key), timeUnits)
+	own, isDuration := sliceutil.Find(durations, func(key unitKey) bool { return key.name == i.key })
+	effective, isSet := sliceutil.Find(durations, func(key unitKey) bool { return isSetByUser(n, key.name) })
+
+	key := i.setKey(n)
+	value := i.value
+	if isDuration && isSet {
+		key = effective.name
+		value = convert(key, value, own.factor, effective.factor)
+	}
+	if key == "" || value == "" || value != n.WrittenValue(key) {
+		return ""
+	}
+	return key
+}
+
+// stemOf returns a key without its last word.
+func stemOf(key string) string { return strings.TrimSuffix(key, text.AfterLast(key, '.')) }
+
 // findBrokerKeyOfTopicConfig returns the broker's default for a topic config such as retention.ms. Most
 // of these defaults start with "log.", so people also put that before the name of any topic config.
-func findBrokerKeyOfTopicConfig(r release.Release, name string) (intention, bool) {
+func findBrokerKeyOfTopicConfig(r release.Release, name string) (string, bool) {
 	topicConfig := strings.TrimPrefix(name, "log.")
 	var synonyms []string
 	for _, key := range release.ConfigKeys(r) {
 		if key.Name == name {
-			return intention{}, false // only the case or the separators are wrong
+			return "", false // only the case or the separators are wrong
 		}
 		if slices.Contains(strings.Fields(key.Topic), topicConfig) {
 			synonyms = append(synonyms, key.Name)
 		}
 	}
 	if len(synonyms) == 0 {
-		return intention{}, false
+		return "", false
 	}
 
 	// Of several synonyms, the one with the topic config's unit takes the same value.
@@ -73,7 +121,7 @@ func findBrokerKeyOfTopicConfig(r release.Release, name string) (intention, bool
 		hasUnit := sliceutil.CompareTrueFirst(text.AfterLast(a, '.') == unit, text.AfterLast(b, '.') == unit)
 		return cmp.Or(hasUnit, cmp.Compare(len(a), len(b)))
 	})
-	return intention{key: best, rivals: synonyms}, true
+	return best, true
 }
 
 // A unit is the last word of a key for a duration or a size.
@@ -124,7 +172,7 @@ func keysWithStem(r release.Release, stem string, units []unit) []unitKey {
 // findKeyWithOtherUnit returns the key for a name such as log.retention.days or retention.hours.
 func findKeyWithOtherUnit(r release.Release, name, value string) (intention, bool) {
 	word := text.AfterLast(name, '.')
-	stem := strings.TrimSuffix(name, word)
+	stem := stemOf(name)
 
 	for _, units := range [][]unit{timeUnits, sizeUnits} {
 		written, isUnit := sliceutil.Find(units, func(u unit) bool { return slices.Contains(strings.Fields(u.words), word) })
@@ -142,16 +190,19 @@ func findKeyWithOtherUnit(r release.Release, name, value string) (intention, boo
 		}
 		return intention{
 			key:          best.name,
-			rivals:       sliceutil.Map(keys, func(key unitKey) string { return key.name }),
 			hasOtherUnit: best.factor != written.factor,
-			value:        convert(value, written.factor, best.factor),
+			value:        convert(best.name, value, written.factor, best.factor),
 		}, true
 	}
 	return intention{}, false
 }
 
-// convert returns a number in another unit, or "" if it is no positive whole number in both.
-func convert(value string, from, to int64) string {
+// convert returns a number in the unit of key, or "" if it is no positive whole number in both units.
+func convert(key, value string, from, to int64) string {
+	if from == to || value == "-1" && strings.HasPrefix(key, retentionStem) {
+		return value
+	}
+
 	number, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || number <= 0 || number > math.MaxInt64/from || number*from%to != 0 {
 		return ""
@@ -170,7 +221,7 @@ func keysOverriding(r release.Release, key string) []string {
 		return []string{config.InterBrokerKey}
 	}
 
-	durations := keysWithStem(r, strings.TrimSuffix(key, text.AfterLast(key, '.')), timeUnits)
+	durations := keysWithStem(r, stemOf(key), timeUnits)
 	names := sliceutil.Map(durations, func(key unitKey) string { return key.name })
 	return names[:max(0, slices.Index(names, key))]
 }

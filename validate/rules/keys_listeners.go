@@ -130,7 +130,17 @@ func checkListenerPrefixCase(n *model.Node, r *model.Rule) {
 		default:
 			continue
 		}
-		judgeLoginKey(f.Advise("Rename the key to %s.", fixed), fixed)
+
+		// The name may also be misspelled.
+		isKnown := slices.ContainsFunc(listenerNames(n), func(l string) bool { return strings.EqualFold(l, name) })
+		if intended, found := findIntendedListener(n, strings.ToLower(name), lowerSetting); found && !isKnown {
+			fixed = intended
+		}
+		f.Advise("Rename the key to %s.", fixed)
+		if isSetByUser(n, fixed) {
+			f.Advise("Remove %s, because %s is already set.", e.Key, fixed)
+		}
+		judgeListenerKey(f, fixed)
 	}
 }
 
@@ -177,7 +187,7 @@ func reportUnknownListeners(n *model.Node, r *model.Rule, known []string) {
 
 		f := r.Report(n, e.Key, "%s refers to unknown listener %s", e.Key, strings.ToUpper(name))
 		if intended, found := findIntendedListener(n, name, setting); found {
-			judgeLoginKey(f.Advise("Rename the key to %s.", intended), intended)
+			judgeListenerKey(f.Advise("Rename the key to %s.", intended), intended)
 		}
 	}
 }
@@ -185,6 +195,9 @@ func reportUnknownListeners(n *model.Node, r *model.Rule, known []string) {
 // findIntendedListener returns the key that a setting for an unknown listener should have. The listener
 // is the only one that lacks the setting and has almost the same name, or else that needs this JAAS entry.
 func findIntendedListener(n *model.Node, unknown, setting string) (key string, found bool) {
+	// The listener of another node may be in a protocol map that the nodes share.
+	_, isMapped := n.ProtocolMap[strings.ToUpper(unknown)]
+
 	var similar, needingLogin []string
 	for _, listener := range sliceutil.SortedSet(sliceutil.Map(listenerNames(n), strings.ToLower)) {
 		key := config.ListenerPrefix(listener) + setting
@@ -193,7 +206,7 @@ func findIntendedListener(n *model.Node, unknown, setting string) (key string, f
 		const digits = "0123456789"
 		isTypo := text.Distance(unknown, listener) == 1 &&
 			strings.TrimRight(unknown, digits) != strings.TrimRight(listener, digits)
-		if isTypo && !isSetByUser(n, key) {
+		if isTypo && !isMapped && !isSetByUser(n, key) {
 			similar = append(similar, key)
 		}
 		if isRequiredLogin(n, key) {
@@ -215,25 +228,39 @@ func findIntendedListener(n *model.Node, unknown, setting string) (key string, f
 func judgeListenerKey(f *model.Draft, intended string) {
 	n := f.Node
 	listener, setting := splitListenerKey(n, intended)
-	isOwnListener := slices.ContainsFunc(n.ValidListeners, func(e config.Endpoint) bool {
-		return strings.EqualFold(e.Name, listener)
-	})
-	isUsed := isOwnListener || n.IsControllerName(strings.ToUpper(listener))
-	isInherited := connection.ListenerSetting(n.Node, listener, setting).Value == n.WrittenValue(f.Key)
+	isLost := !isSetByUser(n, intended) && wouldTakeEffect(n, listener, setting, n.WrittenValue(f.Key))
 
 	switch {
 	case isRequiredLogin(n, intended) && n.Source.Container.HasNoJAASFile:
 		f.MeantAs(intended).
 			Because("Kafka ignores the key, and the node will fail to start without a JAAS configuration.")
-	case isUsed && !isSetByUser(n, intended) && !isInherited && !n.Release.IsFuture():
+	case isLost && !n.Release.IsFuture():
 		f.MeantAs(intended)
 	}
 }
 
-// judgeLoginKey is [judgeListenerKey] for a JAAS entry. Any other key remains a warning.
-func judgeLoginKey(f *model.Draft, intended string) {
-	if strings.HasSuffix(intended, jaasConfigKey) {
-		judgeListenerKey(f, intended)
+// wouldTakeEffect reports whether the node would use a setting for one of its listeners, and does not
+// already inherit the same value from the key without a prefix.
+func wouldTakeEffect(n *model.Node, listener, setting, value string) bool {
+	name := strings.ToUpper(listener)
+	_, isOwn := model.FindEndpoint(n.ValidListeners, name)
+	if !isOwn && !n.IsControllerName(name) {
+		return false
+	}
+
+	protocol := n.ProtocolMap[name]
+	isForTLS := strings.HasPrefix(setting, "ssl.")
+	isForSASL := strings.Contains("."+setting, ".sasl.")
+	_, afterMechanism, _ := strings.Cut(setting, ".")
+	switch {
+	case isForTLS && !strings.Contains(protocol, "SSL"), isForSASL && !strings.Contains(protocol, "SASL"):
+		return false
+	case !find.IsKafkaKey(setting) && !find.IsKafkaKey(afterMechanism):
+		return false // a plugin may look up its keys in any way
+	case setting == "ssl.client.auth" && protocol == "SASL_SSL":
+		return !strings.EqualFold(value, "none") // such a listener does not inherit this key (KIP-684)
+	default:
+		return connection.ListenerSetting(n.Node, listener, setting).Value != value
 	}
 }
 
