@@ -144,7 +144,7 @@ func portOf(n *node, listener string) string {
 }
 
 // beginRollout changes the files of all nodes, restarts only the first node, and writes. The write must
-// fail if and only if validate has a headline.
+// fail if and only if validate reports the change.
 func (c *namedCluster) beginRollout(t *testing.T, first *node, headline string, replacements ...string) {
 	t.Helper()
 	t.Logf("replacing %q", replacements)

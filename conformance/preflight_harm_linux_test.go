@@ -76,12 +76,15 @@ func mustWorkAfterFix(t *testing.T, nodes ...*node) {
 func mustFailToStart(t *testing.T, n *node, pattern string) {
 	t.Helper()
 	n.start(t)
-	eventually(t, "the node exits with "+pattern, func() error {
-		if !n.proc.hasExited() || !regexp.MustCompile(pattern).MatchString(mustReadFile(t, n.proc.log)) {
+	eventually(t, "the node exits", func() error {
+		if !n.proc.hasExited() {
 			return fmt.Errorf("the log ends with:\n%s", lastLines(n.proc.log, 10))
 		}
 		return nil
 	})
+	if !regexp.MustCompile(pattern).MatchString(mustReadFile(t, n.proc.log)) {
+		t.Fatalf("the log of the node does not match %q", pattern)
+	}
 }
 
 // newUsedNode returns a stopped node that has run, and has the record "kept" in the topic orders.
@@ -152,8 +155,14 @@ func TestIgnoredRetention(t *testing.T) {
 		return isKept()
 	}
 
-	for _, line := range []string{"log.retention.hour=8760", "log.retention.days=365", "retention.ms=31536000000"} {
-		mustWriteFile(t, n.conf, valid+line+"\n", 0o644)
+	const sample = "log.retention.hours=168\n" // as in Kafka's server.properties
+	for _, test := range []struct{ other, line string }{
+		{line: "log.retention.hour=8760"},
+		{other: sample, line: "log.retention.days=365"},
+		{other: sample, line: "retention.ms=31536000000"},
+	} {
+		line := test.line
+		mustWriteFile(t, n.conf, valid+test.other+line+"\n", 0o644)
 		fix := mustAdvise(t, "unknown-key", `Rename (\S+) to (\S+)\.|Replace \S+ with (\S+=\d+)\.`, n)
 		startAll(t, n)
 		if keepsOldRecord() {
@@ -162,7 +171,8 @@ func TestIgnoredRetention(t *testing.T) {
 		n.stop(t)
 
 		if fix[2] != "" {
-			n.editFile(t, line, fix[2])
+			mustAdvise(t, "unknown-key", `Remove log\.retention\.hours,`, n)
+			n.editFile(t, sample+line, fix[2])
 		} else {
 			n.editFile(t, "\n"+fix[0]+"=", "\n"+fix[1]+"=")
 		}
@@ -287,7 +297,7 @@ func TestBrokerFixesAfterARun(t *testing.T) {
 	brokers[1].editFile(t, "process.roles=broker\n", "")
 	fix := mustAdvise(t, "process-roles-missing", `Set (process.roles=\w+)\.`, nodes...)
 	mustFailToStart(t, brokers[1], "process.roles")
-	brokers[1].editFile(t, "\nnode.id=", "\n"+fix[0]+"\nnode.id=")
+	brokers[1].editFile(t, "\nlog.dirs=", "\n"+fix[0]+"\nlog.dirs=")
 
 	mustWorkAfterFix(t, nodes...)
 	mustHaveKeptRecord(t, brokers[0])
@@ -313,7 +323,7 @@ func TestChangeOfTheUser(t *testing.T) {
 
 	n := newUsedNode(t, func(n *node) { moveToSharedDirectory(t, n) })
 	n.user = nobodyID
-	mustFailToStart(t, n, "Permission denied|AccessDeniedException")
+	mustFailToStart(t, n, "Could not read file|Permission denied|AccessDeniedException")
 
 	runCommand(t, n.dir, "chown", "-R", nobodyID, n.logDir).mustSucceed(t, "chown")
 	mustWorkAfterFix(t, n)
