@@ -126,7 +126,14 @@ func Ensure(req Request) (*Assessment, error) {
 // markZooKeeperDirectories marks the directories that a ZooKeeper broker has created as conflicts.
 func (a *Assessment) markZooKeeperDirectories() {
 	for i, dir := range a.Directories {
-		if dir.Stored.State == metaprops.Formatted && dir.Stored.Properties.IsFromZooKeeper() {
+		stored := dir.Stored.Properties
+		switch {
+		case dir.Stored.State != metaprops.Formatted || !stored.IsFromZooKeeper():
+		case stored.EncodingFault != "":
+			// Kafka also assumes version 0 if it cannot read the version.
+			a.Directories[i] = dir.conflictBecauseIt("has a meta.properties in which "+stored.EncodingFault,
+				"save meta.properties as ASCII")
+		default:
 			a.Directories[i] = dir.conflictBecauseIt("is formatted for a ZooKeeper cluster (meta.properties version 0)",
 				"if this broker is migrating from ZooKeeper, do not format it; otherwise, correct the path in log.dirs")
 		}

@@ -79,6 +79,10 @@ type Properties struct {
 	// NoClusterID and NoNodeID are true if the file lacks that ID, which only version 0
 	// allows.
 	NoClusterID, NoNodeID bool
+
+	// EncodingFault describes the first line that Kafka reads differently than an editor shows it, as in
+	// "line 1 contains a byte order mark". It is empty for most files.
+	EncodingFault string
 }
 
 // IsFromZooKeeper reports whether a broker in ZooKeeper mode created the file.
@@ -96,7 +100,8 @@ func (p Properties) IDs() (clusterID *string, nodeID *int32) {
 }
 
 // Parse parses a meta.properties file as Kafka 3.7 and later do. Errors have Kafka's
-// messages. Unlike Kafka, it rejects a file of more than 1 MiB.
+// messages, followed by any [Properties.EncodingFault]. Unlike Kafka, it rejects a file
+// of more than 1 MiB.
 func Parse(data []byte) (Properties, error) {
 	// Kafka writes about 150 bytes. Each line of a crafted file needs as much memory as that.
 	const maxSize = 1 << 20
@@ -108,7 +113,14 @@ func Parse(data []byte) (Properties, error) {
 	if err != nil {
 		return Properties{}, err
 	}
-	return decode(raw)
+	p, err := decode(raw)
+	if err != nil {
+		return Properties{}, java.BlameEncoding(err, data)
+	}
+	if faults := java.FindEncodingFaults(data); len(faults) > 0 {
+		p.EncodingFault = faults[0].Error()
+	}
+	return p, nil
 }
 
 // decode converts and validates the entries of a file. The order of the checks is Kafka's,
@@ -240,6 +252,9 @@ func formatEntries(entries map[string]string) string {
 func (p Properties) DescribeMismatch(cluster string, node int32) string {
 	comparison := identity.Compare(identity.Of(p.IDs()), identity.Of(&cluster, &node))
 	switch {
+	case comparison.IsOtherCluster && p.EncodingFault != "":
+		return fmt.Sprintf("belongs to cluster %s, not to cluster %s (in %s, %s)",
+			p.ClusterID, cluster, Name, p.EncodingFault)
 	case comparison.IsOtherCluster:
 		return fmt.Sprintf("belongs to cluster %s, not to cluster %s", p.ClusterID, cluster)
 	case comparison.IsOtherNode:

@@ -112,6 +112,7 @@ func TestMarshalParseRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		got.EncodingFault = "" // a generated ID may have a NUL byte
 		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("Parse(Marshal(%s)) = %s; want the same properties", want, got)
 		}

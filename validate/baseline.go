@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // baselineVersion is the version of the baseline file format.
@@ -47,15 +48,15 @@ func (r *Report) Baseline(canonical func(file string) string) []byte {
 		}
 	}
 
-	text, _ := json.MarshalIndent(b, "", "  ") // strings and integers cannot fail
-	return append(text, '\n')
+	content, _ := json.MarshalIndent(b, "", "  ") // strings and integers cannot fail
+	return append(content, '\n')
 }
 
 // ParseBaseline parses a file written by [Report.Baseline]. It returns an error for
 // unknown fields and for other versions of the format.
-func ParseBaseline(text []byte) (*Baseline, error) {
+func ParseBaseline(content []byte) (*Baseline, error) {
 	var b Baseline
-	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder := json.NewDecoder(bytes.NewReader(text.Decode(content)))
 	decoder.DisallowUnknownFields() // otherwise a JSON report could pass for a baseline
 	if err := decoder.Decode(&b); err != nil {
 		return nil, err

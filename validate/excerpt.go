@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -68,6 +69,10 @@ func redactLines(text []byte) []string {
 
 // redactLine returns the text of one line without the secrets that it may contain.
 func redactLine(line java.Line) string {
+	if bytes.IndexByte(line.Text, 0) >= 0 {
+		return release.Redacted // no secret can be recognized in UTF-16
+	}
+
 	// The keys of meta.properties are unknown as configurations, but they are not secret.
 	isSensitive := release.Sensitive(line.Key) && !metaprops.IsKey(line.Key)
 	if line.Comment || !isSensitive {

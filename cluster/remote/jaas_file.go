@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -173,7 +174,8 @@ func readJAASFile(jvm config.JVM, path string) (map[string][]*config.Login, erro
 	}
 	sections, err := config.ParseJAASFile(string(data))
 	if err != nil {
-		return nil, fault.New(fault.Usage, "correct the JAAS file", "invalid JAAS file %s: %w", path, err)
+		return nil, fault.New(fault.Usage, "correct the JAAS file", "invalid JAAS file %s: %w", path,
+			java.BlameEncoding(err, data))
 	}
 	return sections, nil
 }

@@ -216,9 +216,10 @@ func (k *Kafka) readClientFile(file clientFile) (remote.Settings, error) {
 		return remote.Settings{}, fault.AsUsage(fault.FlagFileError("read", file.flag, file.name, err), hint)
 	}
 
-	// Unlike a node, a client of Kafka runs with the default settings.
-	if java.IsUTF16(content.Text) {
-		k.env.Console.WarnAbout(utf16Error(file.name), "The settings in the file have no effect.")
+	// A client of Kafka runs with whatever it reads, and its errors are about TLS or the login.
+	if faults := java.FindEncodingFaults(content.Text); len(faults) > 0 && k.configs.isFirstWarningAbout(file.name) {
+		err := fault.New(fault.Usage, faults[0].Artifact.Hint(), "%s: %w", file.name, faults[0])
+		k.env.Console.WarnAbout(err, "Kafka's clients misread such a line, and so does kraftctl.")
 	}
 
 	// Only a client's settings may name pipes. What is written to a pipe in a node's configuration

@@ -143,7 +143,7 @@ func (t Target) rejectText() error {
 		return nil //nolint:nilerr // see above
 	}
 	defer file.Close()
-	head, _ := io.ReadAll(io.LimitReader(file, configSniffBytes))
+	head, _ := io.ReadAll(io.LimitReader(text.DecodeStream(file), configSniffBytes))
 
 	name := path.Base(t.File)
 	if len(head) == 0 || classifyContent(name, head) == Binary {

@@ -125,7 +125,7 @@ func NewOpener(env Env) (opener *Opener, end func()) {
 		Kubernetes: &Kubernetes{timeouts: timeouts, kubernetesState: &kubernetesState{}},
 		Timeouts:   timeouts,
 		configReader: &configReader{
-			streams: &fsx.StreamCache{}, filesWithBOM: &sync.Map{}, version: &detectedVersion{},
+			streams: &fsx.StreamCache{}, warnedFiles: &sync.Map{}, version: &detectedVersion{},
 		},
 	}
 	opener, endScope := outer.Scope(env)

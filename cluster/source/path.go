@@ -1,7 +1,6 @@
 package source
 
 import (
-	"bytes"
 	"io"
 	"os"
 	"path/filepath"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -38,7 +36,7 @@ const (
 )
 
 const (
-	// binarySniffBytes is how much of a file must be free of control characters to count as text.
+	// binarySniffBytes is how much of a file decides whether it is text.
 	binarySniffBytes = 512
 	// configSniffBytes is how much of a text file is searched for the settings of a node.
 	configSniffBytes = 256 << 10
@@ -127,7 +125,7 @@ func MayBeSource(argument string) bool {
 }
 
 // readHead returns the first configSniffBytes bytes of a text file, or the first binarySniffBytes
-// bytes of any other file.
+// bytes of any other file, decoded.
 func readHead(path string) ([]byte, error) {
 	file, err := fsx.OS{}.Open(path)
 	if err != nil {
@@ -135,43 +133,31 @@ func readHead(path string) ([]byte, error) {
 	}
 	defer file.Close()
 
-	head, err := io.ReadAll(io.LimitReader(file, binarySniffBytes))
-	if err != nil || bytes.ContainsFunc(head, isBinaryControl) {
+	decoded := text.DecodeStream(file)
+	head, err := io.ReadAll(io.LimitReader(decoded, binarySniffBytes))
+	if err != nil || text.IsBinary(head) {
 		return head, err
 	}
-	rest, err := io.ReadAll(io.LimitReader(file, configSniffBytes-binarySniffBytes))
+	rest, err := io.ReadAll(io.LimitReader(decoded, configSniffBytes-binarySniffBytes))
 	return append(head, rest...), err
 }
 
-// classifyContent returns the kind of a regular file that has the given name and begins with head.
+// classifyContent returns the kind of a regular file that has the given name and whose decoded text begins
+// with head. A configuration in UTF-16 is thus a configuration, and reading it names the encoding.
 func classifyContent(name string, head []byte) PathKind {
-	// A configuration in UTF-16 would look binary. Reading it as a configuration names the encoding.
-	if java.IsUTF16(head) {
-		ascii := bytes.ReplaceAll(bytes.TrimLeft(head, "\xFE\xFF"), []byte{0}, nil)
-		if !java.IsUTF16(ascii) && classifyContent(name, ascii) == Config {
-			return Config
-		}
-	}
-
 	switch {
-	case bytes.ContainsFunc(head[:min(len(head), binarySniffBytes)], isBinaryControl):
-		return Binary
 	case name == metaprops.Name:
 		return Text // it has a node.id, but belongs to a log directory
-	case hasPropertiesSyntax(head) && filekind.IsNodeConfig(head):
-		return Config
-	case filepath.Ext(name) == ".properties":
+	case filepath.Ext(name) == ".properties" && !inputfs.IsPacked(head):
 		// The user needs to learn what the file lacks, for example because it is empty.
 		return Config
+	case hasPropertiesSyntax(head) && filekind.IsNodeConfig(head):
+		return Config
+	case text.IsBinary(head[:min(len(head), binarySniffBytes)]):
+		return Binary
 	default:
 		return Text
 	}
-}
-
-// isBinaryControl reports whether r is a control character that text files do not contain. The
-// escape character begins the colors of a saved terminal output.
-func isBinaryControl(r rune) bool {
-	return r < ' ' && !strings.ContainsRune("\t\n\r\f\x1b", r)
 }
 
 // settingLine matches KEY=VALUE at the start of a line.
@@ -181,7 +167,7 @@ var settingLine = text.LazyRegexp(`^[\w.-]+\s*=`)
 // settings. Java parses any text as properties, so the keys alone would also identify a
 // manifest, a script or a server log that contains a node's settings.
 func hasPropertiesSyntax(content []byte) bool {
-	rest := strings.TrimPrefix(string(content), java.ByteOrderMark)
+	rest := string(content)
 	if strings.HasPrefix(rest, "#!") {
 		return false
 	}

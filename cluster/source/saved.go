@@ -184,7 +184,7 @@ func readSaved(env Env) (file string, clusters map[string]map[string]string, err
 	// The library would replace an unset variable with nothing, and an empty context selects
 	// another Kubernetes cluster.
 	loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
-	parsed, err := loader.LoadBytes(content)
+	parsed, err := loader.LoadBytes(text.Decode(content))
 	if err != nil {
 		return "", nil, fault.New(fault.Usage, savedHint, "%s: %w", file, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,9 +40,10 @@ func NewServerLog(name, content string) *ServerLog {
 	return &ServerLog{Path: name, isRead: true, tail: content}
 }
 
-// ReadEnd reads a stream to its end, which shows the node's state. If the stream has at least twice
+// ReadEnd decodes a stream to its end, which shows the node's state. If the stream has at least twice
 // minBytes, the result has only the last minBytes or more, and isCut is true.
 func ReadEnd(in io.Reader, minBytes int) (end string, isCut bool, err error) {
+	in = text.DecodeStream(in)
 	var previous []byte
 	for {
 		chunk, err := io.ReadAll(io.LimitReader(in, int64(minBytes)))
@@ -115,9 +117,10 @@ func (l *ServerLog) Tail() (string, error) {
 		return tail, err
 	}
 
+	isCut := l.isCut
 	for _, file := range l.rotated {
 		room := logTailBytes - len(tail)
-		if room <= 0 {
+		if room <= 0 || isCut {
 			break
 		}
 		earlier, err := file.FileTail()
@@ -128,6 +131,7 @@ func (l *ServerLog) Tail() (string, error) {
 			earlier += "\n"
 		}
 		tail = earlier[max(0, len(earlier)-room):] + tail
+		isCut = file.isCut
 	}
 	return tail, nil
 }
@@ -136,8 +140,7 @@ func (l *ServerLog) Tail() (string, error) {
 func (l *ServerLog) FileTail() (string, error) {
 	if !l.isRead {
 		l.isRead = true
-		l.tail, l.err = readTail(l.disk, l.Path)
-		l.isCut = len(l.tail) == logTailBytes
+		l.tail, l.isCut, l.err = readTail(l.disk, l.Path)
 	}
 	return l.tail, l.err
 }
@@ -145,22 +148,42 @@ func (l *ServerLog) FileTail() (string, error) {
 // IsCut reports whether [ServerLog.Tail] omits the start of the log.
 func (l *ServerLog) IsCut() bool {
 	tail, _ := l.Tail() // the caller of Tail reports the error
-	return l.isCut || len(l.rotated) > 0 && len(tail) == logTailBytes
+	isCut := func(file *ServerLog) bool { return file.isCut }
+	return l.isCut || slices.ContainsFunc(l.rotated, isCut) || len(l.rotated) > 0 && len(tail) == logTailBytes
 }
 
-// readTail returns up to logTailBytes from the end of a file.
-func readTail(disk fsx.FS, path string) (string, error) {
+// readTail returns the text in the last logTailBytes of a file, and whether the file has more.
+func readTail(disk fsx.FS, path string) (tail string, isCut bool, err error) {
 	file, err := disk.Open(path)
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
 	defer file.Close()
 
-	if seeker, ok := file.(io.Seeker); ok {
-		_, _ = seeker.Seek(-logTailBytes, io.SeekEnd) // fails for a shorter file, which is read from its start
+	// The end is decoded together with the start, which may have a byte order mark. Both have an
+	// even length, so that the characters of UTF-16 stay aligned.
+	const startBytes = 4
+	data, err := io.ReadAll(io.LimitReader(file, startBytes))
+	if err != nil {
+		return "", false, err
 	}
-	data, err := io.ReadAll(io.LimitReader(file, logTailBytes))
-	return string(data), err
+	if seeker, ok := file.(io.Seeker); ok && len(data) == startBytes {
+		size, err := seeker.Seek(0, io.SeekEnd)
+		if err != nil {
+			return "", false, err
+		}
+		isCut = size > startBytes+logTailBytes
+		if _, err := seeker.Seek(max(startBytes, size-logTailBytes), io.SeekStart); err != nil {
+			return "", false, err
+		}
+	}
+	end, err := io.ReadAll(io.LimitReader(file, logTailBytes))
+	tail = string(text.Decode(append(data, end...)))
+
+	if _, completeLines, hasLines := strings.Cut(tail, "\n"); isCut && hasLines {
+		tail = completeLines
+	}
+	return tail, isCut, err
 }
 
 // IdleTime returns the time from the last change of the file to now. It returns 0 if that time
@@ -187,7 +210,7 @@ func (l *ServerLog) Head() (string, error) {
 	}
 	defer file.Close()
 
-	data, err := io.ReadAll(io.LimitReader(file, logHeadBytes))
+	data, err := io.ReadAll(io.LimitReader(text.DecodeStream(file), logHeadBytes))
 	return string(data), err
 }
 
@@ -229,11 +252,8 @@ func (l *ServerLog) neighbors(names ...string) []*ServerLog {
 
 // isServerLog recognizes a log by its content, because users save logs under any name.
 func (l *ServerLog) isServerLog() bool {
-	// A NUL byte near the start identifies a binary file, such as an archive.
-	const sniffBytes = 512
-
 	tail, err := l.Tail()
-	if err != nil || strings.Contains(tail[:min(sniffBytes, len(tail))], "\x00") {
+	if err != nil || text.IsBinary([]byte(tail[:min(binarySniffBytes, len(tail))])) {
 		return false
 	}
 	_, isLog := explain.ReadLog(tail)

@@ -1,24 +1,35 @@
 package java_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-func TestIsUTF16(t *testing.T) {
-	const littleEndian = "n\x00o\x00d\x00e\x00.\x00i\x00d\x00=\x001\x00"
-	for text, want := range map[string]bool{
-		"\xFF\xFE" + littleEndian:      true,
-		"\xFE\xFF\x00" + littleEndian:  true,
-		littleEndian:                   true,
-		"\x00" + littleEndian:          true,
-		"":                             false,
-		"\uFEFFprocess.roles=broker\n": false,
-		string(make([]byte, 64)):       false, // the start of a log segment
-	} {
-		if got := java.IsUTF16([]byte(text)); got != want {
-			t.Errorf("IsUTF16(%q) = %v, want %v", text, got, want)
+func TestFindEncodingFaults(t *testing.T) {
+	tests := []struct {
+		text string
+		want java.EncodingFault // the zero value for none
+	}{
+		{text: "a=1\r\nb=Zürich à\n"},
+		{text: "\uFEFF# “comment”\n\u00A0\na=1\n\x00\x00\x00"},
+		{"\uFEFFa=1", java.EncodingFault{Artifact: java.BOM, Line: 1, Key: "a"}},
+		{"a=1\n\uFEFFb=2", java.EncodingFault{Artifact: java.BOM, Line: 2, Key: "b"}},
+		{"\xFF\xFEa\x00=\x001\x00", java.EncodingFault{Artifact: java.NULBytes, Line: 1, Key: "a"}},
+		{"a=1\nb\x00=\x002\x00\r\x00\n\x00", java.EncodingFault{Artifact: java.NULBytes, Line: 2, Key: "b"}},
+		{"a\u00A0=1", java.EncodingFault{Artifact: java.NoBreakSpace, Line: 1, Key: "a"}},
+		{"a=1\xA0", java.EncodingFault{Artifact: java.NoBreakSpace, Line: 1, Key: "a"}},
+		{"a=x \\\n  y=“z”", java.EncodingFault{Artifact: java.CurlyQuote, Line: 2, Key: "a"}},
+		{"a=\x93z\x94", java.EncodingFault{Artifact: java.CurlyQuote, Line: 1, Key: "a"}},
+	}
+	for _, test := range tests {
+		var want []java.EncodingFault
+		if test.want.Line > 0 {
+			want = append(want, test.want)
+		}
+		if got := java.FindEncodingFaults([]byte(test.text)); !slices.Equal(got, want) {
+			t.Errorf("FindEncodingFaults(%q) = %#v, want %#v", test.text, got, want)
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // Package text formats text for messages and terminals. It provides counts and lists for
 // sentences, sizes and times, shell quoting, spelling suggestions, and the escaping of
-// untrusted text.
+// untrusted text. It also decodes the text files that users save.
 package text
 
 import (

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,6 +15,13 @@ import (
 // Check parses and validates the contents of a server.properties file by the rules of
 // opts.Release. It never returns nil; errors are reported in the Verdict.
 func Check(text []byte, opts Options) *Verdict {
+	verdict := checkText(text, opts)
+	blameEncoding(verdict, text, opts)
+	return verdict
+}
+
+// checkText is [Check] without the hints about the encoding.
+func checkText(text []byte, opts Options) *Verdict {
 	var joined []release.JoinedSecret
 	if !opts.ShowResolved {
 		text, joined = release.HideJoinedSecrets(text)
@@ -39,9 +45,7 @@ func Check(text []byte, opts Options) *Verdict {
 		c.problems = append(c.problems, badEscapeProblem(malformed))
 	}
 
-	verdict := c.check()
-	blameByteOrderMark(verdict, text, opts)
-	return verdict
+	return c.check()
 }
 
 // badEscapeProblem describes a malformed \u escape without revealing a secret.
@@ -278,18 +282,25 @@ func (c *checker) controllerEndpoints() []Endpoint {
 	return endpoints
 }
 
-// blameByteOrderMark replaces the hint of each problem that disappears with the byte order mark.
-// Such a hint would otherwise tell the user to set a key that is on the first line.
-func blameByteOrderMark(verdict *Verdict, text []byte, opts Options) {
-	if len(verdict.Problems) == 0 || java.KeyHiddenByBOM(text) == "" {
+// blameEncoding replaces the hint of each problem that disappears with the artifacts of the text. Such
+// a hint would otherwise ask for a key or a value that the user already sees in the file.
+func blameEncoding(verdict *Verdict, text []byte, opts Options) {
+	if len(verdict.Problems) == 0 {
+		return
+	}
+	faults := java.FindEncodingFaults(text)
+	if len(faults) == 0 {
 		return
 	}
 
-	intended := Check(bytes.TrimLeft(text, java.ByteOrderMark), opts)
+	intended := checkText(java.WithoutArtifacts(text), opts)
 	for _, problem := range verdict.Problems {
 		isSame := func(other *Problem) bool { return other.Message == problem.Message }
-		if !slices.ContainsFunc(intended.Problems, isSame) {
-			problem.Hint = java.ByteOrderMarkHint
+		if slices.ContainsFunc(intended.Problems, isSame) {
+			continue
 		}
+		hasKey := func(f java.EncodingFault) bool { return f.Key == problem.Key }
+		fault := faults[max(0, slices.IndexFunc(faults, hasKey))]
+		problem.Hint = fmt.Sprintf("correct line %d: %s", fault.Line, fault.Artifact.Hint())
 	}
 }

@@ -59,7 +59,8 @@ var joinedDirectoryKey = text.LazyRegexp(`(metadata\.log\.dir)[ \t]*=|(?:^|[^.])
 // meantDirectoryKey returns the key for a directory that entry was meant to set, with the fault and
 // its fix. key is empty for any other entry.
 func (n *Node) meantDirectoryKey(entry java.Entry) (key, fault, hint string) {
-	if strings.HasPrefix(entry.Key, latin1ByteOrderMark+"#") {
+	visible := strings.Map(dropInvisible, entry.Key)
+	if strings.HasPrefix(visible, "#") {
 		return "", "", "" // a comment that Java does not recognize
 	}
 
@@ -75,13 +76,14 @@ func (n *Node) meantDirectoryKey(entry java.Entry) (key, fault, hint string) {
 		return "", "", ""
 	}
 
-	visible := strings.Map(dropNonASCII, entry.Key)
 	key = n.similarKey(visible)
 	switch {
 	case key != LogDirsKey && key != LogDirKey && key != MetadataDirKey:
 		return "", "", ""
 	case strings.HasPrefix(entry.Key, latin1ByteOrderMark):
-		return key, "a byte order mark hides " + key, java.ByteOrderMarkHint
+		return key, "a byte order mark hides " + key, java.BOM.Hint()
+	case strings.Contains(entry.Key, "\x00"):
+		return key, "the line of " + key + " is encoded as UTF-16", java.NULBytes.Hint()
 	case visible != entry.Key:
 		return key, "a non-ASCII character hides " + key,
 			"type the line of " + key + " again, because copied text can have no-break spaces"
@@ -99,8 +101,9 @@ func (n *Node) meantDirectoryKey(entry java.Entry) (key, fault, hint string) {
 // latin1ByteOrderMark is a byte order mark as Java reads it.
 const latin1ByteOrderMark = "\u00ef\u00bb\u00bf"
 
-func dropNonASCII(r rune) rune {
-	if r > unicode.MaxASCII {
+// dropInvisible removes NUL and the non-ASCII characters, which no key of Kafka has.
+func dropInvisible(r rune) rune {
+	if r == 0 || r > unicode.MaxASCII {
 		return -1
 	}
 	return r

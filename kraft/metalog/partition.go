@@ -5,13 +5,14 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/java"
 )
 
 // ParsePartitionMetadata returns the topic ID from a partition.metadata file
 // (org.apache.kafka.storage.internals.checkpoint.PartitionMetadataFile).
 func ParsePartitionMetadata(data []byte) (clusterid.ID, error) {
 	// Kafka accepts the line endings and the byte order mark that a Windows editor leaves.
-	content := strings.TrimPrefix(string(data), "\ufeff")
+	content := strings.TrimPrefix(string(data), java.ByteOrderMark)
 	content = strings.ReplaceAll(content, "\r\n", "\n")
 
 	version, laterLines, _ := strings.Cut(content, "\n")

@@ -8,41 +8,70 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 )
-
-// UTF16Hint is the fix for a file for which [java.IsUTF16] is true.
-const UTF16Hint = "save the file as ASCII, or as UTF-8 without a byte order mark; in PowerShell, use " +
-	"Set-Content -Encoding ascii instead of >"
 
 var (
-	errNotText = errors.New("not a text file")
-	errUTF16   = errors.New("the file is encoded as UTF-16; " + UTF16Hint)
+	errNotText = errors.New("not a text file, or UTF-16 without a byte order mark")
 	errEmpty   = errors.New("the input is empty; if a command produced it, check whether that command failed")
+
+	// ErrUTF16 is the error for a file in UTF-16 whose reader, such as Kafka, does not decode it.
+	ErrUTF16 = errors.New("the file is encoded as UTF-16")
 )
 
-// ReadFile reads a text file, and returns errNotText for a binary one. The authority identifies
-// the users who can write to the file; it is the zero value on a file system without owners.
-func ReadFile(fsys fsx.Reader, name string) (text []byte, authority fsx.Authority, err error) {
+// ReadFile reads a file without decoding it. The authority identifies the users who can write to
+// the file; it is the zero value on a file system without owners.
+func ReadFile(fsys fsx.Reader, name string) (content []byte, authority fsx.Authority, err error) {
 	if disk, hasOwners := fsys.(configReader); hasOwners {
-		text, authority, err = disk.ReadConfig(name)
-	} else {
-		text, err = fsys.ReadFile(name)
+		return disk.ReadConfig(name)
 	}
-	if err == nil {
-		text, err = requireText(text)
-	}
-	return text, authority, err
+	content, err = fsys.ReadFile(name)
+	return content, authority, err
 }
 
-// requireText returns content, or an error if Kafka could not use it as text.
-func requireText(content []byte) ([]byte, error) {
-	if java.IsUTF16(content) {
-		return nil, errUTF16
-	}
-	if isBinary(content) {
+// decode returns the text of a file whose reader accepts a byte order mark, as Compose and kubectl do
+// in YAML.
+func decode(content []byte) ([]byte, error) {
+	decoded := text.Decode(content)
+	if text.IsBinary(decoded) {
 		return nil, errNotText
 	}
-	return content, nil
+	return decoded, nil
+}
+
+// requireUndecodedText returns an error unless content is text to a reader that does not decode it.
+func requireUndecodedText(content []byte) error {
+	if !text.IsBinary(content) {
+		return nil
+	}
+	if _, err := decode(content); err != nil {
+		return err
+	}
+	return ErrUTF16
+}
+
+// RequireProperties returns an error if Kafka finds no settings in content because it is binary or
+// UTF-16. A node does start if only some lines are, as after >> in PowerShell.
+func RequireProperties(content []byte) error {
+	if err := requireUndecodedText(content); err != nil && !filekind.IsNodeConfig(content) {
+		return err
+	}
+	return nil
+}
+
+// setText sets the text of a file whose format is known.
+func (f *inputFile) setText(content []byte) {
+	switch f.format {
+	case metaFormat:
+		f.text = content
+	case propertiesFormat:
+		if f.err = RequireProperties(content); f.err == nil {
+			f.text = content
+		}
+	default:
+		f.text, f.err = decode(content)
+	}
 }
 
 // isBlank reports whether text has nothing but blank lines, comments and YAML document separators.
@@ -61,32 +90,12 @@ type configReader interface {
 	ReadConfig(name string) ([]byte, fsx.Authority, error)
 }
 
-// isBinary reports whether more than a tenth of the bytes are control characters. A few
-// are tolerated, because Kafka reads them as part of a value.
-func isBinary(text []byte) bool {
-	control := 0
-	for _, b := range text {
-		control += int(controlBytes[b])
-	}
-	return control*10 > len(text)
-}
-
-// controlBytes is 1 for each control character that is unusual in text, and 0 for all other
-// bytes. isBinary runs on every file of a repository, and the table lets it count without a
-// branch, which would be mispredicted at each newline.
-var controlBytes = func() (table [256]uint8) {
-	for b := range byte(' ') {
-		const escape = 0x1b // starts a terminal color sequence
-		isSpace := '\t' <= b && b <= '\r'
-		if !isSpace && b != escape {
-			table[b] = 1
-		}
-	}
-	return table
-}()
-
-// withoutPath removes the path from a file system error, because the caller shows the path.
+// withoutPath removes the path from a file system error, because the caller shows the path. It adds
+// the fix for the usual errors.
 func withoutPath(err error) error {
+	if errors.Is(err, ErrUTF16) {
+		return fmt.Errorf("%w; %s", err, java.NULBytes.Hint())
+	}
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	if !ok {
 		return err
@@ -102,12 +111,16 @@ func withoutPath(err error) error {
 	}
 }
 
-// readIfRegular reads a file for the second time, which is impossible for a pipe. It returns nil on
-// failure, because the first attempt reports the error.
+// readIfRegular reads and decodes a file for the second time, which is impossible for a pipe. It returns
+// nil on failure, because the first attempt reports the error.
 func readIfRegular(fsys fsx.Reader, name string) []byte {
 	if info, err := fsys.Stat(name); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
-	data, _, _ := ReadFile(fsys, name)
-	return data
+	content, _, err := ReadFile(fsys, name)
+	if err != nil {
+		return nil
+	}
+	decoded, _ := decode(content)
+	return decoded
 }

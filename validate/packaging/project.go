@@ -238,6 +238,6 @@ func isChartInput(entry, name string) bool {
 func anyDeploysKafka(fsys fsx.Reader, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		data, err := fsys.ReadFile(name)
-		return err == nil && deploysNode().Match(data)
+		return err == nil && deploysNode().Match(text.Decode(data))
 	})
 }

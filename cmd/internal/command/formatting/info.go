@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -139,7 +140,7 @@ func runInfo(app *cli.App, node *config.Node) error {
 	if err != nil {
 		return err
 	}
-	warnings := unreportedProblems(dirs, info)
+	warnings := append(unreportedProblems(dirs, info), encodingFaults(dirs)...)
 
 	report := infoJSON{
 		Version:      1,
@@ -211,4 +212,20 @@ func newInfoDirectoryJSON(dir format.Directory) infoDirectoryJSON {
 		report.DirectoryID = properties.Directory()
 	}
 	return report
+}
+
+// encodingFaults describes each meta.properties that Kafka misreads, for which kafka-storage shows only
+// the consequence.
+func encodingFaults(dirs []format.Directory) []string {
+	var faults []string
+	for _, dir := range dirs {
+		fault := dir.Stored.Properties.EncodingFault
+		if cause, found := errors.AsType[java.EncodingFault](dir.Stored.Err); found {
+			fault = cause.Error()
+		}
+		if fault != "" {
+			faults = append(faults, metaprops.FileIn(dir.Path)+": "+fault)
+		}
+	}
+	return faults
 }
