@@ -301,6 +301,11 @@ func blameEncoding(verdict *Verdict, text []byte, opts Options) {
 		}
 		hasKey := func(f java.EncodingFault) bool { return f.Key == problem.Key }
 		fault := faults[max(0, slices.IndexFunc(faults, hasKey))]
-		problem.Hint = fmt.Sprintf("correct line %d: %s", fault.Line, fault.Artifact.Hint())
+
+		// The hint has no line number, because the text may be generated from variables.
+		problem.Hint = fault.Artifact.Hint()
+		if fault.Artifact != java.BOM && !release.IsUnknownConfigKey(fault.Key) {
+			problem.Hint = "correct " + fault.Key + ": " + problem.Hint
+		}
 	}
 }
