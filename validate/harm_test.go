@@ -94,7 +94,10 @@ func TestIgnoredKeys(t *testing.T) {
 		{"retention.ms=7200000\nlog.retention.hours=2", harmlessTypo, "Remove retention.ms."},
 		{"retention.ms=-1\nlog.retention.hours=-1", harmlessTypo, "Remove retention.ms."},
 		{"log.retention.hour=1\nlog.retention.hours=2", harmlessTypo, "Check that log.retention.hours has"},
-		{"log.retention.hour=1\nlog.retention.hours=168\nlog.retention.ms=2", harmlessTypo, "that log.retention.ms has"},
+		{
+			"log.retention.hour=1\nlog.retention.hours=168\nlog.retention.ms=2",
+			harmlessTypo, "that log.retention.ms has",
+		},
 		{"brokr.id=11", harmlessTypo, "Remove brokr.id."},
 		{"fetch.min.bytes=1", harmlessTypo, "look up the intended key"},
 
@@ -143,7 +146,10 @@ func TestIgnoredSecuritySettings(t *testing.T) {
 		{login + "ssl.truststore.location=/ca.p12 # the CA", "error inline-comment", ""},
 		{login + `ssl.truststore.location="/ca.p12"`, "error quoted-value", ""},
 		{login + "ssl.key.password=a # b", "warning inline-comment", ""},
-		{login + "ssl.key.password=${file:/secrets:key}", "error unresolved-placeholder", "Add file to config.providers"},
+		{
+			login + "ssl.key.password=${file:/secrets:key}",
+			"error unresolved-placeholder", "Add file to config.providers",
+		},
 		{login + "ssl.key.password=${vault:kafka/tls:key}", "error unresolved-placeholder", "config.providers"},
 		{login + "broker.rack=${rack:a}", "warning unresolved-placeholder", ""},
 		{login + "broker.rack=${RACK}", "warning unresolved-placeholder", ""},

@@ -84,7 +84,8 @@ func (p *project) withBases(projectsByDir map[string][]*project) *project {
 	merged := p.loadProject(p.result, slices.Concat(bases, p.files))
 	isChangedNode := func(s service) bool {
 		return s.mayBeNode() &&
-			(hasNoServices || p.definition("services", s.title()) != nil || slices.ContainsFunc(s.mounts, p.decidesVolume))
+			(hasNoServices || p.definition("services", s.title()) != nil ||
+				slices.ContainsFunc(s.mounts, p.decidesVolume))
 	}
 	if !slices.ContainsFunc(merged.readServices(), isChangedNode) {
 		return p

@@ -85,7 +85,8 @@ func TestStartOrderOfLargeProject(t *testing.T) {
 	var file strings.Builder
 	file.WriteString(limitedService + "    depends_on: {app0: {condition: service_started}}\n")
 	for i := range length {
-		fmt.Fprintf(&file, "  app%d: {image: app, depends_on: {app%d: {condition: service_healthy}}}\n", i, (i+1)%length)
+		fmt.Fprintf(&file, "  app%d: {image: app, depends_on: {app%d: {condition: service_healthy}}}\n",
+			i, (i+1)%length)
 	}
 
 	if got := mustRead(t, file.String()).Nodes[0].After; len(got) != length {

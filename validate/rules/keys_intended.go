@@ -175,7 +175,8 @@ func findKeyWithOtherUnit(r release.Release, name, value string) (intention, boo
 	stem := stemOf(name)
 
 	for _, units := range [][]unit{timeUnits, sizeUnits} {
-		written, isUnit := sliceutil.Find(units, func(u unit) bool { return slices.Contains(strings.Fields(u.words), word) })
+		hasWord := func(u unit) bool { return slices.Contains(strings.Fields(u.words), word) }
+		written, isUnit := sliceutil.Find(units, hasWord)
 		keys := slices.Concat(keysWithStem(r, stem, units), keysWithStem(r, "log."+stem, units))
 		if !isUnit || len(keys) == 0 {
 			continue
