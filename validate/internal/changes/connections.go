@@ -74,9 +74,10 @@ func (c *comparison) samplePeers() []nodePair {
 	})
 	if len(kinds) > maxKinds {
 		c.notChecked = append(c.notChecked, finding.Skipped{
-			File:    kinds[maxKinds][0].after.DefiningFile(),
-			What:    "some connections during a rolling restart",
-			Because: fmt.Sprintf("the cluster exceeds the limit of %d nodes with different security settings", maxKinds),
+			File: kinds[maxKinds][0].after.DefiningFile(),
+			What: "some connections during a rolling restart",
+			Because: fmt.Sprintf("the cluster exceeds the limit of %d nodes with different security settings",
+				maxKinds),
 		})
 		kinds = kinds[:maxKinds]
 	}
