@@ -53,12 +53,13 @@ func (t *textReport) writeExemptions(report *validate.Report) {
 		return // a run without any node would still fail
 	}
 
-	t.printf("To exempt what cannot be checked, add this to %s:\n  ignore:\n", settingsFile(report))
+	// The lines are not indented, so that they can be pasted below other settings.
+	t.printf("To exempt what cannot be checked, add this to %s:\nignore:\n", settingsFile(report))
 	for _, entry := range entries[:min(len(entries), maxEntries)] {
-		t.printf("    - %s\n", plain(entry))
+		t.printf("  - %s\n", plain(entry))
 	}
 	if omitted := len(entries) - maxEntries; omitted > 0 {
-		t.printf("    # and %s; to exempt a directory, use path in place of file\n", text.Count(omitted, "more file"))
+		t.printf("  # and %s; to exempt a directory, use path in place of file\n", text.Count(omitted, "more file"))
 	}
 	t.b.WriteByte('\n')
 }
