@@ -300,10 +300,15 @@ func (p *Pass) SkipWithFix(what, because string, fix finding.Fix) {
 	p.SkipItem(finding.Skipped{What: what, Because: because, Fix: fix})
 }
 
+// HasStatedVersion reports whether p.Version was passed or detected, and is not a guess.
+func (p *Pass) HasStatedVersion() bool {
+	return p.Cluster.Version.Certainty == facts.Observed || p.Cluster.Intent.HasVersion
+}
+
 // VersionFlag returns the arguments that pass the Kafka version to a printed command. There are none
 // if the version is a guess, because that command would treat it as a fact.
 func (p *Pass) VersionFlag() []string {
-	if p.Cluster.Version.Certainty != facts.Observed && !p.Cluster.Intent.HasVersion {
+	if !p.HasStatedVersion() {
 		return nil
 	}
 	return []string{"--kafka-version", p.Version.String()}

@@ -71,9 +71,9 @@ If you omit --kafka-version and no Kafka installation is detected, the command a
 version that accepts the files.
 
 Exit codes:
-  0  no error was found; corruption that Kafka recovers from at startup is a warning, even if the
-     node must then fetch metadata records again
-  1  a node will not start, or would lose or ignore data; or a request or a read failed
+  0  the nodes can start; there may be warnings, such as corruption that Kafka repairs at startup
+  1  a node will not start, must not start yet, or would lose or ignore data, even if the finding is
+     a warning; or a request or a read failed
   2  invalid arguments or input`,
 		Example: `  kraftctl preflight -c server.properties
   kraftctl preflight -c controller1.properties -c controller2.properties -c controller3.properties
@@ -165,7 +165,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	report.MarkNodesWithErrors()
 	report.Warnings = app.Warnings()
 	err = app.Print(report, cli.Text(preflightText(app, report.Report)))
-	return cli.Verdict(err, report.OK())
+	return cli.Verdict(err, start.IsSafe(report.Report))
 }
 
 // open opens the arguments. Unlike doctor, preflight fails if one of them cannot be read,
