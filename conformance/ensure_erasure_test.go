@@ -92,6 +92,46 @@ func TestEmptyDiskAndUncleanElection(t *testing.T) {
 	}
 }
 
+// TestEmptyDiskAndCrashedLeader replaces a broker's disk while the only in-sync replica has crashed and
+// is not fenced yet. If the broker starts then, it wins the unclean election that follows the fencing.
+func TestEmptyDiskAndCrashedLeader(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, newestVersion)
+	controller := newNode(t, k, 1, "controller")
+	brokers := newNodes(t, k, "broker", 11, 12)
+	leader, replaced := brokers[0], brokers[1]
+	controller.set("unclean.leader.election.interval.ms", "1000")
+	controller.set("broker.session.timeout.ms", "20000")
+	staticQuorum(t, controller, leader, replaced)
+	for _, n := range []*node{controller, leader, replaced} {
+		n.format(t)
+	}
+	h := newHost(t, k)
+	h.start(t, controller, replaced)
+	startAll(t, leader)
+	waitForBroker(t, replaced)
+
+	client := connect(t, leader.address())
+	createAssignedTopic(t, client, "clicks", map[string]string{uncleanKey: "true"}, []int32{11, 12})
+	waitForReplicas(t, client)
+	produceNumbered(t, client, "clicks")
+	h.send(t, "stop 12")
+	mustRemoveAll(t, replaced.logDir)
+	replaced.ensure(t, "--dry-run").mustSucceed(t, "ensure while the leader is running")
+
+	leader.proc.kill()
+	time.Sleep(3 * time.Second) // longer than a running broker takes to fetch again
+	mustBlock(t, replaced.ensure(t, "--wait", "1s"), exitProblem, "could win an unclean election")
+
+	operator{kafka: k, cases: []string{"To keep"}, nodes: brokers, start: startAll}.
+		follow(t, firstEnsureFix(t, replaced).Options)
+	replaced.ensure(t, "--wait", "1m").mustSucceed(t, "ensure after the fix")
+	h.start(t, replaced)
+	waitForReplicas(t, client)
+	waitForRecordCount(t, replaced, "clicks", recordCount)
+}
+
 // TestRevivedRetention restarts a broker whose metadata log has a deleted retention after the newest
 // snapshot. The printed steps must keep the records, also when the broker is the only node.
 func TestRevivedRetention(t *testing.T) {

@@ -250,7 +250,6 @@ func TestLastLeaderLostItsTail(t *testing.T) {
 			c := newCrashedCluster(t, version)
 			loseTail(t, c.lastLeader, 5)
 			loseTail(t, c.peers[0], 12)
-			c.ensure(t, c.lastLeader).mustSucceed(t, "ensure, while no replica is known to be ahead")
 			c.ensureAndStart(t, c.peers...)
 
 			// The outage has increased the epochs of the partitions, but not those of the logs.
@@ -267,6 +266,36 @@ func TestLastLeaderLostItsTail(t *testing.T) {
 			c.mustHaveRecords(t, recordCount)
 		})
 	}
+}
+
+// TestLastLeaderWaitsForReplicas runs ensure on the last leader before the other brokers start, as an
+// unattended restart can. Without the wait, the last leader would start and erase their records.
+func TestLastLeaderWaitsForReplicas(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newCrashedCluster(t, "4.3.1")
+	loseTail(t, c.lastLeader, 5)
+
+	output := filepath.Join(t.TempDir(), "ensure.log")
+	args := append(c.ensureArgs(c.lastLeader), "--kafka-version", c.kafka.version)
+	waiting := startProgram(t, c.lastLeader.dir, output, kraftctl(t), args)
+	awaitOutput := func(want string) {
+		eventually(t, "ensure prints "+want, func() error {
+			if got := mustReadFile(t, output); !strings.Contains(got, want) {
+				return fmt.Errorf("it has printed %q", got)
+			}
+			return nil
+		})
+	}
+	awaitOutput("Waiting up to 2m0s")
+	if waiting.hasExited() {
+		t.Fatalf("ensure has not waited: %s", mustReadFile(t, output))
+	}
+
+	c.ensureAndStart(t, c.peers...)
+	awaitOutput("do not start node")
+	c.followElection(t, c.ensureArgs(c.lastLeader)...)
+	c.mustHaveRecords(t, recordCount)
 }
 
 // TestLastLeaderLostItsDisk verifies that ensure does not rely on the other eligible leader replicas.

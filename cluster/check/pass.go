@@ -47,6 +47,9 @@ type Pass struct {
 	// those of the other brokers. Starting them first can make the other brokers delete records.
 	UncomparedBrokers []int32
 
+	// AwaitedBrokers is [Report.AwaitedBrokers], in any order and with duplicates.
+	AwaitedBrokers []int32
+
 	// phase is the current part of the simulated start. It is nil during the health checks.
 	phase *Phase
 

@@ -38,6 +38,10 @@ type Report struct {
 	// safe. The caller should set Cluster.LiveMetadata and call [Run] again.
 	NeedsControllers bool `json:"-"`
 
+	// AwaitedBrokers may have committed records that a starting broker has lost, but have not reported
+	// the ends of their logs. Once they do, the checks can tell whether the start is a hazard.
+	AwaitedBrokers []int32 `json:"-"`
+
 	// HasFutureMetadata is true if a node's outcome holds only for a Kafka that is newer than kraftctl.
 	HasFutureMetadata bool `json:"-"`
 
@@ -64,7 +68,7 @@ func (r *Report) HasFailure() bool {
 // Merge applies the prohibitions within each cluster.
 //
 // The result is for printing. It omits the inputs of decisions about a single cluster:
-// Conditions, Hazards, FailedGuards, Preconditions, NeedsControllers and NeedsSecondLook.
+// Conditions, Hazards, FailedGuards, Preconditions, NeedsControllers, AwaitedBrokers and NeedsSecondLook.
 func Merge(reports []*Report) *Report {
 	merged := &Report{
 		Version:      reports[0].Version,

@@ -312,6 +312,7 @@ func (p *Pass) buildReport() *Report {
 		Preconditions:    p.preconditions,
 		FailedGuards:     p.failedGuards,
 		NeedsControllers: p.needsControllers,
+		AwaitedBrokers:   slices.Compact(slices.Sorted(slices.Values(p.AwaitedBrokers))),
 		NeedsSecondLook:  p.needsSecondLook,
 	}
 	report.Checked = slices.Compact(slices.Sorted(slices.Values(p.checked)))

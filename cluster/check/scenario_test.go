@@ -265,6 +265,9 @@ func describeFinding(f finding.Finding) string {
 
 func describeDecision(decision start.Decision) string {
 	description := fmt.Sprintf("decision: %s\n", decision.Action)
+	if len(decision.AwaitedBrokers) > 0 {
+		description += fmt.Sprintf("  after a limited wait for brokers %v\n", decision.AwaitedBrokers)
+	}
 	for _, blocker := range decision.Blockers {
 		override := "no override"
 		if blocker.Token != "" {

@@ -19,7 +19,9 @@ import (
 // The caller must have found a leader of the plan's cluster. Whoever formats a node by hand declares
 // that the cluster is new, and only such a leader proves otherwise.
 func RefusePlan(ctx context.Context, env Env, node *Node, plan *format.Plan) error {
-	r := &Request{Env: env, Node: node, Format: plan.Request, FirstDeploymentUntil: quorum.PastDeadline()}
+	r := &Request{
+		Env: env, Node: node, Format: plan.Request, FirstDeploymentUntil: quorum.PastDeadline(), onlyFormats: true,
+	}
 	cluster := r.readNode(ctx)
 	cluster.AssumeFormatted(cluster.Nodes[0], plan)
 

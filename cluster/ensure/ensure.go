@@ -52,6 +52,9 @@ type Request struct {
 	Wait   time.Duration // how long to wait for nodes that must start first
 	Strict bool          // treat warnings as errors
 	Allow  []string      // the override tokens
+
+	// onlyFormats is true if no start follows, so that there is no reason to wait for other replicas.
+	onlyFormats bool
 }
 
 const (
@@ -65,6 +68,10 @@ const (
 	// fencingTimeout is how long running controllers may take to fence a stopped broker.
 	// broker.session.timeout.ms is 9 seconds by default.
 	fencingTimeout = 20 * time.Second
+
+	// replicaTimeout limits the wait for [start.Decision.AwaitedBrokers]. It is independent of --wait,
+	// because two brokers can wait for each other, and a cluster must come back unattended.
+	replicaTimeout = 2 * time.Minute
 )
 
 // Run formats the node's directories if necessary, and decides whether the node may start. It
@@ -120,6 +127,9 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 	}
 
 	report, decision := r.awaitDecision(ctx, cluster)
+	if len(decision.AwaitedBrokers) > 0 && ctx.Err() != nil {
+		return Result{}, ctx.Err() // a wait that was cut short must not allow the start
+	}
 	return r.applyDecision(ctx, cluster, formatting, decision, report.NotChecked)
 }
 

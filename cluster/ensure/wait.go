@@ -3,6 +3,7 @@ package ensure
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
@@ -11,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/collect/online"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // awaitDecision runs the checks, and queries the controllers if the checks need them. While
@@ -41,7 +43,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
 		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
-		online.QueryUncleanDefault(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
+		online.QueryElectionFacts(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
 		if !isComparisonCurrent {
 			compareAgain(cluster, r.Env.Connector)
 		}
@@ -67,31 +69,43 @@ func compareAgain(cluster *facts.Cluster, connector online.Connector) {
 }
 
 // repeatWhileWaiting calls decide, which queries the controllers, until waiting cannot help,
-// --wait has elapsed or ctx has ended. It returns the last decision.
+// the time for it has elapsed or ctx has ended. It returns the last decision.
 func (r *Request) repeatWhileWaiting(
 	ctx context.Context, cluster *facts.Cluster, decide func() start.Decision,
 ) start.Decision {
 	started := r.Env.Now()
+	nodeTitle := cluster.Nodes[0].Settings().Title()
+	hasNotedReplicas := false
 	for isFirstQuery := true; ; isFirstQuery = false {
 		decision := decide()
-		if !waitingMayHelp(decision) {
+		if r.Env.Now().Sub(started) >= r.timeoutFor(cluster, decision) {
 			return decision
 		}
 
-		// Even without --wait, running controllers get the time to fence the stopped broker.
-		timeout := r.Wait
-		if timeout == 0 && cluster.LiveMetadata.Known() {
-			timeout = fencingTimeout
+		if isFirstQuery && r.Wait > 0 && len(decision.Blockers) > 0 {
+			r.noteWaiting(nodeTitle, decision.Blockers[0].Message)
 		}
-		if r.Env.Now().Sub(started) >= timeout {
-			return decision
-		}
-		if isFirstQuery && r.Wait > 0 {
-			r.noteWaiting(cluster.Nodes[0].Settings().Title(), decision.Blockers[0].Message)
+		if !hasNotedReplicas && len(decision.AwaitedBrokers) > 0 {
+			r.noteWaitingForReplicas(nodeTitle, decision.AwaitedBrokers)
+			hasNotedReplicas = true
 		}
 		if r.Env.Sleep(ctx, queryInterval) != nil {
 			return decision
 		}
+	}
+}
+
+// timeoutFor returns how long after the first query a decision is still worth repeating.
+func (r *Request) timeoutFor(cluster *facts.Cluster, decision start.Decision) time.Duration {
+	switch {
+	case len(decision.AwaitedBrokers) > 0 && !r.onlyFormats:
+		return replicaTimeout
+	case !waitingMayHelp(decision):
+		return 0
+	case r.Wait == 0 && cluster.LiveMetadata.Known():
+		return fencingTimeout // even without --wait, the controllers get the time to fence the stopped broker
+	default:
+		return r.Wait
 	}
 }
 
@@ -106,4 +120,12 @@ func waitingMayHelp(decision start.Decision) bool {
 func (r *Request) noteWaiting(nodeTitle, reason string) {
 	r.Env.Notes.Note(fmt.Sprintf("%s cannot start yet: %s", nodeTitle, reason),
 		fmt.Sprintf("Waiting up to %s. If the problem remains, kraftctl will print the details and the fix.", r.Wait))
+}
+
+// noteWaitingForReplicas is like noteWaiting, for [start.Decision.AwaitedBrokers].
+func (r *Request) noteWaitingForReplicas(nodeTitle string, brokers []int32) {
+	r.Env.Notes.Note(
+		fmt.Sprintf("%s has lost unflushed records that %s may have", nodeTitle, text.Nodes("broker", brokers)),
+		fmt.Sprintf("Waiting up to %s to compare the replicas. If they cannot be compared, %s may start.",
+			replicaTimeout, nodeTitle))
 }

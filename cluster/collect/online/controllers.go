@@ -230,7 +230,7 @@ func QueryOtherControllers(c *facts.Cluster, connector Connector, logs map[*fact
 		}
 		probeAddedListeners(c, connector.HostResolver())
 		QueryReplicaEnds(c, connector)
-		QueryUncleanDefault(c, connector, quorum.ControllerOptions(node.Settings()))
+		QueryElectionFacts(c, connector, quorum.ControllerOptions(node.Settings()))
 		CompareWithLeader(c, connector)
 		FetchLeaderSnapshot(c, connector, quorum.ControllerOptions(node.Settings()))
 		compareHistories(c, connector, quorum.ControllerOptions(node.Settings()), logs)

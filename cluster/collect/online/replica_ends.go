@@ -3,7 +3,6 @@ package online
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
@@ -50,34 +49,6 @@ func QueryReplicaEnds(c *facts.Cluster, connector Connector) {
 	queryReplicaEnds(brokers.targets, partitions)
 	probes := sliceutil.Map(brokers.targets, func(t *brokerTarget) *facts.BrokerProbe { return t.BrokerProbe })
 	c.ReplicaEnds = replicaEndsOf(probes)
-}
-
-// QueryUncleanDefault sets [facts.Cluster.LeaderElectsUncleanly], if that can matter for one of the nodes.
-func QueryUncleanDefault(c *facts.Cluster, connector Connector, options remote.Options) {
-	c.LeaderElectsUncleanly = facts.Fact[bool]{}
-	if !c.LiveMetadata.Known() {
-		return
-	}
-	offline := replicatedPartitionsByBroker(c.LiveMetadata.Value.Image, (*image.Partition).Offline)
-	isAffected := func(n *facts.Node) bool { return !n.Ready && len(offline[n.Settings().NodeID]) > 0 }
-	if !slices.ContainsFunc(c.Nodes, isAffected) {
-		return
-	}
-
-	cluster, err := connector.Connect(options)
-	if err != nil {
-		c.LeaderElectsUncleanly = facts.NotKnown[bool](QueryErrorReason(err))
-		return
-	}
-	defer cluster.Close()
-
-	configs, err := cluster.LeaderConfigs(context.Background(), facts.Unclean)
-	if err != nil {
-		c.LeaderElectsUncleanly = facts.NotKnown[bool](QueryErrorReason(err))
-		return
-	}
-	value := configs[facts.Unclean].Value
-	c.LeaderElectsUncleanly = facts.Observe(value != nil && strings.EqualFold(*value, "true"))
 }
 
 // replicatedPartitionsByBroker lists the selected partitions under each broker that has one of their
