@@ -294,7 +294,8 @@ func TestLastLeaderWaitsForReplicas(t *testing.T) {
 
 	c.ensureAndStart(t, c.peers...)
 	awaitOutput("do not start node")
-	c.followElection(t, c.ensureArgs(c.lastLeader)...)
+	followProcedure(t, c.kafka, risky.ElectUncleanLeader, c.ensureArgs(c.lastLeader)...)
+	c.ensureAndStart(t, c.lastLeader)
 	c.mustHaveRecords(t, recordCount)
 }
 

@@ -26,7 +26,9 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 		ondisk.ReadSkippedReplicas(node)
 	}
 
+	controllers := quorum.ControllerOptions(node.Settings())
 	online.CompareOwnHistory(cluster, r.Env.Connector)
+	online.ReadLaterRecords(cluster, r.Env.Connector, controllers)
 	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
 		return report, start.DecideStart(cluster, report, r.policy(cluster, marker))
@@ -38,16 +40,21 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 
 	// A comparison downloads the leader's whole log, so one that has just succeeded is repeated only after a wait.
 	isComparisonCurrent := node.LeaderComparison.Value.Snapshot != nil
+	areLaterRecordsCurrent := node.LaterRecords.Known()
 
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
 		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
-		online.FetchLeaderSnapshot(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
+		online.FetchLeaderSnapshot(cluster, r.Env.Connector, controllers)
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
-		online.QueryElectionFacts(cluster, r.Env.Connector, quorum.ControllerOptions(node.Settings()))
+		online.QueryElectionFacts(cluster, r.Env.Connector, controllers)
 		if !isComparisonCurrent {
 			compareAgain(cluster, r.Env.Connector)
 		}
 		isComparisonCurrent = false
+		if !areLaterRecordsCurrent && cluster.LiveMetadata.Known() {
+			online.ReadLaterRecords(cluster, r.Env.Connector, controllers)
+		}
+		areLaterRecordsCurrent = false
 		report = check.Run(cluster, start.NodeChecks())
 		return start.DecideStart(cluster, report, r.policy(cluster, marker))
 	})

@@ -3,11 +3,12 @@ package verify
 import (
 	"errors"
 	"io/fs"
-	"maps"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/revival"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -39,10 +40,16 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 		covered[i].To = snapshot.Offset - 1
 	}
 
-	var b *image.Builder
-	deleted := deletedConfigs{}
-	opts.OnTopicDeleted = func(topic *image.Topic, _ *metalog.Record) { deleted.add(b.Image(), topic.Name) }
-	b = image.NewBuilder(opts)
+	// The node may have started at any offset, so the whole log counts as one step.
+	configs := revival.NewTracker()
+	opts.OnTopicDeleted = func(topic *image.Topic, _ *metalog.Record) { configs.NoteDeletion(topic.Name) }
+	b := image.NewBuilder(opts)
+	apply := func(r *metalog.Record) {
+		if record, isConfig := r.Record.(*metadata.ConfigRecord); isConfig {
+			configs.NoteConfig(record)
+		}
+		b.Apply(r)
+	}
 
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
@@ -65,7 +72,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 
 		// If the beginning of the log was deleted, the replay starts from a snapshot.
 		if r.InSnapshot() {
-			b.Apply(r)
+			apply(r)
 			continue
 		}
 
@@ -76,14 +83,14 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 			if !sawLogRecord || lacksRecords {
 				continue
 			}
-			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), deleted, opts)
+			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), configs.Revived(), opts)
 			if err != nil {
 				return nil, nil, err
 			}
 			checked[next] = result
 		}
 		sawLogRecord = true
-		b.Apply(r)
+		apply(r)
 	}
 	b.Finish()
 	state := b.Image()
@@ -92,7 +99,7 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	endOffset := state.Provenance.Offset + 1
 	hasSnapshotAtEnd := next < len(checked) && log.Snapshots[next].Offset == endOffset
 	if sawLogRecord && !lacksRecords && hasSnapshotAtEnd {
-		result, err := compareSnapshot(log, log.Snapshots[next], state, deleted, opts)
+		result, err := compareSnapshot(log, log.Snapshots[next], state, configs.Revived(), opts)
 		if err != nil {
 			return state, checked, err
 		}
@@ -101,26 +108,11 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	return state, checked, nil
 }
 
-// deletedConfigs holds the configs that topics had when they were deleted, by topic name and key.
-type deletedConfigs map[string]map[string]string
-
-// add records the configs that a topic has in state.
-func (d deletedConfigs) add(state *image.Image, topic string) {
-	configs := state.Configs[image.Resource{Type: image.TopicConfig, Name: topic}]
-	if len(configs) == 0 {
-		return
-	}
-	if d[topic] == nil {
-		d[strings.Clone(topic)] = map[string]string{}
-	}
-	maps.Copy(d[topic], configs)
-}
-
 // isRevived reports whether change adds a config of a deleted topic, with the same value, to snapshot.
-func (d deletedConfigs) isRevived(change tree.Change, snapshot *image.Image) bool {
+func isRevived(change tree.Change, snapshot *image.Image, deleted revival.Configs) bool {
 	rest, isTopicConfig := strings.CutPrefix(change.Path, "/configs/topic/")
 	topic, key, _ := strings.Cut(rest, "/")
-	value, wasDeleted := d[topic][key]
+	value, wasDeleted := deleted[topic][key]
 	return isTopicConfig && change.Operation == tree.Added && wasDeleted &&
 		value == snapshot.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][key]
 }
@@ -128,7 +120,7 @@ func (d deletedConfigs) isRevived(change tree.Change, snapshot *image.Image) boo
 // compareSnapshot compares a snapshot with the replayed state at the same offset. It does not
 // compare a damaged snapshot, because every entry that it hides would be a difference.
 func compareSnapshot(
-	log *metalog.Log, snapshot metalog.Name, state *image.Image, deleted deletedConfigs, opts image.Options,
+	log *metalog.Log, snapshot metalog.Name, state *image.Image, deleted revival.Configs, opts image.Options,
 ) (CheckedSnapshot, error) {
 	result := CheckedSnapshot{Name: snapshot.Base}
 
@@ -164,7 +156,7 @@ func compareSnapshot(
 
 	result.Compared = true
 	for change := range tree.Disagreements(state, img) {
-		if deleted.isRevived(change, img) {
+		if isRevived(change, img, deleted) {
 			result.Revived = append(result.Revived, change.Path)
 			continue
 		}

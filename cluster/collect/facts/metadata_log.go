@@ -74,7 +74,8 @@ type MetadataLog struct {
 	// SnapshotConfigs are the node's dynamic configs in its newest snapshot.
 	SnapshotConfigs config.Dynamic `json:"snapshotConfigs,omitzero"`
 
-	// RevivedTopicConfigs is [survey.Result.RevivedTopicConfigs].
+	// RevivedTopicConfigs has the configs of deleted topics that a release in [revival.Releases] keeps
+	// when it loads this log, by topic name and key.
 	RevivedTopicConfigs map[string]map[string]string `json:"revivedTopicConfigs,omitempty"`
 	// SnapshotFault is set if the newest snapshot contradicts the log. State then follows the log.
 	SnapshotFault *metalog.SnapshotFault `json:"snapshotFault,omitempty"`

@@ -73,6 +73,12 @@ type Node struct {
 	// a brief query of the leader does not confirm the node's history. It is unknown without a leader.
 	LeaderComparison Fact[LeaderComparison] `json:"leaderComparison,omitzero"`
 
+	// LaterRecords is collected for a broker that is about to start, if the quorum leader has answered.
+	LaterRecords Fact[LaterRecords] `json:"laterRecords,omitzero"`
+
+	// KeptTopicConfigs is the result of [revival.InRunningBroker]. It is collected for a running broker.
+	KeptTopicConfigs Fact[map[string]map[string]string] `json:"keptTopicConfigs,omitzero"`
+
 	// UnrecordedTopics are the topics of stray replicas that the node's metadata log has never had,
 	// although it is complete from offset 0. They are part of [KindReplicas].
 	UnrecordedTopics []clusterid.ID `json:"unrecordedTopics,omitempty"`

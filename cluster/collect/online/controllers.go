@@ -234,6 +234,7 @@ func QueryOtherControllers(c *facts.Cluster, connector Connector, logs map[*fact
 		CompareWithLeader(c, connector)
 		FetchLeaderSnapshot(c, connector, quorum.ControllerOptions(node.Settings()))
 		compareHistories(c, connector, quorum.ControllerOptions(node.Settings()), logs)
+		ReadLaterRecords(c, connector, quorum.ControllerOptions(node.Settings()))
 	}
 
 	// These failures are kraftctl's own, so the other controllers may well be running.

@@ -14,11 +14,14 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // An agedCluster is a simulated leader whose log is old and nearly idle. Its newest snapshot is half an hour old.
 type agedCluster struct {
 	vars map[string]string // for runExpanded
+	disk string            // the leader's log directory
+	end  int64             // the time of the last record, in Unix milliseconds
 	sent atomic.Int64      // the bytes of records and snapshots
 }
 
@@ -47,7 +50,7 @@ func serveAgedCluster(t *testing.T) *agedCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &agedCluster{}
+	c := &agedCluster{disk: disk}
 	quorum.Leader = 100
 	quorum.ClusterID = ownClusterID
 	quorum.Lie = countLogBytes(&c.sent)
@@ -56,6 +59,7 @@ func serveAgedCluster(t *testing.T) *agedCluster {
 		t.Fatal(err)
 	}
 	end := quorum.LastTimestamp()
+	c.end = end
 	listener := listenOnLoopback(t)
 	go quorum.ServeController(quorum.Leader, listener)
 
@@ -73,6 +77,50 @@ func serveAgedCluster(t *testing.T) *agedCluster {
 		"HOURS_AGO":   strconv.FormatInt(end-2*time.Hour.Milliseconds(), 10),
 	}
 	return c
+}
+
+// stoppedBroker returns the flags that make $CONFIG a broker whose copy of the log ends some time ago.
+func (c *agedCluster) stoppedBroker(t *testing.T, ago time.Duration) string {
+	t.Helper()
+	source := filepath.Join(c.disk, metalog.PartitionDir)
+	entries, err := os.ReadDir(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(path string) []byte {
+		data, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return data
+	}
+
+	// The names are sorted by offset, so the segments before a snapshot have been copied by then.
+	disk := t.TempDir()
+	writeFile(t, filepath.Join(disk, "meta.properties"), read(filepath.Join(c.disk, "meta.properties")))
+	var endOffset int64
+	for _, entry := range entries {
+		name := metalog.ParseName(entry.Name())
+		isSnapshot := strings.HasSuffix(entry.Name(), ".checkpoint") && name.Offset <= endOffset
+		if name.Kind != metalog.Segment && !isSnapshot {
+			continue
+		}
+		data := read(filepath.Join(source, entry.Name()))
+		size := 0
+		for !isSnapshot && size < len(data) {
+			batch, err := record.ParseHeader(data[size:])
+			if err != nil || batch.MaxTimestamp > c.end-ago.Milliseconds() {
+				data = data[:size]
+				break
+			}
+			size += batch.Size()
+			endOffset = batch.NextOffset()
+		}
+		if len(data) > 0 {
+			writeFile(t, filepath.Join(disk, metalog.PartitionDir, entry.Name()), data)
+		}
+	}
+	return " --set process.roles=broker --set listeners=PLAINTEXT://127.0.0.1:1 --set log.dirs=" + filepath.ToSlash(disk)
 }
 
 // run runs a command, checks its exit code and a part of its output, and returns the bytes that it has received.
@@ -119,6 +167,22 @@ func TestAgedLogTraffic(t *testing.T) {
 	for _, test := range tests {
 		if got := cluster.run(t, test.command, 0, test.want); got == 0 || got > test.maxBytes {
 			t.Errorf("%s received %d bytes, want between 1 and %d", test.command, got, test.maxBytes)
+		}
+	}
+
+	// A broker's start needs the records that it has missed, or the snapshot if that is smaller.
+	for _, test := range []struct {
+		ago                time.Duration
+		minBytes, maxBytes int64
+	}{
+		{time.Minute, 8 << 10, 128 << 10},
+		{time.Hour, 400 << 10, stateBytes},
+		{24 * time.Hour, 200 << 10, stateBytes},
+	} {
+		got := cluster.run(t, ensure+cluster.stoppedBroker(t, test.ago), 0, "already formatted")
+		if got < test.minBytes || got > test.maxBytes {
+			t.Errorf("ensure received %d bytes for a broker that stopped %s ago, want between %d and %d",
+				got, test.ago, test.minBytes, test.maxBytes)
 		}
 	}
 

@@ -3,6 +3,7 @@ package survey
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/revival"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -51,9 +52,8 @@ type Result struct {
 	// broker ID, or "" for the cluster-wide defaults. It contains secrets.
 	SnapshotConfigs map[string]map[string]string `json:"-"`
 
-	// RevivedTopicConfigs has the configs of deleted topics that a release in [RevivesTopicConfigs]
-	// applies to a new or future topic of the same name, by topic name.
-	RevivedTopicConfigs map[string]map[string]string `json:"-"`
+	// TopicConfigs has followed the records that the node loads.
+	TopicConfigs *revival.Tracker `json:"-"`
 }
 
 // InvalidTopics lists the topics whose [SegmentBytesKey] is too low for a release.

@@ -3,6 +3,7 @@ package survey
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/revival"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -39,7 +40,7 @@ type scanner struct {
 	controllerMaxLevels map[int32]int16
 
 	snapshotConfigs map[string]map[string]string // see Result.SnapshotConfigs
-	topicConfigs    topicConfigTracker
+	topicConfigs    *revival.Tracker
 }
 
 // newScanner returns a scanner for a node that runs rel.
@@ -50,7 +51,7 @@ func newScanner(rel release.Release, node *config.Node) *scanner {
 		levels:                    map[string]int16{},
 		controllerMaxLevels:       map[int32]int16{},
 		snapshotConfigs:           map[string]map[string]string{},
-		topicConfigs:              newTopicConfigTracker(),
+		topicConfigs:              revival.NewTracker(),
 		maxPartitionVersion:       highestVersion(&metadata.PartitionRecord{}, rel),
 		maxPartitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, rel),
 	}
@@ -136,9 +137,9 @@ func (s *scanner) applyRecord(r *metalog.Record) {
 		s.checkFeatureLevel(r, record)
 	case *metadata.ConfigRecord:
 		s.noteConfig(r, record)
-		s.topicConfigs.noteConfig(record, r.InSnapshot())
+		s.topicConfigs.Apply(r)
 	case *metadata.TopicRecord:
-		s.topicConfigs.noteCreation(record.Name)
+		s.topicConfigs.Apply(r)
 	case *metadata.ZkMigrationStateRecord:
 		s.checkMigrationState(r, record.ZkMigrationState)
 	case *metadata.RegisterControllerRecord:

@@ -142,7 +142,8 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 func (c *surveyor) completeResult() {
 	result := c.result
 	result.SnapshotConfigs = c.loaded.snapshotConfigs
-	result.RevivedTopicConfigs = c.loaded.topicConfigs.revivedConfigs(c.prediction.State)
+	result.TopicConfigs = c.loaded.topicConfigs
+	result.TopicConfigs.NoteState(c.prediction.State)
 	result.Features = c.loadedFeatures()
 
 	slices.SortStableFunc(result.Obstacles, compareStartupOrder)

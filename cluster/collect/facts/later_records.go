@@ -1,0 +1,14 @@
+package facts
+
+import "github.com/kraftctl/kraftctl/inspect/revival"
+
+// LaterRecords is what the quorum leader's metadata log shows after the end of a stopped broker's own log.
+type LaterRecords struct {
+	// RevivedTopicConfigs replaces [MetadataLog.RevivedTopicConfigs], because the broker replays its own
+	// records and these in one step. It can lack a topic whose name has not been used again.
+	RevivedTopicConfigs revival.Configs `json:"revivedTopicConfigs,omitempty"`
+
+	// UnfencedEpoch is the highest broker epoch with which the broker was unfenced, or 0. A snapshot does
+	// not show whether a fenced broker ever was, so a registration in it counts if the own log lacks it.
+	UnfencedEpoch int64 `json:"unfencedEpoch,omitempty"`
+}
