@@ -39,7 +39,12 @@ var knownDifferences = map[string]string{
 	"4.3.1-f1f4a2a3f8": "two controllers with the same ID start, but count as one voter",
 	"3.9.2-ed34725951": "the directories that become stray are empty, and another broker has the records",
 	"4.3.1-9ebd9f531e": "not predicted: a future replica in the same log directory as the current one",
+	"4.3.1-fc6bdc8e32": lostEndOfSingleNode,
+	"3.9.2-07cec8ce8b": lostEndOfSingleNode,
+	"4.1.2-ca572d7cca": lostEndOfSingleNode,
 }
+
+const lostEndOfSingleNode = "the only node starts without its last metadata records, which the recorder does not count"
 
 // TestStarts compares the forecast with the recorded outcomes of starting real Kafka nodes
 // on modified disks and configurations.
