@@ -120,7 +120,8 @@ func (c *agedCluster) stoppedBroker(t *testing.T, ago time.Duration) string {
 			writeFile(t, filepath.Join(disk, metalog.PartitionDir, entry.Name()), data)
 		}
 	}
-	return " --set process.roles=broker --set listeners=PLAINTEXT://127.0.0.1:1 --set log.dirs=" + filepath.ToSlash(disk)
+	return " --set process.roles=broker --set listeners=PLAINTEXT://127.0.0.1:1" +
+		" --set log.dirs=" + filepath.ToSlash(disk)
 }
 
 // run runs a command, checks its exit code and a part of its output, and returns the bytes that it has received.
