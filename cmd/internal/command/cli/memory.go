@@ -54,7 +54,7 @@ func (app *App) LimitMemory() (stop func()) {
 // adjustMemoryLimit maintains the runtime's memory limit until done is closed, and then
 // restores the previous limit.
 func adjustMemoryLimit(done <-chan struct{}) {
-	previous := debug.SetMemoryLimit(softMemoryLimit)
+	previous := setMemoryLimit(softMemoryLimit)
 	defer debug.SetMemoryLimit(previous)
 
 	ticks := time.Tick(heapCheckInterval)
@@ -65,7 +65,7 @@ func adjustMemoryLimit(done <-chan struct{}) {
 		case <-ticks:
 		}
 
-		debug.SetMemoryLimit(max(softMemoryLimit, leastUsefulLimit()))
+		setMemoryLimit(max(softMemoryLimit, leastUsefulLimit()))
 	}
 }
 

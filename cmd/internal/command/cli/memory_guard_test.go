@@ -10,7 +10,7 @@ func TestMemoryCeiling(t *testing.T) {
 		use     memoryUse
 		want    bool
 	}{
-		{"a million partitions", memoryCeiling{bytes: 256 * mib}, memoryUse{total: 234 * mib, live: 208 * mib}, false},
+		{"a large cluster", memoryCeiling{bytes: 256 * mib}, memoryUse{total: 234 * mib, live: 208 * mib}, false},
 		{"a small container", memoryCeiling{bytes: 32 * mib}, memoryUse{total: 20 * mib, live: 10 * mib}, false},
 		{"garbage fills the reserve", memoryCeiling{bytes: 1024 * mib}, memoryUse{total: 970 * mib}, true},
 		{"no room for garbage", memoryCeiling{bytes: 1024 * mib}, memoryUse{total: 920 * mib, live: 900 * mib}, true},
