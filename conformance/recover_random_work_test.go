@@ -52,8 +52,11 @@ func (c *randomCluster) doWork(t *testing.T, verified recoverOutput) (hasWorked 
 		switch line := step.Command.String(); {
 		case strings.Contains(step.Text, "replication factors"):
 			err = c.restoreReplicas(t, c.partitionsNamedIn(t, step.Text))
+		case strings.HasPrefix(step.Text, "Compaction is still suspended"):
+			err = c.restoreConfigs(t, c.partitionsNamedIn(t, step.Text), "compaction",
+				"cleanup.policy", "min.compaction.lag.ms", "max.compaction.lag.ms")
 		case strings.Contains(step.Text, "retention"):
-			err = c.restoreConfigs(t, c.partitionsNamedIn(t, step.Text))
+			err = c.restoreConfigs(t, c.partitionsNamedIn(t, step.Text), "retention", "retention.bytes", "retention.ms")
 		case strings.Contains(line, "unclean.leader.election.enable=true"):
 			c.decided("resumed unclean elections")
 			c.paste(t, line).mustSucceed(t, line)
@@ -119,13 +122,14 @@ func (c *randomCluster) restoreReplicas(t *testing.T, partitions []partitionView
 }
 
 // restoreConfigs gives the topics of the partitions the settings that they had before the disaster.
-func (c *randomCluster) restoreConfigs(t *testing.T, partitions []partitionView) error {
+// keys are the settings of what the recovery has suspended. Those that a topic did not have are deleted.
+func (c *randomCluster) restoreConfigs(t *testing.T, partitions []partitionView, what string, keys ...string) error {
 	t.Helper()
 	if len(partitions) == 0 {
 		return errNoCandidate
 	}
 
-	c.decided("resumed retention")
+	c.decided("resumed " + what)
 	ctx, client := c.client(t)
 	defer client.Close()
 	var failures []error
@@ -134,9 +138,11 @@ func (c *randomCluster) restoreConfigs(t *testing.T, partitions []partitionView)
 		if topic := c.ledger.topics[p.topic]; topic.id == p.topicID {
 			configs = topic.configs
 		}
-		changes := []kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: "retention.bytes"}}
-		if configs["retention.ms"] == "" {
-			changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: "retention.ms"})
+		var changes []kadm.AlterConfig
+		for _, key := range keys {
+			if configs[key] == "" {
+				changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: key})
+			}
 		}
 		for name, value := range configs {
 			changes = append(changes, kadm.AlterConfig{Name: name, Value: &value})
