@@ -4,14 +4,15 @@ package validate
 
 import (
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/deployfile"
 	"github.com/kraftctl/kraftctl/validate/find"
 	"github.com/kraftctl/kraftctl/validate/internal/changes"
 	"github.com/kraftctl/kraftctl/validate/model"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // newBaseErrorSearch returns [changes.Input.HadError]. It applies the rules to the base on first use,
@@ -59,7 +60,8 @@ func settingsOf(f *model.Draft) []string {
 	switch {
 	case f.Rule == string(config.BrokerIsVoter), f.Rule == string(config.ControllerIsNoVoter):
 		settings = append(settings, config.VotersKey, config.NodeIDKey, config.RolesKey)
-	case strings.HasPrefix(f.Rule, "cluster-id-"): // the key is the image's variable
+	case f.Rule == deployfile.ClusterIDEmpty, f.Rule == deployfile.ClusterIDRefused, f.Rule == rules.ClusterIDDiffers.Slug:
+		// The key of the finding is the image's variable.
 		settings = append(settings, changes.ClusterIDKey)
 	}
 

@@ -35,6 +35,7 @@ var maySearchMessages = map[string]string{
 	"cluster/remote/token_endpoint.go":     "the errors of net/http",
 	"cluster/source/kube/logs.go":          "the logs of containers",
 	"cluster/source/kube/status.go":        "the events of Kubernetes",
+	"validate/deployfile/yaml_errors.go":   "the errors of the YAML library",
 
 	// These files search for a value that they would print, so any wording works.
 	"cmd/internal/command/cli/usage_errors.go":              "the errors of cobra, and a flag's value in an error",

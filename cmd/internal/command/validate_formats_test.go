@@ -37,7 +37,7 @@ transaction.state.log.min.isr=1
 	for name, content := range map[string]string{
 		"correct/server.properties":       node,
 		"old/server.properties":           node + "num.replica.fetchers=0\n", // Kafka 4.4 rejects it, unlike 3.9
-		"misspelled/server.properties":    node + "num.netwrok.threads=3\n",
+		"misspelled/server.properties":    node + "num.network.threads=3\nnum.netwrok.threads=3\n",
 		"strict.yaml":                     "severities: {unknown-key: error}\n",
 		"template/server.properties.j2":   "process.roles={{ roles }}\n",
 		"empty/README.md":                 "There is no node here.\n",
@@ -59,8 +59,8 @@ transaction.state.log.min.isr=1
 		{arguments: "old --base correct", wantErrors: 1, wantCode: 1},
 		{arguments: "misspelled"},
 		{arguments: "misspelled --settings strict.yaml", wantErrors: 1, wantCode: 1},
-		{arguments: "mixed", wantErrors: 1, wantCode: 1},
-		{arguments: "template --partial"},
+		{arguments: "mixed --fail-on-unchecked=false", wantErrors: 1, wantCode: 1},
+		{arguments: "template --partial --fail-on-unchecked=false"},
 		{arguments: "empty --partial"},
 	}
 	for _, test := range tests {
@@ -71,6 +71,13 @@ transaction.state.log.min.isr=1
 				t.Errorf("%s: got %d errors and exit code %d, want %d and %d:\n%s",
 					invocation, got, code, test.wantErrors, test.wantCode, report)
 			}
+		}
+	}
+
+	for _, format := range output.Names {
+		invocation := "kraftctl validate --output " + format + " correct template"
+		if code, report := runExpanded(t, invocation, nil); code != 1 || !strings.Contains(report, "server.properties.j2") {
+			t.Errorf("%s: got exit code %d, want 1 and the unchecked file:\n%s", invocation, code, report)
 		}
 	}
 
