@@ -197,11 +197,35 @@ func (o *observer) followOutages(next position) {
 			o.outages.beginBroker(broker.ID, since, causeNotShown)
 		}
 	}
+	o.addDirectoryOutages(since)
 	if o.judgesAvailability {
 		o.addPartitionOutages(since)
 	}
 	if o.early != nil {
 		o.addOlderOutages(since)
+	}
+}
+
+// addDirectoryOutages adds the outages of the log directories that have failed. A registration lists only
+// the online directories, so the others show only in the partitions, which have lost a replica.
+func (o *observer) addDirectoryOutages(since position) {
+	if !o.outages.tracks(DirectoryFailed) {
+		return
+	}
+	state := o.state()
+	for id := range state.Topics.IDs() {
+		topic := state.Topics.ByID(id)
+		if !topic.HasUnsettled() {
+			continue
+		}
+		for p := range topic.Partitions() {
+			for i, replica := range p.Replicas {
+				broker := state.Brokers[replica]
+				if broker != nil && !broker.HasOnlineReplica(&p) && !p.Directories[i].ReservedDirectory() {
+					o.outages.beginDirectory(replica, p.Directories[i], since, causeNotShown)
+				}
+			}
+		}
 	}
 }
 

@@ -159,7 +159,7 @@ func (o *observer) trackBrokerChange(old, broker *image.Broker) {
 	}
 	for _, id := range without(old.Directories, broker.Directories) {
 		o.outages.attribute(broker.ID, o.step.Timestamp, DirectoryFailure)
-		o.outages.beginDirectory(broker.ID, id, o.position())
+		o.outages.beginDirectory(broker.ID, id, o.position(), DirectoryFailure)
 	}
 }
 

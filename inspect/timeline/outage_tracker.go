@@ -274,10 +274,11 @@ func (t *outageTracker) endBroker(id int32, at position, outcome Outcome) {
 	}
 }
 
-// beginDirectory begins the outage of a log directory that has failed.
-func (t *outageTracker) beginDirectory(broker int32, id metadata.UUID, at position) {
-	if t.tracksBroker(DirectoryFailed, broker) {
-		o := newBrokerOutage(DirectoryFailed, broker, at, DirectoryFailure)
+// beginDirectory begins the outage of a log directory that has failed, unless it has one.
+func (t *outageTracker) beginDirectory(broker int32, id metadata.UUID, at position, cause Cause) {
+	isOpen := slices.ContainsFunc(t.directories[broker], func(o *Outage) bool { return o.Directory == id })
+	if !isOpen && t.tracksBroker(DirectoryFailed, broker) {
+		o := newBrokerOutage(DirectoryFailed, broker, at, cause)
 		o.Directory = id
 		t.directories[broker] = append(t.directories[broker], o)
 	}
