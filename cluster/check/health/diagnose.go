@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // areas is the order in which areas are listed.
@@ -100,6 +101,10 @@ func (d *Diagnosis) assess(clusters []*facts.Cluster, evidence []verdict.Conditi
 
 	if hasPods {
 		d.Scope = OfPods
+	}
+	if d.lacksAccess {
+		// Ready pods do not show that the cluster works.
+		failed = sliceutil.Map(d.NotChecked, func(s finding.Skipped) verdict.Gap { return verdict.Gap{Skipped: s} })
 	}
 	if len(failed) > 0 && !d.Reaches(finding.Error) {
 		d.Assessment = verdict.Decide(nil, nil, failed...)
