@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check/start"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/cluster/collect/online"
 	"github.com/kraftctl/kraftctl/cluster/quorum"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -24,6 +25,7 @@ func RefusePlan(ctx context.Context, env Env, node *Node, plan *format.Plan) err
 	}
 	cluster := r.readNode(ctx)
 	cluster.AssumeFormatted(cluster.Nodes[0], plan)
+	cluster.ReportedClusterIDs = online.QueryClusterIDs(env.Connector, cluster.Nodes[0].Settings())
 
 	_, decision := r.awaitDecision(ctx, cluster)
 	if len(decision.Blockers) == 0 {

@@ -189,3 +189,16 @@ func (r *Request) askForClusterID(cluster *facts.Cluster) {
 		cluster.ReportedClusterIDs = online.QueryClusterIDs(r.Env.Connector, node.Settings())
 	}
 }
+
+// askForClusterIDBeforeFormatting sets cluster.ReportedClusterIDs if a directory is about to get the ID
+// from the command line, and the controllers have just answered. Their metadata does not contain the ID.
+func (r *Request) askForClusterIDBeforeFormatting(cluster *facts.Cluster) {
+	node := cluster.Nodes[0]
+	willFormat := slices.ContainsFunc(node.Directories, func(dir *facts.Directory) bool { return dir.WillBeFormatted })
+	if !willFormat || r.ExplicitClusterID() == "" || !cluster.LiveMetadata.Known() || cluster.ReportedClusterIDs.Known() {
+		return
+	}
+	if ids := online.QueryClusterIDs(r.Env.Connector, node.Settings()); ids.Known() { // old versions report no ID
+		cluster.ReportedClusterIDs = ids
+	}
+}

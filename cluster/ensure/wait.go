@@ -44,6 +44,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
 		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
+		r.askForClusterIDBeforeFormatting(cluster)
 		online.FetchLeaderSnapshot(cluster, r.Env.Connector, controllers)
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
 		online.QueryElectionFacts(cluster, r.Env.Connector, controllers)
