@@ -48,6 +48,9 @@ func (*verifier) checkMetaProperties(f *File, data []byte) error {
 		return err
 	}
 
+	if p.EncodingFault != "" {
+		f.addNote("%s", p.EncodingFault)
+	}
 	if p.NoNodeID {
 		f.addProblem(BadIdentity, "meta.properties does not contain a node ID")
 	}

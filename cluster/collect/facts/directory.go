@@ -79,6 +79,9 @@ type Meta struct {
 	// have been migrated to KRaft since then.
 	IsFromZooKeeper bool `json:"fromZooKeeper,omitempty"`
 
+	// EncodingFault is [metaprops.Properties.EncodingFault]. It only explains a finding, and is not stored.
+	EncodingFault string `json:"-"`
+
 	// Error is why the file cannot be read, in the states [Unreadable] and [Recovering].
 	Error string `json:"error,omitempty"`
 	// ReadFailed is true if Error comes from the disk, and not from the content of the file.
@@ -129,6 +132,7 @@ func (d *Directory) IsListed() bool {
 // MetaOf converts a parsed meta.properties file.
 func MetaOf(properties metaprops.Properties) Meta {
 	meta := Meta{State: Formatted, DirectoryID: properties.DirectoryID, IsFromZooKeeper: properties.IsFromZooKeeper()}
+	meta.EncodingFault = properties.EncodingFault
 	if !properties.NoClusterID {
 		meta.ClusterID = properties.ClusterID
 		meta.EmptyClusterID = properties.ClusterID == ""
