@@ -21,5 +21,5 @@
 // They need your own cluster, with an installed operator that supports Kafka 4.3.1. Set
 // KRAFTCTL_STRIMZI_NAMESPACE to the operator's namespace, which it must watch. Without that
 // variable, the tests are skipped. Some tests stop the operator for a while, and one cordons all
-// Kubernetes nodes. docs/how-to/strimzi.md states when they last ran.
+// Kubernetes nodes.
 package kubernetes
