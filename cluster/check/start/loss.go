@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cluster/check"
+	"github.com/kraftctl/kraftctl/cluster/check/start/metadatalog"
 	"github.com/kraftctl/kraftctl/cluster/check/start/partitions"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -16,6 +17,7 @@ func IsSafe(report *check.Report) bool {
 
 // IsUnsafe reports whether a finding forbids a start, or predicts a loss of records or metadata.
 func IsUnsafe(f finding.Finding) bool {
-	predictsLoss := f.Impact >= finding.Danger || check.HasRule(f, partitions.UnflushedRecords)
+	predictsLoss := f.Impact >= finding.Danger || check.HasRule(f, partitions.UnflushedRecords) ||
+		check.HasRule(f, metadatalog.SnapshotVotersDiffer)
 	return f.Prohibits(finding.Start()) || predictsLoss && f.Severity > finding.Info
 }

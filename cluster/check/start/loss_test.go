@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cluster/check"
 	"github.com/kraftctl/kraftctl/cluster/check/start"
+	"github.com/kraftctl/kraftctl/cluster/check/start/metadatalog"
 	"github.com/kraftctl/kraftctl/cluster/check/start/partitions"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -28,6 +29,7 @@ func TestIsSafe(t *testing.T) {
 		{"forbidden start", forbidding, false},
 		{"predicted loss", danger, false},
 		{"unflushed records", partitions.UnflushedRecords.At(finding.Place{}, "lost records"), false},
+		{"snapshot with wrong voters", metadatalog.SnapshotVotersDiffer.At(finding.Place{}, "wrong voters"), false},
 	}
 	for _, test := range tests {
 		report := &check.Report{Report: finding.NewReport([]finding.Finding{test.finding}, nil)}
