@@ -49,7 +49,7 @@ type job struct {
 }
 
 const (
-	kafkaVersion = "4.3.1"
+	kafkaVersion = "4.4.0"
 	storageTool  = "kafka.tools.StorageTool "
 	dumpTool     = "org.apache.kafka.tools.DumpLogSegments "
 
