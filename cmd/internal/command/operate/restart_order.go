@@ -72,7 +72,8 @@ exits with code 1. Restart those controllers yourself, and then list them in --s
 
 ` + inspection.BrokerViewHelp + `
 Only the metadata log shows which nodes have restarted, so --next always requires access to the
-controller listener and the ClusterAction permission on the cluster.
+controller listener and the ClusterAction permission on the cluster. If Kafka has deleted the records
+from the time in --from, pass the current time instead, and list the restarted nodes in --skip.
 
 Exit codes without --next:
   0  no step would affect availability
