@@ -220,6 +220,7 @@ func parsePolicy(t *testing.T, flags []string) start.Policy {
 			policy.Allow = append(policy.Allow, value)
 		case "--recovery-plan":
 			policy.IsRecovering = true
+			policy.AcceptedLosses = strings.FieldsFunc(value, func(r rune) bool { return r == ',' })
 		default:
 			t.Fatalf("invalid flag %q: must be --strict, --allow=TOKEN or --recovery-plan", flag)
 		}

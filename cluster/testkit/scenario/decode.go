@@ -21,6 +21,7 @@ func decodeCluster(t testing.TB, given object) *facts.Cluster {
 
 	type nodeParts struct{ state, stores, dynamicStores any }
 	var parts []nodeParts
+	var details []nodeDetails
 	for _, value := range given["nodes"].([]any) {
 		node := value.(object)
 		parts = append(parts, nodeParts{
@@ -28,6 +29,7 @@ func decodeCluster(t testing.TB, given object) *facts.Cluster {
 			stores:        take(node, "stores"),
 			dynamicStores: take(node, "dynamicStores"),
 		})
+		details = append(details, takeNodeDetails(t, node))
 	}
 
 	var cluster facts.Cluster
@@ -45,7 +47,9 @@ func decodeCluster(t testing.TB, given object) *facts.Cluster {
 		}
 		node.Stores = decodeListenerStores(t, parts[i].stores)
 		node.DynamicStores = decodeListenerStores(t, parts[i].dynamicStores)
+		details[i].applyTo(node, cluster.Version.Value)
 	}
+	cluster.InferRoles(nil)
 	return &cluster
 }
 

@@ -9,8 +9,8 @@
 //   - "all.properties", "node1.properties" and so on have optional settings for all nodes or for
 //     one node. $ID stands for the node ID, and "# unset KEY" removes a default setting.
 //   - "ensure", "preflight" and "doctor" have the expected result of the command. The name of
-//     the first can be followed by --strict, --allow=TOKEN and --recovery-plan. The last shows
-//     the findings before they are grouped.
+//     the first can be followed by --strict, --allow=TOKEN and --recovery-plan[=PARTITIONS],
+//     which lists the losses that the plan accepts. The last shows the findings before they are grouped.
 //   - "doctor report" has the text that doctor prints. Every scenario with a "doctor" section
 //     has one.
 //
@@ -46,6 +46,9 @@
 //     any other node is a broker.
 //   - "disk" is the state of a node's disks, or of one directory: used (the default), empty,
 //     formatted (but never used) or planned (ensure is about to format it).
+//   - "onlyDirectories: true" passes a node as its log directories, without its configuration.
+//   - "imageClusterId" is the CLUSTER_ID of a node's image, and "encodingFaults" maps the path of a
+//     directory to the fault in the encoding of its meta.properties.
 //   - "$orders" is a UUID that is derived from a name. The cluster ID is $cluster, and the ID
 //     of /data/1 is $data-1.
 //   - "$certificate kafka1 2026-05-01" is a certificate for a host, with an optional expiry
