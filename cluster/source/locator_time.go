@@ -124,7 +124,7 @@ func (l Locator) complete(p Point, logs window, rule dayRule) (Point, error) {
 	if name := p.written.zoneName; name != "" {
 		instants = slices.DeleteFunc(instants, func(t time.Time) bool { return t.Format("MST") != name })
 		if len(instants) == 0 {
-			return p, fault.New(fault.Usage, "replace "+name+" with its UTC offset, such as +01:00, or set TZ",
+			return p, fault.New(fault.Usage, "replace "+name+" with its UTC offset as +HH:MM or -HH:MM, or set TZ",
 				"%q is ambiguous, because %s is not the local time zone", p.text, name)
 		}
 	}

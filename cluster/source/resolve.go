@@ -141,8 +141,11 @@ func (r *Resolver) addNamespace(args []string) ([]string, error) {
 				err := fmt.Errorf("--namespace %s conflicts with the address %s", namespace, arg)
 				return nil, fault.AsUsage(err, "remove --namespace")
 			}
-		case isNumber && HasMetadataLog(arg):
-			// The user means a number of lines, as in tail, so kubectl must not be asked about the directory.
+		case isNumber && r.Needs.Names != NoNames && MayBeSource(arg):
+			return nil, fault.AsUsage(fmt.Errorf("cannot combine --namespace %s with %s", namespace, arg),
+				"-n is short for --namespace; to limit the output, pipe it to 'head -n "+namespace+"' instead")
+		case isNumber && ClassifyPath(arg) != Missing:
+			// The user means a number of lines, as in tail, so kubectl must not be asked about the path.
 		case r.Needs.Names == NoNames && mayBeWorkloadName(arg):
 			args[i] = namespaceAddress(namespace, arg)
 		}

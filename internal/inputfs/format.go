@@ -48,6 +48,7 @@ var magics = []struct {
 	{"PK\x03\x04", formatZip},
 	{"\x04\x22\x4d\x18", "lz4"},
 	{"\x1f\x9d\x90", "compress"},
+	{"\x5d\x00\x00", "lzma"}, // the format has no magic bytes, but all presets begin like this
 	{"LZIP\x01", "lzip"},
 	{"\x89LZO\x00", "lzop"},
 	{"7z\xbc\xaf\x27\x1c", "7z"},
