@@ -106,7 +106,8 @@ func Parse(data []byte) (Properties, error) {
 	// Kafka writes about 150 bytes. Each line of a crafted file needs as much memory as that.
 	const maxSize = 1 << 20
 	if len(data) > maxSize {
-		return Properties{}, fmt.Errorf("the file has %d bytes, which is too large for %s", len(data), Name)
+		return Properties{}, fmt.Errorf("the file has %d bytes, which is too large for %s (the limit is %d MiB)",
+			len(data), Name, maxSize>>20)
 	}
 
 	raw, err := java.ParseProperties(data)

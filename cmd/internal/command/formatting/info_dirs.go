@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // This file implements the summary that "kraftctl info DIR" prints.
@@ -86,6 +87,9 @@ func (f logDirFS) Stat(name string) (fs.FileInfo, error) {
 // newLogDirReport examines a log directory that is in the given state. Errors become notes in the report.
 func newLogDirReport(dir metalog.LogDir, state format.Directory) *logDirReport {
 	r := &logDirReport{infoDirectoryJSON: newInfoDirectoryJSON(state), Roles: []string{}, Notes: []string{}}
+	if fault := state.Stored.Properties.EncodingFault; fault != "" {
+		r.Notes = append(r.Notes, "in "+metaprops.Name+", "+fault)
+	}
 
 	switch {
 	case !dir.HasMetadata():
