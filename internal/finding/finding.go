@@ -199,8 +199,8 @@ type Skipped struct {
 	// are a ZooKeeper broker and the backup copy of a file.
 	IsOutOfScope bool `json:"-"`
 
-	// Project is the Chart.yaml of the Helm chart that File belongs to, if any. An exemption of the
-	// chart includes its files.
+	// Project is the Chart.yaml of the Helm chart that File belongs to, or the Compose file that
+	// includes File, if any. An exemption of the project covers its files.
 	Project string `json:"-"`
 
 	// Rules are the rules of the checks that skipped the item. See [Skipped.MayHide].

@@ -102,7 +102,9 @@ func (p *project) readDocument(file string) *document {
 		return doc
 	}
 	if lines := p.readLines(file); lines != nil {
-		if parsed, err := parse(file, []byte(strings.Join(lines, "\n"))); err == nil && p.result.spend(parsed.cost, 0) {
+		parsed, err := parse(file, []byte(strings.Join(lines, "\n")))
+		p.parseErrors[file] = err
+		if err == nil && p.result.spend(parsed.cost, 0) {
 			doc = parsed
 		}
 	}
@@ -190,7 +192,7 @@ func (s *scope) include(entry *node, depth int) *node {
 	files := sliceutil.Map(names, s.resolve)
 	for i, file := range files {
 		if p.readDocument(file) == nil {
-			p.unreadIncludes = append(p.unreadIncludes, names[i])
+			p.addUnreadInclude(names[i], file)
 			return nil
 		}
 	}

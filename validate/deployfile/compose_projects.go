@@ -52,11 +52,14 @@ func (w *workspace) findProjects(results []Result) []*project {
 	uses := findUses(projects)
 	var runnable []*project
 	for _, p := range projects {
-		p.result.AffectsNodes = len(p.sources) > 1 && p.mentionsKafka()
+		// The files beyond the limit of a chain were not read, and may define nodes.
+		isCutOff := p.result.Err != nil && len(p.sources) > maxDepth
+		p.result.AffectsNodes = isCutOff || len(p.sources) > 1 && p.mentionsKafka()
 		if uses.isOnlyPart(p) {
 			p.result.Merged = true
 			continue
 		}
+		p.reportUnreadIncludes()
 		p.isExtended = uses.extended[p.file()] != nil
 		runnable = append(runnable, p.withBases(projectsByDir))
 	}

@@ -27,7 +27,7 @@ func exceeds(format string, limits ...any) error {
 }
 
 var (
-	errTooManyValues    = exceeds("%d YAML values", maxSize)
+	errTooManyValues    = exceeds("about a million YAML values") // maxSize, which is compared with an estimate
 	errTooLarge         = exceeds("%d values or %d MiB after expanding its YAML aliases", maxSize, maxAliasedBytes>>20)
 	errTooManyLevels    = exceeds("10000 levels of nesting") // the limit of the YAML library
 	errTooManyNodes     = exceeds("%d Kafka nodes, or %d MiB for their settings", maxNodes, maxGeneratedBytes>>20)

@@ -144,6 +144,7 @@ var (
 	}
 
 	// The reason for these kinds is the error of the individual file.
+	Included   = &Kind{Noun: "included file"} // the reason and the fix depend on the error
 	Oversized  = &Kind{Noun: "oversized file", Fix: "Split the file, or pass only its Kafka nodes."}
 	TooDeep    = &Kind{Noun: "deep path", Fix: "Pass the directory to 'kraftctl validate'."}
 	Unreadable = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it."}

@@ -1,16 +1,20 @@
 package packaging
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
 // KustomizationNames are the file names that Kustomize looks for in a directory.
 var KustomizationNames = []string{"kustomization.yaml", "kustomization.yml", "Kustomization"}
+
+// MaxKustomizationSize limits the bytes of a kustomization. Decoding can take a hundred times that size.
+const MaxKustomizationSize = 1 << 20
 
 // A Kustomization is what a kustomization file refers to and changes. Paths are as written in the file.
 type Kustomization struct {
@@ -54,9 +58,8 @@ type ImageChange struct {
 
 // ParseKustomization reads the references in a kustomization file.
 func ParseKustomization(data []byte) (Kustomization, error) {
-	const maxSize = 1 << 20 // decoding can take a hundred times the size of the text
-	if len(data) > maxSize {
-		return Kustomization{}, fmt.Errorf("the file exceeds the size limit of %d MiB", maxSize>>20)
+	if len(data) > MaxKustomizationSize {
+		return Kustomization{}, &fsx.TooLargeError{Subject: "the kustomization", Limit: MaxKustomizationSize}
 	}
 
 	var fields map[string]any

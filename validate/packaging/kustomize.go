@@ -33,6 +33,7 @@ type overlay struct {
 	renames          bool            // some kustomization adds a prefix or a suffix to the names
 	isComponent      bool            // the top-level kustomization is a component
 	isIncomplete     bool            // some file is remote, missing or invalid
+	oversized        []string        // the kustomizations that exceed the size limit
 
 	usesHelm       bool // some kustomization has helmCharts
 	hasRemoteKafka bool // a remote base or chart is named after Kafka
@@ -52,14 +53,16 @@ func (o *overlay) load(file string) {
 	o.add(file)
 	o.loaded = append(o.loaded, file)
 
+	var k Kustomization
 	data, err := o.fsys.ReadFile(file)
-	if err != nil {
-		o.isIncomplete = true
-		return
+	if err == nil {
+		k, err = ParseKustomization(data)
 	}
-	k, err := ParseKustomization(data)
 	if err != nil {
 		o.isIncomplete = true
+		if errors.As(err, new(*fsx.TooLargeError)) {
+			o.oversized = append(o.oversized, file)
+		}
 		return
 	}
 
@@ -151,16 +154,17 @@ func discoverOverlays(fsys fsx.Reader, names []string) []Project {
 		if o.isComponent || o.isBaseOfAny(usedBy[o.root()]) {
 			continue
 		}
-		if !o.hasRemoteKafka && !o.hasOutsideFile && !anyDeploysKafka(fsys, o.files) {
+		if !o.hasRemoteKafka && !o.hasOutsideFile && o.oversized == nil && !anyDeploysKafka(fsys, o.files) {
 			continue
 		}
 		projects = append(projects, Project{
-			Tool:     Kustomize,
-			File:     o.root(),
-			Members:  o.files,
-			Plain:    o.onlyLists(names),
-			Renames:  o.renames,
-			usesHelm: o.usesHelm,
+			Tool:      Kustomize,
+			File:      o.root(),
+			Members:   o.files,
+			Plain:     o.onlyLists(names),
+			Renames:   o.renames,
+			Oversized: o.oversized,
+			usesHelm:  o.usesHelm,
 		})
 	}
 	return projects

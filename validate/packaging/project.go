@@ -40,6 +40,8 @@ type Project struct {
 	Plain bool
 	// Renames is true for a kustomization that adds a prefix or a suffix to the names of resources.
 	Renames bool
+	// Oversized are the kustomizations among Members that exceed [MaxKustomizationSize].
+	Oversized []string
 
 	hasDependencies bool // the chart declares other charts as dependencies
 	usesHelm        bool // the overlay has helmCharts

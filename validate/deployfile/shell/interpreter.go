@@ -81,7 +81,10 @@ func (in *interpreter) snapshot() state {
 func (in *interpreter) script(text string) status {
 	// The time for nested expansions grows with the square of their depth.
 	brackets := strings.Count(text, "(") + strings.Count(text, "{") + strings.Count(text, "$[")
-	if len(text) > maxScript || brackets > maxBrackets {
+	switch {
+	case len(text) > maxScript:
+		in.err = errTooLong
+	case brackets > maxBrackets:
 		in.err = ErrTooComplex
 	}
 	if !in.spend(workPerParsedByte*len(text) + brackets*brackets) {

@@ -22,6 +22,7 @@ package shell
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 )
 
@@ -118,6 +119,8 @@ const workPerStep = 100
 var (
 	ErrSyntax     = errors.New("the start script is not a valid shell script")
 	ErrTooComplex = errors.New("the start script is too large or too complex")
+
+	errTooLong = fmt.Errorf("%w; the size limit is %d KiB", ErrTooComplex, maxScript>>10)
 )
 
 // Interpret follows a command, given as a program and its arguments, until it starts the
