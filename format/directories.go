@@ -155,9 +155,8 @@ func (r *Request) checkPaths() error {
 // because of a mistake in its configuration; see [config.Node.MisreadDirectory]. [NewPlan] and [Ensure]
 // make this check too.
 func CheckNotMisread(node *config.Node) error {
-	for _, dir := range node.Directories() {
-		misreading, isMisread := node.MisreadDirectory(dir)
-		if !isMisread || isInUse(node.Disk, dir) {
+	for dir, misreading := range node.MisreadDirectories() {
+		if isInUse(node.Disk, dir) {
 			continue
 		}
 

@@ -175,10 +175,8 @@ func (r *Request) checkDirectories(files ...File) error {
 
 	for _, file := range files {
 		node := config.Check([]byte(file.Text), config.Options{Release: r.Release}).Node
-		for _, dir := range node.Directories() {
-			if misreading, isMisread := node.MisreadDirectory(dir); isMisread {
-				return fault.New(fault.Usage, hint, "%s", misreading.Headline)
-			}
+		for _, misreading := range node.MisreadDirectories() {
+			return fault.New(fault.Usage, hint, "%s", misreading.Headline)
 		}
 	}
 	return nil

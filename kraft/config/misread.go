@@ -7,6 +7,7 @@ package config
 import (
 	"bytes"
 	"fmt"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,20 +51,58 @@ const (
 //
 // Plain relative paths and temporary directories are choices, not mistakes.
 func (n *Node) MisreadDirectory(dir string) (Misreading, bool) {
+	return n.findMisreading(dir, n.readDirectoryLines())
+}
+
+// MisreadDirectories returns each directory for which [Node.MisreadDirectory] finds a mistake. It
+// reads the list of directories only once.
+func (n *Node) MisreadDirectories() iter.Seq2[string, Misreading] {
+	return func(yield func(string, Misreading) bool) {
+		written := n.readDirectoryLines()
+		for _, dir := range n.Directories() {
+			if misreading, isMisread := n.findMisreading(dir, written); isMisread && !yield(dir, misreading) {
+				return
+			}
+		}
+	}
+}
+
+// directoryLines is how the directories of a node are written.
+type directoryLines struct {
+	dataKey   string          // log.dirs or log.dir
+	isDataDir map[string]bool // the directories in that key
+	byKey     map[string][]java.Line
+}
+
+func (n *Node) readDirectoryLines() directoryLines {
+	logDirs, dataKey := n.effectiveLogDirs()
+	written := directoryLines{dataKey: dataKey, isDataDir: map[string]bool{}, byKey: map[string][]java.Line{}}
+	for _, dir := range logDirs {
+		written.isDataDir[dir] = true
+	}
+	for _, key := range []string{dataKey, MetadataDirKey} {
+		if entry, isSet := n.Props.Lookup(key); isSet {
+			written.byKey[key] = n.linesOf(entry)
+		}
+	}
+	return written
+}
+
+func (n *Node) findMisreading(dir string, written directoryLines) (Misreading, bool) {
 	if misreading, found := n.findIgnoredDirectoryKey(dir); found {
 		return misreading, true
 	}
 
 	key := MetadataDirKey
-	if logDirs, dataKey := n.effectiveLogDirs(); slices.Contains(logDirs, dir) {
-		key = dataKey
+	if written.isDataDir[dir] {
+		key = written.dataKey
 	}
 	entry, isSet := n.Props.Lookup(key)
 	if !isSet || n.Unresolved(key) {
 		return Misreading{}, false
 	}
 
-	mistake, found := findMistakeInLines(n.linesOf(entry), dir)
+	mistake, found := findMistakeInLines(written.byKey[key], dir)
 	if !found {
 		mistake, found = findMistakeInPath(dir)
 	}

@@ -31,9 +31,8 @@ var misreadRules = map[config.MisreadCause]*model.Rule{
 // node, because those may already have reported the line with a better place and fix.
 func reportMisreadDirectories(n *model.Node) {
 	asKafkaReadsIt := n.Verdict.Node
-	for _, dir := range asKafkaReadsIt.Directories() {
-		misreading, isMisread := asKafkaReadsIt.MisreadDirectory(dir)
-		if !isMisread || slices.Contains(n.Source.Container.Unknown, misreading.Key) {
+	for _, misreading := range asKafkaReadsIt.MisreadDirectories() {
+		if slices.Contains(n.Source.Container.Unknown, misreading.Key) {
 			continue
 		}
 
