@@ -60,7 +60,8 @@ func settingsOf(f *model.Draft) []string {
 	switch {
 	case f.Rule == string(config.BrokerIsVoter), f.Rule == string(config.ControllerIsNoVoter):
 		settings = append(settings, config.VotersKey, config.NodeIDKey, config.RolesKey)
-	case f.Rule == deployfile.ClusterIDEmpty, f.Rule == deployfile.ClusterIDRefused, f.Rule == rules.ClusterIDDiffers.Slug:
+	case f.Rule == deployfile.ClusterIDEmpty, f.Rule == deployfile.ClusterIDRefused,
+		f.Rule == rules.ClusterIDDiffers.Slug:
 		// The key of the finding is the image's variable.
 		settings = append(settings, changes.ClusterIDKey)
 	}

@@ -195,7 +195,8 @@ func (r *Request) askForClusterID(cluster *facts.Cluster) {
 func (r *Request) askForClusterIDBeforeFormatting(cluster *facts.Cluster) {
 	node := cluster.Nodes[0]
 	willFormat := slices.ContainsFunc(node.Directories, func(dir *facts.Directory) bool { return dir.WillBeFormatted })
-	if !willFormat || r.ExplicitClusterID() == "" || !cluster.LiveMetadata.Known() || cluster.ReportedClusterIDs.Known() {
+	storesGivenID := willFormat && r.ExplicitClusterID() != ""
+	if !storesGivenID || !cluster.LiveMetadata.Known() || cluster.ReportedClusterIDs.Known() {
 		return
 	}
 	if ids := online.QueryClusterIDs(r.Env.Connector, node.Settings()); ids.Known() { // old versions report no ID

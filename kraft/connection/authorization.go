@@ -64,7 +64,7 @@ func findPrincipal(client *Client, server *Server, stores *Stores) (principal st
 		return stores.ClientPrincipal, true
 	}
 
-	if name, _ := server.mapSubject(stores.ClientPrincipal); name != "" {
+	if name := server.mapSubject(stores.ClientPrincipal); name != "" {
 		return userPrefix + name, true
 	}
 	return "", false
@@ -78,12 +78,14 @@ func (s *Server) MapsSubjects() bool {
 }
 
 // mapSubject is [config.MapSubject] with the server's rules, for a principal such as User:CN=kafka1.
-func (s *Server) mapSubject(principal string) (name string, isKnown bool) {
+// It returns "" if no rule matches, or if the rules cannot be evaluated.
+func (s *Server) mapSubject(principal string) string {
 	subject := strings.TrimPrefix(principal, userPrefix)
 	if !s.MapsSubjects() {
-		return subject, true
+		return subject
 	}
-	return config.MapSubject(s.mappingRules.Value, subject)
+	name, _ := config.MapSubject(s.mappingRules.Value, subject)
+	return name
 }
 
 // mayBeSuperUser reports whether a principal that is not known can be one of the super users.
@@ -98,7 +100,7 @@ func (s *Server) mayBeSuperUser(isSubject bool) bool {
 		}
 
 		// The entry is a subject. If the rules reduce it to a short name, the entry matches no client.
-		name, _ := s.mapSubject(user)
+		name := s.mapSubject(user)
 		return name == "" || strings.Contains(name, "=")
 	})
 }

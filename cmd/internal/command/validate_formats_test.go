@@ -76,7 +76,8 @@ transaction.state.log.min.isr=1
 
 	for _, format := range output.Names {
 		invocation := "kraftctl validate --output " + format + " correct template"
-		if code, report := runExpanded(t, invocation, nil); code != 1 || !strings.Contains(report, "server.properties.j2") {
+		code, report := runExpanded(t, invocation, nil)
+		if code != 1 || !strings.Contains(report, "server.properties.j2") {
 			t.Errorf("%s: got exit code %d, want 1 and the unchecked file:\n%s", invocation, code, report)
 		}
 	}

@@ -14,7 +14,7 @@ func TestMemoryCeiling(t *testing.T) {
 		{"a small container", memoryCeiling{bytes: 32 * mib}, memoryUse{total: 20 * mib, live: 10 * mib}, false},
 		{"garbage fills the reserve", memoryCeiling{bytes: 1024 * mib}, memoryUse{total: 970 * mib}, true},
 		{"no room for garbage", memoryCeiling{bytes: 1024 * mib}, memoryUse{total: 920 * mib, live: 900 * mib}, true},
-		{"other mappings", memoryCeiling{bytes: 256 * mib, outsideRuntime: 64 * mib}, memoryUse{total: 190 * mib}, true},
+		{"mappings", memoryCeiling{bytes: 256 * mib, outsideRuntime: 64 * mib}, memoryUse{total: 190 * mib}, true},
 	}
 	for _, test := range tests {
 		if got := test.ceiling.isReached(test.use); got != test.want {

@@ -38,7 +38,7 @@ func addSettingsSchema(pages map[string][]byte) error {
 
 	ignoreEntry := closedObject(object{
 		"rule":   object{"description": "the rule whose findings are accepted; * for all", "enum": slugs},
-		"path":   object{"description": "a directory or a pattern at any depth; by default, all files", "type": "string"},
+		"path":   object{"description": "a directory or pattern at any depth; by default, all files", "type": "string"},
 		"file":   object{"description": "exactly one file, relative to the settings file", "type": "string"},
 		"reason": object{"description": "why they are accepted", "type": "string"},
 	})
