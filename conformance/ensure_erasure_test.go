@@ -78,7 +78,7 @@ func TestEmptyDiskAndUncleanElection(t *testing.T) {
 				return
 			}
 
-			operator{kafka: k, cases: []string{"To keep"}, nodes: brokers, start: start}.
+			operator{kafka: k, cases: []string{"permanently lost"}, nodes: brokers, start: start}.
 				follow(t, firstEnsureFix(t, replaced).Options)
 			eventually(t, "ensure formats the new disk", func() error {
 				if got := replaced.ensure(t); got.code != 0 {
@@ -124,7 +124,7 @@ func TestEmptyDiskAndCrashedLeader(t *testing.T) {
 	time.Sleep(3 * time.Second) // longer than a running broker takes to fetch again
 	mustBlock(t, replaced.ensure(t, "--wait", "1s"), exitProblem, "could win an unclean election")
 
-	operator{kafka: k, cases: []string{"To keep"}, nodes: brokers, start: startAll}.
+	operator{kafka: k, cases: []string{"permanently lost"}, nodes: brokers, start: startAll}.
 		follow(t, firstEnsureFix(t, replaced).Options)
 	replaced.ensure(t, "--wait", "1m").mustSucceed(t, "ensure after the fix")
 	h.start(t, replaced)
