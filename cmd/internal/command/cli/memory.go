@@ -55,7 +55,7 @@ func (app *App) LimitMemory() (stop func()) {
 // restores the previous limit.
 func adjustMemoryLimit(done <-chan struct{}) {
 	previous := setMemoryLimit(softMemoryLimit)
-	defer debug.SetMemoryLimit(previous)
+	defer setMemoryLimit(previous)
 
 	ticks := time.Tick(heapCheckInterval)
 	for {

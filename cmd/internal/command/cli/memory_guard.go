@@ -104,6 +104,7 @@ func (app *App) GuardMemory(exitCode int) {
 		ceiling := waitForMemoryCeiling(sync.OnceValue(func() memoryCeiling {
 			ceiling := lowestMemoryCeiling(configured)
 			guardedLimit.Store(ceiling.collectorLimit())
+			setMemoryLimit(debug.SetMemoryLimit(-1)) // only once, because each call stops all goroutines
 			return ceiling
 		}))
 
@@ -123,12 +124,8 @@ func waitForMemoryCeiling(lookUp func() memoryCeiling) memoryCeiling {
 			continue
 		}
 
-		ceiling := lookUp()
-		if ceiling.isReached(use) {
+		if ceiling := lookUp(); ceiling.isReached(use) {
 			return ceiling
-		}
-		if debug.SetMemoryLimit(-1) > ceiling.collectorLimit() {
-			debug.SetMemoryLimit(ceiling.collectorLimit())
 		}
 	}
 }
