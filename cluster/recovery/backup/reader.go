@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 
@@ -46,6 +47,8 @@ type nodeReader struct {
 	// change is the first changedError of a [reopenedFile]. The check of a log would otherwise report
 	// the file as unreadable.
 	change atomic.Pointer[error]
+
+	lastReopened lastFile
 }
 
 // openLog lists the metadata log and sets r.log. It must be called before any file is opened.
@@ -128,7 +131,8 @@ func (r *nodeReader) open(name string) (archive.File, error) {
 	return archive.File{Name: name, Mode: mode, Content: content}, nil
 }
 
-// reopenedFile opens its file for each read, because a log can have more files than a process may open.
+// reopenedFile opens its file only while it is being read, because a log can have more files than a
+// process may open.
 type reopenedFile struct {
 	node       *nodeReader
 	sourcePath string
@@ -143,20 +147,51 @@ func (f reopenedFile) ReadAt(p []byte, pos int64) (n int, err error) {
 		}
 	}()
 
+	last := &f.node.lastReopened
+	last.mutex.Lock()
+	defer last.mutex.Unlock()
+	if last.sourcePath != f.sourcePath {
+		last.close()
+		if last.file, err = f.open(); err != nil {
+			return 0, err
+		}
+		last.sourcePath = f.sourcePath
+	}
+	return last.file.(io.ReaderAt).ReadAt(p, pos)
+}
+
+func (f reopenedFile) open() (fs.File, error) {
 	file, err := f.node.FS.Open(f.sourcePath)
 	if err != nil {
-		return 0, f.node.openError(f.sourcePath, err)
+		return nil, f.node.openError(f.sourcePath, err)
 	}
-	defer file.Close()
 
 	info, err := file.Stat()
-	if err != nil {
-		return 0, f.node.openError(f.sourcePath, err)
+	switch {
+	case err != nil:
+		err = f.node.openError(f.sourcePath, err)
+	case !os.SameFile(info, f.info):
+		err = changedError(f.node.displayPath(f.sourcePath) + " was replaced")
+	default:
+		return file, nil
 	}
-	if !os.SameFile(info, f.info) {
-		return 0, changedError(f.node.displayPath(f.sourcePath) + " was replaced")
+	_ = file.Close() // nothing was written
+	return nil, err
+}
+
+// lastFile is the [reopenedFile] that was read last. It stays open, because the next read usually
+// continues it.
+type lastFile struct {
+	mutex      sync.Mutex
+	sourcePath string // empty if file is nil
+	file       fs.File
+}
+
+func (l *lastFile) close() {
+	if l.file != nil {
+		_ = l.file.Close() // nothing was written
 	}
-	return file.(io.ReaderAt).ReadAt(p, pos)
+	l.sourcePath, l.file = "", nil
 }
 
 // openIfExists is like open, but a missing file is not an error. It is for files that were
@@ -223,6 +258,7 @@ func (r *nodeReader) readSmallFile(name string) (*smallFile, error) {
 // close closes all open files and returns the first error.
 func (r *nodeReader) close() error {
 	var firstErr error
+	r.lastReopened.close()
 	for _, file := range r.openFiles {
 		if err := file.Close(); firstErr == nil {
 			firstErr = err
