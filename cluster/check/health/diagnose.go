@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/cluster/check/health/shared/conditions"
 	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/source/podstatus"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -103,17 +102,13 @@ func (d *Diagnosis) assess(clusters []*facts.Cluster, evidence []verdict.Conditi
 	if hasPods {
 		d.Scope = OfPods
 	}
-	if slices.ContainsFunc(clusters, hasReadyPod) {
-		// Kafka could not be queried, and ready pods do not show that the cluster works.
+	if d.lacksAccess {
+		// Ready pods do not show that the cluster works.
 		failed = sliceutil.Map(d.NotChecked, func(s finding.Skipped) verdict.Gap { return verdict.Gap{Skipped: s} })
 	}
 	if len(failed) > 0 && !d.Reaches(finding.Error) {
 		d.Assessment = verdict.Decide(nil, nil, failed...)
 	}
-}
-
-func hasReadyPod(cluster *facts.Cluster) bool {
-	return slices.ContainsFunc(cluster.Pods, func(pod *facts.Pod) bool { return pod.State == podstatus.Ready })
 }
 
 // listGaps adds the evidence that the verdict lacks to NotChecked, unless an error or another check
