@@ -219,6 +219,9 @@ func (p *Plan) Lines() []string {
 // [stage.Make]), so an interrupted run can be completed by formatting again with
 // [Request.IgnoreFormatted]. fsys is p.Node.Disk, or the result of [Plan.Target].
 func (p *Plan) Apply(ctx context.Context, fsys config.FS) error {
+	if err := p.handOverMountPoints(fsys); err != nil {
+		return err
+	}
 	if err := removeBlankProperties(fsys, p.Directories); err != nil {
 		return err
 	}

@@ -36,6 +36,26 @@ func (o Owned) Mkdir(name string, perm fs.FileMode) error {
 	return dir.Chown(o.UID, o.GID)
 }
 
+// HandOver changes the owner of an existing directory if it is empty, as [Owned.Mkdir] does for a new one.
+// name must have no symbolic link as its last element.
+func (o Owned) HandOver(name string) error {
+	dir, err := o.open(name, os.O_RDONLY|noFollow, 0)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+
+	if names, _ := dir.Readdirnames(2); !IsNewFileSystem(names) {
+		return &fs.PathError{Op: "chown", Path: name, Err: errors.New("the directory is no longer empty")}
+	}
+	return dir.Chown(o.UID, o.GID)
+}
+
+// IsNewFileSystem reports whether a directory with the given entries has only what mkfs creates.
+func IsNewFileSystem(names []string) bool {
+	return len(names) == 0 || len(names) == 1 && names[0] == "lost+found"
+}
+
 // OpenFile implements [FS]. It changes the owner only if flag includes [os.O_EXCL], which
 // guarantees that the file is new.
 func (o Owned) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
