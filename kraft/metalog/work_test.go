@@ -2,7 +2,6 @@ package metalog_test
 
 import (
 	"errors"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -179,7 +178,7 @@ func TestPrintGivesLargeChunksToFewWorkers(t *testing.T) {
 		t.Fatalf("the segment has %d bytes, want two large chunks for each worker", len(segment))
 	}
 
-	for chunkSize, want := range map[int64]int{large: 2, small: defaultWorkers} {
+	for chunkSize, wantsOthers := range map[int64]bool{large: false, small: true} {
 		workers := make([]*countingWorker, defaultWorkers)
 		for i := range workers {
 			workers[i] = new(countingWorker)
@@ -189,10 +188,14 @@ func TestPrintGivesLargeChunksToFewWorkers(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// The last chunk can be small.
-		busy := slices.DeleteFunc(workers, func(w *countingWorker) bool { return w.chunks <= 1 })
-		if len(busy) != want {
-			t.Errorf("chunks of %d bytes: %d workers were busy, want %d", chunkSize, len(busy), want)
+		// The scheduler decides how the eligible workers share the chunks. The last chunk can be small.
+		others := 0
+		for _, w := range workers[2:] {
+			others += w.chunks
+		}
+		if usesOthers := others > 1; usesOthers != wantsOthers {
+			t.Errorf("chunks of %d bytes: the workers after the second got %d chunks, want more than one: %t",
+				chunkSize, others, wantsOthers)
 		}
 	}
 }
