@@ -66,7 +66,8 @@ func (f *inputFile) setText(content []byte) {
 	case metaFormat:
 		f.text = content
 	case propertiesFormat:
-		if f.err = RequireProperties(content); f.err == nil {
+		f.err = RequireProperties(content)
+		if f.err == nil {
 			f.text = content
 		}
 	default:
