@@ -2,6 +2,7 @@ package metalog
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -16,8 +17,9 @@ import (
 // suffix that makes Kafka ignore it, such as __cluster_metadata-0.20260131T120000Z-stray.
 var movedAsidePattern = text.LazyRegexp(`^` + PartitionDir + `\.\d{8}T\d{6}Z-stray`)
 
-// maxSearchDepth is the number of directory levels that [Find] descends.
-const maxSearchDepth = 6
+// maxSearchDepth limits the directory levels that [Find] descends. It is far more than the copy
+// of a whole host needs, in which a Kubernetes volume is about ten levels deep.
+const maxSearchDepth = 100
 
 // Find returns the log directories in and below dir that have a metadata log or a
 // meta.properties file, in name order. The directory may itself be a metadata log.
@@ -25,6 +27,7 @@ const maxSearchDepth = 6
 //
 // Like Kafka, Find follows symbolic links. A directory with several names is returned once.
 // A permission error in a subdirectory is returned only if no log directory is found.
+// A tree of more than 100 levels is an error, because the result could lack a log.
 func Find(fsys fs.FS, dir, displayPath string) ([]LogDir, error) {
 	f := finder{fsys: fsys, root: dir, rootDisplayPath: displayPath}
 	if err := f.search(dir, 0); err != nil {
@@ -49,9 +52,30 @@ type finder struct {
 
 // search adds the log directories in and below dir, which is depth levels below the root.
 func (f *finder) search(dir string, depth int) error {
+	if depth > maxSearchDepth {
+		return fmt.Errorf("cannot search %s for log directories: it exceeds the limit of %d directory levels",
+			f.rootDisplayPath, maxSearchDepth)
+	}
+
+	listing, err := f.visit(dir, depth)
+	if err != nil {
+		return err
+	}
+
+	// The search does not descend into a directory that holds the files of a log.
+	hasLogFiles := listing.kinds[Segment] || listing.kinds[Snapshot]
+	if hasLogFiles && !listing.hasPartitionDir {
+		return nil
+	}
+	return f.searchChildren(listing, depth+1)
+}
+
+// visit adds dir if it is a log directory or a metadata log, and returns its entries. The listing
+// is empty if dir cannot be listed and the search can continue without it.
+func (f *finder) visit(dir string, depth int) (dirListing, error) {
 	listing, err := f.list(dir)
 	if err != nil {
-		return f.handleListError(dir, depth, err)
+		return dirListing{}, f.handleListError(dir, depth, err)
 	}
 
 	isRoot := depth == 0
@@ -64,17 +88,7 @@ func (f *finder) search(dir string, depth int) error {
 		// Below the root, a directory that has only segments is assumed to be a topic partition.
 		err = f.add(dir)
 	}
-	if err != nil {
-		return err
-	}
-
-	// The search does not descend into a directory that holds the files of a log.
-	hasLogFiles := listing.kinds[Segment] || listing.kinds[Snapshot]
-	isLog := hasLogFiles && !listing.hasPartitionDir
-	if isLog || depth >= maxSearchDepth {
-		return nil
-	}
-	return f.searchChildren(listing, depth+1)
+	return listing, err
 }
 
 // searchChildren searches the subdirectories and links of a listing, which are depth levels
@@ -96,10 +110,10 @@ func (f *finder) searchChildren(listing dirListing, depth int) error {
 		}
 	}
 
-	// Links come last, so that a directory is found under its real name. Passing
-	// maxSearchDepth keeps the search from descending below a link, which prevents cycles.
+	// Links come last, so that a directory is found under its real name. The search
+	// does not descend below a link, which prevents cycles.
 	for _, link := range listing.links {
-		if err := f.search(link, maxSearchDepth); err != nil {
+		if _, err := f.visit(link, depth); err != nil {
 			return err
 		}
 	}

@@ -66,6 +66,27 @@ func TestFind(t *testing.T) {
 	})
 }
 
+// TestFindInDeepTree verifies that a deep log directory next to a shallow one is found, or
+// that the search fails. A result without that directory would look complete.
+func TestFindInDeepTree(t *testing.T) {
+	withDeepDirectory := func(levels int) (fs.FS, string) {
+		deep := strings.Repeat("a/", levels-1) + "data"
+		return fstest.MapFS{deep + "/meta.properties": {}, "data/meta.properties": {}}, deep
+	}
+
+	files, deep := withDeepDirectory(100)
+	dirs, err := metalog.Find(files, ".", "/disks")
+	if want := []string{"/disks/" + deep, "/disks/data"}; err != nil || !slices.Equal(paths(dirs), want) {
+		t.Errorf("Find in 100 levels = %q, %v, want %q", paths(dirs), err, want)
+	}
+
+	files, _ = withDeepDirectory(101)
+	dirs, err = metalog.Find(files, ".", "/disks")
+	if want := "limit of 100 directory levels"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Find in 101 levels = %q, %v, want an error with %q", paths(dirs), err, want)
+	}
+}
+
 // failingDirFS returns err when the directory dir is listed.
 type failingDirFS struct {
 	fstest.MapFS
