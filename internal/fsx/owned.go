@@ -45,7 +45,12 @@ func (o Owned) HandOver(name string) error {
 	}
 	defer dir.Close()
 
-	if names, _ := dir.Readdirnames(2); !IsNewFileSystem(names) {
+	// An error must not pass for an empty directory, because a file may have been swapped in.
+	names, err := dir.Readdirnames(2)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	if !IsNewFileSystem(names) {
 		return &fs.PathError{Op: "chown", Path: name, Err: errors.New("the directory is no longer empty")}
 	}
 	return dir.Chown(o.UID, o.GID)
