@@ -68,6 +68,10 @@ type secretPattern struct {
 	// slow regular expression.
 	clues []string
 
+	// isAssignment is true if every match also contains = or :. Clues such as "key" are in many
+	// messages that assign nothing.
+	isAssignment bool
+
 	// expression captures the secret in a group called "secret". If it also has a group
 	// called "name", a Kafka setting of that name that is not a secret does not count.
 	expression func() *regexp.Regexp
@@ -86,9 +90,10 @@ var nameClues = []string{"pass", "pwd", "secret", "cred", "private", "key", "use
 var secretPatterns = []secretPattern{
 	{
 		// An assignment in JAAS, a URL query or JSON: password="SECRET" or "token": "SECRET".
-		clues:      nameClues,
-		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `)(?:\s*=|["']\s*[=:])\s*` + exactValue),
-		isExact:    true,
+		clues:        nameClues,
+		expression:   text.LazyRegexp(`(?i)(?P<name>` + secretName + `)(?:\s*=|["']\s*[=:])\s*` + exactValue),
+		isExact:      true,
+		isAssignment: true,
 	},
 	{
 		// The signature that makes a URL or a connection string a credential, as in a shared
@@ -142,6 +147,7 @@ var secretPatterns = []secretPattern{
 		clues: nameClues,
 		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `|` + suspectName + `)` +
 			`(?:` + afterHostOrListener + `|` + separator + generousValue + `)`),
+		isAssignment: true,
 	},
 	{
 		// An unquoted password anywhere in a line, which can have spaces: user=a;Password=A SECRET;x=1.
@@ -228,6 +234,9 @@ type span struct{ start, end int }
 
 // find returns the secrets in content, whose lowercase form is lower.
 func (p *secretPattern) find(content, lower string) []span {
+	if p.isAssignment && !strings.ContainsAny(content, "=:") {
+		return nil
+	}
 	if !slices.ContainsFunc(p.clues, func(clue string) bool { return strings.Contains(lower, clue) }) {
 		return nil
 	}
