@@ -199,3 +199,34 @@ func TestRestoredDiskOfOnlyCandidate(t *testing.T) {
 		})
 	}
 }
+
+// TestRestoredDiskIsLongest gives the last in-sync replica its disk from an earlier run, while the
+// other replica is running and has even fewer records. No election could keep more.
+func TestRestoredDiskIsLongest(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	lab := newAbsenceLab(t)
+	n := lab.absent
+	createAssignedTopic(t, lab.client, "orders", nil, []int32{12, 11})
+	produceNumbered(t, lab.client, "orders")
+	lab.stop(t, lab.peer)
+	produceNumbered(t, connect(t, n.address()), "orders")
+
+	lab.stop(t, n)
+	snapshot := t.TempDir()
+	mustCopyDir(t, n.logDir, snapshot)
+	lab.start(t, n)
+	lab.stop(t, n)
+	mustRemoveAll(t, n.logDir)
+	mustCopyDir(t, snapshot, n.logDir)
+	lab.start(t, lab.peer)
+
+	got := n.ensure(t)
+	got.mustSucceed(t, "ensure on the longest replica")
+	if want := "[disk-outdated]"; !strings.Contains(got.stderr, want) {
+		t.Errorf("the output of ensure does not contain %q: %v", want, got)
+	}
+	lab.start(t, n)
+	waitForReplicas(t, lab.client)
+	waitForRecordCount(t, n, "orders", 2*recordCount)
+}
