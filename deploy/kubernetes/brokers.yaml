@@ -125,7 +125,6 @@ spec:
             - --set=advertised.listeners=$(ADVERTISED_LISTENERS)
             - --kafka-version=4.3
             - --cluster-id=auto
-            - --first-deployment-until=past
             - --wait=2m
           env:
             - &node-id
