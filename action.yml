@@ -7,16 +7,16 @@ branding:
 
 inputs:
   paths:
-    description: Files, directories and patterns to check, separated by blanks or line ends
+    description: Files, directories and patterns to check, separated by spaces or line breaks
     default: .
   kafka-version:
-    description: The Kafka release of the nodes, such as 3.9; empty to let kraftctl find out
+    description: The Kafka version of the nodes, such as 3.9; empty to detect it
     default: ""
   profile:
     description: default, or production; empty to use the profile in .kraftctl.yaml
     default: ""
   fail-level:
-    description: The least severity that fails the job, error, warning or info
+    description: The lowest severity that fails the job (error, warning or info); an unchecked KRaft node fails it too
     default: error
   base:
     description: The commit or branch to compare with, to report changes that would harm a running cluster; empty for none
@@ -25,7 +25,7 @@ inputs:
     description: A file for a SARIF report, to be uploaded with github/codeql-action/upload-sarif; empty for none
     default: ""
   args:
-    description: More flags for kraftctl validate, separated by blanks
+    description: More flags for kraftctl validate, separated by spaces
     default: ""
 
 outputs:

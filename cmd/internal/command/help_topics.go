@@ -31,9 +31,9 @@ full description.`
 
 const exitCodesHelp = `kraftctl commands use these exit codes:
 
-  0  Success.
+  0  Success. A command that checks something has done so, and has found no harm.
   1  The command ran and found problems, or the node or cluster is not ready yet.
-  2  The arguments, or the files that they name, are invalid.
+  2  The arguments or the files that they name are invalid, or the evidence for an answer is missing.
   3  The request conflicts with the current state, such as the data on disk. Nothing was changed.
   4  The command could not finish, for example because of an I/O error or an interrupt.
 
