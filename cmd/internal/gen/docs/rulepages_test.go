@@ -67,8 +67,13 @@ var reporters = []struct {
 		commands: "`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
 		rules: []string{
 			"controller-is-observer", "controller-unreachable", "leader-loading", "no-spare-voter",
-			"quorum-stalled", "second-cluster", "two-leaders", "voter-behind", "voter-rejoined-with-new-disk",
+			"quorum-stalled", "two-leaders", "voter-behind", "voter-rejoined-with-new-disk",
 		},
+	},
+	{
+		commands: "`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster, and " +
+			"`kraftctl preflight` and `kraftctl ensure`, before you start a node",
+		rules: []string{"second-cluster"},
 	},
 	{
 		commands: "`kraftctl doctor`, when it diagnoses a node or a cluster",
