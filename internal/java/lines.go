@@ -27,7 +27,8 @@ const blanks = " \t\f"
 
 // Lines splits a properties file into lines. The results share memory with data.
 func Lines(data []byte) []Line {
-	var lines []Line
+	// Growing the slice step by step would take longer than the parsing.
+	lines := slices.Grow([]Line(nil), bytes.Count(data, []byte("\n")))
 	for len(data) > 0 {
 		end, next := findLineEnd(data)
 		line := Line{Text: data[:end], End: data[end:next], First: len(lines) + 1}
