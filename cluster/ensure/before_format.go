@@ -15,7 +15,8 @@ import (
 )
 
 // RefusePlan returns a conflict if [Run] would keep node from starting on the directories that plan
-// formats. It then reports the reasons to env.Notes. It writes nothing.
+// formats. It reports the reasons to env.Notes, or else the step that makes a controller a voter.
+// It writes nothing.
 //
 // The caller must have found a leader of the plan's cluster. Whoever formats a node by hand declares
 // that the cluster is new, and only such a leader proves otherwise.
@@ -24,11 +25,13 @@ func RefusePlan(ctx context.Context, env Env, node *Node, plan *format.Plan) err
 		Env: env, Node: node, Format: plan.Request, FirstDeploymentUntil: quorum.PastDeadline(), onlyFormats: true,
 	}
 	cluster := r.readNode(ctx)
+	nextStep := r.stepToBecomeVoter(cluster.Nodes[0], &plan.Request)
 	cluster.AssumeFormatted(cluster.Nodes[0], plan)
 	cluster.ReportedClusterIDs = online.QueryClusterIDs(env.Connector, cluster.Nodes[0].Settings())
 
 	_, decision := r.awaitDecision(ctx, cluster)
 	if len(decision.Blockers) == 0 {
+		r.noteSteps(nextStep)
 		return nil
 	}
 

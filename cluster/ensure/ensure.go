@@ -199,11 +199,16 @@ func (r *Request) applyDecision(
 			return Result{}, err
 		}
 		result.Changed = !r.DryRun && len(result.Plan.Directories) > 0
-		for _, step := range formatting.nextStep.Steps() {
-			r.Env.Notes.Note(step.Instruction(), step.Command.String())
-		}
+		r.noteSteps(formatting.nextStep)
 	}
 	return result, nil
+}
+
+// noteSteps reports each step of fix as a note.
+func (r *Request) noteSteps(fix finding.Fix) {
+	for _, step := range fix.Steps() {
+		r.Env.Notes.Note(step.Instruction(), step.Command.String())
+	}
 }
 
 // reviewPlan reports the plan's warnings, and returns the file system to write to.
