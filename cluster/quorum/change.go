@@ -168,7 +168,7 @@ func planRemoval(ctx context.Context, c *remote.Cluster, s *Status, voter *Repli
 	remaining := Status{Voters: sliceutil.Reject(s.Voters, func(other Replica) bool { return other.ID == voter.ID })}
 	switch {
 	case len(remaining.Voters) == 0:
-		return nil, fault.New(fault.Conflict, "add another voter first with 'kraftctl quorum add-controller'",
+		return nil, fault.New(fault.Conflict, "add another voter first with 'kraftctl quorum add-controller -c FILE'",
 			"cannot remove node %d because it is the only voter", voter.ID)
 	case remaining.SpareVoters() < 0:
 		return nil, fault.New(fault.Conflict,

@@ -254,7 +254,7 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 	isObserver := findReplica(status.Observers, self.ID, self.DirectoryID) != nil
 	if isObserver && !isVoter {
 		return newCheck(NotReady,
-			"controller %d is an observer; run 'kraftctl quorum add-controller' on its host to make it a voter",
+			"controller %d is an observer; run 'kraftctl quorum add-controller -c FILE' on its host to make it a voter",
 			self.ID), nil
 	}
 

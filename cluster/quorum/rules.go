@@ -18,7 +18,7 @@ var (
 			"quorum has recorded for that voter. This happens when the controller's disk is replaced or " +
 			"reformatted.",
 		Why:   "The controller replicates the metadata log but cannot vote, so the quorum tolerates fewer failures.",
-		Fix:   "Run 'kraftctl quorum add-controller' on the controller.",
+		Fix:   "Run 'kraftctl quorum add-controller -c FILE' on the controller, with its configuration file.",
 		Risky: risky.AddVoter,
 	})
 
@@ -30,7 +30,8 @@ var (
 			"the metadata log, as an observer.",
 		Why: "An observer adds no fault tolerance. If the quorum has a single voter and its disk is lost, no " +
 			"leader can be elected.",
-		Fix:   "Run 'kraftctl quorum add-controller' on the controller, unless you are decommissioning it.",
+		Fix: "Unless you are decommissioning the controller, run 'kraftctl quorum add-controller -c FILE' on it, " +
+			"with its configuration file.",
 		Risky: risky.AddVoter,
 	})
 

@@ -148,7 +148,7 @@ func unusedController(n *check.Node) downNode {
 	f.Why = "The quorum is not affected. A controller that was removed from the quorum stays registered."
 	fix := finding.Casef("If controller %d should be a voter", n.NodeID).
 		Then(advice.StartNodesFix("controller", n.NodeID)).
-		Thenf("Run 'kraftctl quorum add-controller' on controller %d.", n.NodeID)
+		Thenf("Run 'kraftctl quorum add-controller -c FILE' on controller %d.", n.NodeID)
 	return downNode{id: n.NodeID, finding: f, first: fix}
 }
 
