@@ -79,7 +79,7 @@ var reporters = []struct {
 		commands: "`kraftctl doctor`, when it diagnoses a node or a cluster",
 		rules: []string{
 			"advertised-address-unreachable", "broker-down", "controller-address-is-broker",
-			"leader-metadata-corrupt", "node-not-ready", "node-stopped", "overridden-configuration",
+			"leader-metadata-corrupt", "node-not-ready", "node-stopped",
 			"quorum-unavailable", "reassignment-cannot-complete", "replica-assignment-mismatch",
 			"replicas-not-in-sync", "server-log-error",
 		},
@@ -87,6 +87,7 @@ var reporters = []struct {
 	{
 		commands: "`kraftctl preflight` and `kraftctl ensure`, before you start a node, and `kraftctl doctor`",
 		rules: []string{
+			"bootstrap-checkpoint-incomplete", "feature-level-unsupported",
 			"broker-authentication-failed", "certificate-invalid", "directory-not-formatted", "disk-full",
 			"file-owner-differs", "foreign-directory", "foreign-file", "last-replica-lost",
 			"leader-epoch-ahead", "leader-lacks-metadata", "log-directory-offline", "meta-properties-invalid",
@@ -97,6 +98,10 @@ var reporters = []struct {
 		},
 	},
 	{
+		commands: "`kraftctl doctor` and `kraftctl preflight`, when they read a node's dynamic configuration",
+		rules:    []string{"overridden-configuration"},
+	},
+	{
 		commands: "`kraftctl ensure`, before a node starts",
 		rules:    []string{"check-failed"},
 	},
@@ -104,8 +109,8 @@ var reporters = []struct {
 		commands: "`kraftctl preflight` and `kraftctl doctor`, when they check whether a Kafka version can start " +
 			"from a log directory",
 		rules: []string{
-			"bootstrap-checkpoint-incomplete", "bootstrap-level-unsupported", "bootstrap-records-ignored",
-			"bootstrap-records-not-in-log", "dynamic-quorum-unsupported", "feature-level-unsupported",
+			"bootstrap-level-unsupported", "bootstrap-records-ignored",
+			"bootstrap-records-not-in-log", "dynamic-quorum-unsupported",
 			"migration-unfinished", "no-metadata-version", "quorum-state-unsupported",
 			"record-layout-unsupported", "record-type-unsupported", "record-version-unsupported",
 		},
