@@ -78,7 +78,7 @@ func checkUncleanElections(p *check.Pass) {
 
 		// An operator who has reassigned a replica has given up its records.
 		election.Absent = sliceutil.Filter(election.Absent, func(id int32) bool {
-			return slices.Contains(partition.Replicas, id)
+			return slices.Contains(partition.Replicas, id) && !slices.Contains(partition.Removing, id)
 		})
 		name := metadata.PartitionName(topic.Name, election.Partition)
 		endangered := findLastCopies(p, election, name)
@@ -108,7 +108,8 @@ func checkUncleanElections(p *check.Pass) {
 	f.Fix = saveRecordsFix(copies)
 	if allowsUncleanElections(p, state, topics) {
 		f.Key = facts.Unclean
-		f.Fix = f.Fix.Thenf("Unless availability matters more than the records, set %s=false.", facts.Unclean)
+		f.Fix = f.Fix.Finally().
+			Thenf("Unless availability matters more than the records, set %s=false.", facts.Unclean)
 	}
 	p.Report(f.WithEvidence(describeLastCopies(copies)...))
 }
@@ -215,11 +216,25 @@ func saveRecordsFix(copies []lastCopy) finding.Fix {
 	}
 
 	names := text.Nodes("broker", brokers)
-	return finding.Forbidf(finding.Start(brokers...),
+	fix := finding.Forbidf(finding.Start(brokers...),
 		"Do not start %s yet, because Kafka will delete the records that the new leader lacks.", names).
 		Thenf("On %s, copy %s to a place outside log.dirs.", names, directories).
 		Then(advice.StartNodesFix("broker", brokers...)).
 		Thenf("Print the copied records with kafka-dump-log.sh --print-data-log, and produce the lost records again.")
+
+	// The prohibition suppresses the advice for a lost broker, so it must be able to end without that broker.
+	mayBeLost := sliceutil.Reject(brokers, func(id int32) bool {
+		return slices.ContainsFunc(copies, func(c lastCopy) bool { return c.broker == id && c.isCompared })
+	})
+	if len(mayBeLost) == 0 {
+		return fix
+	}
+	subject := text.Nodes("broker", mayBeLost)
+	if len(mayBeLost) > 1 {
+		subject = "one of " + subject
+	}
+	return fix.Casef("If %s is permanently lost", subject).
+		Thenf("Reassign its replicas of these partitions to other brokers, then run 'kraftctl doctor' again.")
 }
 
 // allowsUncleanElections reports whether the running cluster will elect out-of-sync replicas of one of the
