@@ -138,8 +138,11 @@ func (lab *directoryLab) returnOfflineDisk(t *testing.T) {
 	mustRemoveAll(t, meta)
 	mustWriteFile(t, meta, contents, 0o644)
 
-	lab.mustAdvise(t, "was offline or the last start was aborted: Start node 1.")
-	lab.startAndCheck(t)
+	// Only the operator knows that the disk was not restored, so preflight cannot pass it.
+	expectExit(t, exitProblem, []string{"preflight", "--kafka-version", lab.kafka.version, n.conf},
+		"[disk-outdated]", "was offline or the last start was aborted: Start node 1.")
+	n.ensure(t).mustSucceed(t, "ensure")
+	lab.startAndCountRecords(t)
 
 	if _, err := kadm.NewClient(client).DeleteTopics(requestContext(t), unreplicated...); err != nil {
 		t.Fatal(err)
@@ -174,6 +177,13 @@ func (lab *directoryLab) startAndCheck(t *testing.T) {
 	n := lab.nodes[0]
 	runCommand(t, t.TempDir(), kraftctl(t), "preflight", "--kafka-version", lab.kafka.version, n.conf).
 		mustSucceed(t, "preflight")
+	lab.startAndCountRecords(t)
+}
+
+// startAndCountRecords starts node 1, and checks the cluster's health and records.
+func (lab *directoryLab) startAndCountRecords(t *testing.T) {
+	t.Helper()
+	n := lab.nodes[0]
 	startAll(t, n)
 	runCommand(t, t.TempDir(), kraftctl(t), "status", n.address(), "--wait", "1m").mustSucceed(t, "status")
 	for _, topic := range lab.topics {

@@ -211,9 +211,11 @@ func (c *changedCluster) testLostOnlyReplicas(t *testing.T) {
 		t.Errorf("the next fix is %q, want the advice for replicated partitions", next.Fix)
 	}
 
-	// As the fix warns, the records do not return with the broker.
+	// As the fix warns, the records do not return with the broker. doctor reports the loss for an hour.
 	c.start(t, c.node(12))
-	c.waitUntilHealthy(t)
+	eventually(t, "a write succeeds", func() error { return c.write(t) })
+	expectExit(t, exitProblem, []string{"doctor", c.url()},
+		"Found 1 problem", "2 partitions had an unclean leader election")
 	for topic, wantFirst := range map[string]string{"invoices": "new", "reassigned": "new", "orders": "first"} {
 		if got := consume(t, c.node(11).address(), topic); got != wantFirst {
 			t.Errorf("the first record of %s is %q, want %q", topic, got, wantFirst)
