@@ -41,8 +41,8 @@ var logReaders = []struct {
 	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z -o json"},
 	{line: "inspect dump DIR", alwaysTested: true},
 	{line: "inspect features DIR"},
-	{line: "restart-order DIR"},
-	{line: "restart-order DIR -o json"},
+	{line: "restart-order DIR -c DIR.properties"},
+	{line: "restart-order DIR -c DIR.properties -o json"},
 	{line: "inspect impact DIR --down 1"},
 	{line: "inspect ls DIR", alwaysTested: true},
 	{line: "inspect partitions DIR"},
@@ -73,6 +73,11 @@ func TestMemoryIsBounded(t *testing.T) {
 		runGo(t, "run", "../gen/biglog", "--partitions", "1000000", dir)
 	} else {
 		runGo(t, "run", "../gen/biglog", "--size", "32MiB", dir)
+	}
+
+	// Some partitions have one in-sync replica, so restart-order needs to know the minimum.
+	if err := os.WriteFile(dir+".properties", []byte("min.insync.replicas=1\n"), 0o600); err != nil {
+		t.Fatal(err)
 	}
 
 	for _, reader := range logReaders {
