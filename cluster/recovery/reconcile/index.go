@@ -14,7 +14,7 @@ import (
 )
 
 // replicaIndex finds the replicas of a partition in all inventories. A cluster can have
-// millions of replicas, so the index keeps only what the decisions need, in about 16 bytes
+// millions of replicas, so the index keeps only what the decisions need, in about 12 bytes
 // for each replica, and never holds more than one loaded directory.
 //
 // The index is built in four passes: addDirectory appends the replicas to their topics,
@@ -147,6 +147,7 @@ func (x *replicaIndex) rankPartitions() (needsHistory []bool) {
 
 		for replicas := range groupByPartition(unranked) {
 			ranked := rankReplicas(replicas)
+			forgetHarmlessStarts(ranked)
 			verdict := findDivergence(ranked, nil) // The history is not loaded.
 			scratch.appendPartition(ranked, verdict)
 			if verdict == mayHaveDiverged {

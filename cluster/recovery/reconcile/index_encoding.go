@@ -87,16 +87,20 @@ func (t *indexedTopic) partition(number int32) packedPartition {
 func (t *indexedTopic) pack(replica *foundReplica, base int64) {
 	// The names are stored only in the rare case that they do not follow from the topic.
 	hasOwnName := replica.topic != t.name || replica.nonstandardName != ""
+	// Most replicas have no start offsets; see [forgetHarmlessStarts].
+	hasStart := replica.start.offset != 0 || replica.start.firstSegment != 0
 
 	// unpack must read the fields in this order.
 	w := &t.packed
-	w.Flags(replica.hasRecords, replica.lacksEpochs, replica.isTorn, hasOwnName,
+	w.Flags(replica.hasRecords, replica.lacksEpochs, replica.isTorn, hasOwnName, hasStart,
 		replica.start.hasDeletedSegments, replica.start.isRetained)
 	w.Int(int64(replica.directoryIndex))
 	w.Int(replica.end.EndOffset - base)
 	w.Int(replica.end.EndOffset - replica.highWatermark)
-	w.Int(replica.end.EndOffset - replica.start.offset)
-	w.Int(replica.start.offset - replica.start.firstSegment)
+	if hasStart {
+		w.Int(replica.end.EndOffset - replica.start.offset)
+		w.Int(replica.start.offset - replica.start.firstSegment)
+	}
 	w.Int32(replica.latestEpoch)
 	w.Int32(replica.latestEpoch - replica.end.LeaderEpoch)
 	if hasOwnName {
@@ -108,14 +112,16 @@ func (t *indexedTopic) pack(replica *foundReplica, base int64) {
 // unpack reads what [indexedTopic.pack] wrote with the same base into replica, which already has its
 // topic and number.
 func (x *replicaIndex) unpack(r *varint.Reader, replica *foundReplica, base int64) {
-	var hasOwnName bool
-	r.Flags(&replica.hasRecords, &replica.lacksEpochs, &replica.isTorn, &hasOwnName,
+	var hasOwnName, hasStart bool
+	r.Flags(&replica.hasRecords, &replica.lacksEpochs, &replica.isTorn, &hasOwnName, &hasStart,
 		&replica.start.hasDeletedSegments, &replica.start.isRetained)
 	replica.examinedDirectory = &x.directories[r.Int()]
 	replica.end.EndOffset = base + r.Int()
 	replica.highWatermark = replica.end.EndOffset - r.Int()
-	replica.start.offset = replica.end.EndOffset - r.Int()
-	replica.start.firstSegment = replica.start.offset - r.Int()
+	if hasStart {
+		replica.start.offset = replica.end.EndOffset - r.Int()
+		replica.start.firstSegment = replica.start.offset - r.Int()
+	}
 	replica.latestEpoch = r.Int32()
 	replica.end.LeaderEpoch = replica.latestEpoch - r.Int32()
 	if hasOwnName {

@@ -100,12 +100,29 @@ func newLogStart(replica *facts.Replica, dir *examinedDirectory, in *Input) logS
 // The starts of healthy replicas differ too, because each broker applies the retention to its own
 // segments, and because a replica that is out of sync misses the deletions that clients request.
 func (ev *partitionEvidence) lacksRecordsOf(replica, other *foundReplica) bool {
-	hasOlderRecords := other.hasRecords && other.start.offset < min(replica.start.firstSegment, other.end.EndOffset)
-	if !hasOlderRecords || replica.isRunning {
-		return false
+	return replica.mayLackRecordsOf(other) &&
+		(replica.start.hasDeletedSegments || slices.Contains(ev.old.InSync(), other.brokerID))
+}
+
+// mayLackRecordsOf is the part of [partitionEvidence.lacksRecordsOf] that the disks alone decide.
+func (r *foundReplica) mayLackRecordsOf(other *foundReplica) bool {
+	hasOlderRecords := other.hasRecords && other.start.offset < min(r.start.firstSegment, other.end.EndOffset)
+	return hasOlderRecords && !r.isRunning && (r.start.hasDeletedSegments || other.start.isRetained)
+}
+
+// forgetHarmlessStarts sets the start offsets of a partition's replicas to 0, unless one replica may
+// lack the records of another. The offsets have no other use, and would double the size of the index.
+func forgetHarmlessStarts(replicas []foundReplica) {
+	for i := range replicas {
+		for j := range replicas {
+			if replicas[i].mayLackRecordsOf(&replicas[j]) {
+				return
+			}
+		}
 	}
-	return replica.start.hasDeletedSegments ||
-		other.start.isRetained && slices.Contains(ev.old.InSync(), other.brokerID)
+	for i := range replicas {
+		replicas[i].start.offset, replicas[i].start.firstSegment = 0, 0
+	}
 }
 
 // hasCommittedRecords reports whether a replica reaches the last record that is known to be committed.
