@@ -16,10 +16,6 @@ const (
 	// allocated while the garbage collector runs.
 	softMemoryLimit = 208 << 20
 
-	// stretchedMemoryLimit replaces softMemoryLimit for a live heap that nearly fills it. It is the
-	// highest limit with which the process stays within 256 MiB.
-	stretchedMemoryLimit = 234 << 20
-
 	// heapCheckInterval is how often the limit is adjusted to the size of the live heap.
 	heapCheckInterval = 100 * time.Millisecond
 
@@ -90,11 +86,10 @@ func leastUsefulLimit() int64 {
 
 	// Each collection scans the whole heap, so little room costs much time. That pays only while it can
 	// keep the process within 256 MiB.
-	limit := needed + needed/4
 	if needed <= softMemoryLimit {
-		return min(limit, stretchedMemoryLimit)
+		return needed + needed/8
 	}
-	return limit
+	return needed + needed/4
 }
 
 // CollectLessOften is like [App.LimitMemory], but also skips most garbage collections until
