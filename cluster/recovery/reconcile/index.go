@@ -98,13 +98,30 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, in *Input) error {
 		if topic := x.topicOf(&replica, &in.Metadata.Topics); topic != nil {
 			found := newFoundReplica(&replica, dir)
 			found.start = newLogStart(&replica, dir, in)
+			isFirst := len(topic.packed) == 0
 			topic.appendUnranked(&found)
+			if isFirst {
+				topic.reserve(expectedReplicaCount(&replica, &in.Metadata.Topics))
+			}
 			if found.hasLostWrites() {
 				x.lostWrites[dir.brokerID] = true
 			}
 		}
 	}
 	return nil
+}
+
+// expectedReplicaCount estimates the number of replicas of the topic to which a replica belongs.
+// It returns 0 if the metadata does not have the partition.
+func expectedReplicaCount(replica *facts.Replica, topics *image.Topics) int {
+	topic := topics.ByID(replica.TopicID)
+	partition, exists := topic.Partition(replica.Partition)
+	if !exists {
+		return 0
+	}
+
+	// One partition with very many replicas must not cause a huge allocation.
+	return topic.Len() * min(len(partition.Replicas), usualReplicationFactor)
 }
 
 // topicOf returns the entry to which a replica belongs, and adds it if necessary. It returns nil

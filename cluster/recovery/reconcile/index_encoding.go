@@ -29,6 +29,13 @@ func (t *indexedTopic) appendUnranked(replica *foundReplica) {
 	t.pack(replica, absoluteOffsets)
 }
 
+// reserve makes room for count unranked replicas in a topic that has exactly one. If the lists of
+// all topics grew step by step, the gaps between them would take almost as much memory as the lists.
+func (t *indexedTopic) reserve(count int) {
+	const slack = 1 // in bytes, because a higher partition number is longer
+	t.packed = slices.Grow(t.packed, max(count-1, 0)*(len(t.packed)+slack))
+}
+
 // readUnranked returns the replicas that [indexedTopic.appendUnranked] has appended. It
 // overwrites buffer, which may be nil.
 func (x *replicaIndex) readUnranked(topic *indexedTopic, buffer []foundReplica) []foundReplica {
