@@ -89,7 +89,7 @@ func leastUsefulLimit() int64 {
 	if needed <= softMemoryLimit {
 		return needed + needed/8
 	}
-	return needed + needed/4
+	return needed + needed/3
 }
 
 // CollectLessOften is like [App.LimitMemory], but also skips most garbage collections until
