@@ -154,6 +154,7 @@ func TestRevivedRetention(t *testing.T) {
 		{"topic purged during a snapshot", newestVersion, true, purgeTopicDuringSnapshot, unaffected},
 		{"broker's config on the only node", newestVersion, true, deleteBrokerRetention, keptByFix},
 		{"broker's config", newestVersion, false, deleteBrokerRetention, keptByFix},
+		{"broker's config with an override", newestVersion, false, deleteBrokerRetention, lostByOverride},
 	}
 	for i, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -188,7 +189,7 @@ func TestRevivedRetention(t *testing.T) {
 				}
 				lab.start(t, n)
 			}
-			time.Sleep(severalRetentionChecks)
+			lab.waitForRetentionChecks()
 			waitForRecordCount(t, n, "orders", wantCount)
 		})
 	}
@@ -204,6 +205,8 @@ const (
 
 const (
 	cleanupDelayKey        = "log.initial.task.delay.ms"
+	shortCleanupDelay      = time.Second
+	defaultCleanupDelay    = 30 * time.Second
 	severalRetentionChecks = 4 * time.Second
 )
 
@@ -212,6 +215,8 @@ type revivalLab struct {
 	host   *jvmHost
 	broker *node
 	client *kgo.Client
+
+	cleanupDelay time.Duration // from the broker's start until its first retention check
 }
 
 func newRevivalLab(t *testing.T, version string, isAlone bool) *revivalLab {
@@ -221,14 +226,14 @@ func newRevivalLab(t *testing.T, version string, isAlone bool) *revivalLab {
 	if !isAlone {
 		controller = newNode(t, n.kafka, 1, "controller")
 		n = newNode(t, n.kafka, 11, "broker")
-		n.set(cleanupDelayKey, "1000")
+		n.set(cleanupDelayKey, fmt.Sprint(shortCleanupDelay.Milliseconds()))
 		n.set("log.retention.check.interval.ms", "500")
 		brokers = []*node{n}
 	}
 	n.set("log.cleaner.backoff.ms", "500")
 	allowAging(n)
 
-	lab := &revivalLab{host: startInOneHost(t, controller, brokers), broker: n}
+	lab := &revivalLab{host: startInOneHost(t, controller, brokers), broker: n, cleanupDelay: shortCleanupDelay}
 	waitForBroker(t, n)
 	lab.client = connect(t, n.address())
 	forceSnapshot(t, lab.client, n)
@@ -246,6 +251,11 @@ func (lab *revivalLab) stop(t *testing.T, _ ...*node) {
 	lab.host.send(t, fmt.Sprint("stop ", lab.broker.id))
 }
 
+// waitForRetentionChecks waits until a broker that has just started has applied retention several times.
+func (lab *revivalLab) waitForRetentionChecks() {
+	time.Sleep(lab.cleanupDelay + severalRetentionChecks)
+}
+
 // followFix follows the steps that ensure prints. As in a deployment, ensure precedes every start.
 func (lab *revivalLab) followFix(t *testing.T, isAlone bool) {
 	t.Helper()
@@ -255,7 +265,7 @@ func (lab *revivalLab) followFix(t *testing.T, isAlone bool) {
 	o.start = func(t *testing.T, _ ...*node) {
 		n.ensure(t).mustSucceed(t, "ensure before the advised start")
 		lab.start(t)
-		time.Sleep(severalRetentionChecks)
+		lab.waitForRetentionChecks()
 	}
 	if isAlone {
 		setDelay := func(delay string, compacts bool) {
@@ -267,7 +277,7 @@ func (lab *revivalLab) followFix(t *testing.T, isAlone bool) {
 			"add " + cleanupDelayKey + "=86400000": func() {
 				setDelay("86400000", !strings.Contains(fix.Text, "log.cleaner.enable=false"))
 			},
-			"Remove " + cleanupDelayKey: func() { setDelay("1000", true) },
+			"Remove " + cleanupDelayKey: func() { setDelay(fmt.Sprint(lab.cleanupDelay.Milliseconds()), true) },
 		}
 	}
 	o.follow(t, fix.Options)
@@ -313,8 +323,16 @@ func purgeTopicDuringSnapshot(t *testing.T, lab *revivalLab) {
 	})
 }
 
+// deleteBrokerRetention leaves a deleted retention in the broker's snapshot.
 func deleteBrokerRetention(t *testing.T, lab *revivalLab) {
 	t.Helper()
+	// A broker schedules its first retention check before it replaces the broker configs of its
+	// snapshot (BrokerMetadataPublisher.onMetadataUpdate). On a busy machine, those steps can be more
+	// than a second apart, so the next starts have Kafka's default delay.
+	lab.cleanupDelay = defaultCleanupDelay
+	lab.broker.set(cleanupDelayKey, fmt.Sprint(lab.cleanupDelay.Milliseconds()))
+	lab.broker.writeConf(t)
+
 	lab.alter(t, kmsg.ConfigResourceTypeBroker, fmt.Sprint(lab.broker.id), "log.retention.ms", func() {
 		forceSnapshot(t, lab.client, lab.broker)
 	})
