@@ -48,7 +48,7 @@ linters:
         # A check is a pure function of the facts that package collect has gathered.
         pure:
           list-mode: lax
-          files: ["${base-path}/cluster/check/**", "!$test"]
+          files: ["${base-path}/diagnose/**", "!$test"]
           deny:
             - { pkg: os, desc: &noIO "checks perform no I/O; add a fact to package collect" }
             - { pkg: io, desc: *noIO }
@@ -59,7 +59,7 @@ linters:
             - { pkg: crypto/tls, desc: *noIO }
             - { pkg: context, desc: *noIO }
             - { pkg: github.com/twmb, desc: *noIO }
-            - { pkg: github.com/kraftctl/kraftctl/cluster/source$, desc: *noIO }
+            - { pkg: github.com/kraftctl/kraftctl/access/source$, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/archive, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/fsx, desc: *noIO }
             - { pkg: github.com/kraftctl/kraftctl/internal/inputfs, desc: *noIO }
@@ -87,13 +87,13 @@ linters:
         # Outside cmd, only the packages below source use programs, such as the ssh and kubectl of the user.
         processes:
           list-mode: lax
-          files: ["!${base-path}/cmd/**", "!${base-path}/cluster/source/*/**", "!${base-path}/internal/testkit/browser/**", "!${base-path}/internal/testkit/kdc/**", "!${base-path}/internal/testkit/peakmemory/**", "!${base-path}/internal/testkit/shells/**", "!${base-path}/conformance/**", "!$test"]
+          files: ["!${base-path}/cmd/**", "!${base-path}/access/source/*/**", "!${base-path}/testkit/browser/**", "!${base-path}/testkit/kdc/**", "!${base-path}/testkit/peakmemory/**", "!${base-path}/testkit/shells/**", "!${base-path}/conformance/**", "!$test"]
           deny:
             - { pkg: os/exec, desc: "only cmd and the packages below source use other programs" }
         # Packages outside cmd do not parse flags or create their own randomness.
         packages:
           list-mode: lax
-          files: ["!${base-path}/cmd/**", "!${base-path}/internal/testkit/golden/**", "!${base-path}/internal/testkit/seeded/**", "!${base-path}/conformance/**", "!$test"]
+          files: ["!${base-path}/cmd/**", "!${base-path}/testkit/golden/**", "!${base-path}/testkit/seeded/**", "!${base-path}/conformance/**", "!$test"]
           deny:
             - { pkg: flag, desc: "flags belong to cmd" }
             - { pkg: log$, desc: "packages never print; return an error or a value" }
@@ -119,18 +119,18 @@ linters:
         - { pattern: '^os\.(Stdin|Stdout|Stderr|Args)$', msg: "streams and arguments are passed in as values" }
         - { pattern: '^os\.(Getenv|LookupEnv|Environ|Setenv)$', msg: "the environment is passed in as a value" }
         - { pattern: '^time\.(Now|Since|Until)$', msg: "the clock is passed in as a value" }
-        - { pattern: '^net\.(DefaultResolver|Lookup.*)$', msg: "use the remote.HostResolver that tests can replace" }
+        - { pattern: '^net\.(DefaultResolver|Lookup.*)$', msg: "use the kafka.HostResolver that tests can replace" }
         - { pattern: '^os\.(Open|OpenRoot|OpenInRoot|ReadFile|ReadDir|DirFS)$', msg: "internal/fsx opens files: as root, it reads with the rights of whoever decides what a path leads to" }
         - { pattern: '^os\.(Create|CreateTemp|WriteFile|OpenFile|CopyFS|Rename|Truncate|Remove(All)?|Mkdir(All|Temp)?|Link|Symlink|Chmod|L?[Cc]hown)$', msg: "internal/stage writes files" }
         - { pattern: '^metaprops\.Read$', msg: "it has the permissions of the process; pass the node's disk to format.LoadDirectories" }
         # Only package source classifies arguments. TestOnlySourceRecognizesSchemes covers string matching.
-        - { pattern: '^((remote|kube)\.ParseAddress|transport\.(Parse|Scheme)|kube\.(Scheme|PodSegment))$', msg: "only source parses addresses" }
+        - { pattern: '^((kafka|kube)\.ParseAddress|transport\.(Parse|Scheme)|kube\.(Scheme|PodSegment))$', msg: "only source parses addresses" }
         - { pattern: '^(inputfs\.(Open|IsPacked)|filekind\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }
         - { pattern: '^(os\.(Stat|Lstat)|(path|filepath)\.Ext|filepath\.Glob)$', msg: "commands ask source what a path is" }
         - { pattern: '^source\.(Is[A-Z].*|May[A-Z].*|Has[A-Z].*|LooksLikePath|ClassifyPath|Kubernetes\.(Find|Refresh)Workload)$', msg: "commands declare their needs; see source.Needs and source.Requirement" }
         - { pattern: '^zkmigration\.Read(Config)?$', msg: "only collect reads the state of a migration" }
         # The checks need these packages for their types, so depguard cannot deny them.
-        - { pattern: '^(remote\.(Connect|OpenStores)|metalog\.(Open.*|Find)|survey\.Take|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
+        - { pattern: '^(kafka\.(Connect|OpenStores)|metalog\.(Open.*|Find)|survey\.Take|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
     funlen:
       # Only statements count, so comments and blank lines cost nothing.
       lines: -1
@@ -175,18 +175,18 @@ linters:
         linters: [forbidigo]
         text: never print|only main exits|passed in as
       # This package is the main function of a wrapper process in tests.
-      - path: ^internal/testkit/peakmemory/
+      - path: ^testkit/peakmemory/
         linters: [forbidigo]
         text: only main exits|streams and arguments
       # These packages implement the file access rules, or do not touch the user's files.
-      - path: ^(cmd/internal/(gen|bench)|conformance|cluster/testkit|internal/(fsx|inputfs|testkit))/
+      - path: ^(cmd/internal/(gen|bench)|conformance|testkit|internal/(fsx|inputfs))/
         linters: [forbidigo]
         text: internal/stage writes files|internal/fsx opens files
-      - path: ^(cluster/(source|testkit)|conformance|internal|cmd/internal/(gen|bench))/
+      - path: ^(access/source|testkit|conformance|internal|cmd/internal/(gen|bench))/
         linters: [forbidigo]
         text: only source parses|only source recognizes
       # The linter searches directories for configurations, and a migration also accepts those of ZooKeeper mode.
-      - path: ^(validate/|cluster/collect/migration\.go$)
+      - path: ^(validate/|access/collect/migration\.go$)
         linters: [forbidigo]
         text: only source recognizes
       # Libraries examine files that are not arguments.
@@ -201,10 +201,10 @@ linters:
       - path: ^cmd/internal/command/cli/secrets\.go$
         linters: [forbidigo]
         text: source\.MayBeSource
-      - path: ^cluster/collect/
+      - path: ^access/collect/
         linters: [forbidigo]
         text: only collect reads
-      - path-except: ^cluster/check/
+      - path-except: ^diagnose/
         linters: [forbidigo]
         text: checks perform no I/O
       - path: _test\.go$

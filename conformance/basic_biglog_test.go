@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // TestBigLog verifies that Kafka's dump tool reads a generated large log without errors,

@@ -17,8 +17,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // The tests in this file compare the drop-in commands with the tools of the newest Kafka

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/kdc"
+	"github.com/kraftctl/kraftctl/testkit/kdc"
 )
 
 const kerberosModule = "com.sun.security.auth.module.Krb5LoginModule required "
 
 // TestKerberos runs a node with GSSAPI on both listeners, and a real MIT KDC. The variants of
-// krb5.conf and of the credentials are tested in cluster/remote/kerberos.
+// krb5.conf and of the credentials are tested in access/kafka/kerberos.
 func TestKerberos(t *testing.T) {
 	beginParallel(t)
 	realm := kdc.Start(t, "kafka/localhost", "alice", "bob", "other/localhost")

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/golden"
+	"github.com/kraftctl/kraftctl/testkit/golden"
 )
 
 // TestListenerValues lets Kafka judge values of every key behind a listener's prefix, and compares

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // liveVersions are the Kafka versions whose metadata log is read over the network.
@@ -30,7 +30,7 @@ func controllersURL(nodes ...*node) string {
 			controllers = append(controllers, n.controllerAddress())
 		}
 	}
-	return remote.Scheme + strings.Join(controllers, ",")
+	return kafka.Scheme + strings.Join(controllers, ",")
 }
 
 // TestLiveBackup verifies that a backup over the network matches the leader's log byte for

@@ -15,10 +15,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/internal/testkit/peakmemory"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/peakmemory"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 const mebibyte = 1 << 20
@@ -91,14 +91,14 @@ func TestLiveForward(t *testing.T) {
 	n.waitForLog(t, "Our registration has been persisted")
 	address, _ := startPortForward(t, n.controllerAddress())
 	for _, command := range []string{"inspect features", "quorum status", "ready"} {
-		got := runCommand(t, n.dir, kraftctl(t), append(strings.Fields(command), remote.Scheme+address)...)
+		got := runCommand(t, n.dir, kraftctl(t), append(strings.Fields(command), kafka.Scheme+address)...)
 		t.Log(got.stdout, got.stderr)
 		got.mustSucceed(t, command)
 	}
 
 	// A cluster without brokers is unhealthy, but the port-forward must not cause a finding.
 	const want = "Found no fault to repair, but the cluster is unhealthy: no broker is available"
-	expectOutput(t, 1, want, "doctor", remote.Scheme+address)
+	expectOutput(t, 1, want, "doctor", kafka.Scheme+address)
 }
 
 // TestLiveTrimmed reads the log of a controller that has deleted its first segments, before and

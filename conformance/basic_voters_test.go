@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // queryReport is the union of the JSON fields that the tests read from the ready and quorum

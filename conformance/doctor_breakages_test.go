@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // A breakageCluster is a running cluster in one JVM. It has brokers 11, 12 and 13, and

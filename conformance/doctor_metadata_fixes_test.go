@@ -15,8 +15,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // This file follows the risky fixes for the files of the metadata log and for meta.properties.

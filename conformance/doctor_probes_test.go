@@ -28,7 +28,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // TestDoctorProbes causes problems that doctor can find only by querying the running

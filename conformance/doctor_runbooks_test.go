@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // TestRunbookProcedures follows the procedures that only the documentation describes, on a cluster

@@ -19,7 +19,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // These tests follow the risky fixes for a broker's files and for lost brokers. Their cluster has

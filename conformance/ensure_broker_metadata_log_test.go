@@ -15,9 +15,9 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // A rejoinLab has one controller, and a broker that loses its metadata log again and again.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // Environment variables of TestLifecycle.

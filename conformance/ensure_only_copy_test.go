@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestRandomDamageOfOnlyVoter starts the only voter on disks that TestCommandsAgreeOnLoss also

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // binaryEnv is the environment variable that names a kraftctl binary to test instead of building one.

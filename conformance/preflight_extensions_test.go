@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestStartUpOnExtensions appends a record of a fork or a later Kafka version to an intact log. It

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // TestSets makes one edit to the server.properties files of a healthy cluster, and starts the

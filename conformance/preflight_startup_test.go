@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // A startupOutcome is the result of starting a controller on a damaged directory.

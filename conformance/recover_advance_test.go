@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // TestOldBackupOverNewerData loses every controller and rebuilds the quorum from a backup

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // This file contains the scenarios of TestDisasters in which something from the past must

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // This file contains the scenarios of TestDisasters. Each one damages a running cluster,

@@ -18,7 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // This file plays the operator who runs the commands of a recovery plan. The seed is the

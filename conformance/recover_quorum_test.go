@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // This file tests recoveries of a quorum that has not lost any disk. The seed is the

@@ -44,7 +44,7 @@ var removedProtections = []removedProtection{
 		disaster: oldBackupDisaster,
 		fault:    "^REUSED: producer ID",
 		edits: []sourceEdit{
-			{"cluster/recovery/advance.go", "if a.NextProducerID > nextProducerID(state) {", "if false {"},
+			{"recovery/advance.go", "if a.NextProducerID > nextProducerID(state) {", "if false {"},
 		},
 	},
 	{
@@ -52,7 +52,7 @@ var removedProtections = []removedProtection{
 		disaster: oldBackupDisaster,
 		fault:    `^REUSED: leader epoch \d+ of ` + soleTopic,
 		edits: []sourceEdit{
-			{"cluster/recovery/advance.go", "advanceEpoch(part.LeaderEpoch, margin)", "part.LeaderEpoch"},
+			{"recovery/advance.go", "advanceEpoch(part.LeaderEpoch, margin)", "part.LeaderEpoch"},
 		},
 	},
 	{
@@ -60,7 +60,7 @@ var removedProtections = []removedProtection{
 		disaster: oldBackupDisaster,
 		fault:    `^LOST: \d+ records of ` + agedTopic,
 		edits: []sourceEdit{
-			{"cluster/recovery/tail.go", "t.retention.records(yield)", ""},
+			{"recovery/tail.go", "t.retention.records(yield)", ""},
 		},
 	},
 	{
@@ -68,7 +68,7 @@ var removedProtections = []removedProtection{
 		disaster: oldBackupDisaster,
 		fault:    "marked as stray, which the plan did not predict",
 		edits: []sourceEdit{
-			{"cluster/recovery/snapshot.go", "return !isUninitialized(t.base.state)", "return false"},
+			{"recovery/snapshot.go", "return !isUninitialized(t.base.state)", "return false"},
 		},
 	},
 	{
@@ -76,10 +76,10 @@ var removedProtections = []removedProtection{
 		disaster: oldBackupDisaster,
 		fault:    `^LOST: \d+ records of ` + mainTopic,
 		edits: []sourceEdit{
-			{"cluster/recovery/reconcile/election.go", "ev.isBest(brokerID) && !ev.needsUnexaminedReplica()", "true"},
+			{"recovery/reconcile/election.go", "ev.isBest(brokerID) && !ev.needsUnexaminedReplica()", "true"},
 
 			// recover apply would notice that the planned leader lacks records.
-			{"cluster/recovery/decide.go", "case node.Problem != nil:", "case false:"},
+			{"recovery/decide.go", "case node.Problem != nil:", "case false:"},
 		},
 	},
 	{
@@ -87,11 +87,11 @@ var removedProtections = []removedProtection{
 		disaster: cleanStopDisaster,
 		fault:    `^LOST: \d+ records of ` + uncleanTopic,
 		edits: []sourceEdit{
-			{"cluster/recovery/unclean.go", "return records, entities", "return nil, nil"},
+			{"recovery/unclean.go", "return records, entities", "return nil, nil"},
 
 			// ensure would delay the start of the empty broker.
 			{
-				"cluster/check/start/partitions/unclean_election.go",
+				"diagnose/start/partitions/unclean_election.go",
 				"return isAllowed &&", "return false && isAllowed &&",
 			},
 		},

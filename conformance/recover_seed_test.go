@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // TestSeedSnapshot recovers a cluster whose brokers have replicas but no metadata log.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // ensureRequest returns a request for a node with the log directories a and b under root.

@@ -11,11 +11,11 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // Configurations with a %d in place of the node ID.

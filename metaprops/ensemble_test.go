@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 func TestLoadStates(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // uuidReason matches the explanation of why a text is not a UUID.

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // readRecordings reads a gzipped file with one JSON object for each recorded run of

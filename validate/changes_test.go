@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/fixes"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/find"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/fixes"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 // TestStrimziRecoverFromEmptyCluster loses two of three volumes while the third node cannot start.

@@ -10,11 +10,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/testkit/golden"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/golden"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // The synthetic logs start with node 1 as the leader of the first epoch.

@@ -8,9 +8,9 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // The comparison of two nodes, and that of a snapshot with its own log, must both allow for what

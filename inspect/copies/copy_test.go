@@ -9,9 +9,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // allVoters is the voter set of the synthetic logs in this file.

@@ -6,9 +6,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/testkit/raft"
-	"github.com/kraftctl/kraftctl/internal/testkit/seeded"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/raft"
+	"github.com/kraftctl/kraftctl/testkit/seeded"
 )
 
 // TestSharedFingerprintsGiveSameAgreement checks that Agree returns the same result whether

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 func TestCompareWithLeader(t *testing.T) {

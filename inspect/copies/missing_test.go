@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // The log of the node ends before offset 2. A leftover file can show that a later segment

@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/testkit/raft"
-	"github.com/kraftctl/kraftctl/internal/testkit/seeded"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/raft"
+	"github.com/kraftctl/kraftctl/testkit/seeded"
 )
 
 // modelRounds is the number of times that a property is checked, because a single round may

@@ -8,10 +8,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/topiclog"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/topiclog"
 )
 
 // dumpedOffsets returns the offsets that filter selects from the segments of log.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 const (

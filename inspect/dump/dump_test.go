@@ -13,8 +13,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // Properties of logFile, a segment that Kafka 4.3.1 wrote.

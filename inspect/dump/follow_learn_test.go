@@ -8,8 +8,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/inspect/selector"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // TestFollowLearnsNewTopicsAndACLs omits LearnTopics, as if the records were appended after that call.

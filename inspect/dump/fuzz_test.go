@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // FuzzDump dumps arbitrary bytes as a segment. Every line of JSON output must be valid,

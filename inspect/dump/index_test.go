@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestIndexLikeKafka compares the dump of each kind of index with the output of

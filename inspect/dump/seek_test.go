@@ -14,10 +14,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 func TestFilesSelectsSegmentsByOffset(t *testing.T) {

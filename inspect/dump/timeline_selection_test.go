@@ -7,9 +7,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/testkit/clusterlog"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/clusterlog"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // selectionFlags describes a selection. A selector learns while it is used, so each command needs its own.

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/selector"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/internal/testkit/topiclog"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/topiclog"
 )
 
 func TestTopicFilterChangesNoOutput(t *testing.T) {

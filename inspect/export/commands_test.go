@@ -8,9 +8,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/export"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/golden"
 )
 
 func TestCommandsMatchGoldenFiles(t *testing.T) {

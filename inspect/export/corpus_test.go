@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/export"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/golden"
 )
 
 // loadImage returns the metadata at the end of a log in the corpus, which holds files that

@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/inspect/export"
-	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/testkit/golden"
 )
 
 // writers maps the name of each output form to the function that writes it.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/lifetime"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 func TestExplainAbsence(t *testing.T) {

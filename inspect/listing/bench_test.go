@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/listing"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // openGeneratedSegment generates a metadata log segment of the given size in bytes, and opens it.

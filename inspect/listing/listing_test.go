@@ -8,8 +8,8 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/listing"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 const corpusDir = "../../testdata/corpus"

@@ -9,10 +9,10 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/load"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 const partitionDir = "node/" + metalog.PartitionDir

@@ -13,10 +13,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/browser"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/browser"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // The tests in this file open the HTML page in headless Chromium. Their offsets and times

@@ -14,10 +14,10 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/clusterlog"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/clusterlog"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // A claim is what an event states about one field. The values have the types that JSON decodes to.

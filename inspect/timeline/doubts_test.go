@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // faultsSince returns the unclean elections of recent from a time on, and the largest number of

@@ -11,9 +11,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/lifetime"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // eventsByOffset returns the descriptions of the unfolded events of log, by their first offset.

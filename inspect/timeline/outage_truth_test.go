@@ -14,16 +14,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
+	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // A listedOutage is the JSON form of an outage.

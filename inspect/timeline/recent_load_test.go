@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // snapshotCounter counts how often snapshots are opened.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // logWithUncleanElection returns a log in which broker 1 was fenced, and broker 2 was then elected uncleanly.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 func TestAddOlderShutdowns(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // cutLog returns overlapping or adjacent copies that together have all segments of log, in random order.

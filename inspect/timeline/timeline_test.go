@@ -13,9 +13,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 const corpusDir = "../../testdata/corpus"

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestTree checks that every leaf in the tree of a real cluster can be found by its path.

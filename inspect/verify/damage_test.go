@@ -11,8 +11,8 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // Positions of bytes in the first entry of an index. Its numbers are big-endian.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // The logs in this file belong to a node that is the leader and the only voter.

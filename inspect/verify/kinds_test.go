@@ -14,10 +14,10 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // The files of a sampleLog.

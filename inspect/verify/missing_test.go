@@ -10,8 +10,8 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // Each case deletes files from a real metadata log. A missing segment must be reported

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // A broker that loads the deletion of a topic together with its settings keeps the settings. If

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestTopicPartition verifies the log of a compacted topic from a real broker. Records that

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/shells"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/testkit/shells"
 )
 
 // hostileNames can be the names of files, or come from a corrupt or forged metadata log.

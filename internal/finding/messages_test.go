@@ -26,25 +26,25 @@ var searchFunctions = []string{
 // maySearchMessages has the files that may search such a field, with the reason.
 var maySearchMessages = map[string]string{
 	// These files search the text of other programs.
-	"cluster/check/health/pods/strimzi.go": "the conditions of Strimzi",
-	"cluster/explain/explain.go":           "the catalogue of Kafka's messages",
-	"kraft/config/listener_mistakes.go":    "a listener's name in Kafka's message",
-	"cluster/remote/kerberos/errors.go":    "the errors of gokrb5",
-	"cluster/remote/login.go":              "the server's reason in an error of kgo",
-	"cluster/remote/rejection.go":          "the alerts of crypto/tls",
-	"cluster/remote/token_endpoint.go":     "the errors of net/http",
-	"cluster/source/kube/logs.go":          "the logs of containers",
-	"cluster/source/kube/status.go":        "the events of Kubernetes",
-	"validate/deployfile/yaml_errors.go":   "the errors of the YAML library",
+	"diagnose/health/pods/strimzi.go":    "the conditions of Strimzi",
+	"inspect/explain/explain.go":         "the catalogue of Kafka's messages",
+	"kraft/config/listener_mistakes.go":  "a listener's name in Kafka's message",
+	"access/kafka/kerberos/errors.go":    "the errors of gokrb5",
+	"access/kafka/login.go":              "the server's reason in an error of kgo",
+	"access/kafka/rejection.go":          "the alerts of crypto/tls",
+	"access/kafka/token_endpoint.go":     "the errors of net/http",
+	"access/source/kube/logs.go":         "the logs of containers",
+	"access/source/kube/status.go":       "the events of Kubernetes",
+	"validate/deployfile/yaml_errors.go": "the errors of the YAML library",
 
 	// These files search for a value that they would print, so any wording works.
-	"cmd/internal/command/cli/usage_errors.go":              "the errors of cobra, and a flag's value in an error",
-	"cluster/check/health/shared/logfindings/server_log.go": "does not repeat the time in Kafka's message",
-	"internal/finding/fix.go":                               "does not repeat a warning",
-	"cluster/source/pods.go":                                "does not repeat the name of a pod",
-	"validate/rules/refusal.go":                             "does not repeat a key",
-	"validate/model/caution.go":                             "does not repeat a caution",
-	"validate/rules/syntax.go":                              "does not repeat a value with a joined secret",
+	"cmd/internal/command/cli/usage_errors.go":           "the errors of cobra, and a flag's value in an error",
+	"diagnose/health/internal/logfindings/server_log.go": "does not repeat the time in Kafka's message",
+	"internal/finding/fix.go":                            "does not repeat a warning",
+	"access/source/pods.go":                              "does not repeat the name of a pod",
+	"validate/rules/refusal.go":                          "does not repeat a key",
+	"validate/model/caution.go":                          "does not repeat a caution",
+	"validate/rules/syntax.go":                           "does not repeat a value with a joined secret",
 
 	// This file rewords a fix, and decides nothing else.
 	"validate/image_values.go": "the keys that a fix names, to complete only its text",

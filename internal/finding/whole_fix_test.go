@@ -13,7 +13,7 @@ import (
 func TestOptionsAreFinishedWhereTheyBegin(t *testing.T) {
 	exempt := []string{
 		"internal/finding/fix.go",    // defines Casef
-		"cluster/explain/catalog.go", // parses a fix line by line
+		"inspect/explain/catalog.go", // parses a fix line by line
 	}
 	for _, name := range productFiles(t) {
 		if slices.Contains(exempt, name) {

@@ -4,7 +4,7 @@
 // # Durability
 //
 // [FS] has the operations that are needed to write files atomically and durably. [OS] is the
-// real file system. Tests use internal/testkit/crash, which simulates power failures. A file
+// real file system. Tests use testkit/crash, which simulates power failures. A file
 // survives those only if it is written in this order:
 //
 //	create D/x.tmp → write → Sync → Rename to D/x → SyncDir(D)

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // This file tests behavior that OS and the simulated file system must share.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 func checkIsDir(t *testing.T, name string) {

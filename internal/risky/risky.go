@@ -15,11 +15,11 @@
 //   - A page has the comment "<!-- risky: NAME -->" in the section that gives the advice.
 //
 // Commands that observe no such facts, namely explain and validate, refer to a page instead.
-// Package internal/testkit/fixes recognizes common wordings of risky advice, so that the tests
+// Package testkit/fixes recognizes common wordings of risky advice, so that the tests
 // find a forgotten mark.
 //
 // This package has only the procedures that the binary refers to. Package
-// internal/testkit/procedures has the others, and the list of all procedures, to which a
+// testkit/procedures has the others, and the list of all procedures, to which a
 // new one must be added.
 package risky
 

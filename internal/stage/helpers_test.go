@@ -14,7 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // Most tests of this package run on a crash.Disk, which simulates I/O errors and lists the

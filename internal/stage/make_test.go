@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // The tests in this file verify that Make is atomic for each directory: whatever fails, the

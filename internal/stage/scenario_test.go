@@ -13,7 +13,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // scenario is the content of a disk, and the work to do on it.

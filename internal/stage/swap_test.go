@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/testkit/crash"
+	"github.com/kraftctl/kraftctl/testkit/crash"
 )
 
 // The content of the directory /data/log before and after the swap, by relative path.

@@ -4,8 +4,8 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/shells"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/testkit/shells"
 )
 
 var shellQuoteTests = []struct {

@@ -12,7 +12,7 @@ import (
 
 // HostPort is a network address. An IPv6 host is stored without brackets.
 //
-// The endpoints in the metadata (image.Endpoint) and the servers in a response (remote.Server) are
+// The endpoints in the metadata (image.Endpoint) and the servers in a response (kafka.Server) are
 // printed in the same way.
 type HostPort struct {
 	Host string

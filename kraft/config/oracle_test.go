@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // verdictRow records how the KafkaConfig of a released Kafka judged one file, which was

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // partitionsPerTopic is small, so that random records often refer to the same partition.

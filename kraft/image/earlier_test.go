@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/metalog/rewind"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestEarlierLogs checks rewind.Before, which returns a view of the files with only the

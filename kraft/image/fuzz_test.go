@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // FuzzReplay checks that any sequence of records yields an image that can be traversed

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 const mib = 1 << 20

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestRecordsWithoutPartitions encodes the states that real clusters have written, and replays the

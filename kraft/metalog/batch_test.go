@@ -8,9 +8,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // TestValidCorpus verifies that the files written by real clusters consist entirely of

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 const corpusDir = "../../testdata/corpus"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // fuzzLimit is a small decompression limit in bytes, which keeps fuzzing fast.

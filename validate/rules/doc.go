@@ -9,6 +9,6 @@
 // their addresses through the networks of Compose and Kubernetes. Each of these rules is declared next to
 // a function that finds its mismatches.
 //
-// A rule is exported if another package refers to it. For example, the checks in cluster/check detect some
+// A rule is exported if another package refers to it. For example, the checks in diagnose/check detect some
 // of the same faults from other evidence.
 package rules

@@ -13,8 +13,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/testkit/backups"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/backups"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 const (

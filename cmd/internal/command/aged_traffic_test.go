@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // An agedCluster is a simulated leader whose log is old and nearly idle. Its newest snapshot is half an hour old.
@@ -70,7 +70,7 @@ func serveAgedCluster(t *testing.T) *agedCluster {
 		filepath.ToSlash(disk), listener.Addr()))
 
 	c.vars = map[string]string{
-		"CLUSTER":     remote.Scheme + listener.Addr().String(),
+		"CLUSTER":     kafka.Scheme + listener.Addr().String(),
 		"CONFIG":      config,
 		"OTHER_DISK":  filepath.ToSlash(writeDisk(2)),
 		"MINUTES_AGO": strconv.FormatInt(end-15*time.Minute.Milliseconds(), 10),

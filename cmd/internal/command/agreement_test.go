@@ -19,12 +19,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/internal/testkit/starts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/fixes"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/starts"
 )
 
 var (

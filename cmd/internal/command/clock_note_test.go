@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 func TestClockCorrectionIsMentionedOnce(t *testing.T) {

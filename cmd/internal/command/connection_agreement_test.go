@@ -23,9 +23,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/connection"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 const (

@@ -15,12 +15,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // TestCorruptResponses runs every command that can query a cluster against a controller
@@ -159,7 +159,7 @@ func runClusterCommands(t *testing.T, server, timeout string, run runFunc) map[s
 		case cmd.HasSubCommands():
 			continue // The command only groups its subcommands.
 		case strings.HasPrefix(name, "inspect "):
-			args = []string{remote.Scheme + server}
+			args = []string{kafka.Scheme + server}
 		default:
 			t.Fatalf("%s is missing from clusterCommandArgs", name)
 		}
@@ -192,7 +192,7 @@ log.dirs=%[2]s
 	seed, hash := writeSeed(t, dir)
 	backup := writeVoterBackup(t, dir)
 
-	cluster := remote.Scheme + server
+	cluster := kafka.Scheme + server
 	return map[string][]string{
 		"backup": {cluster, "--out", filepath.Join(dir, "backup.tar.zst")},
 		"doctor": {cluster, config},

@@ -8,8 +8,8 @@ import (
 	"mvdan.cc/sh/v3/shell"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // TestCommandForDeletedTopicCanBePasted splits the printed command as a shell would, and checks that

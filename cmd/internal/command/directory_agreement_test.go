@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // A disk is the content of one generated log directory.

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // This file mounts the disks of real clusters on controller 1, while controller 2 leads the quorum.

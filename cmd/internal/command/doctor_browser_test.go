@@ -7,7 +7,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/browser"
+	"github.com/kraftctl/kraftctl/testkit/browser"
 )
 
 func TestIncidentPageInBrowser(t *testing.T) {

@@ -11,13 +11,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // countLogBytes adds the size of the records and snapshots in each response to sent.
@@ -53,7 +53,7 @@ func BenchmarkDoctorTraffic(b *testing.B) {
 	go quorum.ServeController(1, listener)
 
 	// The generated brokers do not exist, and their names must not be looked up.
-	args := []string{"kraftctl", "doctor", remote.Scheme + listener.Addr().String(), "--verbose"}
+	args := []string{"kraftctl", "doctor", kafka.Scheme + listener.Addr().String(), "--verbose"}
 	const brokers = 6
 	for id := range brokers {
 		args = append(args, "--resolve", fmt.Sprintf("broker-%d.example.org:9092=127.0.0.1:1", id))
@@ -74,7 +74,7 @@ func BenchmarkDoctorTraffic(b *testing.B) {
 func TestDoctorDownloadsLogOnce(t *testing.T) {
 	t.Parallel()
 	var sent atomic.Int64
-	address := remote.Scheme + serveController(t, listenOnLoopback(t), countLogBytes(&sent))
+	address := kafka.Scheme + serveController(t, listenOnLoopback(t), countLogBytes(&sent))
 
 	runWithDeadline(t, "inspect", "verify", address)
 	want := sent.Swap(0)
@@ -132,7 +132,7 @@ func serveIdleCluster(t *testing.T, change *metadata.PartitionChangeRecord, lie 
 	quorum.Lie = lie
 	listener := listenOnLoopback(t)
 	go quorum.ServeController(1, listener)
-	return remote.Scheme + listener.Addr().String()
+	return kafka.Scheme + listener.Addr().String()
 }
 
 func TestDoctorDownloadsOlderRecordsOnlyIfInDoubt(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // The records of a share group partition identify topics only by ID. For --topic NAME, dump

@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // TestDumpDownloadsOlderRecordsOnlyForDeletedTopic uses a long log, whose last records change three topics:
@@ -67,7 +67,7 @@ func TestDumpDownloadsOlderRecordsOnlyForDeletedTopic(t *testing.T) {
 	}
 	for _, test := range tests {
 		sent.Store(0)
-		args := []string{"inspect", "dump", remote.Scheme + listener.Addr().String()}
+		args := []string{"inspect", "dump", kafka.Scheme + listener.Addr().String()}
 		output, code := runWithDeadline(t, append(args, strings.Fields(test.flags)...)...)
 
 		want := []string{"partition old-0 ", "partition young-0 "}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // TestEnsureAfterCleanShutdown damages the partition.metadata file of one replica on a

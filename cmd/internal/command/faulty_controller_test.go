@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // serveFaultyController implements the script command "faultycontroller VARIABLE BEHAVIOR".

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/kraftctl/kraftctl/cluster/explain"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/docs"
+	"github.com/kraftctl/kraftctl/inspect/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 

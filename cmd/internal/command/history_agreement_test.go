@@ -14,10 +14,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/lab"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // drawHistory returns the log of node 1 in a cluster that was bootstrapped delayMillis after the first.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/testkit/backups"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/backups"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // writeClusterBackups writes the backups of a stopped cluster, and returns their paths. The first

@@ -16,11 +16,11 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // quorumAnswers has what each command reports about a quorum. It omits the commands that do not know.

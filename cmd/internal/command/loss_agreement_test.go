@@ -14,9 +14,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // A recordedNode is a node whose log directory is in a corpus.

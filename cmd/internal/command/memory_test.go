@@ -15,7 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/testkit/peakmemory"
+	"github.com/kraftctl/kraftctl/testkit/peakmemory"
 )
 
 // maxMemoryMiB is the limit for the peak memory of every command.

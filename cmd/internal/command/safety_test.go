@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // TestHostileNamesAreEscaped runs every command that reads files on hostile input.

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // fakeBrokers answers for brokers 4 and 5, whose controller 1 cannot be queried. Topic orders has a
@@ -119,7 +119,7 @@ func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	go server.Serve(listeners[4])
 	go second.Serve(listeners[5])
-	ts.Setenv("CLUSTER", remote.Scheme+listeners[4].Addr().String())
+	ts.Setenv("CLUSTER", kafka.Scheme+listeners[4].Addr().String())
 }
 
 func (b *fakeBrokers) has(condition string) bool { return slices.Contains(b.conditions, condition) }

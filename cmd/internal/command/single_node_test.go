@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // smallFiles are the files that an operator may delete from the node in testdata/starts/bases.tar.gz.

@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/access/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/fsx"

@@ -15,7 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // testdataDir holds the recorded runs of Kafka's tools. Each subdirectory has an ORIGIN.md.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 // This file tests the changes that Kafka 4.4 made to its tools.

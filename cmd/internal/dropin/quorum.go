@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
@@ -51,12 +51,12 @@ func (inv *invocation) quorumCommand() *cobra.Command {
 
 // connect connects to the bootstrap servers and fetches the state of the quorum from its
 // leader. The caller must close the cluster.
-func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
-	servers, err := remote.ParseServers(strings.Join(slices.Concat(q.brokers, q.controllers), ","))
+func (q *quorumTool) connect() (*kafka.Cluster, *quorum.Status, error) {
+	servers, err := kafka.ParseServers(strings.Join(slices.Concat(q.brokers, q.controllers), ","))
 	if err != nil {
 		return nil, nil, err
 	}
-	options := remote.Options{Servers: servers}
+	options := kafka.Options{Servers: servers}
 	if q.configPath != "" {
 		settings, err := q.Opener.Kafka.ClientSettings(q.configPath)
 		if err != nil {
@@ -80,7 +80,7 @@ func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
 }
 
 // checkNodeType verifies that the first server has the role that its flag implies.
-func (q *quorumTool) checkNodeType(cluster *remote.Cluster) error {
+func (q *quorumTool) checkNodeType(cluster *kafka.Cluster) error {
 	isBroker, err := cluster.IsBroker(context.Background(), cluster.Servers()[0])
 	if err != nil {
 		return err
@@ -250,7 +250,7 @@ func (q *quorumTool) removeController(r removal) error {
 }
 
 // removeVoter removes a controller from the voters and prints a confirmation.
-func (q *quorumTool) removeVoter(cluster *remote.Cluster, status *quorum.Status, r removal) error {
+func (q *quorumTool) removeVoter(cluster *kafka.Cluster, status *quorum.Status, r removal) error {
 	ctx := context.Background()
 	if err := quorum.RemoveVoter(ctx, cluster, status.Answered, r.id, r.directoryID.String()); err != nil {
 		// If no retry can remove the voter, explain how to perform the second step alone.
@@ -271,7 +271,7 @@ const unregisterTimeout = time.Minute
 
 // unregisterController unregisters a controller that has just been removed from the voters,
 // and prints a confirmation.
-func (q *quorumTool) unregisterController(cluster *remote.Cluster, id int32) error {
+func (q *quorumTool) unregisterController(cluster *kafka.Cluster, id int32) error {
 	ctx, cancel := context.WithTimeout(context.Background(), unregisterTimeout)
 	defer cancel()
 	if err := quorum.UnregisterController(ctx, cluster, id); err != nil {
@@ -287,7 +287,7 @@ func (q *quorumTool) unregisterCommandLine(id int32) string {
 	connection := kafkatool.Connection{
 		Address:      strings.Join(slices.Concat(q.brokers, q.controllers), ","),
 		IsController: q.brokers == nil,
-		ConfigFile:   source.PrintableFlagValue(remote.ClientFileFlag, q.configPath),
+		ConfigFile:   source.PrintableFlagValue(kafka.ClientFileFlag, q.configPath),
 	}
 	return connection.UnregisterController(id).String()
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 )
 
 // dirPlaceholder stands for the directory of a run in the recorded cases.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/explain"
 	"github.com/kraftctl/kraftctl/docs"
+	"github.com/kraftctl/kraftctl/inspect/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"

@@ -6,9 +6,9 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // Package load predicts no consequence for a corrupt bootstrap.checkpoint, which has its own obstacle.

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
-	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/lab"
 )
 
 // Kafka truncates the log at a corrupt batch, whether or not it supports the earlier records.

@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/collect"
-	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/source"
-	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
-	"github.com/kraftctl/kraftctl/cluster/source/nodeconfig"
+	"github.com/kraftctl/kraftctl/access/collect"
+	"github.com/kraftctl/kraftctl/access/collect/ondisk"
+	"github.com/kraftctl/kraftctl/access/source"
+	"github.com/kraftctl/kraftctl/access/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/access/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"

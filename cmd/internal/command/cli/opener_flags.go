@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source/kube"
-	"github.com/kraftctl/kraftctl/cluster/source/transport"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/source/kube"
+	"github.com/kraftctl/kraftctl/access/source/transport"
 )
 
 // This file adds the flags that configure [App.Opener].
@@ -19,7 +19,7 @@ func (app *App) RegisterRemote(flags *pflag.FlagSet) {
 		"client properties `file` with the TLS and SASL settings, as in Kafka's tools")
 	flags.StringArrayVar(&f.Resolve, "resolve", nil,
 		"map an advertised HOST:PORT to a reachable ADDRESS:PORT, written as `HOST:PORT=ADDRESS:PORT` (repeatable)")
-	flags.DurationVar(&app.Opener.Timeouts.Connect, "timeout", remote.DefaultTimeout,
+	flags.DurationVar(&app.Opener.Timeouts.Connect, "timeout", kafka.DefaultTimeout,
 		"maximum time to wait for a connection or a response")
 }
 

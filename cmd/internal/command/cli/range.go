@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/source"
 )
 
 // This file selects a period of a metadata log from flags and DIR@POINT arguments.

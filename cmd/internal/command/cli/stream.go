@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/source"
 )
 
 // streamBufferSize is the size of the buffer of a [Stream], in bytes.

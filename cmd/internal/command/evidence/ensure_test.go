@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate/live"
 )
 
 // restartOfBroker returns a view in which ensure prepares broker 5.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate/live"
 )
 
 // A view is a command line, and the situation in which it runs.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
+	"github.com/kraftctl/kraftctl/testkit/simulate/live"
 )
 
 // TestEveryBrokerIsContacted must not run in parallel, because it changes the brokers of every simulated cluster.

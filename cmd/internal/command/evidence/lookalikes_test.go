@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/check/verdict"
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/diagnose/check/verdict"
+	"github.com/kraftctl/kraftctl/testkit/simulate/live"
 )
 
 // TestSimilarSituations has pairs of situations that only a further request can tell apart.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
+	"github.com/kraftctl/kraftctl/testkit/simulate/live"
 )
 
 // A peerMessage is logged by controller 3 about its connection to controller 2.
@@ -63,7 +63,7 @@ func serverLogs(t *testing.T) map[string]string {
 		logs[name+" after the start"] = leaderless + now + message.text + "\n"
 	}
 
-	paths, err := filepath.Glob("../../../../cluster/explain/testdata/logs/*.log")
+	paths, err := filepath.Glob("../../../../inspect/explain/testdata/logs/*.log")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("found no logs (error: %v)", err)
 	}

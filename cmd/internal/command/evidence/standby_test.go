@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate/live"
 )
 
 // editResponses passes the responses of a type that the controllers send through edit.

@@ -23,9 +23,9 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate/live"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/simulate/live"
 )
 
 // startTime is the time at which every command starts.

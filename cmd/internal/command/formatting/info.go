@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/java"

@@ -3,7 +3,7 @@ package formatting
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/access/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/release"

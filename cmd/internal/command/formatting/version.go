@@ -1,8 +1,8 @@
 package formatting
 
 import (
-	"github.com/kraftctl/kraftctl/cluster/source"
-	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/access/source"
+	"github.com/kraftctl/kraftctl/access/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/config"

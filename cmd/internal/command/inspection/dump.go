@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -134,7 +134,7 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		app.Progress.Stop() // the command is mostly idle, waiting for new records
 		err = followLog(targets, paths, opts, dump.Sink{Out: out, Flush: out.Flush, Damaged: damage.report})
 	} else {
-		part := &remote.Part{Range: flags.within, Backward: flags.Reverse, Uncommitted: flags.uncommitted}
+		part := &kafka.Part{Range: flags.within, Backward: flags.Reverse, Uncommitted: flags.uncommitted}
 		err = dump.Run(selectedFiles(targets, &opts.Filter, part), opts, out, damage.report)
 	}
 	err = errors.Join(err, out.Close())
@@ -166,7 +166,7 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 
 // selectedFiles yields the files of targets that can have records for filter. It closes each file after
 // its use, because a log can have more segments than a process may open.
-func selectedFiles(targets *source.Targets, filter *dump.Filter, part *remote.Part) iter.Seq2[*metalog.File, error] {
+func selectedFiles(targets *source.Targets, filter *dump.Filter, part *kafka.Part) iter.Seq2[*metalog.File, error] {
 	names := func(log *metalog.Log) []metalog.Name { return dump.Files(log, filter) }
 	return func(yield func(*metalog.File, error) bool) {
 		for f, err := range targets.Files(names, part) {
@@ -204,7 +204,7 @@ func narrowToTail(targets *source.Targets, opts dump.Options, flags *dumpFlags) 
 		return cli.UsageError(errors.New("--tail cannot be used with an index"), "pipe the output to tail")
 	}
 
-	part := &remote.Part{Range: flags.within, Backward: true, Uncommitted: flags.uncommitted}
+	part := &kafka.Part{Range: flags.within, Backward: true, Uncommitted: flags.uncommitted}
 	start, err := dump.FindTail(selectedFiles(targets, &opts.Filter, part), opts)
 	flags.within.From = max(flags.within.From, start)
 	return err

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/check/health"
-	"github.com/kraftctl/kraftctl/cluster/check/verdict"
-	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/diagnose/check/verdict"
+	"github.com/kraftctl/kraftctl/diagnose/health"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -124,7 +124,7 @@ func mergeByReason(notChecked []finding.Skipped) []finding.Skipped {
 		first := &merged[index]
 		first.What += "; " + skipped.What
 		if first.Because != skipped.Because {
-			first.Because = "the servers did not respond in time; " + remote.TimeoutHint
+			first.Because = "the servers did not respond in time; " + kafka.TimeoutHint
 		}
 	}
 	return merged

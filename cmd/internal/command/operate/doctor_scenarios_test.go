@@ -9,17 +9,17 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/kraftctl/kraftctl/cluster/check/health"
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/testkit/scenario"
+	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/testkit/golden"
+	"github.com/kraftctl/kraftctl/diagnose/health"
+	"github.com/kraftctl/kraftctl/testkit/golden"
+	"github.com/kraftctl/kraftctl/testkit/scenario"
 )
 
 // TestScenarioReports compares the text that doctor prints with the report section of each scenario
 // that has a doctor section. Package check tests the other sections, but cannot import the renderer.
 func TestScenarioReports(t *testing.T) {
-	paths, err := filepath.Glob("../../../../cluster/check/testdata/scenarios/*.txtar")
+	paths, err := filepath.Glob("../../../../diagnose/check/testdata/scenarios/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("found no scenarios (error: %v)", err)
 	}

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/explain"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/inspect/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -108,7 +108,7 @@ func explainInputs(app *cli.App, inputs []string) error {
 	if rule, ok := finding.Lookup(strings.ToLower(whole)); ok {
 		explanation.Rules = append(explanation.Rules, output.NewRuleInfo(rule))
 	} else {
-		explanation.Messages, unknown = explain.FindMessages(inputs, remote.ClientID)
+		explanation.Messages, unknown = explain.FindMessages(inputs, kafka.ClientID)
 	}
 
 	omitted := 0

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/cluster/remote"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -35,7 +35,7 @@ func (f *changeFlags) register(app *cli.App, cmd *cobra.Command) {
 
 // A changeFunc changes the quorum, or only plans the change for --dry-run. node is nil if the
 // target is an address.
-type changeFunc func(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error)
+type changeFunc func(ctx context.Context, cluster *kafka.Cluster, node *config.Node) (*quorum.Change, error)
 
 // changeJSON is the JSON report of a change.
 type changeJSON struct {

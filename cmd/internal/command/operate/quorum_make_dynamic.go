@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -53,7 +53,7 @@ Exit codes:
 			if err := refuseStrimzi(app, f.File); err != nil {
 				return err
 			}
-			return f.run(app, func(ctx context.Context, c *remote.Cluster, _ *config.Node) (*quorum.Change, error) {
+			return f.run(app, func(ctx context.Context, c *kafka.Cluster, _ *config.Node) (*quorum.Change, error) {
 				return f.makeDynamic(ctx, app, c)
 			})
 		},
@@ -79,7 +79,7 @@ func refuseStrimzi(app *cli.App, target string) error {
 
 // makeDynamic converts the quorum after the user has confirmed. It starts with a dry run, so
 // that the user is not prompted if the quorum is already dynamic.
-func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *remote.Cluster) (*quorum.Change, error) {
+func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *kafka.Cluster) (*quorum.Change, error) {
 	planned, planErr := quorum.PreviewMakeDynamic(ctx, c)
 	if f.dryRun || quorum.IsUnreachable(planErr) && !f.waitsForServers() {
 		return planned, planErr

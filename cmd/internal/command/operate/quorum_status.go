@@ -15,14 +15,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
-	"github.com/kraftctl/kraftctl/cluster/collect"
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/collect"
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/diagnose/check/nodestate"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -184,11 +184,11 @@ func (t *target) collectState(
 
 // findingPlace returns the location that the findings name: the argument if it is a k8s://
 // address, and otherwise the address of the cluster's first server.
-func (t *target) findingPlace(cluster *remote.Cluster) finding.Place {
+func (t *target) findingPlace(cluster *kafka.Cluster) finding.Place {
 	if t.cluster != nil && t.cluster.Workload != nil {
 		return finding.Place{File: t.cluster.Address}
 	}
-	return finding.Place{File: remote.Scheme + cluster.Servers()[0]}
+	return finding.Place{File: kafka.Scheme + cluster.Servers()[0]}
 }
 
 // formatQuorumStatus returns the text form of a report, with a table that is fitted to width.

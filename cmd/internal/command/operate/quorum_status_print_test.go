@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -41,17 +41,17 @@ func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 // read returns the node's configuration if the target is a file. For an address, it returns
 // a nil node and the options for connecting to that address. For a k8s:// address, the
 // first call opens the port-forwards.
-func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
+func (t *target) read(app *cli.App) (*config.Node, kafka.Options, error) {
 	var err error
 	if t.cluster, err = app.Opener.OpenCluster(t.File); err != nil {
-		return nil, remote.Options{}, err
+		return nil, kafka.Options{}, err
 	}
 	if t.cluster != nil {
 		return nil, t.cluster.Options, nil
 	}
 
 	node, err := t.readConfig(app)
-	return node, remote.Options{}, source.ExplainConfigError(err, t.File, "a configuration file or a running cluster",
+	return node, kafka.Options{}, source.ExplainConfigError(err, t.File, "a configuration file or a running cluster",
 		"pass the server.properties of a node on this machine, or kafka://HOST:PORT")
 }
 
@@ -80,7 +80,7 @@ func (t *target) readConfig(app *cli.App) (*config.Node, error) {
 
 // quorumOptions returns the options for the address, or for the controllers in the configuration
 // file. The node is nil for an address.
-func (t *target) quorumOptions(app *cli.App) (*config.Node, remote.Options, error) {
+func (t *target) quorumOptions(app *cli.App) (*config.Node, kafka.Options, error) {
 	node, options, err := t.read(app)
 	if err == nil && node != nil {
 		options = quorum.ControllerOptions(node)
@@ -89,7 +89,7 @@ func (t *target) quorumOptions(app *cli.App) (*config.Node, remote.Options, erro
 }
 
 // connect returns a client for [target.quorumOptions].
-func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
+func (t *target) connect(app *cli.App) (*kafka.Cluster, *config.Node, error) {
 	node, options, err := t.quorumOptions(app)
 	if err != nil {
 		return nil, nil, err

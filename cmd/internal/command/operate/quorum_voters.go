@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/ensure"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/collect/ondisk"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -47,7 +47,7 @@ Exit codes:
 		Example: `  kraftctl quorum add-controller -c /etc/kafka/server.properties
   kraftctl quorum add-controller -c server.properties --output json | jq .changed`,
 		RunE: func(*cobra.Command, []string) error {
-			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+			return f.run(app, func(ctx context.Context, c *kafka.Cluster, node *config.Node) (*quorum.Change, error) {
 				return f.add(ctx, app, c, node)
 			})
 		},
@@ -58,7 +58,7 @@ Exit codes:
 
 // add is the [changeFunc] of quorum add-controller, apart from app.
 func (f *changeFlags) add(
-	ctx context.Context, app *cli.App, cluster *remote.Cluster, node *config.Node,
+	ctx context.Context, app *cli.App, cluster *kafka.Cluster, node *config.Node,
 ) (*quorum.Change, error) {
 	if node == nil {
 		return nil, cli.UsageError(
@@ -136,7 +136,7 @@ Exit codes:
 
 // remove is the [changeFunc] of quorum remove-controller. --node takes precedence over the node ID in
 // the configuration file.
-func (f *removeFlags) remove(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+func (f *removeFlags) remove(ctx context.Context, cluster *kafka.Cluster, node *config.Node) (*quorum.Change, error) {
 	switch {
 	case f.nodeID >= 0:
 		if !f.dryRun && !f.waitsForServers() {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/online"
-	"github.com/kraftctl/kraftctl/cluster/quorum"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source"
-	"github.com/kraftctl/kraftctl/cluster/source/kube"
+	"github.com/kraftctl/kraftctl/access/collect/online"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/access/source"
+	"github.com/kraftctl/kraftctl/access/source/kube"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -129,7 +129,7 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 
 // checkReady checks each listener of the target once. node is the configuration if the
 // target is a file. For an address, node is nil and options describes the connection.
-func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Options) (readyJSON, error) {
+func (t *target) checkReady(app *cli.App, node *config.Node, options kafka.Options) (readyJSON, error) {
 	// The listeners are determined anew for each check. Their credentials can come from the
 	// JAAS file of the node's process, which may start while the command waits.
 	listeners, unchecked, err := t.listeners(app, node, options)
@@ -163,7 +163,7 @@ func describeChecks(checks []quorum.Check) []string {
 
 // listeners returns the listeners to check, and a result for each role that cannot be checked.
 func (t *target) listeners(
-	app *cli.App, node *config.Node, options remote.Options,
+	app *cli.App, node *config.Node, options kafka.Options,
 ) ([]quorum.Listener, []quorum.Check, error) {
 	if node != nil {
 		listeners, err := quorum.Listeners(node)
@@ -183,7 +183,7 @@ func (t *target) listeners(
 // connection to the workload's controllers. hasRoleConfig is true if the user passed
 // separate client settings for brokers or controllers.
 func listenersOfPods(
-	workload *kube.Workload, options remote.Options, hasRoleConfig bool,
+	workload *kube.Workload, options kafka.Options, hasRoleConfig bool,
 ) (listeners []quorum.Listener, unchecked []quorum.Check) {
 	var controllerProtocol string // of the first controller; empty if the workload has none
 	for _, controller := range workload.ControllerListeners() {
@@ -215,8 +215,8 @@ func listenersOfPods(
 
 // newPodListener returns the listener to check for one role of a pod. The first server is
 // the pod itself, and the servers in options are used only to find the quorum leader.
-func newPodListener(role string, listener kube.Listener, options remote.Options) quorum.Listener {
-	options.Role = remote.Role(role)
+func newPodListener(role string, listener kube.Listener, options kafka.Options) quorum.Listener {
+	options.Role = kafka.Role(role)
 	options.Servers = append([]string{listener.Server}, options.Servers...)
 	return quorum.Listener{Role: role, Self: quorum.Member{ID: listener.NodeID}, Options: options}
 }

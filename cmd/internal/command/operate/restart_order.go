@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/cluster/check/impact"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspection"
+	"github.com/kraftctl/kraftctl/diagnose/impact"
 	"github.com/kraftctl/kraftctl/internal/encode"
 )
 

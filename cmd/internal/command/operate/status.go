@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/check/health/shared/conditions"
-	"github.com/kraftctl/kraftctl/cluster/check/status"
-	"github.com/kraftctl/kraftctl/cluster/check/verdict"
-	"github.com/kraftctl/kraftctl/cluster/collect"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/collect"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/diagnose/check/conditions"
+	"github.com/kraftctl/kraftctl/diagnose/check/verdict"
+	"github.com/kraftctl/kraftctl/diagnose/status"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/check/verdict"
+	"github.com/kraftctl/kraftctl/diagnose/check/verdict"
 )
 
 func TestNextPause(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/check/nodestate"
-	"github.com/kraftctl/kraftctl/cluster/check/status"
-	"github.com/kraftctl/kraftctl/cluster/check/verdict"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/diagnose/check/nodestate"
+	"github.com/kraftctl/kraftctl/diagnose/check/verdict"
+	"github.com/kraftctl/kraftctl/diagnose/status"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 

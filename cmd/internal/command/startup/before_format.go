@@ -3,9 +3,9 @@ package startup
 import (
 	"context"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/online"
-	"github.com/kraftctl/kraftctl/cluster/ensure"
+	"github.com/kraftctl/kraftctl/access/collect/online"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
 )
 

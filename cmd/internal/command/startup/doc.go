@@ -1,3 +1,3 @@
 // Package startup implements the commands that the help lists under "Start and upgrade nodes": init,
-// ensure, preflight, install and migration. The checks of ensure and preflight are in cluster/check/start.
+// ensure, preflight, install and migration. The checks of ensure and preflight are in diagnose/start.
 package startup

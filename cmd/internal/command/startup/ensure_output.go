@@ -3,12 +3,12 @@ package startup
 import (
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/cluster/check"
-	"github.com/kraftctl/kraftctl/cluster/check/start"
-	"github.com/kraftctl/kraftctl/cluster/ensure"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/formatting"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/diagnose/check"
+	"github.com/kraftctl/kraftctl/diagnose/start"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/ensure"
-	"github.com/kraftctl/kraftctl/cluster/remote"
-	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -41,7 +41,7 @@ func AllowedTokens(app *cli.App, fromFlag []string) []string {
 // answer is unknown, because Kafka may be started with another environment.
 func UsesJAASFile(app *cli.App) facts.Fact[bool] {
 	options, _ := app.LookupEnv("KAFKA_OPTS")
-	if strings.Contains(options, remote.JAASFileProperty) {
+	if strings.Contains(options, kafka.JAASFileProperty) {
 		return facts.Observe(true)
 	}
 	return facts.NotKnown[bool](facts.Reason{

@@ -10,9 +10,9 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/kraftctl/kraftctl/cluster/scaffold"
-	"github.com/kraftctl/kraftctl/cluster/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/access/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/scaffold"
 )
 
 // configureLocalCluster chooses the directories, ports and programs for --local.

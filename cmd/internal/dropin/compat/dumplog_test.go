@@ -12,9 +12,9 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 const (

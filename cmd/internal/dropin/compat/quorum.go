@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cluster/quorum"
+	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"

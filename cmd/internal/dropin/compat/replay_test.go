@@ -14,8 +14,8 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // The tests in this file compare DumpLog with recorded runs of the real kafka-dump-log. The

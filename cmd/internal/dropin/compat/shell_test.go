@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/testkit/corpus"
 )
 
 // Kafka's shell hangs on a corrupt file. ShellTree must return the readable records.

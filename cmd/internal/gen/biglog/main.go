@@ -29,8 +29,8 @@ import (
 
 	"github.com/docker/go-units"
 
-	"github.com/kraftctl/kraftctl/cluster/testkit/backups"
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/testkit/backups"
+	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
 const segmentSize = 1 << 30

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cluster/explain"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
+	"github.com/kraftctl/kraftctl/inspect/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/golden"
+	"github.com/kraftctl/kraftctl/testkit/golden"
 )
 
 // The paths of the repository and its documentation, relative to this package.

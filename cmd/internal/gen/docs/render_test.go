@@ -20,7 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 const (

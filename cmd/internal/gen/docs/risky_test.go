@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cluster/explain"
+	"github.com/kraftctl/kraftctl/inspect/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
-	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
+	"github.com/kraftctl/kraftctl/testkit/fixes"
+	"github.com/kraftctl/kraftctl/testkit/procedures"
 )
 
 func TestRiskyRulesAreMarked(t *testing.T) {

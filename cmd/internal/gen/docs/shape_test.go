@@ -10,10 +10,10 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/recovery"
+	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/recovery"
 )
 
 // A shape describes the keys in a JSON or YAML value. A list has the shape of its elements, and a

@@ -14,14 +14,14 @@ import (
 	"github.com/magiconair/properties"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/facts"
-	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/ensure"
-	"github.com/kraftctl/kraftctl/cluster/recovery"
-	"github.com/kraftctl/kraftctl/cluster/recovery/backup"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/access/collect/ondisk"
+	"github.com/kraftctl/kraftctl/access/source"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/recovery"
+	"github.com/kraftctl/kraftctl/recovery/backup"
 	"github.com/kraftctl/kraftctl/validate"
 )
 

@@ -15,12 +15,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cluster/collect/ondisk"
-	"github.com/kraftctl/kraftctl/cluster/recovery/backup"
-	"github.com/kraftctl/kraftctl/cluster/source"
+	"github.com/kraftctl/kraftctl/access/collect/ondisk"
+	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/recovery/backup"
 )
 
 var samplesDir = filepath.Join(repoDir, "testdata", "stored")

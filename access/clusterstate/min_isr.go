@@ -1,0 +1,182 @@
+package clusterstate
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/access/collect/online"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/access/source"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// A WriteCheck finds the partitions of a state that reject writes with acks=all.
+type WriteCheck struct {
+	state         *image.Image
+	quorum        *quorum.Status // nil unless a broker has described the quorum
+	configs       facts.ConfigResolver
+	assumesMinISR bool // an answer so far rests on Kafka's default
+}
+
+// IsUnderMinISR reports whether p has a leader, but too few in-sync replicas for writes with acks=all.
+func (w *WriteCheck) IsUnderMinISR(topic string, p *image.Partition) bool {
+	if p.Offline() || !w.configs.IsShortOfReplicas(topic, p) {
+		return false
+	}
+	required, isAssumed := w.configs.MinISR(topic, p)
+	w.assumesMinISR = w.assumesMinISR || isAssumed
+
+	canServe := func(id int32) bool {
+		return facts.IsServing(w.state, id, p) && (w.quorum == nil || !w.quorum.IsLagging(id))
+	}
+	remaining := *p
+	remaining.ISR = sliceutil.Filter(p.ISR, canServe)
+
+	// A leader that is elected from outside the ISR becomes its only member.
+	return remaining.Elect(canServe) != image.NoLeader && max(len(remaining.ISR), 1) < required
+}
+
+// NewWriteCheck returns the check of the partitions in img, which [Load] has returned with l. It
+// looks for min.insync.replicas outside the metadata only if a partition needs that value.
+func (l *Loader) NewWriteCheck(img *image.Image) (*WriteCheck, error) {
+	writes := &WriteCheck{state: img}
+	var static facts.StaticConfigs
+	_, configs := source.SplitNodeConfigs([]string{l.Path})
+
+	var err error
+	switch {
+	case !needsStaticMinISR(img):
+	case l.Broker != nil:
+		writes.quorum = l.Broker.Quorum.Value
+		l.AddBrokerView(&static)
+	case l.Target.IsLeaderLog() && l.point == "":
+		// If no broker answers, the check assumes Kafka's default.
+		if status, err := DescribeQuorum(l.env.Opener, l.Path); err == nil {
+			values, _ := QueryBrokerValues(l.env.Opener, l.Path, img, status)
+			static.UseBrokerValues(values)
+		}
+	case len(configs) > 0:
+		err = l.configureFromFile(&static, l.Path)
+	}
+	writes.configs = facts.NewConfigResolver(img, static)
+	return writes, err
+}
+
+// needsStaticMinISR reports whether the state of any partition depends on a broker's server.properties.
+func needsStaticMinISR(img *image.Image) bool {
+	if !facts.LacksMinISR(img) {
+		return false
+	}
+	if len(img.UncappedBrokers()) > 0 {
+		return true // even a complete ISR can be too small
+	}
+	writes := WriteCheck{state: img, configs: facts.NewConfigResolver(img, facts.StaticConfigs{})}
+	for topic, p := range img.Topics.Unsettled() {
+		writes.IsUnderMinISR(topic.Name, &p)
+		if writes.assumesMinISR {
+			return true
+		}
+	}
+	return false
+}
+
+// NoteAssumedMinISR reports a note if writes may have missed a partition that rejects writes.
+func (l *Loader) NoteAssumedMinISR(writes *WriteCheck) {
+	if !writes.assumesMinISR {
+		return
+	}
+	note := "assumed Kafka's default min.insync.replicas=1 for the topics whose value is unknown"
+	if l.Broker == nil && !l.Target.IsLeaderLog() {
+		note += "; on a broker's host, pass its server.properties instead of the log directory"
+	}
+	l.env.Report("note: %s", note)
+}
+
+// ReadStaticConfigs returns the static settings of the brokers in img from brokerConfig, which is a
+// file, the address of a running broker, or empty.
+func (l *Loader) ReadStaticConfigs(img *image.Image, brokerConfig string) (static facts.StaticConfigs, err error) {
+	if brokerConfig == "" {
+		return static, nil
+	}
+	if !source.IsCluster(brokerConfig) {
+		err = l.configureFromFile(&static, brokerConfig)
+		return static, err
+	}
+
+	conn, err := l.env.Opener.ConnectToBroker(brokerConfig)
+	if err != nil {
+		return static, err
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+
+	// The ID of the broker at this address is not known, so all brokers are candidates.
+	brokers := slices.Collect(maps.Keys(img.Brokers))
+	settings, err := conn.BrokerConfigs(context.Background(), conn.Servers()[0], brokers, facts.MinISR, facts.Unclean)
+	if err != nil {
+		return static, err
+	}
+	for key, setting := range settings {
+		if setting.Value != nil {
+			static.AddDefaults(map[string]string{key: *setting.Value})
+		}
+	}
+	return static, nil
+}
+
+// QueryBrokerValues asks the brokers of the cluster at address for the settings that determine
+// the impact of a restart. The result is an argument for [facts.StaticConfigs.UseBrokerValues].
+func QueryBrokerValues(
+	opener *source.Opener, address string, state *image.Image, status *quorum.Status,
+) (map[int32]map[string]string, error) {
+	running, err := opener.OpenCluster(address)
+	if err != nil {
+		return nil, err
+	}
+	query := online.BrokerQuery{State: state, Controllers: running.Options, Status: status}
+	if running.Workload != nil {
+		// If the brokers belong to another workload, their own addresses are the only way.
+		if forwarded := opener.Kubernetes.ForwardToBrokers(running.Workload); len(forwarded) > 0 {
+			query.Forwarded = forwarded
+		}
+	}
+	return online.QueryBrokerValues(opener.Kafka, query, facts.MinISR, facts.Unclean)
+}
+
+// DescribeQuorum returns the status of the quorum at address.
+func DescribeQuorum(opener *source.Opener, address string) (*quorum.Status, error) {
+	conn, err := opener.ConnectTo(address)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+	return quorum.Describe(context.Background(), conn, conn.Servers()...)
+}
+
+// configureFromFile sets the defaults in static to the settings in a server.properties file.
+func (l *Loader) configureFromFile(static *facts.StaticConfigs, name string) error {
+	file, err := l.env.Opener.ReadConfig(name)
+	if err != nil {
+		return err
+	}
+
+	// Even if Kafka rejects the file, the few settings that matter here may be correct. Only
+	// a file that cannot be parsed at all is an error.
+	verdict := file.Check(release.Newest())
+	if problem := verdict.Refusal; problem != nil && problem.Code == config.BadEscape {
+		return fault.AsUsage(fmt.Errorf("%s: %w", name, problem), problem.Hint)
+	}
+	static.Configure(verdict.Node)
+
+	// A broker's file that does not set the key confirms Kafka's default.
+	if verdict.Node.IsBroker() {
+		static.ConfirmDefaultMinISR()
+	}
+	return nil
+}

@@ -1,0 +1,90 @@
+package online
+
+import (
+	"cmp"
+
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// maxLocalLag is the number of records by which a node's own metadata log may be behind the
+// leader's and still stand in for it. An idle leader appends two records per second.
+const maxLocalLag = 2
+
+// readRecentChanges returns the recent changes in a cluster's metadata log. cluster.Facts must
+// be set. The fact is not collected if neither a local log nor the leader is available.
+//
+// A local log is preferred if it is up to date. It has more snapshots to start from than the
+// leader serves, and it is available even if a change has locked kraftctl out.
+func (q *Querier) readRecentChanges(cluster *Cluster) facts.Fact[*timeline.Recent] {
+	local := cluster.Facts.NodeWithNewestLog()
+	leader := cluster.LeaderRoute()
+	canFetch := cluster.Metadata.Known() && cluster.View == nil && leader != nil
+
+	if local != nil {
+		state := local.MetadataLog.Value.State.Image
+		isUpToDate := canFetch && state.Provenance.Offset >= cluster.Metadata.Value.Provenance.Offset-maxLocalLag
+		if isUpToDate || !canFetch {
+			log := cluster.Logs[local]
+			return facts.Gather(func() (*timeline.Recent, error) { return readLocalChanges(log, state) })
+		}
+	}
+	if !canFetch {
+		return facts.Fact[*timeline.Recent]{}
+	}
+
+	return fetchRecentChanges(q.Connector, leader.Options, cluster.Metadata.Value.Image)
+}
+
+// readLocalChanges returns the recent changes in a node's log. state is the metadata at its end.
+func readLocalChanges(log *metalog.Log, state *image.Image) (*timeline.Recent, error) {
+	recent, err := timeline.ReadRecent(log, state.Provenance)
+	if err == nil && recent.MayLackElections(state) {
+		recent, err = timeline.ReadRecentFrom(log, state.Provenance, 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	_ = recent.AddOlderShutdowns(log, state) // after an error, a shutdown is reported without its time
+	return recent, nil
+}
+
+// fetchRecentChanges returns the recent changes in the leader's log, which ends with state.
+//
+// A leader serves only its oldest and its newest snapshot, so a replay from an earlier state downloads
+// the whole log. The records of the last [timeline.FaultPeriod] are therefore read without that state
+// first, and are enough unless they leave a doubt, or a broker has been down for longer.
+func fetchRecentChanges(connector Connector, leader kafka.Options, state *image.Image) facts.Fact[*timeline.Recent] {
+	end := state.Provenance
+	var recent *timeline.Recent
+	read := func(log *metalog.Log) (err error) {
+		recent, err = timeline.ReadRecent(log, end)
+		return err
+	}
+
+	since := end.Timestamp - timeline.FaultPeriod.Milliseconds()
+	if err := connector.ReadClusterLogSince(leader, since, read); err != nil {
+		return facts.NotKnown[*timeline.Recent](QueryErrorReason(err))
+	}
+	doubt := recent.Doubt
+	if recent.MayLackElections(state) {
+		doubt = cmp.Or(doubt, "a stopped broker may have records that an unclean election has dropped")
+		read = func(log *metalog.Log) (err error) {
+			recent, err = timeline.ReadRecentFrom(log, end, 0)
+			return err
+		}
+	}
+	if doubt == "" {
+		return facts.Observe(recent)
+	}
+
+	if err := connector.ReadClusterLog(leader, read); err != nil {
+		reason := QueryErrorReason(err)
+		reason.Message = doubt + ", but the older metadata that would show it could not be fetched: " + reason.Message
+		return facts.NotKnown[*timeline.Recent](reason)
+	}
+	return facts.Observe(recent)
+}

@@ -1,0 +1,96 @@
+package online
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// QueryReplicaEnds sets [facts.Cluster.ReplicaEnds] for nodes that are about to start. It queries no broker
+// unless one of the nodes has a partition without a running leader, and uses that node's settings.
+func QueryReplicaEnds(c *facts.Cluster, connector Connector) {
+	c.ReplicaEnds = nil
+	if !c.LiveMetadata.Known() {
+		return
+	}
+	isGiven := func(id int32) bool {
+		return slices.ContainsFunc(c.Nodes, func(n *facts.Node) bool { return n.Settings().NodeID == id })
+	}
+
+	// After an outage, a stopped broker remains the leader until the controller fences it.
+	state := c.LiveMetadata.Value.Image
+	partitions := replicatedPartitionsByBroker(state, func(p *image.Partition) bool {
+		return p.Offline() || len(p.ISR) == 1 && isGiven(p.Leader)
+	})
+	node, isAffected := sliceutil.Find(c.Nodes, func(n *facts.Node) bool {
+		return n.Config.Known() && n.Config.Value.Refusal == nil && len(partitions[n.Settings().NodeID]) > 0
+	})
+	if !isAffected {
+		return
+	}
+	settings := node.Settings()
+	delete(partitions, settings.NodeID)
+
+	query := BrokerQuery{
+		State:       state,
+		Controllers: quorum.ControllerOptions(settings),
+		Status:      &quorum.Status{ClusterID: node.ClusterID()},
+	}
+	brokers := connectBrokers(connector, query, settings, func(id int32) bool { return len(partitions[id]) > 0 })
+	defer brokers.Close()
+
+	queryReplicaEnds(brokers.targets, partitions)
+	probes := sliceutil.Map(brokers.targets, func(t *brokerTarget) *facts.BrokerProbe { return t.BrokerProbe })
+	c.ReplicaEnds = replicaEndsOf(probes)
+}
+
+// replicatedPartitionsByBroker lists the selected partitions under each broker that has one of their
+// replicas. It considers only those that have several replicas, and are offline or under-replicated.
+func replicatedPartitionsByBroker(
+	state *image.Image, isSelected func(*image.Partition) bool,
+) map[int32][]kafka.ReplicaQuery {
+	byBroker := map[int32][]kafka.ReplicaQuery{}
+	for topic, partition := range state.Topics.Unsettled() {
+		if len(partition.Replicas) < 2 || !isSelected(&partition) {
+			continue
+		}
+		for _, id := range partition.Replicas {
+			byBroker[id] = append(byBroker[id], kafka.ReplicaQuery{
+				TopicPartition: metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID},
+				TopicID:        topic.ID,
+				LeaderEpoch:    partition.LeaderEpoch,
+			})
+		}
+	}
+	return byBroker
+}
+
+// queryReplicaEnds sets the ReplicaEnds of the connected targets.
+func queryReplicaEnds(targets []*brokerTarget, partitions map[int32][]kafka.ReplicaQuery) {
+	forEachProbe(targets, func(t *brokerTarget) {
+		if t.conn == nil {
+			return
+		}
+		var err error
+		t.ReplicaEnds, err = t.conn.ReplicaEnds(context.Background(), t.Address, partitions[t.NodeID])
+		t.ReplicaEndsFailure = failureOf(err)
+	})
+}
+
+func replicaEndsOf(probes []*facts.BrokerProbe) facts.ReplicaEnds {
+	ends := facts.ReplicaEnds{}
+	for _, probe := range probes {
+		ends[probe.NodeID] = map[string]metalog.OffsetAndEpoch{}
+		for partition, end := range probe.ReplicaEnds {
+			ends[probe.NodeID][partition.String()] = end
+		}
+	}
+	return ends
+}

@@ -1,0 +1,255 @@
+// This file reports the unclean elections, which lose records although every node is healthy afterward.
+
+package history
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/diagnose/check"
+	"github.com/kraftctl/kraftctl/diagnose/check/advice"
+	"github.com/kraftctl/kraftctl/diagnose/check/infer"
+	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+var uncleanElection = finding.Register(finding.Rule{
+	Slug:     "out-of-sync-replica-elected",
+	Severity: finding.Warning,
+	Impact:   finding.Degraded,
+	What: "Kafka elected a partition leader that may have lacked records: an out-of-sync replica, or the last known " +
+		"leader after an unclean shutdown. The election was in the last hour, or a broker that may still have " +
+		"those records has not returned since.",
+	Why: "Acknowledged records that the new leader lacked are lost, and consumers may have reset their offsets. " +
+		"Every other replica deletes those records when its broker starts.",
+	Fix: "If a previous leader is still stopped, copy its partition directories before you start it.\n" +
+		"Have the producers send the lost records again.",
+})
+
+// UncleanElectionsCheck reports the unclean elections that are recent, or whose lost records can still be saved.
+var UncleanElectionsCheck = &check.Check{
+	Subject: "the unclean elections",
+	Rules:   []*finding.Rule{uncleanElection},
+	Needs:   facts.KindRecentChanges,
+	Wants:   facts.KindLiveMetadata | facts.KindLeader,
+	Cluster: checkUncleanElections,
+}
+
+// noMetadata is why an event cannot be judged: its partition may no longer exist.
+const noMetadata = "the cluster metadata could not be read"
+
+// A lastCopy is a replica on an absent broker that may have records which the new leader lacks.
+type lastCopy struct {
+	broker    int32
+	partition string
+
+	// If the disks of both brokers were read, only the replica has the offsets from first to last.
+	isCompared  bool
+	first, last int64
+}
+
+func checkUncleanElections(p *check.Pass) {
+	if len(p.Cluster.Recent.Value.Elections) == 0 {
+		return
+	}
+	state, source := infer.LastKnownMetadata(p)
+	if state == nil {
+		p.Skip("the unclean elections", noMetadata)
+		return
+	}
+
+	var topics, partitions []string
+	var copies []lastCopy
+	var latest image.Timestamp
+	now := infer.PresentTime(p)
+	for _, election := range slices.Backward(p.Cluster.Recent.Value.Elections) {
+		topic := state.Topics.ByID(election.TopicID)
+		partition, exists := topic.Partition(election.Partition)
+		if !exists {
+			continue
+		}
+
+		// An operator who has reassigned a replica has given up its records.
+		election.Absent = sliceutil.Filter(election.Absent, func(id int32) bool {
+			return slices.Contains(partition.Replicas, id) && !slices.Contains(partition.Removing, id)
+		})
+		name := metadata.PartitionName(topic.Name, election.Partition)
+		endangered := findLastCopies(p, election, name)
+		if len(endangered) == 0 && infer.TimeBetween(election.Time, now) > timeline.FaultPeriod {
+			continue
+		}
+		latest = max(latest, election.Time)
+		topics = append(topics, topic.Name)
+		partitions = append(partitions, name)
+		copies = append(copies, endangered...)
+	}
+	if len(partitions) == 0 {
+		return
+	}
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+	slices.Sort(partitions)
+	partitions = slices.Compact(partitions)
+
+	f := uncleanElection.At(source, "partition %s had an unclean leader election at %s", partitions[0], latest)
+	if len(partitions) > 1 {
+		f = uncleanElection.At(source, "%d partitions had an unclean leader election, the last at %s",
+			len(partitions), latest).WithEvidence("partitions: " + text.JoinFirstTen(partitions))
+	}
+	f.AddTopics(topics...)
+	f.Why = "Acknowledged records that the new leader lacked are lost, and consumers may have reset their offsets."
+	f.Fix = saveRecordsFix(copies)
+	if allowsUncleanElections(p, state, topics) {
+		f.Key = facts.Unclean
+		f.Fix = f.Fix.Finally().
+			Thenf("Unless availability matters more than the records, set %s=false.", facts.Unclean)
+	}
+	p.Report(f.WithEvidence(describeLastCopies(copies)...))
+}
+
+// findLastCopies returns the replicas of the brokers that have been absent since an election, unless their
+// disks prove that the leader has all of their records. partition is the name of the election's partition.
+func findLastCopies(p *check.Pass, election timeline.UncleanElection, partition string) []lastCopy {
+	var copies []lastCopy
+	for _, broker := range election.Absent {
+		found := lastCopy{broker: broker, partition: partition}
+		replica, end, hasReplica := readReplica(p, broker, partition, election.TopicID)
+		leader, leaderEnd, hasLeader := readReplica(p, election.Leader, partition, election.TopicID)
+
+		// An older copy of the leader's disk does not show where the new epoch begins.
+		if hasReplica && hasLeader && leader.LatestEpoch >= election.LeaderEpoch {
+			found.first, found.isCompared = metalog.EndOfCommonEpochs(
+				replica.Epochs, metalog.OffsetAndEpoch{Offset: end.EndOffset, Epoch: end.LeaderEpoch},
+				leader.Epochs, leaderEnd.EndOffset)
+			found.last = end.EndOffset - 1
+
+			// A leader that was empty has no earlier epoch.
+			if !found.isCompared && len(leader.Epochs) > 0 && leader.Epochs[0].Offset == 0 {
+				found.isCompared = true
+				found.first = 0
+			}
+			found.first = max(found.first, replica.FirstSegmentOffset)
+		}
+		if !found.isCompared || found.first <= found.last {
+			copies = append(copies, found)
+		}
+	}
+	return copies
+}
+
+// readReplica returns a broker's replica of a partition and its end, and false if they are unknown.
+func readReplica(
+	p *check.Pass, broker int32, partition string, topicID metadata.UUID,
+) (facts.Replica, replicadiff.ReplicaEnd, bool) {
+	node, isGiven := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == broker })
+	if !isGiven {
+		return facts.Replica{}, replicadiff.ReplicaEnd{}, false
+	}
+	stored, exists := node.FindReplica(partition)
+	if !exists {
+		// The records that a running broker appends do not move the start of an epoch.
+		stored, exists = node.FindRunningReplica(partition)
+	}
+	if !exists || stored.TopicID != topicID {
+		return facts.Replica{}, replicadiff.ReplicaEnd{}, false
+	}
+	end, isKnown := replicadiff.EndOnDisk(broker, stored.Dir, &stored.Replica)
+	return stored.Replica, end, isKnown
+}
+
+// describeLastCopies returns a line of evidence for each broker.
+func describeLastCopies(copies []lastCopy) []string {
+	var lines []string
+	for _, ofBroker := range sliceutil.GroupBy(copies, func(c lastCopy) int32 { return c.broker }) {
+		var certain, possible []string
+		for _, c := range ofBroker {
+			if c.isCompared {
+				certain = append(certain, fmt.Sprintf("offsets %d to %d of %s", c.first, c.last, c.partition))
+			} else {
+				possible = append(possible, c.partition)
+			}
+		}
+
+		broker := ofBroker[0].broker
+		if len(certain) > 0 {
+			lines = append(lines, fmt.Sprintf("broker %d has records that the new leader lacks: %s",
+				broker, joinDistinct(certain)))
+		}
+		if len(possible) > 0 {
+			lines = append(lines, fmt.Sprintf("broker %d may have records of %s that the new leader lacks",
+				broker, joinDistinct(possible)))
+		}
+	}
+	return lines
+}
+
+func joinDistinct(items []string) string {
+	return text.JoinFirstTen(slices.Compact(slices.Sorted(slices.Values(items))))
+}
+
+// saveRecordsFix returns the steps that rescue the records in copies, or else find out what was lost.
+func saveRecordsFix(copies []lastCopy) finding.Fix {
+	if len(copies) == 0 {
+		return finding.Advice("Search the brokers' server logs for \"Truncating\" to see which offsets were deleted.",
+			"Have the producers send any deleted records again.")
+	}
+
+	brokers := sliceutil.Map(copies, func(c lastCopy) int32 { return c.broker })
+	slices.Sort(brokers)
+	brokers = slices.Compact(brokers)
+	partitions := sliceutil.Map(copies, func(c lastCopy) string { return c.partition })
+	slices.Sort(partitions)
+	partitions = slices.Compact(partitions)
+
+	// The report lists only the first partitions of a long list.
+	const maxNamed = 10
+	directories := "the log directories"
+	if len(partitions) <= maxNamed {
+		directories = "the partition directory of " + text.And(partitions)
+	}
+
+	names := text.Nodes("broker", brokers)
+	fix := finding.Forbidf(finding.Start(brokers...),
+		"Do not start %s yet, because Kafka will delete the records that the new leader lacks.", names).
+		Thenf("On %s, copy %s to a place outside log.dirs.", names, directories).
+		Then(advice.StartNodesFix("broker", brokers...)).
+		Thenf("Print the copied records with kafka-dump-log.sh --print-data-log, and produce the lost records again.")
+
+	// The prohibition suppresses the advice for a lost broker, so it must be able to end without that broker.
+	mayBeLost := sliceutil.Reject(brokers, func(id int32) bool {
+		return slices.ContainsFunc(copies, func(c lastCopy) bool { return c.broker == id && c.isCompared })
+	})
+	if len(mayBeLost) == 0 {
+		return fix
+	}
+	subject := text.Nodes("broker", mayBeLost)
+	if len(mayBeLost) > 1 {
+		subject = "one of " + subject
+	}
+	return fix.Casef("If %s is permanently lost", subject).
+		Thenf("Reassign its replicas of these partitions to other brokers, then run 'kraftctl doctor' again.")
+}
+
+// allowsUncleanElections reports whether the running cluster will elect out-of-sync replicas of one of the
+// topics again. Files show neither the brokers' defaults nor the present setting.
+func allowsUncleanElections(p *check.Pass, state *image.Image, topics []string) bool {
+	if !p.Cluster.LiveMetadata.Known() {
+		return false
+	}
+	var static facts.StaticConfigs
+	if slices.Contains(infer.RunningValues(p, facts.Unclean), "true") {
+		static.AddDefaults(map[string]string{facts.Unclean: "true"})
+	}
+	configs := facts.NewConfigResolver(state, static)
+	return slices.ContainsFunc(topics, func(topic string) bool {
+		isAllowed, _ := configs.AllowsUncleanElection(topic)
+		return isAllowed
+	})
+}

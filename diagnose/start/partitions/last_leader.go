@@ -1,0 +1,213 @@
+// This file is the part of checkLastReplicas that predicts who will lead a partition that has no leader.
+//
+// A broker that registers after an unclean shutdown leaves the eligible leader replicas (ELR). When the
+// ELR is empty, Kafka waits for the last known leader and elects it, whatever its log contains (KIP-966).
+// Without ELR, the last member of the ISR has that role. The order of the starts changes neither.
+
+package partitions
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/diagnose/check"
+	"github.com/kraftctl/kraftctl/diagnose/check/advice"
+	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
+	"github.com/kraftctl/kraftctl/inspect/selector"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// basisOf returns the basis for advice about p.Metadata.
+func basisOf(p *check.Pass) replicadiff.Cluster {
+	type basis struct{ replicadiff.Cluster }
+	isLive := p.MetadataSource == check.FromLiveCluster
+	return check.Cached(p, func() basis { return basis{p.AdviceBasis(p.Metadata, isLive)} }).Cluster
+}
+
+// awaitedLeader returns the broker that Kafka will elect for an offline partition when n starts, or
+// after the remaining ELR members have also returned from unclean shutdowns.
+func awaitedLeader(n *check.Node, partition *image.Partition) int32 {
+	isUnclean := slices.ContainsFunc(n.DataDirectories(), func(d *facts.Directory) bool { return !d.CleanShutdown })
+	isEligible := !isUnclean && slices.Contains(partition.ELR, n.NodeID)
+	if !isEligible && len(partition.ISR) == 0 && len(partition.LastKnownELR) == 1 {
+		return partition.LastKnownELR[0]
+	}
+	return n.NodeID
+}
+
+// offlineRiskOf is leadershipRiskOf for a replicated partition that has no leader in a running
+// cluster. isSettled is false if the comparison of the replicas does not determine the risk.
+func offlineRiskOf(
+	p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition, gap recordGap,
+) (risk leadershipRisk, isSettled bool) {
+	basis := basisOf(p)
+	leader := awaitedLeader(n, partition)
+	end, isKnown := basis.EndOf(leader, topic, partition)
+	peers := basis.ComparePeers(leader, topic, partition)
+	isAhead := func(peer *replicadiff.ReplicaEnd) bool { return isKnown && peer != nil && peer.IsAheadOf(end) }
+
+	if leader != n.NodeID {
+		triggersElection := slices.Equal(partition.ELR, []int32{n.NodeID}) && basis.IsServing(leader, partition)
+		if triggersElection && isAhead(peers.Best) {
+			return electsShorterPeer, true
+		}
+		return noRisk, true
+	}
+
+	own, isPresent := n.FindReplica(check.PartitionName(topic, partition))
+	if gap == noGap && !isPresent {
+		return noRisk, true
+	}
+
+	// A member of the ISR or ELR that was shut down cleanly has all committed records. A last known leader
+	// outside the ELR may have run since a crash, and have replaced the checkpoints that showed its gap.
+	if gap == noGap && own.Dir.CleanShutdown && slices.Contains(partition.InSync(), n.NodeID) {
+		return noRisk, true
+	}
+
+	hasLostFlushedRecords := gap == diskLost || gap == recordsLost && isPresent
+	arePeersEmpty := len(peers.Unknown) == 0 && peers.Best != nil && peers.Best.EndOffset == 0
+	switch {
+	case gap != noGap && isAhead(peers.BestRunning):
+		return erasesOthers, true
+	case hasLostFlushedRecords && slices.Equal(partition.LastKnownELR, []int32{n.NodeID}):
+		return erasesOthers, true // the other ELR members are no protection, because they may have crashed too
+	case gap == recordsLost && !isPresent && arePeersEmpty:
+		return noRisk, true // the broker stopped before it had created the replica
+	case gap != recordsLost && isAhead(peers.Best):
+		return behindPeer, true
+	case gap == tailNotFlushed && isKnown && len(peers.Unknown) == 0:
+		return unflushedEverywhere, true
+	}
+
+	isUnknown := func(id int32) bool { return slices.Contains(peers.Unknown, id) }
+	if isPresent && !own.Dir.CleanShutdown && slices.ContainsFunc(peers.Running, isUnknown) {
+		p.SkipWithFix("whether a running broker has topic records that "+n.Title()+" lacks",
+			"not all brokers have reported the ends of their logs",
+			finding.Fixf("Before %s starts, pass the disks of all brokers to 'kraftctl doctor'.", n.Title()))
+	}
+	return noRisk, false
+}
+
+// peersToAwait returns the brokers that may have the lost end of a named partition which n will lead.
+// It returns nil if no answer from them could arrive before n starts.
+func peersToAwait(p *check.Pass, n *check.Node, names []string) []int32 {
+	isLive := p.MetadataSource == check.FromLiveCluster
+	mayGetLeader := slices.Contains(leaderlessCauses, p.Cluster.LiveMetadata.Reason.Cause) && !n.IsOnlyVoter()
+	if !isLive && !mayGetLeader {
+		return nil
+	}
+
+	var peers []int32
+	for _, name := range names {
+		topic, partition := lookUpPartition(p, name)
+
+		// offlineRiskOf has left only the offline partitions for which Kafka awaits n.
+		if isLive && partition.Offline() || len(partition.Candidates()) == 1 {
+			peers = append(peers, basisOf(p).ComparePeers(n.NodeID, topic, partition).Unknown...)
+		}
+	}
+	return peers
+}
+
+// leaderlessCauses are the results of a query to controllers that may still be starting.
+var leaderlessCauses = []facts.Cause{facts.Unreachable, facts.NoLeader, facts.NoAnswer, facts.TimedOut}
+
+// needsComparison reports whether n has crashed, and could be elected leader of a partition that has a
+// replica on a broker that was not passed. The node's own files cannot rule out a loss of records.
+func needsComparison(p *check.Pass, n *check.Node) bool {
+	if p.MetadataSource == check.FromLiveCluster || !n.WasShutDownUncleanly() || n.ReplicaCount() == 0 {
+		return false
+	}
+	isUnseen := func(id int32) bool { return !p.IsPassed(id) }
+	for _, partition := range n.LocalPartitions(p.Metadata) {
+		if partition.IsCandidate(n.NodeID) && slices.ContainsFunc(partition.Replicas, isUnseen) {
+			return true
+		}
+	}
+	return false
+}
+
+// isBehindRunningPeer reports whether a running broker is known to have records that n lacks.
+func isBehindRunningPeer(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) bool {
+	own, isKnown := basisOf(p).EndOf(n.NodeID, topic, partition)
+	best := basisOf(p).ComparePeers(n.NodeID, topic, partition).BestRunning
+	return isKnown && best != nil && best.IsAheadOf(own)
+}
+
+// lookUpPartition returns a partition of p.Metadata by a name such as "orders-0".
+func lookUpPartition(p *check.Pass, name string) (*image.Topic, *image.Partition) {
+	topicName, number, _ := selector.SplitTopicPartition(name)
+	topic := p.Metadata.Topics.ByName(topicName)
+	partition, _ := topic.Partition(number)
+	return topic, &partition
+}
+
+// electPeerFix returns the steps that make another broker than n the leader of the named partitions.
+func electPeerFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
+	return basisOf(p).ElectPeerFix(n.NodeID, sliceutil.Map(names, func(name string) metadata.TopicPartition {
+		topic, partition := lookUpPartition(p, name)
+		return metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
+	}))
+}
+
+// describeLongerReplicas compares the future leaders of the first few partitions with the best replicas.
+func describeLongerReplicas(p *check.Pass, n *check.Node, names []string) []string {
+	const maxListed = 3
+	var lines []string
+	for _, name := range names[:min(len(names), maxListed)] {
+		topic, partition := lookUpPartition(p, name)
+		end, isKnown := basisOf(p).EndOf(awaitedLeader(n, partition), topic, partition)
+		if !isKnown {
+			continue
+		}
+		if best := basisOf(p).ComparePeers(end.Broker, topic, partition).Best; best != nil && best.IsAheadOf(end) {
+			lines = append(lines, fmt.Sprintf("%s: %s is behind %s", name, end, best))
+		}
+	}
+	return lines
+}
+
+// behindPeerFinding describes the partitions of which n lacks records that may be uncommitted. It is an
+// error because it prohibits the start, but not a hazard, so that an unattended cluster still starts.
+func behindPeerFinding(p *check.Pass, n *check.Node, risk leadershipRisk, names []string) finding.Finding {
+	f := UnflushedRecords.At(finding.Place{File: n.File},
+		"%s is behind another replica but could be elected leader of %s",
+		n.Title(), text.Count(len(names), "partition"))
+	f.Severity = finding.Error
+
+	keepRecords := n.ForbidStart().Casef("To keep the records")
+	switch risk {
+	case behindStoppedPeer:
+		f.Fix = stoppedClusterFix(p, n, names)
+	case behindBeforeFencing:
+		f.Fix = keepRecords.Thenf("Wait until the controllers have fenced %s, then run this command again.", n.Title())
+	default:
+		f.Fix = keepRecords.Then(electPeerFix(p, n, names))
+	}
+	return f
+}
+
+// shorterPeerFinding describes the partitions with the risk electsShorterPeer.
+func shorterPeerFinding(p *check.Pass, n *check.Node, names []string) finding.Finding {
+	leaders := map[int32]bool{}
+	for _, name := range names {
+		_, partition := lookUpPartition(p, name)
+		leaders[awaitedLeader(n, partition)] = true
+	}
+	ids := sliceutil.SortedKeys(leaders)
+
+	f := UnflushedRecords.At(finding.Place{File: n.File}, "starting %s will make an outdated replica the leader of %s",
+		n.Title(), text.Count(len(names), "partition"))
+	f.Severity = finding.Error
+	f.Why = "The node was shut down uncleanly, so Kafka will elect the last known leader instead. The other " +
+		"replicas will then delete the records that the leader lacks."
+	next := advice.StartFix(n).Thenf("Run 'kraftctl doctor' on %s, and follow its advice.", text.Nodes("broker", ids))
+	f.Fix = n.ForbidStart().Then(basisOf(p).StopShorterReplicasFix(ids, next))
+	return f
+}

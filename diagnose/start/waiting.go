@@ -1,0 +1,163 @@
+// This file handles the brokers that must not start, but whose process has already been started.
+// Such a process completes its start as soon as the other nodes provide a quorum.
+
+package start
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/diagnose/check"
+	"github.com/kraftctl/kraftctl/diagnose/check/advice"
+	"github.com/kraftctl/kraftctl/diagnose/check/infer"
+	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
+	"github.com/kraftctl/kraftctl/diagnose/start/partitions"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+func isAboutLostRecords(f finding.Finding) bool {
+	return check.HasRule(f, replicadiff.LastReplica, partitions.UnflushedRecords)
+}
+
+// WaitingBrokersGuard must be the last guard, because its steps must precede all others.
+var WaitingBrokersGuard = &check.Check{
+	Subject: "the brokers that are waiting for a quorum",
+	Cluster: checkWaitingBrokers,
+}
+
+// LockedReplicasGuard must be the first guard, because the others depend on its findings.
+var LockedReplicasGuard = &check.Check{
+	Subject: "the replicas in locked directories",
+	Cluster: checkLockedReplicas,
+}
+
+// checkLockedReplicas reports the losses of records that only the replicas in locked directories show.
+// The other checks ignore such replicas, but without a quorum, their broker may not have loaded them yet.
+func checkLockedReplicas(p *check.Pass) {
+	isLockedBroker := func(n *check.Node) bool { return n.Facts.RunningDirectories != nil && n.IsBroker() }
+	if !slices.ContainsFunc(p.AllNodes, isLockedBroker) || !isQuorumStopped(p) {
+		return
+	}
+
+	stopped := *p.Cluster
+	stopped.Nodes = sliceutil.Map(p.AllNodes, func(n *check.Node) *facts.Node {
+		if n.Facts.RunningDirectories == nil {
+			return n.Facts
+		}
+		unlocked := *n.Facts
+		unlocked.Running = false
+		unlocked.Directories = n.Facts.RunningDirectories
+		return &unlocked
+	})
+	stopped.Partial = !stopped.HasAllControllers()
+	losses := sliceutil.Filter(check.Run(&stopped, checksAfterLint()).Findings, isAboutLostRecords)
+	if !slices.ContainsFunc(losses, func(f finding.Finding) bool { return f.Prohibits(finding.Start()) }) {
+		return
+	}
+
+	p.Withdraw(isAboutLostRecords)
+	for _, loss := range losses {
+		p.Report(loss)
+	}
+}
+
+// checkWaitingBrokers makes the stop of the brokers that must not start precede every fix that starts
+// any node, or that needs one of those brokers to be stopped.
+func checkWaitingBrokers(p *check.Pass) {
+	nodes := nodesToStop(p)
+	if len(nodes) == 0 {
+		return
+	}
+
+	ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
+	startsNode := func(step finding.Step) bool {
+		return step.Action.Verb == finding.VerbStart || step.Action.Verb == finding.VerbRestart
+	}
+	p.Require(finding.Precondition{
+		Concerns: func(f finding.Finding) bool {
+			return f.Prohibits(finding.Start(ids...)) || slices.ContainsFunc(f.Steps(), startsNode)
+		},
+		Fix: stopWaitingFix(nodes, p.Cluster.Pods),
+		Reminder: finding.Fixf("First stop %s, as described above.", text.Nodes("node", ids)).
+			Does(finding.Stop(ids...)),
+	})
+}
+
+// nodesToStop returns the brokers that have a process, although a finding prohibits their start.
+// It omits a node that serves clients, or whose process may hold the last copy of the metadata.
+func nodesToStop(p *check.Pass) []*check.Node {
+	if !slices.ContainsFunc(p.Cluster.Nodes, infer.ShowsProcess) {
+		return nil
+	}
+	findings := p.Findings()
+	return sliceutil.Filter(p.AllNodes, func(n *check.Node) bool { return mustStop(p, n, findings) })
+}
+
+// mustStop decides [nodesToStop] for one node.
+func mustStop(p *check.Pass, n *check.Node, findings []finding.Finding) bool {
+	reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n.NodeID) })
+	mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
+		return f.Prohibits(finding.Stop(n.NodeID))
+	})
+	switch {
+	case len(reasons) == 0 || mustRun || infer.HasCompletedStart(n.Facts):
+		return false
+	case slices.ContainsFunc(reasons, isAboutLostRecords):
+		return infer.IsWaiting(n.Facts) ||
+			infer.ShowsProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
+	default:
+		// With a quorum, any other harm has already been done.
+		isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0
+		hasNothingToLose := (n.HasMetadataRecords() || isNewDisk) && !n.Log.Survey.FailsToLoad()
+		return infer.IsWaiting(n.Facts) && p.Cluster.LeaderQuery() == nil && hasNothingToLose
+	}
+}
+
+// prohibitsStartOf ignores a prohibition of all starts, which asks to leave the cluster as it is.
+func prohibitsStartOf(f finding.Finding, nodeID int32) bool {
+	return slices.ContainsFunc(f.Forbids, func(p finding.Prohibition) bool {
+		return p.Action.Verb == finding.VerbStart && slices.Contains(p.Action.NodeIDs, nodeID)
+	})
+}
+
+// stopWaitingFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
+func stopWaitingFix(nodes []*check.Node, pods []*facts.Pod) finding.Fix {
+	if len(pods) > 0 && pods[0].Strimzi != nil {
+		return pods[0].Strimzi.StopAdvice()
+	}
+
+	// preflight reads the volumes of pods, but does not collect the pods.
+	isInPod := func(n *check.Node) bool { return facts.IsPodAddress(n.File) }
+	if len(pods) > 0 || slices.ContainsFunc(nodes, isInPod) {
+		ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
+		return finding.Fixf("Stop %s now, because Kafka is already running and will rejoin as soon as it can. "+
+			"A deleted pod returns at once, so follow \"Hold back one pod\" in the runbook.", text.Nodes("node", ids)).
+			Run(finding.NewCommand("kraftctl", "help", "cluster-crash")).Does(finding.Stop(ids...))
+	}
+
+	var fix finding.Fix
+	for _, n := range nodes {
+		fix = fix.Then(advice.KillFix(n.NodeID, n.MetadataLogDir, "because it will rejoin as soon as it can")).
+			Thenf("Stop any service that would restart %s, as with 'systemctl stop --no-block SERVICE'. "+
+				"If the process has returned, kill it again.", n.Title())
+	}
+	return fix
+}
+
+// isQuorumStopped reports whether too many voters are known to be stopped for a leader to exist.
+func isQuorumStopped(p *check.Pass) bool {
+	isControllerWithLog := func(n *check.Node) bool { return n.IsController() && n.HasMetadataRecords() }
+	newest := infer.MostUpToDate(p.AllNodes, isControllerWithLog)
+	if newest == nil || p.Cluster.LiveMetadata.Known() {
+		return false
+	}
+	voters := newest.EffectiveVoterIDs()
+	mayRun := sliceutil.Filter(voters, func(id int32) bool {
+		n := p.PassedNode(id)
+		return n == nil || infer.ShowsProcess(n.Facts)
+	})
+	return len(voters) > 0 && !majority.Reached(len(mayRun), len(voters))
+}
