@@ -439,9 +439,13 @@ func (r revivedSet) delaySettings() []string {
 
 // isCleanupDelayed reports whether the broker's configuration leaves time to replace the values.
 func (r revivedSet) isCleanupDelayed(p *check.Pass, n *check.Node) bool {
-	delay, _ := n.Int(cleanupDelayKey)
-	isCompactionOff := !r.compacts() || !n.Bool(compactionKey)
-	return delay >= minCleanupDelay.Milliseconds() && isCompactionOff && !r.affectsRemoteStorage(p)
+	if delay, _ := n.Int(cleanupDelayKey); delay < minCleanupDelay.Milliseconds() {
+		return false // retention can run before the operator has replaced the values
+	}
+	if r.compacts() && n.Bool(compactionKey) {
+		return false // the log cleaner ignores the delay
+	}
+	return !r.affectsRemoteStorage(p) // and so does the retention of remote segments
 }
 
 // compacts reports whether the log cleaner processes a shortened topic. The delay does not apply to it.

@@ -47,7 +47,10 @@ var EarlyFinalizationCheck = &check.Check{
 	FindsHazards: true,
 	// The migration may have advanced, or a broker may have gone back, since the controller stopped.
 	NeedsLeaderIf: func(p *check.Pass, n *check.Node) bool {
-		return disablesMigration(p, n) && zkmigration.IsInProgress(n.Log.State.Image) && !n.IsOnlyController()
+		if n.IsOnlyController() {
+			return false // no other controller can have changed the metadata
+		}
+		return disablesMigration(p, n) && zkmigration.IsInProgress(n.Log.State.Image)
 	},
 	EachNode: checkFinalizingStart,
 }
@@ -134,9 +137,20 @@ func lacksMigration(p *check.Pass) bool {
 
 // disablesMigration reports whether n is a controller that will certainly run without the migration.
 func disablesMigration(p *check.Pass, n *check.Node) bool {
+	if !n.Facts.Config.Known() {
+		return false // the file may enable it
+	}
+	if !n.IsController() {
+		return false // only the active controller finalizes a migration
+	}
+	if lacksMigration(p) {
+		return true // whatever the file says
+	}
 	value, _ := n.ExplicitValue(config.MigrationKey)
-	mayBeEnabled := strings.EqualFold(value, "true") || config.HasReference(value)
-	return n.Facts.Config.Known() && n.IsController() && (!mayBeEnabled || lacksMigration(p))
+	if config.HasReference(value) {
+		return false // a config provider may supply "true"
+	}
+	return !strings.EqualFold(value, "true")
 }
 
 // abandonedBrokers returns the ZooKeeper brokers whose migration a controller would end. Unlike

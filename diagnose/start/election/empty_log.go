@@ -24,8 +24,17 @@ var EmptyLogElectionCheck = &check.Check{
 
 func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 	intent := p.Cluster.Intent
-	if !n.IsController() || n.HasMetadataRecords() || infer.LosesOnlyCopy(n) || n.LostLog != nil {
+	if !n.IsController() {
 		return
+	}
+	if n.HasMetadataRecords() {
+		return
+	}
+	if infer.LosesOnlyCopy(n) {
+		return // metadatalog.OnlyCopyCheck reports the loss
+	}
+	if n.LostLog != nil {
+		return // metadatalog.OnlyVoterLogCheck has reported the loss
 	}
 
 	self := []int32{n.NodeID}

@@ -127,10 +127,16 @@ func isLoneControllerWithoutVoters(p *check.Pass, n *check.Node) bool {
 // leavesOnlyObservers reports whether the voters are all stopped and have lost their metadata logs, so
 // that the controllers outside the simulation are observers, which cannot provide a leader.
 func leavesOnlyObservers(p *check.Pass) bool {
+	if _, isLost := advice.FindLostVoters(p); !isLost {
+		return false
+	}
 	observers := infer.ObserversOf(p)
-	mayLead := func(n *check.Node) bool { return !slices.Contains(p.Nodes, n) && !slices.Contains(observers, n) }
-	_, isLost := advice.FindLostVoters(p)
-	return isLost && len(observers) > 0 && !slices.ContainsFunc(p.Controllers(), mayLead)
+	for _, n := range p.Controllers() {
+		if !slices.Contains(p.Nodes, n) && !slices.Contains(observers, n) {
+			return false // this controller is outside the simulation, and may be elected
+		}
+	}
+	return len(observers) > 0
 }
 
 const ifDisksAreLost = "If the original disks are permanently lost, recover the quorum"
@@ -223,10 +229,21 @@ func isUnusedCluster(nodes []*check.Node, reference *check.Node) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(nodes, func(n *check.Node) bool {
-		hasData := n.HasMetadataRecords() || n.ReplicaCount() > 0
-		return !n.Facts.MetadataLog.Known() || hasData || infer.EvidenceOfEarlierLeader(n) != ""
-	})
+	for _, n := range nodes {
+		if !n.Facts.MetadataLog.Known() {
+			return false // the log that could not be read may have records
+		}
+		if n.HasMetadataRecords() {
+			return false
+		}
+		if n.ReplicaCount() > 0 {
+			return false // only a leader assigns replicas
+		}
+		if infer.EvidenceOfEarlierLeader(n) != "" {
+			return false // the log was lost, but other files remember a leader
+		}
+	}
+	return true
 }
 
 // reportMissingDisks records a finding and returns true if too many voters have unformatted

@@ -104,8 +104,13 @@ func mergeQuorumsFix(p *check.Pass, kept, discarded *check.Node) finding.Fix {
 // bootstrapsAmongOthers reports whether a controller is about to be formatted as the only voter,
 // although its configuration lists other controllers.
 func bootstrapsAmongOthers(p *check.Pass, n *check.Node) bool {
-	isStandalone := slices.Equal(p.Cluster.Intent.InitialVoters, []int32{n.NodeID})
-	return isStandalone && !n.HasMetadataRecords() && !n.IsOnlyController()
+	if !slices.Equal(p.Cluster.Intent.InitialVoters, []int32{n.NodeID}) {
+		return false
+	}
+	if n.HasMetadataRecords() {
+		return false // the voters in its log apply, and not the quorum flag
+	}
+	return !n.IsOnlyController()
 }
 
 func checkStandaloneBootstrap(p *check.Pass, n *check.Node) {
@@ -145,9 +150,15 @@ func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
 
 	// The other fixes apply to a former sole voter that leads next to the voters that were added.
 	wasSoleVoter := len(split.Rival.Voters) == 1 && split.Leader.Voter(split.Rival.LeaderID) != nil
-	isCompared := split.Coverage != copies.Unproven
-	if !wasSoleVoter || split.Leader.IsDynamic() || !isCompared {
+	if !wasSoleVoter {
 		return f
+	}
+	if split.Leader.IsDynamic() {
+		return f // the steps rely on controller.quorum.voters
+	}
+	isCompared := split.Coverage != copies.Unproven
+	if !isCompared {
+		return f // nothing shows what discarding one side would lose
 	}
 	observed := risky.Observed{risky.DivergedTopicsAreKnown: isCompared}
 

@@ -110,10 +110,15 @@ func topicGapFinding(p *check.Pass, gap topicGap) finding.Finding {
 // voters stopped and has the commands of f. The log comparison must not be nil.
 func findSameRecovery(p *check.Pass, f finding.Finding) (finding.Finding, bool) {
 	return sliceutil.Find(p.Predictions(), func(earlier finding.Finding) bool {
-		mayStart := func(id int32) bool { return !earlier.Prohibits(finding.Start(id)) }
-		return earlier.Severity == finding.Error &&
-			slices.Equal(text.Strings(earlier.Commands()), text.Strings(f.Commands())) &&
-			!slices.ContainsFunc(p.Cluster.LogComparison.Value.UnsafeVoters, mayStart)
+		if earlier.Severity != finding.Error {
+			return false // a warning cannot stand in for f
+		}
+		for _, id := range p.Cluster.LogComparison.Value.UnsafeVoters {
+			if !earlier.Prohibits(finding.Start(id)) {
+				return false // only f would keep this voter stopped
+			}
+		}
+		return slices.Equal(text.Strings(earlier.Commands()), text.Strings(f.Commands()))
 	})
 }
 
@@ -122,15 +127,34 @@ func findSameRecovery(p *check.Pass, f finding.Finding) (finding.Finding, bool) 
 // of checkVoterDirectoryID has the order of the starts. The log comparison must not be nil.
 func onlyLacksVotes(p *check.Pass) bool {
 	comparison := p.Cluster.LogComparison.Value
-	mayVote := func(id int32) bool {
-		return !slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool {
-			voter := n.Log.State.Voters[id]
-			return n.NodeID == id && n.HasMetadataRecords() && voter != nil && !n.HasDirectoryOf(voter)
-		})
+	if comparison.Diverged {
+		return false // either branch may have committed records, so no order of starts is safe
 	}
-	hasSafeOrder := !comparison.Diverged && len(comparison.SafeVoters) > 0
-	isReported := p.Predicts(voterDirectoryIDDiffers)
-	return hasSafeOrder && isReported && !slices.ContainsFunc(comparison.UnsafeVoters, mayVote)
+	if len(comparison.SafeVoters) == 0 {
+		return false // no majority has every committed record
+	}
+	for _, id := range comparison.UnsafeVoters {
+		if !rejectsVoteRequests(p.AllNodes, id) {
+			return false // it could help to elect a leader that lacks records
+		}
+	}
+	return p.Predicts(voterDirectoryIDDiffers) // otherwise, no finding has the order of the starts
+}
+
+// rejectsVoteRequests reports whether the own metadata log of the voter with the given ID excludes its disk.
+func rejectsVoteRequests(nodes []*check.Node, id int32) bool {
+	for _, n := range nodes {
+		if n.NodeID != id {
+			continue
+		}
+		if !n.HasMetadataRecords() {
+			continue // it has not learned the voters yet
+		}
+		if voter := n.Log.State.Voters[id]; voter != nil && !n.HasDirectoryOf(voter) {
+			return true
+		}
+	}
+	return false
 }
 
 // topicsNeverSeen returns the names of the topics in the log of other that the log of

@@ -45,9 +45,17 @@ func checkVoterDirectoryID(p *check.Pass, n *check.Node) {
 	state, _ := infer.NewestState(p, n)
 	voter := state.Voters[n.NodeID]
 
-	// The leader's view of the quorum already has a finding about an observer.
-	if !n.IsController() || n.Version < release.V3_9 || voter == nil || n.Facts.IsObserver || infer.IsReplaced(p, n) {
+	if !n.IsController() || voter == nil {
 		return
+	}
+	if n.Version < release.V3_9 {
+		return // only dynamic quorums identify a voter by its directory (KIP-853)
+	}
+	if n.Facts.IsObserver {
+		return // the leader's view of the quorum already has a finding about an observer
+	}
+	if infer.IsReplaced(p, n) {
+		return // the fixes would make the old disks a voter again
 	}
 
 	dir := n.MetadataDirectory()

@@ -71,10 +71,18 @@ func checkLeaderHasHistory(p *check.Pass, n *check.Node) {
 }
 
 // hasOtherVoters reports whether n is a controller whose quorum has other members than in its last run.
-// The disk of another cluster has that cluster's voters, and restoring those would dismantle this one.
 func hasOtherVoters(p *check.Pass, n *check.Node) bool {
-	return n.IsController() && n.Facts.HasChangedVoters() && !isRenumberedOnlyVoter(n) &&
-		!clusterrules.HasForeignDisk(p, n)
+	if !n.IsController() {
+		return false // a broker does not vote
+	}
+	if !n.Facts.HasChangedVoters() {
+		return false
+	}
+	if isRenumberedOnlyVoter(n) {
+		return false // the same machine remains the whole quorum
+	}
+	// The disk of another cluster has that cluster's voters, and restoring those would dismantle this one.
+	return !clusterrules.HasForeignDisk(p, n)
 }
 
 // isRenumberedOnlyVoter reports whether n was the only voter and remains so with a new ID. It then

@@ -51,12 +51,25 @@ func withLogRepair(p *check.Pass, n *check.Node, f finding.Finding) finding.Find
 }
 
 // catchesUpAfterElection reports whether the compared logs show that the other voters can elect a leader
-// with every committed record, and that the node then only has to start. A broker does not qualify,
-// because it can mark replicas as stray while its metadata is incomplete.
+// with every committed record, and that the node then only has to start.
 func catchesUpAfterElection(p *check.Pass, n *check.Node) bool {
 	comparison := p.Cluster.LogComparison.Value
-	return comparison != nil && len(comparison.SafeVoters) > 0 && slices.Contains(comparison.UnsafeVoters, n.NodeID) &&
-		!n.IsBroker() && !n.Facts.IsAlreadyUp() && !n.Log.Survey.FailsToLoad()
+	if comparison == nil {
+		return false
+	}
+	if len(comparison.SafeVoters) == 0 {
+		return false // no voter is known to have every committed record
+	}
+	if !slices.Contains(comparison.UnsafeVoters, n.NodeID) {
+		return false // the advice of the comparison would not hold this node back
+	}
+	if n.IsBroker() {
+		return false // it can mark replicas as stray while its metadata is incomplete
+	}
+	if n.Facts.IsAlreadyUp() {
+		return false // an order of starts does not repair a node that is running
+	}
+	return !n.Log.Survey.FailsToLoad() // Kafka fetches nothing until it has loaded the log
 }
 
 // withLeaderLogFix returns f with the steps that replace the node's metadata log with the leader's, if

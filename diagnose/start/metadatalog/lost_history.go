@@ -34,12 +34,20 @@ var LostHistoryCheck = &check.Check{
 func checkLostHistory(p *check.Pass) {
 	var holders []*check.Node
 	for _, n := range p.AllNodes {
-		comparison := n.Facts.LeaderComparison
-		if clusterrules.HasForeignDisk(p, n) || infer.HasRejectedLog(p, n) || reportIfReplaced(p, n) ||
-			hasVoterAdvice(n) {
-			continue
+		if clusterrules.HasForeignDisk(p, n) {
+			continue // the history of another cluster is not one that this leader has lost
+		}
+		if infer.HasRejectedLog(p, n) {
+			continue // nothing shows that the log is the node's own, so no fix may restore it
+		}
+		if reportIfReplaced(p, n) {
+			continue // no repair may prepare these disks for a start
+		}
+		if hasVoterAdvice(n) {
+			continue // the finding about the voters has the comparison
 		}
 
+		comparison := n.Facts.LeaderComparison
 		subject := advice.LeaderHasMetadataSubject(n)
 		result := comparison.Value
 		switch {
@@ -84,13 +92,22 @@ func reportReturnedHolder(p *check.Pass, n *check.Node) {
 // in common with the leader. The comparison with the leader must be known.
 func holdsLostHistory(n *check.Node) bool {
 	result := n.Facts.LeaderComparison.Value
-	return result.Coverage == copies.OtherHistory || (result.LacksHistory() && hasReplicaOfLostTopic(n))
+	if result.Coverage == copies.OtherHistory {
+		return true // the leader began with an empty log
+	}
+	if !result.LacksHistory() {
+		return false
+	}
+	return hasReplicaOfLostTopic(n) // without a replica, the node has no topic records to lose
 }
 
 // hasVoterAdvice reports whether the finding about a node's changed voters has the comparison.
 func hasVoterAdvice(n *check.Node) bool {
-	exitsForVoters := n.Log.Survey.HasKind(survey.VotersDiffer)
-	return n.Facts.HasChangedVoters() && (n.IsController() || exitsForVoters)
+	if !n.Facts.HasChangedVoters() {
+		return false
+	}
+	// A broker gets that finding only from a Kafka version that exits because of the change.
+	return n.IsController() || n.Log.Survey.HasKind(survey.VotersDiffer)
 }
 
 // hasReplicaOfLostTopic reports whether a topic that the leader lacks was committed. A metadata log

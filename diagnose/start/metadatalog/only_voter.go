@@ -66,36 +66,90 @@ func LostOnlyLogHazard(cluster *facts.Cluster) (hazard check.Hazard, found bool)
 // replicasWithoutOnlyLog decides whether a node is the only voter, and has replicas but no usable
 // metadata log. It returns the sorted names of the replicas whose metadata is lost, or nil.
 func replicasWithoutOnlyLog(p *check.Pass, n *check.Node) []string {
-	isOwnQuorum := n.IsBroker() && n.IsOnlyVoter() && !p.Cluster.LiveMetadata.Known()
-	if !isOwnQuorum || !n.Facts.MetadataLog.Known() || infer.MayHaveLogElsewhere(n) || infer.HasZooKeeperDisk(n) {
+	if !dependsOnOwnLog(p, n) {
 		return nil
 	}
 
 	// checkOnlyCopy and withLogRepair cover the records that are still on the disk.
-	isEmpty := !n.HasMetadataRecords() && n.Log.Loss == nil && len(n.Log.RedundantSnapshots) == 0
-	lacksSegments := n.Log.HasOnlySnapshots && !n.Log.Survey.FailsToLoad() || n.Log.Loss != nil && n.Log.Loss.IsMissing
-	if !isEmpty && !lacksSegments {
+	isEmpty := hasNoTraceOfLog(n)
+	if !isEmpty && !lacksSegments(n) {
 		return nil
 	}
 
 	// Among other nodes, the election decides, unless this node will certainly win it with an empty log.
-	winsElection := isEmpty && infer.ElectsItself(n) && !n.Exits() &&
-		!slices.ContainsFunc(n.Facts.Directories, (*facts.Directory).NeedsFormatting)
-	if hasOtherNodes(p, n) && !winsElection {
+	if hasOtherNodes(p, n) && !winsWithEmptyLog(n) {
 		return nil
 	}
 
 	// Records that were certainly written can have changed any topic, for example by raising its retention.
 	// Without that proof, a snapshot is usable unless topic records are newer than the snapshot.
-	concernsAll := isEmpty || infer.LosesOnlyCopy(n) && len(forgottenVoters(n)) == 0
+	hasLostRecords := infer.LosesOnlyCopy(n) && len(forgottenVoters(n)) == 0
+	concernsAll := isEmpty || hasLostRecords
 	var names []string
 	for r := range infer.ReplicasIn(n.LoadedDirectories()) {
-		if concernsAll || r.HasRecords && !isInOwnLog(n, r.Replica) {
+		isNewerThanLog := r.HasRecords && !isInOwnLog(n, r.Replica)
+		if concernsAll || isNewerThanLog {
 			names = append(names, r.Name)
 		}
 	}
 	slices.Sort(names)
 	return names
+}
+
+// dependsOnOwnLog reports whether the metadata of a node's replicas can come only from the metadata log
+// that was read.
+func dependsOnOwnLog(p *check.Pass, n *check.Node) bool {
+	if !n.IsBroker() {
+		return false // it has no replicas
+	}
+	if !n.IsOnlyVoter() {
+		return false // another voter may have the metadata
+	}
+	if p.Cluster.LiveMetadata.Known() {
+		return false // a leader has answered, and the replicas are compared with its metadata
+	}
+	if !n.Facts.MetadataLog.Known() {
+		return false // a log that could not be read is not lost
+	}
+	if infer.MayHaveLogElsewhere(n) {
+		return false
+	}
+	return !infer.HasZooKeeperDisk(n) // the metadata of such replicas is in ZooKeeper
+}
+
+// hasNoTraceOfLog reports whether nothing is left of a node's metadata log.
+func hasNoTraceOfLog(n *check.Node) bool {
+	if n.HasMetadataRecords() {
+		return false
+	}
+	if n.Log.Loss != nil {
+		return false // other files show how far the log reached
+	}
+	return len(n.Log.RedundantSnapshots) == 0 // a corrupt snapshot can hide intact records
+}
+
+// lacksSegments reports whether segments of a node's metadata log are missing, and not merely corrupt.
+func lacksSegments(n *check.Node) bool {
+	if n.Log.Loss != nil && n.Log.Loss.IsMissing {
+		return true
+	}
+	// A log that fails to load has a finding of its own.
+	return n.Log.HasOnlySnapshots && !n.Log.Survey.FailsToLoad()
+}
+
+// winsWithEmptyLog reports whether a node will certainly become the quorum leader without any metadata.
+func winsWithEmptyLog(n *check.Node) bool {
+	if !hasNoTraceOfLog(n) {
+		return false
+	}
+	if !infer.ElectsItself(n) {
+		return false // it has lost the voters of a dynamic quorum together with the log
+	}
+	if n.Exits() {
+		return false
+	}
+	// Kafka exits before the election if a directory is not formatted.
+	return !slices.ContainsFunc(n.Facts.Directories, (*facts.Directory).NeedsFormatting)
 }
 
 // hasOtherNodes reports whether other nodes than n were passed, or are in its metadata log.

@@ -172,8 +172,11 @@ func mayBeCopyWithoutTopicData(p *check.Pass, n *check.Node) bool {
 	// Bare directories are no less likely to be copies if the controllers' disks were passed too.
 	isBare := n.Facts.MayHaveOtherDirectories && !n.Facts.IsRemote
 	isOffline := p.MetadataSource == check.FromOwnCopy || isBare && p.MetadataSource == check.FromElectedLeader
-	if !mayBeCopy || !isOffline || n.ReplicaCount() == 0 {
+	if !mayBeCopy || !isOffline {
 		return false
+	}
+	if n.ReplicaCount() == 0 {
+		return false // a copy keeps the partition directories, so this disk is empty
 	}
 	for r := range infer.ReplicasIn(n.Facts.Directories) {
 		if !r.HasNoSegment || !r.HasNoIndex {

@@ -146,13 +146,19 @@ func mayGetDiskBack(n *check.Node, metadata *image.Image) bool {
 	}
 
 	// A failed or foreign disk hides its ID, and Kafka does not recreate replicas next to one.
-	if len(n.Offline) > 0 || n.IsFaulty(facts.KindDirectories) || !lacksRegisteredDirectory(n, metadata) {
+	if len(n.Offline) > 0 || n.IsFaulty(facts.KindDirectories) {
 		return false
 	}
-	return !slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
+	if !lacksRegisteredDirectory(n, metadata) {
+		return false
+	}
+	for _, dir := range n.DataDirectories() {
 		id := dir.Meta.Value.DirectoryID
-		return id == nil || !slices.Contains(metadata.Brokers[n.NodeID].Directories, *id)
-	})
+		if id == nil || !slices.Contains(metadata.Brokers[n.NodeID].Directories, *id) {
+			return false // the operator has formatted this directory as the replacement
+		}
+	}
+	return true
 }
 
 // mayHaveOnAbsentDisk reports whether the broker's replica of a partition was in a log directory
@@ -162,5 +168,11 @@ func mayHaveOnAbsentDisk(n *check.Node, topic *image.Topic, partition *image.Par
 	if _, isPresent := n.FindReplica(name); isPresent {
 		return false
 	}
-	return mayGetDiskBack(n, metadata) && lostDirectoryOf(n, partition, metadata) && !isDeleting(n, name)
+	if !mayGetDiskBack(n, metadata) {
+		return false
+	}
+	if !lostDirectoryOf(n, partition, metadata) {
+		return false // the replica belongs in a directory that is present
+	}
+	return !isDeleting(n, name) // the metadata may be older than the deletion
 }

@@ -123,8 +123,10 @@ func gapOfMissingReplica(
 		return diskLost
 	case isDeleting(n, name):
 		return noGap // the metadata or the checkpoints are older than the deletion
-	case hadRecords || p.MetadataSource == check.FromLiveCluster:
+	case hadRecords:
 		return recordsLost
+	case p.MetadataSource == check.FromLiveCluster:
+		return recordsLost // the other replicas may have records, and their disks are not known
 	case !p.IsPartial && len(partition.Replicas) == 1:
 		return recordsLost // no other broker could show that the partition had records
 	default:

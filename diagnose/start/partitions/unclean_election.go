@@ -43,11 +43,19 @@ func mayWinUncleanElection(
 	return isAllowed && hasLostReplica(p, n, topic, partition)
 }
 
-// hasRunningLeader reports whether there is evidence that a partition's leader is running. A leader
-// that has crashed stays in the metadata until it is fenced. If that is n itself, see notFencedYet.
+// hasRunningLeader reports whether there is evidence that a partition's leader is running.
 func hasRunningLeader(p *check.Pass, n *check.Node, partition *image.Partition) bool {
-	isSilent := partition.Leader != n.NodeID && slices.Contains(p.Cluster.SilentBrokers, partition.Leader)
-	return p.MetadataSource == check.FromLiveCluster && !partition.Offline() && !isSilent
+	if p.MetadataSource != check.FromLiveCluster {
+		return false // a log on a disk shows only who was the leader
+	}
+	if partition.Offline() {
+		return false
+	}
+	if partition.Leader == n.NodeID {
+		return true // the risk notFencedYet covers this case
+	}
+	// A leader that has crashed stays in the metadata until it is fenced.
+	return !slices.Contains(p.Cluster.SilentBrokers, partition.Leader)
 }
 
 // risksUncleanElection reports whether [mayWinUncleanElection] is true for any partition of a broker.

@@ -135,8 +135,16 @@ func mistakenPartitionFinding(n *check.Node, dir *facts.Directory, name string) 
 // isMistakenForPartition reports whether a directory only has the name of a partition, like
 // backup-20260101 or ZooKeeper's version-2 (seen on 3.9.2 and 4.3.1).
 func isMistakenForPartition(p *check.Pass, r *facts.Replica) bool {
-	hasKafkaFiles := !r.HasNoSegment || r.TopicID != clusterid.Zero
-	return !hasKafkaFiles && p.Metadata != nil && p.Metadata.Topics.ByName(r.Topic) == nil
+	if !r.HasNoSegment {
+		return false // it may hold records
+	}
+	if r.TopicID != clusterid.Zero {
+		return false // Kafka wrote its partition.metadata
+	}
+	if p.Metadata == nil {
+		return false // nothing shows that there is no such topic
+	}
+	return p.Metadata.Topics.ByName(r.Topic) == nil
 }
 
 // reportBadFiles records how Kafka reacts to files that it cannot load, which all have the same fault.

@@ -13,11 +13,16 @@ import (
 
 // hasBadFile reports whether the file of a replica with the given name has one of the faults.
 func hasBadFile(r check.StoredReplica, name string, faults ...facts.FileFault) bool {
-	return slices.ContainsFunc(r.Dir.Contents.Value.BadFiles, func(file facts.BadFile) bool {
-		// Thousands of files can be bad, so the cheap tests come first.
-		return slices.Contains(faults, file.Fault) && strings.Contains(file.Path, r.Name) &&
-			filepath.Base(file.Path) == name && filepath.Base(filepath.Dir(file.Path)) == r.Name
-	})
+	// Thousands of files can be bad, so the cheap tests come first.
+	for _, file := range r.Dir.Contents.Value.BadFiles {
+		if !slices.Contains(faults, file.Fault) || !strings.Contains(file.Path, r.Name) {
+			continue
+		}
+		if filepath.Base(file.Path) == name && filepath.Base(filepath.Dir(file.Path)) == r.Name {
+			return true
+		}
+	}
+	return false
 }
 
 func replicaNames(replicas []check.StoredReplica) []string {

@@ -292,7 +292,13 @@ func wasDeleted(p *check.Pass, n *check.Node, topicID clusterid.ID) bool {
 	// Such a quorum lacks the broker's registration.
 	ownRegistration := own.Brokers[n.NodeID]
 	registration := p.Metadata.Brokers[n.NodeID]
-	return ownRegistration != nil && registration != nil && registration.Epoch >= ownRegistration.Epoch
+	if ownRegistration == nil {
+		return false // nothing ties the two logs together
+	}
+	if registration == nil {
+		return false
+	}
+	return registration.Epoch >= ownRegistration.Epoch
 }
 
 // wasOnOtherBroker reports whether a log directory belonged to one of the brokers that a
@@ -322,8 +328,13 @@ func mayBeLastCopy(p *check.Pass, n *check.Node, stray strayCandidate) bool {
 	}
 
 	partition, exists := p.Metadata.Topics.ByName(stray.Topic).Partition(stray.Partition)
-	canCopyFromLeader := exists && stray.cause == missingTopicID && infer.HasRunningCandidate(p, n, &partition)
-	return !canCopyFromLeader
+	if !exists {
+		return true // no other broker keeps a replica of an unknown partition
+	}
+	if stray.cause != missingTopicID {
+		return true // the records may be other than those of the partition with this name
+	}
+	return !infer.HasRunningCandidate(p, n, &partition) // the broker copies the records from a leader
 }
 
 // describeStrays returns a finding about some replicas. verb is "will" or "may".

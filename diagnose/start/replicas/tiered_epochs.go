@@ -267,15 +267,32 @@ func epochFileOf(r check.StoredReplica) string {
 func findEqualReplica(p *check.Pass, n *check.Node, r check.StoredReplica) (*check.Node, []metalog.EpochStart) {
 	for _, other := range p.Nodes {
 		peer, exists := other.FindReplica(r.Name)
-		if other == n || !exists || len(peer.Epochs) == 0 || epochLossOf(peer) != epochsIntact {
-			continue
-		}
-		hasSameLastEpoch := !r.HasRecords || r.LastBatchEpoch == epochBefore(&peer.Replica, peer.EndOffset)
-		if peer.TopicID == r.TopicID && peer.EndOffset == r.EndOffset && hasSameLastEpoch {
+		if other != n && exists && canLendEpochs(peer, r) {
 			return other, peer.Epochs
 		}
 	}
 	return nil, nil
+}
+
+// canLendEpochs reports whether the leader epochs of peer are intact, and describe the log of r too.
+func canLendEpochs(peer, r check.StoredReplica) bool {
+	if len(peer.Epochs) == 0 {
+		return false
+	}
+	if epochLossOf(peer) != epochsIntact {
+		return false
+	}
+	if peer.TopicID != r.TopicID {
+		return false // one of them belongs to an earlier topic with the same name
+	}
+	if peer.EndOffset != r.EndOffset {
+		return false // the longer log may have epochs that the other lacks
+	}
+	if !r.HasRecords {
+		return true // no local record can contradict the epochs
+	}
+	// Logs of the same length have diverged if different leaders wrote their last records.
+	return r.LastBatchEpoch == epochBefore(&peer.Replica, peer.EndOffset)
 }
 
 // epochBefore returns the leader epoch of a replica's last record before an offset, or -1 if

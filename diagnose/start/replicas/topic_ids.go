@@ -14,11 +14,17 @@ import (
 )
 
 // isMislabeled reports whether a replica has the name of one topic and the ID of another. Kafka never
-// renames a topic, so even outdated metadata proves the fault. A copy such as old-orders-0 does not
-// count, because the broker starts normally with it (seen on 3.9.2 and 4.3.1).
+// renames a topic, so even outdated metadata proves the fault.
 func isMislabeled(p *check.Pass, r *facts.Replica) bool {
 	owner := p.Metadata.Topics.ByID(r.TopicID)
-	return owner != nil && owner.Name != r.Topic && p.Metadata.Topics.ByName(r.Topic) != nil
+	if owner == nil {
+		return false // strayCauseOf judges an unknown ID
+	}
+	if owner.Name == r.Topic {
+		return false
+	}
+	// The broker starts normally with a copy such as old-orders-0 (seen on 3.9.2 and 4.3.1).
+	return p.Metadata.Topics.ByName(r.Topic) != nil
 }
 
 // mislabeledFinding returns an error about replicas that have the ID of a topic with another name.

@@ -145,10 +145,15 @@ func blockUnlessVoter(p *check.Pass, n *check.Node, hazard check.Hazard) {
 // mayLackOnlyTail reports whether a crash can explain that the node's metadata log is older than
 // its replicas. A broker flushes that log only at a clean shutdown.
 func mayLackOnlyTail(n *check.Node) bool {
-	hasCrashed := slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
+	if infer.HasIncompleteLog(n) {
+		return false // more than the end is missing
+	}
+	if n.Log.HasTornTail {
+		return true // a write was interrupted
+	}
+	return slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
 		return dir.UsedByBroker && !dir.CleanShutdown
 	})
-	return !infer.HasIncompleteLog(n) && (hasCrashed || n.Log.HasTornTail)
 }
 
 // replicasAheadOfLog returns the replicas that the node may have received after the end of its
