@@ -147,10 +147,15 @@ func (r *Request) readNode(ctx context.Context) *facts.Cluster {
 }
 
 // isRefusal reports whether an error from planning means that the node cannot be formatted in its present
-// state. Another process that works on the same directories is no reason to refuse.
+// state.
 func isRefusal(err error) bool {
-	_, isBlocked := errors.AsType[*decisionError](err)
-	return isBlocked || fault.KindOf(err) == fault.Conflict && !isConcurrentRun(err)
+	if _, isBlocked := errors.AsType[*decisionError](err); isBlocked {
+		return true
+	}
+	if isConcurrentRun(err) {
+		return false // Run tries again
+	}
+	return fault.KindOf(err) == fault.Conflict
 }
 
 // isConcurrentRun reports whether another process is formatting the same node, or has just done so.

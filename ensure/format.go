@@ -20,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -156,16 +157,26 @@ func (r *Request) newFormatRequest(stored *facts.Node) (format.Request, error) {
 	req.Node = settings
 	req.MatchesAnyCluster = r.ExplicitClusterID() == ""
 
-	// A controller that has its metadata log is only getting another disk. It stays in its
-	// quorum, whatever the flags say about how that quorum was bootstrapped.
-	hasLog := stored.HasMetadataRecords() || stored.HasMisplacedLog()
-	supportsDynamicQuorum := version >= release.V3_9
-	if hasLog && supportsDynamicQuorum && isDynamicController(settings) {
+	if staysInDynamicQuorum(stored, settings, version) {
 		req.Standalone = false
 		req.InitialControllers = nil
 		req.NoInitialControllers = true
 	}
 	return req, nil
+}
+
+// staysInDynamicQuorum reports whether a controller must be formatted to join its quorum, whatever the
+// flags say about how that quorum was bootstrapped.
+func staysInDynamicQuorum(stored *facts.Node, settings *config.Node, version release.Release) bool {
+	if version < release.V3_9 {
+		return false // KIP-853 added dynamic quorums and their flags
+	}
+	if !isDynamicController(settings) {
+		return false
+	}
+
+	// A controller that has its metadata log is only getting another disk.
+	return stored.HasMetadataRecords() || stored.HasMisplacedLog()
 }
 
 // chooseLayout returns r.Format with the Kafka version and the layout to format for, or an

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/online"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/diagnose/start"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -105,17 +106,7 @@ func (r *Request) resolveAuto(
 // The fix is empty if the node needs no such step. stored is the node before it is formatted.
 func (r *Request) stepToBecomeVoter(stored *facts.Node, req *format.Request) finding.Fix {
 	node := req.Node
-	keepsIdentity := slices.ContainsFunc(stored.Directories, func(dir *facts.Directory) bool {
-		return dir.Path == node.MetadataLogDir && !dir.NeedsFormatting()
-	})
-
-	// A voter that has lost only its meta.properties gets its directory ID back from its log.
-	log := stored.MetadataLog
-	isVoter := log.Known() && log.Value.EndOffset > 0 && log.Value.State.Voters[node.NodeID] != nil
-
-	isNewObserver := isDynamicController(node) && req.NoInitialControllers && !keepsIdentity && !isVoter
-	joinsAutomatically := req.Release >= release.V4_2 && node.Bool(config.AutoJoinKey)
-	if !isNewObserver || joinsAutomatically {
+	if !remainsObserver(stored, req) {
 		return finding.Fix{}
 	}
 
@@ -130,6 +121,31 @@ func (r *Request) stepToBecomeVoter(stored *facts.Node, req *format.Request) fin
 	return finding.Fixf("node %d will be an observer until it is added as a voter. After the node has started, %s.",
 		node.NodeID, run).Run(join).
 		Risky(risky.AddVoter, risky.Observed{risky.QuorumIsDynamic: isDynamicController(node)})
+}
+
+// remainsObserver reports whether req formats a controller that will not vote until the operator adds it.
+func remainsObserver(stored *facts.Node, req *format.Request) bool {
+	node := req.Node
+	if !isDynamicController(node) {
+		return false
+	}
+	if !req.NoInitialControllers {
+		return false // the node is one of the initial voters
+	}
+	if req.Release >= release.V4_2 && node.Bool(config.AutoJoinKey) {
+		return false // the controller adds itself
+	}
+	if dir := stored.Directory(node.MetadataLogDir); dir != nil && !dir.NeedsFormatting() {
+		return false // the controller keeps the directory ID that identifies it
+	}
+
+	log := stored.MetadataLog
+	if !log.Known() || log.Value.EndOffset <= 0 {
+		return true
+	}
+
+	// A voter that has lost only its meta.properties gets its directory ID back from its log.
+	return log.Value.State.Voters[node.NodeID] == nil
 }
 
 // decideBootstrap queries the other controllers if the decision depends on them. It repeats
@@ -185,19 +201,33 @@ func (e *decisionError) Error() string { return e.decision.Blockers[0].Message }
 // comes from the node's disk, which may be the wrong one.
 func (r *Request) askForClusterID(cluster *facts.Cluster) {
 	node := cluster.Nodes[0]
-	if r.Format.ClusterID == quorum.Auto && node.ClusterID() != "" && !node.Settings().IsOnlyController() {
-		cluster.ReportedClusterIDs = online.QueryClusterIDs(r.Env.Connector, node.Settings())
+	if r.Format.ClusterID != quorum.Auto {
+		return // the checks compare the disk with --cluster-id
 	}
+	if node.ClusterID() == "" {
+		return // the ID will come from the controllers
+	}
+	if node.Settings().IsOnlyController() {
+		return // there is no other controller to query
+	}
+	cluster.ReportedClusterIDs = online.QueryClusterIDs(r.Env.Connector, node.Settings())
 }
 
 // askForClusterIDBeforeFormatting sets cluster.ReportedClusterIDs if a directory is about to get the ID
 // from the command line, and the controllers have just answered. Their metadata does not contain the ID.
 func (r *Request) askForClusterIDBeforeFormatting(cluster *facts.Cluster) {
 	node := cluster.Nodes[0]
-	willFormat := slices.ContainsFunc(node.Directories, func(dir *facts.Directory) bool { return dir.WillBeFormatted })
-	storesGivenID := willFormat && r.ExplicitClusterID() != ""
-	if !storesGivenID || !cluster.LiveMetadata.Known() || cluster.ReportedClusterIDs.Known() {
+	if len(infer.PlannedDirectories(node)) == 0 {
 		return
+	}
+	if r.ExplicitClusterID() == "" {
+		return // the ID comes from the disk or from the controllers; see askForClusterID
+	}
+	if !cluster.LiveMetadata.Known() {
+		return
+	}
+	if cluster.ReportedClusterIDs.Known() {
+		return // an earlier round of the wait has the answer
 	}
 	if ids := online.QueryClusterIDs(r.Env.Connector, node.Settings()); ids.Known() { // old versions report no ID
 		cluster.ReportedClusterIDs = ids

@@ -50,8 +50,11 @@ func (r *Request) readRecoveryMarker() *RecoveryMarker {
 // cluster. Afterward, the marker must not excuse another loss. m may be nil.
 func (m *RecoveryMarker) isInEffect(cluster *facts.Cluster) bool {
 	node := cluster.Nodes[0]
-	if m == nil || !node.MetadataLog.Known() {
+	if m == nil {
 		return false
+	}
+	if !node.MetadataLog.Known() {
+		return false // the log may show that the node has registered
 	}
 
 	// A broker's epoch is the offset of its registration.
@@ -65,10 +68,12 @@ func (m *RecoveryMarker) isInEffect(cluster *facts.Cluster) bool {
 
 	log := node.MetadataLog.Value
 	if log.EndOffset == 0 {
-		return cluster.LiveMetadata.Known()
+		return cluster.LiveMetadata.Known() // only the controllers can show that the node has not registered
 	}
-	isRolledBack := log.EndEpoch < m.Epoch
-	return !isRolledBack && !hasRegistered(log.State)
+	if log.EndEpoch < m.Epoch {
+		return false // the log has been replaced with one from before the recovery
+	}
+	return !hasRegistered(log.State)
 }
 
 // policy returns the operator's instructions, including those of a recovery. marker may be nil.

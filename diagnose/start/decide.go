@@ -166,12 +166,10 @@ func splitByHarm(
 		}
 	}
 
-	// A check for hazards that could not run is a hazard itself. The exception is an ordinary
-	// restart, in which the node has its own disks and no recovery is under way.
+	// A check for hazards that could not run is a hazard itself, except in an ordinary restart.
 	if len(report.FailedGuards) > 0 {
-		n := cluster.Nodes[0]
-		failure := failedGuardHazard(n, report.FailedGuards[0])
-		if storage.HasVerifiedDisks(cluster, n) && !policy.IsRecovering {
+		failure := failedGuardHazard(cluster.Nodes[0], report.FailedGuards[0])
+		if isOrdinaryRestart(cluster, policy) {
 			warnings = append(warnings, advice.AsWarning(failure.Finding))
 		} else {
 			hazards = append(hazards, failure)
@@ -180,22 +178,37 @@ func splitByHarm(
 	return hazards, warnings
 }
 
+// isOrdinaryRestart reports whether the only node in cluster starts on the disks that it last ran with.
+func isOrdinaryRestart(cluster *facts.Cluster, policy Policy) bool {
+	if policy.IsRecovering {
+		return false // the recovered metadata may not match the replicas
+	}
+	return storage.HasVerifiedDisks(cluster, cluster.Nodes[0])
+}
+
 // futileFormattingHazard returns the fault that makes Kafka exit, if ensure is about to format a
 // directory of a node that has already run. The new directory ID would outlast the mistake, and
 // most checks for hazards do not apply to a node that exits.
 func futileFormattingHazard(n *facts.Node, report *check.Report) (hazard check.Hazard, found bool) {
 	planned := infer.PlannedDirectories(n)
-	if len(planned) == 0 || !infer.WasEverStarted(n) {
+	if len(planned) == 0 {
 		return check.Hazard{}, false
+	}
+	if !infer.WasEverStarted(n) {
+		return check.Hazard{}, false // a new node has no earlier directory ID to lose
 	}
 
 	exitRules := sliceutil.Map(report.Nodes, func(o check.NodeOutcome) string { return o.ExitRule })
 	cause, found := sliceutil.Find(report.Findings, func(f finding.Finding) bool {
 		return slices.Contains(exitRules, f.Rule)
 	})
-	if !found || slices.ContainsFunc(report.Hazards, func(h check.Hazard) bool { return h.Duplicates(cause) }) {
+	if !found {
 		return check.Hazard{}, false
 	}
+	if slices.ContainsFunc(report.Hazards, func(h check.Hazard) bool { return h.Duplicates(cause) }) {
+		return check.Hazard{}, false // the fault already blocks the node
+	}
+
 	cause.Why += " Until this is fixed, kraftctl will not format " + text.JoinFirstTen(planned) + "."
 	return check.Hazard{Finding: cause, Affected: planned}, true
 }

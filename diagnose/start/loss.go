@@ -17,7 +17,16 @@ func IsSafe(report *check.Report) bool {
 
 // IsUnsafe reports whether a finding forbids a start, or predicts a loss of records or metadata.
 func IsUnsafe(f finding.Finding) bool {
-	predictsLoss := f.Impact >= finding.Danger || check.HasRule(f, partitions.UnflushedRecords) ||
-		check.HasRule(f, metadatalog.SnapshotVotersDiffer)
-	return f.Prohibits(finding.Start()) || predictsLoss && f.Severity > finding.Info
+	if f.Prohibits(finding.Start()) {
+		return true
+	}
+	if f.Severity <= finding.Info {
+		return false // the finding asks for no action
+	}
+
+	// These two rules predict a loss although their impact is lower.
+	if check.HasRule(f, partitions.UnflushedRecords, metadatalog.SnapshotVotersDiffer) {
+		return true
+	}
+	return f.Impact >= finding.Danger
 }

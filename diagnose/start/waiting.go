@@ -99,21 +99,58 @@ func nodesToStop(p *check.Pass) []*check.Node {
 // mustStop decides [nodesToStop] for one node.
 func mustStop(p *check.Pass, n *check.Node, findings []finding.Finding) bool {
 	reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n.NodeID) })
-	mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
-		return f.Prohibits(finding.Stop(n.NodeID))
-	})
-	switch {
-	case len(reasons) == 0 || mustRun || infer.HasCompletedStart(n.Facts):
+	if len(reasons) == 0 {
 		return false
-	case slices.ContainsFunc(reasons, isAboutLostRecords):
-		return infer.IsWaiting(n.Facts) ||
-			infer.ShowsProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
-	default:
-		// With a quorum, any other harm has already been done.
-		isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0
-		hasNothingToLose := (n.HasMetadataRecords() || isNewDisk) && !n.Log.Survey.FailsToLoad()
-		return infer.IsWaiting(n.Facts) && p.Cluster.LeaderQuery() == nil && hasNothingToLose
 	}
+	for _, f := range findings {
+		if f.Prohibits(finding.Stop(n.NodeID)) {
+			return false // the process may hold the last copy of the metadata
+		}
+	}
+	if infer.HasCompletedStart(n.Facts) {
+		return false // the node serves clients, so the start can no longer be prevented
+	}
+
+	if slices.ContainsFunc(reasons, isAboutLostRecords) {
+		return mayBeWaiting(p, n)
+	}
+	if !infer.IsWaiting(n.Facts) {
+		return false
+	}
+	if p.Cluster.LeaderQuery() != nil {
+		return false // with a quorum, any other harm has already been done
+	}
+	return isMetadataSafeOnDisk(n)
+}
+
+// mayBeWaiting reports whether a broker has a process that will complete its start when a quorum returns.
+func mayBeWaiting(p *check.Pass, n *check.Node) bool {
+	if infer.IsWaiting(n.Facts) {
+		return true
+	}
+	if !infer.ShowsProcess(n.Facts) {
+		return false
+	}
+	if n.Facts.Readiness.Known() {
+		return false // the listeners were probed, and do not show a waiting process
+	}
+
+	// Without a quorum, a process that was started after the outage cannot have completed its start.
+	return isQuorumStopped(p)
+}
+
+// isMetadataSafeOnDisk reports whether the process of a node cannot have metadata that its disk lacks.
+func isMetadataSafeOnDisk(n *check.Node) bool {
+	if n.Log.Survey.FailsToLoad() {
+		return false // the process may have loaded the log before the damage
+	}
+	if n.HasMetadataRecords() {
+		return true
+	}
+
+	// An empty log is expected only on a new disk. Otherwise, it may have been deleted under the process.
+	isFormatted := n.MetadataDirectory().Meta.Value.DirectoryID != nil
+	return isFormatted && n.ReplicaCount() == 0
 }
 
 // prohibitsStartOf ignores a prohibition of all starts, which asks to leave the cluster as it is.
@@ -151,9 +188,13 @@ func stopWaitingFix(nodes []*check.Node, pods []*facts.Pod) finding.Fix {
 func isQuorumStopped(p *check.Pass) bool {
 	isControllerWithLog := func(n *check.Node) bool { return n.IsController() && n.HasMetadataRecords() }
 	newest := infer.MostUpToDate(p.AllNodes, isControllerWithLog)
-	if newest == nil || p.Cluster.LiveMetadata.Known() {
-		return false
+	if newest == nil {
+		return false // the voters are unknown
 	}
+	if p.Cluster.LiveMetadata.Known() {
+		return false // a leader has answered
+	}
+
 	voters := newest.EffectiveVoterIDs()
 	mayRun := sliceutil.Filter(voters, func(id int32) bool {
 		n := p.PassedNode(id)

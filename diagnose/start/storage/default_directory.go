@@ -18,8 +18,11 @@ func DefaultDirectoryHazard(cluster *facts.Cluster) (hazard check.Hazard, found 
 	n := check.NewPass(cluster).AllNodes[0]
 	path, _ := n.DefaultLogDir()
 	dir := n.Facts.Directory(path)
-	if dir == nil || !dir.NeedsFormatting() || dir.HasData {
+	if dir == nil || !dir.NeedsFormatting() {
 		return check.Hazard{}, false
+	}
+	if dir.HasData {
+		return check.Hazard{}, false // the node already uses the directory
 	}
 
 	var f finding.Finding
@@ -47,7 +50,10 @@ func DefaultDirectoryHazard(cluster *facts.Cluster) (hazard check.Hazard, found 
 // does not count, because that is where the image's users mount their volume.
 func usesKafkaDefault(n *check.Node, dir *facts.Directory) bool {
 	path, found := n.DefaultLogDir()
-	return found && path == dir.Path && !n.IsSet("log.dirs")
+	if !found || path != dir.Path {
+		return false
+	}
+	return !n.IsSet("log.dirs") // an image sets the key to its own default
 }
 
 // misreadDirectoryFinding describes a directory that the node has only because of a mistake in its settings.

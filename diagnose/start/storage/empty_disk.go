@@ -59,13 +59,21 @@ func checkEmptyDisk(p *check.Pass, n *check.Node) {
 // mayHaveLostData reports whether a node has an empty disk or has lost its metadata log, and other
 // controllers could tell whether it may start.
 func mayHaveLostData(p *check.Pass, n *check.Node) bool {
-	if isOwnQuorum(p, n) || n.Facts.HasMisplacedLog() {
+	if isOwnQuorum(p, n) {
+		return false
+	}
+	if n.Facts.HasMisplacedLog() {
+		return false // the log is not lost; see MetadataLocationCheck
+	}
+	if infer.EvidenceOfEmptiedVoter(n) != "" {
+		return true
+	}
+	if !mayHaveLostDisk(n) {
 		return false
 	}
 
 	// In a new cluster, a dedicated controller has nothing to query, because there is no leader yet.
-	hasEmptyDisk := mayHaveLostDisk(n) && (n.IsBroker() || p.Cluster.IsDeployed())
-	return hasEmptyDisk || infer.EvidenceOfEmptiedVoter(n) != ""
+	return n.IsBroker() || p.Cluster.IsDeployed()
 }
 
 // isOwnQuorum reports whether a node is the sole controller or the future leader, and so has no
@@ -81,7 +89,7 @@ func MissingClusterHazard(cluster *facts.Cluster, reason facts.Reason) (hazard c
 	p := check.NewPass(cluster)
 	n := p.Nodes[0]
 	needsLeader := n.Facts.HasUnidentifiedLog() && infer.HasPeers(p, n)
-	if n.IsOnlyVoter() && !needsLeader && reason.Cause == facts.Unreachable {
+	if !needsLeader && hasNoClusterToJoin(n, reason) {
 		return noClusterToJoinHazard(p, n), false
 	}
 
@@ -97,6 +105,16 @@ func MissingClusterHazard(cluster *facts.Cluster, reason facts.Reason) (hazard c
 	}
 	hazard.Fix = check.WithStartForbidden(hazard.Fix, n.Node)
 	return hazard, true
+}
+
+// hasNoClusterToJoin reports whether no other controller will ever report the cluster to a node.
+func hasNoClusterToJoin(n *check.Node, reason facts.Reason) bool {
+	if !n.IsOnlyVoter() {
+		return false
+	}
+
+	// Any other cause leaves it open whether a controller is running.
+	return reason.Cause == facts.Unreachable
 }
 
 // noClusterToJoinHazard explains why the only voter cannot be formatted to join a running cluster.
@@ -124,15 +142,27 @@ func noClusterToJoinHazard(p *check.Pass, n *check.Node) check.Hazard {
 // mayHaveLostDisk reports whether the node is about to format or use an empty disk that may
 // replace a lost one.
 func mayHaveLostDisk(n *check.Node) bool {
-	hasFailedDisk := len(n.Offline) > 0
-	if hasFailedDisk || infer.HasAllData(n) {
-		return false
+	if len(n.Offline) > 0 {
+		return false // the missing data may be on the failed disk, which other checks report
+	}
+	if infer.HasAllData(n) {
+		return false // an empty disk is only being added
 	}
 	if formatsEmptyDisk(n) {
 		return true
 	}
-	isStartingBroker := n.IsBroker() && !n.Exits()
-	return isStartingBroker && !n.HasMetadataRecords() && (hasNeverRunOnDisks(n) || hasOnlyIdleDisks(n))
+
+	// The disks are formatted, but a script may have formatted a replacement.
+	if !n.IsBroker() {
+		return false // a controller has only its metadata log; see infer.EvidenceOfEmptiedVoter
+	}
+	if n.Exits() {
+		return false // the broker will not register
+	}
+	if n.HasMetadataRecords() {
+		return false // the other checks compare the replicas with that log
+	}
+	return hasNeverRunOnDisks(n) || hasOnlyIdleDisks(n)
 }
 
 // hasOnlyIdleDisks reports whether a broker has run, but has neither a metadata log nor topic
@@ -158,9 +188,15 @@ func formatsEmptyDisk(n *check.Node) bool {
 // mustWaitForCluster reports whether a node with an empty disk may belong to a cluster that
 // already exists. cause is why the controllers did not provide the metadata.
 func mustWaitForCluster(p *check.Pass, n *check.Node, cause facts.Cause) bool {
-	// Formatting cannot be undone, so even a first deployment allows it only if no controller could
-	// be reached. A node that is already formatted must be able to restart in a new cluster.
-	return p.Cluster.IsDeployed() || formatsEmptyDisk(n) && cause != facts.Unreachable
+	if p.Cluster.IsDeployed() {
+		return true
+	}
+	if !formatsEmptyDisk(n) {
+		return false // a node that is already formatted must be able to restart in a new cluster
+	}
+
+	// Formatting cannot be undone, so even a first deployment allows it only if no controller could be reached.
+	return cause != facts.Unreachable
 }
 
 // emptyDiskHazard explains why a node with an empty disk or without its metadata log must wait.
@@ -211,7 +247,7 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Ha
 // waitForClusterFix returns the advice for a node that waits for a quorum leader.
 func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) finding.Fix {
 	hasRunBefore := infer.EvidenceOfEmptiedVoter(n) != ""
-	mayBeNew := reason.Cause == facts.Unreachable && !hasRunBefore && infer.EvidenceOfExistingCluster(p) == ""
+	mayBeNew := clusterMayBeNew(p, n, reason)
 
 	// One node cannot see how many controllers have lost their logs, so waiting may never end.
 	fix := finding.Fixf("Start the nodes that still have their data, then run 'kraftctl ensure' again.").
@@ -233,6 +269,17 @@ func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) findin
 		fix = advice.WithClientSettingsOption(fix)
 	}
 	return fix
+}
+
+// clusterMayBeNew reports whether nothing shows that the cluster has run. reason is why no leader has answered.
+func clusterMayBeNew(p *check.Pass, n *check.Node, reason facts.Reason) bool {
+	if reason.Cause != facts.Unreachable {
+		return false // a controller belongs to a cluster, or an error may hide that
+	}
+	if infer.EvidenceOfEmptiedVoter(n) != "" {
+		return false
+	}
+	return infer.EvidenceOfExistingCluster(p) == ""
 }
 
 // hasNeverRunOnDisks reports whether a broker has never run with its current disks. If the

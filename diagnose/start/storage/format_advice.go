@@ -22,15 +22,13 @@ func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *facts.Directory) find
 		fix = formatNewClusterFix(p, n, dir)
 	}
 
-	if n.IsOnlyVoter() && dir.Path == n.MetadataLogDir && !n.Facts.HasMisplacedLog() {
+	if heldOnlyVotersLog(n, dir) {
 		return fix.Casef("If the cluster has run before and the disk is lost").
 			Thenf("Leave the new disk empty, because no other controller has the metadata. Recover the metadata " +
 				"from a broker or a backup.").See(advice.LostLogTopic)
 	}
 
-	// Once formatted, empty controllers can elect a leader that has no metadata.
-	isControllerDisk := n.IsController() && dir.Path == n.MetadataLogDir
-	if isControllerDisk && p.Census.LacksLeader && (p.Census.HasRun || !n.IsOnlyVoter()) {
+	if mustAwaitLeader(p, n, dir) {
 		return awaitLeaderFix(p, n, fix)
 	}
 	fix = fix.Casef("If the node or the disk is new in an existing cluster")
@@ -39,6 +37,34 @@ func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *facts.Directory) find
 		fix = fix.Thenf("Set log.dirs in %s to a directory on a persistent disk.", n.SettingsLocation())
 	}
 	return fix.Then(advice.JoinClusterSteps(p, n, dir, joinFlags(n)...))
+}
+
+// heldOnlyVotersLog reports whether the empty dir is where the only voter would have had its metadata log.
+func heldOnlyVotersLog(n *check.Node, dir *facts.Directory) bool {
+	if !n.IsOnlyVoter() {
+		return false
+	}
+	if n.Facts.HasMisplacedLog() {
+		return false // the log is in another directory
+	}
+	return dir.Path == n.MetadataLogDir
+}
+
+// mustAwaitLeader reports whether the empty dir must not be formatted yet. Once formatted, empty
+// controllers can elect a leader that has no metadata.
+func mustAwaitLeader(p *check.Pass, n *check.Node, dir *facts.Directory) bool {
+	if !n.IsController() {
+		return false
+	}
+	if dir.Path != n.MetadataLogDir {
+		return false // the controller keeps its log
+	}
+	if !p.Census.LacksLeader {
+		return false
+	}
+
+	// The only voter of a new cluster has no leader to wait for.
+	return p.Census.HasRun || !n.IsOnlyVoter()
 }
 
 // awaitLeaderFix returns the options for the empty disk of a controller while the quorum has no leader.

@@ -187,8 +187,7 @@ func recreateMetaFix(
 		fix = fix.Thenf("Replace CLUSTER_ID with the cluster's ID, which is in the meta.properties of " +
 			"any broker and in old server logs.")
 	}
-	if dir.Path == n.MetadataLogDir && n.HasMetadataRecords() && infer.HasPeers(p, n) &&
-		!p.Cluster.LiveMetadata.Known() {
+	if needsLeaderToRecreateMeta(p, n, dir) && !p.Cluster.LiveMetadata.Known() {
 		fix = fix.Thenf("Start the other controllers first if they are stopped, because the next command compares " +
 			"the metadata log with the quorum leader's log.").Does(finding.StartOthers(n.NodeID)).
 			See(UnidentifiedLog.HelpTopic)
@@ -199,12 +198,29 @@ func recreateMetaFix(
 		Risky(risky.RecreateMetaProperties, risky.Observed{risky.MetaPropertiesIsLost: !dir.Meta.Value.ReadFailed})
 }
 
+// needsLeaderToRecreateMeta reports whether ensure gives dir a meta.properties only after a comparison
+// with the quorum leader's log; see [LogOriginCheck].
+func needsLeaderToRecreateMeta(p *check.Pass, n *check.Node, dir *facts.Directory) bool {
+	if dir.Path != n.MetadataLogDir {
+		return false
+	}
+	if !n.HasMetadataRecords() {
+		return false // an empty log cannot bring a foreign history
+	}
+	return infer.HasPeers(p, n)
+}
+
 // unidentifiedDirectories returns the directories that have replicas, if the node has no metadata log
 // that could show whose they are. ensure does not give such a directory a meta.properties.
 func unidentifiedDirectories(n *check.Node) []*facts.Directory {
-	hasNoLog := n.Facts.HasNoMetadataRecords() && !infer.MayHaveLogElsewhere(n)
-	if !hasNoLog || n.FormatsItself() {
+	if !n.Facts.HasNoMetadataRecords() {
 		return nil
+	}
+	if infer.MayHaveLogElsewhere(n) {
+		return nil
+	}
+	if n.FormatsItself() {
+		return nil // a ZooKeeper broker has no metadata log, and writes its own meta.properties
 	}
 	return sliceutil.Filter(n.Facts.Directories, func(dir *facts.Directory) bool {
 		return dir.Contents.Known() && dir.Contents.Value.Replicas.Len() > 0
@@ -264,7 +280,13 @@ func formerDirectoryID(metadata *image.Image, n *check.Node, dir *facts.Director
 			continue
 		}
 		id := partition.Directories[i]
-		if !id.ReservedDirectory() && n.Facts.DirectoryWithID(id) == nil && !slices.Contains(ids, id) {
+		if id.ReservedDirectory() {
+			continue // the replica is not assigned to a directory
+		}
+		if n.Facts.DirectoryWithID(id) != nil {
+			continue // Kafka rejects two directories with the same ID
+		}
+		if !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
@@ -272,8 +294,14 @@ func formerDirectoryID(metadata *image.Image, n *check.Node, dir *facts.Director
 		return clusterid.Zero, false
 	}
 	voter := metadata.Voters[n.NodeID]
-	if voter != nil && (dir.Path == n.MetadataLogDir || voter.Directory == ids[0]) {
-		return clusterid.Zero, false
+	if voter == nil {
+		return ids[0], true
+	}
+	if dir.Path == n.MetadataLogDir {
+		return clusterid.Zero, false // the ID of this directory identifies the voter
+	}
+	if voter.Directory == ids[0] {
+		return clusterid.Zero, false // the directory held the voter's metadata log
 	}
 	return ids[0], true
 }

@@ -94,8 +94,13 @@ func expectedOwner(cluster *facts.Cluster, n *facts.Node) identity.Owner {
 func HasVerifiedDisks(cluster *facts.Cluster, n *facts.Node) bool {
 	expected := expectedOwner(cluster, n)
 	for _, dir := range n.Directories {
-		isOwn := identity.Compare(dir.Meta.Value.Owner(), expected).IsConfirmed
-		if !dir.Meta.Known() || dir.WillBeFormatted || !isOwn {
+		if !dir.Meta.Known() {
+			return false
+		}
+		if dir.WillBeFormatted {
+			return false // its IDs come from the plan, and not from the disk
+		}
+		if !identity.Compare(dir.Meta.Value.Owner(), expected).IsConfirmed {
 			return false
 		}
 	}
@@ -230,17 +235,19 @@ func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
 	}
 	own := stored.Prevailing()
 
-	// One controller that agrees is enough, because the others may have the wrong disks themselves.
 	others := "its controllers"
 	stated := reportedClusterIDs(p, n)
-	isConfirmed := slices.ContainsFunc(stated, func(c identity.Claim[string]) bool {
-		return identity.SameCluster(c.Value, own)
-	})
+	for _, claim := range stated {
+		// One controller that agrees is enough, because the others may have the wrong disks themselves.
+		if identity.SameCluster(claim.Value, own) {
+			return finding.Finding{}, false
+		}
+	}
 	if len(stated) == 0 {
 		others = "other nodes"
 		stated = peerClusterIDs(p, n)
 	}
-	if isConfirmed || len(stated) == 0 || stated.Prevailing() == own {
+	if len(stated) == 0 || stated.Prevailing() == own {
 		return finding.Finding{}, false
 	}
 
@@ -264,13 +271,12 @@ func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
 // withFormatAgain puts the steps that give an unused node another cluster ID before fix. It returns
 // fix unchanged if the node may have data.
 func withFormatAgain(p *check.Pass, fix finding.Fix, n *check.Node, clusterID string) finding.Fix {
-	mayHaveReplicas := n.IsBroker() && slices.ContainsFunc(n.DataDirectories(), func(dir *facts.Directory) bool {
-		return !dir.Contents.Known() || dir.Contents.Value.Replicas.Len()+len(dir.Contents.Value.Inactive) > 0
-	})
-	hasEmptyLog := n.Facts.HasNoMetadataRecords() && infer.EvidenceOfEarlierLeader(n) == ""
-	isUnused := hasEmptyLog && !mayHaveReplicas && !n.Facts.HasMisplacedLog()
-	if !isUnused || !n.Facts.HasConfigFile() {
+	isUnused := isUnusedNode(n)
+	if !isUnused {
 		return fix
+	}
+	if !n.Facts.HasConfigFile() {
+		return fix // the commands need the file
 	}
 
 	again := finding.Casef("If %s is new and should join cluster %s", n.Title(), clusterID).
@@ -286,7 +292,7 @@ func withFormatAgain(p *check.Pass, fix finding.Fix, n *check.Node, clusterID st
 
 		// ensure would wait for a cluster that has yet to start.
 		format := advice.EnsureCommand(n, clusterID, n.Version.String())
-		if len(p.Controllers()) > 0 && !p.Cluster.LiveMetadata.Known() && infer.EvidenceOfExistingCluster(p) == "" {
+		if hasClusterNeverRun(p) {
 			format = advice.FormatCommand(n, clusterID, n.Version.String())
 		}
 		again = again.Thenf("Rename meta.properties.").Run(finding.Sequence(renames...)).
@@ -295,6 +301,43 @@ func withFormatAgain(p *check.Pass, fix finding.Fix, n *check.Node, clusterID st
 	return again.Does(finding.Format(n.NodeID)).
 		Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: isUnused}).
 		Casef("Otherwise").Then(fix)
+}
+
+// isUnusedNode reports whether a node is known to have neither metadata records nor replicas.
+func isUnusedNode(n *check.Node) bool {
+	if !n.Facts.HasNoMetadataRecords() {
+		return false
+	}
+	if infer.EvidenceOfEarlierLeader(n) != "" {
+		return false // the log is empty because it was lost
+	}
+	if n.Facts.HasMisplacedLog() {
+		return false // the records are in another directory
+	}
+	if !n.IsBroker() {
+		return true
+	}
+
+	for _, dir := range n.DataDirectories() {
+		if !dir.Contents.Known() {
+			return false
+		}
+		if dir.Contents.Value.Replicas.Len()+len(dir.Contents.Value.Inactive) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// hasClusterNeverRun reports whether the disks of the controllers show a cluster that has yet to start.
+func hasClusterNeverRun(p *check.Pass) bool {
+	if len(p.Controllers()) == 0 {
+		return false // the empty disk of a broker proves nothing
+	}
+	if p.Cluster.LiveMetadata.Known() {
+		return false // a leader has answered
+	}
+	return infer.EvidenceOfExistingCluster(p) == ""
 }
 
 // rejectOtherNode reports a directory whose node ID differs from node.id.
