@@ -75,10 +75,13 @@ func mayHaveRunAfter(created time.Time, own *copies.Copy, registration *image.Br
 		return true
 	}
 
-	// The controller fences a broker that sends no heartbeats. Without the broker's own log, a
-	// start and a later stop cannot be ruled out.
-	logContinued := logTime.Sub(created) > heartbeatGrace
-	return logContinued && (!registration.Fenced || own == nil)
+	if logTime.Sub(created) <= heartbeatGrace {
+		return false // the controller may not have noticed the stop yet
+	}
+	if own == nil {
+		return true // without the broker's own log, a start and a later stop cannot be ruled out
+	}
+	return !registration.Fenced // the controller fences a broker that sends no heartbeats
 }
 
 // staleBackupsOf returns the stale backups of the given brokers.

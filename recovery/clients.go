@@ -139,8 +139,10 @@ func (p *Plan) RequiresClientRestart() bool {
 
 // MayRestoreCredentials reports whether the recovered metadata may predate a revocation.
 func (p *Plan) MayRestoreCredentials() bool {
-	hasOldMetadata := p.Rebuild == nil && len(p.Strays) == 0
-	return hasOldMetadata && (!p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain)
+	if p.Rebuild != nil || len(p.Strays) > 0 {
+		return false // such a plan restores no users at all
+	}
+	return !p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain
 }
 
 // WhyRestartClients is the sentence that explains [Plan.RequiresClientRestart].

@@ -44,11 +44,18 @@ func (p *retentionPlanner) groupCompactedTopics(names []string) []CompactedTopic
 	var groups []CompactedTopics
 	groupIndex := map[lags]int{}
 	for _, name := range names {
-		// The recovered metadata never compacts a tiered topic, and Kafka relies on the compaction
-		// of its own topics.
 		topic := p.topics[name]
-		if !topic.isCompacted || topic.isTiered || coordinator.IsInternalTopic(name) || hasUnlimitedLag(p.state, name) {
+		if !topic.isCompacted {
 			continue
+		}
+		if topic.isTiered {
+			continue // the recovered metadata never compacts a tiered topic
+		}
+		if coordinator.IsInternalTopic(name) {
+			continue // Kafka relies on the compaction of its own topics
+		}
+		if hasUnlimitedLag(p.state, name) {
+			continue // its compaction is already suspended
 		}
 
 		configs := facts.TopicConfigs(p.state, name)

@@ -155,15 +155,22 @@ func (p Rollout) longestReplicas(machine *Machine) map[string]localReplica {
 // Only the records count. A running broker writes the new epoch to quorum-state as soon as
 // it hears of the leader, and then exits because it would have to truncate its log.
 func (p Rollout) isUnknownNewerLog(nodeID int32, end metalog.OffsetAndEpoch) bool {
-	isFromRecovery := end.Epoch >= p.Seed.Epoch || p.isAbandoned(end.Epoch)
-	isEmpty := end.Offset == 0
-	if isEmpty || isFromRecovery || end.Compare(logEndOf(p.SourceLog())) <= 0 {
+	if end.Offset == 0 {
+		return false // the log is empty
+	}
+	if end.Epoch >= p.Seed.Epoch || p.isAbandoned(end.Epoch) {
+		return false // a recovery wrote the last records
+	}
+	if end.Compare(logEndOf(p.SourceLog())) <= 0 {
 		return false
 	}
 
-	return !slices.ContainsFunc(p.Copies, func(compared RankedCopy) bool {
-		return coversLog(compared, nodeID, end)
-	})
+	for _, compared := range p.Copies {
+		if coversLog(compared, nodeID, end) {
+			return false
+		}
+	}
+	return true
 }
 
 // coversLog reports whether a log that the plan compared already accounts for the metadata

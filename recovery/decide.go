@@ -92,22 +92,30 @@ func (s *Situation) ProvesLeader() bool {
 
 // hadLeader reports whether the recovered quorum must be assumed to have elected a leader.
 func (p Rollout) hadLeader(s *Situation) bool {
+	if s.ProvesLeader() {
+		return true
+	}
+
 	// A sole voter wins its first election. This is no proof, because a controller that runs with its
 	// old log can learn the seed's epoch, and raise it as a candidate.
-	return s.ProvesLeader() || p.Mode == Standalone && s.Quorum.IsPastSeed
+	return p.Mode == Standalone && s.Quorum.IsPastSeed
 }
 
 // Decide returns what to do with one of s.Nodes. It is a pure function.
 func (p Rollout) Decide(s *Situation, node *NodeState) Decision {
-	isUsable := node.Problem == nil || node.Problem.Reason != Unusable
 	switch {
-	case isUsable && !node.Running && p.hasLostSeed(s, node):
+	case node.Problem != nil && node.Problem.Reason == Unusable:
+		return refuse(Unusable) // such a disk does not show whether the node has lost the seed
+	case !node.Running && p.hasLostSeed(s, node):
 		return refuse(SeedAlreadyUsed)
 	case node.Problem != nil:
 		return refuse(node.Problem.Reason)
 	case !p.HasNode(node.ID):
 		return refuse(NotInPlan)
-	case node.IsController && (p.allowsSecondQuorum(node.StaticVoters) || p.allowsSecondQuorum(s.Quorum.Voters)):
+	case node.IsController && p.allowsSecondQuorum(node.StaticVoters):
+		return refuse(SecondQuorum)
+	case node.IsController && p.allowsSecondQuorum(s.Quorum.Voters):
+		// The running leader has too few voters, even if this controller lists enough.
 		return refuse(SecondQuorum)
 	case node.HasReturned:
 		return refuse(OldSnapshot)
@@ -130,23 +138,43 @@ func (p Rollout) Decide(s *Situation, node *NodeState) Decision {
 // majority of the original voters, as when it lists only itself. The other voters could then elect a
 // second leader. voters is empty if the list is unknown.
 func (p Rollout) allowsSecondQuorum(voters []int32) bool {
-	return p.Mode == Static && len(voters) > 0 && majority.Of(len(voters)) < majority.Of(len(p.Quorum.Voters))
+	if p.Mode != Static {
+		return false // a dynamic quorum takes its voters from the seed
+	}
+	if len(voters) == 0 {
+		return false
+	}
+	return majority.Of(len(voters)) < majority.Of(len(p.Quorum.Voters))
 }
 
 // hasLostSeed reports whether a node no longer has the recovered log that it once had. With the seed,
 // it could vote twice in an epoch, or elect itself in an epoch that the cluster has already used. The
 // other nodes then stop with a fatal error (observed on 4.3.1).
 func (p Rollout) hasLostSeed(s *Situation, node *NodeState) bool {
-	wasFirstLeader := p.Mode == Standalone && node.ID == p.Seed.NodeID && p.hadLeader(s)
+	if node.Disk == Recovered {
+		return false
+	}
+	if slices.Contains(s.Receipts.Installed, node.ID) {
+		return true
+	}
 
-	// A broker that has returned with its old disk can register without ever having had the seed.
-	hasRegistered := slices.Contains(s.Quorum.Registered, node.ID) && !node.HasFormerDisk
-	hadSeed := slices.Contains(s.Receipts.Installed, node.ID) || hasRegistered
+	// No other node can have been the first leader.
+	isOnlyVoter := p.Mode == Standalone && node.ID == p.Seed.NodeID
+	if isOnlyVoter && p.hadLeader(s) {
+		return true
+	}
 
 	// A disk that has never met the leader is not the one with which the node follows that leader.
-	followsElsewhere := node.Disk == PreRecovery && !node.HasSeenLeader && slices.Contains(s.Quorum.Following, node.ID)
-	isReplaced := followsElsewhere || node.HasFormerDisk && slices.Contains(s.Quorum.Replaced, node.ID)
-	return (hadSeed || wasFirstLeader || isReplaced) && node.Disk != Recovered
+	predatesLeader := node.Disk == PreRecovery && !node.HasSeenLeader
+	if predatesLeader && slices.Contains(s.Quorum.Following, node.ID) {
+		return true
+	}
+
+	// A broker that has returned with its old disk can register without ever having had the seed.
+	if node.HasFormerDisk {
+		return slices.Contains(s.Quorum.Replaced, node.ID)
+	}
+	return slices.Contains(s.Quorum.Registered, node.ID)
 }
 
 // mayKeepRunning reports whether a running node can follow the recovered quorum as it is.
@@ -156,11 +184,12 @@ func (p Rollout) mayKeepRunning(s *Situation, node *NodeState) bool {
 		return true
 	case p.isAbandoned(node.LogEnd.Epoch):
 		return false
-	case node.IsController:
-		// Controllers with old or empty logs could elect each other.
-		return s.Quorum.HasLeader && (node.HasSeenLeader || node.Disk == NoLog)
+	case node.IsController && !s.Quorum.HasLeader:
+		return false // controllers with old or empty logs could elect each other
 	case node.Disk == NoLog || node.HasSeenLeader:
 		return true
+	case node.IsController:
+		return false // it has an old log, and has not met the leader
 	default:
 		return !p.mustTruncate(node) && !slices.Contains(p.TopicData.StoppedBrokers, node.ID)
 	}
@@ -174,34 +203,74 @@ func (p Rollout) mustTruncate(node *NodeState) bool {
 
 // decideStopped decides about a stopped node that agrees with the plan, and has not rejoined yet.
 func (p Rollout) decideStopped(s *Situation, node *NodeState) Decision {
-	isSeedNode := node.ID == p.Seed.NodeID
-	wasLeftRunning := !node.IsController && slices.Contains(p.TopicData.RunningBrokers, node.ID)
-
 	switch {
-	case isSeedNode && p.Mode != Static && node.DirectoryID != "" && node.DirectoryID != p.Seed.DirectoryID:
-		// The seed of a dynamic quorum identifies its voter by directory ID (KIP-853).
+	case p.hasWrongDirectoryID(node):
 		return refuse(WrongDirectoryID)
 
 	case node.IsUnfinished, node.Disk == Recovered && node.NeedsFormatting:
 		// The installation began before the first election, and the node could not start since.
 		return Decision{Action: Install}
-	case node.Disk == Recovered:
-		return Decision{Action: Keep}
-	case wasLeftRunning && node.Disk == PreRecovery && !p.mustTruncate(node) && !node.NeedsFormatting:
+	case node.Disk == Recovered, p.brokerMayKeepOldLog(node):
 		return Decision{Action: Keep}
 
+	case s.Quorum.HasLeader && p.controllerMustKeepLog(node):
+		return Decision{Action: Keep}
 	case s.Quorum.HasLeader:
-		// A voter must not forget what it has acknowledged to the leader.
-		isMember := node.IsController && (node.HasSeenLeader || p.Mode == Endpoints)
-		if isMember && !node.NeedsFormatting && !p.isAbandoned(node.LogEnd.Epoch) {
-			return Decision{Action: Keep}
-		}
 		return Decision{Action: Join}
 	case p.hadLeader(s):
 		return refuse(SeedOutdated)
 	default:
 		return Decision{Action: Install}
 	}
+}
+
+// hasWrongDirectoryID reports whether the seed would not recognize a node as its voter.
+func (p Rollout) hasWrongDirectoryID(node *NodeState) bool {
+	if node.ID != p.Seed.NodeID {
+		return false
+	}
+	if p.Mode == Static {
+		return false // only a dynamic quorum identifies its voters by directory ID (KIP-853)
+	}
+	if node.DirectoryID == "" {
+		return false // a new disk gets the planned ID
+	}
+	return node.DirectoryID != p.Seed.DirectoryID
+}
+
+// brokerMayKeepOldLog reports whether a broker that the plan left running, and that has stopped
+// since, can start without the seed.
+func (p Rollout) brokerMayKeepOldLog(node *NodeState) bool {
+	if node.IsController {
+		return false // controllers with old logs could elect each other
+	}
+	if !slices.Contains(p.TopicData.RunningBrokers, node.ID) {
+		return false
+	}
+	if node.Disk != PreRecovery {
+		return false // it has no old log
+	}
+	if p.mustTruncate(node) {
+		return false // its log has records that the seed drops
+	}
+	return !node.NeedsFormatting // otherwise it cannot start as it is
+}
+
+// controllerMustKeepLog reports whether a controller may be a voter of the running quorum. A voter
+// must not forget what it has acknowledged to the leader.
+func (p Rollout) controllerMustKeepLog(node *NodeState) bool {
+	if !node.IsController {
+		return false
+	}
+	if node.NeedsFormatting {
+		return false // it cannot start as it is
+	}
+	if p.isAbandoned(node.LogEnd.Epoch) {
+		return false // its log belongs to a recovery that was given up
+	}
+
+	// A plan that changes only the endpoints keeps all voters.
+	return node.HasSeenLeader || p.Mode == Endpoints
 }
 
 // voterIDs returns the voters of the recovered quorum.

@@ -26,10 +26,15 @@ type fatalRecord struct {
 	isUnknown bool
 }
 
-// isFatalProblem reports whether a seed must not have the record that p describes. An unfinished
-// transaction is harmless, because the recovery aborts it.
+// isFatalProblem reports whether a seed must not have the record that p describes.
 func isFatalProblem(p image.Problem) bool {
-	return load.StopsController(p.Kind) || (p.Skipped && p.Kind != image.UnfinishedTransaction)
+	if load.StopsController(p.Kind) {
+		return true
+	}
+	if p.Kind == image.UnfinishedTransaction {
+		return false // the recovery aborts it
+	}
+	return p.Skipped
 }
 
 // checkDistribution refuses a cluster with diskless topics. The plan would mistake their replicas
@@ -94,10 +99,12 @@ func endSourceLog(source *copies.Copy, end int64) (*copies.Copy, error) {
 // them is fatal. Such a log comes from a broker, which skips the record and later writes a valid
 // snapshot. Nothing is lost, because the recovered state is based on that snapshot in any case.
 func withoutFatalHistory(source *copies.Copy) (*copies.Copy, error) {
-	// The older records can be replayed only from the beginning of the log.
+	if source.Start > 1 {
+		return source, nil // the older records can be replayed only from the beginning of the log
+	}
 	snapshots := source.Prefix.Snapshots
-	if source.Start > 1 || len(snapshots) == 0 || snapshots[0].Offset <= source.Start {
-		return source, nil
+	if len(snapshots) == 0 || snapshots[0].Offset <= source.Start {
+		return source, nil // no snapshot replaces any of the records
 	}
 
 	valid, err := source.ValidLog()

@@ -93,10 +93,15 @@ func (p Rollout) Stage(ctx context.Context, machine *Machine, open SeedReader, r
 	return p.swapToSeed(machine, open).Prepare(ctx, machine.FS)
 }
 
-// needsPlannedID reports whether a node's new disk gets the meta.properties of the seed. A static
-// quorum does not depend on that ID, which may be that of a lost disk.
+// needsPlannedID reports whether a node's new disk gets the meta.properties of the seed.
 func (p Rollout) needsPlannedID(nodeID int32) bool {
-	return nodeID == p.Seed.NodeID && (p.Mode != Static || p.Seed.NewDirectoryID)
+	if nodeID != p.Seed.NodeID {
+		return false
+	}
+	if p.Mode != Static {
+		return true // a dynamic quorum identifies its voter by directory ID (KIP-853)
+	}
+	return p.Seed.NewDirectoryID // any other ID may be that of a lost disk
 }
 
 // Commit atomically replaces a node's metadata log with the files that [Rollout.Stage] has written.

@@ -171,5 +171,11 @@ func isRecovered(result *reconcile.Result, replica *replicadiff.Endangered, brok
 		return false
 	}
 	partition, exists := result.Partition(topic, number)
-	return exists && partition.TopicID.String() == replica.TopicID && slices.Contains(partition.Replicas, brokerID)
+	if !exists {
+		return false
+	}
+	if partition.TopicID.String() != replica.TopicID {
+		return false // another topic has the same name
+	}
+	return slices.Contains(partition.Replicas, brokerID)
 }

@@ -188,9 +188,10 @@ func (p Rollout) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	switch {
 	case isOwnSeed && end.Offset >= p.Seed.EndOffset:
 		return Recovered, nil
-	case end.Epoch == p.Seed.Epoch && (machine.HasSeenLeader || !machine.HasOldLog):
-		// The node is still fetching the seed, or has the unused seed of another plan.
-		return PreRecovery, nil
+	case end.Epoch == p.Seed.Epoch && machine.HasSeenLeader:
+		return PreRecovery, nil // the node is still fetching the seed
+	case end.Epoch == p.Seed.Epoch && !machine.HasOldLog:
+		return PreRecovery, nil // the node has the unused seed of another plan
 	case machine.HasOldLog:
 		return "", refuseSupersededPlan(node)
 	default:

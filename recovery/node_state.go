@@ -148,10 +148,19 @@ func (p Rollout) checkIdentified(machine *Machine) error {
 		return conflictError(hint, "cannot read %s: %v", metaprops.FileIn(dir.Path), dir.Err)
 	}
 	for _, dir := range machine.LogDirs {
-		getsPlannedID := dir.Path == machine.Node.MetadataLogDir && p.needsPlannedID(machine.Node.NodeID)
-		if dir.NeedsFormatting() && dir.UsedByBroker && !getsPlannedID && !p.wasExaminedWithoutID(machine, dir) {
-			return conflictError(hint, "log directory %s has replicas but no meta.properties", dir.Path)
+		if !dir.NeedsFormatting() {
+			continue
 		}
+		if !dir.UsedByBroker {
+			continue // no broker has used it, so it can get a new ID
+		}
+		if dir.Path == machine.Node.MetadataLogDir && p.needsPlannedID(machine.Node.NodeID) {
+			continue // the seed supplies its meta.properties
+		}
+		if p.wasExaminedWithoutID(machine, dir) {
+			continue
+		}
+		return conflictError(hint, "log directory %s has replicas but no meta.properties", dir.Path)
 	}
 	return nil
 }
@@ -176,18 +185,35 @@ func (p Rollout) checkMounted(machine *Machine) error {
 		"'kraftctl help lost-nodes'. " + otherMachineHint
 
 	empty := sliceutil.Reject(machine.Directories.PathsInState(metaprops.Empty), func(dir string) bool {
-		return dir == machine.Node.MetadataLogDir && (machine.Disk != NoLog || p.hasLostMetadataDisk(machine))
+		if dir != machine.Node.MetadataLogDir {
+			return false
+		}
+		if machine.Disk != NoLog {
+			return true // the directory has a metadata log, so its disk is mounted
+		}
+		return p.hasLostMetadataDisk(machine)
 	})
-	if !node.Dead && !node.PartlyLost && len(empty) > len(node.DeadDirectories) {
+	hasUncountedLosses := node.Dead || node.PartlyLost
+	if !hasUncountedLosses && len(empty) > len(node.DeadDirectories) {
 		return conflictError(hint, "found no data in %s, but the recovery plan expects data from node %d there",
 			text.And(empty), id)
 	}
 
 	for _, examined := range p.Brokers {
-		isNeeded := examined.NodeID == id && examined.Partitions > 0 && examined.DirectoryID != "" &&
-			!slices.Contains(node.DeadDirectories, examined.DirectoryID)
+		if examined.NodeID != id {
+			continue
+		}
+		if examined.Partitions == 0 {
+			continue // the plan relies on nothing in it
+		}
+		if examined.DirectoryID == "" {
+			continue // it cannot be recognized
+		}
+		if slices.Contains(node.DeadDirectories, examined.DirectoryID) {
+			continue // the plan calls it lost
+		}
 		hasID := func(dir metaprops.Directory) bool { return dir.Properties.Directory() == examined.DirectoryID }
-		if isNeeded && !slices.ContainsFunc(machine.Directories, hasID) {
+		if !slices.ContainsFunc(machine.Directories, hasID) {
 			return conflictError(hint, "node %d is missing log directory %s (ID %s), in which the plan found replicas",
 				id, examined.Directory, examined.DirectoryID)
 		}

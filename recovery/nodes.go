@@ -105,7 +105,13 @@ func isAheadOfSource(e *evidence, nodeID int32) bool {
 // isObserverAhead reports whether a surviving observer has metadata records that the recovered log
 // lacks. Such a node cannot follow the new leader without a restart.
 func isObserverAhead(e *evidence, node *Node) bool {
-	return !e.isVoter(node.ID) && !node.Dead && isAheadOfSource(e, node.ID)
+	if e.isVoter(node.ID) {
+		return false
+	}
+	if node.Dead {
+		return false // it returns with an empty disk
+	}
+	return isAheadOfSource(e, node.ID)
 }
 
 // describeTask returns the text of the ACTION column for node in the plan.

@@ -126,9 +126,19 @@ func (p Rollout) sortByReadiness(s *Situation, done []NodeOutcome) (ready, held 
 func (p Rollout) unseenNodes(s *Situation) []int32 {
 	settled := union(s.Receipts.Installed, s.Quorum.Following, s.Quorum.Registered, p.TopicData.RunningBrokers)
 	return p.SelectNodes(func(node *Node) bool {
-		_, isExamined := s.find(node.ID)
-		isUnaffected := !slices.Contains(node.Roles, RoleController) && (node.Decommissioned || p.Mode == Endpoints)
-		return !isExamined && !isUnaffected && !slices.Contains(settled, node.ID)
+		if _, isExamined := s.find(node.ID); isExamined {
+			return false
+		}
+		if slices.Contains(settled, node.ID) {
+			return false
+		}
+		if slices.Contains(node.Roles, RoleController) {
+			return true // it could vote with its old log
+		}
+		if node.Decommissioned {
+			return false // it has no replicas
+		}
+		return p.Mode != Endpoints // new endpoints of the voters do not affect a broker's disks
 	})
 }
 
@@ -142,11 +152,17 @@ func (p Rollout) countSeededVoters(s *Situation, held []int32) (seeded, needed i
 
 	for _, id := range voters {
 		node, isExamined := s.find(id)
-		hasSeed := s.hasReceivedSeed(id) || isExamined && p.Decide(s, &node).Action == Install
-		hasNewDirectoryID := p.Mode == Endpoints && slices.Contains(p.Quorum.Dead, id)
-		if hasSeed && !hasNewDirectoryID && !slices.Contains(held, id) {
-			seeded++
+		getsSeed := isExamined && p.Decide(s, &node).Action == Install
+		if !s.hasReceivedSeed(id) && !getsSeed {
+			continue
 		}
+		if p.Mode == Endpoints && slices.Contains(p.Quorum.Dead, id) {
+			continue // its replacement has a new directory ID, and is therefore no voter
+		}
+		if slices.Contains(held, id) {
+			continue // it must not start yet
+		}
+		seeded++
 	}
 	return seeded, majority.Of(len(voters))
 }

@@ -39,8 +39,7 @@ func (p Rollout) setReplicasAside(machine *Machine) error {
 		return nil
 	}
 	for _, name := range names {
-		parsed, isValid := datadir.ParsePartitionDirectory(filepath.Base(name))
-		if !isValid || parsed.Name != name || !parsed.IsActive() || name == metalog.PartitionDir {
+		if !isReplicaName(name) {
 			return usageError("create a new plan", "the recovery plan has an invalid replica %q", name)
 		}
 	}
@@ -51,6 +50,21 @@ func (p Rollout) setReplicasAside(machine *Machine) error {
 		}
 	}
 	return nil
+}
+
+// isReplicaName reports whether a name from a plan file is that of a topic's active replica.
+func isReplicaName(name string) bool {
+	parsed, isValid := datadir.ParsePartitionDirectory(filepath.Base(name))
+	if !isValid {
+		return false
+	}
+	if parsed.Name != name {
+		return false // a path could lead out of the log directory
+	}
+	if name == metalog.PartitionDir {
+		return false // the metadata log is named like a replica
+	}
+	return parsed.IsActive()
 }
 
 // moveReplicas durably moves those of the named replicas that are in logDir into folder.

@@ -57,9 +57,18 @@ func isSavedBackup(log *copies.Copy) bool {
 // are lost. Only the operator can tell a lost controller from a stopped one.
 func checkLostNodesDeclared(e *evidence) error {
 	opts := &e.opts
-	isOnlyBackup := len(e.logs.Ranked) == 1 && isSavedBackup(e.source)
-	if len(opts.Dead) > 0 || len(opts.Endpoints) > 0 || !isOnlyBackup || len(e.logs.Voters) == 0 {
+	if len(opts.Dead) > 0 {
 		return nil
+	}
+	if len(opts.Endpoints) > 0 {
+		return nil // the operator has stated where the voters are now
+	}
+	isOnlyBackup := len(e.logs.Ranked) == 1 && isSavedBackup(e.source)
+	if !isOnlyBackup {
+		return nil
+	}
+	if len(e.logs.Voters) == 0 {
+		return nil // the error would have no voters to list
 	}
 
 	brokers := knownBrokers(e.state)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/kafkatool"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -243,11 +242,19 @@ func hasNoLaterSettings(e *evidence, brokerID int32) bool {
 		return false
 	}
 
-	// An old backup is never complete. A broker reads its own registration before it serves any partition.
-	isCurrent := func(log *copies.Copy) bool {
-		return log.NodeID == brokerID && log.IsComplete() && log.End > registration.Epoch
+	for _, log := range e.logs.Ranked {
+		if log.NodeID != brokerID {
+			continue
+		}
+		if !log.IsComplete() {
+			continue // as with an old backup, the broker may have applied later records
+		}
+		if log.End <= registration.Epoch {
+			continue // a broker reads its own registration before it serves any partition
+		}
+		return !isAheadOfSource(e, brokerID)
 	}
-	return slices.ContainsFunc(e.logs.Ranked, isCurrent) && !isAheadOfSource(e, brokerID)
+	return false
 }
 
 // checkStoppedBroker finds the topics from which a broker would delete records, and adds the

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -28,7 +27,13 @@ func directoryIDs(state *image.Image, id int32) []string {
 // plan gives to the seed's node does not count.
 func (p *Plan) IsFormerDirectory(nodeID int32, directoryID string) bool {
 	node := p.findNode(nodeID)
-	return node != nil && directoryID != p.Seed.DirectoryID && slices.Contains(node.FormerDirectories, directoryID)
+	if node == nil {
+		return false
+	}
+	if directoryID == p.Seed.DirectoryID {
+		return false // a replacement disk can get the ID of the lost one
+	}
+	return slices.Contains(node.FormerDirectories, directoryID)
 }
 
 // hasFormerDisk reports whether a dead node has a log directory from before the disaster. Any directory
@@ -45,16 +50,32 @@ func (p Rollout) hasFormerDisk(machine *Machine) bool {
 // hasReturned reports whether a dead node has met the recovered quorum, and still has a snapshot with
 // records that the seed does not keep.
 func (p Rollout) hasReturned(machine *Machine) bool {
-	isOfOldQuorum := func(snapshot metalog.Name) bool {
-		return snapshot.Epoch < p.Seed.Epoch && snapshot.Offset > p.Loss.Kept
-	}
 	node := p.findNode(machine.Node.NodeID)
-	return node != nil && node.Dead && machine.HasSeenLeader && slices.ContainsFunc(machine.Snapshots, isOfOldQuorum)
+	if node == nil || !node.Dead {
+		return false
+	}
+	if !machine.HasSeenLeader {
+		return false // it has not met the recovered quorum yet
+	}
+	for _, snapshot := range machine.Snapshots {
+		// The old quorum wrote it, and the seed lacks some of its records.
+		if snapshot.Epoch < p.Seed.Epoch && snapshot.Offset > p.Loss.Kept {
+			return true
+		}
+	}
+	return false
 }
 
 // isReplaced reports whether the recovered cluster knows a dead node only with new disks.
 func (p Rollout) isReplaced(cluster *Cluster, node *Node) bool {
+	if !node.Dead {
+		return false
+	}
 	ids := directoryIDs(cluster.State, node.ID)
-	isFormer := func(id string) bool { return slices.Contains(node.FormerDirectories, id) }
-	return node.Dead && len(ids) > 0 && !slices.ContainsFunc(ids, isFormer)
+	for _, id := range ids {
+		if slices.Contains(node.FormerDirectories, id) {
+			return false
+		}
+	}
+	return len(ids) > 0 // without any ID, nothing shows a new disk
 }

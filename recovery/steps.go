@@ -115,14 +115,22 @@ func copiedSurvivorsSteps(ids []int32, opts *Options) finding.Fix {
 
 // LacksDisks reports whether the operator must pass more disks before the plan can be applied.
 func (p *Plan) LacksDisks(given Consent) bool {
-	return p.RequiredConsent().UnseenBrokers && !given.UnseenBrokers || p.Replicas.CountUndecided() > 0
+	if p.RequiredConsent().UnseenBrokers && !given.UnseenBrokers {
+		return true
+	}
+	return p.Replicas.CountUndecided() > 0 // no consent can replace these disks
 }
 
 // findObstacle returns what must happen to the nodes before plan can be applied, or nil.
 func findObstacle(e *evidence, plan *Plan) *Obstacle {
-	// A controller could write more records, and a broker that is ahead of the seed would exit.
 	running := plan.SelectNodes(func(node *Node) bool {
-		return node.Running && (plan.wasVoter(node.ID) || node.ID == plan.Seed.NodeID || isObserverAhead(e, node))
+		if !node.Running {
+			return false
+		}
+		if plan.wasVoter(node.ID) || node.ID == plan.Seed.NodeID {
+			return true // a controller could write more records
+		}
+		return isObserverAhead(e, node) // such a broker would exit
 	})
 	switch {
 	case e.opts.Pods != nil:

@@ -165,8 +165,7 @@ func (a *agent) change(ctx context.Context, req request, nodes []localNode) (rec
 		return recovery.NodeOutcome{}, err
 	}
 	_, isReset := a.plan.FindReset(examined.ID)
-	wasMovedAside := isReset && machine.Disk == recovery.NoLog && !machine.Running
-	if req.Action != recovery.Keep && !examined.Describes(machine) && !wasMovedAside {
+	if hasChanged(req, machine, isReset) {
 		return recovery.NodeOutcome{}, errChanged
 	}
 
@@ -183,6 +182,22 @@ func (a *agent) change(ctx context.Context, req request, nodes []localNode) (rec
 		}
 	}
 	return recovery.NodeOutcome{}, a.plan.Rollout().Stage(ctx, machine, a.seed, a.env.Ensure.Rand)
+}
+
+// hasChanged reports whether the decision in req no longer applies to machine. isReset is true if the
+// node has the disks of a later cluster, which the recovery moves aside.
+func hasChanged(req request, machine *recovery.Machine, isReset bool) bool {
+	if req.Action == recovery.Keep {
+		return false // its log is not replaced
+	}
+	if req.Node.Describes(machine) {
+		return false
+	}
+	if machine.Running {
+		return true
+	}
+	wasMovedAside := isReset && machine.Disk == recovery.NoLog
+	return !wasMovedAside
 }
 
 // commit leaves a node ready to start, or reports the hazard that remains.
@@ -212,7 +227,16 @@ func (a *agent) commit(
 // looks at the files, because an earlier run may have written them.
 func (a *agent) hasNewFilesOfRoot(req request, machine *recovery.Machine) bool {
 	hasNewDisk := req.Node.NeedsFormatting || a.plan.Rollout().HasLostDisk(machine)
-	if !hasNewDisk || machine.Running || req.Volumes != nil || os.Geteuid() != rootUID {
+	if !hasNewDisk {
+		return false
+	}
+	if machine.Running {
+		return false // Kafka is already using the disks
+	}
+	if req.Volumes != nil {
+		return false // the pod's security context determines the owner
+	}
+	if os.Geteuid() != rootUID {
 		return false
 	}
 	return slices.ContainsFunc(machine.Node.Directories(), func(dir string) bool {

@@ -192,9 +192,16 @@ func (r *run) assess(ctx context.Context, found *survey) (*recovery.Situation, e
 func (r *run) addMissingReceipts(ctx context.Context, targets []*target, hadLeader bool) error {
 	var err error
 	for _, t := range targets {
-		if t.Disk == recovery.Recovered && !t.IsUnfinished && !t.NeedsFormatting && !t.HasReturned {
-			err = cmp.Or(err, writeReceipt(ctx, r.SeedDir, nodeReceipt(t.ID)))
+		if t.Disk != recovery.Recovered {
+			continue
 		}
+		if t.IsUnfinished || t.NeedsFormatting {
+			continue // the installation is incomplete
+		}
+		if t.HasReturned {
+			continue // it has only fetched the recovered records from the leader
+		}
+		err = cmp.Or(err, writeReceipt(ctx, r.SeedDir, nodeReceipt(t.ID)))
 	}
 	if hadLeader {
 		err = cmp.Or(err, writeReceipt(ctx, r.SeedDir, leaderReceipt))

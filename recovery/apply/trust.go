@@ -57,8 +57,14 @@ func mayHaveNode(plan *recovery.Plan, address string, id int32) bool {
 		}
 	}
 
+	if expected.Dead {
+		return true // its replacement can be on any host
+	}
+	if len(expected.FoundAt) == 0 {
+		return true // the plan does not know its host
+	}
 	isOnSameHost := func(found string) bool { return loginOf(found) == loginOf(address) }
-	return expected.Dead || len(expected.FoundAt) == 0 || slices.ContainsFunc(expected.FoundAt, isOnSameHost)
+	return slices.ContainsFunc(expected.FoundAt, isOnSameHost)
 }
 
 // loginOf returns an ssh:// address without its path.
@@ -100,9 +106,13 @@ func (w witness) claimsElection() bool { return w.hasSeenLeader || w.claimsLeade
 // machine makes it, or if a controller's site and another site do.
 func unconfirmed(witnesses []witness, claims func(witness) bool) []string {
 	claimants := sliceutil.Filter(witnesses, claims)
-	confirms := func(w witness) bool { return w.isLocal() || w.isController && len(claimants) > 1 }
-	if slices.ContainsFunc(claimants, confirms) {
-		return nil
+	for _, claimant := range claimants {
+		if claimant.isLocal() {
+			return nil
+		}
+		if claimant.isController && len(claimants) > 1 {
+			return nil
+		}
 	}
 	return sliceutil.Map(claimants, func(w witness) string { return w.name })
 }

@@ -50,9 +50,13 @@ func Retain(latest *Details, older []*Details, limit int) []Decision {
 			continue
 		}
 		kept++
-		if limit > 0 && kept > limit && latest.HasIntactLog() {
-			decisions[i] = Delete
+		if limit <= 0 || kept <= limit {
+			continue
 		}
+		if !latest.HasIntactLog() {
+			continue // it cannot replace an older backup
+		}
+		decisions[i] = Delete
 	}
 	return decisions
 }

@@ -23,10 +23,14 @@ const leaderTimeout = 3 * time.Second
 // findLeader returns the leader of the plan's cluster, compared with logs. It returns nil if none
 // answers, for whatever reason, because 'recover apply' queries the controllers again from each host.
 func (r *Request) findLeader(env *Env, plan *recovery.Plan, logs []*copies.Copy) *recovery.RunningLeader {
-	// These plans expect a leader, or have their own way to deal with one.
-	expectsLeader := plan.Mode == recovery.Endpoints || len(r.AbandonedEpochs) > 0
+	if plan.Mode == recovery.Endpoints || len(r.AbandonedEpochs) > 0 {
+		return nil // these plans expect a leader
+	}
+	if r.Pods != nil || plan.OriginalQuorum() != nil {
+		return nil // these plans have their own way to deal with one
+	}
 	options := r.controllerOptions(plan)
-	if expectsLeader || r.Pods != nil || plan.OriginalQuorum() != nil || len(options.Servers) == 0 {
+	if len(options.Servers) == 0 {
 		return nil
 	}
 

@@ -58,13 +58,7 @@ func (d configuredDisks) of(dir string) fsx.FS {
 func (r *Request) SelectSources(args, configFiles []string) []string {
 	hasDisks := map[string]bool{}
 	for id, node := range r.Configs {
-		isOwnDisk := func(dir string) bool {
-			storedID := ondisk.ReadMeta(node.Disk, dir).Value.NodeID
-			return storedID != nil && *storedID == id
-		}
-		isDeadController := slices.Contains(r.Dead, id) && !node.IsBroker()
-		hasDisks[node.File] = !isDeadController && slices.ContainsFunc(node.Directories(), isOwnDisk) ||
-			r.rebuildsOnlyVoter(&node) && hasUnidentifiedReplicas(&node)
+		hasDisks[node.File] = r.providesDisks(id, &node)
 	}
 
 	sources := sliceutil.Filter(args, func(arg string) bool {
@@ -74,6 +68,23 @@ func (r *Request) SelectSources(args, configFiles []string) []string {
 		return args // opening them reports what is missing
 	}
 	return sources
+}
+
+// providesDisks reports whether the plan must read the directories in the configuration of a node.
+func (r *Request) providesDisks(id int32, node *config.Node) bool {
+	isOwnDisk := func(dir string) bool {
+		storedID := ondisk.ReadMeta(node.Disk, dir).Value.NodeID
+		return storedID != nil && *storedID == id
+	}
+
+	// The disks of a dead broker can still supply topic records.
+	isDeadController := slices.Contains(r.Dead, id) && !node.IsBroker()
+	if !isDeadController && slices.ContainsFunc(node.Directories(), isOwnDisk) {
+		return true
+	}
+
+	// The only voter may have lost its meta.properties together with the metadata.
+	return r.rebuildsOnlyVoter(node) && hasUnidentifiedReplicas(node)
 }
 
 // FindAbsentNodes returns the value of [recovery.Options.AbsentNodes] for the given arguments.
@@ -152,12 +163,22 @@ func (r *Request) openSources(env *Env, args []string) (*recoverySources, error)
 
 // isEmptyReplacement reports whether node is configured with an ID in --dead, and has only empty disks.
 func (r *Request) isEmptyReplacement(node *facts.Node) bool {
-	mayHaveData := func(dir *facts.Directory) bool {
-		isUnformatted := dir.Meta.Known() && dir.Meta.Value.State == facts.Unformatted
-		return !isUnformatted || dir.UsedByBroker || dir.HasMetadataLog
+	if node.MayHaveOtherDirectories {
+		return false // those could have data
 	}
-	return !node.MayHaveOtherDirectories && slices.Contains(r.Dead, node.Settings().NodeID) &&
-		!slices.ContainsFunc(node.Directories, mayHaveData)
+	if !slices.Contains(r.Dead, node.Settings().NodeID) {
+		return false
+	}
+	for _, dir := range node.Directories {
+		isUnformatted := dir.Meta.Known() && dir.Meta.Value.State == facts.Unformatted
+		if !isUnformatted {
+			return false
+		}
+		if dir.UsedByBroker || dir.HasMetadataLog {
+			return false // it has lost only meta.properties
+		}
+	}
+	return true
 }
 
 // isBrokerDirectory reports whether path is a log directory that shows which replicas a broker
@@ -180,12 +201,17 @@ func (r *Request) isBrokerDirectory(path string) bool {
 	case dir.HasMetadataLog:
 		// A copy without the topic data has no replicas either. Unlike an unused disk, it has no
 		// checkpoint files, or those files list the partitions that were left out.
-		return dir.UsedByBroker && dir.Contents.Known() && len(dir.Contents.Value.UnmatchedCheckpoints) == 0
+		if !dir.UsedByBroker {
+			return false
+		}
+		return dir.Contents.Known() && len(dir.Contents.Value.UnmatchedCheckpoints) == 0
+	case dir.UsedByBroker:
+		return true
 	default:
 		// A directory that no broker has used is a new disk, or has lost a controller's log.
 		node, isConfigured := r.Configs[*id]
 		isOnlyController := isConfigured && !node.IsBroker()
-		return dir.UsedByBroker || (!isOnlyController && !slices.Contains(r.Dead, *id))
+		return !isOnlyController && !slices.Contains(r.Dead, *id)
 	}
 }
 

@@ -66,9 +66,14 @@ func (s *Set) checkStatefulSets(plan *recovery.Plan, mustStop []int32) *recovery
 	// run with the recovered log, which only their volumes show.
 	mustBeStopped := slices.Concat(plan.Quorum.Voters, plan.TopicData.StoppedBrokers)
 	running := sliceutil.Filter(s.Nodes, func(node *Node) bool {
+		if slices.Contains(mustStop, node.id) {
+			return true
+		}
 		mayRestart := s.hasReadVolumes && node.HasStartedKafka()
-		isAffected := node.isController || slices.Contains(mustBeStopped, node.id)
-		return mayRestart && isAffected || slices.Contains(mustStop, node.id)
+		if !mayRestart {
+			return false
+		}
+		return node.isController || slices.Contains(mustBeStopped, node.id)
 	})
 	if len(running) > 0 {
 		var steps finding.Fix
@@ -108,14 +113,24 @@ func (s *Set) needsSeed(plan *recovery.Plan, id int32) bool {
 		return isVoter
 	case slices.Contains(plan.Replicas.DeadBrokers, id) && len(plan.AcceptedLosses()) > 0:
 		return true // ensure must find the accepted losses on the volume
+	case !isVoter:
+		return false
+	case plan.Mode != recovery.Standalone:
+		return true // it remains a voter, and could vote with an empty log
 	}
 
-	// After the deadline, ensure makes an empty controller wait for the leader.
-	mayBootstrap := slices.ContainsFunc(s.Nodes, func(node *Node) bool {
+	for _, node := range s.Nodes {
+		if !node.mayBeController() {
+			continue
+		}
+
+		// After the deadline, ensure makes an empty controller wait for the leader.
 		deadline := node.Workload.FirstDeploymentDeadline(node.Member)
-		return node.mayBeController() && (deadline.IsZero() || deadline.After(s.env.Now()))
-	})
-	return isVoter && (plan.Mode != recovery.Standalone || mayBootstrap)
+		if deadline.IsZero() || deadline.After(s.env.Now()) {
+			return true
+		}
+	}
+	return false
 }
 
 // Targets returns the nodes on whose volumes plan is carried out.
@@ -123,7 +138,10 @@ func (s *Set) Targets(plan *recovery.Plan) []*Node {
 	return sliceutil.Filter(s.Nodes, func(node *Node) bool {
 		// A scale-down leaves the claim of a removed node behind.
 		isLeftover := node.id != noNodeID && !plan.HasNode(node.id) && !node.HasPod
-		return !isLeftover && (!node.HasNoVolume() || s.needsSeed(plan, node.id))
+		if isLeftover {
+			return false
+		}
+		return !node.HasNoVolume() || s.needsSeed(plan, node.id)
 	})
 }
 
@@ -162,8 +180,11 @@ func (s *Set) checkVoters(plan *recovery.Plan) *recovery.Obstacle {
 			continue
 		}
 
+		if node != nil && node.Config != nil {
+			continue
+		}
 		hasOldData := node != nil && s.hasReadVolumes && !node.isEmpty
-		if (node == nil || node.Config == nil) && (hasOldData || s.needsSeed(plan, id)) {
+		if hasOldData || s.needsSeed(plan, id) {
 			return unknownConfiguration(id)
 		}
 	}

@@ -167,7 +167,13 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 // error if the former topic may still have replicas that the plan does not give up.
 func (c *cluster) findReplacedTopic(name string, newID clusterid.ID) (*image.Topic, error) {
 	former := c.in.Metadata.Topics.ByName(name)
-	if former != nil && !c.superseded[former.ID] && c.mayHaveReplicas(former) {
+	if former == nil {
+		return nil, nil
+	}
+	if c.superseded[former.ID] {
+		return former, nil // the plan gives up its replicas
+	}
+	if c.mayHaveReplicas(former) {
 		return nil, c.twoIDsError(name, former.ID, newID)
 	}
 	return former, nil

@@ -89,7 +89,8 @@ func (ev *partitionEvidence) replaceISR(next *image.Partition) Risk {
 	// became ineligible without any being lost. The disks then show the real ISR.
 	best := sliceutil.Filter(next.Replicas, ev.isBest)
 	isISRWrong := ev.isMetadataOutdated || !ev.anyInState(ev.old.InSync(), replicaLost)
-	if isISRWrong && len(best) > 0 && ev.hasData() {
+	disksShowISR := len(best) > 0 && ev.hasData() // empty replicas would all be equally good
+	if isISRWrong && disksShowISR {
 		next.ISR = best
 		next.Recovery = image.Recovered
 		return noRisk
@@ -126,7 +127,13 @@ func (ev *partitionEvidence) chooseUncleanISR(next *image.Partition, survivors, 
 // no such broker, or if its disk shows that it does not have a best replica.
 func (ev *partitionEvidence) inSyncUntilShutdown(survivors []int32) (brokerID int32, ok bool) {
 	brokerID, ok = ev.in.LastToLeaveISR[ev.id]
-	if !ok || !ev.isShuttingDown(brokerID) || !slices.Contains(survivors, brokerID) {
+	if !ok {
+		return 0, false
+	}
+	if !ev.isShuttingDown(brokerID) {
+		return 0, false // the leader may have accepted more records since the broker left the ISR
+	}
+	if !slices.Contains(survivors, brokerID) {
 		return 0, false
 	}
 	return brokerID, ev.stateOf(brokerID) == replicaUnexamined || ev.isBest(brokerID)

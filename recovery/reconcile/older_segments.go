@@ -97,17 +97,34 @@ func newLogStart(replica *facts.Replica, dir *examinedDirectory, in *Input) logS
 }
 
 // lacksRecordsOf reports whether other has older records that Kafka itself has not deleted from replica.
-// The starts of healthy replicas differ too, because each broker applies the retention to its own
-// segments, and because a replica that is out of sync misses the deletions that clients request.
 func (ev *partitionEvidence) lacksRecordsOf(replica, other *foundReplica) bool {
-	return replica.mayLackRecordsOf(other) &&
-		(replica.start.hasDeletedSegments || slices.Contains(ev.old.InSync(), other.brokerID))
+	if !replica.mayLackRecordsOf(other) {
+		return false
+	}
+	if replica.start.hasDeletedSegments {
+		return true
+	}
+
+	// A replica that is out of sync misses the deletions that clients request.
+	return slices.Contains(ev.old.InSync(), other.brokerID)
 }
 
 // mayLackRecordsOf is the part of [partitionEvidence.lacksRecordsOf] that the disks alone decide.
 func (r *foundReplica) mayLackRecordsOf(other *foundReplica) bool {
 	hasOlderRecords := other.hasRecords && other.start.offset < min(r.start.firstSegment, other.end.EndOffset)
-	return hasOlderRecords && !r.isRunning && (r.start.hasDeletedSegments || other.start.isRetained)
+	if !hasOlderRecords {
+		return false
+	}
+	if r.isRunning {
+		return false // the replica of a running broker cannot be moved aside
+	}
+	if r.start.hasDeletedSegments {
+		return true // Kafka would also have removed their leader epochs
+	}
+
+	// The starts of healthy replicas differ too, because each broker applies the retention to its own
+	// segments.
+	return other.start.isRetained
 }
 
 // forgetHarmlessStarts sets the start offsets of a partition's replicas to 0, unless one replica may
@@ -131,9 +148,13 @@ func (ev *partitionEvidence) hasCommittedRecords(replica *foundReplica) bool {
 		return true
 	}
 
-	// Without a checkpoint, the high watermark is 0.
-	isPrefix := ev.divergence == notDiverged
-	return isPrefix && ev.committedOffset > 0 && replica.end.EndOffset >= ev.committedOffset
+	if ev.divergence != notDiverged {
+		return false // the same offsets may hold other records
+	}
+	if ev.committedOffset <= 0 {
+		return false // without a checkpoint, the high watermark is 0
+	}
+	return replica.end.EndOffset >= ev.committedOffset
 }
 
 // demoteIncompleteReplicas marks the replicas that lack older records, and ranks them last, provided
@@ -144,10 +165,17 @@ func (ev *partitionEvidence) demoteIncompleteReplicas() {
 	for i := range ev.replicas {
 		for j := range ev.replicas {
 			replica, other := &ev.replicas[i], &ev.replicas[j]
-			if ev.lacksRecordsOf(replica, other) && ev.hasCommittedRecords(other) && !ev.mayBeTiered[ev.id.TopicID] {
-				replica.mustRefetch = true
-				hasDemoted = true
+			if !ev.lacksRecordsOf(replica, other) {
+				continue
 			}
+			if !ev.hasCommittedRecords(other) {
+				continue // as the leader, it would lose newer records
+			}
+			if ev.mayBeTiered[ev.id.TopicID] {
+				continue // the older records may be in remote storage
+			}
+			replica.mustRefetch = true
+			hasDemoted = true
 		}
 	}
 	if !hasDemoted {

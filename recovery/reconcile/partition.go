@@ -165,7 +165,13 @@ func (ev *partitionEvidence) allFound(brokerIDs []int32, condition func(*foundRe
 // isBest reports whether a broker has a replica that no other replica is ahead of.
 func (ev *partitionEvidence) isBest(brokerID int32) bool {
 	replica := ev.replicaOn(brokerID)
-	return replica != nil && !replica.mustRefetch && replica.end == ev.bestReplica().end
+	if replica == nil {
+		return false
+	}
+	if replica.mustRefetch {
+		return false // it lacks older records, wherever it ends
+	}
+	return replica.end == ev.bestReplica().end
 }
 
 // isAdopted reports whether the partition is only on the disks, not in the metadata. Such

@@ -65,12 +65,17 @@ func (ev *partitionEvidence) hasIntactInSyncReplica(next *image.Partition) bool 
 	return slices.ContainsFunc(next.Replicas, isIntact) && !slices.ContainsFunc(next.Replicas, isDamaged)
 }
 
-// isOnCurrentDisk reports whether a broker has the replica as the disaster left it. The disks of a
-// dead broker may have been restored from a snapshot, so they supply records but prove nothing.
-// A disk that was not examined counts, because the plan reports that risk for the whole broker.
+// isOnCurrentDisk reports whether a broker has the replica as the disaster left it.
 func (ev *partitionEvidence) isOnCurrentDisk(brokerID int32) bool {
+	// The disks of a dead broker may have been restored from a snapshot, so they supply records but
+	// prove nothing.
+	if ev.broker(brokerID).isDead {
+		return false
+	}
+
+	// A disk that was not examined counts, because the plan reports that risk for the whole broker.
 	state := ev.stateOf(brokerID)
-	return !ev.broker(brokerID).isDead && (state == replicaFound || state == replicaUnexamined)
+	return state == replicaFound || state == replicaUnexamined
 }
 
 // isISROutdated reports whether the disks show that the metadata lacks the partition's last ISR.

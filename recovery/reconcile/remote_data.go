@@ -90,10 +90,14 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 		return TieredTopic{Topic: name, State: TieringKept}, true
 	}
 
-	// Complete metadata lacks the setting only if it was disabled on purpose.
+	if c.in.MetadataIsComplete {
+		return TieredTopic{}, false // it lacks the setting only if that was disabled on purpose
+	}
 	isDeclared := slices.Contains(c.in.TieredTopics, name)
-	hasEvidence := isDeclared || c.remote.HasDiskEvidence()
-	if c.in.MetadataIsComplete || !hasEvidence || coordinator.IsInternalTopic(name) {
+	if !isDeclared && !c.remote.HasDiskEvidence() {
+		return TieredTopic{}, false // nothing suggests that the cluster has tiered storage
+	}
+	if coordinator.IsInternalTopic(name) {
 		return TieredTopic{}, false
 	}
 
@@ -205,7 +209,13 @@ func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
 // the leader's leader-epoch-checkpoint (observed on 4.4.0).
 func (ev *partitionEvidence) endangersRemoteData(brokerID int32) bool {
 	replica := ev.replicaOn(brokerID)
-	return replica != nil && replica.lacksEpochs && !replica.isRunning && ev.mayBeTiered[ev.id.TopicID]
+	if replica == nil || !replica.lacksEpochs {
+		return false
+	}
+	if replica.isRunning {
+		return false // Kafka reads the file only when it loads the log
+	}
+	return ev.mayBeTiered[ev.id.TopicID]
 }
 
 // removeWithoutEpochs removes the brokers that endanger remote data from the possible leaders

@@ -90,9 +90,15 @@ func (r *foundReplica) mayBeUnflushed() bool {
 }
 
 // hasLostWrites reports whether the replica shows that some of the broker's writes did not reach
-// the disk. Kafka syncs the high watermark checkpoint, but not the logs.
+// the disk.
 func (r *foundReplica) hasLostWrites() bool {
-	return r.mayBeUnflushed() && (r.isTorn || r.end.EndOffset < r.highWatermark)
+	if !r.mayBeUnflushed() {
+		return false
+	}
+	if r.isTorn {
+		return true
+	}
+	return r.end.EndOffset < r.highWatermark // Kafka syncs that checkpoint, but not the logs
 }
 
 // name returns the name of the replica's directory.

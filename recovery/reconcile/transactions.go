@@ -34,7 +34,12 @@ func (t *openTransactions) add(partition *Partition, ev *partitionEvidence) {
 
 // mayBeForgotten reports whether the coordinators may have lost the state of a transaction.
 func (t *openTransactions) mayBeForgotten() bool {
-	return t.hasStateLoss || !t.hasStateTopic && len(t.partitions) > 0
+	if t.hasStateLoss {
+		return true
+	}
+
+	// Without the topic, only an open transaction shows that there was any state.
+	return !t.hasStateTopic && len(t.partitions) > 0
 }
 
 func (t *openTransactions) addLosses(losses lossList) {

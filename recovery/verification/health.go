@@ -67,17 +67,27 @@ func (v *verifier) findProblems() []finding.Finding {
 		excused = v.absentNodes()
 	}
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
-		isProblem := isClusterError(f) || check.HasRule(f, clusterrules.ReplicasNotInSync)
-		return isProblem && !isAboutStrays(f) && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
+		if !isClusterError(f) && !check.HasRule(f, clusterrules.ReplicasNotInSync) {
+			return false
+		}
+		if isAboutStrays(f) {
+			return false // the check for strays compares them with the plan
+		}
+		return f.NodeID == nil || !slices.Contains(excused, *f.NodeID)
 	})
 }
 
-// isClusterError reports whether f is an error that the recovered cluster must not have. A recovery does
-// not change the settings, so a wrong one counts only if no consumer group can work.
+// isClusterError reports whether f is an error that the recovered cluster must not have.
 func isClusterError(f finding.Finding) bool {
-	_, isAboutSetting := rules.Lookup(f.Rule)
-	stopsGroups := check.HasRule(f, &rules.ConsumerGroupsCannotWork.Rule)
-	return f.Severity == finding.Error && (!isAboutSetting || stopsGroups)
+	if f.Severity != finding.Error {
+		return false
+	}
+
+	// A recovery does not change the settings, so a wrong one counts only if no consumer group can work.
+	if _, isAboutSetting := rules.Lookup(f.Rule); isAboutSetting {
+		return check.HasRule(f, &rules.ConsumerGroupsCannotWork.Rule)
+	}
+	return true
 }
 
 func (v *verifier) hasOfflinePartition() bool {

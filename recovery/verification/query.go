@@ -52,16 +52,29 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Report, error) {
 		return nil, err
 	}
 	report := Verify(o.Plan, seen)
-	isWaiting := slices.ContainsFunc(report.Checks, func(result CheckResult) bool {
-		return result.Verdict == CheckPending && result.Name != healthCheck
-	})
-	if seen.Cluster == nil || (report.Verdict == CheckPending && isWaiting && !isLast && !report.hasFormerDisks) {
+	if seen.Cluster == nil {
+		return report, nil
+	}
+	if !isLast && awaitsNodes(report) {
 		return report, nil
 	}
 
 	// A broker marks its strays when it starts, so the disks are read after it was seen running.
 	o.examine(ctx, route, seen)
 	return Verify(o.Plan, seen), nil
+}
+
+// awaitsNodes reports whether a report waits for the quorum or a broker, which the disks cannot explain.
+func awaitsNodes(report *Report) bool {
+	if report.Verdict != CheckPending {
+		return false
+	}
+	if report.hasFormerDisks {
+		return false // such a node may never join, and only its disk shows why
+	}
+	return slices.ContainsFunc(report.Checks, func(result CheckResult) bool {
+		return result.Verdict == CheckPending && result.Name != healthCheck
+	})
 }
 
 // examine sets the fields of seen that describe the disks and the health of the cluster.

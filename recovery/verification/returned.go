@@ -45,10 +45,18 @@ func (v *verifier) needsExamination(node *recovery.Node) bool {
 		return !isRead || !v.includesFormerDirectory(node, sliceutil.Map(v.Disks[node.ID], directoryIDOf))
 	}
 
+	if isRead || !node.Dead {
+		return false
+	}
+	if node.ID == v.plan.Seed.NodeID {
+		return false // the recovery began on this node
+	}
+	if v.Cluster.Follower(node.ID) == nil {
+		return false // it is not running
+	}
+
 	// The metadata has no directory IDs for some nodes, such as static voters.
-	isComparable := len(node.FormerDirectories) > 0 && len(v.currentDirectories(node.ID)) > 0
-	mayHaveReturned := node.Dead && node.ID != v.plan.Seed.NodeID // the recovery began on the seed's node
-	return mayHaveReturned && v.Cluster.Follower(node.ID) != nil && !isComparable && !isRead
+	return len(node.FormerDirectories) == 0 || len(v.currentDirectories(node.ID)) == 0
 }
 
 // findingsOfReturnedNodes returns the findings about dead nodes that have metadata of the old quorum.
@@ -58,7 +66,10 @@ func (v *verifier) findingsOfReturnedNodes() []finding.Finding {
 	}
 	dead := deadNodes(v.plan)
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
-		return f.Severity == finding.Error && hasOtherHistory(f) && f.NodeID != nil && slices.Contains(dead, *f.NodeID)
+		if f.Severity != finding.Error || !hasOtherHistory(f) {
+			return false
+		}
+		return f.NodeID != nil && slices.Contains(dead, *f.NodeID)
 	})
 }
 
@@ -130,5 +141,8 @@ func (v *verifier) hasJoinedWithNewDisk(node *recovery.Node) bool {
 	if v.Cluster.HasRegisteredSince(node.ID, v.plan.Seed.EndOffset) {
 		ids = append(ids, text.Strings(v.Cluster.State.Brokers[node.ID].Directories)...)
 	}
-	return len(node.FormerDirectories) > 0 && len(ids) > 0 && !v.includesFormerDirectory(node, ids)
+	if len(node.FormerDirectories) == 0 || len(ids) == 0 {
+		return false // there is nothing to compare
+	}
+	return !v.includesFormerDirectory(node, ids)
 }

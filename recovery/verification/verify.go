@@ -259,11 +259,17 @@ func deadNodes(p *recovery.Plan) []int32 {
 	return p.SelectNodes(func(node *recovery.Node) bool { return node.Dead })
 }
 
-// isExpected reports whether a node should be running. The operator may never replace a lost node,
-// and still needs to know whether the records are there. A returned node has to be stopped.
+// isExpected reports whether a node should be running.
 func (v *verifier) isExpected(node *recovery.Node) bool {
-	_, isPassed := v.Nodes[node.ID]
-	return (isPassed || !node.Dead || v.hasJoinedWithNewDisk(node)) && !slices.Contains(v.returned, node.ID)
+	if slices.Contains(v.returned, node.ID) {
+		return false // it has to be stopped
+	}
+	if _, isPassed := v.Nodes[node.ID]; isPassed {
+		return true
+	}
+
+	// The operator may never replace a lost node, and still needs to know whether the records are there.
+	return !node.Dead || v.hasJoinedWithNewDisk(node)
 }
 
 // absentNodes returns the lost nodes that have not rejoined, and that no check waits for.
@@ -289,8 +295,16 @@ func awaitNodes(role string, ids []int32) CheckResult {
 func (v *verifier) checkQuorum() CheckResult {
 	cluster := v.Cluster
 	missing := v.plan.SelectNodes(func(node *recovery.Node) bool {
-		isJoining := v.plan.Mode != recovery.Static && v.Nodes[node.ID].JoinsByItself && !cluster.IsActiveVoter(node.ID)
-		return mustBeVoter(v.plan, node) && v.isExpected(node) && (cluster.Follower(node.ID) == nil || isJoining)
+		if !mustBeVoter(v.plan, node) || !v.isExpected(node) {
+			return false
+		}
+		if cluster.Follower(node.ID) == nil {
+			return true
+		}
+
+		// Adding any other observer to the voters is listed as remaining work.
+		joinsByItself := v.plan.Mode != recovery.Static && v.Nodes[node.ID].JoinsByItself
+		return joinsByItself && !cluster.IsActiveVoter(node.ID)
 	})
 	switch {
 	case len(missing) > 0:
@@ -308,7 +322,10 @@ func (v *verifier) checkBrokers() CheckResult {
 		// Kafka keeps the registration of a decommissioned broker, which has no replicas.
 		_, isPassed := v.Nodes[node.ID]
 		isNeeded := v.assigned[node.ID] || (isPassed && slices.Contains(node.Roles, recovery.RoleBroker))
-		return isNeeded && v.isExpected(node) && !v.isServing(node.ID)
+		if !isNeeded {
+			return false
+		}
+		return v.isExpected(node) && !v.isServing(node.ID)
 	})
 	if len(missing) > 0 {
 		return awaitNodes("broker", missing)
@@ -419,8 +436,14 @@ func passNodesFix(nodes string) finding.Fix {
 // coversDirectories reports whether dirs includes every directory in which the plan found replicas.
 func coversDirectories(dirs []*facts.Directory, examined []replicadiff.Comparison) bool {
 	for _, planned := range examined {
+		if planned.Partitions == 0 {
+			continue // it had no replica that could become a stray
+		}
+		if planned.DirectoryID == "" {
+			continue // it cannot be recognized
+		}
 		isSame := func(dir *facts.Directory) bool { return directoryIDOf(dir) == planned.DirectoryID }
-		if planned.Partitions > 0 && planned.DirectoryID != "" && !slices.ContainsFunc(dirs, isSame) {
+		if !slices.ContainsFunc(dirs, isSame) {
 			return false
 		}
 	}
@@ -439,14 +462,21 @@ func findNewStrays(brokerID int32, dirs []*facts.Directory, examined []replicadi
 	var strays []string
 	for _, dir := range dirs {
 		for _, replica := range dir.Contents.Value.Inactive {
-			_, wasSeen := slices.BinarySearch(known, replica.Directory)
-			_, wasPredicted := slices.BinarySearch(known, replica.Partition)
+			if replica.Suffix != "stray" {
+				continue
+			}
+			if _, wasSeen := slices.BinarySearch(known, replica.Directory); wasSeen {
+				continue
+			}
+			if _, wasPredicted := slices.BinarySearch(known, replica.Partition); wasPredicted {
+				continue
+			}
 
 			// The operator sets a tiered replica without leader epochs aside, as 'recover apply' requires.
-			wasSetAside := strings.HasSuffix(replica.Directory, ".epochs-stray")
-			if replica.Suffix == "stray" && !wasSeen && !wasPredicted && !wasSetAside {
-				strays = append(strays, fmt.Sprintf("broker %d: %s/%s", brokerID, dir.Path, replica.Directory))
+			if strings.HasSuffix(replica.Directory, ".epochs-stray") {
+				continue
 			}
+			strays = append(strays, fmt.Sprintf("broker %d: %s/%s", brokerID, dir.Path, replica.Directory))
 		}
 	}
 	return strays

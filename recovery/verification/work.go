@@ -144,14 +144,28 @@ func (v *verifier) hasNotMoved(position kafka.GroupOffset) bool {
 // voterWork adds the controllers to a dynamic quorum, except those whose metadata is in doubt. With
 // such metadata, a controller must never become the leader.
 func (v *verifier) voterWork(problems []finding.Finding) finding.Fix {
-	if v.plan.Mode == recovery.Static || v.Health == nil || len(v.returned) > 0 {
+	if v.plan.Mode == recovery.Static {
 		return finding.Fix{}
 	}
+	if v.Health == nil {
+		return finding.Fix{} // no controller's metadata was checked
+	}
+	if len(v.returned) > 0 {
+		return finding.Fix{} // the returned nodes must be repaired first
+	}
 	observers := v.plan.SelectNodes(func(node *recovery.Node) bool {
-		isAbout := func(f finding.Finding) bool { return f.NodeID != nil && *f.NodeID == node.ID }
-		isInDoubt := slices.ContainsFunc(problems, isAbout) || v.needsExamination(node)
+		if !mustBeVoter(v.plan, node) {
+			return false
+		}
 		isObserver := v.Cluster.Follower(node.ID) != nil && !v.Cluster.IsActiveVoter(node.ID)
-		return mustBeVoter(v.plan, node) && isObserver && !isInDoubt && !v.Nodes[node.ID].JoinsByItself
+		if !isObserver {
+			return false
+		}
+		isAbout := func(f finding.Finding) bool { return f.NodeID != nil && *f.NodeID == node.ID }
+		if slices.ContainsFunc(problems, isAbout) || v.needsExamination(node) {
+			return false // its metadata is in doubt
+		}
+		return !v.Nodes[node.ID].JoinsByItself
 	})
 
 	var work finding.Fix
