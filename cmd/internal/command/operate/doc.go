@@ -3,7 +3,7 @@
 // prediction restart-order repeats for each node.
 //
 // The status and doctor commands read their arguments with package collect, and pass the facts to
-// diagnose/health.
+// diagnose/status and diagnose/health.
 //
 // The ready and quorum commands have a target, which is either a node's configuration file or
 // the address of a cluster. They connect to the target, and call package access/quorum.
