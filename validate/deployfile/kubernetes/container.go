@@ -61,8 +61,9 @@ func (c podContainer) addUnexpanded(reference container.UnexpandedReference) {
 // recordConfigMapReferences records the references in a variable from a ConfigMap, none of which is expanded.
 func (c podContainer) recordConfigMapReferences(v keyval.Setting) {
 	for _, reference := range sniff.ReferencesIn(v.Value) {
-		c.addUnexpanded(container.UnexpandedReference{Text: reference, Variable: v.Name, Place: v.Place,
-			InConfigMap: true})
+		c.addUnexpanded(container.UnexpandedReference{
+			Text: reference, Variable: v.Name, Place: v.Place, InConfigMap: true,
+		})
 	}
 }
 
