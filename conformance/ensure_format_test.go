@@ -4,6 +4,8 @@ package conformance
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -67,6 +69,98 @@ func TestFormatInRunningCluster(t *testing.T) {
 	waitForReplicas(t, client)
 	mustHaveRecordCount(t, replaced, "shared", recordCount)
 	mustHaveRecordCount(t, broker, "single", recordCount)
+}
+
+// TestFormatNodeByNodeWithSASL formats and starts each node of a new cluster before the next one, from the
+// last voter to the first, and then adds a broker. The controllers require a login.
+func TestFormatNodeByNodeWithSASL(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	const module = "org.apache.kafka.common.security.plain.PlainLoginModule required "
+
+	t.Run("JAAS file", func(t *testing.T) {
+		beginParallel(t)
+		jaasFile := filepath.Join(t.TempDir(), "jaas.conf")
+		mustWriteFile(t, jaasFile,
+			"KafkaServer { "+module+`username="admin" password="secret" user_admin="secret"; };`, 0o600)
+		option := "-Djava.security.auth.login.config=" + jaasFile
+
+		nodes := newSASLCluster(t, fetchKafka(t, newestVersion))
+		for _, n := range nodes {
+			n.jvmFlags = append(n.jvmFlags, option)
+		}
+		startNodeByNode(t, nodes, "KAFKA_OPTS", func(n *node) commandResult {
+			return runCommand(t, n.dir, "env", "KAFKA_OPTS="+option, kraftctl(t),
+				"format", "-c", n.conf, "-t", clusterID, "--kafka-version", n.kafka.version)
+		})
+	})
+
+	t.Run("plugin", func(t *testing.T) {
+		beginParallel(t)
+		k := *fetchKafka(t, newestVersion)
+		classes := t.TempDir()
+		source := filepath.Join(classes, "PluginLogin.java")
+		mustWriteFile(t, source, mustReadFile(t, filepath.Join("testdata", "PluginLogin.java")), 0o644)
+		k.tool(t, "com.sun.tools.javac.Main", "-proc:none", "-d", classes, source).mustSucceed(t, "javac")
+		k.classpath += string(os.PathListSeparator) + classes
+
+		nodes := newSASLCluster(t, &k)
+		for _, n := range nodes {
+			n.editConf(t, map[string]string{
+				"listener.name.controller.plain.sasl.jaas.config": module + `user_admin="secret";`,
+				"sasl.client.callback.handler.class":              "PluginLogin",
+			})
+		}
+		startNodeByNode(t, nodes, "PluginLogin", func(n *node) commandResult {
+			return k.dropInStorageTool(t, "format", "-c", n.conf, "-t", clusterID)
+		})
+	})
+}
+
+// newSASLCluster returns three voters and a broker whose controller listener requires PLAIN, in the
+// order of their starts.
+func newSASLCluster(t *testing.T, k *kafkaRelease) []*node {
+	t.Helper()
+	nodes := append(newNodes(t, k, "controller", 3, 2, 1), newNode(t, k, 11, "broker"))
+	for _, n := range nodes {
+		n.set("listener.security.protocol.map",
+			"PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT")
+		n.set("listener.name.controller.sasl.enabled.mechanisms", "PLAIN")
+		n.set("sasl.mechanism.controller.protocol", "PLAIN")
+	}
+	staticQuorum(t, nodes...)
+	return nodes
+}
+
+// startNodeByNode formats and starts one node after another. Once a controller is listening, the shortest
+// command must name what the login lacks, and followHint must then format the node.
+func startNodeByNode(t *testing.T, nodes []*node, lacking string, followHint func(*node) commandResult) {
+	t.Helper()
+	formatWithKraftctl(t, nodes[0]).mustSucceed(t, "format while no controller is listening")
+	nodes[0].start(t)
+	eventually(t, "the first controller is listening", func() error {
+		if got := formatWithKraftctl(t, nodes[1], "--dry-run"); got.code != exitUsage {
+			return fmt.Errorf("got %v", got)
+		}
+		return nil
+	})
+
+	for _, n := range nodes[1:] {
+		got := formatWithKraftctl(t, n)
+		hasHints := strings.Contains(got.stderr, lacking) && strings.Contains(got.stderr, "kafka-storage format")
+		if got.code != exitUsage || !hasHints || exists(n.logDir) {
+			t.Fatalf("format of node %d must name %s and the drop-in, and write nothing; got %v", n.id, lacking, got)
+		}
+		t.Log(got.stderr)
+		followHint(n).mustSucceed(t, "the advised command")
+		n.start(t)
+		n.waitUntilReady(t)
+	}
+
+	broker := nodes[len(nodes)-1]
+	client := connect(t, broker.address())
+	createTopic(t, client, "first", 1)
+	produce(t, client, "first", "record")
 }
 
 // TestFormatMigrationController formats the last controller of a migration while the others have a leader,

@@ -129,9 +129,9 @@ func classifyQueryError(err error) facts.Cause {
 // promptTimeout limits a query that delays a start that is probably routine.
 const promptTimeout = 2 * time.Second
 
-// HasLeader reports whether the controllers in a node's configuration promptly lead to a quorum leader
-// of the given cluster. It is false after any failure, such as a rejected login.
-func HasLeader(connector Connector, settings *config.Node, clusterID string) bool {
+// FindCluster applies [quorum.FindCluster] to the controllers in a node's configuration, if one of them
+// promptly accepts a connection.
+func FindCluster(connector Connector, settings *config.Node, clusterID string) (isFound bool, err error) {
 	// The whole command must be done within promptTimeout, even if a firewall drops the packets.
 	const limit = promptTimeout - 200*time.Millisecond
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -140,15 +140,15 @@ func HasLeader(connector Connector, settings *config.Node, clusterID string) boo
 	// In a new cluster, nothing is listening. Opening a keystore would take longer than formatting.
 	controllers := quorum.ControllerOptions(settings)
 	if !acceptsConnection(ctx, connector, controllers.Servers) {
-		return false
+		return false, nil
 	}
 
 	cluster, err := connector.Connect(controllers)
 	if err != nil {
-		return false
+		return false, err
 	}
 	defer cluster.Close()
-	return cluster.HasLeaderOf(context.Background(), clusterID, limit)
+	return quorum.FindCluster(context.Background(), cluster, clusterID)
 }
 
 // acceptsConnection reports whether one of servers accepts a TCP connection before ctx ends.
