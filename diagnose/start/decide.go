@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/diagnose/check"
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
+	"github.com/kraftctl/kraftctl/diagnose/check/clusterrules"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
 	"github.com/kraftctl/kraftctl/diagnose/start/metadatalog"
@@ -113,6 +114,13 @@ func DecideStart(cluster *facts.Cluster, report *check.Report, policy Policy) De
 	// The fixes of the warnings would prepare the old disks of a replaced node for a start.
 	if slices.ContainsFunc(decision.Blockers, func(b Blocker) bool { return metadatalog.IsRetired(b.Hazard) }) {
 		warnings = nil
+	}
+
+	// A node that has to wait with an empty disk needs no warning that it will start with an empty log.
+	isAboutEmptyDisk := func(b Blocker) bool { return check.HasRule(b.Finding, clusterrules.EmptyDisk) }
+	if slices.ContainsFunc(decision.Blockers, isAboutEmptyDisk) {
+		isAboutEmptyLog := func(f finding.Finding) bool { return check.HasRule(f, clusterrules.StaleLeader) }
+		warnings = sliceutil.Reject(warnings, isAboutEmptyLog)
 	}
 
 	// The other findings take the disk for the node's own, and may advise a recovery from it.

@@ -35,13 +35,20 @@ func OnlyIfClusterIsNew(fix finding.Fix) finding.Fix {
 		Casef("If the whole cluster is new").Then(fix)
 }
 
-// WithNewClusterOption adds the option with which ensure starts a cluster that has never run. It does
-// not offer the format command, because ensure would still block the formatted node's first start.
+// WithNewClusterOption adds the option that starts a cluster that has never run. The format command can
+// only replace ensure, which would still block the formatted node's first start.
 func WithNewClusterOption(p *check.Pass, fix finding.Fix) finding.Fix {
 	deadline := p.Cluster.Time.Add(time.Hour).Truncate(time.Minute).UTC().Format(time.RFC3339)
-	return fix.Casef(IfClusterIsNew).
-		Thenf("Run 'kraftctl ensure' with a fixed deadline in the near future, such as "+
-			"--first-deployment-until %s.", deadline)
+	step := "Run 'kraftctl ensure' with a fixed deadline in the near future, such as --first-deployment-until " +
+		deadline + "."
+
+	// A cluster that is recreated every day would otherwise get a deadline that never passes. On a node
+	// that has run, format applies the same refusals.
+	hasRun := func(n *check.Node) bool { return infer.WasEverStarted(n.Facts) }
+	if !slices.ContainsFunc(p.AllNodes, hasRun) {
+		step += " For a disposable development cluster, use 'kraftctl format --ignore-formatted' instead of ensure."
+	}
+	return fix.Casef(IfClusterIsNew).Thenf("%s", step)
 }
 
 // KnownClusterID returns the cluster ID of n or else of another node, or the placeholder if none has one.

@@ -210,6 +210,8 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Ha
 		state = "an empty metadata log"
 		f.Message = n.Title() + " has lost its metadata log and must wait until the quorum has a leader"
 		f = f.WithEvidence(lostLog)
+	} else if isFormattedButUnused(n) {
+		f.Message = n.Title() + " has not run since it was formatted and must wait until the cluster is running"
 	}
 	f = f.WithEvidence(reason.Message).WithEvidence(reason.Details...)
 
@@ -244,29 +246,48 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Ha
 	return hazard
 }
 
+// isFormattedButUnused reports whether all directories of a node are formatted, and Kafka has run on none.
+func isFormattedButUnused(n *check.Node) bool {
+	for _, dir := range n.Facts.Directories {
+		if dir.WillBeFormatted || dir.NeedsFormatting() {
+			return false
+		}
+	}
+	return !infer.WasEverStarted(n.Facts)
+}
+
 // waitForClusterFix returns the advice for a node that waits for a quorum leader.
 func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) finding.Fix {
-	hasRunBefore := infer.EvidenceOfEmptiedVoter(n) != ""
 	mayBeNew := clusterMayBeNew(p, n, reason)
 
+	// Most readers are starting their first cluster, so the recovery is left to the runbook.
+	if mayBeNew && p.Cluster.IsDeployed() {
+		return advice.WithNewClusterOption(p, finding.Fix{}).
+			Casef("Otherwise").Thenf("Start the other nodes first, then run 'kraftctl ensure' again.").
+			Does(finding.StartOthers(n.NodeID)).See(clusterrules.EmptyDisk.HelpTopic)
+	}
+
+	fix := finding.Fixf("Start the controller that bootstraps the cluster, then run 'kraftctl ensure' again.").
+		Does(finding.StartOthers(n.NodeID))
+	if !mayBeNew {
+		fix = restartClusterFix(p, n)
+	}
+	if reason.HasUnusableSettings {
+		fix = advice.WithClientSettingsOption(fix)
+	}
+	return fix
+}
+
+// restartClusterFix is [waitForClusterFix] for a cluster that has run, or whose controllers do not answer.
+func restartClusterFix(p *check.Pass, n *check.Node) finding.Fix {
 	// One node cannot see how many controllers have lost their logs, so waiting may never end.
 	fix := finding.Fixf("Start the nodes that still have their data, then run 'kraftctl ensure' again.").
 		Does(finding.StartOthers(n.NodeID)).
 		Casef("If at least half of the controllers have lost their metadata logs").
 		Thenf("Recover the quorum as described in 'kraftctl recover --help'.").
 		See(clusterrules.EmptyDisk.HelpTopic)
-	if hasRunBefore || p.Cluster.IsDeployed() {
+	if infer.EvidenceOfEmptiedVoter(n) != "" || p.Cluster.IsDeployed() {
 		fix = advice.WithOnlyVoterOption(p, n, fix)
-	}
-	switch {
-	case mayBeNew && !p.Cluster.IsDeployed():
-		fix = finding.Fixf("Start the controller that bootstraps the cluster, then run 'kraftctl ensure' again.").
-			Does(finding.StartOthers(n.NodeID))
-	case mayBeNew:
-		fix = advice.WithNewClusterOption(p, fix)
-	}
-	if reason.HasUnusableSettings {
-		fix = advice.WithClientSettingsOption(fix)
 	}
 	return fix
 }
@@ -275,6 +296,9 @@ func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) findin
 func clusterMayBeNew(p *check.Pass, n *check.Node, reason facts.Reason) bool {
 	if reason.Cause != facts.Unreachable {
 		return false // a controller belongs to a cluster, or an error may hide that
+	}
+	if p.Cluster.ReportedClusterIDs.Known() {
+		return false // a controller reports the ID only after the quorum has had a leader
 	}
 	if infer.EvidenceOfEmptiedVoter(n) != "" {
 		return false
