@@ -23,7 +23,7 @@ func rulesOf(faults []finding.Finding) string {
 	return strings.Join(sliceutil.Map(faults, func(f finding.Finding) string { return f.Rule }), " ")
 }
 
-func TestComplete(t *testing.T) {
+func TestExamineDeployment(t *testing.T) {
 	const dataDir = "/var/lib/kafka/data"
 	tests := []struct {
 		name, logDir, mount, health, want string
@@ -49,7 +49,7 @@ func TestComplete(t *testing.T) {
 			})
 		}
 		n := deployed.Node{Text: []byte("process.roles=broker\nlisteners=PLAINTEXT://:9092\nlog.dirs=" + test.logDir)}
-		Complete(container.NewLaunch(c), newDraft(), &n, workspace.Surroundings{})
+		ExamineDeployment(container.NewLaunch(c), newDraft(), &n, workspace.Surroundings{})
 		if got := rulesOf(n.Faults); got != test.want {
 			t.Errorf("%s: faults = %q, want %q", test.name, got, test.want)
 		}

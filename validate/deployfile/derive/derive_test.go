@@ -62,7 +62,7 @@ func TestAddContainers(t *testing.T) {
 
 // Most containers of a repository do not run Kafka, and must stay cheap.
 func TestOtherProgramIsOnlySampled(t *testing.T) {
-	pod := &container.Pod{InitContainers: func() []container.InitStep {
+	pod := &container.Pod{InitContainers: func() []container.InitContainer {
 		t.Fatal("the init containers of another program were read")
 		return nil
 	}}

@@ -22,7 +22,7 @@ type podContainer struct {
 }
 
 // readPodOptions returns what the pod and its workload add to the container.
-func (c podContainer) readPodOptions(earlier func() []container.InitStep) *container.Pod {
+func (c podContainer) readPodOptions(earlier func() []container.InitContainer) *container.Pod {
 	p := c.owner
 	options := &container.Pod{
 		PodLookups:      c,

@@ -24,9 +24,9 @@ func (noConfigMaps) ConfigMapFile(string) *yamltree.Node { return nil }
 
 // podContainer returns a container that runs a script, and mounts the volume "shared" at dir.
 func podContainer(script, dir string, initContainers ...*container.Container) *container.Container {
-	var steps []container.InitStep
+	var steps []container.InitContainer
 	for _, c := range initContainers {
-		steps = append(steps, container.InitStep{Read: func() *container.Container { return c }})
+		steps = append(steps, container.InitContainer{Read: func() *container.Container { return c }})
 	}
 	return &container.Container{
 		Command: []string{"sh", "-c", script},
@@ -34,7 +34,7 @@ func podContainer(script, dir string, initContainers ...*container.Container) *c
 		Mounts:  []container.Mount{{VolumeName: "shared", Target: dir}},
 		Pod: &container.Pod{
 			PodLookups:     noConfigMaps{},
-			InitContainers: func() []container.InitStep { return steps },
+			InitContainers: func() []container.InitContainer { return steps },
 		},
 	}
 }

@@ -1,6 +1,7 @@
 package checks
 
-// This file reports volumes that Kafka does not use, and volumes that block an update.
+// This file decides whether the data of a node persists. It reports volumes that Kafka does not use,
+// and volumes that block an update.
 
 import (
 	"cmp"
