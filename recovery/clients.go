@@ -140,7 +140,7 @@ func (p *Plan) RequiresClientRestart() bool {
 // MayRestoreCredentials reports whether the recovered metadata may predate a revocation.
 func (p *Plan) MayRestoreCredentials() bool {
 	if p.Rebuild != nil || len(p.Strays) > 0 {
-		return false // such a plan restores no users at all
+		return false // such a plan has no metadata from before the loss
 	}
 	return !p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain
 }

@@ -194,7 +194,7 @@ func hasChanged(req request, machine *recovery.Machine, isReset bool) bool {
 		return false
 	}
 	if machine.Running {
-		return true
+		return true // the log of a running node must not be replaced
 	}
 	wasMovedAside := isReset && machine.Disk == recovery.NoLog
 	return !wasMovedAside

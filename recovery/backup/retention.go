@@ -54,7 +54,7 @@ func Retain(latest *Details, older []*Details, limit int) []Decision {
 			continue
 		}
 		if !latest.HasIntactLog() {
-			continue // it cannot replace an older backup
+			continue // a backup without an intact log cannot replace an older one
 		}
 		decisions[i] = Delete
 	}

@@ -119,7 +119,7 @@ func (r *foundReplica) mayLackRecordsOf(other *foundReplica) bool {
 		return false // the replica of a running broker cannot be moved aside
 	}
 	if r.start.hasDeletedSegments {
-		return true // Kafka would also have removed their leader epochs
+		return true // if Kafka had deleted them, it would have trimmed leader-epoch-checkpoint too
 	}
 
 	// The starts of healthy replicas differ too, because each broker applies the retention to its own

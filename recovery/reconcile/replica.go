@@ -98,7 +98,7 @@ func (r *foundReplica) hasLostWrites() bool {
 	if r.isTorn {
 		return true
 	}
-	return r.end.EndOffset < r.highWatermark // Kafka syncs that checkpoint, but not the logs
+	return r.end.EndOffset < r.highWatermark // Kafka syncs the high watermark checkpoint, but not the logs
 }
 
 // name returns the name of the replica's directory.

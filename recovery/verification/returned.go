@@ -52,7 +52,7 @@ func (v *verifier) needsExamination(node *recovery.Node) bool {
 		return false // the recovery began on this node
 	}
 	if v.Cluster.Follower(node.ID) == nil {
-		return false // it is not running
+		return false // it does not follow the recovered quorum
 	}
 
 	// The metadata has no directory IDs for some nodes, such as static voters.
