@@ -8,18 +8,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// These errors of [Cluster.ReadRecordsFrom] mean that the leader's newest snapshot must take the
-// place of the records before it.
-var (
-	ErrSendsSnapshot     = errors.New("the quorum leader would send a snapshot instead of the records")
-	ErrSnapshotIsSmaller = errors.New("the snapshot of the quorum leader is smaller than the records")
-)
+// ErrSendsSnapshot means that the leader no longer has the records for [Cluster.ReadRecordsFrom], so the node
+// will load the leader's newest snapshot instead.
+var ErrSendsSnapshot = errors.New("the quorum leader would send a snapshot instead of the records")
 
 // ReadRecordsFrom passes to read the committed records that a node whose log ends at offset will fetch.
-// It reads nothing if the leader's newest snapshot replaces more than maxReplaced of them. limit bounds
-// the search for the leader, as in [Cluster.ProbeHistory].
+// limit bounds the search for the leader, as in [Cluster.ProbeHistory].
 func (c *Cluster) ReadRecordsFrom(
-	ctx context.Context, offset, maxReplaced int64, limit time.Duration, read func(*metalog.Record),
+	ctx context.Context, offset int64, limit time.Duration, read func(*metalog.Record),
 ) error {
 	v := &View{leader: leader{cluster: c}, logStart: atOffset(offset)}
 	if err := v.leader.discoverPromptly(ctx, limit); err != nil {
@@ -33,15 +29,6 @@ func (c *Cluster) ReadRecordsFrom(
 	}
 	if offset <= state.LogStartOffset {
 		return ErrSendsSnapshot
-	}
-	if state.HighWatermark-offset > maxReplaced {
-		start, err := v.leader.fetchFromStart()
-		if err != nil {
-			return err
-		}
-		if snapshotIDOf(start).offset-offset > maxReplaced {
-			return ErrSnapshotIsSmaller
-		}
 	}
 
 	for piece, err := range v.Pieces(Part{Range: metalog.Whole()}) {

@@ -108,20 +108,5 @@ func (t *Tracker) NoteState(state *image.Image) {
 	}
 }
 
-// SkipTo notes a record of a later snapshot that stands in for records which the node will replay.
-// before is the state that precedes those records. A topic that was both created and deleted in
-// between leaves no trace in that snapshot.
-func (t *Tracker) SkipTo(r *metalog.Record, before *image.Image) {
-	switch record := r.Record.(type) {
-	case *metadata.ConfigRecord:
-		t.NoteConfig(record)
-	case *metadata.TopicRecord:
-		if before.Topics.ByID(record.TopicId) == nil {
-			t.NoteDeletion(record.Name)
-		}
-		delete(t.current, record.Name) // the snapshot's configs follow its topics
-	}
-}
-
 // Revived returns the values of deleted topics that remain. Later records change the result.
 func (t *Tracker) Revived() Configs { return t.revived }

@@ -5,7 +5,7 @@ import "github.com/kraftctl/kraftctl/inspect/revival"
 // LaterRecords is what the quorum leader's metadata log shows after the end of a stopped broker's own log.
 type LaterRecords struct {
 	// RevivedTopicConfigs replaces [MetadataLog.RevivedTopicConfigs], because the broker replays its own
-	// records and these in one step. It can lack a topic whose name has not been used again.
+	// records and these in one step.
 	RevivedTopicConfigs revival.Configs `json:"revivedTopicConfigs,omitempty"`
 
 	// UnfencedEpoch is the highest broker epoch with which the broker was unfenced, or 0. A snapshot does

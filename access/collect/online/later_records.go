@@ -5,6 +5,7 @@ package online
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/collect/ondisk"
@@ -14,10 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
-
-// minFetchedRecords is the number of records that are fetched even if a snapshot would be smaller,
-// because they show more. An idle cluster writes that many in 80 minutes, which is about 700 KB.
-const minFetchedRecords = 10_000
 
 // ReadLaterRecords sets [facts.Node.LaterRecords] for the brokers that are about to start. Call it after
 // the comparison of the histories. It sends no request unless the leader has just answered, so a start
@@ -51,23 +48,25 @@ func needsLaterRecords(c *facts.Cluster, n *facts.Node) bool {
 	return isConfirmed || c.LiveMetadata.Known()
 }
 
-// readLaterRecords fetches the records after the end of a node's log, or the leader's snapshot and the
-// records after that.
+// readLaterRecords fetches what the node itself will: all records after the end of its log, or the leader's
+// snapshot and the records after that. A snapshot cannot stand in for records that the node will replay,
+// because a topic that was both created and deleted in between leaves no trace in it.
 func readLaterRecords(connector Connector, options kafka.Options, n *facts.Node) (facts.LaterRecords, error) {
 	own := n.MetadataLog.Value
-	s := laterScanner{broker: n.Settings().NodeID, own: own, configs: revival.NewTracker()}
+	s := laterScanner{
+		broker:     n.Settings().NodeID,
+		own:        own,
+		topicNames: map[metadata.UUID]string{},
+		configs:    revival.NewTracker(),
+	}
 
 	err := kafka.ErrSendsSnapshot
 	if n.HasMetadataRecords() {
 		s.configs = own.Survey.TopicConfigs.Clone()
 		err = s.readRecords(connector, options)
 	}
-	switch {
-	case errors.Is(err, kafka.ErrSendsSnapshot):
+	if errors.Is(err, kafka.ErrSendsSnapshot) {
 		s.configs = revival.NewTracker() // the broker discards its own records too
-		err = connector.ReadClusterLog(options, s.readState)
-	case errors.Is(err, kafka.ErrSnapshotIsSmaller):
-		s.skipsRecords = true
 		err = connector.ReadClusterLog(options, s.readState)
 	}
 	return facts.LaterRecords{RevivedTopicConfigs: s.configs.Revived(), UnfencedEpoch: s.unfencedEpoch}, err
@@ -78,8 +77,8 @@ type laterScanner struct {
 	broker int32
 	own    *facts.MetadataLog
 
-	// skipsRecords is true if the snapshot stands in for records that the broker itself will replay.
-	skipsRecords bool
+	// topicNames has the topics of the leader's records so far, by ID.
+	topicNames map[metadata.UUID]string
 
 	configs       *revival.Tracker
 	unfencedEpoch int64
@@ -93,9 +92,7 @@ func (s *laterScanner) readRecords(connector Connector, options kafka.Options) e
 	}
 	defer cluster.Close()
 
-	// Most of a snapshot is one record for each partition.
-	maxReplaced := max(minFetchedRecords, int64(s.own.State.Topics.Partitions()))
-	return cluster.ReadRecordsFrom(context.Background(), s.own.EndOffset, maxReplaced, promptTimeout, s.apply)
+	return cluster.ReadRecordsFrom(context.Background(), s.own.EndOffset, promptTimeout, s.apply)
 }
 
 // readState reads the newest snapshot of the leader's log, and the records after it.
@@ -117,11 +114,8 @@ func (s *laterScanner) readState(log *metalog.Log) error {
 }
 
 func (s *laterScanner) apply(r *metalog.Record) {
-	if s.skipsRecords && r.InSnapshot() {
-		s.configs.SkipTo(r, s.own.State.Image)
-	} else {
-		s.configs.Apply(r)
-	}
+	s.configs.Apply(r)
+	s.followTopics(r.Record)
 
 	if broker, epoch, isUnfenced := unfencedBy(r.Record); isUnfenced && broker == s.broker {
 		s.unfencedEpoch = max(s.unfencedEpoch, epoch)
@@ -133,6 +127,20 @@ func (s *laterScanner) apply(r *metalog.Record) {
 		isMissing := s.own.EndOffset > 0 && s.own.EndOffset <= registration.BrokerEpoch
 		if isMissing || registration.InControlledShutdown {
 			s.unfencedEpoch = max(s.unfencedEpoch, registration.BrokerEpoch)
+		}
+	}
+}
+
+// followTopics passes the deletions of topics to s.configs. The record of a deletion has only the topic's ID.
+func (s *laterScanner) followTopics(record metadata.Record) {
+	switch record := record.(type) {
+	case *metadata.TopicRecord:
+		s.topicNames[record.TopicId] = strings.Clone(record.Name)
+	case *metadata.RemoveTopicRecord:
+		if name, isKnown := s.topicNames[record.TopicId]; isKnown {
+			s.configs.NoteDeletion(name)
+		} else if topic := s.own.State.Topics.ByID(record.TopicId); topic != nil {
+			s.configs.NoteDeletion(topic.Name)
 		}
 	}
 }

@@ -54,9 +54,9 @@ var RevivedConfigsCheck = &check.Check{
 	Wants:        facts.KindConfig | facts.KindVersion,
 	BrokersOnly:  true,
 	FindsHazards: true,
-	// The broker's own log lacks the replicas of a topic that was created while it was stopped.
+	// The broker's own log lacks the topics that were created or deleted while it was stopped.
 	NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool {
-		return hasRetentionKey(n.Facts.LaterRecords.Value.RevivedTopicConfigs)
+		return len(n.Facts.LaterRecords.Value.RevivedTopicConfigs) > 0
 	},
 	EachNode: checkRevivedConfigs,
 }
@@ -117,15 +117,6 @@ func checkRevivedConfigs(p *check.Pass, n *check.Node) {
 	}
 }
 
-// hasRetentionKey reports whether one of the values is part of a retention policy.
-func hasRetentionKey(revived revival.Configs) bool {
-	for _, values := range revived {
-		if len(lenientSettings(facts.RetentionPolicy{}, values)) > 0 {
-			return true
-		}
-	}
-	return false
-}
 
 // hostedTopics returns the sorted names of the topics that have a replica on the broker.
 func hostedTopics(p *check.Pass, n *check.Node) []string {
