@@ -106,14 +106,18 @@ func TestTopicRecreatedWhileStopped(t *testing.T) {
 }
 
 // TestRunningBrokerKeepsDeletedRetention starts a broker after the deletion of a topic whose name is
-// used again only later. That start is healthy, so doctor must report the running broker.
+// used again only later. ensure can only warn, so doctor must report the running broker.
 func TestRunningBrokerKeepsDeletedRetention(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
 	lab := newAbsenceLab(t)
 	n := lab.absent
 	lab.deleteShortLivedTopic(t, "orders")
-	n.ensure(t).mustSucceed(t, "ensure")
+	got := n.ensure(t)
+	got.mustSucceed(t, "ensure")
+	if want := "will keep the retention of 1 deleted topic"; !strings.Contains(got.stderr, want) {
+		t.Errorf("the output of ensure does not contain %q: %v", want, got)
+	}
 	lab.start(t, n)
 
 	awaitFinding := func(want string) (found doctorFinding) {
@@ -201,7 +205,7 @@ func TestRestoredDiskOfOnlyCandidate(t *testing.T) {
 }
 
 // TestRestoredDiskIsLongest gives the last in-sync replica its disk from an earlier run, while the
-// other replica is running and has even fewer records. No election could keep more.
+// other replica is running and has even fewer records. No election could keep more, so the fix is the override.
 func TestRestoredDiskIsLongest(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
@@ -222,10 +226,11 @@ func TestRestoredDiskIsLongest(t *testing.T) {
 	lab.start(t, lab.peer)
 
 	got := n.ensure(t)
-	got.mustSucceed(t, "ensure on the longest replica")
-	if want := "[disk-outdated]"; !strings.Contains(got.stderr, want) {
-		t.Errorf("the output of ensure does not contain %q: %v", want, got)
+	allow := mustBlock(t, got, exitRefused, "has an outdated disk")
+	if strings.Contains(got.stderr, "kafka-leader-election") {
+		t.Errorf("ensure advises the election of a shorter replica: %v", got)
 	}
+	n.ensure(t, allow).mustSucceed(t, "the override")
 	lab.start(t, n)
 	waitForReplicas(t, lab.client)
 	waitForRecordCount(t, n, "orders", 2*recordCount)

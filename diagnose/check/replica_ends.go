@@ -2,6 +2,7 @@ package check
 
 import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -19,7 +20,7 @@ func (p *Pass) replicaEnd(broker int32, topic *image.Topic, partition *image.Par
 			continue
 		}
 		replica, isPresent := n.FindReplica(name)
-		if !isPresent && partition.Offline() {
+		if !isPresent && p.lacksRunningLeader(partition) {
 			replica, isPresent = n.FindRunningReplica(name)
 		}
 
@@ -31,8 +32,38 @@ func (p *Pass) replicaEnd(broker int32, topic *image.Topic, partition *image.Par
 	return replicadiff.ReplicaEnd{}, false
 }
 
+// ReplicaOnDisk returns a broker's replica of a partition and its end, and false if they are unknown.
+func (p *Pass) ReplicaOnDisk(
+	broker int32, partition string, topicID clusterid.ID,
+) (facts.Replica, replicadiff.ReplicaEnd, bool) {
+	node := p.PassedNode(broker)
+	if node == nil {
+		return facts.Replica{}, replicadiff.ReplicaEnd{}, false
+	}
+	stored, exists := node.FindReplica(partition)
+	if !exists {
+		// The records that a running broker appends do not move the start of an epoch.
+		stored, exists = node.FindRunningReplica(partition)
+	}
+	if !exists || stored.TopicID != topicID {
+		return facts.Replica{}, replicadiff.ReplicaEnd{}, false
+	}
+	end, isKnown := replicadiff.EndOnDisk(broker, stored.Dir, &stored.Replica)
+	return stored.Replica, end, isKnown
+}
+
+// lacksRunningLeader reports whether no replica of a partition can be growing.
+func (p *Pass) lacksRunningLeader(partition *image.Partition) bool {
+	if partition.Offline() {
+		return true
+	}
+	// A stopped broker remains the leader until the controller fences it.
+	leader := p.PassedNode(partition.Leader)
+	return leader != nil && !leader.Facts.MayBeServing()
+}
+
 // FindRunningReplica is like [Node.FindReplica] for the directories that were read while Kafka used
-// them. The end of the log is reliable only for a partition without a leader.
+// them. The end of the log is reliable only for a partition without a running leader.
 func (n *Node) FindRunningReplica(name string) (StoredReplica, bool) {
 	if n.runningIndex == nil {
 		n.runningIndex = facts.NewReplicaIndex(n.Facts.RunningDirectories)

@@ -202,6 +202,11 @@ func (n *Node) IsAlreadyUp() bool {
 	return n.Ready || n.Running
 }
 
+// MayBeServing reports whether the node may have appended topic records since its files were read.
+func (n *Node) MayBeServing() bool {
+	return n.IsAlreadyUp() || n.IsLocked || n.BrokerResponds
+}
+
 // HasNoMetadataRecords reports whether the node's metadata log is known to be empty. Neither this
 // method nor [Node.HasMetadataRecords] is true for a log that was not read.
 func (n *Node) HasNoMetadataRecords() bool {

@@ -59,7 +59,10 @@ func (q *Querier) probeBrokers(cluster *Cluster, isSelected brokerFilter) []*fac
 
 	// Any broker can coordinate a transaction, so this round needs all brokers.
 	queryTogether(
-		func() { queryReplicaEnds(targets, replicatedPartitionsByBroker(state, (*image.Partition).Offline)) },
+		func() {
+			offline := replicatedPartitionsByBroker(state.Topics.Unsettled(), (*image.Partition).Offline)
+			queryReplicaEnds(targets, offline)
+		},
 		func() { queryCoordinators(targets) },
 	)
 

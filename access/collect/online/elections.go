@@ -31,7 +31,7 @@ func QueryElectionFacts(c *facts.Cluster, connector Connector, options kafka.Opt
 	}
 
 	c.SilentBrokers = findSilentBrokers(c, connector, options)
-	offline := replicatedPartitionsByBroker(state, (*image.Partition).Offline)
+	offline := replicatedPartitionsByBroker(state.Topics.Unsettled(), (*image.Partition).Offline)
 	mayLackLeader := func(n *facts.Node) bool {
 		id := n.Settings().NodeID
 		isPeer := func(other int32) bool { return other != id }

@@ -2,7 +2,7 @@ package online
 
 import (
 	"context"
-	"slices"
+	"iter"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/kafka"
@@ -20,14 +20,22 @@ func QueryReplicaEnds(c *facts.Cluster, connector Connector) {
 	if !c.LiveMetadata.Known() {
 		return
 	}
-	isGiven := func(id int32) bool {
-		return slices.ContainsFunc(c.Nodes, func(n *facts.Node) bool { return n.Settings().NodeID == id })
+	given := map[int32]*facts.Node{}
+	for _, n := range c.Nodes {
+		given[n.Settings().NodeID] = n
 	}
 
-	// After an outage, a stopped broker remains the leader until the controller fences it.
 	state := c.LiveMetadata.Value.Image
-	partitions := replicatedPartitionsByBroker(state, func(p *image.Partition) bool {
-		return p.Offline() || len(p.ISR) == 1 && isGiven(p.Leader)
+	partitions := replicatedPartitionsByBroker(state.Topics.All(), func(p *image.Partition) bool {
+		if p.Offline() {
+			return true
+		}
+		leader := given[p.Leader]
+		if leader == nil {
+			return false
+		}
+		// A stopped broker remains the leader, with its whole ISR, until the controller fences it.
+		return !leader.MayBeServing()
 	})
 	node, isAffected := sliceutil.Find(c.Nodes, func(n *facts.Node) bool {
 		return n.Config.Known() && n.Config.Value.Refusal == nil && len(partitions[n.Settings().NodeID]) > 0
@@ -52,12 +60,12 @@ func QueryReplicaEnds(c *facts.Cluster, connector Connector) {
 }
 
 // replicatedPartitionsByBroker lists the selected partitions under each broker that has one of their
-// replicas. It considers only those that have several replicas, and are offline or under-replicated.
+// replicas. It considers only those that have several replicas.
 func replicatedPartitionsByBroker(
-	state *image.Image, isSelected func(*image.Partition) bool,
+	partitions iter.Seq2[*image.Topic, image.Partition], isSelected func(*image.Partition) bool,
 ) map[int32][]kafka.ReplicaQuery {
 	byBroker := map[int32][]kafka.ReplicaQuery{}
-	for topic, partition := range state.Topics.Unsettled() {
+	for topic, partition := range partitions {
 		if len(partition.Replicas) < 2 || !isSelected(&partition) {
 			continue
 		}

@@ -115,7 +115,13 @@ func HasRunningCandidate(p *check.Pass, n *check.Node, partition *image.Partitio
 	}
 	for _, id := range partition.Candidates() {
 		isStarting := slices.ContainsFunc(p.Nodes, func(other *check.Node) bool { return other.NodeID == id })
-		if broker := p.Metadata.Brokers[id]; id != n.NodeID && !isStarting && broker != nil && !broker.Fenced {
+		if id == n.NodeID || isStarting {
+			continue
+		}
+		if slices.Contains(p.Cluster.SilentBrokers, id) {
+			continue // a broker that has crashed stays unfenced until its session expires
+		}
+		if broker := p.Metadata.Brokers[id]; broker != nil && !broker.Fenced {
 			return true
 		}
 	}

@@ -8,6 +8,7 @@ package partitions
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
@@ -33,11 +34,22 @@ func basisOf(p *check.Pass) replicadiff.Cluster {
 // after the remaining ELR members have also returned from unclean shutdowns.
 func awaitedLeader(n *check.Node, partition *image.Partition) int32 {
 	isUnclean := slices.ContainsFunc(n.DataDirectories(), func(d *facts.Directory) bool { return !d.CleanShutdown })
-	isEligible := !isUnclean && slices.Contains(partition.ELR, n.NodeID)
-	if !isEligible && len(partition.ISR) == 0 && len(partition.LastKnownELR) == 1 {
-		return partition.LastKnownELR[0]
+	if !isUnclean && slices.Contains(partition.ELR, n.NodeID) {
+		return n.NodeID // it stays eligible
+	}
+	if leader, isAwaited := lastKnownLeader(partition); isAwaited {
+		return leader
 	}
 	return n.NodeID
+}
+
+// lastKnownLeader returns the broker that led a partition until its ISR became empty. Without ELR, an
+// ISR keeps its last member, so found is false.
+func lastKnownLeader(partition *image.Partition) (id int32, found bool) {
+	if len(partition.ISR) > 0 || len(partition.LastKnownELR) != 1 {
+		return image.NoLeader, false
+	}
+	return partition.LastKnownELR[0], true
 }
 
 // offlineRiskOf is leadershipRiskOf for a replicated partition that has no leader in a running
@@ -61,12 +73,9 @@ func offlineRiskOf(
 
 	own, isPresent := n.FindReplica(check.PartitionName(topic, partition))
 	if gap == noGap && !isPresent {
-		return noRisk, true
+		return noRisk, true // findRecordGap has found a harmless reason for the missing directory
 	}
-
-	// A member of the ISR or ELR that was shut down cleanly has all committed records. A last known leader
-	// outside the ELR may have run since a crash, and have replaced the checkpoints that showed its gap.
-	if gap == noGap && own.Dir.CleanShutdown && slices.Contains(partition.InSync(), n.NodeID) {
+	if gap == noGap && hasAllCommittedRecords(n, own, partition) {
 		return noRisk, true
 	}
 
@@ -94,7 +103,17 @@ func offlineRiskOf(
 	return noRisk, false
 }
 
-// peersToAwait returns the brokers that may have the lost end of a named partition which n will lead.
+// hasAllCommittedRecords reports whether Kafka guarantees that of own, which is the replica of n.
+func hasAllCommittedRecords(n *check.Node, own check.StoredReplica, partition *image.Partition) bool {
+	if !own.Dir.CleanShutdown {
+		return false // Kafka acknowledges records before it flushes them
+	}
+	// A last known leader outside the ELR may have run since a crash, and have replaced the checkpoints
+	// that showed its gap.
+	return slices.Contains(partition.InSync(), n.NodeID)
+}
+
+// peersToAwait returns the brokers that may have the lost end of a named partition which n could lead.
 // It returns nil if no answer from them could arrive before n starts.
 func peersToAwait(p *check.Pass, n *check.Node, names []string) []int32 {
 	isLive := p.MetadataSource == check.FromLiveCluster
@@ -107,8 +126,9 @@ func peersToAwait(p *check.Pass, n *check.Node, names []string) []int32 {
 	for _, name := range names {
 		topic, partition := lookUpPartition(p, name)
 
-		// offlineRiskOf has left only the offline partitions for which Kafka awaits n.
-		if isLive && partition.Offline() || len(partition.Candidates()) == 1 {
+		// A full ISR is no protection, because its members may all have crashed. But without a quorum
+		// leader, they may all be waiting like n, and none of them would provide that leader.
+		if isLive || len(partition.Candidates()) == 1 {
 			peers = append(peers, basisOf(p).ComparePeers(n.NodeID, topic, partition).Unknown...)
 		}
 	}
@@ -121,23 +141,101 @@ var leaderlessCauses = []facts.Cause{facts.Unreachable, facts.NoLeader, facts.No
 // needsComparison reports whether n has crashed, and could be elected leader of a partition that has a
 // replica on a broker that was not passed. The node's own files cannot rule out a loss of records.
 func needsComparison(p *check.Pass, n *check.Node) bool {
-	if p.MetadataSource == check.FromLiveCluster || !n.WasShutDownUncleanly() || n.ReplicaCount() == 0 {
-		return false
-	}
-	isUnseen := func(id int32) bool { return !p.IsPassed(id) }
-	for _, partition := range n.LocalPartitions(p.Metadata) {
-		if partition.IsCandidate(n.NodeID) && slices.ContainsFunc(partition.Replicas, isUnseen) {
+	for partition := range uncomparedPartitions(p, n) {
+		if partition.IsCandidate(n.NodeID) {
 			return true
 		}
 	}
 	return false
 }
 
-// isBehindRunningPeer reports whether a running broker is known to have records that n lacks.
-func isBehindRunningPeer(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) bool {
-	own, isKnown := basisOf(p).EndOf(n.NodeID, topic, partition)
+// hasUncomparedPartition is like needsComparison for any partition. A snapshot of a running broker looks
+// like a crash, and its metadata log does not show the ISRs that the broker has joined since.
+func hasUncomparedPartition(p *check.Pass, n *check.Node) bool {
+	for range uncomparedPartitions(p, n) {
+		return true
+	}
+	return false
+}
+
+// uncomparedPartitions yields the partitions of a crashed broker that have a replica on a broker that was
+// neither passed nor queried.
+func uncomparedPartitions(p *check.Pass, n *check.Node) iter.Seq[image.Partition] {
+	return func(yield func(image.Partition) bool) {
+		if p.MetadataSource == check.FromLiveCluster {
+			return
+		}
+		if !n.WasShutDownUncleanly() || n.ReplicaCount() == 0 {
+			return
+		}
+		isUnseen := func(id int32) bool { return !p.IsPassed(id) }
+		for _, partition := range n.LocalPartitions(p.Metadata) {
+			if slices.ContainsFunc(partition.Replicas, isUnseen) && !yield(partition) {
+				return
+			}
+		}
+	}
+}
+
+// runningPeerAhead returns the most up-to-date running replica if it is known to have records that n lacks,
+// or else nil.
+func runningPeerAhead(
+	p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition,
+) *replicadiff.ReplicaEnd {
 	best := basisOf(p).ComparePeers(n.NodeID, topic, partition).BestRunning
-	return isKnown && best != nil && best.IsAheadOf(own)
+	if best == nil {
+		return nil
+	}
+	own, isKnown := basisOf(p).EndOf(n.NodeID, topic, partition)
+	if !isKnown || !best.IsAheadOf(own) {
+		return nil
+	}
+	return best
+}
+
+// isBehindOwnFollower reports whether a running broker has records that n wrote as the leader, but now lacks.
+// A follower only copies what its leader has, so that proves a loss even if no checkpoint shows one. After
+// a crash, it is normal to lack the last records of another leader.
+func isBehindOwnFollower(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) bool {
+	if !partition.Offline() {
+		if partition.Leader != n.NodeID {
+			return false // another broker leads, and n will copy what it lacks
+		}
+		if n.Facts.MayBeServing() {
+			return false // the follower may have been read later than n
+		}
+	}
+	peer := runningPeerAhead(p, n, topic, partition)
+	if peer == nil {
+		return false
+	}
+
+	// Only the last leadership counts. After an earlier one, n may have truncated its log as a follower.
+	if ledLastEpoch(n.NodeID, partition, peer.LeaderEpoch) {
+		return true
+	}
+
+	// The epoch can have risen without an election, as after a reassignment. The disk's own metadata log
+	// then still shows the leadership in which the disk ends.
+	own, exists := n.Log.State.Topics.ByID(topic.ID).Partition(partition.ID)
+	if !exists {
+		return false
+	}
+	return own.Leader == n.NodeID && own.LeaderEpoch == peer.LeaderEpoch
+}
+
+// ledLastEpoch reports whether epoch is the last in which a partition had a leader, and broker was that leader.
+func ledLastEpoch(broker int32, partition *image.Partition, epoch int32) bool {
+	if !partition.Offline() {
+		return partition.Leader == broker && epoch == partition.LeaderEpoch
+	}
+	if epoch != partition.LeaderEpoch-1 {
+		return false // the loss of the leader has raised the epoch by one
+	}
+	if leader, found := lastKnownLeader(partition); found {
+		return leader == broker
+	}
+	return slices.Equal(partition.ISR, []int32{broker})
 }
 
 // lookUpPartition returns a partition of p.Metadata by a name such as "orders-0".

@@ -40,13 +40,13 @@ var LastReplicasCheck = &check.Check{
 	Needs:       facts.KindDirectories | facts.KindReplicas,
 	Wants:       facts.KindMetadataLog, // it shows whether the live metadata is from before a recovery
 	Metadata:    check.AnyMetadata,
-	Provisional: []*finding.Rule{UnflushedRecords},
+	Provisional: []*finding.Rule{UnflushedRecords, replicadiff.LastReplica},
 	BrokersOnly: true,
 	// Include a node that exits only for lack of formatting: it will start once formatted.
 	IncludeFailed: true,
 	FindsHazards:  true,
 	NeedsLeaderIf: func(p *check.Pass, n *check.Node) bool {
-		return needsComparison(p, n) || risksUncleanElection(p, n)
+		return hasUncomparedPartition(p, n) || risksUncleanElection(p, n)
 	},
 	EachNode: checkLastReplicas,
 }
@@ -191,15 +191,20 @@ func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partitio
 	gap := findRecordGap(p, n, topic, partition)
 	isClusterRunning := p.MetadataSource == check.FromLiveCluster
 	hasLiveFollowers := isClusterRunning && len(partition.Replicas) > 1
+	if hasLiveFollowers && gap == noGap {
+		// The checkpoints of a snapshot agree with its logs, and those of a crashed broker are seconds old.
+		if isBehindOwnFollower(p, n, topic, partition) {
+			gap = tailNotFlushed
+		}
+	}
 	if hasLiveFollowers && partition.Offline() {
 		if risk, isSettled := offlineRiskOf(p, n, topic, partition, gap); isSettled {
 			return risk
 		}
 	}
 	if gap == noGap {
-		isOnlyCandidate := hasLiveFollowers && partition.Leader == n.NodeID && len(partition.ISR) == 1
 		switch {
-		case isOnlyCandidate && n.WasShutDownUncleanly() && isBehindRunningPeer(p, n, topic, partition):
+		case hasLiveFollowers && isBehindBeforeFencing(p, n, topic, partition):
 			return behindBeforeFencing
 		case isBehindStoppedPeer(p, n, topic, partition):
 			return behindStoppedPeer
@@ -219,16 +224,15 @@ func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partitio
 	// also cannot elect another replica until it has fenced the leader.
 	registration := p.Metadata.Brokers[n.NodeID]
 	seemsAlive := registration != nil && !registration.Fenced && !allNodesAreSimulated
-	canBeReplaced := hasOtherCandidates || hasLiveFollowers
-	if gap == diskLost && seemsAlive && canBeReplaced {
-		return notFencedYet
-	}
-
-	if gap == tailNotFlushed && seemsAlive {
-		if hasLiveFollowers && !hasOtherCandidates && isBehindRunningPeer(p, n, topic, partition) {
+	if seemsAlive {
+		switch {
+		case gap == diskLost && hasOtherCandidates:
 			return notFencedYet
+		case hasLiveFollowers && mustAwaitFencing(p, n, topic, partition, gap):
+			return notFencedYet
+		case gap == tailNotFlushed:
+			return unflushedTail // the other members of the ISR may only seem to be alive too
 		}
-		return unflushedTail // the other members of the ISR may only seem to be alive too
 	}
 
 	switch {
@@ -243,6 +247,43 @@ func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partitio
 	default:
 		return erasesOthers
 	}
+}
+
+// isBehindBeforeFencing reports whether a partition will have the risk behindPeer once n is fenced.
+func isBehindBeforeFencing(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) bool {
+	if partition.Leader != n.NodeID || len(partition.ISR) > 1 {
+		return false // Kafka will elect another member of the ISR
+	}
+	if !n.WasShutDownUncleanly() {
+		return false // it has all committed records
+	}
+	return runningPeerAhead(p, n, topic, partition) != nil
+}
+
+// mustAwaitFencing reports whether a broker with a gap must not return to a running cluster as a member of the ISR.
+func mustAwaitFencing(
+	p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition, gap recordGap,
+) bool {
+	if gap == diskLost {
+		return true
+	}
+	if n.Facts.MayBeServing() {
+		return false // the files of a working broker are read at different moments, and can seem to have a gap
+	}
+	if gap == tailNotFlushed {
+		// After a power failure, all replicas may lack the same records.
+		return runningPeerAhead(p, n, topic, partition) != nil
+	}
+	if _, isPresent := n.FindReplica(check.PartitionName(topic, partition)); isPresent {
+		return true // it has lost records that it had flushed
+	}
+
+	// The broker may have stopped before it created the replica, unless a follower has records from it.
+	if partition.Leader != n.NodeID {
+		return false
+	}
+	follower := basisOf(p).ComparePeers(n.NodeID, topic, partition).BestRunning
+	return follower != nil && follower.EndOffset > 0
 }
 
 // reportLeadershipRisk reports the partitions that share a risk. The risks that destroy

@@ -47,8 +47,11 @@ var BrokerEpochCheck = &check.Check{
 
 func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	registration := p.Metadata.Brokers[n.NodeID]
-	if registration == nil || n.Facts.HasProcess || n.Facts.Readiness.Value.Listening {
-		return
+	if registration == nil {
+		return // the broker has never run
+	}
+	if n.Facts.HasProcess || n.Facts.Readiness.Value.Listening {
+		return // the registration may be that of the present process
 	}
 	if hazard, found := restoredDiskHazard(p, n, registration); found {
 		p.Hazard(hazard)
@@ -56,9 +59,7 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	}
 
 	outdated, evidence := directoriesOlderThan(n, registration.Epoch)
-	partitions := partitionsIn(p, n, outdated, func(partition *image.Partition) bool {
-		return !awaitsOtherLeader(n, partition) && !infer.HasRunningCandidate(p, n, partition)
-	})
+	partitions := sliceutil.Reject(partitionsLedFrom(p, n, outdated), n.IsReplicaReported)
 	if len(partitions) == 0 {
 		return // the broker will copy what it lacks from the leaders
 	}
@@ -70,7 +71,7 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 
 	keepRecords := finding.Advice("Mount the newest copy of the disk, because no other broker has the later records.",
 		"If there is no newer copy, the partitions can continue only without the later records.")
-	atRisk := wherePeerMayBeAhead(p, n, partitions)
+	atRisk := partitionsToElect(p, n, partitions)
 	if p.MetadataSource != check.FromLiveCluster {
 		keepRecords = startStoppedPeersFix(p, n, partitions).Or(keepRecords)
 	} else if erased := basisOf(p).ErasedPartitions(n.NodeID, isAmong(atRisk)); len(erased) > 0 {
@@ -82,25 +83,38 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	p.Report(f)
 }
 
-// partitionsIn returns the names of the selected partitions that have their replica in one of dirs, and of
-// which n is an eligible leader. It omits those that an earlier finding covers.
-func partitionsIn(
-	p *check.Pass, n *check.Node, dirs []*facts.Directory, isSelected func(*image.Partition) bool,
-) []string {
+// partitionsLedFrom returns the names of the partitions that n could lead with the outdated directories dirs.
+func partitionsLedFrom(p *check.Pass, n *check.Node, dirs []*facts.Directory) []string {
 	if len(dirs) == 0 {
 		return nil
 	}
 	var names []string
 	for topic, partition := range n.LocalPartitions(p.Metadata) {
-		if !partition.IsCandidate(n.NodeID) || !isSelected(&partition) {
+		if !couldLeadAfterRestore(p, n, &partition) {
 			continue
 		}
+		// An outdated directory lacks the replicas that were created later.
 		name := check.PartitionName(topic, &partition)
-		if replica, _ := n.FindReplica(name); slices.Contains(dirs, replica.Dir) && !n.IsReplicaReported(name) {
+		if replica, isPresent := n.FindReplica(name); !isPresent || slices.Contains(dirs, replica.Dir) {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// couldLeadAfterRestore reports whether n could become or remain the leader of a partition if it
+// registers with an outdated disk.
+func couldLeadAfterRestore(p *check.Pass, n *check.Node, partition *image.Partition) bool {
+	if !partition.IsCandidate(n.NodeID) {
+		return false
+	}
+	if partition.Leader == n.NodeID {
+		return true // a broker that registers before it is fenced remains the leader (seen on 3.9.2)
+	}
+	if leader, found := lastKnownLeader(partition); found && leader != n.NodeID {
+		return false // an old broker epoch counts as an unclean shutdown, so n leaves the ELR (KIP-966)
+	}
+	return !infer.HasRunningCandidate(p, n, partition)
 }
 
 // restoredDirectories returns the log directories that lack a run in which the broker was unfenced, and
@@ -130,10 +144,14 @@ func restoredDiskHazard(p *check.Pass, n *check.Node, registration *image.Broker
 		mayHaveBeenOffline := id == nil || !slices.Contains(registration.Directories, *id)
 		return len(n.DataDirectories()) > 1 && mayHaveBeenOffline
 	})
-	partitions := partitionsIn(p, n, restored, func(partition *image.Partition) bool {
-		return len(partition.Replicas) > 1 && wouldLeadAfterRestore(p, n, partition)
+	isBlocked := affectedByHazards(p, n)
+	partitions := sliceutil.Filter(partitionsLedFrom(p, n, restored), func(name string) bool {
+		if isBlocked[name] {
+			return false // one hazard is enough, but a warning must not take its place
+		}
+		_, partition := lookUpPartition(p, name)
+		return len(partition.Replicas) > 1 // otherwise, no other replica can be truncated
 	})
-	partitions = wherePeerMayBeAhead(p, n, partitions)
 	if len(partitions) == 0 {
 		return check.Hazard{}, false
 	}
@@ -146,44 +164,57 @@ func restoredDiskHazard(p *check.Pass, n *check.Node, registration *image.Broker
 	f.Why = "The disk lacks the topic records of the broker's later run. If the broker becomes leader, the other " +
 		"replicas will delete those records too."
 
-	// Until the controllers have fenced the stopped brokers, the leader of a partition can still change.
 	hazard = check.Hazard{Finding: f, Affected: partitions}
-	steps := electPeerFix(p, n, partitions)
-	if slices.ContainsFunc(partitions, func(name string) bool {
+	hasLeader := func(name string) bool {
 		_, partition := lookUpPartition(p, name)
 		return !partition.Offline()
-	}) {
+	}
+	var steps finding.Fix
+	switch toElect := partitionsToElect(p, n, partitions); {
+	case slices.ContainsFunc(partitions, hasLeader):
+		// Until the controllers have fenced the stopped brokers, the leader can still change.
 		hazard.Remedy = check.WaitOrOverride
 		steps = startPeersFix(basisOf(p).PeersAtRisk(n.NodeID, isAmong(partitions)))
+	case len(toElect) > 0:
+		steps = electPeerFix(p, n, toElect)
+	default:
+		hazard.Why = "The disk lacks the topic records of the broker's later run, and no other replica has them."
+		steps = finding.Advice("Accept the loss of the later records, and override the refusal of 'kraftctl ensure'.").
+			See("override-refusal")
 	}
 	hazard.Fix = n.ForbidStart().Casef("If you have a newer copy of the disk").Thenf("Mount that copy instead.").
 		Casef("Otherwise").Then(steps)
 	return hazard, true
 }
 
-// wherePeerMayBeAhead returns the named partitions of which another replica may have records that n lacks.
-// Electing another leader for the others would only delete records of n.
-func wherePeerMayBeAhead(p *check.Pass, n *check.Node, names []string) []string {
+// affectedByHazards returns the set of the names that the hazards of n affect so far.
+func affectedByHazards(p *check.Pass, n *check.Node) map[string]bool {
+	names := map[string]bool{}
+	for _, hazard := range p.Hazards {
+		if hazard.NodeID == nil || *hazard.NodeID != n.NodeID {
+			continue
+		}
+		for _, name := range hazard.Affected {
+			names[name] = true
+		}
+	}
+	return names
+}
+
+// partitionsToElect returns the named partitions for which another leader than n may keep more records. For the
+// others, an election would only delete records of n.
+func partitionsToElect(p *check.Pass, n *check.Node, names []string) []string {
 	return sliceutil.Filter(names, func(name string) bool {
 		topic, partition := lookUpPartition(p, name)
 		own, isKnown := basisOf(p).EndOf(n.NodeID, topic, partition)
+		if !isKnown {
+			return true // the replica is missing or unreadable
+		}
 		peers := basisOf(p).ComparePeers(n.NodeID, topic, partition)
-		return !isKnown || len(peers.Unknown) > 0 || peers.Best != nil && peers.Best.IsAheadOf(own)
-	})
-}
-
-// awaitsOtherLeader reports whether Kafka will wait for another broker if n has an outdated disk. A
-// registration with an old epoch counts as one after an unclean shutdown, so n leaves the ELR (KIP-966).
-func awaitsOtherLeader(n *check.Node, partition *image.Partition) bool {
-	return len(partition.ISR) == 0 && len(partition.LastKnownELR) == 1 && partition.LastKnownELR[0] != n.NodeID
-}
-
-// wouldLeadAfterRestore reports whether Kafka could elect n, because no other eligible leader shows
-// that it is running.
-func wouldLeadAfterRestore(p *check.Pass, n *check.Node, partition *image.Partition) bool {
-	return !awaitsOtherLeader(n, partition) && !slices.ContainsFunc(partition.Candidates(), func(id int32) bool {
-		broker := p.Metadata.Brokers[id]
-		return id != n.NodeID && broker != nil && !broker.Fenced && !slices.Contains(p.Cluster.SilentBrokers, id)
+		if len(peers.Unknown) > 0 {
+			return true // a broker that has not answered may be ahead
+		}
+		return peers.Best != nil && peers.Best.IsAheadOf(own)
 	})
 }
 
