@@ -338,8 +338,12 @@ func (c *collector) examineClusters() {
 	}
 	for _, cluster := range c.clusters {
 		c.readFiles(cluster)
-		if c.Connector != nil {
-			online.QueryOtherControllers(cluster.Facts, c.Connector, cluster.Logs)
+		if c.Connector == nil {
+			continue
+		}
+		online.QueryOtherControllers(cluster.Facts, c.Connector, cluster.Logs)
+		if c.needs.Kinds.Has(facts.KindRecentChanges) {
+			online.ReadChangesBeforeStart(cluster.Facts, c.Connector, cluster.Logs)
 		}
 	}
 }

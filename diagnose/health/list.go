@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/start"
 	"github.com/kraftctl/kraftctl/diagnose/start/configuration"
 	"github.com/kraftctl/kraftctl/diagnose/start/metadatalog"
+	"github.com/kraftctl/kraftctl/diagnose/start/partitions"
 )
 
 // checks lists the checks of this package. They are independent, so their order has no effect.
@@ -59,7 +60,7 @@ var checks = check.List{
 	serverlogs.UnattributedLogsCheck,
 	pods.StrimziCheck,
 	coordinators.TransactionsCheck,
-	history.UncleanElectionsCheck,
+	partitions.UncleanElectionsCheck,
 	settings.LintCheck,
 }
 

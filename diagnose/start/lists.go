@@ -146,6 +146,7 @@ func NodeChecks() check.Suite {
 // they are.
 func ClusterChecks() check.Suite {
 	checks := simulation().Without(facts.KindIntent)
+	checks.Health = check.List{partitions.PreviousLeadersCheck}
 	checks.Guards = clusterGuards
 	return checks
 }

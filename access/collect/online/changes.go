@@ -2,10 +2,13 @@ package online
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -37,6 +40,44 @@ func (q *Querier) readRecentChanges(cluster *Cluster) facts.Fact[*timeline.Recen
 	}
 
 	return fetchRecentChanges(q.Connector, leader.Options, cluster.Metadata.Value.Image)
+}
+
+// ReadChangesBeforeStart sets [facts.ClusterRuntime.Recent] if one of the nodes may have missed an unclean
+// election. Call it after [QueryOtherControllers]. logs has each node's log.
+func ReadChangesBeforeStart(c *facts.Cluster, connector Connector, logs map[*facts.Node]*metalog.Log) {
+	state := c.NewestMetadata()
+	if state == nil || !hasReplicaOutsideISR(c, state) {
+		return
+	}
+
+	// The log of a stopped broker ends before the election.
+	node, isConfigured := sliceutil.Find(c.Nodes, func(n *facts.Node) bool {
+		return n.Config.Known() && n.Config.Value.Refusal == nil
+	})
+	if c.LiveMetadata.Known() && isConfigured {
+		c.Recent = fetchRecentChanges(connector, quorum.ControllerOptions(node.Settings()), c.LiveMetadata.Value.Image)
+	} else if local := c.NodeWithNewestLog(); logs[local] != nil {
+		c.Recent = facts.Gather(func() (*timeline.Recent, error) {
+			return readLocalChanges(logs[local], local.MetadataLog.Value.State.Image)
+		})
+	}
+}
+
+// hasReplicaOutsideISR reports whether one of the nodes has such a replica in state. An unclean election
+// leaves only the new leader in the ISR, and a broker must run to rejoin it.
+func hasReplicaOutsideISR(c *facts.Cluster, state *image.Image) bool {
+	isGiven := map[int32]bool{}
+	for _, n := range c.Nodes {
+		isGiven[n.Settings().NodeID] = true
+	}
+	for _, partition := range state.Topics.Unsettled() {
+		for _, id := range partition.Replicas {
+			if isGiven[id] && !slices.Contains(partition.ISR, id) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // readLocalChanges returns the recent changes in a node's log. state is the metadata at its end.

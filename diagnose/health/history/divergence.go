@@ -59,7 +59,7 @@ func checkAbandonedReplicas(p *check.Pass) {
 	}
 	state, place := infer.LastKnownMetadata(p)
 	if state == nil {
-		p.Skip("the replicas that have moved to another disk", noMetadata)
+		p.Skip("the replicas that have moved to another disk", "the cluster metadata could not be read")
 		return
 	}
 
@@ -101,7 +101,7 @@ func checkAbandonedReplicas(p *check.Pass) {
 // hasKeptRecords reports whether a replica still has its earlier records, as it does if its directory has
 // only got a new ID or was copied.
 func hasKeptRecords(p *check.Pass, r timeline.AbandonedReplica, topic string) bool {
-	replica, _, isKnown := readReplica(p, r.Broker, metadata.PartitionName(topic, r.Partition), r.TopicID)
+	replica, _, isKnown := p.ReplicaOnDisk(r.Broker, metadata.PartitionName(topic, r.Partition), r.TopicID)
 	return r.IsKept || isKnown && len(replica.Epochs) > 0 && replica.Epochs[0].Epoch < r.FirstNewEpoch
 }
 

@@ -1,3 +1,3 @@
 // Package history reports the faults that only the past shows: recurring elections and fencings,
-// unclean elections, replicas that a broker has left behind, and metadata logs that have diverged.
+// replicas that a broker has left behind, and metadata logs that have diverged.
 package history

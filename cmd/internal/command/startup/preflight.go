@@ -132,7 +132,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	checks := start.ClusterChecks()
 	if len(set.Lint.Sources) > 0 {
 		// Only the linter knows the nodes in a Compose file.
-		checks.Health = check.List{settings.LintCheck}
+		checks.Health = append(checks.Health, settings.LintCheck)
 	}
 	collected, needs, err := o.collectFacts(ctx, app, set, checks, overrides)
 	if err != nil {

@@ -1,6 +1,7 @@
-// This file reports the unclean elections, which lose records although every node is healthy afterward.
+// This file reports the unclean elections that have taken place. They lose records although every node is
+// healthy afterward, and the start of a previous leader deletes the last copy of those records.
 
-package history
+package partitions
 
 import (
 	"fmt"
@@ -10,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check"
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
-	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -33,7 +33,8 @@ var uncleanElection = finding.Register(finding.Rule{
 		"Have the producers send the lost records again.",
 })
 
-// UncleanElectionsCheck reports the unclean elections that are recent, or whose lost records can still be saved.
+// UncleanElectionsCheck is the health check for the unclean elections that are recent, or whose lost records
+// can still be saved.
 var UncleanElectionsCheck = &check.Check{
 	Subject: "the unclean elections",
 	Rules:   []*finding.Rule{uncleanElection},
@@ -42,8 +43,14 @@ var UncleanElectionsCheck = &check.Check{
 	Cluster: checkUncleanElections,
 }
 
-// noMetadata is why an event cannot be judged: its partition may no longer exist.
-const noMetadata = "the cluster metadata could not be read"
+// PreviousLeadersCheck is the part of [UncleanElectionsCheck] about the brokers that are about to start. It
+// finds no hazard, because the election has accepted the loss, and the partition needs the replica back.
+var PreviousLeadersCheck = &check.Check{
+	Subject: "the unclean elections",
+	Rules:   []*finding.Rule{uncleanElection},
+	Needs:   facts.KindRecentChanges,
+	Cluster: checkPreviousLeaders,
+}
 
 // A lastCopy is a replica on an absent broker that may have records which the new leader lacks.
 type lastCopy struct {
@@ -56,19 +63,33 @@ type lastCopy struct {
 }
 
 func checkUncleanElections(p *check.Pass) {
+	now := infer.PresentTime(p)
+	reportUncleanElections(p, func(election timeline.UncleanElection, endangered []lastCopy) bool {
+		return len(endangered) > 0 || infer.TimeBetween(election.Time, now) <= timeline.FaultPeriod
+	})
+}
+
+func checkPreviousLeaders(p *check.Pass) {
+	reportUncleanElections(p, func(_ timeline.UncleanElection, endangered []lastCopy) bool {
+		return slices.ContainsFunc(endangered, func(c lastCopy) bool { return p.IsPassed(c.broker) })
+	})
+}
+
+// reportUncleanElections reports the selected elections in one finding.
+func reportUncleanElections(p *check.Pass, isSelected func(timeline.UncleanElection, []lastCopy) bool) {
 	if len(p.Cluster.Recent.Value.Elections) == 0 {
 		return
 	}
 	state, source := infer.LastKnownMetadata(p)
 	if state == nil {
-		p.Skip("the unclean elections", noMetadata)
+		// The partitions may no longer exist.
+		p.Skip("the unclean elections", "the cluster metadata could not be read")
 		return
 	}
 
 	var topics, partitions []string
 	var copies []lastCopy
 	var latest image.Timestamp
-	now := infer.PresentTime(p)
 	for _, election := range slices.Backward(p.Cluster.Recent.Value.Elections) {
 		topic := state.Topics.ByID(election.TopicID)
 		partition, exists := topic.Partition(election.Partition)
@@ -82,7 +103,7 @@ func checkUncleanElections(p *check.Pass) {
 		})
 		name := metadata.PartitionName(topic.Name, election.Partition)
 		endangered := findLastCopies(p, election, name)
-		if len(endangered) == 0 && infer.TimeBetween(election.Time, now) > timeline.FaultPeriod {
+		if !isSelected(election, endangered) {
 			continue
 		}
 		latest = max(latest, election.Time)
@@ -120,8 +141,8 @@ func findLastCopies(p *check.Pass, election timeline.UncleanElection, partition 
 	var copies []lastCopy
 	for _, broker := range election.Absent {
 		found := lastCopy{broker: broker, partition: partition}
-		replica, end, hasReplica := readReplica(p, broker, partition, election.TopicID)
-		leader, leaderEnd, hasLeader := readReplica(p, election.Leader, partition, election.TopicID)
+		replica, end, hasReplica := p.ReplicaOnDisk(broker, partition, election.TopicID)
+		leader, leaderEnd, hasLeader := p.ReplicaOnDisk(election.Leader, partition, election.TopicID)
 
 		// An older copy of the leader's disk does not show where the new epoch begins.
 		if hasReplica && hasLeader && leader.LatestEpoch >= election.LeaderEpoch {
@@ -142,26 +163,6 @@ func findLastCopies(p *check.Pass, election timeline.UncleanElection, partition 
 		}
 	}
 	return copies
-}
-
-// readReplica returns a broker's replica of a partition and its end, and false if they are unknown.
-func readReplica(
-	p *check.Pass, broker int32, partition string, topicID metadata.UUID,
-) (facts.Replica, replicadiff.ReplicaEnd, bool) {
-	node, isGiven := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == broker })
-	if !isGiven {
-		return facts.Replica{}, replicadiff.ReplicaEnd{}, false
-	}
-	stored, exists := node.FindReplica(partition)
-	if !exists {
-		// The records that a running broker appends do not move the start of an epoch.
-		stored, exists = node.FindRunningReplica(partition)
-	}
-	if !exists || stored.TopicID != topicID {
-		return facts.Replica{}, replicadiff.ReplicaEnd{}, false
-	}
-	end, isKnown := replicadiff.EndOnDisk(broker, stored.Dir, &stored.Replica)
-	return stored.Replica, end, isKnown
 }
 
 // describeLastCopies returns a line of evidence for each broker.
