@@ -117,7 +117,6 @@ func checkRevivedConfigs(p *check.Pass, n *check.Node) {
 	}
 }
 
-
 // hostedTopics returns the sorted names of the topics that have a replica on the broker.
 func hostedTopics(p *check.Pass, n *check.Node) []string {
 	isHosted := map[string]bool{}
