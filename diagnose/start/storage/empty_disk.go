@@ -260,10 +260,11 @@ func isFormattedButUnused(n *check.Node) bool {
 func waitForClusterFix(p *check.Pass, n *check.Node, reason facts.Reason) finding.Fix {
 	mayBeNew := clusterMayBeNew(p, n, reason)
 
-	// Most readers are starting their first cluster, so the recovery is left to the runbook.
+	// Most readers are starting their first cluster, so the recovery gets only a pointer.
 	if mayBeNew && p.Cluster.IsDeployed() {
 		return advice.WithNewClusterOption(p, finding.Fix{}).
-			Casef("Otherwise").Thenf("Start the other nodes first, then run 'kraftctl ensure' again.").
+			Casef("Otherwise").Thenf("Start the other nodes first, then run 'kraftctl ensure' again. " +
+			"If at least half of the controllers have lost their disks, see 'kraftctl recover --help'.").
 			Does(finding.StartOthers(n.NodeID)).See(clusterrules.EmptyDisk.HelpTopic)
 	}
 
