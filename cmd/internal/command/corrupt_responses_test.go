@@ -199,6 +199,9 @@ log.dirs=%[2]s
 		"ensure": {
 			"-c", config, "-t", "auto", "--first-voter", "1", "--kafka-version", "4.3", "--dry-run",
 		},
+		"format": {
+			"-c", config, "-t", "AAAAAAAAQACAAAAAAAAABg", "--kafka-version", "4.3", "--dry-run",
+		},
 		"export":                   {"all", cluster},
 		"status":                   {cluster},
 		"inspect compare":          {cluster, cluster},

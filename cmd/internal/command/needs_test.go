@@ -14,7 +14,7 @@ import (
 // A command that connects without declaring its needs would reject @NAME and --bootstrap-server. One
 // that declares too much could be redirected by a forgotten variable, or act on saved consent.
 func TestCommandsDeclareTheirNeeds(t *testing.T) {
-	takesNoAddress := []string{"ensure", "quorum add-controller"}
+	takesNoAddress := []string{"ensure", "format", "quorum add-controller"}
 	leadsToChange := []string{
 		"quorum remove-controller", "quorum make-dynamic", "recover plan", "recover apply", "recover verify",
 	}
