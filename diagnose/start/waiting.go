@@ -135,7 +135,7 @@ func mayBeWaiting(p *check.Pass, n *check.Node) bool {
 		return false // the listeners were probed, and do not show a waiting process
 	}
 
-	// Without a quorum, a process that was started after the outage cannot have completed its start.
+	// Without a quorum, the process may still be waiting to complete its start.
 	return isQuorumStopped(p)
 }
 

@@ -1,6 +1,6 @@
 // Package status summarizes the state of a cluster for the command of the same name.
 //
-// The verdict comes from the checks of package health, which also looks for causes. [Summarize] is
+// The verdict comes from package conditions, whose checks doctor runs among others. [Summarize] is
 // a pure function of the facts that [collect.State] selects.
 package status
 

@@ -58,7 +58,7 @@ func catchesUpAfterElection(p *check.Pass, n *check.Node) bool {
 		return false
 	}
 	if len(comparison.SafeVoters) == 0 {
-		return false // no voter is known to have every committed record
+		return false // too few voters for a majority are known to have every committed record
 	}
 	if !slices.Contains(comparison.UnsafeVoters, n.NodeID) {
 		return false // the advice of the comparison would not hold this node back

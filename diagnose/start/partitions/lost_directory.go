@@ -155,7 +155,7 @@ func mayGetDiskBack(n *check.Node, metadata *image.Image) bool {
 	for _, dir := range n.DataDirectories() {
 		id := dir.Meta.Value.DirectoryID
 		if id == nil || !slices.Contains(metadata.Brokers[n.NodeID].Directories, *id) {
-			return false // the operator has formatted this directory as the replacement
+			return false // an unregistered directory is the replacement, and one without an ID may be
 		}
 	}
 	return true

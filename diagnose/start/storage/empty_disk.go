@@ -146,7 +146,7 @@ func mayHaveLostDisk(n *check.Node) bool {
 		return false // the missing data may be on the failed disk, which other checks report
 	}
 	if infer.HasAllData(n) {
-		return false // an empty disk is only being added
+		return false // any empty disk is only being added
 	}
 	if formatsEmptyDisk(n) {
 		return true
