@@ -29,6 +29,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 	controllers := quorum.ControllerOptions(node.Settings())
 	online.CompareOwnHistory(cluster, r.Env.Connector)
 	online.ReadLaterRecords(cluster, r.Env.Connector, controllers)
+	online.QueryStalledReplicas(cluster, r.Env.Connector)
 	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
 		return report, start.DecideStart(cluster, report, r.policy(cluster, marker))
@@ -41,6 +42,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 	// A comparison downloads the leader's whole log, so one that has just succeeded is repeated only after a wait.
 	isComparisonCurrent := node.LeaderComparison.Value.Snapshot != nil
 	areLaterRecordsCurrent := node.LaterRecords.Known()
+	areStalledReplicasCurrent := true
 
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
 		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
@@ -48,6 +50,10 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 		online.FetchLeaderSnapshot(cluster, r.Env.Connector, controllers)
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
 		online.QueryElectionFacts(cluster, r.Env.Connector, controllers)
+		if !areStalledReplicasCurrent || cluster.LiveMetadata.Known() {
+			online.QueryStalledReplicas(cluster, r.Env.Connector)
+		}
+		areStalledReplicasCurrent = false
 		if !isComparisonCurrent {
 			compareAgain(cluster, r.Env.Connector)
 		}

@@ -69,23 +69,11 @@ func (s *epochSearch) guess() int32 { return s.low + (s.high-s.low)/2 }
 
 // newEpochProbe returns a request that tests the next guess of each search.
 func newEpochProbe(searches []*epochSearch) *kmsg.FetchRequest {
-	topics := map[metadata.UUID]kmsg.FetchRequestTopic{}
-	for _, search := range searches {
-		partition := kmsg.NewFetchRequestTopicPartition()
-		partition.Partition = search.Partition
-		partition.FetchOffset = search.endOffset + 1
-		partition.LastFetchedEpoch = search.guess()
-		topics[search.TopicID] = kmsg.FetchRequestTopic{
-			Topic:      search.Topic,
-			TopicID:    search.TopicID,
-			Partitions: append(topics[search.TopicID].Partitions, partition),
-		}
-	}
-
-	request := kmsg.NewPtrFetchRequest()
-	request.ReplicaID = -1 // a consumer
-	request.Topics = slices.Collect(maps.Values(topics))
-	return request
+	queries := sliceutil.Map(searches, func(search *epochSearch) ReplicaQuery { return search.ReplicaQuery })
+	return newConsumerFetch(queries, func(i int, partition *kmsg.FetchRequestTopicPartition) {
+		partition.FetchOffset = searches[i].endOffset + 1
+		partition.LastFetchedEpoch = searches[i].guess()
+	})
 }
 
 // narrowSearches applies the response to [newEpochProbe]. It adds the completed searches to ends, drops
@@ -93,13 +81,7 @@ func newEpochProbe(searches []*epochSearch) *kmsg.FetchRequest {
 func narrowSearches(
 	searches []*epochSearch, response *kmsg.FetchResponse, ends map[metadata.TopicPartition]metalog.OffsetAndEpoch,
 ) []*epochSearch {
-	answers := map[metadata.TopicIDPartition]kmsg.FetchResponseTopicPartition{}
-	for _, topic := range response.Topics {
-		for _, answer := range topic.Partitions {
-			answers[metadata.TopicIDPartition{TopicID: topic.TopicID, Partition: answer.Partition}] = answer
-		}
-	}
-
+	answers := answersOf(response)
 	var pending []*epochSearch
 	for _, search := range searches {
 		answer, isAnswered := answers[metadata.TopicIDPartition{TopicID: search.TopicID, Partition: search.Partition}]
@@ -124,4 +106,64 @@ func narrowSearches(
 		}
 	}
 	return pending
+}
+
+// HighWatermarks asks a broker up to which offsets it knows its replicas to be committed. Like
+// [Cluster.ReplicaEnds], it works on a follower, and omits the replicas that remain unknown.
+func (c *Cluster) HighWatermarks(
+	ctx context.Context, server string, queries []ReplicaQuery,
+) (map[metadata.TopicIDPartition]int64, error) {
+	partitions := sliceutil.Map(queries, func(q ReplicaQuery) metadata.TopicPartition { return q.TopicPartition })
+	ends, listErr := c.listOffsets(ctx, server, debuggingReplicaID, partitions, latestTimestamp)
+
+	// A follower reports its high watermark only in the response to a fetch. One at the end has no records.
+	watermarks := map[metadata.TopicIDPartition]int64{}
+	hasRecords := func(q ReplicaQuery) bool { return ends[q.TopicPartition] > 0 }
+	for chunk := range slices.Chunk(sliceutil.Filter(queries, hasRecords), partitionsPerRequest) {
+		request := newConsumerFetch(chunk, func(i int, partition *kmsg.FetchRequestTopicPartition) {
+			partition.FetchOffset = ends[chunk[i].TopicPartition]
+		})
+		response, err := request.RequestWith(ctx, c.At(server))
+		if err != nil {
+			return watermarks, WorstError(listErr, err)
+		}
+		for id, answer := range answersOf(response) {
+			if answer.ErrorCode == 0 {
+				watermarks[id] = answer.HighWatermark
+			}
+		}
+	}
+	return watermarks, listErr
+}
+
+// newConsumerFetch returns a fetch of the partitions in queries. position completes the entry of queries[i].
+func newConsumerFetch(
+	queries []ReplicaQuery, position func(i int, partition *kmsg.FetchRequestTopicPartition),
+) *kmsg.FetchRequest {
+	topics := map[metadata.UUID]kmsg.FetchRequestTopic{}
+	for i, query := range queries {
+		partition := kmsg.NewFetchRequestTopicPartition()
+		partition.Partition = query.Partition
+		position(i, &partition)
+		topics[query.TopicID] = kmsg.FetchRequestTopic{
+			Topic:      query.Topic,
+			TopicID:    query.TopicID,
+			Partitions: append(topics[query.TopicID].Partitions, partition),
+		}
+	}
+
+	request := kmsg.NewPtrFetchRequest()
+	request.ReplicaID = -1 // a consumer
+	request.Topics = slices.Collect(maps.Values(topics))
+	return request
+}
+
+func answersOf(response *kmsg.FetchResponse) map[metadata.TopicIDPartition]kmsg.FetchResponseTopicPartition {
+	answers := map[metadata.TopicIDPartition]kmsg.FetchResponseTopicPartition{}
+	for _, topic := range response.Topics {
+		for _, answer := range topic.Partitions {
+			answers[metadata.TopicIDPartition{TopicID: topic.TopicID, Partition: answer.Partition}] = answer
+		}
+	}
+	return answers
 }

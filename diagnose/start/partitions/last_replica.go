@@ -114,6 +114,7 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	}
 
 	p.SkipDisklessTopics(n)
+	checkStalledReplicas(p, n)
 	noteUnknownElectionDefault(p, n)
 	partitions := partitionsByRisk(p, n)
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
