@@ -3,7 +3,6 @@
 package conformance
 
 import (
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -164,16 +163,8 @@ func (c *crashedCluster) ensureAndStart(t *testing.T, brokers ...*node) {
 // loseTail cuts a broker's replicas after the given number of records, as a loss of the page cache does.
 func loseTail(t *testing.T, n *node, kept int) {
 	t.Helper()
-	const lengthAt, lengthEnd = 8, 12 // the position of a batch's length, which covers the bytes after it
 	for _, file := range globFiles(t, n.logDir, "*orders-[0-9]/00000000000000000000.log") {
-		data := []byte(mustReadFile(t, file))
-		var size int64
-		for range kept {
-			size += lengthEnd + int64(binary.BigEndian.Uint32(data[size+lengthAt:]))
-		}
-		if err := os.Truncate(file, size); err != nil {
-			t.Fatal(err)
-		}
+		cutSegment(t, file, kept)
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 // Result describes what [Run] has decided and done.
 type Result struct {
 	Decision start.Decision
+	Facts    *facts.Cluster // what Decision was based on
 
 	// Report has the findings of Decision; see [start.Decision.Findings].
 	finding.Report
@@ -48,6 +49,7 @@ func newResult(cluster *facts.Cluster, decision start.Decision, notChecked []fin
 	node := cluster.Nodes[0]
 	result := Result{
 		Decision:     decision,
+		Facts:        cluster,
 		Report:       finding.NewReport(decision.Findings(), notChecked),
 		KafkaVersion: cluster.Version.Value,
 		ClusterID:    cluster.ExpectedClusterID(node),

@@ -53,4 +53,9 @@
 //     of /data/1 is $data-1.
 //   - "$certificate kafka1 2026-05-01" is a certificate for a host, with an optional expiry
 //     date. Its issuer is "$certificate ca".
+//
+// # Recordings
+//
+// The scenarios in diagnose/start/testdata/starts come from real clusters. [Record] writes their facts
+// in full, so they have neither defaults nor shorthands.
 package scenario

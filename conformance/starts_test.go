@@ -1,0 +1,208 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// The files starts_*_test.go try every way in which a broker can return to a partition. Real Kafka
+// judges these invariants in each cell:
+//
+//   - If the command exits with 0, no record is lost that the other replica had. The only exception is
+//     a cell whose twin, a start that must pass, gives the broker the same facts.
+//   - An intact disk starts without a refusal, and the printed steps of a refusal keep the records.
+//   - preflight, with the files of all nodes, does not pass a start that loses records.
+
+var (
+	selectedCells = flag.String("cells", "", "run the cells of TestTableOfStarts that match this pattern, not a sample")
+	recordsCells  = flag.Bool("record", false, "save the facts of each cell that passes as a scenario")
+)
+
+func TestTableOfStarts(t *testing.T) {
+	beginParallel(t)
+	kraftctl(t)
+	cells := selectCells(t)
+	hosts := map[string]*sharedHost{}
+	for _, cell := range cells {
+		if hosts[cell.version] == nil {
+			hosts[cell.version] = newSharedHost(t, cell.version)
+		}
+	}
+
+	var group errgroup.Group
+	group.SetLimit(*parallelClusters)
+	for _, cell := range cells {
+		group.Go(func() error {
+			t.Run(cell.String(), func(t *testing.T) { runStartCell(t, hosts[cell.version], cell) })
+			return nil
+		})
+		time.Sleep(2 * time.Second) // servers that all start at once miss each other's timeouts
+	}
+	_ = group.Wait() // the subtests report their own failures
+}
+
+// selectCells returns the cells that -cells selects, or else a sample that depends on -seed. They are
+// shuffled, so that the cells that wait for minutes overlap with those that keep the processors busy.
+func selectCells(t *testing.T) []startCell {
+	t.Helper()
+	cells := allStartCells()
+	random := rand.New(rand.NewPCG(uint64(*firstSeed), 0))
+	random.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
+	if *selectedCells == "" {
+		// The sample has one cell for each disk, in which Kafka could elect the broker.
+		candidates := sliceutil.Reject(cells, func(cell startCell) bool { return cell.place == outOfSync })
+		byDisk := sliceutil.GroupBy(candidates, func(cell startCell) cellDisk { return cell.disk })
+		return sliceutil.Map(byDisk, func(cells []startCell) startCell { return cells[0] })
+	}
+
+	pattern, err := regexp.Compile(*selectedCells)
+	if err != nil {
+		t.Fatalf("invalid value for -cells: %v", err)
+	}
+	cells = sliceutil.Filter(cells, func(cell startCell) bool { return pattern.MatchString(cell.String()) })
+	if len(cells) == 0 {
+		t.Fatalf("no cell matches %q", pattern)
+	}
+	return cells
+}
+
+func runStartCell(t *testing.T, host *sharedHost, cell startCell) {
+	c := newCellCluster(t, host, cell)
+	outcome := "the history is incomplete"
+	defer func(began time.Time) { c.reportCell(t, outcome, began) }(time.Now())
+
+	c.liveThroughHistory(t)
+	if cell.twin() == twinNoLaterRecords {
+		c.captureDisks(t, beforeCommandImage)
+	}
+	seen := c.collectFacts(t)
+	if cell.place == unfencedLeader {
+		if err := c.checkPartition(c.broker, c.broker, c.peer); err != nil {
+			c.fatalf(t, "the machine is too slow to run the command before the broker is fenced: %v", err)
+		}
+	}
+
+	outcome = cell.command + " passes"
+	hasPassed, fixes := c.runOnBroker(t)
+	passesPreflight := c.passesPreflight(t)
+	if !hasPassed {
+		outcome = cell.command + " passes once its steps are followed"
+		if cell.disk.isIntact() {
+			c.errorf(t, "%s has refused an intact disk: %q", cell.command, fixes)
+		}
+		c.followRefusals(t, fixes)
+	}
+
+	lost := c.startAndCountLost(t)
+	outcome += fmt.Sprintf(", and %d of %d records are lost", lost, c.acknowledged)
+	switch {
+	case lost == 0:
+	case !hasPassed:
+		c.errorf(t, "the printed steps have lost %d records", lost)
+	case cell.twin() == noTwin:
+		c.errorf(t, "%s has passed a start that loses %d records", cell.command, lost)
+	default:
+		outcome += "; it looks the same if " + string(cell.twin())
+		c.mustLookLikeTwin(t, seen.Facts)
+	}
+
+	if passesPreflight && !hasPassed {
+		// The steps have changed the cluster, so the start that preflight allows needs a history of its own.
+		c.abort(t, c.nodes...)
+		again := newCellCluster(t, host, cell)
+		again.liveThroughHistory(t)
+		passesPreflight = again.passesPreflight(t)
+		if passesPreflight {
+			lost = again.startAndCountLost(t)
+		}
+	}
+	if passesPreflight && lost > 0 {
+		c.errorf(t, "preflight has passed a start that loses %d records", lost)
+	}
+	if !passesPreflight && cell.disk.isIntact() {
+		c.errorf(t, "preflight has failed for an intact disk")
+	}
+
+	// format has the same facts as ensure, and applies the same decision if it knows that the cluster has run.
+	if *recordsCells && cell.command == "ensure" && !t.Failed() {
+		c.saveScenario(t, seen, outcome)
+	}
+}
+
+// startAndCountLost starts all nodes in the most dangerous order, in which the broker is the first to
+// register. It returns the number of acknowledged records that the partition then lacks.
+func (c *cellCluster) startAndCountLost(t *testing.T) int {
+	t.Helper()
+	c.launchUntil(t, awaitsMetadata, c.broker)
+	c.startAndAwait(t, sliceutil.Reject(c.nodes, func(n *node) bool { return n == c.peer })...)
+	c.startAndAwait(t, c.peer)
+
+	checkInSync := func() error {
+		if c.checkPartition(c.broker, c.broker, c.peer) == nil {
+			return nil
+		}
+		return c.checkPartition(c.peer, c.broker, c.peer)
+	}
+	if retryFor(30*time.Second, checkInSync) != nil && c.cell.disk.hasEmptyDirectory() {
+		// Kafka does not elect a broker that it has unfenced before the replica's new directory was
+		// reported. That only postpones the election until the broker's next start.
+		c.stop(t, "shutdown", c.broker)
+		c.startAndAwait(t, c.broker)
+	}
+	c.await(t, "both replicas are in sync", checkInSync)
+
+	// Once both replicas have this record, each has truncated whatever the leader lacks.
+	const marker = "end"
+	client := connect(t, c.peer.address(), kgo.ConsumeTopics(cellTopic), kgo.MetadataMinAge(200*time.Millisecond))
+	defer client.Close()
+	produce(t, client, cellTopic, marker)
+
+	var values []string
+	ctx := requestContext(t)
+	for !slices.Contains(values, marker) {
+		fetches := client.PollFetches(ctx)
+		if ctx.Err() != nil {
+			c.fatalf(t, "cannot read the partition: %v", fetches.Err())
+		}
+		for _, record := range fetches.Records() {
+			values = append(values, string(record.Value))
+		}
+	}
+
+	lost := 0
+	for i := range c.acknowledged {
+		if !slices.Contains(values, strconv.Itoa(i)) {
+			lost++
+		}
+	}
+	return lost
+}
+
+// reportCell prints the result line, and keeps the files of a failed cell.
+func (c *cellCluster) reportCell(t *testing.T, outcome string, began time.Time) {
+	t.Helper()
+	verdict := "pass"
+	if t.Failed() {
+		kept, err := os.MkdirTemp("", "kraftctl-start-")
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.host.whileFrozen(t, func() { copyDisks(t, c.dir, kept) })
+		verdict = fmt.Sprintf("FAIL %.120q, see %s", c.result.faults, kept)
+	}
+	fmt.Printf("START %v | %s | %s | %v\n", c.cell, verdict, outcome, time.Since(began).Round(time.Second))
+}
