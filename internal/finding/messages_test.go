@@ -35,7 +35,7 @@ var maySearchMessages = map[string]string{
 	"access/kafka/token_endpoint.go":     "the errors of net/http",
 	"access/source/kube/logs.go":         "the logs of containers",
 	"access/source/kube/status.go":       "the events of Kubernetes",
-	"validate/deployfile/yaml_errors.go": "the errors of the YAML library",
+	"validate/deployfile/yamltree/errors.go": "the errors of the YAML library",
 
 	// These files search for a value that they would print, so any wording works.
 	"cmd/internal/command/cli/usage_errors.go":           "the errors of cobra, and a flag's value in an error",
@@ -103,7 +103,11 @@ func findMessageSearches(t *testing.T, name string) []token.Position {
 
 	var positions []token.Position
 	for node := range ast.Preorder(file) {
-		if call, ok := node.(*ast.CallExpr); ok && isTextSearch(call) && readsMessage(call.Args[0]) {
+		call, ok := node.(*ast.CallExpr)
+		if !ok || !isTextSearch(call) {
+			continue
+		}
+		if readsMessage(call.Args[0]) && !readsYAML(name, call.Args[0]) {
 			positions = append(positions, files.Position(call.Pos()))
 		}
 	}
@@ -117,6 +121,16 @@ func isTextSearch(call *ast.CallExpr) bool {
 	}
 	pkg, ok := function.X.(*ast.Ident)
 	return ok && pkg.Name == "strings" || strings.Contains(function.Sel.Name, "String")
+}
+
+// readsYAML reports whether expr calls yamltree.Node.Text, the only method of that name in deployfile.
+func readsYAML(file string, expr ast.Expr) bool {
+	call, ok := expr.(*ast.CallExpr)
+	if !ok || !strings.Contains(file, "validate/deployfile/") {
+		return false
+	}
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	return ok && method.Sel.Name == "Text"
 }
 
 func readsMessage(expr ast.Expr) bool {
