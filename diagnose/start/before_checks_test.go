@@ -102,7 +102,7 @@ func TestAwaitCluster(t *testing.T) {
 	for _, test := range []earlyDecisionTest{
 		{
 			name: "empty disk in an existing cluster", facts: withEmptyDisk,
-			want: Wait, wantText: "Do not start node 1 yet. Pass --cluster-id. Start the nodes that still have",
+			want: Wait, wantText: "Do not start node 1 yet. Pass --cluster-id. If this cluster has never run",
 		},
 		{
 			name: "empty disk in a new cluster", facts: duringFirstDeployment + withEmptyDisk,

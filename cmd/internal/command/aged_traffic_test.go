@@ -171,14 +171,14 @@ func TestAgedLogTraffic(t *testing.T) {
 		}
 	}
 
-	// A broker's start needs the records that it has missed, or the snapshot if that is smaller.
+	// A broker's start needs the records that it has missed, as the broker itself will.
 	for _, test := range []struct {
 		ago                time.Duration
 		minBytes, maxBytes int64
 	}{
 		{time.Minute, 8 << 10, 128 << 10},
 		{time.Hour, 400 << 10, stateBytes},
-		{24 * time.Hour, 200 << 10, stateBytes},
+		{24 * time.Hour, 10 << 20, 14 << 20},
 	} {
 		got := cluster.run(t, ensure+cluster.stoppedBroker(t, test.ago), 0, "already formatted")
 		if got < test.minBytes || got > test.maxBytes {

@@ -211,7 +211,7 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason facts.Reason) check.Ha
 		f.Message = n.Title() + " has lost its metadata log and must wait until the quorum has a leader"
 		f = f.WithEvidence(lostLog)
 	} else if isFormattedButUnused(n) {
-		f.Message = n.Title() + " has not run since it was formatted and must wait until the cluster is running"
+		f.Message = n.Title() + " has not run since it was formatted, so its disk may replace a lost one"
 	}
 	f = f.WithEvidence(reason.Message).WithEvidence(reason.Details...)
 
