@@ -42,28 +42,38 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 	// A comparison downloads the leader's whole log, so one that has just succeeded is repeated only after a wait.
 	isComparisonCurrent := node.LeaderComparison.Value.Snapshot != nil
 	areLaterRecordsCurrent := node.LaterRecords.Known()
-	areStalledReplicasCurrent := true
+	decide := func() start.Decision {
+		report = check.Run(cluster, start.NodeChecks())
+		return start.DecideStart(cluster, report, r.policy(cluster, marker))
+	}
 
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
-		cluster.LiveMetadata = online.QueryControllers(r.Env.Connector, node.Settings())
+		// After a failure, the earlier metadata stands, because a failed request must not lift a refusal.
+		live := online.QueryControllers(r.Env.Connector, node.Settings())
+		if live.Known() || !cluster.LiveMetadata.Known() {
+			cluster.LiveMetadata = live
+		}
 		r.askForClusterIDBeforeFormatting(cluster)
 		online.FetchLeaderSnapshot(cluster, r.Env.Connector, controllers)
 		online.QueryReplicaEnds(cluster, r.Env.Connector)
 		online.QueryElectionFacts(cluster, r.Env.Connector, controllers)
-		if !areStalledReplicasCurrent || cluster.LiveMetadata.Known() {
-			online.QueryStalledReplicas(cluster, r.Env.Connector)
-		}
-		areStalledReplicasCurrent = false
 		if !isComparisonCurrent {
 			compareAgain(cluster, r.Env.Connector)
 		}
 		isComparisonCurrent = false
-		if !areLaterRecordsCurrent && cluster.LiveMetadata.Known() {
+
+		// A broker can have missed weeks of records, so they are not read again in every round of a wait.
+		mustReadLaterRecords := !areLaterRecordsCurrent && cluster.LiveMetadata.Known()
+		areLaterRecordsCurrent = false
+		if mustReadLaterRecords && node.LaterRecords.Known() {
+			if decision := decide(); decision.Action == start.Wait {
+				return decision
+			}
+		}
+		if mustReadLaterRecords {
 			online.ReadLaterRecords(cluster, r.Env.Connector, controllers)
 		}
-		areLaterRecordsCurrent = false
-		report = check.Run(cluster, start.NodeChecks())
-		return start.DecideStart(cluster, report, r.policy(cluster, marker))
+		return decide()
 	})
 	return report, decision
 }

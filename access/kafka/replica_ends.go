@@ -108,24 +108,21 @@ func narrowSearches(
 	return pending
 }
 
-// HighWatermarks asks a broker up to which offsets it knows its replicas to be committed. Like
-// [Cluster.ReplicaEnds], it works on a follower, and omits the replicas that remain unknown.
+// HighWatermarks asks a broker up to which offsets it knows its replicas to be committed. ends is its
+// answer to [Cluster.ReplicaEnds]. The result omits the replicas that remain unknown.
 func (c *Cluster) HighWatermarks(
-	ctx context.Context, server string, queries []ReplicaQuery,
+	ctx context.Context, server string, queries []ReplicaQuery, ends map[metadata.TopicPartition]metalog.OffsetAndEpoch,
 ) (map[metadata.TopicIDPartition]int64, error) {
-	partitions := sliceutil.Map(queries, func(q ReplicaQuery) metadata.TopicPartition { return q.TopicPartition })
-	ends, listErr := c.listOffsets(ctx, server, debuggingReplicaID, partitions, latestTimestamp)
-
 	// A follower reports its high watermark only in the response to a fetch. One at the end has no records.
 	watermarks := map[metadata.TopicIDPartition]int64{}
-	hasRecords := func(q ReplicaQuery) bool { return ends[q.TopicPartition] > 0 }
+	hasRecords := func(q ReplicaQuery) bool { return ends[q.TopicPartition].Offset > 0 }
 	for chunk := range slices.Chunk(sliceutil.Filter(queries, hasRecords), partitionsPerRequest) {
 		request := newConsumerFetch(chunk, func(i int, partition *kmsg.FetchRequestTopicPartition) {
-			partition.FetchOffset = ends[chunk[i].TopicPartition]
+			partition.FetchOffset = ends[chunk[i].TopicPartition].Offset
 		})
 		response, err := request.RequestWith(ctx, c.At(server))
 		if err != nil {
-			return watermarks, WorstError(listErr, err)
+			return watermarks, err
 		}
 		for id, answer := range answersOf(response) {
 			if answer.ErrorCode == 0 {
@@ -133,7 +130,7 @@ func (c *Cluster) HighWatermarks(
 			}
 		}
 	}
-	return watermarks, listErr
+	return watermarks, nil
 }
 
 // newConsumerFetch returns a fetch of the partitions in queries. position completes the entry of queries[i].

@@ -76,8 +76,9 @@ type Node struct {
 	// LaterRecords is collected for a broker that is about to start, if the quorum leader has answered.
 	LaterRecords Fact[LaterRecords] `json:"laterRecords,omitzero"`
 
-	// StalledReplicas are collected by ensure for a broker, if no quorum leader has answered.
-	StalledReplicas []StalledReplica `json:"stalledReplicas,omitempty"`
+	// StalledReplicas are collected for a broker that is about to start. Without the live metadata, they are
+	// limited to the partitions for which a running broker reports that Kafka will elect this one.
+	StalledReplicas StalledReplicas `json:"stalledReplicas,omitempty"`
 
 	// KeptTopicConfigs is the result of [revival.InRunningBroker]. It is collected for a running broker.
 	KeptTopicConfigs Fact[map[string]map[string]string] `json:"keptTopicConfigs,omitzero"`

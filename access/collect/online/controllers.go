@@ -132,7 +132,7 @@ const promptTimeout = 2 * time.Second
 // FindCluster applies [quorum.FindCluster] to the controllers in a node's configuration, if one of them
 // promptly accepts a connection.
 func FindCluster(connector Connector, settings *config.Node, clusterID string) (isFound bool, err error) {
-	// The whole command must be done within promptTimeout, even if a firewall drops the packets.
+	// If a firewall drops all packets, the whole command must still be done within promptTimeout.
 	const limit = promptTimeout - 200*time.Millisecond
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()

@@ -3,6 +3,7 @@ package online
 import (
 	"context"
 	"iter"
+	"maps"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/kafka"
@@ -16,7 +17,6 @@ import (
 // QueryReplicaEnds sets [facts.Cluster.ReplicaEnds] for nodes that are about to start. It queries no broker
 // unless one of the nodes has a partition without a running leader, and uses that node's settings.
 func QueryReplicaEnds(c *facts.Cluster, connector Connector) {
-	c.ReplicaEnds = nil
 	if !c.LiveMetadata.Known() {
 		return
 	}
@@ -56,7 +56,22 @@ func QueryReplicaEnds(c *facts.Cluster, connector Connector) {
 
 	queryReplicaEnds(brokers.targets, partitions)
 	probes := sliceutil.Map(brokers.targets, func(t *brokerTarget) *facts.BrokerProbe { return t.BrokerProbe })
-	c.ReplicaEnds = replicaEndsOf(probes)
+
+	// An earlier answer stands in for a missing one, because a failed request must not lift a refusal.
+	ends := replicaEndsOf(probes)
+	for id, earlier := range c.ReplicaEnds {
+		maps.Copy(earlier, ends[id])
+		ends[id] = earlier
+	}
+	c.ReplicaEnds = ends
+
+	answers := make([]facts.StalledReplicas, len(brokers.targets))
+	sliceutil.ForEachConcurrently(brokers.targets, maxConcurrentQueries, func(i int, t *brokerTarget) {
+		if t.conn != nil {
+			answers[i] = queryWatermarks(t.conn, t.Address, t.NodeID, partitions[t.NodeID], t.ReplicaEnds)
+		}
+	})
+	addStalledReplicas(&node.StalledReplicas, answers)
 }
 
 // replicatedPartitionsByBroker lists the selected partitions under each broker that has one of their

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/kafka"
@@ -13,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // QueryStalledReplicas sets [facts.Node.StalledReplicas] for the only node of c. Call it after
@@ -22,10 +24,6 @@ import (
 // A cluster must be able to restart in any order, so a broker that does not answer promptly is ignored.
 func QueryStalledReplicas(c *facts.Cluster, connector Connector) {
 	n := c.Nodes[0]
-	if c.LiveMetadata.Known() {
-		n.StalledReplicas = nil
-		return
-	}
 	if !mayAskOtherBrokers(c, n) {
 		return
 	}
@@ -45,11 +43,8 @@ func QueryStalledReplicas(c *facts.Cluster, connector Connector) {
 	}
 	defer conn.Close()
 
-	// After a failure, an earlier result stands, because a failed request must not lift a refusal.
 	if view, err := readFirstView(conn, access.options.Servers, n.ClusterID()); err == nil {
-		if stalled := readStalledReplicas(conn, view, settings.NodeID); len(stalled) > 0 {
-			n.StalledReplicas = stalled
-		}
+		n.StalledReplicas = readStalledReplicas(conn, view, settings.NodeID)
 	}
 }
 
@@ -65,7 +60,22 @@ func mayAskOtherBrokers(c *facts.Cluster, n *facts.Node) bool {
 	if id := c.Intent.ClusterID; id != "" && !identity.SameCluster(id, n.ClusterID()) {
 		return false // the brokers of another cluster must not get the node's credentials
 	}
+	if hasMoved(n) {
+		return false // the disk may be a clone, whose log has the brokers of the original cluster
+	}
 	return n.LeaderComparison.WasRequested() && !n.LeaderComparison.Known()
+}
+
+// hasMoved reports whether a broker will advertise another address to its peers than in its own metadata log.
+func hasMoved(n *facts.Node) bool {
+	settings := n.Settings()
+	registered := accessAsPeer(settings, BrokerQuery{State: n.MetadataLog.Value.State.Image}).addresses[settings.NodeID]
+	for _, listener := range settings.AdvertisedListeners {
+		if listener.Host != "" && strings.EqualFold(listener.Name, settings.InterBrokerListenerName) {
+			return registered != kafka.Server(listener.Host, int32(listener.Port))
+		}
+	}
+	return false // Kafka chooses the host name
 }
 
 // readFirstView returns the metadata of the first of servers that answers as a broker of the cluster.
@@ -90,29 +100,55 @@ func readFirstView(conn *kafka.Cluster, servers []string, clusterID string) (*im
 
 // readStalledReplicas queries the brokers that view lists as running about the partitions that depend on
 // the stopped broker.
-func readStalledReplicas(conn *kafka.Cluster, view *image.Image, stopped int32) []facts.StalledReplica {
+func readStalledReplicas(conn *kafka.Cluster, view *image.Image, stopped int32) facts.StalledReplicas {
 	byBroker := replicatedPartitionsByBroker(view.Topics.Unsettled(), func(p *image.Partition) bool {
 		if p.Offline() {
 			return p.IsCandidate(stopped)
 		}
-		return slices.Equal(p.ISR, []int32{stopped}) // otherwise, Kafka will elect another member of the ISR
+		// While another member of the ISR is running, the controller fences the stopped broker before that
+		// broker can register again (seen on 3.9.2 and 4.4.0).
+		return slices.Equal(p.ISR, []int32{stopped})
 	})
 	running := sliceutil.Filter(sliceutil.SortedKeys(byBroker), func(id int32) bool {
 		return id != stopped && !view.Brokers[id].Fenced
 	})
 
-	stalled := make([][]facts.StalledReplica, len(running))
+	answers := make([]facts.StalledReplicas, len(running))
 	sliceutil.ForEachConcurrently(running, maxConcurrentQueries, func(i int, id int32) {
 		server := view.Brokers[id].Endpoints[0].Address()
-		watermarks, _ := conn.HighWatermarks(context.Background(), server, byBroker[id]) // any part helps
-		for _, query := range byBroker[id] {
-			partition := metadata.TopicIDPartition{TopicID: query.TopicID, Partition: query.Partition}
-			if watermark := watermarks[partition]; watermark > 0 {
-				stalled[i] = append(stalled[i], facts.StalledReplica{
-					Broker: id, Partition: query.TopicPartition.String(), TopicID: query.TopicID, HighWatermark: watermark,
-				})
-			}
-		}
+		ends, _ := conn.ReplicaEnds(context.Background(), server, byBroker[id]) // any part helps
+		answers[i] = queryWatermarks(conn, server, id, byBroker[id], ends)
 	})
-	return slices.Concat(stalled...)
+
+	var stalled facts.StalledReplicas
+	addStalledReplicas(&stalled, answers)
+	return stalled
+}
+
+// queryWatermarks returns the replicas of a running broker whose high watermarks it reports. ends is its
+// answer to [kafka.Cluster.ReplicaEnds].
+func queryWatermarks(
+	conn *kafka.Cluster, server string, broker int32, queries []kafka.ReplicaQuery,
+	ends map[metadata.TopicPartition]metalog.OffsetAndEpoch,
+) facts.StalledReplicas {
+	watermarks, _ := conn.HighWatermarks(context.Background(), server, queries, ends) // any part helps
+
+	var stalled facts.StalledReplicas
+	for _, query := range queries {
+		stalled.Add(query.TopicPartition.String(), facts.StalledReplica{
+			Broker:        broker,
+			TopicID:       query.TopicID,
+			HighWatermark: watermarks[metadata.TopicIDPartition{TopicID: query.TopicID, Partition: query.Partition}],
+			LastEpoch:     ends[query.TopicPartition].Epoch,
+		})
+	}
+	return stalled
+}
+
+func addStalledReplicas(stalled *facts.StalledReplicas, answers []facts.StalledReplicas) {
+	for _, answer := range answers {
+		for partition, replica := range answer {
+			stalled.Add(partition, replica)
+		}
+	}
 }

@@ -1,8 +1,8 @@
 package online
 
 import (
+	"maps"
 	"net"
-	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,11 +26,17 @@ func newFollower(t *testing.T) simulate.Server {
 		},
 		int16(kmsg.Fetch): func(request kmsg.Request) kmsg.Response {
 			topic := request.(*kmsg.FetchRequest).Topics[0]
-			if offset := topic.Partitions[0].FetchOffset; offset != endOffset {
-				t.Errorf("the fetch is at offset %d, want %d, where it transfers no records", offset, endOffset)
+			if offset := topic.Partitions[0].FetchOffset; offset < endOffset {
+				t.Errorf("the fetch is at offset %d, want at least %d, to transfer no records", offset, endOffset)
+			}
+			answer := kmsg.NewFetchResponseTopicPartition()
+			answer.HighWatermark = highWatermark
+			if topic.Partitions[0].FetchOffset > endOffset {
+				answer.DivergingEpoch.Epoch = 0
+				answer.DivergingEpoch.EndOffset = endOffset
 			}
 			return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{
-				{TopicID: topic.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{{HighWatermark: highWatermark}}},
+				{TopicID: topic.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{answer}},
 			}}
 		},
 	}
@@ -51,12 +57,12 @@ func TestReadStalledReplicas(t *testing.T) {
 
 	const stopped, running, other = 1, 2, 3
 	topicID := clusterid.ID{0: 1, 15: 1}
-	stalled := []facts.StalledReplica{{Broker: running, Partition: "orders-0", TopicID: topicID, HighWatermark: 10}}
+	stalled := facts.StalledReplicas{"orders-0": {Broker: running, TopicID: topicID, HighWatermark: 10}}
 
 	tests := []struct {
 		name      string
 		partition image.Partition
-		want      []facts.StalledReplica
+		want      facts.StalledReplicas
 	}{
 		{"last member of the ISR", image.Partition{Leader: image.NoLeader, ISR: []int32{stopped}}, stalled},
 		{"eligible leader replica", image.Partition{Leader: image.NoLeader, ELR: []int32{stopped}}, stalled},
@@ -74,7 +80,7 @@ func TestReadStalledReplicas(t *testing.T) {
 		test.partition.Replicas = []int32{stopped, running, other}
 		view.Topics.Put(topicID, "orders", []image.Partition{test.partition})
 
-		if got := readStalledReplicas(conn, view, stopped); !slices.Equal(got, test.want) {
+		if got := readStalledReplicas(conn, view, stopped); !maps.Equal(got, test.want) {
 			t.Errorf("%s: readStalledReplicas(%+v) = %+v, want %+v", test.name, test.partition, got, test.want)
 		}
 	}

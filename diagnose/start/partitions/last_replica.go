@@ -114,13 +114,13 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	}
 
 	p.SkipDisklessTopics(n)
-	checkStalledReplicas(p, n)
 	noteUnknownElectionDefault(p, n)
 	partitions := partitionsByRisk(p, n)
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
 		reportLeadershipRisk(p, n, risk, partitions[risk])
 		n.MarkReplicasReported(partitions[risk]...)
 	}
+	checkStalledReplicas(p, n)
 }
 
 // partitionsByRisk returns the names of the partitions that a broker could lead without all
@@ -194,7 +194,7 @@ func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partitio
 	hasLiveFollowers := isClusterRunning && len(partition.Replicas) > 1
 	if hasLiveFollowers && gap == noGap {
 		// The checkpoints of a snapshot agree with its logs, and those of a crashed broker are seconds old.
-		if isBehindOwnFollower(p, n, topic, partition) {
+		if isBehindOwnFollower(p, n, topic, partition) || hasLostCommittedTail(n, topic, partition) {
 			gap = tailNotFlushed
 		}
 	}
