@@ -11,14 +11,15 @@ import "strings"
 type cellDisk string
 
 const (
-	intactAfterStop cellDisk = "stopped"
-	intactAfterKill cellDisk = "killed"
-	emptyDisk       cellDisk = "empty"
-	oneOfTwoEmpty   cellDisk = "half-empty"       // the directory with t-0; the other has the metadata log
-	earlierCopy     cellDisk = "earlier-copy"     // of the stopped broker, before its last run
-	earlierSnapshot cellDisk = "earlier-snapshot" // of the running broker, before its last run
-	lastRunSnapshot cellDisk = "last-snapshot"    // of the running broker, during its last run
-	withoutTail     cellDisk = "power-failure"    // t-0 lacks its last records, but the checkpoints are current
+	intactAfterStop  cellDisk = "stopped"
+	intactAfterKill  cellDisk = "killed"
+	emptyDisk        cellDisk = "empty"
+	oneOfTwoEmpty    cellDisk = "half-empty"        // the directory with t-0; the other has the metadata log
+	earlierCopy      cellDisk = "earlier-copy"      // of the stopped broker, before its last run
+	earlierSnapshot  cellDisk = "earlier-snapshot"  // of the running broker, before its last run
+	lastRunSnapshot  cellDisk = "last-snapshot"     // of the running broker, during its last run
+	followerSnapshot cellDisk = "follower-snapshot" // the same, but the peer has led since
+	withoutTail      cellDisk = "power-failure"     // t-0 lacks its last records, but the checkpoints are current
 )
 
 func (d cellDisk) isIntact() bool { return d == intactAfterStop || d == intactAfterKill }
@@ -82,12 +83,15 @@ func (c startCell) String() string {
 func allStartCells() []startCell {
 	disks := []cellDisk{
 		intactAfterStop, intactAfterKill, emptyDisk, oneOfTwoEmpty, earlierCopy, earlierSnapshot, lastRunSnapshot,
-		withoutTail,
+		withoutTail, followerSnapshot,
 	}
 
 	var cells []startCell
 	for d, disk := range disks {
 		for p, place := range []cellPlace{onlyCandidate, unfencedLeader, outOfSync} {
+			if disk == followerSnapshot && place != onlyCandidate {
+				continue // the broker becomes the leader only because the peer stops
+			}
 			for _, peer := range []cellPeer{peerRunning, peerStopped} {
 				for q, quorum := range []cellQuorum{quorumLeads, quorumLeaderless, quorumDown} {
 					situation := startCell{disk: disk, place: place, peer: peer, quorum: quorum}
@@ -157,7 +161,7 @@ func (c startCell) twin() cellTwin {
 		if c.quorum != quorumLeads {
 			return twinNoLaterRun
 		}
-	case lastRunSnapshot, withoutTail:
+	case lastRunSnapshot, followerSnapshot, withoutTail:
 		return twinNoLaterRecords
 	}
 	return noTwin

@@ -23,6 +23,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/decisions"
 	"github.com/kraftctl/kraftctl/testkit/scenario"
 )
 
@@ -57,7 +58,8 @@ func (c *cellCluster) collectFacts(t *testing.T) ensure.Result {
 		t.Fatal(err)
 	}
 
-	opener, end := source.NewOpener(source.Env{Now: time.Now, LookupEnv: func(string) (string, bool) { return "", false }})
+	noVariables := func(string) (string, bool) { return "", false }
+	opener, end := source.NewOpener(source.Env{Now: time.Now, LookupEnv: noVariables})
 	defer end()
 
 	// Each look at the clock is an hour later, so every wait is over after the first query.
@@ -93,7 +95,7 @@ func (c *cellCluster) saveScenario(t *testing.T, seen ensure.Result, outcome str
 		Comment: []byte("Recorded by 'make starts' from Kafka " + c.cell.version + ": " + outcome + ".\n"),
 		Files: []txtar.File{
 			{Name: "facts.yaml", Data: []byte(c.encodeFacts(t, seen.Facts))},
-			{Name: "decision", Data: []byte(scenario.Summarize(seen.Decision))},
+			{Name: "decision", Data: []byte(decisions.Summarize(seen.Decision))},
 		},
 	}
 	mustWriteFile(t, filepath.Join(recordedStarts, c.cell.String()+".txtar"), string(txtar.Format(archive)), 0o644)

@@ -97,7 +97,7 @@ func (c *cellCluster) liveThroughHistory(t *testing.T) {
 		c.resumeLeadership(t)
 	}
 	c.writeRecords(t)
-	if c.cell.disk == lastRunSnapshot {
+	if c.cell.disk == lastRunSnapshot || c.cell.disk == followerSnapshot {
 		c.captureDisks(t, earlierImage)
 	}
 	c.writeRecords(t)
@@ -124,7 +124,11 @@ func (c *cellCluster) createTopic(t *testing.T) {
 
 	client := connect(t, c.peer.address())
 	defer client.Close()
-	createAssignedTopic(t, client, cellTopic, configs, []int32{int32(c.broker.id), int32(c.peer.id)})
+	replicas := []int32{int32(c.broker.id), int32(c.peer.id)}
+	if c.cell.disk == followerSnapshot {
+		slices.Reverse(replicas)
+	}
+	createAssignedTopic(t, client, cellTopic, configs, replicas)
 }
 
 // resumeLeadership starts the broker for its last run, and makes it the leader again.
@@ -292,7 +296,7 @@ func (c *cellCluster) damageDisk(t *testing.T) {
 	switch c.cell.disk {
 	case emptyDisk, oneOfTwoEmpty:
 		wipeDisk(t, c.broker.dataDisks()[0])
-	case earlierCopy, earlierSnapshot, lastRunSnapshot:
+	case earlierCopy, earlierSnapshot, lastRunSnapshot, followerSnapshot:
 		c.restoreDisks(t, earlierImage, c.broker)
 	case withoutTail:
 		cutReplica(t, c.broker, 2*recordsPerWrite)

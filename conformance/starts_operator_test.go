@@ -55,7 +55,8 @@ func (c *cellCluster) runOnBroker(t *testing.T) (hasPassed bool, fixes []finding
 	// format prints the fixes of ensure, but only as text. They differ if the cluster has just changed.
 	fixes = c.parseFixes(t, c.run(t, append([]string{"ensure", "--dry-run"}, args...)...))
 	return false, sliceutil.Filter(fixes, func(fix finding.Fix) bool {
-		return strings.Contains(got.stderr, strings.TrimRight(fix.Steps()[0].Text, ".:"))
+		steps := fix.Steps()
+		return len(steps) > 0 && strings.Contains(got.stderr, strings.TrimRight(steps[0].Text, ".:"))
 	})
 }
 
@@ -152,5 +153,9 @@ func (c *cellCluster) followStep(t *testing.T, step finding.Step) (hasActed bool
 func (c *cellCluster) passesPreflight(t *testing.T) bool {
 	t.Helper()
 	files := sliceutil.Map(c.nodes, func(n *node) string { return n.conf })
-	return c.run(t, slices.Concat([]string{"preflight", "--kafka-version", c.cell.version}, files)...).code == exitOK
+	got := c.run(t, slices.Concat([]string{"preflight", "--kafka-version", c.cell.version}, files)...)
+	if got.code != exitOK && got.code != exitProblem {
+		c.fatalf(t, "preflight has given no verdict: %v", got)
+	}
+	return got.code == exitOK
 }

@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -10,13 +11,16 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kraftctl/kraftctl/diagnose/start"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/testkit/decisions"
 )
 
 // The files starts_*_test.go try every way in which a broker can return to a partition. Real Kafka
@@ -60,7 +64,7 @@ func TestTableOfStarts(t *testing.T) {
 func selectCells(t *testing.T) []startCell {
 	t.Helper()
 	cells := allStartCells()
-	random := rand.New(rand.NewPCG(uint64(*firstSeed), 0))
+	random := rand.New(rand.NewPCG(*firstSeed, 0))
 	random.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 	if *selectedCells == "" {
 		// The sample has one cell for each disk, in which Kafka could elect the broker.
@@ -89,6 +93,7 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell) {
 	if cell.twin() == twinNoLaterRecords {
 		c.captureDisks(t, beforeCommandImage)
 	}
+	passesPreflight := c.passesPreflight(t)
 	seen := c.collectFacts(t)
 	if cell.place == unfencedLeader {
 		if err := c.checkPartition(c.broker, c.broker, c.peer); err != nil {
@@ -98,13 +103,12 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell) {
 
 	outcome = cell.command + " passes"
 	hasPassed, fixes := c.runOnBroker(t)
-	passesPreflight := c.passesPreflight(t)
+	c.checkDecision(t, seen.Decision, hasPassed)
 	if !hasPassed {
 		outcome = cell.command + " passes once its steps are followed"
-		if cell.disk.isIntact() {
-			c.errorf(t, "%s has refused an intact disk: %q", cell.command, fixes)
-		}
 		c.followRefusals(t, fixes)
+	} else if cell.disk.hasEmptyDirectory() {
+		passesPreflight = c.passesPreflight(t) // before the formatting, the broker could not start at all
 	}
 
 	lost := c.startAndCountLost(t)
@@ -143,13 +147,58 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell) {
 	}
 }
 
-// startAndCountLost starts all nodes in the most dangerous order, in which the broker is the first to
-// register. It returns the number of acknowledged records that the partition then lacks.
+// checkDecision verifies that an intact disk starts at once, and that the decision to be saved is the one
+// that Kafka judges. A decision to wait can end either way.
+func (c *cellCluster) checkDecision(t *testing.T, decision start.Decision, hasPassed bool) {
+	t.Helper()
+	isFinal := decision.Action != start.Wait && len(decision.AwaitedBrokers) == 0
+	if c.cell.disk.isIntact() && !(isFinal && hasPassed) {
+		c.errorf(t, "%s has refused or delayed an intact disk: %s", c.cell.command, decisions.Summarize(decision))
+	}
+	if c.cell.command == "ensure" && isFinal && hasPassed != (decision.Action != start.Refuse) {
+		c.errorf(t, "the command has not acted on the decision to %s", decision.Action)
+	}
+}
+
+// startBrokerFirst starts all nodes but the peer in the most dangerous order, in which the broker is the
+// first to register.
+func (c *cellCluster) startBrokerFirst(t *testing.T) {
+	t.Helper()
+	// A controller with an empty disk exits if another voter still names it as the leader. It can start
+	// only after the other voters have held an election.
+	c.toleratesExits = c.cell.combined && c.cell.disk == emptyDisk
+	defer func() { c.toleratesExits = false }()
+	hasExited := func() bool { return !c.isRunning(c.broker) }
+
+	logged := func() int { return strings.Count(mustReadFile(t, c.broker.conf+".log"), awaitsMetadata) }
+	before := logged()
+	c.launch(t, c.broker)
+	c.await(t, "the broker waits for the controllers", func() error {
+		if logged() == before && !hasExited() {
+			return errors.New("it has not logged that")
+		}
+		return nil
+	})
+
+	isLeftOut := func(n *node) bool { return n == c.peer || n == c.broker || c.isRunning(n) }
+	c.launch(t, sliceutil.Reject(c.nodes, isLeftOut)...)
+	c.await(t, "the broker has started", func() error {
+		if state := c.host.send(t, "state "+c.broker.conf); state != "started" && !hasExited() {
+			return fmt.Errorf("its state is %q", state)
+		}
+		return nil
+	})
+	if hasExited() {
+		c.startAndAwait(t, c.peer)
+	}
+}
+
+// startAndCountLost starts all nodes, and returns the number of acknowledged records that the partition
+// then lacks.
 func (c *cellCluster) startAndCountLost(t *testing.T) int {
 	t.Helper()
-	c.launchUntil(t, awaitsMetadata, c.broker)
-	c.startAndAwait(t, sliceutil.Reject(c.nodes, func(n *node) bool { return n == c.peer })...)
-	c.startAndAwait(t, c.peer)
+	c.startBrokerFirst(t)
+	c.startAndAwait(t, c.nodes...)
 
 	checkInSync := func() error {
 		if c.checkPartition(c.broker, c.broker, c.peer) == nil {

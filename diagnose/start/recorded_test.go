@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/diagnose/check"
 	"github.com/kraftctl/kraftctl/diagnose/start"
+	"github.com/kraftctl/kraftctl/testkit/decisions"
 	"github.com/kraftctl/kraftctl/testkit/fixes"
 	"github.com/kraftctl/kraftctl/testkit/scenario"
 )
@@ -33,7 +34,7 @@ func TestRecordedStarts(t *testing.T) {
 
 			decision := start.DecideStart(cluster, check.Run(cluster, start.NodeChecks()), start.Policy{})
 			fixes.CheckReport(t, decision.Findings())
-			if got := scenario.Summarize(decision); got != want {
+			if got := decisions.Summarize(decision); got != want {
 				t.Errorf("%sThe decision is:\n%swant:\n%sTo let Kafka judge it, run: make starts CELLS=%s RECORD=true",
 					archive.Comment, got, want, cell)
 			}

@@ -4,7 +4,6 @@ package scenario
 
 import (
 	"encoding/json"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
-	"github.com/kraftctl/kraftctl/diagnose/start"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -65,18 +63,6 @@ func Record(t testing.TB, cluster *facts.Cluster) string {
 func Replay(t testing.TB, recorded string) *facts.Cluster {
 	t.Helper()
 	return decodeCluster(t, parseYAML(t, recorded))
-}
-
-// Summarize returns the parts of a decision that determine whether and when a node starts.
-func Summarize(decision start.Decision) string {
-	summary := string(decision.Action) + "\n"
-	if len(decision.AwaitedBrokers) > 0 {
-		summary += fmt.Sprintf("after a limited wait for brokers %v\n", decision.AwaitedBrokers)
-	}
-	for _, blocker := range decision.Blockers {
-		summary += "blocked by " + blocker.Rule + "\n"
-	}
-	return summary
 }
 
 // toObject returns the JSON form of a value, without the members that are null.
