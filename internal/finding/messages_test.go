@@ -26,15 +26,15 @@ var searchFunctions = []string{
 // maySearchMessages has the files that may search such a field, with the reason.
 var maySearchMessages = map[string]string{
 	// These files search the text of other programs.
-	"diagnose/health/pods/strimzi.go":    "the conditions of Strimzi",
-	"inspect/explain/explain.go":         "the catalogue of Kafka's messages",
-	"kraft/config/listener_mistakes.go":  "a listener's name in Kafka's message",
-	"access/kafka/kerberos/errors.go":    "the errors of gokrb5",
-	"access/kafka/login.go":              "the server's reason in an error of kgo",
-	"access/kafka/rejection.go":          "the alerts of crypto/tls",
-	"access/kafka/token_endpoint.go":     "the errors of net/http",
-	"access/source/kube/logs.go":         "the logs of containers",
-	"access/source/kube/status.go":       "the events of Kubernetes",
+	"diagnose/health/pods/strimzi.go":        "the conditions of Strimzi",
+	"inspect/explain/explain.go":             "the catalogue of Kafka's messages",
+	"kraft/config/listener_mistakes.go":      "a listener's name in Kafka's message",
+	"access/kafka/kerberos/errors.go":        "the errors of gokrb5",
+	"access/kafka/login.go":                  "the server's reason in an error of kgo",
+	"access/kafka/rejection.go":              "the alerts of crypto/tls",
+	"access/kafka/token_endpoint.go":         "the errors of net/http",
+	"access/source/kube/logs.go":             "the logs of containers",
+	"access/source/kube/status.go":           "the events of Kubernetes",
 	"validate/deployfile/yamltree/errors.go": "the errors of the YAML library",
 
 	// These files search for a value that they would print, so any wording works.
