@@ -152,10 +152,10 @@ type sharedHost struct {
 	freezing sync.Mutex
 }
 
-func newSharedHost(t *testing.T, version string) *sharedHost {
+func newSharedHost(t *testing.T, version string, jvmFlags ...string) *sharedHost {
 	t.Helper()
-	return &sharedHost{jvmHost: newHost(t, fetchKafka(t, version),
-		"-Xms1g", "-Xmx3g", "-XX:ReservedCodeCacheSize=200m", "-XX:MetaspaceSize=256m")}
+	jvmFlags = append(jvmFlags, "-Xms1g", "-Xmx3g", "-XX:ReservedCodeCacheSize=200m", "-XX:MetaspaceSize=256m")
+	return &sharedHost{jvmHost: newHost(t, fetchKafka(t, version), jvmFlags...)}
 }
 
 // whileFrozen calls action while no server can write. The files are then as kill -9 would leave them.
