@@ -1,6 +1,7 @@
 package online
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -10,6 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -241,7 +244,49 @@ func QueryOtherControllers(c *facts.Cluster, connector Connector, logs map[*fact
 	switch live.Reason.Cause {
 	case facts.ClientSettings, facts.LocalError, facts.InternalError:
 		c.Partial = true
+	case facts.NoLeader, facts.NoAnswer:
+		if completesMajority(c, connector, node) {
+			c.Partial = true
+			QueryStalledReplicas(c, connector)
+		}
 	}
+}
+
+// isControllerAt reports whether server is the address of a node's controller listener.
+func isControllerAt(n *facts.Node, server string) bool {
+	settings := n.Settings()
+	for _, voter := range settings.Voters {
+		if voter.ID == settings.NodeID {
+			return kafka.Server(voter.Host, int32(voter.Port)) == server
+		}
+	}
+	return slices.ContainsFunc(settings.AdvertisedControllerListeners, func(e config.Endpoint) bool {
+		return kafka.Server(e.Host, int32(e.Port)) == server
+	})
+}
+
+// completesMajority reports whether the nodes and the controllers that run without a leader are enough voters
+// for an election. Without it, the node whose start restores the quorum would seem to wait in vain.
+func completesMajority(c *facts.Cluster, connector Connector, node *facts.Node) bool {
+	voters := len(node.Settings().Voters)
+	if node.HasMetadataRecords() {
+		voters = cmp.Or(len(node.MetadataLog.Value.State.Voters), voters)
+	}
+
+	available := len(c.ControllerIDs())
+	if available == 0 {
+		return false // the running controllers have just failed to elect a leader by themselves
+	}
+	for _, reported := range QueryClusterIDs(connector, node.Settings()).Value {
+		if !identity.SameCluster(reported.ClusterID, node.ClusterID()) {
+			continue
+		}
+		if slices.ContainsFunc(c.Nodes, func(n *facts.Node) bool { return isControllerAt(n, reported.Server) }) {
+			return false // one of the nodes is already running, and has no leader either
+		}
+		available++
+	}
+	return voters > 0 && majority.Reached(available, voters)
 }
 
 // isLocalDynamicQuorum reports whether settings describe a controller of a dynamic quorum

@@ -17,8 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// QueryStalledReplicas sets [facts.Node.StalledReplicas] for the only node of c. Call it after
-// [CompareOwnHistory]. Brokers keep serving their last metadata while the quorum is down, so they can show
+// QueryStalledReplicas sets [facts.Node.StalledReplicas] for the first node of c. Call it after a query
+// of the controllers. Brokers keep serving their last metadata while the quorum is down, so they can show
 // what the node's own disk cannot: that it is outdated.
 //
 // A cluster must be able to restart in any order, so a broker that does not answer promptly is ignored.
@@ -54,7 +54,7 @@ func mayAskOtherBrokers(c *facts.Cluster, n *facts.Node) bool {
 	if !n.Settings().IsBroker() || !n.HasMetadataRecords() {
 		return false
 	}
-	if n.Config.Value.Refusal != nil {
+	if !n.Config.Known() || n.Config.Value.Refusal != nil {
 		return false // its settings for other brokers may be incomplete
 	}
 	if id := c.Intent.ClusterID; id != "" && !identity.SameCluster(id, n.ClusterID()) {
@@ -62,6 +62,9 @@ func mayAskOtherBrokers(c *facts.Cluster, n *facts.Node) bool {
 	}
 	if hasMoved(n) {
 		return false // the disk may be a clone, whose log has the brokers of the original cluster
+	}
+	if c.LiveMetadata.WasRequested() {
+		return !c.LiveMetadata.Known()
 	}
 	return n.LeaderComparison.WasRequested() && !n.LeaderComparison.Known()
 }
