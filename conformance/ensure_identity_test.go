@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -129,7 +130,7 @@ func (l *metadataLab) restoreLastReplica(t *testing.T) {
 	follows(t, risky.ElectUncleanLeader)
 	awaitProcedure(t, risky.ElectUncleanLeader, "preflight", n)
 	f := waitForFirstFinding(t, []*node{n}, "disk-outdated: ")
-	mustBlock(t, n.ensure(t), exitRefused, "has an outdated disk")
+	mustBlock(t, n.ensure(t), exitRefused, "If you have a newer copy of the disk")
 	operator{kafka: l.kafka}.follow(t, f.FixOptions)
 	n.ensure(t, "--wait", "1m").mustSucceed(t, "ensure after the election")
 	l.start(t, n)
@@ -192,6 +193,32 @@ func TestReplacedVoterWithoutLeader(t *testing.T) {
 	operator{kafka: l.kafka}.follow(t, waitForFirstFinding(t, []*node{n}, "voter-rejoined-with-new-disk: ").FixOptions)
 	l.checkAndWrite(t)
 	waitUntilUnreported(t, l.nodes, "voter-directory-id-differs")
+}
+
+// TestStartRestoresQuorum verifies that preflight counts a controller that runs without a leader.
+func TestStartRestoresQuorum(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	l := startThreeVoters(t)
+	l.stop(t, l.nodes[0], l.nodes[1])
+	eventually(t, "the last controller has no leader", func() error {
+		if leadsQuorum(l.nodes[2]) {
+			return errors.New("it still leads")
+		}
+		return nil
+	})
+
+	preflight := func(n *node) commandResult {
+		return runCommand(t, n.dir, kraftctl(t), "preflight", n.conf, "--kafka-version", l.kafka.version)
+	}
+	if got := preflight(l.nodes[0]); got.code != exitOK {
+		t.Errorf("preflight on a node whose start restores the quorum: want exit code 0, got %v", got)
+	}
+	if got := preflight(l.nodes[2]); got.code != exitProblem {
+		t.Errorf("preflight on the only running node: want exit code 1, got %v", got)
+	}
+	l.start(t, l.nodes[0], l.nodes[1])
+	l.checkAndWrite(t)
 }
 
 // TestUnregisteredController makes the voter's address work only after its registration has timed out.

@@ -382,6 +382,8 @@ func TestLastLeaderStartedFirst(t *testing.T) {
 		operator{kafka: c.kafka, nodes: nodes, start: c.ensureAndStart, stop: stop}.follow(t, f.FixOptions)
 	}
 
+	// The last leader has now been shut down cleanly, and its checkpoints no longer show the gap.
+	mustBlock(t, c.ensure(t, c.lastLeader), exitRefused, "is missing committed topic records")
 	followProcedure(t, c.kafka, risky.ElectUncleanLeader, "doctor", c.lastLeader.conf)
 	c.ensureAndStart(t, c.lastLeader)
 	c.mustHaveRecords(t, recordCount)

@@ -158,6 +158,24 @@ func hasUncomparedPartition(p *check.Pass, n *check.Node) bool {
 	return false
 }
 
+// isAwaitedAfterCrash reports whether the broker's own log shows it as the last known leader of a partition
+// for which it is no longer eligible. It has run since a crash, so even a clean shutdown proves nothing.
+func isAwaitedAfterCrash(p *check.Pass, n *check.Node) bool {
+	if p.Metadata == nil {
+		return false
+	}
+	for _, partition := range p.Metadata.Topics.Unsettled() {
+		leader, isAwaited := lastKnownLeader(&partition)
+		if !isAwaited || leader != n.NodeID {
+			continue
+		}
+		if len(partition.Replicas) > 1 && !slices.Contains(partition.ELR, n.NodeID) {
+			return true
+		}
+	}
+	return false
+}
+
 // uncomparedPartitions yields the partitions of a crashed broker that have a replica on a broker that was
 // neither passed nor queried.
 func uncomparedPartitions(p *check.Pass, n *check.Node) iter.Seq[image.Partition] {

@@ -46,7 +46,7 @@ var LastReplicasCheck = &check.Check{
 	IncludeFailed: true,
 	FindsHazards:  true,
 	NeedsLeaderIf: func(p *check.Pass, n *check.Node) bool {
-		return hasUncomparedPartition(p, n) || risksUncleanElection(p, n)
+		return hasUncomparedPartition(p, n) || isAwaitedAfterCrash(p, n) || risksUncleanElection(p, n)
 	},
 	EachNode: checkLastReplicas,
 }
@@ -117,7 +117,7 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	noteUnknownElectionDefault(p, n)
 	partitions := partitionsByRisk(p, n)
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
-		reportLeadershipRisk(p, n, risk, partitions[risk])
+		reportLeadershipRisk(p, n, risk, partitions)
 		n.MarkReplicasReported(partitions[risk]...)
 	}
 	checkStalledReplicas(p, n)
@@ -289,7 +289,8 @@ func mustAwaitFencing(
 
 // reportLeadershipRisk reports the partitions that share a risk. The risks that destroy
 // records on other brokers are hazards.
-func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, partitions []string) {
+func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, byRisk map[leadershipRisk][]string) {
+	partitions := byRisk[risk]
 	count := text.Count(len(partitions), "partition")
 	place := finding.Place{File: n.File}
 	evidence := "partitions: " + text.JoinFirstTen(partitions)
@@ -308,6 +309,9 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		p.Report(f.WithEvidence(evidence))
 
 	case behindPeer, behindStoppedPeer, behindBeforeFencing:
+		if risk == behindPeer && len(byRisk[erasesOthers]) > 0 {
+			return // the election in that finding covers these partitions too
+		}
 		f := behindPeerFinding(p, n, risk, partitions)
 		p.Report(f.WithEvidence(evidence).WithEvidence(describeLongerReplicas(p, n, partitions)...))
 
@@ -367,8 +371,14 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
 		f = f.WithEvidence(evidence)
 		if p.MetadataSource == check.FromLiveCluster {
-			f = f.WithEvidence(describeLongerReplicas(p, n, partitions)...)
-			f.Fix = keepRecordsFix(n, electPeerFix(p, n, partitions))
+			// Once its steps are followed, nothing blocks the start. They must therefore also save the
+			// partitions whose missing records are not known to be committed.
+			if behind := byRisk[behindPeer]; len(behind) > 0 {
+				f = f.WithEvidence("also behind another replica: " + text.JoinFirstTen(behind))
+			}
+			toElect := slices.Concat(partitions, byRisk[behindPeer])
+			f = f.WithEvidence(describeLongerReplicas(p, n, toElect)...)
+			f.Fix = keepRecordsFix(n, electPeerFix(p, n, toElect))
 		} else {
 			f.Fix = stoppedClusterFix(p, n, partitions)
 		}
@@ -413,10 +423,13 @@ func keepRecordsFix(n *check.Node, steps finding.Fix) finding.Fix {
 	empty, isEmpty := sliceutil.Find(n.DataDirectories(), func(dir *facts.Directory) bool {
 		return !dir.HasData && (dir.WillBeFormatted || dir.NeedsFormatting())
 	})
-	if !isEmpty {
-		return fix.Casef("To keep the records").Then(steps)
+	if isEmpty {
+		return fix.Casef("If the disk for %s is not mounted, or log.dirs has changed", empty.Path).
+			Thenf("Mount the disk, or correct log.dirs.").
+			Casef("If that disk is permanently lost").Then(steps)
 	}
-	return fix.Casef("If the disk for %s is not mounted, or log.dirs has changed", empty.Path).
-		Thenf("Mount the disk, or correct log.dirs.").
-		Casef("If that disk is permanently lost").Then(steps)
+	if restored, _ := restoredDirectories(n); len(restored) > 0 {
+		return withNewerCopyOption(fix, steps)
+	}
+	return fix.Casef("To keep the records").Then(steps)
 }

@@ -182,9 +182,15 @@ func restoredDiskHazard(p *check.Pass, n *check.Node, registration *image.Broker
 		steps = finding.Advice("Accept the loss of the later records, and override the refusal of 'kraftctl ensure'.").
 			See("override-refusal")
 	}
-	hazard.Fix = n.ForbidStart().Casef("If you have a newer copy of the disk").Thenf("Mount that copy instead.").
-		Casef("Otherwise").Then(steps)
+	hazard.Fix = withNewerCopyOption(n.ForbidStart(), steps)
 	return hazard, true
+}
+
+// withNewerCopyOption adds the steps for an outdated disk to fix. They are second best, because a newer copy
+// of the disk can have records that no other replica has.
+func withNewerCopyOption(fix, steps finding.Fix) finding.Fix {
+	return fix.Casef("If you have a newer copy of the disk").Thenf("Mount that copy instead.").
+		Casef("Otherwise").Then(steps)
 }
 
 // affectedByHazards returns the set of the names that the hazards of n affect so far.
