@@ -2,6 +2,7 @@ package validate_test
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -40,20 +41,35 @@ var edits = []struct {
 		},
 	},
 	{
+		regexp.MustCompile(`^In ([\w.]+)(?: on all nodes)?, replace (\S+) with (\S*[^.\s])\.(?: |$)`),
+		func(s string, m []string) string {
+			return editValue(s, m[1], func(value string) string { return strings.ReplaceAll(value, m[2], m[3]) })
+		},
+	},
+	{
+		regexp.MustCompile(`^Remove ([\w.]*\w)(?:\.$|, because)`),
+		func(s string, m []string) string { return settingNamed(m[1]).ReplaceAllString(s, "") },
+	},
+	{
 		regexp.MustCompile(`^Rename ([\w.]+) to ([\w.]*\w)`),
 		func(s string, m []string) string { return strings.Replace(s, m[1]+"=", m[2]+"=", 1) },
 	},
 }
 
+// settingNamed matches a setting with its continuation lines, and captures its value.
+func settingNamed(name string) *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(name) + ` *[=:] *((?:.*\\\r?\n)*[^\r\n]*)`)
+}
+
 // editValue changes the value of a setting, which it appends if necessary.
 func editValue(settings, name string, change func(string) string) string {
-	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(name) + `=.*$`)
+	line := settingNamed(name)
 	if !line.MatchString(settings) {
-		return settings + name + "=" + change("") + "\n"
+		return strings.TrimSuffix(settings, "\n") + "\n" + name + "=" + change("") + "\n"
 	}
 	return line.ReplaceAllStringFunc(
 		settings,
-		func(old string) string { return name + "=" + change(old[len(name)+1:]) },
+		func(old string) string { return name + "=" + change(line.FindStringSubmatch(old)[1]) },
 	)
 }
 
@@ -181,6 +197,78 @@ func TestFixesOfExamples(t *testing.T) {
 	}
 	if followed < 10 {
 		t.Errorf("followed %d fixes, want at least 10", followed)
+	}
+}
+
+// TestFixesOfFleet follows each fix that is an edit, and requires that no new error or warning appears.
+func TestFixesOfFleet(t *testing.T) {
+	followed := 0
+	for name, c := range fleetCases(t) {
+		report := c.check(t)
+		for _, same := range sliceutil.GroupBy(report.Findings, func(f finding.Finding) string { return f.Fix.Text }) {
+			f := same[0]
+			if f.Severity == finding.Info || len(f.Fix.Steps()) == 0 {
+				continue
+			}
+
+			// The report prints identical findings as one, so the user changes all of their files.
+			fixed := &fleetCase{files: maps.Clone(c.files), expect: c.expect}
+			for _, file := range report.Files {
+				isInFile := func(other finding.Finding) bool { return other.File == file.Path }
+				if step := f.Fix.Steps()[0].Text; slices.ContainsFunc(same, isInFile) || namesNode(step, file) {
+					host := strings.NewReplacer("/", "-", ".", "-").Replace(file.Path)
+					fixed.files[file.Path], _ = applyFix(c.files[file.Path], step, host)
+				}
+			}
+			if maps.Equal(fixed.files, c.files) {
+				continue
+			}
+			followed++
+
+			for _, added := range addedProblems(report.Findings, fixed.check(t).Findings) {
+				// The author may have meant the misspelled key for only one broker.
+				isUncovered := f.Rule == "unknown-key" && added.Rule == "broker-defaults-differ"
+				if added.Severity > finding.Info && !isUncovered {
+					t.Errorf("%s: after %q, got %q, want no new finding", name, f.Fix.Text, added.Message)
+				}
+			}
+		}
+	}
+	if followed < 30 {
+		t.Errorf("followed %d fixes, want at least 30", followed)
+	}
+}
+
+// namesNode reports whether a step applies to all nodes that have a role of the node in a file.
+func namesNode(step string, file validate.File) bool {
+	return slices.ContainsFunc(append([]string{"node"}, file.Roles...), func(role string) bool {
+		return strings.Contains(step, "all "+role+"s") || strings.Contains(step, "every "+role)
+	})
+}
+
+func TestFixForCopiedFileKeepsTheVoters(t *testing.T) {
+	const format = "process.roles=broker,controller\nnode.id=%d\ncontroller.listener.names=CONTROLLER\n" +
+		"controller.quorum.voters=1@kafka1:9093,2@kafka2:9093,3@kafka3:9093\nlog.dirs=/data\n" +
+		"listeners=PLAINTEXT://:%d,CONTROLLER://:9093\nadvertised.listeners=PLAINTEXT://%s:%[2]d\n"
+
+	for _, hosts := range []string{"kafka1 kafka1 kafka1", "kafka1 kafka1 kafka3", "kafka1 other other"} {
+		for _, portStep := range []int{0, 10} {
+			var files []exampleFile
+			for i, host := range strings.Fields(hosts) {
+				files = append(files,
+					exampleFile{fmt.Sprint(i, ".properties"), fmt.Sprintf(format, i+1, 9092+i*portStep, host)})
+			}
+
+			found := problemsIn(t, files)
+			for _, f := range found {
+				if strings.Contains(f.Fix.Text, "controller.quorum.voters") {
+					t.Errorf("with the hosts %s: got %q, want a fix that keeps the voters", hosts, f.Fix.Text)
+				}
+			}
+			if len(found) == 0 {
+				t.Errorf("with the hosts %s: got no finding, want one", hosts)
+			}
+		}
 	}
 }
 

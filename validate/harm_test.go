@@ -84,6 +84,10 @@ func TestIgnoredKeys(t *testing.T) {
 		{"kafka.log.retention.days=30", lostSetting, "with log.retention.hours=720."},
 		{"KAFKA_CFG_NUM_PARTITIONS=3", lostSetting, "to num.partitions."},
 
+		{"log.retention=7d", lostSetting, "with log.retention.hours, and convert the value"},
+		{"log.retention.time=8760", lostSetting, "with log.retention.hours, and convert the value"},
+		{"log.retention=7d\nlog.retention.ms=5", harmlessTypo, "Check that log.retention.ms has"},
+
 		// The lines of Kafka's sample file are no decisions.
 		{"retention.ms=-1\nlog.retention.hours=168", lostSetting, "to log.retention.ms."},
 		{"log.retention.days=30\nlog.retention.hours=168", lostSetting, "with log.retention.hours=720."},
@@ -107,6 +111,38 @@ func TestIgnoredKeys(t *testing.T) {
 		{"acme.authorizer.class=a.B", "", ""},
 		{"kafka.logs.dir=/var/log/kafka", "", ""},
 	})
+}
+
+func TestHiddenKeys(t *testing.T) {
+	const year = "log.retention.hours=8760"
+	runLineTests(t, broker, []lineTest{
+		{"\u00a0" + year, "error non-ascii", "permanently delete records"},
+		{"log.retention.hours\u00a0=8760", "error non-ascii", "no-break space"},
+		{"log.retention.hours\u00a08760", "error non-ascii", "no-break space"},
+		{"\ufeff" + year, "error non-ascii", "byte order mark"},
+		{"\u200b" + year, "error non-ascii", ""},
+		{"\u00a0log.retention.days=365", "error non-ascii", "no-break space"},
+		{"\u00a0" + year + "\nlog.retention.hours=168", "error non-ascii", "Remove log.retention.hours, which"},
+		{"broker.rack=a\\\n" + year, "error trailing-backslash", "Remove the backslash"},
+
+		{"\u00a0" + year + "\n" + year, "warning non-ascii", ""},
+		{"\u00a0" + year + "\nlog.retention.ms=5", "warning non-ascii", ""},
+		{"\u00a0acme.audit=true", "warning non-ascii", ""},
+		{"broker.rack=a\u00a0b", "warning non-ascii", ""},
+		{"broker.rack=a\\\n" + year + "\n" + year, "warning trailing-backslash", ""},
+		{"acme.producer=acks=all,\\\n  compression.type=lz4", "warning trailing-backslash", ""},
+	})
+
+	for first, want := range map[string]string{
+		year:               "error byte-order-mark",
+		year + "\n" + year: "warning byte-order-mark",
+		"acme.audit=true":  "warning byte-order-mark",
+		"# one year":       "",
+	} {
+		if _, got := faultsOf(t, memoryFS{"server.properties": "\ufeff" + first + "\n" + broker}); got != want {
+			t.Errorf("with a byte order mark before %q: got %q, want %q", first, got, want)
+		}
+	}
 }
 
 func TestForeignKeyOmitsUnknownKeys(t *testing.T) {

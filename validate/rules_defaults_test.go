@@ -187,3 +187,47 @@ func TestDefaultReplicationOneOnLaterController(t *testing.T) {
 		t.Errorf("got a finding in %s, want c2.properties", got)
 	}
 }
+
+func TestSafeguardsOnlyOnBrokers(t *testing.T) {
+	const dedicated = "c1 c2 c3 b1 b2 b3"
+	tests := []struct {
+		version                     release.Release
+		nodes, brokers, controllers string
+		want                        string
+	}{
+		{release.V4_4, dedicated, "default.replication.factor=3", "", "error"},
+		{release.V3_9, dedicated, "default.replication.factor=3", "default.replication.factor=2", "error"},
+		{release.V4_4, dedicated, "default.replication.factor=2", "default.replication.factor=3", "warning"},
+		{release.V4_4, "k1 k2 k3 b1", "default.replication.factor=3", "", "warning"},
+		{release.V4_4, "b1 b2 b3", "default.replication.factor=3", "", ""},
+		{release.V4_1, dedicated, "min.insync.replicas=2", "", "error"},
+		{release.V4_0, dedicated, "min.insync.replicas=2", "", ""},
+		{release.V4_4, dedicated, "delete.topic.enable=false", "", "error"},
+		{release.V4_4, dedicated, "delete.topic.enable=true", "delete.topic.enable=false", "warning"},
+		{release.V4_4, dedicated, "num.partitions=6", "", "warning"},
+		{release.V4_4, dedicated, "broker.session.timeout.ms=18000", "", "warning"},
+		{release.V4_4, dedicated, "broker.session.timeout.ms=9000", "", ""},
+		{release.V4_4, dedicated, "", "broker.session.timeout.ms=18000", ""},
+	}
+	for _, test := range tests {
+		files := filesWithDefaults(test.nodes, map[string]string{"b": test.brokers, "c": test.controllers})
+		for _, isDeployed := range []bool{false, true} {
+			got := ""
+			report := checkFiles(t, files, validate.Options{Release: test.version, DescribesDeployed: isDeployed})
+			for _, f := range report.Findings {
+				if f.Rule == "topic-defaults-differ" || f.Rule == "min-isr-from-controller" {
+					got += f.Severity.String()
+				}
+			}
+
+			// A running cluster may have dynamic configs, and works in any case.
+			want := test.want
+			if isDeployed && want == "error" {
+				want = "warning"
+			}
+			if got != want {
+				t.Errorf("with %+v (deployed: %t): got %q, want %q", test, isDeployed, got, want)
+			}
+		}
+	}
+}

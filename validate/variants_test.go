@@ -94,7 +94,7 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "byte order mark before process.roles",
 			release: release.V4_3,
 			text:    "\uFEFF" + broker,
-			want:    "error process-roles-missing process.roles:1, warning byte-order-mark process.roles:1",
+			want:    "error byte-order-mark process.roles:1, error process-roles-missing process.roles:1",
 		},
 		{
 			name:    "byte order mark before a comment",

@@ -52,7 +52,7 @@ func (f *Draft) WithCautions(fix finding.Fix) finding.Fix {
 		}
 	}
 
-	return WithKeyCautions(fix, f.Key)
+	return WithKeyCautions(WithKeyCautions(fix, f.Key), f.IntendedKey)
 }
 
 // WithKeyCautions returns a fix for key, followed by the cautions for the keys that it can change.

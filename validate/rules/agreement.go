@@ -184,7 +184,7 @@ func checkSessionTimeoutTooShort(c *model.Cluster, r *model.Rule) {
 	byValue := func(a, b nodeValue) int { return cmp.Compare(a.value, b.value) }
 	interval := slices.MaxFunc(intervals, byValue)
 	timeout := slices.MinFunc(timeouts, byValue)
-	if timeout.value >= 2*interval.value {
+	if !isSessionTooShort(timeout.value, interval.value) {
 		return
 	}
 
@@ -194,6 +194,9 @@ func checkSessionTimeoutTooShort(c *model.Cluster, r *model.Rule) {
 		SeverityIf(timeout.value <= interval.value, finding.Error).
 		CompareWith(timeout.node, sessionKey, "the controller with the shortest session timeout")
 }
+
+// isSessionTooShort reports whether one late heartbeat can end a broker's session.
+func isSessionTooShort(timeout, interval int64) bool { return timeout < 2*interval }
 
 // nodeValue is the value of a numeric key on one node.
 type nodeValue struct {

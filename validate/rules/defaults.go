@@ -17,18 +17,25 @@ import (
 // This file has the rules about the topic defaults that Kafka takes from the active controller.
 // Any controller can become active, so each one is compared.
 
-// controllerDefault is a numeric or boolean key whose value on the active controller applies to topics.
+// controllerDefault is a numeric or boolean key whose value on the active controller applies to the cluster.
 type controllerDefault string
 
-// controllerSwitches are the boolean keys that only the active controller reads. A broker reports its
-// own value to clients, but that value has no effect (seen on 3.9.2 and 4.4.0).
-var controllerSwitches = []controllerDefault{"delete.topic.enable", "auto.leader.rebalance.enable"}
+const (
+	deleteTopicsKey = "delete.topic.enable"
+	rebalanceKey    = "auto.leader.rebalance.enable"
+)
 
-func (d controllerDefault) isSwitch() bool { return slices.Contains(controllerSwitches, d) }
+// controllerOnlyKeys are the keys that only the active controller reads. A broker reports its own value
+// to clients, but that value has no effect (seen on 3.9.2 and 4.4.0).
+var controllerOnlyKeys = []controllerDefault{deleteTopicsKey, rebalanceKey, sessionKey}
+
+func (d controllerDefault) isControllerOnly() bool { return slices.Contains(controllerOnlyKeys, d) }
+
+func (d controllerDefault) isSwitch() bool { return d == deleteTopicsKey || d == rebalanceKey }
 
 // why returns the consequence of different values.
 func (d controllerDefault) why(r *model.Rule) string {
-	if d.isSwitch() {
+	if d.isControllerOnly() {
 		return "Only the active controller reads " + string(d) + ", so the value on any other node has no effect."
 	}
 	return r.Why
@@ -52,6 +59,22 @@ func (d controllerDefault) isLowerOn(n, ref *model.Node) bool {
 	value, _ := n.Int(string(d))
 	refValue, _ := ref.Int(string(d))
 	return value < refValue
+}
+
+// defeatsSafeguard reports whether a dedicated controller among controllers, which have the same value,
+// overrides a safer value that the broker ref sets.
+func (d controllerDefault) defeatsSafeguard(controllers []*model.Node, ref *model.Node) bool {
+	if ref.Controller || !d.isSetOn(ref) || !slices.ContainsFunc(controllers, (*model.Node).OnlyController) {
+		return false
+	}
+
+	switch d {
+	case defaultFactorKey, minISRKey:
+		return d.isLowerOn(controllers[0], ref)
+	case deleteTopicsKey:
+		return d.valueOn(ref) == "false"
+	}
+	return false
 }
 
 // deviatingControllers returns the controllers whose value differs from that of ref, grouped by
@@ -90,9 +113,16 @@ func (d controllerDefault) reportControllers(r *model.Rule, controllers []*model
 	f.CompareWith(ref, string(d), "%s, for comparison", other)
 	f.Because(d.why(r))
 
+	// On the controllers, such a timeout would fence healthy brokers.
+	if timeout, _ := ref.Int(sessionKey); d == sessionKey && !ref.Controller {
+		if interval, _ := ref.Int(heartbeatKey); isSessionTooShort(timeout, interval) {
+			return f.Advise("Remove %s from all brokers.", d)
+		}
+	}
+
 	// A higher value is probably deliberate, so the advice never lowers one. Nor does it change a
 	// switch that the controller sets.
-	if d.isLowerOn(n, ref) || d.isSwitch() && !d.isSetOn(n) {
+	if d.isLowerOn(n, ref) || d.isControllerOnly() && !d.isSetOn(n) {
 		return f.Advise("Set %s=%s on all controllers.", d, d.valueOn(ref))
 	}
 	return f.Advise("Set %s to the same value on all controllers and brokers.", d)
@@ -104,13 +134,16 @@ var topicDefaultsDifferRule = &model.Rule{
 }
 
 // checkTopicDefaultsDiffer reports a cluster in which the number of partitions or replicas of a new
-// topic depends on the node that creates it, or in which one of [controllerSwitches] is set in vain.
+// topic depends on the node that creates it, or in which one of [controllerOnlyKeys] is set in vain.
 func checkTopicDefaultsDiffer(c *model.Cluster, r *model.Rule) {
-	for _, d := range append([]controllerDefault{"num.partitions", defaultFactorKey}, controllerSwitches...) {
+	for _, d := range append([]controllerDefault{"num.partitions", defaultFactorKey}, controllerOnlyKeys...) {
 		brokers := sliceutil.Filter(c.Brokers, d.isUsedByBroker)
 		groups, ref := d.deviatingControllers(c, brokers)
 		for _, controllers := range groups {
 			f := d.reportControllers(r, controllers, ref)
+			if d.defeatsSafeguard(controllers, ref) {
+				f.FailAsWritten()
+			}
 			if !d.isSetOn(ref) {
 				f.Because("Before Kafka 4.3, a broker creates topics automatically with its own default value.").
 					Advise("Set %s=%s on all brokers, or set %s=false.", d, d.valueOn(controllers[0]), autoCreateKey)
@@ -138,7 +171,7 @@ func (d controllerDefault) reportBrokers(r *model.Rule, c *model.Cluster, broker
 // controller when it creates a topic automatically. Since Kafka 4.3, it does so only if the key is
 // set (seen on 3.9.2, 4.2.2, 4.3.1 and 4.4.0).
 func (d controllerDefault) isUsedByBroker(n *model.Node) bool {
-	return d.isSetOn(n) || !d.isSwitch() && n.Release < release.V4_3 && n.Bool(autoCreateKey)
+	return d.isSetOn(n) || !d.isControllerOnly() && n.Release < release.V4_3 && n.Bool(autoCreateKey)
 }
 
 var minISRFromControllerRule = &model.Rule{
@@ -161,6 +194,9 @@ func checkMinISRFromController(c *model.Cluster, r *model.Rule) {
 
 		f := d.reportControllers(r, controllers, ref)
 		f.Fix = f.Fix.Then(setClusterWideMinISR(value))
+		if d.defeatsSafeguard(controllers, ref) {
+			f.ErrorUnless("the cluster already has the brokers' value as its cluster-wide value")
+		}
 	}
 }
 

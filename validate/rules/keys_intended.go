@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -38,7 +39,42 @@ func findIntention(n *model.Node, unknown string) (intention, bool) {
 	if key, found := release.SimilarConfigKey(n.Release, name); found {
 		return intention{key: key, value: value}, true
 	}
+	if key, found := findKeyWithoutUnit(n.Release, name); found {
+		return intention{key: key, hasOtherUnit: true}, true
+	}
 	return findKeyWithOtherUnit(n.Release, name, value)
+}
+
+// markLost makes f an error if the node is left with the default of the intended setting. The fix of f
+// must already tell how to make Kafka read the setting.
+func (i intention) markLost(f *model.Draft) {
+	if !i.isLost(f.Node) {
+		return
+	}
+	f.MeantAs(i.key)
+	if set := i.setKey(f.Node); set != "" {
+		f.Fix = adviseRemovingDefault(set).Then(f.Fix)
+	}
+}
+
+// isLost reports whether no line that Kafka reads has decided the intended setting.
+func (i intention) isLost(n *model.Node) bool {
+	set := i.setKey(n)
+	return i.keyWithSameEffect(n) == "" && (set == "" || restatesDefault(n, set))
+}
+
+// markHiddenSetting applies [intention.markLost] to a line that Kafka does not read as a setting, although
+// it looks like one in an editor.
+func markHiddenSetting(f *model.Draft, visible []byte) {
+	n := f.Node
+	props, _ := java.ParseProperties(visible) // bad-unicode-escape reports malformed escapes
+	for _, e := range props.EffectiveEntries() {
+		if readsKey(n, e.Key) {
+			intention{key: e.Key, value: java.Trim(e.Value)}.markLost(f)
+		} else if meant, found := findIntention(n, e.Key); found && !n.Release.IsFuture() {
+			meant.markLost(f)
+		}
+	}
 }
 
 // sharedKey matches the server keys that clients have too.
@@ -68,7 +104,11 @@ func (i intention) setKey(n *model.Node) string {
 	return key
 }
 
-func isSetByUser(n *model.Node, key string) bool { return n.IsSet(key) && !n.IsImageDefault(key) }
+// isSetByUser reports whether Kafka reads a value of key that the user has written. The model also has the
+// key that a byte order mark hides.
+func isSetByUser(n *model.Node, key string) bool {
+	return n.Verdict.Node.IsSet(key) && !n.IsImageDefault(key)
+}
 
 // restatesDefault reports whether key is set to Kafka's default. Many files began as a copy of Kafka's
 // sample, which has lines such as log.retention.hours=168, so such a line is no decision.
@@ -167,6 +207,21 @@ func keysWithStem(r release.Release, stem string, units []unit) []unitKey {
 		}
 	}
 	return keys
+}
+
+// findKeyWithoutUnit returns the key for a duration whose name has no unit, such as log.retention or
+// log.retention.time. Of several keys, it returns the one that all others override.
+func findKeyWithoutUnit(r release.Release, name string) (string, bool) {
+	stem := name + "."
+	if slices.Contains([]string{"time", "period", "duration"}, text.AfterLast(name, '.')) {
+		stem = stemOf(name)
+	}
+
+	keys := keysWithStem(r, stem, timeUnits)
+	if len(keys) == 0 {
+		return "", false
+	}
+	return keys[len(keys)-1].name, true
 }
 
 // findKeyWithOtherUnit returns the key for a name such as log.retention.days or retention.hours.
