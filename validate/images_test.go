@@ -58,7 +58,10 @@ func TestImageModel(t *testing.T) {
 	}{
 		{name: "valid"},
 		{name: "new volume", edits: elsewhere, rule: unwritable, fix: remount},
-		{name: "unused volume", edits: []string{mount, "'data:/data'"}, rule: "data-not-on-volume", fix: remount},
+		{
+			name: "unused volume", edits: []string{mount, "'data:/data'"}, rule: "data-not-on-volume",
+			fix: "Replace the mount at /data with a new volume at " + dataDir + ", and set KAFKA_LOG_DIRS to",
+		},
 		{name: "no volume", edits: []string{mount, "", dataDir, "/data"}, rule: unwritable},
 		{name: "read-only", edits: []string{"data']", "data:ro']"}, rule: unwritable},
 		{name: "native", edits: []string{image, "apache/kafka-native:4.3.1"}, rule: unwritable, fix: "chown 1000"},

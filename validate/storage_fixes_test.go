@@ -43,8 +43,10 @@ func (l storageLayout) compose(image string) []exampleFile {
 
 // storageStep captures an instruction and its one or two paths.
 var storageStep = regexp.MustCompile(
-	`(the mount at|Mount the volume at|persistent volume at|chown|replace|LOG_DIRS|LOG_DIR)` +
+	`(the mount at|Mount the volume at|persistent volume at|new volume at|chown|replace|LOG_DIRS|LOG_DIR)` +
 		`(?:=| | to | \d+ )(/[\w/-]+)(?: with (/[\w/-]+))?`)
+
+var movesVolume = regexp.MustCompile(`Mount the volume|reuse its volume`)
 
 // apply follows a fix literally.
 func (l storageLayout) apply(fix string) storageLayout {
@@ -54,7 +56,7 @@ func (l storageLayout) apply(fix string) storageLayout {
 			l.mounts = slices.DeleteFunc(l.mounts, func(target string) bool { return target == dir })
 		case "Mount the volume at":
 			l.mounts[0] = dir
-		case "persistent volume at":
+		case "persistent volume at", "new volume at":
 			l.mounts = append(l.mounts, dir)
 		case "chown":
 			l.chowned = append(l.chowned, dir)
@@ -103,6 +105,10 @@ func TestStorageFixes(t *testing.T) {
 
 				var fixes []string
 				for _, f := range problemsIn(t, layout.compose(image)) {
+					// A volume that was mounted above the image's data directory has a directory of that name.
+					if movesVolume.MatchString(f.Fix.Text) && f.Rule == "data-not-on-volume" {
+						t.Errorf("%s with %v: got %q, want a fix that moves no used volume", image, layout, f.Fix.Text)
+					}
 					fixed = fixed.apply(f.Fix.Text)
 					fixes = append(fixes, f.Fix.Text)
 					applied[f.Rule]++

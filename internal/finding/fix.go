@@ -317,6 +317,29 @@ func (f Fix) Commands() []Command {
 	return commands
 }
 
+// WithoutRepeatedSteps returns a copy of f in which each step occurs only once under each condition. It keeps
+// the last occurrence, so that a caution stays below all the steps that it concerns. It is meant for a
+// fix that was joined from edits, and not for a procedure.
+func (f Fix) WithoutRepeatedSteps() Fix {
+	type identity struct{ condition, text, command string }
+	seen := map[identity]bool{}
+
+	f.Options = slices.Clone(f.Options)
+	for i, option := range slices.Backward(f.Options) {
+		var kept []Step
+		for _, step := range slices.Backward(option.Steps) {
+			id := identity{option.If, step.Text, step.Command.String()}
+			if !seen[id] {
+				kept = slices.Insert(kept, 0, step)
+			}
+			seen[id] = true
+		}
+		f.Options[i].Steps = kept
+	}
+	f.Options = f.optionsWithSteps()
+	return f.withText()
+}
+
 // MapSteps returns a copy of f in which change was applied to each step, in order.
 func (f Fix) MapSteps(change func(Step) Step) Fix {
 	f.Options = slices.Clone(f.Options)

@@ -63,10 +63,10 @@ func (d *deployment) storageWithAdvice() map[string]deployed.Volume {
 
 // checkStorage reports a container that has a volume for data but stores no data on any volume.
 func (d *deployment) checkStorage() []finding.Finding {
-	if d.storage == nil || slices.Contains(d.unknown, "log.dirs") {
+	if d.storage == nil || d.hasUnknownDirs() {
 		return nil // the data may be on any volume
 	}
-	if d.Pod != nil && !slices.Contains(d.unknown, "log.dir") {
+	if d.Pod != nil {
 		if fault, found := d.findHiddenMount(); found {
 			return []finding.Finding{fault}
 		}
@@ -76,13 +76,7 @@ func (d *deployment) checkStorage() []finding.Finding {
 	if !found {
 		return d.checkUnmountedClaims()
 	}
-	fault := d.describeUnusedVolume(dataMount)
-	if dataMount.IsRelativeBind() {
-		if owner := d.bindMountFault(dataMount, logDirAt(d.Container, d.Family, dataMount.Target)); owner != nil {
-			fault.Fix = fault.Fix.Then(owner.Fix)
-		}
-	}
-	return []finding.Finding{fault}
+	return []finding.Finding{d.describeUnusedVolume(dataMount)}
 }
 
 // checkUnmountedClaims reports a pod that requests a disk, but keeps its data in the container because
@@ -220,29 +214,40 @@ func isNamedForData(family *images.Family, m container.Mount) bool {
 func (d *deployment) describeUnusedVolume(m container.Mount) finding.Finding {
 	logDir := temporaryDir(d.config, d.storage)
 	message := "Kafka writes to " + logDir + ", but the volume is mounted at " + m.Target
-	hiding := anonymousVolumeBetween(d.Family, m.Target, logDir)
-	if hiding != "" {
+	if hiding := anonymousVolumeBetween(d.Family, m.Target, logDir); hiding != "" {
 		message = describeHiddenMount(hiding, m.Target)
 	}
 
-	dir := logDirAt(d.Container, d.Family, m.Target)
-	fix := "Set log.dirs=" + dir + ". If the volume already has a directory with meta.properties, use that directory."
-	switch {
-	case hiding != "" && len(d.storage) == 1:
-		fix = "Mount the volume at " + hiding + " so that it holds log.dirs."
-	case !hasOnlyLogDir(d.config, d.storage):
-		fix = "Remove the mount at " + m.Target + ", and reuse its volume. " + d.adviseMounts()
-	case d.isNewVolumeUnwritable(m, dir) && d.canMountAtDataDir():
-		fix = adviseRemount(d.Family.DataDir, "log.dirs", d.Family.DataDir)
-	case d.isNewVolumeUnwritable(m, dir):
-		fix += " " + adviseOwnerService(d.Family.User, m.Target)
-	}
-
-	fault := deployed.OneFault(deployed.DataNotOnVolume, "log.dirs", m.Place, message, fix)[0]
+	fault := deployed.OneFault(deployed.DataNotOnVolume, "log.dirs", m.Place, message, "")[0]
+	fault.Fix = d.adviseUsing(m)
 	if isNamedForData(d.Family, m) {
 		fault.Severity = finding.Error
 	}
 	return fault
+}
+
+// adviseUsing returns the fix that puts the node's data on the unused mount m, or on a volume in its place.
+//
+// The fix never moves a Docker volume to a log directory. At its first start, the container has left the
+// image's directories in that volume, and Kafka exits if a log directory has any but partitions.
+func (d *deployment) adviseUsing(m container.Mount) finding.Fix {
+	dir := logDirAt(d.Container, d.Family, m.Target)
+	switch {
+	case !hasOnlyLogDir(d.config, d.storage) && d.Pod != nil:
+		return finding.Fixf("Remove the mount at %s, and reuse its volume. %s", m.Target, d.adviseMounts())
+	case !hasOnlyLogDir(d.config, d.storage):
+		return finding.Fixf("Remove the mount at %s, and use new volumes. %s", m.Target, d.adviseMounts())
+	case d.isNewVolumeUnwritable(m, dir) && d.canMountAtDataDir():
+		return finding.Fixf("Replace the mount at %s with a new volume at %s, and set log.dirs to %[2]s.",
+			m.Target, d.Family.DataDir)
+	}
+
+	fix := finding.Fixf("Set log.dirs=%s. If the volume already has a directory with meta.properties, "+
+		"use that directory.", dir)
+	if d.isNewVolumeUnwritable(m, dir) {
+		return fix.Thenf("%s", adviseOwnerService(d.Family.User, m.Target))
+	}
+	return fix.Then(d.adviseAccess(m, dir))
 }
 
 // adviseMounts returns the fix that puts each temporary directory of the node on a writable volume.
