@@ -195,9 +195,17 @@ type Skipped struct {
 	// only a part of a node was skipped.
 	Kind string `json:"kind,omitempty"`
 
-	// IsOutOfScope is true if the item has a Kind, but is no KRaft node that would be deployed. Examples
-	// are a ZooKeeper broker and the backup copy of a file.
+	// IsOutOfScope is true if the item has a Kind, but need not be checked. Examples are a ZooKeeper
+	// broker and the backup copy of a file.
 	IsOutOfScope bool `json:"-"`
+
+	// IsOtherFormat is true if File has a format that the linter never reads, such as a shell script, and
+	// changes no file that the linter does read. It implies IsOutOfScope.
+	IsOtherFormat bool `json:"-"`
+
+	// IsCurable is true if the same command checks the item once the user has followed Fix. Otherwise,
+	// Fix tells how to check the item separately.
+	IsCurable bool `json:"-"`
 
 	// Project is the Chart.yaml of the Helm chart that File belongs to, or the Compose file that
 	// includes File, if any. An exemption of the project covers its files.

@@ -88,6 +88,9 @@ var (
 	// same images are also used to run Kafka's tools.
 	serverOption = text.LazyRegexp(`\s(-[a-z]*p|--publish|--env-file)[\s=]|kafka_(cfg_)?(node_id|listeners)=`)
 
+	// clientTool matches the tools in Kafka's images that connect to a cluster.
+	clientTool = text.LazyRegexp(`\bkafka-(topics|configs|acls|console|consumer|producer|broker-api|metadata-quorum)`)
+
 	// containerModule matches an Ansible task that runs a container. It is applied to a whole file.
 	containerModule = text.LazyRegexp(`(?m)^[ -]*(\w+\.\w+\.)?(docker_container|podman_container):\s*$`)
 
@@ -310,9 +313,32 @@ func embedsResource(lower []byte) bool {
 // image. The image may supply all KRaft keys, so the file need not have any.
 func startsKafkaContainer(lowerName string, lower []byte) bool {
 	isGitLabService := strings.Contains(lowerName, "gitlab-ci") && contains(lower, "services:")
-	runsServer := containsAny(lower, []string{"docker ", "podman ", "nerdctl "}) &&
-		runsContainer().Match(lower) && serverOption().Match(lower)
-	return (isGitLabService || runsServer) && hasLine(lower, serverImage())
+	if !isGitLabService && !containsAny(lower, []string{"docker ", "podman ", "nerdctl "}) {
+		return false
+	}
+	return hasLine(lower, serverImage()) && (isGitLabService || hasServerCommand(lower))
+}
+
+// commandEnd matches what separates two commands of a script.
+var commandEnd = text.LazyRegexp(`\n|;|&&|\|`)
+
+// hasServerCommand reports whether one command of a script starts a container with the options of a node.
+// The image may be in a variable, and so may the options.
+func hasServerCommand(lower []byte) bool {
+	joined := strings.NewReplacer("\\\r\n", " ", "\\\n", " ").Replace(string(lower))
+	for _, command := range commandEnd().Split(joined, -1) {
+		start := runsContainer().FindStringIndex(command)
+		if start == nil || isComment([]byte(strings.TrimSpace(command))) {
+			continue
+		}
+
+		arguments := command[start[1]-1:]
+		mayRunKafka := serverImage().MatchString(arguments) || strings.Contains(arguments, "$")
+		if mayRunKafka && serverOption().MatchString(arguments) && !clientTool().MatchString(arguments) {
+			return true
+		}
+	}
+	return false
 }
 
 // deploysKafkaContainer reports whether an Ansible task runs a container that may be a KRaft node.

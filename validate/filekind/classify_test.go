@@ -127,3 +127,50 @@ func TestAppendLowerConvertsOnlyASCIILetters(t *testing.T) {
 		t.Errorf("appendLower(%q) = %q, want %q", content, got, want)
 	}
 }
+
+func TestIsOtherFormat(t *testing.T) {
+	const roles = "KAFKA_PROCESS_ROLES"
+	tests := []struct {
+		name, content string
+		want          bool
+	}{
+		{"run.sh", "export " + roles + "=broker", true},
+		{"Dockerfile", "ENV " + roles + "=broker", true},
+		{"main.tf", roles + ` = "broker"`, true},
+		{"infra/stack.ts", roles + ": 'broker'", true},
+		{".env.example", roles + "=broker", true},
+		{"task.json", `{"name": "` + roles + `", "value": "broker"}`, true},
+		{".github/workflows/ci.yml", "jobs:\n  a:\n    env:\n      " + roles + ": ${{ vars.ROLES }}", true},
+		{".github/workflows/cd.yml", "run: helm install kafka bitnami/kafka", true},
+		{"pipeline.yml", "services:\n  - name: kafka\n    " + roles + ": broker", true},
+		{"start.sh.j2", "export " + roles + "={{ roles }}", true},
+
+		{"server.properties.j2", "process.roles={{ roles }}", false},
+		{"compose.yaml.j2", roles + ": {{ roles }}", false},
+		{"kafka.conf", "process.roles=broker\nnode.id=1\nlog.dirs=/data", false},
+		{"compose.yml.prod", "services:\n  kafka:\n    environment:\n      " + roles + ": broker", false},
+		{"env.yaml", "apiVersion: v1\nkind: ConfigMap\ndata:\n  " + roles + ": broker", false},
+		{"pod.json", `{"apiVersion": "v1", "env": [{"name": "` + roles + `", "value": "broker"}]}`, false},
+	}
+	for _, test := range tests {
+		kind := new(Classifier).Classify(test.name, []byte(test.content))
+		if got := IsOtherFormat(test.name, []byte(test.content), kind); kind == nil || got != test.want {
+			t.Errorf("IsOtherFormat(%q, %q, %v) = %t, want %t", test.name, test.content, kind, got, test.want)
+		}
+	}
+}
+
+func TestOptionsOfOtherCommandsStartNoNode(t *testing.T) {
+	for script, want := range map[string]*Kind{
+		"mkdir -p out\ndocker run apache/kafka:4.1.0 ls":                  nil,
+		"mkdir -p out && docker run apache/kafka:4.1.0 ls":                nil,
+		"docker run -p 80:80 nginx\ndocker run apache/kafka:4.1.0 ls":     nil,
+		"docker run --env-file a apache/kafka:4.1.0 \\\n kafka-topics.sh": nil,
+		"docker run -d \\\n -p 9092:9092 apache/kafka:4.1.0":              Script,
+		"image=apache/kafka:4.1.0\ndocker run -d -p 9092:9092 \"$image\"": Script,
+	} {
+		if got := new(Classifier).Classify("run.sh", []byte(script)); got != want {
+			t.Errorf("Classify(%q) = %v, want %v", script, got, want)
+		}
+	}
+}

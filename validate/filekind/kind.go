@@ -26,6 +26,9 @@ type Kind struct {
 	Reason string // why no node was checked
 	Fix    string // the next step, as a sentence
 
+	// IsCurable is true if Fix makes the same run check the file.
+	IsCurable bool
+
 	// command returns the command that follows Fix for a file. It is nil if there is none.
 	command func(file string) finding.Command
 }
@@ -38,10 +41,14 @@ func (k *Kind) FixFor(file string) finding.Fix {
 	return finding.Advice(k.Fix).Run(k.command(packaging.Argument(file)))
 }
 
+func validateByName(file string) finding.Command {
+	return finding.NewCommand("kraftctl", "validate", file)
+}
+
 // Fixes and reasons that several kinds share.
 const (
 	fixContainer = "Start the container and run 'docker inspect NAME | kraftctl validate -'."
-	fixGeneric   = "Pass the node's server.properties, or the output of 'docker inspect', to 'kraftctl validate'."
+	fixGeneric   = "Copy the properties file of the running node, and pass the copy to 'kraftctl validate'."
 
 	unsupportedFormat = "kraftctl cannot read this format"
 )
@@ -61,7 +68,9 @@ var (
 	JSON = &Kind{
 		Noun:   "JSON file",
 		Reason: "kraftctl cannot read this deployment format",
-		Fix:    fixGeneric,
+		Fix:    "If the file is a Kubernetes manifest, run:",
+
+		command: validateByName,
 	}
 	TOML   = &Kind{Noun: "TOML file", Reason: unsupportedFormat, Fix: fixGeneric}
 	Script = &Kind{
@@ -105,12 +114,14 @@ var (
 		Noun:   "environment file",
 		Reason: "none of the containers that kraftctl checked loads these variables",
 		Fix:    "Also pass the Compose file whose env_file refers to this environment file.",
+
+		IsCurable: true,
 	}
 	Config = &Kind{
 		Noun:    "configuration file",
 		Reason:  "the file name does not end in .properties",
 		Fix:     "If the file is a Kafka properties file that is used as is, run:",
-		command: func(file string) finding.Command { return finding.NewCommand("kraftctl", "validate", file) },
+		command: validateByName,
 	}
 	Backup = &Kind{
 		Noun:   "backup file",
@@ -140,22 +151,27 @@ var (
 	Operator = &Kind{
 		Noun:   "operator manifest",
 		Reason: "a Kubernetes operator generates the configuration",
-		Fix:    "Copy server.properties from a running pod and pass it to 'kraftctl validate'.",
+		Fix:    "Copy the properties file from a running pod, and pass the copy to 'kraftctl validate'.",
 	}
 
 	// The reason for these kinds is the error of the individual file.
-	Included   = &Kind{Noun: "included file"} // the reason and the fix depend on the error
-	Oversized  = &Kind{Noun: "oversized file", Fix: "Split the file, or pass only its Kafka nodes."}
-	TooDeep    = &Kind{Noun: "deep path", Fix: "Pass the directory to 'kraftctl validate'."}
-	Unreadable = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it."}
+	Included   = &Kind{Noun: "included file", IsCurable: true} // the reason and the fix depend on the error
+	Oversized  = &Kind{Noun: "oversized file", Fix: "Split the file, or pass only its Kafka nodes.", IsCurable: true}
+	TooDeep    = &Kind{Noun: "deep path", Fix: "Also pass the directory to 'kraftctl validate'.", IsCurable: true}
+	Unreadable = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it.", IsCurable: true}
 	Outside    = &Kind{
 		Noun:   "symbolic link",
 		Reason: "the target is outside the given paths or in .git, or cannot be resolved",
 		Fix:    "If you trust the link, also pass the directory of its target, or pass --resolve-references.",
+
+		IsCurable: true,
 	}
 
 	// Node is not a file, but one node in a file that was read. Its reason varies.
-	Node = &Kind{Noun: "node", Fix: fixGeneric}
+	Node = &Kind{
+		Noun: "node",
+		Fix:  "Copy the properties file from the running container, and pass the copy to 'kraftctl validate'.",
+	}
 )
 
 // ByName returns the kind that a file has if it configures a node. It returns nil for files

@@ -24,6 +24,7 @@ func UncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skip
 		Because: cmp.Or(reason, kind.Reason),
 
 		IsOutOfScope: kind == filekind.Backup,
+		IsCurable:    kind.IsCurable,
 	}.WithFix(kind.FixFor(name))
 }
 
@@ -31,6 +32,17 @@ func UncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skip
 func (f *finder) addUnchecked(file *inputFile, kind *filekind.Kind, reason string) {
 	skipped := UncheckedFile(file.name, kind, reason)
 	if file.usesZooKeeper || filekind.UsesOnlyZooKeeper(file.text) {
+		skipped.IsOutOfScope = true
+	}
+
+	// A script that edits a node's file hides what that node runs with, whatever the script's format.
+	switch {
+	case file.edited != "" && file.isOtherFormat:
+		skipped.Because = "the file changes settings of " + file.edited + ", which was checked as it is stored"
+		skipped.Fix = finding.Fixf("Make the same changes in a copy of %s, and pass the copy to 'kraftctl validate'.",
+			file.edited)
+	case file.isOtherFormat && kind == file.kind:
+		skipped.IsOtherFormat = true
 		skipped.IsOutOfScope = true
 	}
 
@@ -64,11 +76,8 @@ func (f *finder) listUnchecked(files []*inputFile) {
 			f.addUnchecked(file, file.kind, "")
 		case file.isTruncated:
 			// Nobody writes a script or a template of that size, so the file does not fail the run.
-			f.NotChecked = append(f.NotChecked, finding.Skipped{
-				File:    file.name,
-				What:    "the remaining text",
-				Because: fmt.Sprintf("only the first %d MiB of a file are searched for nodes", fsx.MaxRead>>20),
-			})
+			f.Notes = append(f.Notes,
+				fmt.Sprintf("only the first %d MiB of %s were searched for nodes", fsx.MaxRead>>20, file.name))
 		case file.named:
 			f.Notes = append(f.Notes, "found no Kafka node in "+displayName(file.name))
 		}

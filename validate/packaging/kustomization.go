@@ -32,9 +32,9 @@ type Kustomization struct {
 	NameSuffix string
 	Transforms bool // it has replacements, variables or transformers, which can change any field
 
-	inputs           []string // patches and other files that change resources
-	changesResources bool     // it does more than list and label resources
-	isComponent      bool     // it can be rendered only as a part of another kustomization
+	inputs      []string // patches and other files that change resources
+	components  []string // those of Resources that can change the other resources
+	isComponent bool     // it can be rendered only as a part of another kustomization
 
 	usesHelm      bool // it has the field helmCharts
 	hasKafkaChart bool // one of those charts is named after Kafka
@@ -79,22 +79,8 @@ func ParseKustomization(data []byte) (Kustomization, error) {
 		field = foldCase(field)
 		k.addChanges(field, value)
 		k.addReferences(field, value)
-		if changesResources(field) {
-			k.changesResources = true
-		}
 	}
 	return k, nil
-}
-
-// changesResources reports whether a case-folded field does more than list, label and rename resources,
-// or set metadata and output options.
-func changesResources(field string) bool {
-	switch field {
-	case "kind", "resources", "bases", "apiversion", "metadata", "namespace", "labels", "commonlabels",
-		"nameprefix", "namesuffix", "commonannotations", "sortoptions", "buildmetadata", "generatoroptions":
-		return false
-	}
-	return true
 }
 
 // addReferences records the files, directories and charts that a case-folded field refers to.
@@ -106,6 +92,7 @@ func (k *Kustomization) addReferences(field string, value any) {
 		k.Resources = append(k.Resources, stringsIn(value)...)
 	case "components":
 		// Components modify the other resources, so they take precedence.
+		k.components = append(k.components, stringsIn(value)...)
 		k.Resources = slices.Concat(stringsIn(value), k.Resources)
 	case "crds", "configurations":
 		k.inputs = append(k.inputs, stringsIn(value)...)
@@ -115,9 +102,12 @@ func (k *Kustomization) addReferences(field string, value any) {
 		k.inputs = slices.Concat(k.inputs, stringsIn(value), stringsAt(value, "path"))
 	case "configmapgenerator", "secretgenerator":
 		k.inputs = append(k.inputs, generatorInputs(value)...)
+	case "helmchartinflationgenerator":
+		k.hasKafkaChart = k.hasKafkaChart ||
+			slices.ContainsFunc(stringsAt(value, "chartname"), kafkaChartName().MatchString)
 	case "helmcharts":
 		k.usesHelm = true
-		k.hasKafkaChart = slices.ContainsFunc(stringsAt(value, "name"), kafkaChartName().MatchString)
+		k.hasKafkaChart = k.hasKafkaChart || slices.ContainsFunc(stringsAt(value, "name"), kafkaChartName().MatchString)
 	}
 }
 

@@ -18,22 +18,25 @@ func isRemote(reference string) bool {
 	return strings.ContainsAny(reference, ":@") || strings.HasPrefix(strings.ToLower(reference), "github.com")
 }
 
+// isRemoteKafka reports whether a remote resource may define a node. The release of an operator has none.
 func isRemoteKafka(reference string) bool {
-	return isRemote(reference) && strings.Contains(strings.ToLower(reference), "kafka")
+	reference = strings.ToLower(reference)
+	isOperator := strings.Contains(path.Base(reference), "operator")
+	return isRemote(reference) && strings.Contains(reference, "kafka") && !isOperator
 }
 
 // An overlay is a kustomization together with its bases.
 type overlay struct {
 	fsys fsx.Reader
 
-	files            []string        // the first is the top-level kustomization
-	seen             map[string]bool // the elements of files
-	loaded           []string        // the kustomizations among files that have been examined
-	changesResources bool            // some kustomization does more than list, label and rename resources
-	renames          bool            // some kustomization adds a prefix or a suffix to the names
-	isComponent      bool            // the top-level kustomization is a component
-	isIncomplete     bool            // some file is remote, missing or invalid
-	oversized        []string        // the kustomizations that exceed the size limit
+	files        []string        // the first is the top-level kustomization
+	seen         map[string]bool // the elements of files
+	loaded       []string        // the kustomizations among files that have been examined
+	resources    []string        // the manifests among files
+	renames      bool            // some kustomization adds a prefix or a suffix to the names
+	isComponent  bool            // the top-level kustomization is a component
+	isIncomplete bool            // some resource, base or component is missing or invalid
+	oversized    []string        // the kustomizations that exceed the size limit
 
 	usesHelm       bool // some kustomization has helmCharts
 	hasRemoteKafka bool // a remote base or chart is named after Kafka
@@ -75,36 +78,45 @@ func (o *overlay) load(file string) {
 	if k.NamePrefix != "" || k.NameSuffix != "" {
 		o.renames = true
 	}
-	if k.changesResources {
-		o.changesResources = true
+	if slices.ContainsFunc(k.components, isRemote) {
+		o.isIncomplete = true // unlike a remote base, a component can change the local resources
 	}
 	if isTopLevel := len(o.files) == 1; isTopLevel {
 		o.isComponent = k.isComponent
 	}
 
-	for _, reference := range slices.Concat(k.inputs, k.Resources) {
+	for _, reference := range k.inputs {
 		o.follow(file, reference)
+	}
+	for _, reference := range k.Resources {
+		manifest, exists := o.follow(file, reference)
+		if manifest != "" {
+			o.resources = append(o.resources, manifest)
+		}
+		if !exists && !isRemote(reference) {
+			o.isIncomplete = true
+		}
 	}
 }
 
-// follow adds the file or base that a kustomization file refers to.
-func (o *overlay) follow(file, reference string) {
+// follow adds the file or base that a kustomization file refers to. It returns the path if that is a file.
+func (o *overlay) follow(file, reference string) (added string, exists bool) {
 	if isRemote(reference) || path.IsAbs(reference) {
-		o.isIncomplete = true
-		return
+		return "", false
 	}
 
 	name := path.Join(path.Dir(file), reference)
 	info, err := o.fsys.Stat(name)
 	switch {
 	case err != nil:
-		o.isIncomplete = true
 		o.hasOutsideFile = o.hasOutsideFile || errors.Is(err, fsx.ErrOutside)
+		return "", false
 	case info.IsDir():
 		o.loadBase(name)
-	default:
-		o.add(name)
+		return "", true
 	}
+	o.add(name)
+	return name, true
 }
 
 // loadBase adds the kustomization in dir, under each of the names that Kustomize accepts.
@@ -161,10 +173,11 @@ func discoverOverlays(fsys fsx.Reader, names []string) []Project {
 			Tool:      Kustomize,
 			File:      o.root(),
 			Members:   o.files,
-			Plain:     o.onlyLists(names),
 			Renames:   o.renames,
 			Oversized: o.oversized,
 			usesHelm:  o.usesHelm,
+
+			HasAllResources: o.hasAllResources(names),
 		})
 	}
 	return projects
@@ -195,13 +208,15 @@ func (o *overlay) isBaseOfAny(referrers []*overlay) bool {
 	return false
 }
 
-// onlyLists reports whether the overlay is valid and does nothing but list files that are
-// among sortedNames.
-func (o *overlay) onlyLists(sortedNames []string) bool {
-	if o.changesResources || o.isIncomplete {
+// hasAllResources returns [Project.HasAllResources].
+func (o *overlay) hasAllResources(sortedNames []string) bool {
+	if o.isIncomplete || o.hasRemoteKafka || o.hasOutsideFile {
 		return false
 	}
-	for _, file := range o.files {
+	if anyDeploysKafka(o.fsys, o.loaded) {
+		return false // an inline patch or a new image may turn any workload into a node
+	}
+	for _, file := range slices.Concat(o.loaded, o.resources) {
 		if _, found := slices.BinarySearch(sortedNames, file); !found {
 			return false
 		}

@@ -35,9 +35,9 @@ type Project struct {
 	// Members are the files that are inputs of the project. For a chart, these are only
 	// the files that were passed to Discover.
 	Members []string
-	// Plain is true for a kustomization that only lists files that were passed to
-	// Discover. Those files can be checked without rendering.
-	Plain bool
+	// HasAllResources is true for a kustomization whose resources, as far as they may concern Kafka, were
+	// all passed to Discover. Its nodes need rendering only if it changes them.
+	HasAllResources bool
 	// Renames is true for a kustomization that adds a prefix or a suffix to the names of resources.
 	Renames bool
 	// Oversized are the kustomizations among Members that exceed [MaxKustomizationSize].
@@ -95,6 +95,9 @@ const ServerImageNames = `(kafka|kafka-native|cp-kafka|cp-server|confluent-local
 var deploysNode = text.LazyRegexp(
 	`(?m)process\.roles|PROCESS_ROLES|kafka-server-start|^kind: *"?Kafka(NodePool)?"?\s*$|` +
 		`(image|repository|newName):.*[/ "']` + ServerImageNames + `(["':@]|\s*$)`)
+
+// DeploysNode reports whether the text of a manifest or a patch deploys a Kafka node, rather than a client.
+func DeploysNode(data []byte) bool { return deploysNode().Match(data) }
 
 // kafkaChartName matches the names of charts that deploy Kafka itself.
 var kafkaChartName = text.LazyRegexp(`^(cp-|apache-|bitnami-)?kafka(-kraft|-cluster|-ha)?$`)
@@ -240,6 +243,6 @@ func isChartInput(entry, name string) bool {
 func anyDeploysKafka(fsys fsx.Reader, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		data, err := fsys.ReadFile(name)
-		return err == nil && deploysNode().Match(text.Decode(data))
+		return err == nil && DeploysNode(text.Decode(data))
 	})
 }

@@ -109,7 +109,7 @@ func TestGolden(t *testing.T) {
 }
 
 // TestTextCollapsesRepeatedFindings checks that a finding in many files is shown once, and
-// that errors then move to the end.
+// that errors come first.
 func TestTextCollapsesRepeatedFindings(t *testing.T) {
 	report := reportOf(finding.Finding{
 		Rule:     "unknown-key",
@@ -128,10 +128,10 @@ func TestTextCollapsesRepeatedFindings(t *testing.T) {
 		})
 	}
 
-	const want = `n1:2: warning: no such key [unknown-key]
-  applies to 5 nodes: n1:2, n2:2, n3:2, n4:2, n5:2
+	const want = `wrong:2: error: no such voter [unknown-key]
 
-wrong:2: error: no such voter [unknown-key]
+n1:2: warning: no such key [unknown-key]
+  applies to 5 nodes: n1:2, n2:2, n3:2, n4:2, n5:2
 
 `
 	if got := render(t, "text", report, output.Options{}); !strings.HasPrefix(got, want) {

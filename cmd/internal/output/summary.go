@@ -117,17 +117,21 @@ func (t *textReport) writeSummary(report *validate.Report) {
 	if count := len(report.Suppressed); count > 0 {
 		t.printf("Not shown: %s suppressed by %s.\n", text.Count(count, "finding"), describeSuppressors(report))
 	}
-	if len(report.NotChecked) > 0 {
-		t.printf("The result is incomplete (%s not checked). See the reasons above.\n", describeUnchecked(report))
+	if unchecked := describeUnchecked(report); unchecked != "" {
+		t.printf("The result is incomplete (%s not checked). See the reasons above.\n", unchecked)
 	}
 
-	if files.read == 0 && len(report.Findings) == 0 {
+	checked := text.Count(files.read, checkedNoun(report.Files))
+	if len(report.Clusters) > 1 {
+		checked += " in " + text.Count(len(report.Clusters), "cluster")
+	}
+	failsWithoutFinding := files.unreadable > 0 || report.FailsAsIncomplete()
+	switch {
+	case len(report.Findings) == 0 && files.read == 0:
 		t.b.WriteString("Nothing was checked.\n")
-	} else {
-		checked := text.Count(files.read, checkedNoun(report.Files))
-		if len(report.Clusters) > 1 {
-			checked += " in " + text.Count(len(report.Clusters), "cluster")
-		}
+	case len(report.Findings) == 0 && failsWithoutFinding:
+		t.printf("Checked only %s (against %s).\n", checked, describeRelease(report))
+	default:
 		t.printf("Found %s in %s (checked against %s).\n", describeFindings(report), checked, describeRelease(report))
 	}
 

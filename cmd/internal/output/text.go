@@ -11,18 +11,16 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // Limits that keep a report about many files readable.
 const (
-	maxRepetitions  = 3   // identical findings above which the errors move to the end
 	maxListedNodes  = 10  // nodes that are named for one finding
 	maxExcerptWidth = 120 // characters of a source line
 )
 
-// Text writes a report in human-readable form: a block for each finding, followed by notes,
-// what was not checked, and a summary. A block looks like this:
+// Text writes a report in human-readable form: first what fails the run, then the other findings, the
+// notes, the rest of what was not checked, and a summary. The block of a finding looks like this:
 //
 //	b2.properties:4:1: error: controller.quorum.voters differs … [voters-differ]
 //	   4 | controller.quorum.voters=1@c1:9093
@@ -40,12 +38,15 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 				plain(file.Error))
 		}
 	}
-	t.writeFindings(report.Findings)
+
+	fails := func(f finding.Finding) bool { return f.Severity >= o.FailLevel }
+	t.writeFindings(sliceutil.Filter(report.Findings, fails))
+	t.writeFailingUnchecked(report)
+	t.writeFindings(sliceutil.Reject(report.Findings, fails))
 	for _, note := range report.Notes {
 		t.printf("note: %s\n", plain(note))
 	}
-	t.b.WriteString(Renderer{Verbose: true}.NotChecked(find.GroupSkipped(report.NotChecked)))
-	t.writeExemptions(report)
+	t.writeOtherUnchecked(report)
 	t.writeNodeTable(report, o.TableWidth)
 	if o.Verbose {
 		t.writeClusterTable(report.Clusters, o.TableWidth)
@@ -86,18 +87,10 @@ func identityOf(f finding.Finding) findingIdentity {
 }
 
 // writeFindings writes one block for each group of identical findings, because one mistake is
-// often copied to every node.
+// often copied to every node. The most severe come first.
 func (t *textReport) writeFindings(findings []finding.Finding) {
 	groups := sliceutil.GroupBy(findings, identityOf)
-
-	// A report with many repetitions tends to be long. Move its errors to the end, which
-	// stays visible in the terminal.
-	if slices.ContainsFunc(groups, func(group []finding.Finding) bool { return len(group) > maxRepetitions }) {
-		slices.SortStableFunc(groups, func(a, b []finding.Finding) int {
-			return cmp.Compare(a[0].Severity, b[0].Severity)
-		})
-	}
-
+	slices.SortStableFunc(groups, func(a, b []finding.Finding) int { return cmp.Compare(b[0].Severity, a[0].Severity) })
 	for _, group := range groups {
 		t.writeFinding(group[0], describeNodes(group))
 	}

@@ -80,8 +80,15 @@ func addContainer(w *workspace.Workspace, r *workspace.Draft, c *container.Conta
 		if node.Because == c.WhyEnvIncomplete {
 			node.ReadErr = c.EnvFileErr
 		}
-		if c.Pod != nil && !node.HasAdvice {
+		switch {
+		case node.HasAdvice:
+		case c.Pod != nil:
 			node.Fix = adviseUncheckedPod(c)
+			node.IsCurable = c.LacksConfigMap
+			node.HasAdvice = true
+		case !c.EnvFix.IsEmpty() && lacksEssentialVariable(c):
+			node.Fix = c.EnvFix
+			node.IsCurable = true
 			node.HasAdvice = true
 		}
 	}
