@@ -231,3 +231,17 @@ func TestSafeguardsOnlyOnBrokers(t *testing.T) {
 		}
 	}
 }
+
+func TestFixForFewerReplicasLowersTheMinimum(t *testing.T) {
+	files := filesWithDefaults("c1 c2 c3 b1", map[string]string{"b": "min.insync.replicas=2"})
+	for version, want := range map[release.Release]bool{release.V3_6: true, release.V3_7: false} {
+		got := slices.ContainsFunc(checkFiles(t, files, validate.Options{Release: version}).Findings,
+			func(f finding.Finding) bool {
+				return f.Key == "offsets.topic.replication.factor" &&
+					strings.Contains(f.Fix.Text, "Set min.insync.replicas to 1")
+			})
+		if got != want {
+			t.Errorf("for Kafka %s, a fix lowers min.insync.replicas: got %t, want %t", version, got, want)
+		}
+	}
+}
