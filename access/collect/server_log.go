@@ -116,11 +116,10 @@ func findServerLog(file *source.ConfigFile, nodeID int32) *source.ServerLog {
 // findErrors returns [facts.ServerLog.Errors], with the secrets of all configured nodes redacted.
 func (c *collector) findErrors(log *source.ServerLog) facts.Fact[[]facts.LogError] {
 	return facts.Gather(func() ([]facts.LogError, error) {
-		tail, err := log.Tail()
-		if err != nil {
+		if _, err := log.Tail(); err != nil {
 			return nil, err
 		}
-		return findLogErrors(tail, c.allSettings()), nil
+		return findLogErrors(log.Parsed(), c.allSettings()), nil
 	})
 }
 
@@ -128,19 +127,18 @@ func (c *collector) findErrors(log *source.ServerLog) facts.Fact[[]facts.LogErro
 // idle is the time since the log was last written, or 0 if the log may be a copy.
 func (c *collector) findRecurring(log *source.ServerLog, idle time.Duration) facts.Fact[[]facts.LogError] {
 	return facts.Gather(func() ([]facts.LogError, error) {
-		tail, err := log.Tail()
-		if err != nil {
+		if _, err := log.Tail(); err != nil {
 			return nil, err
 		}
 
 		var recurring []facts.LogError
-		for _, recurrence := range explain.ReadRecurrences(tail, idle, kafka.ClientID) {
+		for _, recurrence := range explain.ReadRecurrences(log.Parsed(), idle, kafka.ClientID) {
 			entry := newLogError(recurrence.Blame, c.allSettings())
 			entry.Count = recurrence.Count
 			entry.Seconds = int(recurrence.Period.Seconds())
 			recurring = append(recurring, entry)
 		}
-		for _, fault := range explain.ReadLastingFaults(tail, idle, kafka.ClientID) {
+		for _, fault := range explain.ReadLastingFaults(log.Parsed(), idle, kafka.ClientID) {
 			entry := newLogError(fault, c.allSettings())
 			if !slices.ContainsFunc(recurring, entry.IsSameMessage) {
 				recurring = append(recurring, entry)
@@ -152,13 +150,12 @@ func (c *collector) findRecurring(log *source.ServerLog, idle time.Duration) fac
 
 // newServerLog returns the facts about a log, except its errors. idle is as for findRecurring.
 func (c *collector) newServerLog(log *source.ServerLog, idle time.Duration) *facts.ServerLog {
-	tail, _ := log.Tail() // Recurring has the error
-	newest, _ := log.FileTail()
+	newest, _ := log.FileTail() // Recurring has the error
 
 	// The node may have run again since a rotated file ended.
 	shutDownAt := ""
 	if !log.IsRotated() {
-		shutDownAt = explain.ShutdownTime(tail)
+		shutDownAt = explain.ShutdownTime(log.Parsed())
 	}
 	return &facts.ServerLog{
 		Path:           log.Path,
@@ -226,10 +223,10 @@ func newLogError(logged explain.Blame, nodes []*config.Node) facts.LogError {
 }
 
 // findLogErrors returns the most significant errors in a log, without the secrets of nodes.
-func findLogErrors(log string, nodes []*config.Node) []facts.LogError {
+func findLogErrors(log explain.Log, nodes []*config.Node) []facts.LogError {
 	// A controller that has no metadata yet logs errors about kraftctl's own requests. The
 	// client ID excludes those errors.
-	loggedErrors, _ := explain.ReadLog(log, kafka.ClientID)
+	loggedErrors := explain.Blames(log, kafka.ClientID)
 
 	var fatal, nonFatal []facts.LogError
 	for _, logged := range loggedErrors {

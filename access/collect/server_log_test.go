@@ -17,7 +17,7 @@ import (
 // repeated error fills its end.
 func TestNodeIDOfFloodedLog(t *testing.T) {
 	const repeated = "[2026-06-01 12:00:01,000] ERROR Error while accepting connection\n"
-	const logTailBytes = 1 << 20
+	const logTailBytes = 8 << 20
 	flood := strings.Repeat(repeated, logTailBytes/len(repeated)+1)
 	started := func(id string) string {
 		return "[2026-06-01 12:00:00,000] INFO [BrokerServer id=" + id + "] Starting\n"

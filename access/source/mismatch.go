@@ -67,7 +67,7 @@ func describeContent(name string, head []byte) string {
 		return anyBinaryFile
 	}
 
-	if _, isLog := explain.ReadLog(string(head)); isLog {
+	if explain.Parse(string(head)).IsLog() {
 		return "a server log"
 	}
 	switch {

@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/inspect/explain"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -226,9 +225,8 @@ func (b *setBuilder) addStdin() error {
 	}
 	b.stdin = bytes.NewReader(start)
 
-	switch _, isLog := explain.ReadLog(content); {
-	case isLog:
-		log := NewServerLog("standard input", content)
+	switch log := NewServerLog("standard input", content); {
+	case log.Parsed().IsLog():
 		log.isCut = isCut
 		b.set.ServerLogs = append(b.set.ServerLogs, log)
 	case isCut:

@@ -17,7 +17,7 @@ import (
 
 const (
 	serverLogName = "server.log"
-	logTailBytes  = 1 << 20   // how much of the end of a log is searched
+	logTailBytes  = 8 << 20   // how much of the end of a log is searched
 	logHeadBytes  = 256 << 10 // how much of the start is searched for a node ID
 )
 
@@ -31,6 +31,9 @@ type ServerLog struct {
 	tail   string
 	isCut  bool // the file or stream has more than tail
 	err    error
+
+	parsed      explain.Log
+	parsedBytes int
 
 	rotated []*ServerLog // the earlier files of the same log, newest first
 }
@@ -256,8 +259,17 @@ func (l *ServerLog) isServerLog() bool {
 	if err != nil || text.IsBinary([]byte(tail[:min(binarySniffBytes, len(tail))])) {
 		return false
 	}
-	_, isLog := explain.ReadLog(tail)
-	return isLog
+	return l.Parsed().IsLog()
+}
+
+// Parsed returns the entries in [ServerLog.Tail], which are empty if the log cannot be read.
+func (l *ServerLog) Parsed() explain.Log {
+	// The tail grows when the rotated files are joined to it.
+	if tail, _ := l.Tail(); len(tail) != l.parsedBytes {
+		l.parsed = explain.Parse(tail)
+		l.parsedBytes = len(tail)
+	}
+	return l.parsed
 }
 
 // FindServerLog returns the log that the node with this configuration writes to, or nil. For a

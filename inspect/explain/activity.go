@@ -17,7 +17,7 @@ func LastEntries(log string, count int, ignoredClientIDs ...string) []string {
 		_, log, _ = strings.Cut(log[len(log)-maxBytes:], "\n")
 	}
 
-	entries := entriesOfOnlyNode(log, ignoredClientIDs)
+	entries := entriesOfOnlyNode(Parse(log), ignoredClientIDs)
 
 	var quotes []string
 	for _, e := range entries[max(0, len(entries)-count):] {
@@ -28,12 +28,9 @@ func LastEntries(log string, count int, ignoredClientIDs ...string) []string {
 
 // ShutdownTime returns the time, as logged, at which a node completed the shutdown that a signal
 // requested. It returns "" if the log does not end with such a shutdown, or combines several nodes.
-func ShutdownTime(log string) string {
+func ShutdownTime(log Log) string {
 	// KafkaRaftServer logs this message after it has stopped all roles, also after a fatal error.
 	const serverStopped = "App info kafka.server for "
-	if !strings.Contains(log, shutdownRequested) {
-		return ""
-	}
 
 	entries := entriesOfOnlyNode(log, nil)
 	signal := slices.IndexFunc(entries, lineContains(shutdownRequested))
@@ -48,8 +45,8 @@ func ShutdownTime(log string) string {
 }
 
 // entriesOfOnlyNode returns the entries since the last start, or nil if the log combines several nodes.
-func entriesOfOnlyNode(log string, ignoredClientIDs []string) []entry {
-	runs := slices.DeleteFunc(splitByNode(log), func(run *nodeRun) bool { return len(run.entries) == 0 })
+func entriesOfOnlyNode(log Log, ignoredClientIDs []string) []entry {
+	runs := slices.DeleteFunc(slices.Clone(log), func(run *nodeRun) bool { return len(run.entries) == 0 })
 	if len(runs) != 1 {
 		return nil
 	}

@@ -43,10 +43,14 @@ const (
 )
 
 var (
-	// fatalLine matches the messages after which Kafka always exits.
-	fatalLine = text.LazyRegexp(`Exiting Kafka due to fatal|Fatal error during \w+ startup|Encountered fatal fault|` +
-		`Received a fatal error while waiting|Got exception while starting SharedServer|` + notRegistered + `|` +
-		`Stopped due to fatal error|Stopping the server as it|^Exception in thread "main"`)
+	// fatalPhrases are in the messages after which Kafka always exits. Every error is searched for them,
+	// and a pattern with alternatives is far slower.
+	fatalPhrases = []string{
+		"Exiting Kafka due to fatal", "Encountered fatal fault", "Received a fatal error while waiting",
+		"Got exception while starting SharedServer", notRegistered, "Stopped due to fatal error",
+		"Stopping the server as it",
+	}
+	fatalStartup = text.LazyRegexp(`Fatal error during \w+ startup`)
 
 	// startupLine matches messages that Kafka logs only during a start, and in the same file as the
 	// end of the start.
@@ -397,7 +401,7 @@ func lastBurst(entries []entry, minLevel level) []entry {
 }
 
 // FindMessages returns the explanations for the inputs, and the texts that have no explanation.
-// Both are empty for logs that show no problem. ignoredClientIDs is as for [ReadLog].
+// Both are empty for logs that show no problem. ignoredClientIDs is as for [Blames].
 func FindMessages(inputs []string, ignoredClientIDs ...string) (messages []*Message, unknown []string) {
 	for _, input := range inputs {
 		found, unexplained := explainLog(input, ignoredClientIDs)
@@ -424,11 +428,12 @@ func explainLog(log string, ignoredClientIDs []string) (messages []*Message, unk
 	}
 
 	const idle = 0 // the log may be a copy, so its age means nothing
-	blames, _ := ReadLog(log, ignoredClientIDs...)
-	for _, recurrence := range ReadRecurrences(log, idle, ignoredClientIDs...) {
+	parsed := Parse(log)
+	blames := Blames(parsed, ignoredClientIDs...)
+	for _, recurrence := range ReadRecurrences(parsed, idle, ignoredClientIDs...) {
 		blames = append(blames, recurrence.Blame)
 	}
-	blames = append(blames, ReadLastingFaults(log, idle, ignoredClientIDs...)...)
+	blames = append(blames, ReadLastingFaults(parsed, idle, ignoredClientIDs...)...)
 	slices.SortStableFunc(blames, func(a, b Blame) int { return sliceutil.CompareTrueFirst(a.Fatal, b.Fatal) })
 
 	for _, blame := range blames {

@@ -22,19 +22,21 @@ func readRecordedLog(t *testing.T, name string) string {
 // If wantQuote is empty, the log must yield no blame.
 func checkBlame(t *testing.T, log, wantQuote string, wantFatal bool) {
 	t.Helper()
-	blames, isLog := explain.ReadLog(log)
+	parsed := explain.Parse(log)
+	blames := explain.Blames(parsed)
+	isLog := parsed.IsLog()
 	if !isLog {
-		t.Fatal("ReadLog() did not recognize the text as a log")
+		t.Fatal("Blames() did not recognize the text as a log")
 	}
 	if wantQuote == "" {
 		if len(blames) > 0 {
-			t.Errorf("ReadLog() = %+v, want no blame", blames)
+			t.Errorf("Blames() = %+v, want no blame", blames)
 		}
 		return
 	}
 
 	if len(blames) != 1 {
-		t.Fatalf("ReadLog() = %+v, want one blame that quotes %q", blames, wantQuote)
+		t.Fatalf("Blames() = %+v, want one blame that quotes %q", blames, wantQuote)
 	}
 	if got := blames[0].Quote; !strings.Contains(got, wantQuote) {
 		t.Errorf("Quote = %q, want it to contain %q", got, wantQuote)
@@ -69,7 +71,7 @@ func TestRecordedFatalErrors(t *testing.T) {
 			log := readRecordedLog(t, test.name)
 			checkBlame(t, log, test.wantQuote, wantFatal)
 
-			blames, _ := explain.ReadLog(log)
+			blames := explain.Blames(explain.Parse(log))
 			if got := blames[0].Explanation().Cause; !strings.Contains(got, test.wantCause) {
 				t.Errorf("Explanation().Cause = %q, want it to contain %q", got, test.wantCause)
 			}

@@ -18,7 +18,7 @@
 //
 // # Explaining a log
 //
-// [ReadLog] selects one entry of a whole log. It starts from the entry with which the node
+// [Blames] selects one entry of a whole log. It starts from the entry with which the node
 // began to exit, and searches earlier errors only if that entry does not contain its cause.
 // In the log of a node that has not exited, an error counts only if it is recent or has a
 // lasting effect. [ReadRecurrences] counts the messages that a node keeps logging, at any level.

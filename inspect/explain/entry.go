@@ -123,11 +123,18 @@ var (
 // level, the result is an error entry, because the line may be a pasted exception.
 func parseEntry(line string) (e entry, beginsEntry bool) {
 	line = trimIndentation(line)
+	if levelName, logged, isUsual := cutUsualHeading(line); isUsual {
+		e = newLeveledEntry(line, levelName)
+		e.date = logged.Truncate(24 * time.Hour)
+		e.second = int(logged.Sub(e.date) / time.Second)
+		return e, true
+	}
+
 	e = entry{level: levelError, second: unknownTime, line: line}
 	switch {
 	case strings.HasPrefix(line, "at "):
 		return e, false // a stack frame
-	case exceptionLine().MatchString(line):
+	case isExceptionLine(line):
 		// Only an uncaught exception begins an entry. Others belong to the preceding message.
 		e.isFatal = strings.HasPrefix(line, `Exception in thread "main"`)
 		return e, strings.HasPrefix(line, "Exception in thread")
@@ -144,18 +151,57 @@ func parseEntry(line string) (e entry, beginsEntry bool) {
 	if groups == nil {
 		return e, false
 	}
-	levelName := groups[1]
-	e.level = levelByName[levelName]
+	e = newLeveledEntry(line, groups[1])
+	e.date, e.second = parseTimestamp(line)
+	return e, true
+}
+
+// isExceptionLine reports whether an unindented line matches exceptionLine.
+func isExceptionLine(line string) bool {
+	// Nearly all lines of a log begin in one of these ways, and the pattern is slow to reject them.
+	if strings.HasPrefix(line, "[") || strings.HasPrefix(line, "at ") {
+		return false
+	}
+	return exceptionLine().MatchString(line)
+}
+
+// cutUsualHeading parses the start of a line in the layout that Kafka ships, such as
+// "[2026-03-02 20:08:49,123] INFO ". Nearly all lines have it, so they need none of the patterns.
+func cutUsualHeading(line string) (levelName string, logged time.Time, isUsual bool) {
+	const layout = "[2006-01-02 15:04:05,000] "
+	if len(line) < len(layout) || line[0] != '[' {
+		return "", time.Time{}, false
+	}
+	levelName, _, _ = strings.Cut(line[len(layout):], " ")
+	if _, isLevel := levelByName[levelName]; !isLevel {
+		return "", time.Time{}, false
+	}
+	logged, err := time.Parse(layout, line[:len(layout)])
+	return levelName, logged, err == nil
+}
+
+// newLeveledEntry returns the entry that begins with a line of Log4j, without its time.
+func newLeveledEntry(line, levelName string) entry {
+	e := entry{level: levelByName[levelName], line: line}
 
 	// Kafka logs a rejected registration as INFO, although it keeps the broker from starting.
 	if strings.Contains(line, registrationRejected) {
 		e.level = levelError
 	}
 	if e.level == levelError {
-		e.isFatal = levelName == "FATAL" || fatalLine().MatchString(line) || dirFailureExit().MatchString(line)
+		e.isFatal = levelName == "FATAL" || announcesExit(line)
 	}
-	e.date, e.second = parseTimestamp(line)
-	return e, true
+	return e
+}
+
+// announcesExit reports whether Kafka always exits after an error with this line.
+func announcesExit(line string) bool {
+	if strings.HasPrefix(line, `Exception in thread "main"`) {
+		return true
+	}
+	hasPhrase := func(phrase string) bool { return strings.Contains(line, phrase) }
+	return slices.ContainsFunc(fatalPhrases, hasPhrase) || fatalStartup().MatchString(line) ||
+		dirFailureExit().MatchString(line)
 }
 
 // parseTimestamp returns the first time in a line as seconds since midnight, or unknownTime. date

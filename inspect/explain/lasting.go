@@ -31,9 +31,9 @@ var (
 
 // ReadLastingFaults returns the faults that each node in a log has survived since its last start,
 // and whose effect remains. The arguments are as for [ReadRecurrences].
-func ReadLastingFaults(log string, idle time.Duration, ignoredClientIDs ...string) []Blame {
+func ReadLastingFaults(log Log, idle time.Duration, ignoredClientIDs ...string) []Blame {
 	var all []Blame
-	for _, run := range splitByNode(log) {
+	for _, run := range log {
 		for _, blame := range findLastingFaults(run.entriesWithout(ignoredClientIDs), int(idle.Seconds())) {
 			blame.Source = run.source
 			all = append(all, blame)
@@ -72,6 +72,9 @@ func (e entry) deletesNewRecords() bool {
 	// A new replica can copy a segment that has expired since the leader's last retention check.
 	const margin = 15 * time.Minute
 
+	if !strings.Contains(e.line, "lastModifiedTime=") {
+		return false // much faster than the pattern, which would be tried on every entry
+	}
 	groups := expiredSegment().FindStringSubmatch(e.line)
 	if groups == nil {
 		return false

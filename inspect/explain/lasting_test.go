@@ -41,7 +41,7 @@ func TestReadLastingFaults(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var got string
-			for _, fault := range explain.ReadLastingFaults(test.log.String(), test.idle) {
+			for _, fault := range explain.ReadLastingFaults(explain.Parse(test.log.String()), test.idle) {
 				got += fault.Known.Cause
 			}
 			if !strings.Contains(got, test.wantCause) || (got == "") != (test.wantCause == "") {
@@ -57,7 +57,7 @@ func TestFailedCoordinatorIsALastingFault(t *testing.T) {
 		"[GroupMetadataManager brokerId=1] Error loading offsets from __consumer_offsets-0",
 	} {
 		log := "[2026-12-31 08:00:00,000] ERROR " + message + "\n"
-		if got := explain.ReadLastingFaults(log, 48*time.Hour); len(got) != 1 {
+		if got := explain.ReadLastingFaults(explain.Parse(log), 48*time.Hour); len(got) != 1 {
 			t.Errorf("ReadLastingFaults(%q) = %v, want one fault", log, got)
 		}
 	}

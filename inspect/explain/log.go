@@ -15,22 +15,24 @@ const (
 	registrationAccepted = "Successfully registered broker"
 )
 
-var (
-	// scriptStart matches the first line that the Apache, Confluent and Bitnami images print.
-	scriptStart = text.LazyRegexp(`^===> User|Welcome to the Bitnami`)
+// untimedEntry matches an entry without a time of day. It is strict, so that it does not match
+// the level names in a Log4j configuration file.
+var untimedEntry = text.LazyRegexp(`^(Exception in thread|(\d+ )?(\[[^\]]*\] )?(INFO|WARN|ERROR|FATAL) )`)
 
-	// untimedEntry matches an entry without a time of day. It is strict, so that it does not match
-	// the level names in a Log4j configuration file.
-	untimedEntry = text.LazyRegexp(`^(Exception in thread|(\d+ )?(\[[^\]]*\] )?(INFO|WARN|ERROR|FATAL) )`)
-)
+// A Log is the last run of each node in a server log, in the order of the nodes' first lines. Parsing costs
+// far more than any question about the result, so a caller parses each text once.
+type Log []*nodeRun
 
-// ReadLog returns, for each node in a log, the error that stopped the node after its last
+// IsLog reports whether the parsed text is a log at all.
+func (l Log) IsLog() bool {
+	return slices.ContainsFunc(l, func(run *nodeRun) bool { return run.isLog })
+}
+
+// Blames returns, for each node in a log, the error that stopped the node after its last
 // start. For a node that has not stopped, it returns the error that still applies at the
 // end of the log, if any. Entries caused by clients with the given IDs are ignored.
-// isLog reports whether the text is a log at all.
-func ReadLog(log string, ignoredClientIDs ...string) (blames []Blame, isLog bool) {
-	for _, run := range splitByNode(log) {
-		isLog = isLog || run.isLog
+func Blames(log Log, ignoredClientIDs ...string) (blames []Blame) {
+	for _, run := range log {
 		entries := run.entriesWithout(ignoredClientIDs)
 		if blame, ok := blameRun(entries); ok {
 			blame = withLastingDuplicate(blame, entries)
@@ -38,7 +40,7 @@ func ReadLog(log string, ignoredClientIDs ...string) (blames []Blame, isLog bool
 			blames = append(blames, blame)
 		}
 	}
-	return blames, isLog
+	return blames
 }
 
 // Explanation returns the message that explains the entry, or nil if there is none.
@@ -82,21 +84,21 @@ type nodeRun struct {
 	suppressedDepth int // the indentation of the suppressed exception that is being skipped, or 0
 }
 
-// entriesWithout returns the entries that were not caused by a client with one of the given IDs.
+// entriesWithout returns the entries that were not caused by a client with one of the given IDs. The caller
+// must not modify them.
 func (r *nodeRun) entriesWithout(clientIDs []string) []entry {
-	var kept []entry
-	for _, e := range r.entries {
-		isCause := func(id string) bool { return strings.Contains(e.line, "clientId="+id) }
-		if !slices.ContainsFunc(clientIDs, isCause) {
-			kept = append(kept, e)
+	kept := r.entries
+	for _, id := range clientIDs {
+		if isCaused := lineContains("clientId=" + id); slices.ContainsFunc(kept, isCaused) {
+			kept = slices.DeleteFunc(slices.Clone(kept), isCaused)
 		}
 	}
 	return kept
 }
 
-// splitByNode returns the last run of each node in a log, in the order of the nodes' first lines.
-func splitByNode(log string) []*nodeRun {
-	var runs []*nodeRun
+// Parse divides the text of a log into nodes and entries.
+func Parse(log string) Log {
+	var runs Log
 	runBySource := map[string]*nodeRun{}
 	for rawLine := range strings.Lines(oldestFirst(log)) {
 		source, content := unwrapLine(rawLine)
@@ -129,14 +131,15 @@ func (r *nodeRun) addLine(indented string) {
 		r.suppressedDepth = 0
 	}
 
-	if scriptStart().MatchString(line) {
+	// This is the first line that the Apache, Confluent and Bitnami images print.
+	if strings.HasPrefix(line, "===> User") || strings.Contains(line, "Welcome to the Bitnami") {
 		r.entries = nil
 		return
 	}
 
 	// Users often paste an exception without the message that precedes it.
 	e, beginsEntry := parseEntry(line)
-	isException := exceptionLine().MatchString(line)
+	isException := isExceptionLine(line)
 	isPastedException := isException && len(r.entries) == 0
 	if !beginsEntry && !isPastedException {
 		r.continueLastEntry(line, isException)

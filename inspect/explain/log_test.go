@@ -68,16 +68,18 @@ func (want expectedBlame) matches(got explain.Blame) bool {
 // checkReadLog verifies that ReadLog recognizes log and returns exactly the wanted blames.
 func checkReadLog(t *testing.T, log string, want ...expectedBlame) {
 	t.Helper()
-	got, isLog := explain.ReadLog(log)
+	parsed := explain.Parse(log)
+	got := explain.Blames(parsed)
+	isLog := parsed.IsLog()
 	if !isLog {
 		t.Errorf("ReadLog did not recognize this log:\n%s", log)
 	}
 	if len(got) != len(want) {
-		t.Fatalf("ReadLog(%q) = %+v, want %+v", log, got, want)
+		t.Fatalf("Blames(%q) = %+v, want %+v", log, got, want)
 	}
 	for i := range want {
 		if !want[i].matches(got[i]) {
-			t.Errorf("ReadLog(%q)[%d] = %+v, want %+v", log, i, got[i], want[i])
+			t.Errorf("Blames(%q)[%d] = %+v, want %+v", log, i, got[i], want[i])
 		}
 	}
 }
@@ -207,8 +209,8 @@ func TestReadLogIsSilentAfterANormalStart(t *testing.T) {
 
 func TestReadLogIgnoresTheGivenClients(t *testing.T) {
 	log := strings.Replace(pluginError, "the shop", "clientId=me, x", 1)
-	if blames, _ := explain.ReadLog(log, "me"); len(blames) > 0 {
-		t.Errorf(`ReadLog(%q, "me") = %+v, want nothing`, log, blames)
+	if blames := explain.Blames(explain.Parse(log), "me"); len(blames) > 0 {
+		t.Errorf(`Blames(%q, "me") = %+v, want nothing`, log, blames)
 	}
 }
 
@@ -219,8 +221,8 @@ func TestReadLogRejectsConfigurationFiles(t *testing.T) {
 		"#Thu Dec 24 04:22:26 UTC 2026\nprocess.roles=broker\n",
 	}
 	for _, text := range texts {
-		if _, isLog := explain.ReadLog(text); isLog {
-			t.Errorf("ReadLog(%q) reported a log, want none", text)
+		if explain.Parse(text).IsLog() {
+			t.Errorf("Blames(%q) reported a log, want none", text)
 		}
 	}
 }

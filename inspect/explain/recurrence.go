@@ -114,9 +114,9 @@ func (b Blame) IsRefusedClient() bool {
 // that have specific advice, and up to three others. It considers the last hour of the node's last run, and only
 // the messages that have not stopped. idle is the time since the log was last written, or 0 for a copy of a log.
 // Entries caused by clients with the given IDs are ignored.
-func ReadRecurrences(log string, idle time.Duration, ignoredClientIDs ...string) []Recurrence {
+func ReadRecurrences(log Log, idle time.Duration, ignoredClientIDs ...string) []Recurrence {
 	var all []Recurrence
-	for _, run := range splitByNode(log) {
+	for _, run := range log {
 		found := findRecurrences(run.entriesWithout(ignoredClientIDs), int(idle.Seconds()))
 		specific := len(sliceutil.Filter(found, func(r Recurrence) bool { return r.usefulness() == hasSpecificAdvice }))
 		for _, recurrence := range found[:min(len(found), specific+maxOtherRecurrences)] {

@@ -141,7 +141,7 @@ func TestReadRecurrences(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			found := explain.ReadRecurrences(test.log.String(), test.idle, "kraftctl")
+			found := explain.ReadRecurrences(explain.Parse(test.log.String()), test.idle, "kraftctl")
 			if test.wantCount == 0 {
 				if len(found) > 0 {
 					t.Fatalf("ReadRecurrences() = %+v, want nothing", found)
@@ -166,7 +166,7 @@ func TestEntriesOutOfOrderDoNotLengthenPeriod(t *testing.T) {
 		log.repeat("INFO Rolled new log segment", 1, -time.Second)
 	}
 
-	found := explain.ReadRecurrences(log.String(), 0)
+	found := explain.ReadRecurrences(explain.Parse(log.String()), 0)
 	if len(found) != 1 || (found[0].Period-time.Minute).Abs() > time.Second {
 		t.Errorf("ReadRecurrences() = %+v, want one message with a period of one minute", found)
 	}
@@ -177,14 +177,14 @@ func TestWarningExplainsExit(t *testing.T) {
 		repeat("WARN Error connecting to node c1:9093\njava.net.UnknownHostException: c1", 40, time.Second).
 		repeat("ERROR Shutting down because we were unable to register with the controller quorum.", 1, time.Second)
 
-	blames, _ := explain.ReadLog(log.String())
+	blames := explain.Blames(explain.Parse(log.String()))
 	if len(blames) != 1 {
-		t.Fatalf("ReadLog() = %+v, want one blame", blames)
+		t.Fatalf("Blames() = %+v, want one blame", blames)
 	}
 	got := blames[0]
 	quotesBoth := strings.Contains(got.Quote, "UnknownHostException") && strings.Contains(got.Exit, "to register")
 	if !got.Fatal || !quotesBoth {
-		t.Errorf("ReadLog() = %+v, want a fatal blame that quotes both the unknown host and the exit", got)
+		t.Errorf("Blames() = %+v, want a fatal blame that quotes both the unknown host and the exit", got)
 	}
 }
 

@@ -42,7 +42,7 @@ func (b Blame) IsAboutPeer() bool { return b.entry.matches(peerUnavailable()) }
 
 // ReadStrayReplica returns the first replica that a node has marked as stray since its last start.
 func ReadStrayReplica(log string) (Blame, bool) {
-	for _, run := range splitByNode(log) {
+	for _, run := range Parse(log) {
 		if blame, found := blameLastingWarning(run.entries); found {
 			return blame, true
 		}

@@ -62,7 +62,13 @@ func unwrapLine(line string) (source, content string) {
 // cutPrefixes is like [unwrapLine], but does not decode JSON. It keeps the indentation that follows
 // the last prefix.
 func cutPrefixes(line string) (source, content string) {
-	line = ansiEscape().ReplaceAllString(strings.TrimRight(line, "\r\n"), "")
+	line = strings.TrimRight(line, "\r\n")
+	if strings.Contains(line, "\x1b") {
+		line = ansiEscape().ReplaceAllString(line, "")
+	}
+	if isUnwrapped(line) {
+		return "", line
+	}
 	unindented := trimIndentation(line)
 	if unindented == "--" {
 		return "", "" // grep's separator between matches
@@ -75,6 +81,12 @@ func cutPrefixes(line string) (source, content string) {
 		return "", line
 	}
 	return source, content
+}
+
+// isUnwrapped reports whether a line begins as Kafka's entries and stack frames do, so that it has no prefix.
+func isUnwrapped(line string) bool {
+	_, _, isUsual := cutUsualHeading(line)
+	return isUsual || strings.HasPrefix(line, "\tat ")
 }
 
 func trimIndentation(line string) string { return strings.TrimLeft(line, indentation) }
@@ -91,6 +103,9 @@ func trimGrepPrefix(line string) string {
 
 // trimTimestamp removes the timestamp that a log collector added to the start of a line.
 func trimTimestamp(line string) string {
+	if isUnwrapped(line) {
+		return line
+	}
 	if prefix := timestampPrefix().FindString(line); prefix != "" {
 		return line[len(prefix):]
 	}
@@ -141,6 +156,9 @@ const grafanaHeaderBytes = 4 << 10
 func cutNodeName(line string) (name, content string) {
 	content = line
 	for _, prefix := range []*regexp.Regexp{composePrefix(), kubectlPrefix(), sternPrefix()} {
+		if isUnwrapped(content) {
+			break
+		}
 		groups := prefix.FindStringSubmatch(content)
 		if groups == nil {
 			continue

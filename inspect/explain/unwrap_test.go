@@ -66,8 +66,8 @@ func TestReadLogKeepsTheTimeOfAnEntry(t *testing.T) {
 	for _, time := range []string{"2026-03-02 20:08:49.344", "2026-03-02 20:08:49", "20:08:49.344"} {
 		log := time + " [main] ERROR Exiting Kafka due to fatal exception\n" + nodeIDTrace
 		want, _, _ := strings.Cut(time, ".")
-		if blames, _ := explain.ReadLog(log); len(blames) != 1 || blames[0].Time() != want {
-			t.Errorf("ReadLog(%q) = %+v, want one entry at %s", log, blames, want)
+		if blames := explain.Blames(explain.Parse(log)); len(blames) != 1 || blames[0].Time() != want {
+			t.Errorf("Blames(%q) = %+v, want one entry at %s", log, blames, want)
 		}
 	}
 }

@@ -296,6 +296,6 @@ const WhyNoFatalError = "The log does not show that this error stopped the node.
 func SkipOlderMessages(p *check.Pass, log *facts.ServerLog) {
 	if log.IsCut {
 		p.Skip("the older messages in "+log.Path,
-			"only the end of a long log is searched (1 MiB of a file); save an earlier part as a separate file")
+			"only the end of a long log is searched (8 MiB of a file); save an earlier part as a separate file")
 	}
 }
