@@ -58,6 +58,13 @@ func (f inputs) failedRoute(id int32) (route, bool) {
 // rivalFor returns the listener of another broker that has the same address as host, or nil. One
 // address cannot lead to two brokers, wherever the client runs.
 func (f inputs) rivalFor(host *facts.AdvertisedHost) *facts.AdvertisedHost {
+	rival, found := sliceutil.Find(f.AdvertisedHosts, func(other *facts.AdvertisedHost) bool {
+		return other.Port == host.Port && other.Host == host.Host && other.NodeID != host.NodeID
+	})
+	if !found {
+		return nil
+	}
+
 	// A listener on localhost is often meant only for the tools on each broker's own machine.
 	contact := f.Contact(host.NodeID)
 	isUsedFromHere := contact.IsForClients && contact.Address == host.Address()
@@ -67,10 +74,6 @@ func (f inputs) rivalFor(host *facts.AdvertisedHost) *facts.AdvertisedHost {
 	if host.IsLoopback() && !isUsedFromHere && !isOneMachine {
 		return nil
 	}
-
-	rival, _ := sliceutil.Find(f.AdvertisedHosts, func(other *facts.AdvertisedHost) bool {
-		return other.NodeID != host.NodeID && other.Address() == host.Address()
-	})
 	return rival
 }
 
