@@ -1,7 +1,6 @@
 package startup
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"os"
@@ -49,7 +48,9 @@ func install(app *cli.App, dir string) error {
 
 	disk := fsx.OS{}
 	open := func() (io.ReadCloser, error) { return disk.Open(source) }
-	changed, err := stage.InstallProgram(context.Background(), disk, target, open)
+	ctx, stop := cli.Interruptible()
+	defer stop()
+	changed, err := stage.InstallProgram(ctx, disk, target, open)
 	if err != nil {
 		return err
 	}
