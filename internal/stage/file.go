@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
@@ -78,6 +79,9 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) error {
 	}
 	defer func() { _ = draft.Close() }() // The content is either synced or removed.
 
+	openDrafts.Store(part, fsys)
+	defer openDrafts.Delete(part)
+
 	reportPaths, err := r.writeAndRename(ctx, fsys, draft, isResumed)
 	if err != nil {
 		// The draft is still locked, so no other run can be using these files.
@@ -90,6 +94,18 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) error {
 		return err
 	}
 	return syncDirs(fsys, fsx.Parent(r.Path))
+}
+
+// openDrafts has the file system of each temporary file that [NewFile] is writing, by path. It is global
+// because it exists for the end of the process.
+var openDrafts sync.Map
+
+// RemoveDrafts removes the temporary files that [NewFile] is writing. Call it only just before the process
+// exits without returning from that function.
+func RemoveDrafts() {
+	for part, fsys := range openDrafts.Range {
+		_ = RemoveIfExists(fsys.(fsx.FS), part.(string)) // the next run replaces a file that remains
+	}
 }
 
 // writeAndRename fills draft, which is the locked temporary file, writes the reports, and

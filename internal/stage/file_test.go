@@ -282,3 +282,20 @@ func TestNewFileFailsIfReportCannotBeEncoded(t *testing.T) {
 		t.Errorf("NewFile with a channel as its report = %v, want an error with %q", err, want)
 	}
 }
+
+func TestRemoveDrafts(t *testing.T) {
+	dir := t.TempDir()
+	errExit := errors.New("the process has exited")
+	write := func(io.Writer) error {
+		stage.RemoveDrafts()
+		if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
+			t.Errorf("after RemoveDrafts, the directory has %v (error %v), want no file", entries, err)
+		}
+		return errExit
+	}
+
+	result := stage.Result{Path: filepath.Join(dir, "export.yaml"), Mode: 0o600, Write: write}
+	if err := stage.NewFile(t.Context(), fsx.OS{}, result); !errors.Is(err, errExit) {
+		t.Errorf("NewFile() = %v, want %v", err, errExit)
+	}
+}

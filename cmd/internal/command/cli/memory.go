@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"slices"
@@ -16,7 +17,7 @@ const (
 	// allocated while the garbage collector runs.
 	softMemoryLimit = 208 << 20
 
-	// heapCheckInterval is how often the limit is adjusted to the size of the live heap.
+	// heapCheckInterval is the least time between two adjustments of the limit to the size of the live heap.
 	heapCheckInterval = 100 * time.Millisecond
 
 	// relaxedGCPercent is the value of GOGC that [App.CollectLessOften] sets.
@@ -53,16 +54,29 @@ func adjustMemoryLimit(done <-chan struct{}) {
 	previous := setMemoryLimit(softMemoryLimit)
 	defer setMemoryLimit(previous)
 
-	ticks := time.Tick(heapCheckInterval)
+	// The live heap is measured only by a collection, so an idle process need not wake up.
 	for {
+		collected := nextCollection()
 		select {
 		case <-done:
 			return
-		case <-ticks:
+		case <-time.After(heapCheckInterval):
 		}
-
+		select {
+		case <-done:
+			return
+		case <-collected:
+		}
 		setMemoryLimit(max(softMemoryLimit, leastUsefulLimit()))
 	}
+}
+
+// nextCollection returns a channel that is closed after the next garbage collection.
+func nextCollection() <-chan struct{} {
+	collected := make(chan struct{})
+	garbage := new(*int) // an object with a pointer does not share its allocation with others
+	runtime.AddCleanup(garbage, func(c chan struct{}) { close(c) }, collected)
+	return collected
 }
 
 // leastUsefulLimit returns the lowest memory limit, in bytes, that leaves room for allocations

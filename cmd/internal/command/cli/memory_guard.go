@@ -12,12 +12,12 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
+	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -26,11 +26,16 @@ const (
 	// need about a quarter of it.
 	defaultMemoryCeiling = 8 << 30
 
-	// guardInterval is so short that the process allocates only a few megabytes between two checks.
-	guardInterval = 5 * time.Millisecond
+	// minGuardInterval is so short that the process allocates only a few megabytes between two checks.
+	minGuardInterval = 5 * time.Millisecond
+	maxGuardInterval = time.Second
 
-	// unguardedMemory is the use below which the ceiling is not even looked up.
+	// maxGrowthPerSecond is more than the bytes that a process can fill with decoded records in a second.
+	maxGrowthPerSecond = 2 << 30
+
+	// The ceiling is not even looked up for a command that stays below both of these.
 	unguardedMemory = 16 << 20
+	unguardedTime   = 100 * time.Millisecond
 )
 
 // A memoryCeiling is a limit on the memory of this process.
@@ -59,6 +64,13 @@ func (c memoryCeiling) collectorLimit() int64 { return c.available() - c.reserve
 // isReached reports whether the garbage collector cannot keep the process below the ceiling.
 func (c memoryCeiling) isReached(use memoryUse) bool {
 	return use.live > c.collectorLimit() || use.total > c.available()-c.reserve()/2
+}
+
+// safePause returns how long the process cannot reach the ceiling, even if a log explodes at once. Each
+// wakeup costs processor time, which adds up in a command that waits for hours.
+func (c memoryCeiling) safePause(use memoryUse) time.Duration {
+	seconds := min(float64(c.collectorLimit()-use.total)/maxGrowthPerSecond, maxGuardInterval.Seconds())
+	return max(minGuardInterval, time.Duration(seconds*float64(time.Second)))
 }
 
 // memoryUse is the memory of the Go runtime, in bytes.
@@ -101,15 +113,16 @@ func (app *App) GuardMemory(exitCode int) {
 	}
 
 	go func() {
-		ceiling := waitForMemoryCeiling(sync.OnceValue(func() memoryCeiling {
+		ceiling := waitForMemoryCeiling(func() memoryCeiling {
 			ceiling := lowestMemoryCeiling(configured)
 			guardedLimit.Store(ceiling.collectorLimit())
-			setMemoryLimit(debug.SetMemoryLimit(-1)) // only once, because each call stops all goroutines
+			setMemoryLimit(debug.SetMemoryLimit(-1))
 			return ceiling
-		}))
+		})
 
 		// The command is still running, and may be using app.Err.
 		app.Progress.Stop()
+		stage.RemoveDrafts()
 		fmt.Fprintf(os.Stderr, "kraftctl: out of memory: the input needs more than the limit of %s, which %s\n"+
 			"  hint: %s\n", text.ByteSize(ceiling.bytes), ceiling.origin, ceiling.hint)
 		os.Exit(exitCode)
@@ -118,16 +131,15 @@ func (app *App) GuardMemory(exitCode int) {
 
 // waitForMemoryCeiling returns the ceiling once the process has reached it.
 func waitForMemoryCeiling(lookUp func() memoryCeiling) memoryCeiling {
-	for ticks := time.Tick(guardInterval); ; <-ticks {
-		use := readMemoryUse()
-		if use.total < unguardedMemory {
-			continue
-		}
-
-		if ceiling := lookUp(); ceiling.isReached(use) {
-			return ceiling
-		}
+	for began := time.Now(); time.Since(began) < unguardedTime && readMemoryUse().total < unguardedMemory; {
+		time.Sleep(minGuardInterval)
 	}
+
+	ceiling := lookUp()
+	for use := readMemoryUse(); !ceiling.isReached(use); use = readMemoryUse() {
+		time.Sleep(ceiling.safePause(use))
+	}
+	return ceiling
 }
 
 // lowestMemoryCeiling returns the limit that the process reaches first. configured is GOMEMLIMIT, or 0.

@@ -1,6 +1,9 @@
 package cli
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestMemoryCeiling(t *testing.T) {
 	const mib = 1 << 20
@@ -19,6 +22,25 @@ func TestMemoryCeiling(t *testing.T) {
 	for _, test := range tests {
 		if got := test.ceiling.isReached(test.use); got != test.want {
 			t.Errorf("%s: %+v.isReached(%+v) = %t, want %t", test.name, test.ceiling, test.use, got, test.want)
+		}
+	}
+}
+
+func TestSafePause(t *testing.T) {
+	const mib = 1 << 20
+	tests := []struct {
+		name           string
+		ceiling, total int64
+		want           time.Duration
+	}{
+		{"an idle process", 8192 * mib, 20 * mib, maxGuardInterval},
+		{"a container", 256 * mib, 96 * mib, 62500 * time.Microsecond},
+		{"close to the ceiling", 256 * mib, 220 * mib, minGuardInterval},
+		{"within the reserve", 256 * mib, 230 * mib, minGuardInterval},
+	}
+	for _, test := range tests {
+		if got := (memoryCeiling{bytes: test.ceiling}).safePause(memoryUse{total: test.total}); got != test.want {
+			t.Errorf("%s: safePause(%d) below %d = %v, want %v", test.name, test.total, test.ceiling, got, test.want)
 		}
 	}
 }
