@@ -13,8 +13,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// maxParallelHosts limits the number of ssh processes that run at the same time.
-const maxParallelHosts = 32
+// maxParallelHosts limits the number of ssh processes that run at the same time. All of them may
+// log in to one jump host, and by default sshd starts to drop connections while 10 others are
+// logging in (MaxStartups in sshd_config).
+const maxParallelHosts = 8
 
 // remoteCommandVariable is the environment variable with the default of --remote-command.
 const remoteCommandVariable = "KRAFTCTL_REMOTE_COMMAND"
@@ -108,6 +110,7 @@ func (s *SSH) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) {
 	defer stop()
 
 	s.callInParallel(ctx, calls)
+	s.retryDroppedLogins(ctx, calls)
 	if s.env.Console.IsInteractive() {
 		s.retryDeniedLogins(ctx, calls)
 	}
@@ -124,6 +127,19 @@ func (s *SSH) callInParallel(ctx context.Context, calls []*HostCall) {
 	sliceutil.ForEachConcurrently(calls, maxParallelHosts, func(_ int, call *HostCall) {
 		call.Err = s.attemptCall(ctx, call, options)
 	})
+}
+
+// retryDroppedLogins repeats the calls that sshd has dropped before the login, one at a time. A
+// jump host may have a lower limit than the default, or share it with other users. Nothing has run
+// on the host, so even a call that writes can be repeated.
+func (s *SSH) retryDroppedLogins(ctx context.Context, calls []*HostCall) {
+	options := s.transportOptions()
+	for _, call := range calls {
+		failure, ok := errors.AsType[*transport.Error](call.Err)
+		if ok && failure.WasDropped {
+			call.Err = s.attemptCall(ctx, call, options)
+		}
+	}
 }
 
 // retryDeniedLogins repeats the calls whose login was denied, one at a time, and lets ssh

@@ -201,6 +201,22 @@ func (e *Endpoint) explainClientError(exitCode int, stderr string) *Error {
 			Problem: Unreachable,
 			Message: e.Machine() + " is unreachable",
 			Hint:    fmt.Sprintf("check that the host is up and that '%s' works", login),
+
+			WasDropped: wasDroppedBeforeLogin(stderr),
 		}
 	}
+}
+
+// wasDroppedBeforeLogin reports whether the output of ssh shows that a server closed the connection
+// in place of its greeting, as sshd does beyond MaxStartups.
+func wasDroppedBeforeLogin(stderr string) bool {
+	// The greeting is also missing if a jump host cannot reach the host.
+	if containsAny(stderr, "open failed: ", "connect to host ", "timed out") {
+		return false
+	}
+	// The session had begun, so the command may have run.
+	if containsAny(stderr, "client_loop: ", "closed by remote host.", "Read from remote host ") {
+		return false
+	}
+	return containsAny(stderr, "_exchange_identification: ", "Connection closed by ", "Connection reset by ")
 }

@@ -79,6 +79,9 @@ type Error struct {
 	Message string
 	Hint    string
 	Output  []string // the last lines of standard error
+
+	// WasDropped is true if a server accepted the connection, and closed it before the login.
+	WasDropped bool
 }
 
 // Error returns the message, followed by the output in parentheses.
