@@ -288,7 +288,10 @@ func (s *Session) deleteTemporaryPods(ctx context.Context) error {
 // repeated Ctrl-C also interrupts kubectl.
 func (c *Client) deletePods(ctx context.Context, namespace string, names []string) error {
 	deleteArgs := slices.Concat([]string{"delete", "pods"}, names)
-	noWaitArgs := slices.Concat(deleteArgs, []string{"--ignore-not-found", "--wait=false"})
+
+	// A kuberc can make kubectl ask first. Without an answer, kubectl deletes nothing and exits with
+	// 0. An explicit flag overrides only that preference, and every supported kubectl has it.
+	noWaitArgs := slices.Concat(deleteArgs, []string{"--ignore-not-found", "--wait=false", "--interactive=false"})
 
 	var err error
 	for range deleteAttempts {
