@@ -40,6 +40,7 @@ var maySearchMessages = map[string]string{
 	// These files search for a value that they would print, so any wording works.
 	"cmd/internal/command/cli/usage_errors.go":           "the errors of cobra, and a flag's value in an error",
 	"diagnose/health/internal/logfindings/server_log.go": "does not repeat the time in Kafka's message",
+	"cmd/internal/dropin/hints.go":                       "prints a hint only if the tool has its flags",
 	"internal/finding/fix.go":                            "does not repeat a warning",
 	"access/source/pods.go":                              "does not repeat the name of a pod",
 	"validate/rules/refusal.go":                          "does not repeat a key",

@@ -146,6 +146,9 @@ func (inv *invocation) runCommand() int {
 	exit, isExit := errors.AsType[*cli.ExitError](err)
 	isAlreadyPrinted := isExit && exit.Err == nil
 	if !isAlreadyPrinted {
+		if hintsAtOwnFlags(cmd, err) {
+			err = withHint(err)
+		}
 		fmt.Fprintln(inv.Err, cli.MaskArguments(err.Error(), inv.args))
 	}
 	return exitFailure

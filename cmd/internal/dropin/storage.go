@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/formatting"
 	"github.com/kraftctl/kraftctl/cmd/internal/dropin/compat"
 	"github.com/kraftctl/kraftctl/format"
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -119,17 +118,6 @@ func (inv *invocation) newPlan(req format.Request, file *source.ConfigFile) (*fo
 		return nil, err
 	}
 	return format.NewPlan(req)
-}
-
-// withHint appends the details and the hint of err to its message. A drop-in otherwise omits
-// them, because most hints name flags and commands of kraftctl.
-func withHint(err error) error {
-	explained, ok := errors.AsType[*fault.Error](err)
-	if !ok {
-		return err
-	}
-	lines := append(slices.Clone(explained.Details), "hint: "+explained.Hint)
-	return fmt.Errorf("%w\n  %s", err, strings.Join(lines, "\n  "))
 }
 
 // randomUUIDCommand returns the subcommand random-uuid.

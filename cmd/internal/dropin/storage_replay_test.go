@@ -113,6 +113,21 @@ func (c *storageCase) replay(t *testing.T, dir string) {
 		c.checkSuccess(t, dir, got)
 	} else {
 		c.checkFailure(t, dir, got)
+		c.checkAdvisedFlags(t, got.Stderr)
+	}
+}
+
+// kafkaAdvice matches the part of a message in which Kafka's tool advises flags.
+var kafkaAdvice = regexp.MustCompile(`(Use|you must specify one of the following:) --.*`)
+
+// checkAdvisedFlags checks that stderr names each flag that the real tool has advised.
+func (c *storageCase) checkAdvisedFlags(t *testing.T, stderr string) {
+	t.Helper()
+	advice := kafkaAdvice.FindString(c.Expected.Stderr)
+	for _, flag := range regexp.MustCompile(`--[a-z-]+`).FindAllString(advice, -1) {
+		if !strings.Contains(stderr, flag) {
+			t.Errorf("kafka-storage %q printed %q, want the flag %s as in %q", c.Args, stderr, flag, advice)
+		}
 	}
 }
 
