@@ -93,8 +93,8 @@ func TestImageModel(t *testing.T) {
 
 		{name: "ignored cluster ID", edits: ownDir, rule: "container-exits", fix: "KAFKA_KRAFT_CLUSTER_ID"},
 		{name: "cluster ID since 4.0", edits: with(ownDir, image, "bitnamilegacy/kafka:4.0.0")},
-		{name: "tested tag", edits: with(dedicated, image, "confluentinc/cp-kafka:8.2.0"), rule: "container-exits"},
-		{name: "untested tag", edits: with(dedicated, image, "confluentinc/cp-kafka:8.2.1")},
+		{name: "defective tag", edits: with(dedicated, image, "confluentinc/cp-kafka:8.2.0"), rule: "container-exits"},
+		{name: "fixed tag", edits: with(dedicated, image, "confluentinc/cp-kafka:8.2.6")},
 
 		{name: "variable overrides file", edits: mounted, file: "node.id=5\nprocess.roles=broker\n"},
 		{name: "placeholder", edits: mounted, file: "broker.rack=${RACK}\n", rule: "unresolved-placeholder"},
