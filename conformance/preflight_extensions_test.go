@@ -66,7 +66,9 @@ func TestStartUpOnExtensions(t *testing.T) {
 			}
 
 			verified := runCommand(t, n.dir, kraftctl(t), "inspect", "verify", n.logDir)
-			if verified.code != 0 || !strings.Contains(verified.stdout, "skipped unknown") {
+			hasNote := strings.Contains(verified.stdout, "skipped unknown") ||
+				strings.Contains(verified.stdout, "newer than this kraftctl")
+			if verified.code != 0 || !hasNote {
 				t.Errorf("inspect verify: want exit code 0 and a note about the record, got %v", verified)
 			}
 			predicted := runCommand(t, n.dir, kraftctl(t), "preflight", n.logDir, "--kafka-version", "4.3")

@@ -75,7 +75,7 @@ func replaySpan(log *metalog.Log, span metalog.Span, opts replayOptions) (*repla
 			result.noteShutdownDepartures(builder.Image(), change)
 		}
 		builder.Step(step)
-		if result.fatal == nil && step.IsUnknown() {
+		if result.fatal == nil && (step.IsUnknown() || step.HasNewerVersion()) {
 			result.noteUnknownRecord(step.Offset, builder.Image())
 		}
 
@@ -101,9 +101,11 @@ func (r *replayed) noteProblem(p image.Problem) {
 }
 
 // noteUnknownRecord sets r.fatal for the first unknown record, after which the metadata is state.
+// A newer version counts even if it can be decoded, because the seed would lack what is new in it.
 func (r *replayed) noteUnknownRecord(offset int64, state *image.Image) {
 	if r.fatal == nil { // an earlier partition change may just have turned out to be fatal
-		r.fatal = &fatalRecord{offset: offset, message: state.Extensions.Records().String(), isUnknown: true}
+		unknown := state.Extensions.Only(metalog.UnknownType, metalog.UnknownVersion, metalog.NewerVersion)
+		r.fatal = &fatalRecord{offset: offset, message: unknown.String(), isUnknown: true}
 	}
 }
 

@@ -16,8 +16,10 @@ import (
 var (
 	dynamicQuorumEdits = []string{"VOTERS: 1@", "BOOTSTRAP_SERVERS: "}
 	controllerEdits    = []string{"broker,", "", "PLAINTEXT://:9092,", "", "KAFKA_ADVERTISED", "#"}
-	advertisingEdits   = []string{"broker,", "", "PLAINTEXT://:9092,", "", "PLAINTEXT://kafka:9092", "CONTROLLER://k:9093"}
-	derivingEdits      = []string{",controller", "", "KAFKA_LISTENERS", "#", "KAFKA_NODE_ID: 1", "KAFKA_NODE_ID: 2"}
+	advertisingEdits   = []string{
+		"broker,", "", "PLAINTEXT://:9092,", "", "PLAINTEXT://kafka:9092", "CONTROLLER://kafka:9093",
+	}
+	derivingEdits = []string{",controller", "", "KAFKA_LISTENERS", "#", "KAFKA_NODE_ID: 1", "KAFKA_NODE_ID: 2"}
 )
 
 func withVariable(edits []string, variable string) []string {

@@ -303,6 +303,19 @@ func (p *Pass) SkipWithFix(what, because string, fix finding.Fix) {
 	p.SkipItem(finding.Skipped{What: what, Because: because, Fix: fix})
 }
 
+// MetadataFor returns the best metadata that is known for the start of n: p.Metadata, or else the
+// node's own copy, or else an empty image.
+func (p *Pass) MetadataFor(n *Node) *image.Image {
+	switch {
+	case p.Metadata != nil:
+		return p.Metadata
+	case n.Log.State != nil && n.Log.State.Image != nil:
+		return n.Log.State.Image
+	default:
+		return image.New()
+	}
+}
+
 // HasStatedVersion reports whether p.Version was passed or detected, and is not a guess.
 func (p *Pass) HasStatedVersion() bool {
 	return p.Cluster.Version.Certainty == facts.Observed || p.Cluster.Intent.HasVersion

@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/diagnose/check/verdict"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -44,6 +45,9 @@ type Report struct {
 
 	// HasFutureMetadata is true if a node's outcome holds only for a Kafka that is newer than kraftctl.
 	HasFutureMetadata bool `json:"-"`
+
+	// UnreadRecords are the records that kraftctl cannot read in the metadata that the nodes would start with.
+	UnreadRecords metalog.Extensions `json:"-"`
 
 	// NeedsSecondLook is true if a finding may be a change in progress; see [Pass.SecondLook].
 	NeedsSecondLook bool `json:"-"`
@@ -85,6 +89,7 @@ func Merge(reports []*Report) *Report {
 			merged.Nodes = append(merged.Nodes, n)
 		}
 		merged.HasFutureMetadata = merged.HasFutureMetadata || report.HasFutureMetadata
+		merged.UnreadRecords.Include(report.UnreadRecords)
 		findings := finding.ApplyProhibitions(report.Findings, report.Preconditions...)
 		merged.Findings = append(merged.Findings, findings...)
 		for _, skipped := range report.NotChecked {

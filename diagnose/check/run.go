@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Run simulates the start of the nodes, and then runs the health checks and the guards. It does not
@@ -216,7 +215,7 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (facts.Certainty, facts.Reas
 		if reason, isPending := AwaitsMigration(metadata); isPending {
 			return facts.Unknown, reason
 		}
-		if reason, isInvalid := invalidatedBy(metadata.Extensions, c); isInvalid {
+		if reason, isInvalid := invalidatedBy(metadata, c); isInvalid {
 			return facts.Unknown, reason
 		}
 		if p.Cluster.BrokerView != nil {
@@ -252,7 +251,7 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (facts.Certainty, facts.Reas
 		return facts.Unknown, facts.Reason{Cause: facts.NotCollected}
 	}
 
-	if reason, isInvalid := invalidatedBy(p.Metadata.Extensions, c); isInvalid {
+	if reason, isInvalid := invalidatedBy(p.Metadata, c); isInvalid {
 		return facts.Unknown, reason
 	}
 	if need == CurrentMetadata && p.MetadataSource == FromOwnCopy {
@@ -265,21 +264,6 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (facts.Certainty, facts.Reas
 // runs without it.
 func (p *Pass) ObservedMetadataCertainty() (facts.Certainty, facts.Reason) {
 	return p.metadataCertainty(&Check{Metadata: ObservedMetadata}, nil)
-}
-
-// invalidatedBy reports whether a check cannot rely on metadata that has the extensions, and why.
-func invalidatedBy(extensions metalog.Extensions, c *Check) (reason facts.Reason, isInvalid bool) {
-	switch {
-	case extensions.Has(metalog.UnknownVersion):
-		reason.Subject = "everything that depends on the cluster metadata"
-	case extensions.Has(metalog.UnknownType) && c.Needs.Has(facts.KindReplicas):
-		reason.Subject = "whether the replicas match the cluster metadata"
-	default:
-		return facts.Reason{}, false
-	}
-	reason.Cause = facts.NotAvailable
-	reason.Message = "the metadata log has " + extensions.Records().String()
-	return reason, true
 }
 
 // whyMetadataIsUnobserved returns why [Pass.ObservedMetadata] has no result.
@@ -321,6 +305,7 @@ func (p *Pass) buildReport() *Report {
 	})
 
 	for _, n := range p.Nodes {
+		report.UnreadRecords.Include(p.MetadataFor(n).UnreadRecords())
 		if slices.ContainsFunc(n.Log.Survey.Obstacles, survey.Obstacle.IsFromFuture) {
 			report.HasFutureMetadata = true
 		}

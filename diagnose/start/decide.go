@@ -77,7 +77,7 @@ var checkFailed = finding.Register(finding.Rule{
 	Slug:     "check-failed",
 	Severity: finding.Error,
 	What: "'kraftctl ensure' could not run a check that protects against data loss, because of a read error, " +
-		"missing permissions or a bug in kraftctl.",
+		"missing permissions, metadata records that are newer than kraftctl, or a bug in kraftctl.",
 	Why: "kraftctl cannot rule out that starting the node will lose data. It lets the node start only if all log " +
 		"directories belong to the node, the metadata log exists, and no recovery is in progress.",
 	Fix: "Fix the reported error, then run the command again.",

@@ -104,6 +104,7 @@ var replicaChecks = check.List{
 	network.BrokerAuthenticationCheck,
 	network.FollowerAuthorizationCheck,
 	storage.EmptyDiskCheck,
+	unreadRecordsCheck,
 	partitions.LastReplicasCheck,
 	replicas.LeaderEpochsCheck,
 	partitions.UnreportedMovesCheck,

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/conditions"
 	"github.com/kraftctl/kraftctl/diagnose/check/nodestate"
 	"github.com/kraftctl/kraftctl/diagnose/check/verdict"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -250,6 +251,9 @@ func (s *Summary) addMetadata(metadata *image.Image) {
 	}
 	s.Partitions = counts
 	s.MetadataVersion = metadata.MetadataVersionName()
+	if note := distribution.NewerNote(metadata.Extensions); note != "" {
+		s.Notes = append(s.Notes, note)
+	}
 }
 
 // Abnormal formats the counts of the abnormal partitions, as in "0 offline, 6 under-replicated".

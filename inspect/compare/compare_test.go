@@ -233,6 +233,7 @@ func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
 		unknownVersion = 9
 	)
 	credential[versionIndex] = unknownVersion
+	credential = append(credential, 0) // a version with the same layout would be decoded
 
 	// The report prints a batch only if it differs, so each log adds another topic to it.
 	var logs []*metalog.Log

@@ -64,9 +64,24 @@ func CheckDisklessTopics(source string, topics []string) error {
 // SkipNote returns the clause with which a command reports which of extensions it has left out, or
 // "" if it has understood everything.
 func SkipNote(extensions metalog.Extensions) string {
-	skipped := extensions.Skipped()
-	if len(skipped) == 0 {
+	newer := NewerNote(extensions)
+	skipped := extensions.Only(metalog.UnknownField, metalog.UnknownType, metalog.UnknownVersion)
+	switch {
+	case len(skipped) == 0:
+		return newer
+	case newer != "":
+		return newer + ", and skipped " + skipped.String()
+	default:
+		return "skipped " + skipped.String() + ", which a fork or a newer Kafka version may have written"
+	}
+}
+
+// NewerNote returns the clause with which a command reports the newer record versions that it has
+// decoded, or "" if extensions has none.
+func NewerNote(extensions metalog.Extensions) string {
+	newer := extensions.Only(metalog.NewerVersion)
+	if len(newer) == 0 {
 		return ""
 	}
-	return "skipped " + skipped.String() + ", which a fork or a newer Kafka version may have written"
+	return "the metadata log is newer than this kraftctl, which read only the known fields of " + newer.String()
 }

@@ -189,6 +189,9 @@ func TestRawSecrets(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			encoded := metadata.AppendFramed(nil, test.rec, 0)
 			encoded[test.position] = test.value
+			if test.value == newerVersion {
+				encoded = append(encoded, 0) // a version with the same layout would be decoded
+			}
 			view := recordView{batch: &metalog.Batch{File: &metalog.File{}}, rec: &record.Record{Value: encoded}}
 			view.identify()
 			view.decode()

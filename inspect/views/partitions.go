@@ -18,6 +18,7 @@ import (
 // have a matching partition.
 func topicRows(img *image.Image, f *Filter, add func(...any)) {
 	var p image.Partition // declared here so that it is not allocated for each partition
+	isStateKnown := len(img.HiddenChanges()) == 0
 	for _, topic := range selector.NewTopic(f.Topic).In(img) {
 		var counts image.PartitionCounts
 		minReplicas := math.MaxInt
@@ -39,7 +40,8 @@ func topicRows(img *image.Image, f *Filter, add func(...any)) {
 		}
 		configs := len(img.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}])
 		add(topic.Name, topic.ID.String(), counts.All, replication,
-			counts.Offline, counts.UnderReplicated, counts.Reassigning, configs)
+			cellIf(counts.Offline, isStateKnown), cellIf(counts.UnderReplicated, isStateKnown),
+			cellIf(counts.Reassigning, isStateKnown), configs)
 	}
 }
 
@@ -50,6 +52,7 @@ func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 	const columns = 14
 	var p image.Partition
 	row := make([]any, columns)
+	isStateKnown := len(img.HiddenChanges()) == 0
 
 	for _, topic := range selector.NewTopic(f.Topic).In(img) {
 		row[0] = topic.Name
@@ -60,7 +63,7 @@ func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 			from, to, catchingUp := reassignmentCells(&p)
 			copy(row[1:], []any{
 				p.ID, cellIf(p.Leader, !p.Offline()), p.LeaderEpoch,
-				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, f.partitionState(topic.Name, &p),
+				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, f.partitionState(topic.Name, &p, isStateKnown),
 				from, to, catchingUp, cellIf(&p.Directories, p.HasDirectories()),
 			})
 			add(row...)
@@ -68,10 +71,14 @@ func partitionRows(img *image.Image, f *Filter, add func(...any)) {
 	}
 }
 
-// partitionState returns the abnormal conditions of p, or "ok". The result is a string in an
-// interface, so that the usual constant result needs no allocation.
-func (f *Filter) partitionState(topic string, p *image.Partition) any {
+// partitionState returns the abnormal conditions of p, or "ok". They follow "unknown" if a record
+// that kraftctl cannot read may have changed p. The result is a string in an interface, so that the
+// usual constant result needs no allocation.
+func (f *Filter) partitionState(topic string, p *image.Partition, isKnown bool) any {
 	var state []string
+	if !isKnown {
+		state = append(state, "unknown")
+	}
 	for i := range PartitionConditions {
 		if f.hasCondition(&PartitionConditions[i], topic, p) {
 			state = append(state, PartitionConditions[i].Name)

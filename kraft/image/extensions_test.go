@@ -60,6 +60,16 @@ func TestExtensions(t *testing.T) {
 			want: "unknown record type 501 (at offset 0)",
 		},
 		{
+			name: "newer version",
+			node: lab.NewNode(1).Append(epoch, topic).AppendVersion(epoch, 9, plain),
+			want: "version 9 of PARTITION_RECORD (at offset 1)",
+		},
+		{
+			name: "unknown record that may end a transaction",
+			node: lab.NewNode(1).Append(epoch, &metadata.BeginTransactionRecord{}, &metadata.Unknown{Key: 501}),
+			want: "unknown record type 501 (at offset 1)",
+		},
+		{
 			name: "control record",
 			node: lab.NewNode(1).Control(epoch, &metadata.UnknownControl{Number: 99}),
 			want: "unknown control record type 99 (at offset 0)",

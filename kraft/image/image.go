@@ -86,6 +86,32 @@ func (img *Image) IsIncomplete() bool {
 	return img.Extensions.Has(metalog.UnknownType, metalog.UnknownVersion)
 }
 
+// UnreadRecords returns the skipped records that a newer Kafka version may have written. It omits
+// the record types of a recognized distribution.
+func (img *Image) UnreadRecords() metalog.Extensions {
+	if _, isOther := metalog.DistributionOf(img.Features); isOther {
+		return img.Extensions.Only(metalog.UnknownVersion)
+	}
+	return img.Extensions.Records()
+}
+
+// clientRecords are the types that affect only what clients may do.
+var clientRecords = []metadata.Record{
+	(*metadata.AccessControlEntryRecord)(nil), (*metadata.RemoveAccessControlEntryRecord)(nil),
+	(*metadata.UserScramCredentialRecord)(nil), (*metadata.RemoveUserScramCredentialRecord)(nil),
+	(*metadata.DelegationTokenRecord)(nil), (*metadata.RemoveDelegationTokenRecord)(nil),
+	(*metadata.ClientQuotaRecord)(nil), (*metadata.ProducerIdsRecord)(nil),
+}
+
+// HiddenChanges returns the [Image.UnreadRecords] that may have changed a node, a partition or a
+// configuration. Unless the result is empty, the image proves nothing about any of those.
+func (img *Image) HiddenChanges() metalog.Extensions {
+	return slices.DeleteFunc(img.UnreadRecords(), func(e metalog.Extension) bool {
+		hasType := func(r metadata.Record) bool { return e.Type == metalog.RecordType{Number: r.APIKey()} }
+		return slices.ContainsFunc(clientRecords, hasType)
+	})
+}
+
 // MetadataVersionName returns the name of the finalized metadata.version, or its level if no
 // known Kafka version has that level. It returns "" if the feature is not finalized.
 func (img *Image) MetadataVersionName() string {

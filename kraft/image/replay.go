@@ -157,7 +157,9 @@ func (b *Builder) Finish() { b.finish(true) }
 func (b *Builder) finish(isEndOfLog bool) {
 	b.applyPendingChanges()
 	b.reportUnregisteredLevels()
-	if b.inTransaction && isEndOfLog {
+
+	// An unknown record may have ended the transaction.
+	if b.inTransaction && isEndOfLog && !b.img.IsIncomplete() {
 		// Problems take their offset from the current record.
 		b.current = &metalog.Record{Offset: b.transactionStart}
 		b.reportSkipped(UnfinishedTransaction, "",

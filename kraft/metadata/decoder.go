@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 
@@ -11,11 +12,12 @@ import (
 // call and aliases the input. The zero value is ready to use. A Decoder is not safe for
 // concurrent use.
 type Decoder struct {
-	// AnyVersion decodes a record of an unknown version with the highest known schema, as
-	// kafka-dump-log does, instead of returning [Unknown].
+	// AnyVersion treats a record of an unknown version as kafka-dump-log does: it is never
+	// [Unknown], and is an error if it has a nested structure or does not fit the highest schema.
 	AnyVersion bool
 
-	rd wire.Reader // reads the value that is being decoded
+	rd        wire.Reader // reads the value that is being decoded
+	reencoded []byte      // the buffer of decodeNewerVersion
 
 	// One reusable value for each type.
 	records        [len(types)]Record
@@ -25,8 +27,11 @@ type Decoder struct {
 }
 
 // Decode decodes the value of a metadata record into a new record, and returns the
-// version that it was written with. An unknown type or version yields [*Unknown]. The
-// record's strings and byte slices alias value.
+// version that it was written with. The record's strings and byte slices alias value.
+//
+// Most new versions only add tagged fields. A version above [Type.Highest] is therefore decoded
+// with the highest schema if its bytes fit that schema exactly. Otherwise it yields [*Unknown], as
+// an unknown type does.
 //
 // Decode fails if value is malformed or has bytes after the record. If the header is
 // unreadable or has another frame version, the error is a [*HeaderError].
@@ -48,6 +53,12 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 		return nil, 0, err
 	}
 
+	if t, isKnown := TypeOf(key); isKnown && version > t.Highest() && !d.AnyVersion {
+		if rec, fits := d.decodeNewerVersion(t); fits {
+			return rec, version, nil
+		}
+	}
+
 	rec, schemaVersion := d.prepareRecord(key, version)
 	rec.decode(&d.rd, schemaVersion)
 
@@ -60,6 +71,26 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 			d.rd.Pos(), n, types[key].Name, version)
 	}
 	return rec, version, nil
+}
+
+// decodeNewerVersion decodes the rest of the value with the highest schema of t, and reports whether
+// the bytes fit exactly. If they do not, it consumes nothing.
+func (d *Decoder) decodeNewerVersion(t *Type) (rec Record, fits bool) {
+	start := d.rd
+	body := d.rd.Peek()
+	rec, highest := d.prepareRecord(t.APIKey, t.Highest())
+	rec.decode(&d.rd, highest)
+
+	// A new ordinary field shifts the later bytes, which can still decode by chance, because Kafka's
+	// readers ignore the size and the order of tagged fields. Its writers produce only one encoding.
+	if d.rd.Err() == nil {
+		d.reencoded = rec.Append(d.reencoded[:0], highest)
+		if bytes.Equal(d.reencoded, body) {
+			return rec, true
+		}
+	}
+	d.rd = start
+	return nil, false
 }
 
 // UnknownTags returns the numbers of the unknown tagged fields in the record that was decoded

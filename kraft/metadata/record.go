@@ -112,7 +112,8 @@ func AppendDump(dst []byte, rec Record, version int16) []byte {
 	return append(dst, '}')
 }
 
-// Unknown is a metadata record whose type or version this package does not know.
+// Unknown is a metadata record of an unknown type, or of an unknown version that does not fit the
+// highest known schema.
 type Unknown struct {
 	Key     int16  // the API key
 	Version int16  // the version it was written at

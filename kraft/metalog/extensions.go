@@ -22,12 +22,15 @@ const (
 	// UnknownType is a metadata or control record of an unknown type. Its writer may keep
 	// topic records elsewhere than the other records suggest.
 	UnknownType
-	// UnknownVersion is a record of a known type with an unknown version. The change that it
-	// makes is missing from a replayed state.
+	// UnknownVersion is a record of a known type with an unknown version and layout. The change
+	// that it makes is missing from a replayed state.
 	UnknownVersion
 	// DistributionFeature is a record about a feature that only another distribution has. The
 	// feature may have been removed since; see [Log.Distribution].
 	DistributionFeature
+	// NewerVersion is a record of an unknown version that fits the highest known schema of its
+	// type, and was decoded with that schema. Its new tagged fields are of the kind UnknownField.
+	NewerVersion
 )
 
 // IsUnknown reports whether r is an extension of the kind [UnknownType] or [UnknownVersion].
@@ -35,6 +38,15 @@ func (r *Record) IsUnknown() bool {
 	_, isUnknownRecord := r.Record.(*metadata.Unknown)
 	_, isUnknownControl := r.Control.(*metadata.UnknownControl)
 	return isUnknownRecord || isUnknownControl
+}
+
+// HasNewerVersion reports whether r is an extension of the kind [NewerVersion].
+func (r *Record) HasNewerVersion() bool {
+	if r.Record == nil || r.IsUnknown() {
+		return false
+	}
+	t, isKnown := metadata.TypeOf(r.Record.APIKey())
+	return isKnown && r.Version > t.Highest()
 }
 
 // An Extension is something in a batch with a valid checksum that no Apache Kafka version known
@@ -73,12 +85,16 @@ func (e Extension) name() string {
 		return "a feature of another distribution"
 	case e.Number == manyOthers && e.Kind == UnknownField:
 		return "other unknown tagged fields"
+	case e.Number == manyOthers && e.Kind == NewerVersion:
+		return "newer versions of other records"
 	case e.Number == manyOthers:
 		return "other unknown records"
 	case e.Kind == UnknownField:
 		return fmt.Sprintf("unknown tagged field %d of %s", e.Number, e.Type)
 	case e.Kind == UnknownVersion:
 		return fmt.Sprintf("unknown version %d of %s", e.Number, e.Type)
+	case e.Kind == NewerVersion:
+		return fmt.Sprintf("version %d of %s", e.Number, e.Type)
 	case e.Type.Control:
 		return fmt.Sprintf("unknown control record type %d", e.Type.Number)
 	default:
@@ -92,6 +108,9 @@ type Extensions []Extension
 
 // Add adds the extensions in a record that was decoded without an error.
 func (x *Extensions) Add(r *Record) {
+	if r.HasNewerVersion() {
+		x.addAt(r, Extension{Kind: NewerVersion, Type: RecordType{Number: r.Record.APIKey()}, Number: int64(r.Version)})
+	}
 	if len(r.UnknownTags) > 0 {
 		x.addFields(r)
 	}
@@ -187,8 +206,10 @@ func (x Extensions) Only(kinds ...ExtensionKind) Extensions {
 // later record that seems to contradict that state proves nothing.
 func (x Extensions) Records() Extensions { return x.Only(UnknownType, UnknownVersion) }
 
-// Skipped returns the records and fields that a reader leaves out.
-func (x Extensions) Skipped() Extensions { return x.Only(UnknownField, UnknownType, UnknownVersion) }
+// Skipped returns the records and fields that a reader leaves out, or may not fully understand.
+func (x Extensions) Skipped() Extensions {
+	return x.Only(NewerVersion, UnknownField, UnknownType, UnknownVersion)
+}
 
 // String lists the extensions in a phrase.
 func (x Extensions) String() string { return text.And(text.Strings(x)) }

@@ -53,8 +53,9 @@ func (t *Transactions) Take(r *Record, apply func(*Step) bool) bool {
 		t.step.Dropped, t.step.Misplaced = t.abort()
 
 	default:
-		// Control records and skipped records are not part of a transaction.
-		if t.open && r.Record != nil {
+		// Control records and skipped records are not part of a transaction. An unknown record may be
+		// the one that ends the transaction, so it must not be held back until that end.
+		if t.open && r.Record != nil && !r.IsUnknown() {
 			t.buffered = append(t.buffered, r.detach())
 			return true
 		}

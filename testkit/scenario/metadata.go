@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // metadataJSON is the part of an image that checks use. It omits delegation tokens,
@@ -35,6 +36,9 @@ type metadataJSON struct {
 	ACLs map[clusterid.ID]image.ACL `json:"acls"`
 	// Users is keyed by name, and then by the number of the SCRAM mechanism.
 	Users map[string]map[int8]credentialJSON `json:"users"`
+
+	// UnknownRecordTypes are the API keys of the records that the replay has skipped.
+	UnknownRecordTypes []int16 `json:"unknownRecordTypes,omitempty"`
 }
 
 type provenanceJSON struct {
@@ -124,6 +128,9 @@ func decodeMetadata(t testing.TB, value any) *facts.Metadata {
 	state.KRaftVersion = encoded.KRaftVersion
 	state.Migration = encoded.Migration
 	maps.Copy(state.Features, encoded.Features)
+	for _, key := range encoded.UnknownRecordTypes {
+		state.Extensions.Merge(metalog.Extension{Kind: metalog.UnknownType, Type: metalog.RecordType{Number: key}})
+	}
 
 	state.Voters = convertValues(encoded.Voters, decodeVoter)
 	state.Brokers = convertValues(encoded.Brokers, decodeBroker)

@@ -134,6 +134,10 @@ const (
 	// [distribution.Error].
 	OtherDistribution Cause = "other-distribution"
 
+	// UnreadRecords means that the metadata log has records that kraftctl cannot read; see
+	// [UnreadRecordsReason].
+	UnreadRecords Cause = "unread-records"
+
 	// NotAvailable means that Kafka may have access to something that kraftctl lacks,
 	// such as a secret that only Kafka's container mounts.
 	NotAvailable Cause = "not-available"
@@ -167,7 +171,9 @@ func (r Reason) Skipped(what string) finding.Skipped {
 // IsFailure reports whether a request or a read has failed. It is false for a request that Kafka
 // denies or does not support, and for a fact that is not available from here.
 func (r Reason) IsFailure() bool {
-	failures := []Cause{NoAnswer, ConnectionClosed, TimedOut, PermissionDenied, LocalError, InternalError}
+	failures := []Cause{
+		NoAnswer, ConnectionClosed, TimedOut, PermissionDenied, LocalError, InternalError, UnreadRecords,
+	}
 	return slices.Contains(failures, r.Cause)
 }
 

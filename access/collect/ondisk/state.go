@@ -68,6 +68,8 @@ func loadState(disks *Disks) facts.Fact[facts.StoredMetadata] {
 		return facts.NotKnown[facts.StoredMetadata](facts.Reason{Cause: facts.LocalError, Message: damage.Describe()})
 	case !state.Known():
 		return facts.NotKnown[facts.StoredMetadata](state.Reason)
+	case len(state.Value.HiddenChanges()) > 0:
+		return facts.NotKnown[facts.StoredMetadata](facts.UnreadRecordsReason(state.Value.HiddenChanges()))
 	case state.Value.Provenance.Timestamp <= 0: // only the records that formatting wrote
 		return facts.NotKnown[facts.StoredMetadata](facts.NoStoredRecords)
 	}

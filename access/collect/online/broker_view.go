@@ -171,8 +171,8 @@ func (q *Querier) AddBrokerViews(clusters []*Cluster) []*Cluster {
 // must not conceal that the log was read and turned out to be unusable.
 func (r *Route) canUseBrokerView() bool {
 	failure := r.MetadataFailure
-	isLogUnusable := failure != nil &&
-		(failure.Cause == facts.CorruptMetadata || failure.Cause == facts.OtherDistribution)
+	unusable := []facts.Cause{facts.CorruptMetadata, facts.OtherDistribution, facts.UnreadRecords}
+	isLogUnusable := failure != nil && slices.Contains(unusable, failure.Cause)
 	return r.Address != "" && r.broker != "" && !isLogUnusable && r.Status.Reason.Cause != facts.ConnectionClosed
 }
 

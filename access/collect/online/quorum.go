@@ -232,9 +232,13 @@ func findBrokerListeners(ctx context.Context, conn *kafka.Cluster, servers []str
 func fetchMetadata(connector Connector, options kafka.Options) facts.Fact[*facts.Metadata] {
 	state, err := connector.ClusterState(options)
 	if err == nil {
-		return facts.Gather(func() (*facts.Metadata, error) {
-			return &facts.Metadata{Image: state}, distribution.CheckFeatures("the cluster", state.Features)
-		})
+		if err := distribution.CheckFeatures("the cluster", state.Features); err != nil {
+			return facts.NotKnown[*facts.Metadata](facts.FileErrorReason(err))
+		}
+		if hidden := state.HiddenChanges(); len(hidden) > 0 {
+			return facts.NotKnown[*facts.Metadata](facts.UnreadRecordsReason(hidden))
+		}
+		return facts.Observe(&facts.Metadata{Image: state})
 	}
 
 	damage, isDamaged := errors.AsType[*kafka.DamageError](err)

@@ -18,7 +18,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Running are required for calling a running cluster healthy.
@@ -146,9 +145,11 @@ func provedByMetadata(p *check.Pass, conditionType verdict.Type) verdict.Conditi
 		if reason, isPending := check.AwaitsMigration(metadata); isPending {
 			c.Doubt(what, reason)
 		}
-		// Of all extensions, only these can hide a change to a broker or partition.
-		if skipped := metadata.Extensions.Only(metalog.UnknownVersion); len(skipped) > 0 {
-			c.Doubt("some metadata changes", facts.Reason{Message: distribution.SkipNote(skipped)})
+		if hidden := metadata.HiddenChanges(); len(hidden) > 0 {
+			c.Doubt(what, facts.UnreadRecordsReason(hidden))
+		}
+		if note := distribution.NewerNote(metadata.Extensions); note != "" {
+			p.Skip(check.NewerMetadataSubject, note)
 		}
 	}
 	for _, gap := range p.Cluster.BrokerView.Doubts() {

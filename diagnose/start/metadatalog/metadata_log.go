@@ -78,7 +78,7 @@ func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 
 	if obstacle, found := sliceutil.Find(surveyed.Obstacles, survey.Obstacle.IsFromFuture); found && !exits {
 		f := loadrules.Describe(surveyed, obstacle)
-		p.SkipWithFix("the new features in the metadata log", f.Message, f.Fix)
+		p.SkipWithFix(check.NewerMetadataSubject, f.Message, f.Fix)
 	}
 	for obstacle, f := range loadrules.Findings(surveyed) {
 		switch {

@@ -48,6 +48,11 @@ func checkUnlistedReplicas(p *check.Pass, n *check.Node) {
 		return
 	}
 
+	// The replicas may be listed in records that kraftctl cannot read.
+	if !infer.HasIncompleteLog(n) && len(n.Log.State.HiddenChanges()) > 0 {
+		return
+	}
+
 	// There is no leader to wait for, and the finding about the lost log has the fix.
 	if _, isLost := advice.FindLostVoters(p); n.LostLog != nil || isLost && p.Predicts(clusterrules.NoLeader) {
 		return

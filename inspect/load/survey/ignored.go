@@ -63,6 +63,9 @@ func (c *surveyor) lacksMetadataVersion() bool {
 	if c.logIsEmpty() || c.prediction.Incomplete {
 		return false
 	}
+	if len(c.prediction.State.HiddenChanges()) > 0 {
+		return false // a record that kraftctl cannot read may set it
+	}
 	return !c.loaded.hasMetadataVersion()
 }
 

@@ -108,7 +108,7 @@ func (s *scanner) checkNewerVersion(r *metalog.Record, typeName string, highest 
 // the release can decode. highest is the newest version of the record's type in that release.
 func readsUnknownVersion(r *metalog.Record, highest int16) bool {
 	t, _ := metadata.TypeOf(r.Record.APIKey())
-	if !r.IsUnknown() || highest != t.Highest() {
+	if !r.HasNewerVersion() || highest != t.Highest() {
 		return false // kraftctl can imitate only the decoder for the newest schema
 	}
 	decoder := metadata.Decoder{AnyVersion: true}

@@ -165,7 +165,23 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	report.MarkNodesWithErrors()
 	report.Warnings = app.Warnings()
 	err = app.Print(report, cli.Text(preflightText(app, report.Report)))
+	if err == nil && dependsOnUnreadRecords(report.Report) {
+		reason := facts.UnreadRecordsReason(report.UnreadRecords)
+		return &cli.ExitError{
+			Code: cli.ExitUsage, Err: errors.New("cannot tell whether the start is safe"),
+			Details: []string{reason.Message}, Hint: reason.Hint,
+		}
+	}
 	return cli.Verdict(err, start.IsSafe(report.Report))
+}
+
+// dependsOnUnreadRecords reports whether only records that kraftctl cannot read keep a report from
+// having a verdict.
+func dependsOnUnreadRecords(report *check.Report) bool {
+	if report.Reaches(finding.Error) || slices.ContainsFunc(report.Findings, start.IsUnsafe) {
+		return false
+	}
+	return len(report.UnreadRecords) > 0
 }
 
 // open opens the arguments. Unlike doctor, preflight fails if one of them cannot be read,
