@@ -28,7 +28,7 @@ func TestNewerVersionIsDecodedOnlyIfItFits(t *testing.T) {
 				t.Fatalf("Decode(%x) = %T, %v; want an unknown record", misfit, got, err)
 			}
 			if !bytes.Equal(metadata.AppendFramed(nil, got, newer), misfit) || len(decoder.UnknownTags()) > 0 {
-				t.Errorf("Decode(%x) = %+v with tags %v, want all bytes and no tags", misfit, got, decoder.UnknownTags())
+				t.Errorf("Decode(%x) = %+v with tags %v, want all bytes, no tags", misfit, got, decoder.UnknownTags())
 			}
 		}
 	}
