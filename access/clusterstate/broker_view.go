@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -76,7 +77,7 @@ func completeVoters(state *online.BrokerState) error {
 }
 
 // AddBrokerView adds to static what the brokers report. l.Broker must not be nil.
-func (l *Loader) AddBrokerView(static *facts.StaticConfigs) {
+func (l *Loader) AddBrokerView(static *topicconfig.StaticConfigs) {
 	// Without the topics' own values, the report must keep stating that it assumes a value.
 	if l.Broker.TopicDefaults == nil {
 		return

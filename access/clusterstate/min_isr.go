@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/online"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/access/source"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -21,7 +22,7 @@ import (
 type WriteCheck struct {
 	state         *image.Image
 	quorum        *quorum.Status // nil unless a broker has described the quorum
-	configs       facts.ConfigResolver
+	configs       topicconfig.Resolver
 	assumesMinISR bool // an answer so far rests on Kafka's default
 }
 
@@ -47,7 +48,7 @@ func (w *WriteCheck) IsUnderMinISR(topic string, p *image.Partition) bool {
 // looks for min.insync.replicas outside the metadata only if a partition needs that value.
 func (l *Loader) NewWriteCheck(img *image.Image) (*WriteCheck, error) {
 	writes := &WriteCheck{state: img}
-	var static facts.StaticConfigs
+	var static topicconfig.StaticConfigs
 	_, configs := source.SplitNodeConfigs([]string{l.Path})
 
 	var err error
@@ -65,7 +66,7 @@ func (l *Loader) NewWriteCheck(img *image.Image) (*WriteCheck, error) {
 	case len(configs) > 0:
 		err = l.configureFromFile(&static, l.Path)
 	}
-	writes.configs = facts.NewConfigResolver(img, static)
+	writes.configs = topicconfig.NewResolver(img, static)
 	return writes, err
 }
 
@@ -77,7 +78,7 @@ func needsStaticMinISR(img *image.Image) bool {
 	if len(img.UncappedBrokers()) > 0 {
 		return true // even a complete ISR can be too small
 	}
-	writes := WriteCheck{state: img, configs: facts.NewConfigResolver(img, facts.StaticConfigs{})}
+	writes := WriteCheck{state: img, configs: topicconfig.NewResolver(img, topicconfig.StaticConfigs{})}
 	for topic, p := range img.Topics.Unsettled() {
 		writes.IsUnderMinISR(topic.Name, &p)
 		if writes.assumesMinISR {
@@ -101,7 +102,7 @@ func (l *Loader) NoteAssumedMinISR(writes *WriteCheck) {
 
 // ReadStaticConfigs returns the static settings of the brokers in img from brokerConfig, which is a
 // file, the address of a running broker, or empty.
-func (l *Loader) ReadStaticConfigs(img *image.Image, brokerConfig string) (static facts.StaticConfigs, err error) {
+func (l *Loader) ReadStaticConfigs(img *image.Image, brokerConfig string) (static topicconfig.StaticConfigs, err error) {
 	if brokerConfig == "" {
 		return static, nil
 	}
@@ -131,7 +132,7 @@ func (l *Loader) ReadStaticConfigs(img *image.Image, brokerConfig string) (stati
 }
 
 // QueryBrokerValues asks the brokers of the cluster at address for the settings that determine
-// the impact of a restart. The result is an argument for [facts.StaticConfigs.UseBrokerValues].
+// the impact of a restart. The result is an argument for [topicconfig.StaticConfigs.UseBrokerValues].
 func QueryBrokerValues(
 	opener *source.Opener, address string, state *image.Image, status *quorum.Status,
 ) (map[int32]map[string]string, error) {
@@ -160,7 +161,7 @@ func DescribeQuorum(opener *source.Opener, address string) (*quorum.Status, erro
 }
 
 // configureFromFile sets the defaults in static to the settings in a server.properties file.
-func (l *Loader) configureFromFile(static *facts.StaticConfigs, name string) error {
+func (l *Loader) configureFromFile(static *topicconfig.StaticConfigs, name string) error {
 	file, err := l.env.Opener.ReadConfig(name)
 	if err != nil {
 		return err

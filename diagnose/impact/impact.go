@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -44,7 +45,7 @@ func (e Effect) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 
 // A Cluster is the input of a prediction.
 type Cluster struct {
-	facts.StaticConfigs
+	topicconfig.StaticConfigs
 
 	// State is the cluster's metadata, including the voters of a static quorum.
 	State *image.Image

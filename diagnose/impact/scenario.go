@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -17,7 +18,7 @@ type scenario struct {
 	cluster *Cluster
 	brokers map[int32]brokerState // states before the nodes in Down stop
 	assumed map[string]bool       // set of entries for Report.Assumed
-	configs facts.ConfigResolver
+	configs topicconfig.Resolver
 }
 
 // brokerState is a registered broker. The zero value is a broker that is not registered.
@@ -43,12 +44,12 @@ func (c *Cluster) brokerStates() map[int32]brokerState {
 
 // newScenario returns an empty scenario in which the nodes in down are stopped.
 func (c *Cluster) newScenario(down ...int32) *scenario {
-	return c.newScenarioWith(c.brokerStates(), facts.NewConfigResolver(c.State, c.StaticConfigs), down...)
+	return c.newScenarioWith(c.brokerStates(), topicconfig.NewResolver(c.State, c.StaticConfigs), down...)
 }
 
 // newScenarioWith is like newScenario, but lets many scenarios share what takes a pass over the brokers.
 func (c *Cluster) newScenarioWith(
-	brokers map[int32]brokerState, configs facts.ConfigResolver, down ...int32,
+	brokers map[int32]brokerState, configs topicconfig.Resolver, down ...int32,
 ) *scenario {
 	return &scenario{
 		cluster: c,

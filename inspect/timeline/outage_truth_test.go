@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -130,7 +130,7 @@ func readTruth(t *testing.T, log *metalog.Log) truth {
 
 func partitionFaults(state *image.Image) map[fault]bool {
 	faults := map[fault]bool{}
-	configs := facts.NewConfigResolver(state, facts.StaticConfigs{})
+	configs := topicconfig.NewResolver(state, topicconfig.StaticConfigs{})
 	for topic, p := range state.Topics.All() {
 		required, isAssumed := configs.MinISR(topic.Name, &p)
 		if p.Offline() {

@@ -47,7 +47,7 @@ func (p *Partition) ReplicationFactor() int { return max(len(p.Replicas)-len(p.A
 // UnderReplicated reports whether a replica is outside the ISR. It ignores replicas that
 // a reassignment is adding.
 //
-// Predictions use ConfigResolver.IsShortOfReplicas in package facts, which counts those replicas
+// Predictions use Resolver.IsShortOfReplicas in package topicconfig, which counts those replicas
 // too.
 func (p *Partition) UnderReplicated() bool {
 	for _, r := range p.Replicas {

@@ -1,189 +1,24 @@
 package facts
 
 import (
-	"cmp"
-	"maps"
-	"slices"
-	"strconv"
-	"strings"
-
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // The topic configs that determine whether a partition is available, and Kafka's defaults for them.
 const (
-	MinISR  = "min.insync.replicas"
-	Unclean = "unclean.leader.election.enable"
+	MinISR  = topicconfig.MinISR
+	Unclean = topicconfig.Unclean
 
-	DefaultMinISR  = "1"
-	DefaultUnclean = "false"
+	DefaultMinISR  = topicconfig.DefaultMinISR
+	DefaultUnclean = topicconfig.DefaultUnclean
 )
-
-// StaticConfigs holds the values of [MinISR] and [Unclean] that are not part of the metadata.
-type StaticConfigs struct {
-	// Defaults holds the values from the brokers' server.properties.
-	Defaults map[string]string
-	// BrokerValues holds the values that running brokers have reported, by node ID. They take
-	// precedence over Defaults.
-	BrokerValues map[int32]map[string]string
-}
-
-// AddDefaults copies values to c.Defaults.
-func (c *StaticConfigs) AddDefaults(values map[string]string) {
-	if c.Defaults == nil {
-		c.Defaults = map[string]string{}
-	}
-	maps.Copy(c.Defaults, values)
-}
-
-// Configure copies the relevant values from a node's configuration to c.Defaults.
-func (c *StaticConfigs) Configure(node *config.Node) {
-	for _, key := range []string{MinISR, Unclean} {
-		if value, ok := node.ExplicitValue(key); ok {
-			c.AddDefaults(map[string]string{key: value})
-		}
-	}
-}
-
-// ConfirmDefaultMinISR records that the brokers use [DefaultMinISR], unless c.Defaults has another value.
-func (c *StaticConfigs) ConfirmDefaultMinISR() {
-	c.AddDefaults(map[string]string{MinISR: cmp.Or(c.Defaults[MinISR], DefaultMinISR)})
-}
-
-// UseBrokerValues sets c.BrokerValues. For the brokers that are not in values, it assumes the
-// highest [MinISR] that any broker has reported.
-func (c *StaticConfigs) UseBrokerValues(values map[int32]map[string]string) {
-	c.BrokerValues = values
-	highest := 0
-	for _, configs := range values {
-		if minISR, err := strconv.Atoi(configs[MinISR]); err == nil && minISR > highest {
-			highest = minISR
-			c.AddDefaults(configs)
-		}
-	}
-}
 
 // LacksMinISR reports whether [MinISR] may come from a broker's server.properties, because the
 // cluster has topics and no cluster-wide dynamic value.
 func LacksMinISR(state *image.Image) bool {
 	_, isSet := state.Configs[image.Resource{Type: image.BrokerConfig}][MinISR]
 	return !isSet && state.Topics.Len() > 0
-}
-
-// A ConfigResolver finds the effective configs of topics.
-type ConfigResolver struct {
-	state  *image.Image
-	static StaticConfigs
-
-	uncapped []int32 // the result of [image.Image.UncappedBrokers]
-
-	// These fields cache the lookups, which would otherwise be repeated per partition.
-	topic     string                     // most recently used topic
-	overrides map[string]string          // configs of that topic
-	inherited map[nodeConfig]configValue // values for topics that do not override them
-}
-
-// A configValue is the effective value of a config.
-type configValue struct {
-	text      string
-	isAssumed bool // nothing sets the config, so text is Kafka's default
-}
-
-// A nodeConfig identifies a config as seen by the node that applies it.
-type nodeConfig struct {
-	key  string
-	node int32
-}
-
-// NewConfigResolver returns a resolver for the topics in state. It does not notice later changes.
-func NewConfigResolver(state *image.Image, static StaticConfigs) ConfigResolver {
-	return ConfigResolver{
-		state:     state,
-		static:    static,
-		uncapped:  state.UncappedBrokers(),
-		inherited: map[nodeConfig]configValue{},
-	}
-}
-
-// MinISR returns the number of in-sync replicas that the partition's leader requires for
-// acks=all. From Kafka 3.7 on, that is at most the number of replicas.
-//
-// The linter has no partitions, and compares the defaults instead.
-func (c *ConfigResolver) MinISR(topic string, p *image.Partition) (required int, isAssumed bool) {
-	value := c.lookUp(topic, MinISR, DefaultMinISR, p.Leader)
-	configured, _ := strconv.Atoi(value.text) // a value that is not a number requires no replicas
-	if slices.Contains(c.uncapped, p.Leader) {
-		return configured, value.isAssumed
-	}
-	return min(configured, len(p.Replicas)), value.isAssumed
-}
-
-// IsShortOfReplicas reports whether the ISR of p lacks a replica, or is complete but below [MinISR].
-// Unlike [image.Partition.UnderReplicated], it counts the replicas that a reassignment is adding,
-// because they can raise the minimum.
-func (c *ConfigResolver) IsShortOfReplicas(topic string, p *image.Partition) bool {
-	if len(p.ISR) < len(p.Replicas) {
-		return true
-	}
-	if len(c.uncapped) == 0 {
-		return false // the usual case, which needs no lookup
-	}
-	required, _ := c.MinISR(topic, p)
-	return len(p.ISR) < required
-}
-
-// AllowsUncleanElection reports whether the active controller, which applies this config,
-// may elect an out-of-sync replica of the topic.
-//
-// A recovery instead finds every place that enables unclean elections, in order to disable them.
-func (c *ConfigResolver) AllowsUncleanElection(topic string) (isAllowed, isAssumed bool) {
-	value := c.lookUp(topic, Unclean, DefaultUnclean, c.state.Leader.ID)
-	return strings.EqualFold(value.text, "true"), value.isAssumed
-}
-
-// Overrides returns the configs that the topic itself sets.
-func (c *ConfigResolver) Overrides(topic string) map[string]string {
-	if topic != c.topic {
-		c.Select(topic, TopicConfigs(c.state, topic))
-	}
-	return c.overrides
-}
-
-// Select caches an earlier result of [ConfigResolver.Overrides] for the following calls.
-func (c *ConfigResolver) Select(topic string, overrides map[string]string) {
-	c.topic = topic
-	c.overrides = overrides
-}
-
-// lookUp returns the effective value of a topic config on the node that applies it.
-func (c *ConfigResolver) lookUp(topic, key, kafkaDefault string, node int32) configValue {
-	if text, ok := c.Overrides(topic)[key]; ok {
-		return configValue{text: text}
-	}
-
-	cacheKey := nodeConfig{key: key, node: node}
-	value, ok := c.inherited[cacheKey]
-	if !ok {
-		value = c.brokerConfig(key, kafkaDefault, node)
-		c.inherited[cacheKey] = value
-	}
-	return value
-}
-
-// brokerConfig returns the first value of key among the node's dynamic configs, the
-// cluster-wide dynamic configs, the [StaticConfigs] and kafkaDefault.
-func (c *ConfigResolver) brokerConfig(key, kafkaDefault string, node int32) configValue {
-	if text, ok := DynamicConfigs(c.state, node).Get(key); ok {
-		return configValue{text: text}
-	}
-	if text, ok := c.static.BrokerValues[node][key]; ok {
-		return configValue{text: text}
-	}
-	if text, ok := c.static.Defaults[key]; ok {
-		return configValue{text: text}
-	}
-	return configValue{text: kafkaDefault, isAssumed: true}
 }
 
 // IsServing reports whether a broker is active, and has its replica of p in an online log directory.

@@ -1,26 +1,17 @@
 package facts
 
 import (
-	"strconv"
-
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
-
-// DynamicConfigs returns the dynamic configs that apply to a broker.
-func DynamicConfigs(state *image.Image, brokerID int32) config.Dynamic {
-	return config.Dynamic{
-		Default: state.Configs[image.Resource{Type: image.BrokerConfig}],
-		Broker:  state.Configs[image.Resource{Type: image.BrokerConfig, Name: strconv.Itoa(int(brokerID))}],
-	}
-}
 
 // ConfigAtStartup returns the configuration that a broker will run with after it has started
 // in a cluster with the given metadata, which must not be nil. It performs no I/O.
 func (n *Node) ConfigAtStartup(state *image.Image) *config.Effective {
 	startup := config.Startup{
 		File:           n.KnownSettings().Verdict,
-		Current:        DynamicConfigs(state, n.Settings().NodeID),
+		Current:        topicconfig.DynamicConfigs(state, n.Settings().NodeID),
 		UnusableStores: map[string]string{},
 	}
 	if n.MetadataLog.Known() {
@@ -43,10 +34,10 @@ func (n *Node) ConfigInEffect(state *image.Image) *config.Effective {
 		return file.WithDynamic(config.Dynamic{})
 	case !file.Node.IsBroker():
 		// Only the cluster-wide defaults apply to a node that is not a broker.
-		return file.WithDynamic(config.Dynamic{Default: DynamicConfigs(state, file.Node.NodeID).Default})
+		return file.WithDynamic(config.Dynamic{Default: topicconfig.DynamicConfigs(state, file.Node.NodeID).Default})
 	case n.Ready:
 		// A running broker may have accepted, step by step, what it would reject at startup.
-		return file.WithDynamic(DynamicConfigs(state, file.Node.NodeID))
+		return file.WithDynamic(topicconfig.DynamicConfigs(state, file.Node.NodeID))
 	default:
 		return n.ConfigAtStartup(state)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -109,7 +110,7 @@ func RetentionDefaults(state *image.Image, brokerID int32, file *config.Node) Re
 		policy = staticRetention(file)
 	}
 
-	dynamic := DynamicConfigs(state, brokerID)
+	dynamic := topicconfig.DynamicConfigs(state, brokerID)
 	return policy.WithBrokerConfigs(dynamic.Default).WithBrokerConfigs(dynamic.Broker)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/kafka"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -21,7 +22,7 @@ func OpenDynamicStores(node *facts.Node, state *image.Image) map[string]facts.Fa
 		return nil
 	}
 
-	dynamic := facts.DynamicConfigs(state, settings.NodeID)
+	dynamic := topicconfig.DynamicConfigs(state, settings.NodeID)
 	var listeners []string
 	for key := range dynamic.Broker {
 		listener := config.TLSListenerOf(key)

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/diagnose/start/configuration"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -142,7 +143,7 @@ func confirmedMismatches(p *check.Pass, broker runningBroker) []mismatch {
 func (b runningBroker) mismatches() []mismatch {
 	var dynamic config.Dynamic
 	if b.metadata != nil {
-		dynamic = facts.DynamicConfigs(b.metadata, b.id)
+		dynamic = topicconfig.DynamicConfigs(b.metadata, b.id)
 	}
 
 	// A rejected key with a listener prefix is missing from the broker's response.

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
 	"github.com/kraftctl/kraftctl/diagnose/check/clusterrules"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer/peering"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/connection"
@@ -123,7 +124,7 @@ func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact fac
 		return
 	}
 
-	dynamic := facts.DynamicConfigs(p.Cluster.NewestMetadata(), n.NodeID)
+	dynamic := topicconfig.DynamicConfigs(p.Cluster.NewestMetadata(), n.NodeID)
 	origin := "dynamic broker configs override the TLS settings of this listener"
 	if location, ok := dynamic.Broker[config.ListenerPrefix(listener)+connection.KeystoreKey]; ok {
 		origin = "the certificate is in the keystore " + advice.ShownValue(connection.KeystoreKey, location) +

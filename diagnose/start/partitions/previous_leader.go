@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -244,11 +245,11 @@ func allowsUncleanElections(p *check.Pass, state *image.Image, topics []string) 
 	if !p.Cluster.LiveMetadata.Known() {
 		return false
 	}
-	var static facts.StaticConfigs
+	var static topicconfig.StaticConfigs
 	if slices.Contains(infer.RunningValues(p, facts.Unclean), "true") {
 		static.AddDefaults(map[string]string{facts.Unclean: "true"})
 	}
-	configs := facts.NewConfigResolver(state, static)
+	configs := topicconfig.NewResolver(state, static)
 	return slices.ContainsFunc(topics, func(topic string) bool {
 		isAllowed, _ := configs.AllowsUncleanElection(topic)
 		return isAllowed

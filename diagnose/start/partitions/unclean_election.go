@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/diagnose/check"
 	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -20,21 +21,21 @@ import (
 // electionConfigs returns the resolver that tells which topics allow unclean elections. The default comes
 // from the file of whichever controller leads, so it counts if any node has it. It also counts if the
 // active controller has failed to report its value.
-func electionConfigs(p *check.Pass) facts.ConfigResolver {
+func electionConfigs(p *check.Pass) topicconfig.Resolver {
 	leader := p.Cluster.LeaderElectsUncleanly
 	isEnabledInFile := slices.ContainsFunc(p.GivenNodes, func(n *check.Node) bool { return n.Bool(facts.Unclean) })
 
-	var static facts.StaticConfigs
+	var static topicconfig.StaticConfigs
 	if isEnabledInFile || leader.Value || leader.Reason.IsFailure() {
 		static.AddDefaults(map[string]string{facts.Unclean: "true"})
 	}
-	return facts.NewConfigResolver(p.Metadata, static)
+	return topicconfig.NewResolver(p.Metadata, static)
 }
 
 // mayWinUncleanElection reports whether a broker has lost its replica of a replicated partition, and could
 // still become its leader because the topic allows unclean elections.
 func mayWinUncleanElection(
-	p *check.Pass, n *check.Node, configs *facts.ConfigResolver, topic *image.Topic, partition *image.Partition,
+	p *check.Pass, n *check.Node, configs *topicconfig.Resolver, topic *image.Topic, partition *image.Partition,
 ) bool {
 	if hasRunningLeader(p, n, partition) || len(partition.Replicas) < 2 {
 		return false

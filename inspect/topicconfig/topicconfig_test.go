@@ -1,4 +1,4 @@
-package facts
+package topicconfig
 
 import (
 	"testing"
@@ -11,7 +11,7 @@ func TestAllowsUncleanElectionIgnoresCase(t *testing.T) {
 	for value, want := range map[string]bool{"true": true, "True": true, "False": false} {
 		state := image.New()
 		state.Configs[image.Resource{Type: image.TopicConfig, Name: "orders"}] = map[string]string{Unclean: value}
-		resolver := NewConfigResolver(state, StaticConfigs{})
+		resolver := NewResolver(state, StaticConfigs{})
 		if got, _ := resolver.AllowsUncleanElection("orders"); got != want {
 			t.Errorf("%s=%s: AllowsUncleanElection() = %t, want %t", Unclean, value, got, want)
 		}
@@ -35,7 +35,7 @@ func TestMinISRIsCappedFromKafka37(t *testing.T) {
 		state := image.New()
 		state.Features[image.MetadataVersionFeature] = 14
 		state.Brokers[1] = &test.leader
-		resolver := NewConfigResolver(state, StaticConfigs{Defaults: map[string]string{MinISR: "2"}})
+		resolver := NewResolver(state, StaticConfigs{Defaults: map[string]string{MinISR: "2"}})
 
 		p := &image.Partition{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}
 		if got, _ := resolver.MinISR("orders", p); got != test.want {
