@@ -51,6 +51,8 @@ var incidentSettings = map[string]string{
 	"metadata.log.segment.ms":               "10000",
 	"metadata.log.max.snapshot.interval.ms": "30000",
 
+	// These settings save processor time.
+	"replica.fetch.backoff.ms":        "500",
 	"log.cleaner.enable":              "false",
 	"log.retention.check.interval.ms": "300000",
 }
@@ -87,8 +89,10 @@ func recordIncident(t *testing.T, host *sharedHost, seed int, dir string) {
 		randomCluster: newRandomCluster(t, host, plan.shape),
 		plan:          &plan,
 		random:        randomStream(seed, operatorStream),
-		recording:     &incident.Recording{Dir: dir, Seed: seed, Version: plan.shape.version, Description: plan.String()},
-		upcoming:      slices.Concat(plan.episodes...),
+		recording: &incident.Recording{
+			Dir: dir, Seed: seed, Version: plan.shape.version, Description: plan.String(),
+		},
+		upcoming: slices.Concat(plan.episodes...),
 	}
 	mustRemoveAll(t, dir)
 	defer func() {
@@ -163,7 +167,7 @@ func (c *recordedCluster) configure(t *testing.T) {
 	for _, n := range c.nodes {
 		n.jvmFlags = []string{jvmFlag}
 		n.props = sliceutil.Reject(n.props, func(line string) bool {
-			return strings.HasPrefix(line, "min.insync.replicas=")
+			return strings.HasPrefix(line, "min.insync.replicas=") || strings.HasPrefix(line, "authorizer.class.name=")
 		})
 		if !c.plan.isMinISRInLog && n.isBroker() {
 			n.set("min.insync.replicas", fmt.Sprint(incidentMinISR))
@@ -303,8 +307,9 @@ func (c *recordedCluster) startProducers(t *testing.T) (stop func()) {
 			replicas = append(replicas, ring[i:i+topic.replicas])
 			name := partitionName{topic.name, int32(i)}
 			c.producers = append(c.producers, &incidentProducer{name: name, brokers: c.brokers})
-			c.recording.Partitions = append(c.recording.Partitions,
-				incident.Partition{Topic: topic.name, Index: name.index, Replicas: topic.replicas, MinISR: topic.minISR})
+			c.recording.Partitions = append(c.recording.Partitions, incident.Partition{
+				Topic: topic.name, Index: name.index, Replicas: topic.replicas, MinISR: topic.minISR,
+			})
 		}
 		configs := map[string]string{}
 		if topic.minISR != incidentMinISR {

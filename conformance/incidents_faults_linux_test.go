@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
@@ -126,6 +127,11 @@ func breakDisk(t *testing.T, c *recordedCluster, n *node) (repair func()) {
 		if err := errors.Join(os.Remove(disk), os.Rename(disk+".failed", disk)); err != nil {
 			t.Fatal(err)
 		}
+
+		// After a failure, a server can stop without releasing its locks, which the shared JVM then keeps.
+		for _, dir := range n.allDisks() {
+			mustRemoveAll(t, filepath.Join(dir, ".lock"))
+		}
 		c.start(t, n)
 	}
 }
@@ -161,7 +167,8 @@ func electUncleanly(t *testing.T, c *recordedCluster) []*node {
 	c.await(t, "the follower is elected", func() error {
 		ctx, client := c.client(t)
 		defer client.Close()
-		results, err := kadm.NewClient(client).ElectLeaders(ctx, kadm.ElectLiveReplica, kadm.TopicsSet{name.topic: {0: {}}})
+		partitions := kadm.TopicsSet{name.topic: {0: {}}}
+		results, err := kadm.NewClient(client).ElectLeaders(ctx, kadm.ElectLiveReplica, partitions)
 		if err != nil {
 			return err
 		}
@@ -189,7 +196,8 @@ func moveSomeReplicas(t *testing.T, c *recordedCluster) {
 	defer client.Close()
 	topics := kadm.TopicsSet{}
 	for _, p := range views {
-		unused := sliceutil.Reject(brokerNodeIDs(c.brokers), func(id int32) bool { return slices.Contains(p.replicas, id) })
+		hasReplica := func(id int32) bool { return slices.Contains(p.replicas, id) }
+		unused := sliceutil.Reject(brokerNodeIDs(c.brokers), hasReplica)
 		if len(unused) > 0 {
 			p.replicas[0] = unused[0]
 			reassignPartition(t, client, p.topic, p.index, p.replicas...)

@@ -18,14 +18,11 @@ import (
 // of the disks. The judges need only those recordings; see package [incident].
 
 var (
-	incidentSeeds = flag.String("incidents", "", "the seeds for TestRandomIncidents, such as 7,21-24")
+	incidentSeeds = flag.String("incidents", "5,6", "the seeds for TestRandomIncidents, such as 7,21-24")
 	recordingsDir = flag.String("recordings", "", "keep the incidents in this directory, and reuse those that it has")
 )
 
 func TestRandomIncidents(t *testing.T) {
-	if *incidentSeeds == "" {
-		t.Skip("only with -incidents")
-	}
 	beginParallel(t)
 	recordings := recordIncidents(t, parseNumberRanges(t, *incidentSeeds), cmp.Or(*recordingsDir, t.TempDir()))
 	t.Run("timeline", func(t *testing.T) { judgeTimelines(t, recordings) })

@@ -61,7 +61,7 @@ func planIncident(seed int) incidentPlan {
 		shape: clusterTopology{
 			version:     []string{"3.9.2", newestVersion}[seed%2],
 			voters:      3,
-			combined:    happens(random, 60),
+			combined:    happens(random, 75),
 			dynamic:     happens(random, 50),
 			spareBroker: happens(random, 25),
 

@@ -22,7 +22,7 @@ import (
 // library retries and backs off, which would add its delays to those of the cluster.
 
 const (
-	writeInterval   = 400 * time.Millisecond
+	writeInterval   = 600 * time.Millisecond
 	writeTimeout    = time.Second
 	metadataTimeout = 400 * time.Millisecond
 )
@@ -52,7 +52,7 @@ func (p *incidentProducer) run(ctx context.Context) {
 		}
 
 		p.disconnect()
-		time.Sleep(writeInterval / 2)
+		time.Sleep(writeInterval / 3)
 		p.findLeader(p.brokers[value%len(p.brokers)])
 	}
 	p.disconnect()

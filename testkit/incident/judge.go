@@ -16,7 +16,7 @@ const (
 	tolerance = 2000 // at each end of an outage
 
 	// writePause is the longest time between two acknowledgments that counts as continuous success.
-	writePause = 1000
+	writePause = 1200
 )
 
 // The targets, in percent.
@@ -215,7 +215,8 @@ func findInventions(r *Recording, p *Partition, outages []outage) []string {
 	var inventions []string
 	for _, o := range outages {
 		report := func(format string, args ...any) {
-			inventions = append(inventions, fmt.Sprintf("%q for %v, but ", o.Text, o.period())+fmt.Sprintf(format, args...))
+			claim := fmt.Sprintf("%q for %v, but ", o.Text, o.period())
+			inventions = append(inventions, claim+fmt.Sprintf(format, args...))
 		}
 
 		for _, fault := range r.Faults {

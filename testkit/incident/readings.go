@@ -207,7 +207,7 @@ func listReadings(r *Recording, reference *report, whole, pruned *copySet) []rea
 	for _, e := range reference.Events {
 		if e.Kind == "snapshot-taken" && e.Offset+1 == pruned.stateFrom {
 			during := period{from: e.Time.UnixMilli(), to: observed.to}
-			readings = append(readings, reading{"the log without its oldest snapshots", pruned, nil, during, everything})
+			readings = append(readings, reading{"the pruned log", pruned, nil, during, everything})
 		}
 	}
 
