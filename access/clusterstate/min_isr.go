@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/collect/online"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/access/source"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -102,7 +104,9 @@ func (l *Loader) NoteAssumedMinISR(writes *WriteCheck) {
 
 // ReadStaticConfigs returns the static settings of the brokers in img from brokerConfig, which is a
 // file, the address of a running broker, or empty.
-func (l *Loader) ReadStaticConfigs(img *image.Image, brokerConfig string) (static topicconfig.StaticConfigs, err error) {
+func (l *Loader) ReadStaticConfigs(
+	img *image.Image, brokerConfig string,
+) (static topicconfig.StaticConfigs, err error) {
 	if brokerConfig == "" {
 		return static, nil
 	}
@@ -162,22 +166,87 @@ func DescribeQuorum(opener *source.Opener, address string) (*quorum.Status, erro
 
 // configureFromFile sets the defaults in static to the settings in a server.properties file.
 func (l *Loader) configureFromFile(static *topicconfig.StaticConfigs, name string) error {
-	file, err := l.env.Opener.ReadConfig(name)
+	node, err := readSettings(l.env.Opener, name)
+	if err == nil {
+		configure(static, node)
+	}
+	return err
+}
+
+// configure sets the defaults in static to the settings of node.
+func configure(static *topicconfig.StaticConfigs, node *config.Node) {
+	static.Configure(node)
+
+	// A broker's file that does not set the key confirms Kafka's default.
+	if node.IsBroker() {
+		static.ConfirmDefaultMinISR()
+	}
+}
+
+// readSettings returns the settings in a server.properties file.
+func readSettings(opener *source.Opener, name string) (*config.Node, error) {
+	file, err := opener.ReadConfig(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	// Even if Kafka rejects the file, the few settings that matter here may be correct. Only
 	// a file that cannot be parsed at all is an error.
 	verdict := file.Check(release.Newest())
 	if problem := verdict.Refusal; problem != nil && problem.Code == config.BadEscape {
-		return fault.AsUsage(fmt.Errorf("%s: %w", name, problem), problem.Hint)
+		return nil, fault.AsUsage(fmt.Errorf("%s: %w", name, problem), problem.Hint)
 	}
-	static.Configure(verdict.Node)
+	return verdict.Node, nil
+}
 
-	// A broker's file that does not set the key confirms Kafka's default.
-	if verdict.Node.IsBroker() {
-		static.ConfirmDefaultMinISR()
+// ConfigureTimeline sets the options that are not in the metadata log. It reads them from the configuration
+// files among paths, and from configFile unless that is empty. For a running cluster, the brokers are queried
+// when a value is needed.
+func ConfigureTimeline(env Env, opts *timeline.Options, paths []string, configFile string) error {
+	paths, files := source.SplitNodeConfigs(paths)
+	if configFile != "" {
+		files = append(files, configFile)
 	}
+
+	values := map[int32]map[string]string{}
+	hasControllerTimeout := false
+	for _, name := range files {
+		node, err := readSettings(env.Opener, name)
+		if err != nil {
+			return err
+		}
+		if node.IsBroker() {
+			var static topicconfig.StaticConfigs
+			configure(&static, node)
+			values[node.NodeID] = static.Defaults
+		}
+
+		// Only the controllers apply this setting, but the files of a cluster often share it.
+		if millis, isValid := node.Int("broker.session.timeout.ms"); isValid && !hasControllerTimeout {
+			opts.SessionTimeout = time.Duration(millis) * time.Millisecond
+			hasControllerTimeout = node.IsController()
+		}
+	}
+
+	if i := slices.IndexFunc(paths, source.IsCluster); i >= 0 && len(values) == 0 {
+		opts.QueryBrokers = func() map[int32]map[string]string { return queryStaticValues(env, paths[i]) }
+	}
+	opts.Static.UseBrokerValues(values)
 	return nil
+}
+
+// queryStaticValues returns the settings of the running brokers, unless the metadata has [facts.MinISR]. If
+// that fails, the value remains unknown, and the timeline reports any problem of the log itself.
+func queryStaticValues(env Env, address string) map[int32]map[string]string {
+	env.Report = func(string, ...any) {}
+	loader, img, err := Load(env, address, Request{SkipPartitions: true})
+	if err != nil || !loader.Target.IsLeaderLog() || !facts.LacksMinISR(img) {
+		return nil
+	}
+	status, err := DescribeQuorum(env.Opener, address)
+	if err != nil {
+		return nil
+	}
+	values, _ := QueryBrokerValues(env.Opener, address, img, status)
+	return values
 }

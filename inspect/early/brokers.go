@@ -2,6 +2,7 @@ package early
 
 import (
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
@@ -95,15 +96,13 @@ func (b *Broker) inferUnfenced() {
 	}
 }
 
-// FencedBrokers yields the IDs of the older brokers that are known to be fenced, in unspecified order. img
-// is the result of the records so far.
-func (s *State) FencedBrokers(img *image.Image) iter.Seq[int32] {
-	return func(yield func(int32) bool) {
-		for id, broker := range s.brokers {
-			isReplaced := s.settled[tree.AffectedPaths(img, &brokerRecord{BrokerId: id})[0]]
-			if broker.Fenced && !isReplaced && !yield(id) {
-				return
-			}
-		}
-	}
+// BrokerIDs yields the IDs of the brokers that the records have mentioned, in unspecified order.
+func (s *State) BrokerIDs() iter.Seq[int32] { return maps.Keys(s.brokers) }
+
+// Broker returns what is known about an older broker. It returns false if a record has replaced or removed
+// the registration. img is the result of the records so far.
+func (s *State) Broker(img *image.Image, id int32) (Broker, bool) {
+	broker := s.brokers[id]
+	broker.ID = id
+	return broker, !s.settled[tree.AffectedPaths(img, &brokerRecord{BrokerId: id})[0]]
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -23,14 +22,8 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	if o.recent != nil {
 		o.recent.abandonments.observeRegistration(o.state(), old, broker, o.step.Timestamp)
 	}
-	o.trackRegistration(old, broker)
 
-	// A new process can register as soon as the old session has expired, even before the fencing.
-	var how departure
-	if old != nil && !old.Fenced && old.Incarnation != broker.Incarnation {
-		how = departureOf(old, true)
-	}
-	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker, o.older.IsPreviousUnknown))
+	o.emit(BrokerRegistered, []int32{r.BrokerId}, "%s", describeRegistration(old, broker, o.older.IsPreviousUnknown))
 	if old != nil {
 		o.observeTakeover(broker.ID, process{old.Incarnation, old.Endpoints},
 			process{broker.Incarnation, broker.Endpoints})
@@ -124,7 +117,6 @@ func (o *observer) observeBrokerChange(id int32) {
 	}
 
 	o.reportFencing(&old, broker)
-	o.trackBrokerChange(&old, broker)
 	o.reportDirectoryChanges(old.Directories, broker)
 	o.reportCordons(&old, broker)
 }
@@ -136,111 +128,15 @@ func (o *observer) reportFencing(old, broker *image.Broker) {
 	becameFenced := broker.Fenced && !old.Fenced
 	switch {
 	case becameFenced && old.InControlledShutdown:
-		description := fmt.Sprintf("broker %d was fenced after completing a controlled shutdown", id)
-		o.emitDeparture(BrokerFenced, id, controlledDeparture, description)
+		o.emit(BrokerFenced, nodes, "broker %d was fenced after completing a controlled shutdown", id)
 	case becameFenced:
-		// The controller moves the leaderships in the same batch as it fences the broker.
-		deposedAt, wasDeposed := o.deposedAt[id]
-		wasLeading := wasDeposed && deposedAt == o.step.Timestamp
-		o.emitDeparture(BrokerFenced, id, departureOf(old, wasLeading), fmt.Sprintf("broker %d was fenced", id))
+		o.emit(BrokerFenced, nodes, "broker %d was fenced", id)
 	case old.Fenced && !broker.Fenced:
 		o.emit(BrokerUnfenced, nodes, "broker %d was unfenced", id)
 	}
 	if broker.InControlledShutdown && !old.InControlledShutdown {
 		o.emit(BrokerShutdown, nodes, "broker %d began a controlled shutdown", id)
 	}
-}
-
-// trackBrokerChange begins and ends the outages that a change of a broker's registration shows.
-func (o *observer) trackBrokerChange(old, broker *image.Broker) {
-	o.trackBrokerOutage(old, broker)
-	if broker.InControlledShutdown && !old.InControlledShutdown {
-		o.outages.attribute(broker.ID, o.step.Timestamp, ControlledShutdown)
-	}
-	for _, id := range without(old.Directories, broker.Directories) {
-		o.outages.attribute(broker.ID, o.step.Timestamp, DirectoryFailure)
-		o.outages.beginDirectory(broker.ID, id, o.position(), DirectoryFailure)
-	}
-}
-
-// trackRegistration is like [observer.trackBrokerChange] for a new registration. old is nil if the state had none.
-func (o *observer) trackRegistration(old, broker *image.Broker) {
-	if replaced := o.older.ReplacedBroker; replaced != nil && replaced.Known.Has(early.Fenced) {
-		old = &replaced.Broker
-	}
-	if old == nil {
-		old = &image.Broker{Fenced: true} // a broker has no outage before it has served clients
-	}
-	o.trackBrokerOutage(old, broker)
-
-	// A failed directory stays offline until its broker restarts, and a new directory takes its place.
-	hasNewDirectory := len(without(broker.Directories, old.Directories)) > 0
-	o.outages.endDirectories(broker.ID, o.position(), func(id metadata.UUID) Outcome {
-		switch {
-		case slices.Contains(broker.Directories, id):
-			return Recovered
-		case hasNewDirectory:
-			return Removed
-		default:
-			return ""
-		}
-	})
-}
-
-// trackBrokerOutage begins or ends the outage of a broker if the current record fences or unfences it.
-func (o *observer) trackBrokerOutage(old, broker *image.Broker) {
-	switch {
-	case old.Fenced == broker.Fenced:
-	case !broker.Fenced:
-		o.outages.endBroker(broker.ID, o.position(), Recovered)
-	default:
-		cause := Fencing
-		if old.InControlledShutdown {
-			cause = ControlledShutdown
-		}
-		o.outages.attribute(broker.ID, o.step.Timestamp, cause)
-		o.outages.beginBroker(broker.ID, o.position(), cause)
-	}
-}
-
-// A departure is the way in which a broker stopped being unfenced. It is zero for other events.
-type departure uint8
-
-const (
-	controlledDeparture departure = iota + 1 // after a controlled shutdown
-	abruptDeparture                          // after a crash, a pause or a lost connection
-
-	// unclearDeparture is the fencing of a broker that led no partitions. Such a broker may shut
-	// down at once, so a clean stop writes the same records as a crash (BrokerHeartbeatManager).
-	unclearDeparture
-)
-
-// trackDeposed notes that the current record takes the leadership of a partition from broker.
-func (o *observer) trackDeposed(broker int32) {
-	if o.recent != nil {
-		o.deposedAt[broker] = o.step.Timestamp
-	}
-}
-
-// departureOf classifies the end of the unfenced registration old. wasActive is true if a clean
-// stop would have left a record of its own.
-func departureOf(old *image.Broker, wasActive bool) departure {
-	switch {
-	case old.InControlledShutdown:
-		return controlledDeparture
-	case wasActive && !old.MigratingZK: // brokers in ZooKeeper mode use another shutdown protocol
-		return abruptDeparture
-	default:
-		return unclearDeparture
-	}
-}
-
-// emitDeparture is like emit, for an event with which a broker may have departed.
-func (o *observer) emitDeparture(kind Kind, broker int32, how departure, description string) {
-	e := o.startEvent(kind)
-	e.Nodes = append(e.Nodes, broker)
-	e.Text = description
-	e.departure = how
 }
 
 // reportCordons reports the log directories that a broker has newly closed to new replicas.

@@ -117,6 +117,21 @@ func checkSplitBrainColor(t *testing.T, page *browser.Tab) {
 	}
 }
 
+// TestPageShowsTheImpactWithoutScrolling uses the screen of a small laptop.
+func TestPageShowsTheImpactWithoutScrolling(t *testing.T) {
+	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
+	page.Do(chromedp.EmulateViewport(1366, 768))
+	checkContains(t, page.Text("#impact"), "The quorum had no leader", "t-minisr2", "broker 12 stopped responding")
+	if !browser.Eval[bool](page, `$("impact").getBoundingClientRect().bottom <= 768`) {
+		t.Error("the impact ends below the screen, want it to fit")
+	}
+
+	isCompressed := `clientOutages.some((o) => idlePeriods.some((p) => p.from < o[LAST_TIME] && o[TIME] < p.to))`
+	if browser.Eval[bool](page, isCompressed) {
+		t.Error("an outage is compressed as an idle period, want its real length")
+	}
+}
+
 // TestPageListsOutages checks that the table of outages has the data of the JSON form, and follows the filters.
 func TestPageListsOutages(t *testing.T) {
 	events := readEvents(t, timeline.DefaultOptions(), quorumLog(t))

@@ -13,8 +13,11 @@
 // in the queue until it and all older events are complete, so memory use does not grow with
 // the length of the log.
 //
-// The observer also tells an outageTracker when a partition, a broker or a log directory becomes
-// unavailable or returns. After the last record, [Timeline.Outages] has the longest of those periods.
+// Outages follow from the state, not from the events. After a record, the observer examines the part of
+// the state that the record has touched (availability.go), and tells an outageTracker what is unavailable
+// now. The tracker turns the changes into periods, which [Timeline.Outages] returns. Two kinds of outages
+// appear in no state, and are estimated: a gap in the quorum, and the stall before a crashed broker is
+// fenced (departures.go). The options select what is listed, but never change what is known.
 //
 // [Read] accepts several copies of one cluster's log, typically one from each controller.
 // If the copies have diverged, each branch is a [History] with its own events.

@@ -50,8 +50,6 @@ type Event struct {
 	changes []changeGroup
 	// endsReassignment is true if brokers left an ISR because they are no longer replicas.
 	endsReassignment bool
-	// departure is set for a fencing, and for a registration that replaces an unfenced process.
-	departure departure
 	// isOpen is true while later records can still join the event.
 	isOpen bool
 

@@ -61,6 +61,7 @@ type timelineText struct {
 	Histories []History
 	Notes     []string
 
+	Impact         *impact
 	OutageTitle    string // empty if there are no outages
 	OutageHeadings []string
 	OutageNotes    []string
@@ -104,6 +105,7 @@ func NewPage(t *Timeline, incident *Incident) (*Page, error) {
 func (t *Timeline) newText() *timelineText {
 	page := &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.allNotes()}
 	if outages, omitted := t.Outages(); len(outages) > 0 {
+		page.Impact = summarize(outages, omitted)
 		page.OutageTitle = outageTitle(len(outages), omitted)
 		page.OutageHeadings = outageHeadings
 		page.OutageNotes = explainStarts(outages)

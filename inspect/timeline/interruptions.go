@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // An Interruption is an occasion on which a node lost its role unexpectedly. Controlled
@@ -35,7 +34,7 @@ var interruptionKinds = []Kind{
 	ControllerElected, ControllerRegistered, BrokerRegistered, BrokerFenced, BrokerUnfenced, ISRShrunk, ISRExpanded,
 }
 
-// An interruptionFinder derives the interruptions from the events of a log, in log order.
+// An interruptionFinder derives the interruptions from the events and departures of a log, in log order.
 //
 // A restart shows only afterwards, when the new process registers. Each loss of a role is
 // therefore held back until the node either returns or registers again.
@@ -45,10 +44,10 @@ type interruptionFinder struct {
 	leader int32 // the active controller, or unknownNode
 
 	// These maps have the losses of a role that a restart may still explain, by node ID.
-	deposed, fenced, outOfSync map[int32]*Interruption
+	deposed, outOfSync map[int32]*Interruption
 
-	// lastDeparture has each broker's last departure that was not unclear.
-	lastDeparture map[int32]departure
+	// lastDeparture has the manner of each broker's last departure that was clear at once.
+	lastDeparture map[int32]manner
 	isFenced      map[int32]bool
 }
 
@@ -56,10 +55,9 @@ func newInterruptionFinder() *interruptionFinder {
 	return &interruptionFinder{
 		leader:    unknownNode,
 		deposed:   map[int32]*Interruption{},
-		fenced:    map[int32]*Interruption{},
 		outOfSync: map[int32]*Interruption{},
 
-		lastDeparture: map[int32]departure{},
+		lastDeparture: map[int32]manner{},
 		isFenced:      map[int32]bool{},
 	}
 }
@@ -77,15 +75,13 @@ func (f *interruptionFinder) observe(event *Event) {
 			// registration of its broker shows that a combined node has restarted.
 			delete(f.deposed, node)
 			delete(f.outOfSync, node)
-			f.observeDeparture(event, node)
-			f.observeRestart(event, node)
+			f.isFenced[node] = true
 		case BrokerFenced:
 			// The controller removes a broker from the ISRs just before it fences the broker.
 			delete(f.outOfSync, node)
-			f.observeDeparture(event, node)
+			f.isFenced[node] = true
 		case BrokerUnfenced:
 			f.isFenced[node] = false
-			f.confirm(f.fenced, node) // the same process has returned
 		case ISRShrunk:
 			if f.outOfSync[node] == nil && !f.isFenced[node] && !event.endsReassignment {
 				f.outOfSync[node] = newInterruption(event, node)
@@ -96,45 +92,19 @@ func (f *interruptionFinder) observe(event *Event) {
 	}
 }
 
-// observeDeparture counts an abrupt departure, and holds back an unclear one.
-func (f *interruptionFinder) observeDeparture(event *Event, broker int32) {
-	f.isFenced[broker] = true
-	interruption := &Interruption{Time: image.Timestamp(event.Time), Kind: BrokerFenced, Node: broker}
-
-	switch event.departure {
-	case controlledDeparture:
-		f.lastDeparture[broker] = controlledDeparture
-	case abruptDeparture:
-		f.lastDeparture[broker] = abruptDeparture
-		f.add(interruption)
-	case unclearDeparture:
-		f.fenced[broker] = interruption
-	}
-}
-
-// minCleanRestartMillis is the least time that a broker needs from its fencing to exit, start a
-// new JVM and register. After a crash, the new process is often waiting for the old session to
-// expire, and registers sooner.
-const minCleanRestartMillis = 2000
-
-// observeRestart decides whether an unclear departure that ended with a new process was a crash.
+// observeDeparture counts a departure if it was abrupt.
 //
 // A broker regains its leaderships only minutes after a restart, so the later crashes of a crash
 // loop are unclear, and so are the later stops of a broker that is restarted several times. Both
 // are taken to be like the broker's last departure that was clear.
-func (f *interruptionFinder) observeRestart(event *Event, broker int32) {
-	fencing := f.fenced[broker]
-	if fencing == nil {
-		return
+func (f *interruptionFinder) observeDeparture(d *departure) {
+	isLikeLastCrash := d.manner == unclearDeparture && d.hasReturned && f.lastDeparture[d.broker] == abruptDeparture
+	if d.manner == abruptDeparture || isLikeLastCrash {
+		f.add(&Interruption{Time: image.Timestamp(d.at.time), Kind: BrokerFenced, Node: d.broker})
 	}
-
-	downtime := event.Time - int64(fencing.Time)
-	isClockCorrected := downtime <= -metalog.MinClockCorrection.Milliseconds()
-	wasWaiting := downtime < minCleanRestartMillis && !isClockCorrected
-	if wasWaiting || f.lastDeparture[broker] == abruptDeparture {
-		f.confirm(f.fenced, broker)
+	if d.manner != unclearDeparture && !d.hasReturned {
+		f.lastDeparture[d.broker] = d.manner
 	}
-	delete(f.fenced, broker)
 }
 
 // observeElection records that the previous leader was deposed in favor of elected.

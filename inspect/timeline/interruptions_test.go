@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // interruptionsOf returns the interruptions in a list of events such as "broker-fenced 1", in
@@ -14,9 +16,7 @@ import (
 func interruptionsOf(t *testing.T, events []string) []string {
 	t.Helper()
 	finder := newInterruptionFinder()
-	departures := map[string]departure{
-		"controlled": controlledDeparture, "abrupt": abruptDeparture, "unclear": unclearDeparture,
-	}
+	departures := newDepartureFinder(defaultSessionTimeout, finder.observeDeparture)
 	var now int64
 	for _, description := range events {
 		kind, rest, _ := strings.Cut(description, " ")
@@ -28,13 +28,25 @@ func interruptionsOf(t *testing.T, events []string) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		event := &Event{Time: now, Kind: Kind(kind), Nodes: []int32{int32(node)}, departure: departures[detail]}
+		event := &Event{Time: now, Kind: Kind(kind), Nodes: []int32{int32(node)}}
 		if kind == reassignedGroup {
 			event.Kind = ISRShrunk
 			event.endsReassignment = true
 		}
 		finder.observe(event)
+
+		broker := image.Broker{ID: int32(node), InControlledShutdown: detail == "controlled"}
+		isRegistration := event.Kind == BrokerRegistered
+		switch {
+		case event.Kind == BrokerFenced, detail == "abrupt":
+			departures.observeRemoval(broker.ID, detail == "abrupt", now)
+			departures.observeDeparture(&broker, isRegistration, position{time: now}, nil)
+		case isRegistration, event.Kind == BrokerUnfenced:
+			broker.Fenced = isRegistration
+			departures.observeReturn(new(brokerState), &brokerState{Broker: broker, isKnown: true}, isRegistration, now)
+		}
 	}
+	departures.settleAll()
 
 	var found []string
 	for _, interruption := range finder.since(0) {

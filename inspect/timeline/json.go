@@ -149,6 +149,7 @@ type outageJSON struct {
 	EndTime      image.Timestamp `json:"endTime,omitzero"` // only if a record has ended the outage
 	DurationMs   int64           `json:"durationMs"`
 	BeganEarlier bool            `json:"beganEarlier"`
+	IsEstimated  bool            `json:"estimated,omitempty"`
 	Outcome      Outcome         `json:"outcome"`
 	Cause        Cause           `json:"cause,omitempty"`
 	FirstOffset  int64           `json:"firstOffset"`
@@ -172,11 +173,13 @@ func WriteOutageLines(w io.Writer, outages []*Outage) error {
 }
 
 func (o *Outage) jsonForm() *outageJSON {
+	o.sortPartitions()
 	form := &outageJSON{
 		Kind:         o.Kind,
 		StartTime:    image.Timestamp(o.Start),
 		DurationMs:   o.Duration().Milliseconds(),
 		BeganEarlier: o.BeganEarlier(),
+		IsEstimated:  o.IsEstimated(),
 		Outcome:      o.Outcome,
 		Cause:        o.Cause(),
 		FirstOffset:  o.Offset,

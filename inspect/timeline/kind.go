@@ -52,6 +52,12 @@ var (
 	Damage                 = newKind("damage", Bad)           // a corrupt or missing part of a log
 )
 
+// The kinds of outages that no event begins, because no record marks their start.
+var (
+	QuorumLeaderless = newKind("quorum-leaderless", Bad)
+	PartitionStalled = newKind("partition-stalled", Bad)
+)
+
 // noKind is not the kind of any event. As the only element of [Options.Kinds] it deselects
 // all events, whereas an empty list selects all.
 const noKind Kind = "none"
@@ -72,11 +78,12 @@ func newKind(name Kind, level Level) Kind {
 // Kinds returns all kinds of events. The caller must not modify the result.
 func Kinds() []Kind { return kinds }
 
-// partitionKinds are the kinds of events that cannot be derived without partition records.
+// partitionKinds are the kinds of events and outages that cannot be derived without partition records.
 var partitionKinds = []Kind{
 	ISRShrunk, ISRExpanded, LeaderMoved, LeaderUnclean, PartitionOffline, ReplicaMoved, PartitionChanged,
 	PartitionOnline, UnderMinISR, MinISRRestored, TopicCreated, TopicDeleted, PartitionsAdded,
 	ReassignmentBegun, ReassignmentEnded, ReassignmentCancelled, TransactionAborted,
+	PartitionStalled, DirectoryFailed, DirectoryAdded,
 }
 
 // A Level rates an event for the operator.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/selector"
+	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -41,19 +42,22 @@ type observer struct {
 	terms      []Term  // the periods of the leaders so far
 	scratchIDs []int32 // reused to avoid an allocation for each ISR change
 
-	// deposedAt has the time at which each broker last lost the leadership of a partition. Only
-	// [ReadRecent] needs it, to tell abrupt departures from unclear ones.
-	deposedAt map[int32]int64
-
 	// setupOffset is the offset at which the configuration of the newest topic continues, or 0.
 	setupOffset int64
 
 	// deletedNames has the names of the deleted topics that have not been created again.
 	deletedNames map[string]bool
 
-	outages            *outageTracker // never nil, but follows only the main history
-	minISRs            minISRSettings
-	judgesAvailability bool // caches [Options.judgesAvailability]
+	outages            *outageTracker
+	configs            *topicconfig.Resolver // nil after a record that can change a config; see [observer.resolver]
+	hasTopicMinISR     bool                  // a record has set the minimum of a topic
+	uncapped           []int32               // see [image.Image.UncappedBrokers]
+	neverUnfenced      map[int32]bool        // the brokers whose first registration is still fenced
+	judgesAvailability bool                  // caches [Options.judgesAvailability]
+	listsStalls        bool
+
+	// damagedAfter is the offset of the last record before the latest damage. The next record may not be adjacent.
+	damagedAfter int64
 
 	health       healthTracker
 	tracksHealth bool // true only for the HTML page
@@ -156,6 +160,8 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	o.catchUp()
 	o.advance(step, isSelected)
 	o.isMatch = o.matchesRecord()
+	last := o.state().Provenance
+	prior := o.notePriorState()
 	if o.early != nil {
 		o.interpretEarly()
 	}
@@ -165,8 +171,23 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 		o.observeRecord()
 	}
 	o.addChanges(entries)
-	o.followMinISR(step.Record.Record)
+	o.followRecord(&prior)
+	o.followQuorum(last)
 	o.trackTerm()
+}
+
+// followQuorum reports a gap if the current record begins a term. last is the previous record.
+func (o *observer) followQuorum(last image.Provenance) {
+	// Epoch 0 has only the snapshot that formatting wrote.
+	isElection := last.Epoch > 0 && last.Epoch < o.step.Epoch && !o.step.InSnapshot()
+	if !isElection || last.Offset == o.damagedAfter {
+		return
+	}
+	leader := o.state().Leader
+	if leader.Epoch != o.step.Epoch {
+		leader.ID = unknownNode
+	}
+	o.outages.addElection(last, o.step.Record, leader.ID)
 }
 
 // observeRecord applies the current record to a state that has the entry which it changes, and
@@ -190,7 +211,8 @@ func (o *observer) observeRecord() {
 	case *metadata.BrokerRegistrationChangeRecord:
 		o.observeBrokerChange(r.BrokerId)
 	case *metadata.ConfigRecord:
-		o.observeConfig(r)
+		o.reportConfig(r)
+		o.apply()
 	case *metadata.AccessControlEntryRecord:
 		o.observeACL(r)
 	case *metadata.ZkMigrationStateRecord:
@@ -217,7 +239,6 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 		o.reportTopicDeletion(r)
 	case *metadata.UnregisterBrokerRecord:
 		o.trackFencing(r.BrokerId, false) // an unregistered broker no longer counts as fenced
-		o.outages.endNode(r.BrokerId, o.position(), Removed)
 		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d was unregistered", r.BrokerId)
 	case *metadata.AbortTransactionRecord:
 		o.reportAbortedTransaction(r)

@@ -19,21 +19,24 @@ const (
 	maxOutagePartitions = 1_000_000 // in all those outages together
 )
 
-// outageEnds maps the kind of each outage, which is the kind of event that begins it, to the kind that ends it.
-var outageEnds = map[Kind]Kind{
+// outageKinds maps the kind of each outage to another kind that selects it, such as that of the event that ends it.
+var outageKinds = map[Kind]Kind{
+	QuorumLeaderless: ControllerElected,
+	PartitionStalled: PartitionStalled,
 	PartitionOffline: PartitionOnline,
 	UnderMinISR:      MinISRRestored,
 	BrokerFenced:     BrokerUnfenced,
 	DirectoryFailed:  DirectoryAdded,
 }
 
-// An Outage is a period in which a broker, a log directory or some partitions were unavailable.
+// An Outage is a period in which the quorum, a broker, a log directory or some partitions were unavailable.
 type Outage struct {
-	Kind    Kind // a key of outageEnds
+	Kind    Kind // a key of outageKinds
 	Outcome Outcome
 
 	// Offset and Start belong to the record that began the outage, EndOffset and End to the record that ended
 	// it. Without such a record, they are the bounds of what was read. Times are in Unix milliseconds.
+	// See also [Outage.IsEstimated].
 	Offset, EndOffset int64
 	Start, End        int64
 
@@ -43,8 +46,15 @@ type Outage struct {
 	Directory metadata.UUID // for DirectoryFailed
 	MinISR    int           // for UnderMinISR, the number of in-sync replicas that was required at the start
 
-	trigger    *trigger
-	partitions []partitionChange // sorted once the outage is complete
+	election  Term // for QuorumLeaderless, the epoch and the leader that ended the outage
+	isClipped bool // the estimated start precedes the selected range
+
+	trigger *trigger
+	// fault is the earlier trigger that still keeps a replica out of sync when the outage follows another, or nil.
+	fault *trigger
+
+	partitions []partitionChange
+	isSorted   bool // see [Outage.sortPartitions]
 }
 
 // An Outcome is the way in which an outage ended.
@@ -84,7 +94,25 @@ func (o *Outage) Cause() Cause {
 // BeganEarlier reports whether the outage began before Start. Kafka records a crash only when the broker's
 // session expires, and the failure of a directory only when the broker reports it.
 func (o *Outage) BeganEarlier() bool {
+	if o.IsEstimated() {
+		return o.isClipped
+	}
 	return o.trigger.cause != "" && o.trigger.cause != ControlledShutdown
+}
+
+// IsEstimated reports whether no record marks the start. A stall begins about one session timeout before
+// the fencing. The quorum can have had a leader for a short time after that leader's last record.
+func (o *Outage) IsEstimated() bool { return o.Kind == PartitionStalled || o.Kind == QuorumLeaderless }
+
+// sortPartitions sorts the partitions and removes duplicates. Most stalls are never shown, and are not sorted.
+func (o *Outage) sortPartitions() {
+	if !o.isSorted {
+		slices.SortFunc(o.partitions, comparePartitions)
+		o.partitions = slices.CompactFunc(o.partitions, func(a, b partitionChange) bool {
+			return comparePartitions(a, b) == 0
+		})
+		o.isSorted = true
+	}
 }
 
 // HasEnd reports whether a record has ended the outage.
@@ -106,12 +134,14 @@ func compareOutages(a, b *Outage) int {
 		cmp.Compare(a.Kind, b.Kind),
 		cmp.Compare(a.Broker, b.Broker),
 		slices.Compare(a.Directory[:], b.Directory[:]),
+		cmp.Compare(a.Outcome, b.Outcome),
 		slices.CompareFunc(a.partitions, b.partitions, comparePartitions),
 	)
 }
 
 // topics returns the sorted names of the affected topics.
 func (o *Outage) topics() []string {
+	o.sortPartitions()
 	var names []string
 	for name := range groupByTopic(o.partitions) {
 		names = append(names, name)
@@ -122,6 +152,12 @@ func (o *Outage) topics() []string {
 // describe returns a sentence such as "partition a-0 was offline (controlled shutdown of broker 1)".
 func (o *Outage) describe() string {
 	switch o.Kind {
+	case QuorumLeaderless:
+		leader := "a controller"
+		if o.election.Leader >= 0 {
+			leader = fmt.Sprint("controller ", o.election.Leader)
+		}
+		return fmt.Sprintf("the quorum had no leader until %s was elected in epoch %d", leader, o.election.Epoch)
 	case BrokerFenced:
 		description := brokerName(o.Broker) + " was unavailable"
 		if o.Cause() != "" {
@@ -133,19 +169,29 @@ func (o *Outage) describe() string {
 			o.describeOutcome("removed")
 	}
 
+	description := o.describePartitions()
 	verb := " were "
 	if len(o.partitions) == 1 {
 		verb = " was "
 	}
-	state := "offline"
-	if o.Kind == UnderMinISR {
-		state = fmt.Sprintf("below %s=%d", minISRKey, o.MinISR)
+	switch o.Kind {
+	case PartitionStalled:
+		return description + verb + "stalled (" + brokerName(o.Broker) + " stopped responding)" + o.describeOutcome("")
+	case UnderMinISR:
+		description += verb + fmt.Sprintf("below %s=%d", minISRKey, o.MinISR)
+	default:
+		description += verb + "offline"
 	}
-	description := string(appendPartitions(nil, o.partitions, len(o.topics()))) + verb + state
 	if o.Cause() != "" {
 		description += " (" + causeNames[o.Cause()] + " of " + brokerName(o.Broker) + ")"
 	}
 	return description + o.describeOutcome("deleted")
+}
+
+// describePartitions returns a phrase such as "2 partitions (a-0, a-1)".
+func (o *Outage) describePartitions() string {
+	topicCount := len(o.topics())
+	return string(appendPartitions(nil, o.partitions, topicCount))
 }
 
 var causeNames = map[Cause]string{
@@ -176,6 +222,8 @@ func (o *Outage) cells() []string {
 	start := formatKnownTime(o.Start)
 	if o.BeganEarlier() {
 		start = "before " + start
+	} else if o.Kind == PartitionStalled {
+		start = "about " + start
 	}
 
 	end := formatKnownTime(o.End)
@@ -186,11 +234,30 @@ func (o *Outage) cells() []string {
 		end = "after " + end
 	}
 
-	duration := formatDuration(o.Duration())
-	if o.BeganEarlier() || !o.HasEnd() {
-		duration = "at least " + duration
+	return []string{start, end, qualifyDuration(o.Duration(), o), o.describe()}
+}
+
+// qualifyDuration formats the time that outages cover together, and states how exact it is.
+func qualifyDuration(d time.Duration, outages ...*Outage) string {
+	var isEstimated, isLowerBound bool
+	isUpperBound := true
+	for _, o := range outages {
+		isIncomplete := o.BeganEarlier() || !o.HasEnd()
+		isEstimated = isEstimated || o.IsEstimated()
+		isLowerBound = isLowerBound || isIncomplete
+		isUpperBound = isUpperBound && o.Kind == QuorumLeaderless && !isIncomplete
 	}
-	return []string{start, end, duration, o.describe()}
+
+	switch {
+	case isUpperBound:
+		return "up to " + formatDuration(d)
+	case isEstimated:
+		return "about " + formatDuration(d)
+	case isLowerBound:
+		return "at least " + formatDuration(d)
+	default:
+		return formatDuration(d)
+	}
 }
 
 // explainStarts returns the notes on why some of outages began before the log shows them.
@@ -200,10 +267,9 @@ func explainStarts(outages []*Outage) []string {
 	}
 
 	var notes []string
-	if hasCause(Fencing) { // see conformance/upstream/kafka-clean-stop-without-shutdown-record.sh
+	if hasCause(Fencing) {
 		notes = append(notes,
-			"A crash appears in the log only when the broker is fenced, so such an outage began earlier.",
-			"Kafka does not record the controlled shutdown of a broker that leads no partition.")
+			"A crash appears in the log only when the broker is fenced, which is one broker.session.timeout.ms later.")
 	}
 	if hasCause(DirectoryFailure) {
 		notes = append(notes, "A failed log directory appears in the log only when the broker reports the failure.")
@@ -257,6 +323,22 @@ func (t *Timeline) Outages() (outages []*Outage, omitted int) { return t.outages
 // sync while the log did not show its minimum ISR. It is final only after the events have been read.
 func (t *Timeline) HasUnknownMinISR() bool { return t.minISRNote() != "" }
 
+// cleanStopNote returns the note that stalls may be missing, or "".
+// See conformance/upstream/kafka-clean-stop-without-shutdown-record.sh.
+func (t *Timeline) cleanStopNote() string {
+	stall := t.outages.firstUnclear
+	if stall == nil {
+		return ""
+	}
+	note := fmt.Sprintf("broker %d led no partition when it was fenced at %s, "+
+		"so a clean stop looks the same as a crash; if it crashed, %s stalled for about %s",
+		stall.Broker, formatKnownTime(stall.End), stall.describePartitions(), formatDuration(stall.Duration()))
+	if others := t.outages.unclearCount - 1; others > 0 {
+		note += fmt.Sprintf(" (likewise for %s)", text.Count(others, "later fencing"))
+	}
+	return note
+}
+
 // minISRNote returns the note for [Timeline.HasUnknownMinISR], or "".
 func (t *Timeline) minISRNote() string {
 	var scopes []string
@@ -275,6 +357,10 @@ func (t *Timeline) minISRNote() string {
 	if len(scopes) == 0 {
 		return ""
 	}
-	return "the log does not show " + minISRKey + " " + text.Or(scopes) +
+	note := "the log does not show " + minISRKey + " " + text.Or(scopes) +
 		", so outages below that minimum are not listed"
+	if len(t.outages.unknownMinISRs) > 0 {
+		note += "; to list them, pass a broker's server.properties to 'kraftctl inspect timeline --broker-config'"
+	}
+	return note
 }

@@ -46,6 +46,7 @@ func TestOutagesOfRealCluster(t *testing.T) {
 	opts := timeline.DefaultOptions()
 	opts.Topic = selector.NewTopic("t-rf1")
 	opts.Partition = new(int32(0))
+	opts.Kinds = []timeline.Kind{timeline.PartitionOffline}
 	checkContains(t, renderText(t, readEvents(t, opts, quorumLog(t)), 1), `
 # 3 outages, longest first
 #   START                            END                       DURATION        OUTAGE

@@ -1,19 +1,27 @@
 package timeline
 
-// This file pairs the starts of outages with their ends.
+// This file turns the changes of what is unavailable into outages.
 
 import (
 	"cmp"
-	"maps"
+	"math"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // maxTriggerPauseMillis is the longest pause between the records of one departure. The controller writes
 // them at once, but divides many records into batches, each of which has its own time.
 const maxTriggerPauseMillis = 1000
+
+// These values stand for a broker ID.
+const (
+	unshownBroker int32 = -2            // a broker has departed, but the record does not show which
+	anyBroker     int32 = math.MaxInt32 // a broker that has no configuration of its own
+)
 
 // A position is the offset of a record, and its time in Unix milliseconds.
 type position struct{ offset, time int64 }
@@ -22,15 +30,42 @@ type position struct{ offset, time int64 }
 // because Kafka changes the partitions before it fences the broker or records the failed directory.
 type trigger struct {
 	cause    Cause
+	broker   int32 // or unknownNode
+	offset   int64 // of the record that shows the cause, or else of the first record
 	lastTime int64 // of its latest record
+	isAbrupt bool  // a clean stop would have left other records
 }
 
 // An onset has what partitions must have in common at their start to share an outage.
 type onset struct {
-	kind         Kind
+	state        availability
 	minISR       int
-	broker       int32 // the broker that departed, or unknownNode
+	broker       int32 // the broker that departed, unshownBroker or unknownNode
 	beganEarlier bool  // the start is not among the records
+}
+
+// A partitionUpdate is the availability of a partition from a position on.
+type partitionUpdate struct {
+	onset
+	topic      *image.Topic
+	id         int32
+	at         position
+	isSelected bool
+
+	// absent has the replicas that are still out of sync, if the partition was offline until now.
+	absent []int32
+}
+
+// A logDirectory is a log directory of a broker.
+type logDirectory struct {
+	broker int32
+	id     metadata.UUID
+}
+
+// An openDirectory is a log directory whose outage has not ended.
+type openDirectory struct {
+	*Outage
+	replicas int
 }
 
 // A wave consists of the partitions that have the same onset within [Options.Fold]. Those that also
@@ -38,7 +73,8 @@ type onset struct {
 type wave struct {
 	onset
 	trigger *trigger
-	time    int64 // of the first partition
+	fault   *trigger // see [Outage.fault]
+	time    int64    // of the first partition
 }
 
 // An ending identifies the partitions that can share an outage, if they end at about the same time.
@@ -66,22 +102,30 @@ type openTopic struct {
 	partitions map[int32]openPartition
 }
 
-// An outageTracker collects the outages of one history. It ignores all changes unless it is following
-// the records, so the zero value does nothing.
+// An outageTracker keeps the account of one history: what is unavailable now, and the outages so far. Its
+// set methods state what holds from a position on. They begin or end an outage only if that is a change.
 type outageTracker struct {
 	opts *Options
 
 	// isFollowing is true from the first selected record of a stretch to the stretch's end.
 	isFollowing bool
+	// isLookingAhead is true for the records after the range, which can reveal outages within the range.
+	isLookingAhead bool
+	// rangeStart is the time at which the selected range begins, or 0 if it includes the start of the log.
+	rangeStart int64
 	// pausedAt has the offset after the last record that was followed, and the time of that record.
 	pausedAt position
 
 	topics      map[metadata.UUID]*openTopic
 	brokers     map[int32]*Outage
-	directories map[int32][]*Outage // by broker
+	directories map[logDirectory]*openDirectory
 
-	triggers map[int32]*trigger // the latest of each broker
-	waves    map[onset]*wave    // the latest of each onset
+	departures  departureFinder
+	onDeparture func(*departure) // may be nil
+
+	triggers   map[int32]*trigger // the latest of each broker
+	lastFaults map[int32]*trigger // the latest of each broker that has a cause
+	waves      map[onset]*wave    // the latest of each onset
 
 	growing       []growingOutage // oldest first
 	latestGrowing map[ending]growingOutage
@@ -92,111 +136,171 @@ type outageTracker struct {
 	// These fields are the reasons for [Timeline.HasUnknownMinISR].
 	unknownMinISRs   []string // the first topics that have no value in a complete state
 	lacksEarlyMinISR bool     // the records that no snapshot precedes have changed an ISR
+
+	// These fields describe the unclear departures that may have stalled selected partitions.
+	firstUnclear *Outage
+	unclearCount int
 }
 
-// newOutageTracker returns a tracker for the outages that opts selects. An outage is selected together with
-// the kind of event that begins it, or the kind that ends it.
-func newOutageTracker(opts *Options) outageTracker {
-	complete := map[Kind]*longestOutages{}
-	for start, end := range outageEnds {
-		if !opts.hasExactKinds && (opts.wants(start) || opts.wants(end)) {
-			complete[start] = new(longestOutages)
-		}
-	}
-	return outageTracker{
+// newOutageTracker returns a tracker that keeps the outages which opts selects, or none unless keepsOutages is true.
+func newOutageTracker(opts *Options, keepsOutages bool) *outageTracker {
+	t := &outageTracker{
 		opts:           opts,
 		topics:         map[metadata.UUID]*openTopic{},
 		brokers:        map[int32]*Outage{},
-		directories:    map[int32][]*Outage{},
+		directories:    map[logDirectory]*openDirectory{},
 		triggers:       map[int32]*trigger{},
+		lastFaults:     map[int32]*trigger{},
 		waves:          map[onset]*wave{},
 		latestGrowing:  map[ending]growingOutage{},
-		complete:       complete,
+		complete:       map[Kind]*longestOutages{},
 		countsByBroker: map[int32]int{},
 	}
+	t.departures = newDepartureFinder(cmp.Or(opts.SessionTimeout, defaultSessionTimeout), t.addDeparture)
+	for kind, other := range outageKinds {
+		if keepsOutages && !opts.hasExactKinds && (opts.wants(kind) || opts.wants(other)) {
+			t.complete[kind] = new(longestOutages)
+		}
+	}
+	return t
 }
 
-// tracks reports whether an outage of the given kind can begin now.
-func (t *outageTracker) tracks(kind Kind) bool { return t.isFollowing && t.complete[kind] != nil }
+// isWatching reports whether the current record can affect the outages.
+func (t *outageTracker) isWatching() bool { return t.isFollowing || t.isLookingAhead }
 
-// tracksBroker is like tracks, and also requires that the records about a broker are selected.
-func (t *outageTracker) tracksBroker(kind Kind, id int32) bool {
-	return t.tracks(kind) && t.opts.MatchesRecord(&metadata.FenceBrokerRecord{Id: id}, 0)
+// lists reports whether an outage of the given kind would be listed if it began now.
+func (t *outageTracker) lists(kind Kind) bool { return t.isFollowing && t.complete[kind] != nil }
+
+// listsBroker is like lists, and also requires that the records about a broker are selected.
+func (t *outageTracker) listsBroker(kind Kind, id int32) bool {
+	return t.lists(kind) && t.opts.MatchesRecord(&metadata.FenceBrokerRecord{Id: id}, 0)
 }
 
 // isWithinFold reports whether two times are close enough for partitions to share an outage.
 func (t *outageTracker) isWithinFold(a, b int64) bool {
-	return max(a-b, b-a) <= t.opts.Fold.Milliseconds()
+	return isWithin(a, b, t.opts.Fold.Milliseconds())
 }
 
-// triggerOf returns the departure of a broker to which a record with the given time belongs.
-func (t *outageTracker) triggerOf(broker int32, time int64) *trigger {
+// resume starts to follow the records. The state before them holds from the position since on.
+func (t *outageTracker) resume(since position) {
+	isFirst := t.pausedAt == position{}
+	if hasStart := t.opts.From > 0 || t.opts.FromTime > 0; isFirst && hasStart {
+		t.rangeStart = since.time
+	}
+	t.isFollowing = true
+}
+
+// triggerOf returns the departure of a broker to which a record belongs.
+func (t *outageTracker) triggerOf(broker int32, at position) *trigger {
 	latest := t.triggers[broker]
-	if latest == nil || max(time-latest.lastTime, latest.lastTime-time) > maxTriggerPauseMillis {
-		latest = new(trigger)
+	pause := int64(maxTriggerPauseMillis)
+	if latest != nil && broker == unshownBroker && latest.cause != "" {
+		pause = 0 // a later batch can belong to the crash of another broker
+	}
+	if latest == nil || !isWithin(at.time, latest.lastTime, pause) {
+		latest = &trigger{broker: max(broker, unknownNode), offset: at.offset}
 		t.triggers[broker] = latest
 	}
-	latest.lastTime = time
+	latest.lastTime = at.time
 	return latest
 }
 
-// attribute sets the cause of the outages that begin with the departure of a broker at the given time.
-func (t *outageTracker) attribute(broker int32, time int64, cause Cause) {
-	if t.isFollowing {
-		t.triggerOf(broker, time).cause = cause
+// attribute sets the cause of the outages that begin with the departure of a broker, and returns their trigger.
+func (t *outageTracker) attribute(broker int32, at position, cause Cause) *trigger {
+	// The changes that do not show their broker are next to the record that does.
+	unshown := t.triggers[unshownBroker]
+	delete(t.triggers, unshownBroker)
+
+	latest := t.triggerOf(broker, at)
+	if latest.cause != cause {
+		latest.cause = cause
+		latest.offset = at.offset
 	}
+	if unshown != nil && unshown.cause == "" && isWithin(at.time, unshown.lastTime, maxTriggerPauseMillis) {
+		*unshown = *latest
+	}
+	t.lastFaults[broker] = latest
+	return latest
 }
 
-// beginPartition begins the outage of a partition, unless it has one.
-func (t *outageTracker) beginPartition(topic *image.Topic, id int32, at position, start onset) {
-	if !t.tracks(start.kind) {
+// beginShutdown is like attribute for the record that precedes the changes of a controlled shutdown.
+func (t *outageTracker) beginShutdown(broker int32, at position) {
+	delete(t.triggers, unshownBroker)
+	t.triggers[unshownBroker] = t.attribute(broker, at, ControlledShutdown)
+}
+
+// availabilityOf returns the availability of a selected partition. It is never undecided.
+func (t *outageTracker) availabilityOf(topic metadata.UUID, id int32) availability {
+	if open := t.topics[topic]; open != nil {
+		if p, isOpen := open.partitions[id]; isOpen {
+			return p.wave.state
+		}
+	}
+	return available
+}
+
+// setPartition states the availability of a partition.
+func (t *outageTracker) setPartition(u *partitionUpdate) {
+	from := t.availabilityOf(u.topic.ID, u.id)
+	if !t.isFollowing || from == u.state {
 		return
 	}
 
-	open := t.topics[topic.ID]
+	if from != available {
+		outcome := u.state.outcome()
+		if u.state == undecided && from == underMinISR {
+			outcome = EndUnknown
+		}
+		t.endPartition(u.topic.ID, u.id, u.at, outcome)
+	}
+	if u.state.kind() == "" || !u.isSelected {
+		return
+	}
+
+	open := t.topics[u.topic.ID]
 	if open == nil {
-		open = &openTopic{name: topic.Name, partitions: map[int32]openPartition{}}
-		t.topics[topic.ID] = open
+		open = &openTopic{name: u.topic.Name, partitions: map[int32]openPartition{}}
+		t.topics[u.topic.ID] = open
 	}
-	if _, isOpen := open.partitions[id]; !isOpen {
-		open.partitions[id] = openPartition{wave: t.waveOf(start, at.time), start: at}
-	}
+	open.partitions[u.id] = openPartition{wave: t.waveOf(u), start: u.at}
 }
 
-// waveOf returns the wave of a partition whose outage begins at the given time.
-func (t *outageTracker) waveOf(start onset, time int64) *wave {
-	var departure *trigger
-	if start.broker != unknownNode {
-		departure = t.triggerOf(start.broker, time)
+// waveOf returns the wave of a partition whose outage begins with u.
+func (t *outageTracker) waveOf(u *partitionUpdate) *wave {
+	var departure, fault *trigger
+	if u.broker != unknownNode {
+		departure = t.triggerOf(u.broker, u.at)
 	}
-	latest := t.waves[start]
-	if latest != nil && t.isWithinFold(time, latest.time) && cmp.Or(departure, latest.trigger) == latest.trigger {
+	for _, broker := range u.absent {
+		fault = cmp.Or(fault, t.lastFaults[broker])
+	}
+
+	latest := t.waves[u.onset]
+	if latest != nil && t.isWithinFold(u.at.time, latest.time) && latest.fault == fault &&
+		cmp.Or(departure, latest.trigger) == latest.trigger {
 		return latest
 	}
 
-	latest = &wave{onset: start, trigger: departure, time: time}
-	if start.beganEarlier {
-		latest.trigger = &trigger{cause: causeNotShown}
+	latest = &wave{onset: u.onset, trigger: departure, fault: fault, time: u.at.time}
+	if u.beganEarlier {
+		latest.trigger = &trigger{cause: causeNotShown, broker: max(u.broker, unknownNode), offset: u.at.offset}
 	} else if departure == nil {
-		latest.trigger = new(trigger)
+		latest.trigger = &trigger{broker: unknownNode, offset: u.at.offset}
 	}
-	t.waves[start] = latest
+	t.waves[u.onset] = latest
 	return latest
 }
 
-// endPartition ends the outage of a partition, if it has one.
+// endPartition ends the outage of a partition, which must have one.
 func (t *outageTracker) endPartition(topic metadata.UUID, id int32, at position, outcome Outcome) {
 	open := t.topics[topic]
-	if open == nil {
-		return
-	}
-	p, isOpen := open.partitions[id]
-	if !isOpen {
-		return
-	}
+	p := open.partitions[id]
 	delete(open.partitions, id)
 	if len(open.partitions) == 0 {
 		delete(t.topics, topic)
+	}
+	if t.complete[p.wave.state.kind()] == nil {
+		return
 	}
 
 	o := t.outageOf(p, at, outcome)
@@ -218,15 +322,16 @@ func (t *outageTracker) outageOf(p openPartition, end position, outcome Outcome)
 	}
 
 	o := &Outage{
-		Kind:      p.wave.kind,
+		Kind:      p.wave.state.kind(),
 		Outcome:   outcome,
 		Offset:    p.start.offset,
 		EndOffset: end.offset,
 		Start:     p.start.time,
 		End:       end.time,
-		Broker:    p.wave.broker,
+		Broker:    p.wave.trigger.broker,
 		MinISR:    p.wave.minISR,
 		trigger:   p.wave.trigger,
+		fault:     p.wave.fault,
 	}
 	latest := growingOutage{Outage: o, ending: key, firstEnd: end.time}
 	t.growing = append(t.growing, latest)
@@ -243,8 +348,7 @@ func (t *outageTracker) completeOldest() {
 	}
 
 	// A partition that flaps within the interval has joined several times.
-	slices.SortFunc(oldest.partitions, comparePartitions)
-	oldest.partitions = slices.Compact(oldest.partitions)
+	oldest.sortPartitions()
 	t.complete[oldest.Kind].add(oldest.Outage)
 }
 
@@ -257,58 +361,189 @@ func (t *outageTracker) endTopic(topic metadata.UUID, at position, outcome Outco
 	}
 }
 
-// beginBroker begins the outage of a broker that is fenced, unless it has one.
-func (t *outageTracker) beginBroker(id int32, at position, cause Cause) {
-	if t.tracksBroker(BrokerFenced, id) && t.brokers[id] == nil {
-		t.brokers[id] = newBrokerOutage(BrokerFenced, id, at, cause)
-		t.countsByBroker[id]++
-	}
-}
-
-// endBroker ends the outage of a broker, if it has one. A later departure is unrelated to that outage.
-func (t *outageTracker) endBroker(id int32, at position, outcome Outcome) {
-	delete(t.triggers, id)
-	if o := t.brokers[id]; o != nil {
-		delete(t.brokers, id)
-		t.end(o, at, outcome)
-	}
-}
-
-// beginDirectory begins the outage of a log directory that has failed, unless it has one.
-func (t *outageTracker) beginDirectory(broker int32, id metadata.UUID, at position, cause Cause) {
-	isOpen := slices.ContainsFunc(t.directories[broker], func(o *Outage) bool { return o.Directory == id })
-	if !isOpen && t.tracksBroker(DirectoryFailed, broker) {
-		o := newBrokerOutage(DirectoryFailed, broker, at, cause)
-		o.Directory = id
-		t.directories[broker] = append(t.directories[broker], o)
-	}
-}
-
-// endDirectories ends the outages of a broker's directories for which outcomeOf returns an outcome.
-func (t *outageTracker) endDirectories(broker int32, at position, outcomeOf func(metadata.UUID) Outcome) {
-	var remaining []*Outage
-	for _, o := range t.directories[broker] {
-		if outcome := outcomeOf(o.Directory); outcome != "" {
-			t.end(o, at, outcome)
-		} else {
-			remaining = append(remaining, o)
+// endMissingTopics ends the outages of the topics that state lacks.
+func (t *outageTracker) endMissingTopics(state *image.Image, at position) {
+	for id := range t.topics {
+		if state.Topics.ByID(id) == nil {
+			t.endTopic(id, at, EndUnknown)
 		}
 	}
+}
 
-	delete(t.directories, broker)
-	if remaining != nil {
-		t.directories[broker] = remaining
+// noteUnknownMinISR records that a partition of topic may be below a minimum that is unknown.
+func (t *outageTracker) noteUnknownMinISR(topic string, isEarly bool) {
+	switch {
+	case len(t.unknownMinISRs) > maxExamples, !t.lists(UnderMinISR):
+	case isEarly:
+		t.lacksEarlyMinISR = true
+	case !slices.Contains(t.unknownMinISRs, topic):
+		t.unknownMinISRs = append(t.unknownMinISRs, topic)
 	}
 }
 
-// endNode ends the outages of a broker and of its directories.
-func (t *outageTracker) endNode(broker int32, at position, outcome Outcome) {
-	t.endBroker(broker, at, outcome)
-	t.endDirectories(broker, at, func(metadata.UUID) Outcome { return outcome })
+// setBroker states whether a broker is down. cause applies if that begins an outage, and outcome if it ends one.
+func (t *outageTracker) setBroker(id int32, isDown bool, at position, cause Cause, outcome Outcome) {
+	switch open := t.brokers[id]; {
+	case isDown && open == nil && t.listsBroker(BrokerFenced, id):
+		t.brokers[id] = newBrokerOutage(BrokerFenced, id, at, cause)
+		t.countsByBroker[id]++
+	case !isDown && open != nil:
+		delete(t.brokers, id)
+		t.end(open, at, outcome)
+	}
+}
+
+// setDirectories states which log directories have failed, each with its number of replicas in state.
+func (t *outageTracker) setDirectories(failed map[logDirectory]int, state *image.Image, at position, cause Cause) {
+	for dir, open := range t.directories {
+		if failed[dir] > 0 {
+			continue
+		}
+		outcome := Removed
+		if broker := state.Brokers[dir.broker]; broker != nil && slices.Contains(broker.Directories, dir.id) {
+			outcome = Recovered
+		}
+		delete(t.directories, dir)
+		t.end(open.Outage, at, outcome)
+	}
+
+	for dir, replicas := range failed {
+		if t.directories[dir] == nil && t.listsBroker(DirectoryFailed, dir.broker) {
+			t.directories[dir] = &openDirectory{Outage: newBrokerOutage(DirectoryFailed, dir.broker, at, cause)}
+			t.directories[dir].Directory = dir.id
+		}
+		if open := t.directories[dir]; open != nil {
+			open.replicas = replicas
+		}
+	}
+}
+
+// releaseDirectories notes the replicas that have left a failed directory, which saves counting all again.
+func (t *outageTracker) releaseDirectories(before, after *image.Partition, at position) {
+	if len(t.directories) == 0 || len(before.Directories) != len(before.Replicas) {
+		return
+	}
+	for i, id := range before.Directories {
+		dir := logDirectory{broker: before.Replicas[i], id: id}
+		open := t.directories[dir]
+		if open == nil || slices.Contains(after.Directories, id) {
+			continue
+		}
+		open.replicas--
+		if open.replicas == 0 {
+			delete(t.directories, dir)
+			t.end(open.Outage, at, Removed)
+		}
+	}
+}
+
+// releaseTopic is like releaseDirectories for a topic that is being deleted.
+func (t *outageTracker) releaseTopic(topic *image.Topic, at position) {
+	if len(t.directories) > 0 {
+		for p := range topic.Partitions() {
+			t.releaseDirectories(&p, new(image.Partition), at)
+		}
+	}
 }
 
 func newBrokerOutage(kind Kind, broker int32, at position, cause Cause) *Outage {
-	return &Outage{Kind: kind, Offset: at.offset, Start: at.time, Broker: broker, trigger: &trigger{cause: cause}}
+	start := &trigger{cause: cause, broker: broker, offset: at.offset}
+	return &Outage{Kind: kind, Offset: at.offset, Start: at.time, Broker: broker, trigger: start}
+}
+
+// addElection adds the gap between the last record of a term and next, the first record of the given leader.
+func (t *outageTracker) addElection(last image.Provenance, next *metalog.Record, leader int32) {
+	t.departures.observeElection(next.Epoch, last.Timestamp, next.Timestamp)
+	if t.isWatching() && t.opts.IsAll() {
+		t.addEstimate(&Outage{
+			Kind:      QuorumLeaderless,
+			Outcome:   Recovered,
+			Offset:    last.Offset + 1,
+			EndOffset: next.Offset,
+			Start:     last.Timestamp,
+			End:       next.Timestamp,
+			Broker:    unknownNode,
+			election:  Term{Epoch: next.Epoch, Leader: leader},
+			trigger:   &trigger{broker: unknownNode, offset: next.Offset},
+		})
+	}
+}
+
+// addDeparture adds the stalls that precede a departure, whose manner has been decided.
+func (t *outageTracker) addDeparture(d *departure) {
+	if t.onDeparture != nil {
+		t.onDeparture(d)
+	}
+	if d.manner == controlledDeparture {
+		return
+	}
+	d.trigger.isAbrupt = d.manner == abruptDeparture
+
+	stall := Outage{
+		Kind:      PartitionStalled,
+		Outcome:   Recovered,
+		Offset:    d.at.offset,
+		EndOffset: d.at.offset,
+		Start:     d.start,
+		End:       d.at.time,
+		Broker:    d.broker,
+		trigger:   d.trigger,
+	}
+	if d.manner == unclearDeparture {
+		hasPartitions := slices.ContainsFunc(d.removals, func(r removal) bool { return len(r.partitions) > 0 })
+		if hasPartitions && t.clip(&stall) {
+			t.unclearCount++
+			t.noteUnclear(&stall, d)
+		}
+		return
+	}
+
+	for _, r := range d.removals {
+		byOutcome := sliceutil.GroupBy(r.partitions, func(p partitionChange) string { return p.detail })
+		for outcome, partitions := range byOutcome {
+			o := stall
+			o.End = r.time
+			o.Outcome = Outcome(outcome)
+			o.partitions = partitions
+			t.addEstimate(&o)
+		}
+	}
+}
+
+// noteUnclear keeps the stall that would precede an unclear departure, if that is the first.
+func (t *outageTracker) noteUnclear(stall *Outage, d *departure) {
+	if t.firstUnclear != nil && t.firstUnclear.Offset < stall.Offset {
+		return
+	}
+	for _, r := range d.removals {
+		stall.partitions = append(stall.partitions, r.partitions...)
+	}
+	stall.sortPartitions()
+	stall.End = d.at.time
+	t.firstUnclear = stall
+}
+
+// addEstimate adds an outage that the log shows only by its end, as far as it is in the selected range.
+func (t *outageTracker) addEstimate(o *Outage) {
+	if list := t.complete[o.Kind]; list != nil && t.clip(o) {
+		list.add(o)
+	}
+}
+
+// clip limits an estimated outage to the selected range, and reports whether any of it remains. If the
+// clocks of two leaders differ, an outage can seem to end before its start.
+func (t *outageTracker) clip(o *Outage) bool {
+	if o.Start < t.rangeStart {
+		o.Start = t.rangeStart
+		o.isClipped = true
+	}
+	if t.isLookingAhead && o.End > t.pausedAt.time {
+		o.End = t.pausedAt.time
+		o.Offset = min(o.Offset, t.pausedAt.offset)
+		o.EndOffset = t.pausedAt.offset
+		o.Outcome = EndUnknown
+	}
+	return o.Start > 0 && o.Start < o.End
 }
 
 // end completes the outage of a broker or a directory.
@@ -328,17 +563,19 @@ func (t *outageTracker) pause(last image.Provenance) {
 	}
 }
 
-// hasOpen reports whether any outage has not ended.
-func (t *outageTracker) hasOpen() bool { return len(t.topics)+len(t.brokers)+len(t.directories) > 0 }
-
 // endAll ends all outages at the position of the pause.
 func (t *outageTracker) endAll(outcome Outcome) {
 	for topic := range t.topics {
 		t.endTopic(topic, t.pausedAt, outcome)
 	}
-	for _, broker := range slices.AppendSeq(slices.Collect(maps.Keys(t.brokers)), maps.Keys(t.directories)) {
-		t.endNode(broker, t.pausedAt, outcome)
+	for _, o := range t.brokers {
+		t.end(o, t.pausedAt, outcome)
 	}
+	for _, open := range t.directories {
+		t.end(open.Outage, t.pausedAt, outcome)
+	}
+	clear(t.brokers)
+	clear(t.directories)
 
 	for len(t.growing) > 0 {
 		t.completeOldest()

@@ -1,6 +1,7 @@
 package timeline_test
 
-// The tests in this file compare the outages with the state after every record of a log.
+// The tests in this file compare the outages with the state after every record of a log. They check the
+// bookkeeping. Only real producers can judge what the state means for clients; see package incident.
 
 import (
 	"bytes"
@@ -28,17 +29,17 @@ import (
 
 // A listedOutage is the JSON form of an outage.
 type listedOutage struct {
-	Kind                   timeline.Kind
-	StartTime, EndTime     image.Timestamp
-	DurationMs             int64
-	BeganEarlier           bool
-	Outcome                timeline.Outcome
-	Cause                  timeline.Cause
-	FirstOffset, EndOffset int64
-	NodeID                 int32
-	DirectoryID            string
-	Partitions             []timeline.TopicPartition
-	Text                   string
+	Kind                    timeline.Kind
+	StartTime, EndTime      image.Timestamp
+	DurationMs              int64
+	BeganEarlier, Estimated bool
+	Outcome                 timeline.Outcome
+	Cause                   timeline.Cause
+	FirstOffset, EndOffset  int64
+	NodeID                  int32
+	DirectoryID             string
+	Partitions              []timeline.TopicPartition
+	Text                    string
 }
 
 // readOutages returns the outages of the timeline of logs.
@@ -97,29 +98,19 @@ func readTruth(t *testing.T, log *metalog.Log) truth {
 	var result truth
 	builder := image.NewBuilder(image.Options{})
 	hasServed := map[int32]bool{}
-	failed := map[int32][]metadata.UUID{}
 	for r, err := range log.Records(metalog.Span{To: metalog.End, Known: true}, metalog.NoOps{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		state := builder.Image()
-		previous := map[int32][]metadata.UUID{}
-		for id, broker := range state.Brokers {
-			previous[id] = broker.Directories
-		}
 		builder.Apply(r)
 
 		faults := partitionFaults(state)
 		maps.DeleteFunc(hasServed, func(id int32, _ bool) bool { return state.Brokers[id] == nil })
-		maps.DeleteFunc(failed, func(id int32, _ []metadata.UUID) bool { return state.Brokers[id] == nil })
 		for id, broker := range state.Brokers {
 			hasServed[id] = hasServed[id] || !broker.Fenced
 			if broker.Fenced && hasServed[id] {
 				faults[fault{kind: timeline.BrokerFenced, number: id}] = true
-			}
-			failed[id] = failedDirectories(r.Record, failed[id], previous[id], broker.Directories)
-			for _, directory := range failed[id] {
-				faults[fault{kind: timeline.DirectoryFailed, number: id, directory: directory.String()}] = true
 			}
 		}
 		result.faults = append(result.faults, faults)
@@ -140,21 +131,6 @@ func partitionFaults(state *image.Image) map[fault]bool {
 		}
 	}
 	return faults
-}
-
-// failedDirectories returns the failed directories of a broker after a record has replaced before with after.
-func failedDirectories(r metadata.Record, failed, before, after []metadata.UUID) []metadata.UUID {
-	isListed := func(id metadata.UUID) bool { return slices.Contains(after, id) }
-	if _, isFailure := r.(*metadata.BrokerRegistrationChangeRecord); isFailure {
-		return append(failed, sliceutil.Reject(before, isListed)...)
-	}
-	if slices.ContainsFunc(after, func(id metadata.UUID) bool { return !slices.Contains(before, id) }) {
-		failed = slices.DeleteFunc(failed, isListed)
-		if len(failed) > 0 {
-			return nil // replaced
-		}
-	}
-	return failed
 }
 
 // faultsAt returns the faults that outages claim for the state after the record at offset.
@@ -192,6 +168,9 @@ func (truth truth) checkBounds(t *testing.T, outages []listedOutage) {
 		return offset >= 0 && !slices.ContainsFunc(o.faults(), func(f fault) bool { return !truth.faults[offset][f] })
 	}
 	for i, o := range outages {
+		if o.Estimated {
+			continue // no state shows it
+		}
 		hasStart := !o.BeganEarlier || o.Cause != ""
 		if hasStart && (int64(o.StartTime) != truth.times[o.FirstOffset] || hasAt(o, o.FirstOffset-1)) {
 			t.Errorf("%+v does not start there", o)
@@ -267,25 +246,19 @@ func (c *chaoticCluster) changeBroker(id int32) {
 	old := c.brokers[id]
 	switch choice := c.random.IntN(12); {
 	case old == nil || choice < 2:
-		// Some brokers are too old to cap the minimum, and some have a new second directory.
+		// Some brokers are too old to cap the minimum.
 		newest := release.LevelCappedISR - int16(c.random.IntN(2))
-		second := metadata.UUID{0: 3, 1: byte(id), 2: byte(c.random.IntN(2))}
 		c.brokers[id] = &metadata.RegisterBrokerRecord{
 			BrokerId:      id,
 			BrokerEpoch:   int64(len(c.records)),
 			IncarnationId: c.newID(),
 			Fenced:        true,
 			Features:      []metadata.BrokerFeature{{Name: image.MetadataVersionFeature, MaxSupportedVersion: newest}},
-			LogDirs:       []metadata.UUID{{0: 2, 1: byte(id)}, second}[:1+c.random.IntN(2)],
 		}
 		c.add(c.brokers[id])
 	case choice < 3:
 		delete(c.brokers, id)
 		c.add(&metadata.UnregisterBrokerRecord{BrokerId: id, BrokerEpoch: old.BrokerEpoch})
-	case choice < 5:
-		c.add(&metadata.BrokerRegistrationChangeRecord{
-			BrokerId: id, BrokerEpoch: old.BrokerEpoch, LogDirs: old.LogDirs[:1],
-		})
 	case choice < 8:
 		c.add(&metadata.FenceBrokerRecord{Id: id, Epoch: old.BrokerEpoch})
 	default:
@@ -397,14 +370,16 @@ func TestOutagesMatchTheStateAtEveryOffset(t *testing.T) {
 			truth.checkBounds(t, outages)
 			truth.checkEvents(t, readEvents(t, timeline.Options{Range: metalog.Whole()}, log).Events)
 			for _, o := range outages {
-				seen[fmt.Sprint(o.Kind, " ", o.Outcome)] = true
+				if !o.Estimated {
+					seen[fmt.Sprint(o.Kind, " ", o.Outcome)] = true
+				}
 			}
 		})
 	}
 
 	// Partitions can end in 5 ways from each of 2 states, except that an offline partition's end is never
-	// unknown. Brokers and directories can end in 3 ways.
-	if want := 2*5 - 1 + 2*3; len(seen) != want {
+	// unknown. Brokers can end in 3 ways.
+	if want := 2*5 - 1 + 3; len(seen) != want {
 		t.Errorf("got the outcomes %q, want %d different ones", sliceutil.SortedKeys(seen), want)
 	}
 }

@@ -75,8 +75,21 @@ func TestLimitKeepsTheChanges(t *testing.T) {
 func TestOverviewListsLeaderGaps(t *testing.T) {
 	// The active controller of the recorded cluster was stopped three times.
 	text := renderText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1)
-	checkContains(t, text, "# 3 gaps without a quorum leader")
-	checkContains(t, text, "2026-11-21T06:22:00.612Z  319ms  controller 1 in epoch 5")
+	checkContains(t, text, "# The quorum had no leader for up to 5.7s in total (3 gaps)\n")
+	checkContains(t, text, "up to 319ms     the quorum had no leader until controller 1 was elected in epoch 5")
+}
+
+func TestImpactFitsTheFirstScreen(t *testing.T) {
+	const lines, columns = 24, 120
+	impact, _, _ := strings.Cut(renderText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1), "#\n")
+	rows := strings.Split(impact, "\n")
+	if len(rows) > lines || slices.ContainsFunc(rows, func(row string) bool { return len(row) > columns }) {
+		t.Errorf("got\n%s\nwant at most %d lines of %d columns", impact, lines, columns)
+	}
+
+	// Several outages of t-minisr2 overlap.
+	checkContains(t, strings.Join(strings.Fields(impact), " "), "# t-minisr2 3 about 1m40s, not ended #",
+		"06:20:13Z about 28.1s broker 12 stopped responding", "06:20:45Z 36s controlled shutdown of broker 11")
 }
 
 func TestSummaryCanFollowTheEvents(t *testing.T) {
@@ -87,7 +100,11 @@ func TestSummaryCanFollowTheEvents(t *testing.T) {
 	if _, err := timeline.WriteText(&out, events.Timeline, timeline.TextOptions{EndsWithSummary: true}); err != nil {
 		t.Fatal(err)
 	}
-	if want := "# Columns" + list + "#\n" + summary; out.String() != want {
+
+	// The impact comes last, so that it stays on the screen.
+	sections := strings.Split(summary, "#\n")
+	slices.Reverse(sections)
+	if want := "# Columns" + list + "#\n" + strings.Join(sections, "#\n"); out.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", &out, want)
 	}
 }
@@ -105,7 +122,7 @@ func TestDamageIsNotALeaderGap(t *testing.T) {
 		node.Elect(epoch2, nodeID, nodeID)
 
 		text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 1)
-		if hasGap := strings.Contains(text, "1 gap without"); hasGap == isDamaged {
+		if hasGap := strings.Contains(text, "(1 gap)"); hasGap == isDamaged {
 			t.Errorf("damaged: %t; got a gap: %t, want %t:\n%s", isDamaged, hasGap, !isDamaged, text)
 		}
 	}

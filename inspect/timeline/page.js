@@ -105,13 +105,18 @@ function createOutageRow(outage) {
   return row;
 }
 
+// No event begins the outages of these kinds, so the event that ends them stands in.
+const END_KINDS = { "quorum-leaderless": "controller-elected", "partition-stalled": "broker-fenced" };
+
 // pickOutage selects the event with which an outage began, and shows the details of the outage.
 function pickOutage({ event: outage, cells }) {
   const index = shown.find((index) => {
     const event = events[index];
     const includesStart = event[OFFSET] <= outage[OFFSET] && outage[OFFSET] <= event[LAST_OFFSET];
     const sharesTopic = outage[TOPICS].length === 0 || event[TOPICS].some((topic) => outage[TOPICS].includes(topic));
-    return event[HISTORY] === 0 && event[KIND] === outage[KIND] && includesStart && sharesTopic;
+    const endKind = END_KINDS[kinds[outage[KIND]]];
+    const isRelated = endKind ? kinds[event[KIND]] === endKind : event[KIND] === outage[KIND] && sharesTopic;
+    return event[HISTORY] === 0 && includesStart && isRelated;
   });
   if (index !== undefined) pick(index, { scroll: true });
 
@@ -284,7 +289,7 @@ function resetFilters() {
 // createKindCheckboxes adds a checkbox for each kind of event that occurs.
 function createKindCheckboxes() {
   const counts = kinds.map(() => 0);
-  for (const event of events) {
+  for (const event of events.concat(clientOutages.filter((outage) => kinds[outage[KIND]] in END_KINDS))) {
     counts[event[KIND]]++;
   }
 

@@ -64,11 +64,16 @@ const laneIndexByID = new Map(lanes.map((lane, index) => [lane.id, index]));
 
 // The time axis
 
+// The axis shows these outages at their real length. Without a quorum or before a fencing, the log has no events.
+const clientOutages = DATA.outages.map(({ event }) => event).filter((event) => {
+  return event[TIME] > 0 && (event[TOPICS].length > 0 || kinds[event[KIND]] === "quorum-leaderless");
+});
+
 // findPeriod returns the first and last time of the log, which are at least a second apart.
 function findPeriod() {
   let from = Infinity;
   let to = -Infinity;
-  for (const event of timedEvents) {
+  for (const event of timedEvents.concat(clientOutages)) {
     from = Math.min(from, event[TIME]);
     to = Math.max(to, event[LAST_TIME]);
   }
@@ -83,25 +88,27 @@ function findPeriod() {
 
 const period = findPeriod();
 
-// findIdlePeriods returns the long periods without events, in order. Multiplying the duration of
-// a period by its scale gives its length on the axis.
+// findIdlePeriods returns the long periods without events and outages, in order. Multiplying the
+// duration of a period by its scale gives its length on the axis.
 function findIdlePeriods() {
   const MIN_COMPRESSION = 8; // a gap that would shrink by a smaller factor keeps its length
 
   const eventTimes = timedEvents.map((event) => event[TIME]);
   const termTimes = terms.flatMap((term) => [term.from, term.to]);
-  const times = eventTimes.concat(termTimes, period.from, period.to);
-  times.sort((a, b) => a - b);
+  const activities = eventTimes.concat(termTimes, period.from, period.to).map((time) => [time, time])
+    .concat(clientOutages.map((event) => [event[TIME], event[LAST_TIME]]));
+  activities.sort((a, b) => a[0] - b[0]);
 
   const gaps = [];
-  let busyTime = 0;
-  for (let i = 1; i < times.length; i++) {
-    const duration = times[i] - times[i - 1];
+  let busyTime = period.to - period.from;
+  let busyUntil = period.from;
+  for (const [from, to] of activities) {
+    const duration = from - busyUntil;
     if (duration > SECOND) {
-      gaps.push({ from: times[i - 1], to: times[i], duration });
-    } else {
-      busyTime += duration;
+      gaps.push({ from: busyUntil, to: from, duration });
+      busyTime -= duration;
     }
+    busyUntil = Math.max(busyUntil, to);
   }
 
   const length = compressedGapLength(gaps, busyTime);

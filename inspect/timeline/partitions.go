@@ -78,7 +78,7 @@ func (o *observer) reportTransition(t *image.Transition) {
 	if o.isSelected && o.isMatch {
 		o.reportChangedFields(t)
 	}
-	o.judgeTransition(t.Topic, before, after)
+	o.followTransition(t.Topic, before, after)
 }
 
 // reportChangedFields queues the events for the fields that a selected transition changes.
@@ -184,8 +184,6 @@ const (
 
 // reportLeaderChange reports a clean or unclean election, or the loss of the leader.
 func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.Partition) {
-	o.trackDeposed(before.Leader)
-
 	nodes := []int32{before.Leader, after.Leader}
 	previousLeader := max(before.Leader, image.NoLeader) // all negative IDs mean the same
 	switch {

@@ -50,6 +50,7 @@ func rowOf(e *Event) pageRow {
 
 // row returns o as a row that lasts from its start to its end.
 func (o *Outage) row() *pageRow {
+	o.sortPartitions()
 	row := &pageRow{
 		offset:     o.Offset,
 		lastOffset: o.EndOffset,

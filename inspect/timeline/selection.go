@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // unreliableLogKinds are the kinds that show that events may be missing or contradictory, which
@@ -25,7 +26,7 @@ func (o *Options) wantsExtra(e *Event) bool {
 }
 
 // newTopicFilter returns a filter for one replay, or nil if the partitions of all topics are needed.
-func (t *Timeline) newTopicFilter() *metadata.TopicFilter {
+func (t *Timeline) newTopicFilter(o *observer) *metadata.TopicFilter {
 	excludesTopics := t.opts.Topic != nil || t.opts.User != ""
 
 	// The health chart counts the partitions of all topics.
@@ -35,7 +36,10 @@ func (t *Timeline) newTopicFilter() *metadata.TopicFilter {
 	return &metadata.TopicFilter{Selects: func(topic *metadata.TopicRecord) bool {
 		isAllowed := t.opts.AllowsTopic(topic.Name, topic.TopicId)
 		t.HasTopic = t.HasTopic || isAllowed
-		return isAllowed
+
+		// Older records do not show by themselves that a crashed broker was a leader; see [metadata.MovesLeader].
+		level := o.state().Features[image.MetadataVersionFeature]
+		return isAllowed || o.listsStalls && level > 0 && level < release.LevelDirectories
 	}}
 }
 

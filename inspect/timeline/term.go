@@ -15,8 +15,6 @@ type Term struct {
 	History int `json:"history"` // an index into [Timeline.Histories]
 
 	firstOffset, lastOffset int64 // of the first and last record
-	lastTime                int64 // of the last record; earlier than To if the clock was set back
-	endsInDamage            bool  // the records after the last one are unreadable, so To may be too early
 }
 
 // trackTerm extends the latest term by the current record, or starts a new term if the
@@ -49,9 +47,5 @@ func (o *observer) continuesTerm(r *metalog.Record) bool {
 func (o *observer) extendTerm(r *metalog.Record) {
 	term := &o.terms[len(o.terms)-1]
 	term.To = max(term.To, r.Timestamp)
-	if r.Offset >= term.lastOffset {
-		term.lastOffset = r.Offset
-		term.lastTime = r.Timestamp
-	}
-	term.endsInDamage = false
+	term.lastOffset = max(term.lastOffset, r.Offset)
 }

@@ -126,7 +126,7 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 	if topic == nil {
 		return
 	}
-	o.outages.endTopic(topic.ID, o.position(), Removed)
+	o.outages.releaseTopic(topic, o.position())
 	if o.tracksHealth {
 		for p := range topic.Partitions() {
 			o.health.remove(&p)
@@ -189,7 +189,7 @@ func (o *observer) reportNewPartition(topic *image.Topic, p *image.Partition) {
 		key := foldKey{kind: PartitionsAdded, format: "added %s to topic %s", group: topic.Name}
 		o.fold(topic, p.ID, key, topic.Name, nil)
 	}
-	o.judgeTransition(topic, nil, p)
+	o.followTransition(topic, nil, p)
 }
 
 // continuesCreation reports whether a partition is the next one of the topic that is being

@@ -74,9 +74,10 @@ type Resolver struct {
 	uncapped []int32 // the result of [image.Image.UncappedBrokers]
 
 	// These fields cache the lookups, which would otherwise be repeated per partition.
-	topic     string                     // most recently used topic
-	overrides map[string]string          // configs of that topic
-	inherited map[nodeConfig]configValue // values for topics that do not override them
+	topic     string                // most recently used topic
+	overrides map[string]string     // configs of that topic
+	minISRs   map[int32]minISRValue // by leader, for the topics that do not override it
+	unclean   *configValue          // likewise, for the active controller
 }
 
 // A configValue is the effective value of a config.
@@ -85,19 +86,13 @@ type configValue struct {
 	isAssumed bool // nothing sets the config, so text is Kafka's default
 }
 
-// A nodeConfig identifies a config as seen by the node that applies it.
-type nodeConfig struct {
-	key  string
-	node int32
-}
-
 // NewResolver returns a resolver for the topics in state. It does not notice later changes.
 func NewResolver(state *image.Image, static StaticConfigs) Resolver {
 	return Resolver{
-		state:     state,
-		static:    static,
-		uncapped:  state.UncappedBrokers(),
-		inherited: map[nodeConfig]configValue{},
+		state:    state,
+		static:   static,
+		uncapped: state.UncappedBrokers(),
+		minISRs:  map[int32]minISRValue{},
 	}
 }
 
@@ -106,12 +101,29 @@ func NewResolver(state *image.Image, static StaticConfigs) Resolver {
 //
 // The linter has no partitions, and compares the defaults instead.
 func (c *Resolver) MinISR(topic string, p *image.Partition) (required int, isAssumed bool) {
-	value := c.lookUp(topic, MinISR, DefaultMinISR, p.Leader)
-	configured, _ := strconv.Atoi(value.text) // a value that is not a number requires no replicas
-	if slices.Contains(c.uncapped, p.Leader) {
-		return configured, value.isAssumed
+	var value minISRValue
+	if text, ok := c.Overrides(topic)[MinISR]; ok {
+		value = parseMinISR(configValue{text: text})
+	} else if value, ok = c.minISRs[p.Leader]; !ok {
+		value = parseMinISR(c.brokerConfig(MinISR, DefaultMinISR, p.Leader))
+		c.minISRs[p.Leader] = value
 	}
-	return min(configured, len(p.Replicas)), value.isAssumed
+
+	if slices.Contains(c.uncapped, p.Leader) {
+		return value.replicas, value.isAssumed
+	}
+	return min(value.replicas, len(p.Replicas)), value.isAssumed
+}
+
+// A minISRValue is a parsed value of [MinISR].
+type minISRValue struct {
+	replicas  int
+	isAssumed bool
+}
+
+func parseMinISR(value configValue) minISRValue {
+	replicas, _ := strconv.Atoi(strings.TrimSpace(value.text)) // a value that is not a number requires no replicas
+	return minISRValue{replicas: replicas, isAssumed: value.isAssumed}
 }
 
 // IsShortOfReplicas reports whether the ISR of p lacks a replica, or is complete but below [MinISR].
@@ -133,8 +145,13 @@ func (c *Resolver) IsShortOfReplicas(topic string, p *image.Partition) bool {
 //
 // A recovery instead finds every place that enables unclean elections, in order to disable them.
 func (c *Resolver) AllowsUncleanElection(topic string) (isAllowed, isAssumed bool) {
-	value := c.lookUp(topic, Unclean, DefaultUnclean, c.state.Leader.ID)
-	return strings.EqualFold(value.text, "true"), value.isAssumed
+	if text, ok := c.Overrides(topic)[Unclean]; ok {
+		return strings.EqualFold(text, "true"), false
+	}
+	if c.unclean == nil {
+		c.unclean = new(c.brokerConfig(Unclean, DefaultUnclean, c.state.Leader.ID))
+	}
+	return strings.EqualFold(c.unclean.text, "true"), c.unclean.isAssumed
 }
 
 // Overrides returns the configs that the topic itself sets.
@@ -149,21 +166,6 @@ func (c *Resolver) Overrides(topic string) map[string]string {
 func (c *Resolver) Select(topic string, overrides map[string]string) {
 	c.topic = topic
 	c.overrides = overrides
-}
-
-// lookUp returns the effective value of a topic config on the node that applies it.
-func (c *Resolver) lookUp(topic, key, kafkaDefault string, node int32) configValue {
-	if text, ok := c.Overrides(topic)[key]; ok {
-		return configValue{text: text}
-	}
-
-	cacheKey := nodeConfig{key: key, node: node}
-	value, ok := c.inherited[cacheKey]
-	if !ok {
-		value = c.brokerConfig(key, kafkaDefault, node)
-		c.inherited[cacheKey] = value
-	}
-	return value
 }
 
 // brokerConfig returns the first value of key among the node's dynamic configs, the

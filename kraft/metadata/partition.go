@@ -46,6 +46,36 @@ func IsPartitionChange(value []byte) bool {
 	return len(value) >= headerSize && value[apiKeyOffset] == partitionChangeKey
 }
 
+// MovesLeader reports whether value is a PartitionChangeRecord that is certain to change the leader, or to
+// belong to a reassignment. Before version 1, Kafka also repeats the leader whenever an ISR shrinks.
+func MovesLeader(value []byte) bool {
+	if !IsPartitionChange(value) || !hasPartitionPrefix(value) {
+		return false
+	}
+
+	// All other fields are tagged, and only the ISR has a lower tag than the leader.
+	const isrTag, leaderTag = 0, 1
+	fields := value[partitionStateOffset:]
+	fields = fields[min(1, len(fields)):] // the number of tags
+	if len(fields) > 1 && fields[0] == isrTag {
+		size, length := binary.Uvarint(fields[1:])
+		if length <= 0 || size > uint64(len(fields)-1-length) {
+			return false
+		}
+		fields = fields[1+length+int(size):]
+	}
+	if len(fields) < 2+int32Size || fields[0] != leaderTag {
+		return false
+	}
+	r := PartitionChangeRecord{Leader: int32(binary.BigEndian.Uint32(fields[2:]))}
+	return r.MovesLeader(int16(value[versionOffset]))
+}
+
+// MovesLeader is like the function [MovesLeader], for a decoded record of the given version.
+func (x *PartitionChangeRecord) MovesLeader(version int16) bool {
+	return x.Leader == -1 || x.Leader >= 0 && version >= 1
+}
+
 // IsValidPartitionRecord reports whether value is certain to be a valid partition record.
 func IsValidPartitionRecord(value []byte) bool {
 	return hasPartitionPrefix(value) && IsCertainlyValid(value)

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kraftctl/kraftctl/access/clusterstate"
 	"github.com/kraftctl/kraftctl/access/source"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -34,6 +35,7 @@ type timelineFlags struct {
 	html   cli.HTMLFile
 	kinds  []string // the unvalidated form of Options.Kinds
 	limit  int
+	config string // a server.properties, or empty
 
 	// These are the unvalidated forms of parts of Options.Selection.
 	topic     string
@@ -58,8 +60,9 @@ The timeline shows elections, fenced and restarted brokers, failed log directori
 partitions and snapshots. It also shows changes to topics, configurations, ACLs, quotas, users,
 features and voters.
 
-A summary counts the changes of each kind, and lists the gaps without a quorum leader and the
-outages of partitions, brokers and log directories. On a terminal, it follows the events.
+A summary shows how long the quorum had no leader, how long each topic could not be written, and
+which faults caused that. It then lists the outages, and counts the events of each kind. On a
+terminal, the summary follows the events.
 
 Text output has the latest 200 events and the 10 longest outages of each kind; --limit 0 lists all.
 With --output json, the result has all "events", the "outages", and the period that was "searched".
@@ -131,6 +134,8 @@ func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 		"show only events about this `partition` (a number, or TOPIC-PARTITION)")
 	flags.Int32("broker", 0, "show only events about the broker with this `ID` or the partitions that it hosts")
 	flags.StringVar(&f.User, "user", "", "show only events about this `user` (name, User:NAME or glob)")
+	flags.StringVar(&f.config, "broker-config", "",
+		"read min.insync.replicas and broker.session.timeout.ms from this `file`, a broker's server.properties")
 	flags.IntVar(&f.limit, "limit", defaultTimelineLimit,
 		"list only this `number` of the latest events in text output; 0 lists all")
 	flags.DurationVar(&f.Fold, "fold", time.Second,
@@ -202,6 +207,9 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	}
 	search := source.Search{Within: flags.Range}
 	if err := selectTopicByID(logs, flags.topic, &flags.Options); err != nil {
+		return err
+	}
+	if err := clusterstate.ConfigureTimeline(clusterStateEnv(app), &flags.Options, paths, flags.config); err != nil {
 		return err
 	}
 
