@@ -64,7 +64,7 @@ const laneIndexByID = new Map(lanes.map((lane, index) => [lane.id, index]));
 
 // The time axis
 
-// The axis shows these outages at their real length. Without a quorum or before a fencing, the log has no events.
+// These outages are never idle periods, although the log may have no events during them.
 const clientOutages = DATA.outages.map(({ event }) => event).filter((event) => {
   return event[TIME] > 0 && (event[TOPICS].length > 0 || kinds[event[KIND]] === "quorum-leaderless");
 });
@@ -95,8 +95,9 @@ function findIdlePeriods() {
 
   const eventTimes = timedEvents.map((event) => event[TIME]);
   const termTimes = terms.flatMap((term) => [term.from, term.to]);
+  // A longer outage would leave no room for the events. It is shortened too, but labeled as an outage.
   const activities = eventTimes.concat(termTimes, period.from, period.to).map((time) => [time, time])
-    .concat(clientOutages.map((event) => [event[TIME], event[LAST_TIME]]));
+    .concat(clientOutages.map((event) => [event[TIME], event[LAST_TIME]]).filter(([from, to]) => to - from <= HOUR));
   activities.sort((a, b) => a[0] - b[0]);
 
   const gaps = [];
@@ -137,6 +138,11 @@ function compressedGapLength(gaps, busyTime) {
 }
 
 const idlePeriods = findIdlePeriods();
+
+// describeGap returns the word that labels an element of idlePeriods.
+function describeGap({ from, to }) {
+  return clientOutages.some((event) => event[TIME] < to && from < event[LAST_TIME]) ? "outage" : "quiet";
+}
 
 // positionOf converts a time to its position on the compressed axis, in milliseconds.
 function positionOf(time) {
@@ -540,7 +546,8 @@ function hatchIdlePeriods(ctx) {
 }
 
 // labelIdlePeriods writes the durations of those periods below the marks of the axis.
-function labelIdlePeriods(ctx) {
+    const label = describeGap(idle) + " " + formatDuration(idle.duration);
+    if (right - left > MIN_LABELED_WIDTH) ctx.fillText(label, left + 3, axisHeight - 9);
   const MIN_LABELED_WIDTH = 24;
 
   ctx.fillStyle = color("soft");
