@@ -32,6 +32,7 @@ var nonReportPaths = []string{
 	"inspect/timeline/recent.go",
 	"inspect/timeline/term.go",
 	"internal/fsx/mounted.go",
+	"testkit/incident/",
 	"testkit/scenario/",
 	"kraft/config/dynamic.go",
 	"kraft/coordinator/",
