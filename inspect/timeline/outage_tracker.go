@@ -500,10 +500,10 @@ func (t *outageTracker) addDeparture(d *departure) {
 
 	for _, r := range d.removals {
 		byOutcome := sliceutil.GroupBy(r.partitions, func(p partitionChange) string { return p.detail })
-		for outcome, partitions := range byOutcome {
+		for _, partitions := range byOutcome {
 			o := stall
 			o.End = r.time
-			o.Outcome = Outcome(outcome)
+			o.Outcome = Outcome(partitions[0].detail)
 			o.partitions = partitions
 			t.addEstimate(&o)
 		}

@@ -546,13 +546,13 @@ function hatchIdlePeriods(ctx) {
 }
 
 // labelIdlePeriods writes the durations of those periods below the marks of the axis.
-    const label = describeGap(idle) + " " + formatDuration(idle.duration);
-    if (right - left > MIN_LABELED_WIDTH) ctx.fillText(label, left + 3, axisHeight - 9);
+function labelIdlePeriods(ctx) {
   const MIN_LABELED_WIDTH = 24;
 
   ctx.fillStyle = color("soft");
   for (const idle of idlePeriods) {
     const { left, right } = idleBounds(idle);
-    if (right - left > MIN_LABELED_WIDTH) ctx.fillText("quiet " + formatDuration(idle.duration), left + 3, axisHeight - 9);
+    const label = describeGap(idle) + " " + formatDuration(idle.duration);
+    if (right - left > MIN_LABELED_WIDTH) ctx.fillText(label, left + 3, axisHeight - 9);
   }
 }
