@@ -59,7 +59,7 @@ func (s *Source) initArchive() tree {
 func (s *Source) openTar(archive Content) error {
 	files := s.initArchive()
 	section := archive.Reader()
-	r := tar.NewReader(section)
+	r := tar.NewReader(terminatedReader{section})
 
 	for number := 1; ; number++ {
 		header, err := r.Next()
@@ -107,6 +107,18 @@ func (s *Source) openTar(archive Content) error {
 			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 	}
+}
+
+// terminatedReader reads a tar archive, which ends with two blocks of zeros. A [tar.Reader] reads beyond
+// the last byte only if they are missing, and would mistake a cut between two entries for the end.
+type terminatedReader struct{ *io.SectionReader }
+
+func (r terminatedReader) Read(into []byte) (int, error) {
+	n, err := r.SectionReader.Read(into)
+	if n < len(into) && errors.Is(err, io.EOF) {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
 }
 
 // addHardLink adds a file that has the content of an earlier entry. tar stores each file only once,

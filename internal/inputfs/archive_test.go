@@ -214,3 +214,13 @@ func TestCloseReleasesEntriesThatWereOpenedConcurrently(t *testing.T) {
 		}
 	}
 }
+
+// A cut between two entries would otherwise show a log without its newest segments.
+func TestTarIsTruncatedAtEveryBlock(t *testing.T) {
+	const blockSize = 512
+	whole := tarball(t, "")
+	for size := blockSize; size < len(whole); size += blockSize {
+		checkOpenFails(t, writeTempFile(t, "cut.tar", whole[:size]), inputfs.Options{}, "truncated")
+	}
+	checkOpenFails(t, writeTempFile(t, "cut.tar.gz", gzipped(t, whole[:2*blockSize])), inputfs.Options{}, "truncated")
+}
