@@ -85,8 +85,8 @@ func (s *script) writePreamble(img *image.Image) {
 		features += " " + name + "=" + strconv.Itoa(int(img.Features[name]))
 	}
 	s.writeComment(features)
-	if opts.DamagedParts > 0 {
-		s.write(incompleteComment(opts.DamagedParts))
+	if !opts.IsComplete() {
+		s.write(opts.incompleteComment())
 	}
 
 	s.write("set -e\n")

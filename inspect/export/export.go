@@ -48,6 +48,8 @@ type Options struct {
 	// DamagedParts is the number of unreadable or inconsistent parts of the metadata log. If it
 	// is not zero, the export is marked as incomplete.
 	DamagedParts int
+	// HasNoRecords is true for the log of a node that has never run, whose export is incomplete too.
+	HasNoRecords bool
 
 	// The remaining fields apply only to [WriteCommands].
 
@@ -66,8 +68,8 @@ func WriteYAML(out io.Writer, img *image.Image, opts Options) error {
 		separator: "\n---\n",
 		suffix:    "\n",
 	}
-	if opts.DamagedParts > 0 {
-		format.prefix = incompleteComment(opts.DamagedParts)
+	if !opts.IsComplete() {
+		format.prefix = opts.incompleteComment()
 	}
 	return format.write(out, img, &opts)
 }
@@ -116,11 +118,16 @@ func (f documentFormat) write(out io.Writer, img *image.Image, opts *Options) er
 	return cmp.Or(encodeErr, w.Flush())
 }
 
-// incompleteComment returns the warning at the top of a YAML file or script whose metadata
-// log has the given number of damaged parts.
-func incompleteComment(damaged int) string {
-	problem := strconv.Itoa(damaged) + " parts of the metadata log are unreadable or inconsistent"
-	if damaged == 1 {
+// IsComplete reports whether the metadata log has records, and no damaged parts.
+func (o *Options) IsComplete() bool { return o.DamagedParts == 0 && !o.HasNoRecords }
+
+// incompleteComment returns the warning at the top of a YAML file or script that is not complete.
+func (o *Options) incompleteComment() string {
+	problem := strconv.Itoa(o.DamagedParts) + " parts of the metadata log are unreadable or inconsistent"
+	switch o.DamagedParts {
+	case 0:
+		problem = "the metadata log has no records"
+	case 1:
 		problem = "part of the metadata log is unreadable or inconsistent"
 	}
 	return "# INCOMPLETE: " + problem + ", so exported objects may be missing or stale.\n"

@@ -73,7 +73,7 @@ func newOrigin(img *image.Image, opts *Options) *origin {
 	doc.Spec.Offset = img.Provenance.Offset
 	doc.Spec.Epoch = img.Provenance.Epoch
 	doc.Spec.Time = text.FormatTime(img.Provenance.Timestamp)
-	doc.Spec.Complete = opts.DamagedParts == 0
+	doc.Spec.Complete = opts.IsComplete()
 	doc.Spec.Kinds = slices.Sorted(slices.Values(opts.Kinds))
 	doc.Spec.Features = img.Features
 	return doc
