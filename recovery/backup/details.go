@@ -54,6 +54,10 @@ type Details struct {
 	// LacksLog is true if the archive has neither a segment nor a snapshot.
 	LacksLog bool `json:"lacksMetadataLog,omitempty"`
 
+	// Staleness says that the node is running, but has long stopped receiving metadata, or is empty.
+	// The log is intact, so the manifest has this only as one of the Warnings.
+	Staleness string `json:"-"`
+
 	// LogError and Scheduled are the fields of [ondisk.BackupDetails].
 	LogError  string `json:"error,omitempty"`
 	Scheduled bool   `json:"scheduled,omitempty"`

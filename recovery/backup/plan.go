@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -136,7 +137,44 @@ func planConsistentCopy(node *nodeReader, identity *nodeIdentity, opts Options) 
 	}
 	plan.Details.Whole = opts.Whole
 	plan.Details.describeTrimming(files, trimmed, log.extent)
+	if isStale(node, log.extent.LastTime) {
+		plan.Details.Staleness = "Kafka is running, but the newest metadata record is from " +
+			text.FormatTime(log.extent.LastTime)
+		plan.Details.warnf("%s", plan.Details.Staleness)
+	}
 	return plan, nil
+}
+
+// maxIdleTime is how long the log of a running node may go without a record. It allows for a wrong clock.
+const maxIdleTime = 24 * time.Hour
+
+// isStale reports whether a running node has stopped receiving metadata. lastTime is the time of its
+// last record in Unix milliseconds, or negative if that is unknown.
+func isStale(node *nodeReader, lastTime int64) bool {
+	if node.Facts == nil || !node.Facts.Node.Running {
+		return false // a stopped node and a copy can have any age, and a leader's log is the newest
+	}
+	if lastTime <= 0 {
+		return false
+	}
+	if node.Facts.Time.Sub(time.UnixMilli(lastTime)) <= maxIdleTime {
+		return false
+	}
+	return hasNoOpRecord(node.log) // with metadata.max.idle.interval.ms=0, an idle leader writes nothing
+}
+
+// hasNoOpRecord reports whether a readable part of the segments has a NoOpRecord.
+func hasNoOpRecord(log *metalog.Log) bool {
+	if len(log.Segments) == 0 {
+		return false
+	}
+	span := metalog.Span{From: log.Segments[0].Offset, To: metalog.End, Known: true}
+	for record := range log.Records(span, metalog.SkipNoOps()) {
+		if _, isNoOp := record.Record.(*metadata.NoOpRecord); isNoOp {
+			return true
+		}
+	}
+	return false
 }
 
 // assemblePlan returns the plan that archives files, whose records log describes.

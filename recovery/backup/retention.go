@@ -18,7 +18,7 @@ const (
 
 // Retain decides about each of the older backups of a series, which must be sorted with the newest first.
 // limit is the number of backups to keep, including latest, or 0 to keep all. A backup without an intact
-// metadata log supersedes nothing.
+// metadata log supersedes nothing, and neither does a stale one.
 func Retain(latest *Details, older []*Details, limit int) []Decision {
 	decisions := make([]Decision, len(older))
 	next := -1 // the index of the next backup whose end is known, or -1 for latest
@@ -55,6 +55,9 @@ func Retain(latest *Details, older []*Details, limit int) []Decision {
 		}
 		if !latest.HasIntactLog() {
 			continue // a backup without an intact log cannot replace an older one
+		}
+		if latest.Staleness != "" {
+			continue // after enough runs, the series would have nothing but copies of this state
 		}
 		decisions[i] = Delete
 	}

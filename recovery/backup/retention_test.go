@@ -28,6 +28,7 @@ func takeSeries(limit int, backups ...*Details) []int64 {
 func TestRetain(t *testing.T) {
 	at := func(end int64, epoch int32) *Details { return &Details{EndOffset: end, LastEpoch: epoch} }
 	other := &Details{ClusterID: "other", EndOffset: 5}
+	stale := &Details{EndOffset: 30, LastEpoch: 1, Staleness: "old"}
 
 	tests := []struct {
 		name    string
@@ -38,6 +39,7 @@ func TestRetain(t *testing.T) {
 		{"a growing log", 2, []*Details{at(10, 1), at(20, 1), at(30, 2), at(40, 2)}, []int64{30, 40}},
 		{"no limit", 0, []*Details{at(10, 1), at(20, 1), at(30, 1)}, []int64{10, 20, 30}},
 		{"another cluster", 1, []*Details{at(10, 1), other, at(20, 1), at(30, 1)}, []int64{5, 30}},
+		{"a stale log", 2, []*Details{at(10, 1), at(20, 1), stale, stale}, []int64{10, 20, 30, 30}},
 		{"an empty log", 1, []*Details{at(10, 1), at(0, 0), at(0, 0)}, []int64{10, 0, 0}},
 		{"a shrunken log", 2, []*Details{at(40, 1), at(50, 1), at(10, 1), at(20, 1)}, []int64{40, 50, 10, 20}},
 		{
