@@ -111,9 +111,6 @@ func (o *observer) observeBrokerChange(id int32) {
 	o.trackFencing(id, broker.Fenced)
 	if o.recent != nil {
 		o.recent.abandonments.observeChange(&old, broker)
-		if old.Fenced && !broker.Fenced {
-			o.recent.elections.observeUnfencing(id)
-		}
 	}
 
 	o.reportFencing(&old, broker)

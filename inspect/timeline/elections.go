@@ -16,8 +16,8 @@ type UncleanElection struct {
 	Leader      int32           `json:"leaderId"`
 	LeaderEpoch int32           `json:"leaderEpoch"`
 
-	// Absent lists the brokers that may have had more records than Leader, and whose replica has been
-	// offline ever since. When such a broker returns, it truncates its log to match the leader's.
+	// Absent lists the brokers that may have had more records than Leader, and have not been in the ISR
+	// since. A replica truncates its log to match the leader's before it rejoins the ISR.
 	Absent []int32 `json:"absentNodeIds,omitempty"`
 }
 
@@ -25,11 +25,16 @@ type UncleanElection struct {
 type electionFinder struct {
 	found []UncleanElection
 
-	// awaited has, for each broker, the indexes of the elections that list it as absent.
-	awaited map[int32][]int
+	// awaited has, for each partition, the indexes of the elections that list a broker as absent.
+	awaited map[electedPartition][]int
 
 	// outageEpoch is the Raft epoch in which Kafka last took a partition offline.
 	outageEpoch int32
+}
+
+type electedPartition struct {
+	topicID metadata.UUID
+	number  int32
 }
 
 // observeOutage records that a partition has lost its leader.
@@ -40,9 +45,7 @@ func (f *electionFinder) observeOutage(step *metalog.Step) {
 }
 
 // observeElection records an unclean election. before has only the fields that the log shows.
-func (f *electionFinder) observeElection(
-	step *metalog.Step, state *image.Image, topic *image.Topic, before, after *image.Partition,
-) {
+func (f *electionFinder) observeElection(step *metalog.Step, topic *image.Topic, before, after *image.Partition) {
 	// The only replica of a partition is elected in this way after every crash, and truncates no other log.
 	// Until the first outage after a recovery, the last known leaders are those of the recovery plan.
 	isLastKnownLeader := slices.Contains(before.LastKnownELR, after.Leader)
@@ -65,20 +68,28 @@ func (f *electionFinder) observeElection(
 		LeaderEpoch: after.LeaderEpoch,
 	}
 	for _, id := range ahead {
-		broker := state.Brokers[id]
-		isOnline := broker != nil && !broker.Fenced && broker.HasOnlineReplica(after)
-		if id != after.Leader && !isOnline {
+		if id != after.Leader {
 			election.Absent = append(election.Absent, id)
-			f.awaited[id] = append(f.awaited[id], len(f.found))
 		}
 	}
+	key := electedPartition{topic.ID, after.ID}
+	f.awaited[key] = append(f.awaited[key], len(f.found))
 	f.found = append(f.found, election)
 }
 
-// observeUnfencing records that a broker has returned, and has therefore truncated its logs.
-func (f *electionFinder) observeUnfencing(broker int32) {
-	for _, i := range f.awaited[broker] {
-		f.found[i].Absent = slices.DeleteFunc(f.found[i].Absent, func(id int32) bool { return id == broker })
+// observeISR records that the members of a partition's ISR have truncated their logs.
+func (f *electionFinder) observeISR(topic *image.Topic, partition *image.Partition) {
+	if len(f.awaited) == 0 {
+		return
 	}
-	delete(f.awaited, broker)
+	isInSync := func(id int32) bool { return slices.Contains(partition.ISR, id) }
+	key := electedPartition{topic.ID, partition.ID}
+	isAwaited := false
+	for _, i := range f.awaited[key] {
+		f.found[i].Absent = slices.DeleteFunc(f.found[i].Absent, isInSync)
+		isAwaited = isAwaited || len(f.found[i].Absent) > 0
+	}
+	if !isAwaited {
+		delete(f.awaited, key)
+	}
 }

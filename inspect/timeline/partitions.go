@@ -135,6 +135,9 @@ func (c isrChange) foldKey(brokers []int32) foldKey {
 // reportISRChange reports the brokers that left or joined the ISR.
 func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Partition) {
 	partition := partitionChange{topic: topic.Name, partition: after.ID}
+	if o.recent != nil {
+		o.recent.elections.observeISR(topic, after)
+	}
 
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], before.ISR, after.ISR)
 	if left := o.scratchIDs; len(left) > 0 && o.wants(ISRShrunk) {
@@ -206,7 +209,7 @@ func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.P
 		key := foldKey{kind: LeaderUnclean, format: uncleanFormat(before, after), previousLeader: previousLeader}
 		o.fold(topic, after.ID, key, o.describeNewLeader(topic, after), nodes)
 		if o.recent != nil {
-			o.recent.elections.observeElection(o.step, o.state(), topic, before, after)
+			o.recent.elections.observeElection(o.step, topic, before, after)
 		}
 
 	case o.wants(LeaderMoved):

@@ -112,7 +112,7 @@ func fetchRecentChanges(connector Connector, leader kafka.Options, state *image.
 	}
 	doubt := recent.Doubt
 	if recent.MayLackElections(state) {
-		doubt = cmp.Or(doubt, "a stopped broker may have records that an unclean election has dropped")
+		doubt = cmp.Or(doubt, "an offline replica may have records that an unclean election has dropped")
 		read = func(log *metalog.Log) (err error) {
 			recent, err = timeline.ReadRecentFrom(log, end, 0)
 			return err

@@ -27,10 +27,11 @@ var uncleanElection = finding.Register(finding.Rule{
 	Impact:   finding.Degraded,
 	What: "Kafka elected a partition leader that may have lacked records: an out-of-sync replica, or the last known " +
 		"leader after an unclean shutdown. The election was in the last hour, or a broker that may still have " +
-		"those records has not returned since.",
+		"those records has not rejoined the ISR since.",
 	Why: "Acknowledged records that the new leader lacked are lost, and consumers may have reset their offsets. " +
 		"Every other replica deletes those records when its broker starts.",
-	Fix: "If a previous leader is still stopped, copy its partition directories before you start it.\n" +
+	Fix: "If a previous leader is stopped or has a failed disk, copy its partition directories before you start " +
+		"or restart it.\n" +
 		"Have the producers send the lost records again.",
 })
 
@@ -53,10 +54,15 @@ var PreviousLeadersCheck = &check.Check{
 	Cluster: checkPreviousLeaders,
 }
 
-// A lastCopy is a replica on an absent broker that may have records which the new leader lacks.
+// A lastCopy is a replica that may have records which the new leader lacks, because it has not been in
+// the ISR since the election.
 type lastCopy struct {
 	broker    int32
 	partition string
+
+	// truncatedBy is the action that makes the replica follow the leader. It is empty if the broker
+	// serves the replica, and so needs no action.
+	truncatedBy finding.Verb
 
 	// If the disks of both brokers were read, only the replica has the offsets from first to last.
 	isCompared  bool
@@ -104,6 +110,9 @@ func reportUncleanElections(p *check.Pass, isSelected func(timeline.UncleanElect
 		})
 		name := metadata.PartitionName(topic.Name, election.Partition)
 		endangered := findLastCopies(p, election, name)
+		for i, c := range endangered {
+			endangered[i].truncatedBy = truncatingAction(p, state.Brokers[c.broker], &partition)
+		}
 		if !isSelected(election, endangered) {
 			continue
 		}
@@ -166,6 +175,20 @@ func findLastCopies(p *check.Pass, election timeline.UncleanElection, partition 
 	return copies
 }
 
+// truncatingAction returns [lastCopy.truncatedBy]. broker is nil if it is not registered.
+func truncatingAction(p *check.Pass, broker *image.Broker, partition *image.Partition) finding.Verb {
+	if broker == nil || broker.Fenced {
+		return finding.VerbStart
+	}
+	if n := p.LocalNode(broker.ID); n != nil && !n.Facts.MayBeServing() {
+		return finding.VerbStart // the controllers have not fenced the broker yet
+	}
+	if !broker.HasOnlineReplica(partition) {
+		return finding.VerbRestart // a broker uses a repaired disk only after a restart
+	}
+	return ""
+}
+
 // describeLastCopies returns a line of evidence for each broker.
 func describeLastCopies(copies []lastCopy) []string {
 	var lines []string
@@ -203,9 +226,6 @@ func saveRecordsFix(copies []lastCopy) finding.Fix {
 			"Have the producers send any deleted records again.")
 	}
 
-	brokers := sliceutil.Map(copies, func(c lastCopy) int32 { return c.broker })
-	slices.Sort(brokers)
-	brokers = slices.Compact(brokers)
 	partitions := sliceutil.Map(copies, func(c lastCopy) string { return c.partition })
 	slices.Sort(partitions)
 	partitions = slices.Compact(partitions)
@@ -217,16 +237,31 @@ func saveRecordsFix(copies []lastCopy) finding.Fix {
 		directories = "the partition directory of " + text.And(partitions)
 	}
 
-	names := text.Nodes("broker", brokers)
-	fix := finding.Forbidf(finding.Start(brokers...),
-		"Do not start %s yet, because Kafka will delete the records that the new leader lacks.", names).
-		Thenf("On %s, copy %s to a place outside log.dirs.", names, directories).
-		Then(advice.StartNodesFix("broker", brokers...)).
+	const reason = "because Kafka will delete the records that the new leader lacks"
+	stopped := brokersOf(copies, func(c lastCopy) bool { return c.truncatedBy == finding.VerbStart })
+	withFailedDisk := brokersOf(copies, func(c lastCopy) bool { return c.truncatedBy == finding.VerbRestart })
+	all := brokersOf(copies, func(lastCopy) bool { return true })
+
+	var fix, resume finding.Fix
+	if len(stopped) > 0 {
+		fix = finding.Forbidf(finding.Start(stopped...), "Do not start %s yet, %s.",
+			text.Nodes("broker", stopped), reason)
+		resume = advice.StartNodesFix("broker", stopped...)
+	}
+	if len(withFailedDisk) > 0 {
+		names := text.Nodes("broker", withFailedDisk)
+		fix = fix.Then(finding.Forbidf(finding.Start(withFailedDisk...), "Do not restart %s yet, %s.", names, reason)).
+			Thenf("Make the failed disk of %s readable again, and keep its files.", names)
+		resume = resume.Thenf("Restart %s.", names).Does(finding.Restart(withFailedDisk...))
+	}
+	fix = fix.Thenf("On %s, copy %s to a place outside log.dirs.", text.Nodes("broker", all), directories).
+		Then(resume).
 		Thenf("Print the copied records with kafka-dump-log.sh --print-data-log, and produce the lost records again.")
 
 	// The prohibition suppresses the advice for a lost broker, so it must be able to end without that broker.
-	mayBeLost := sliceutil.Reject(brokers, func(id int32) bool {
-		return slices.ContainsFunc(copies, func(c lastCopy) bool { return c.broker == id && c.isCompared })
+	wasRead := brokersOf(copies, func(c lastCopy) bool { return c.isCompared })
+	mayBeLost := brokersOf(copies, func(c lastCopy) bool {
+		return c.truncatedBy != "" && !slices.Contains(wasRead, c.broker)
 	})
 	if len(mayBeLost) == 0 {
 		return fix
@@ -235,8 +270,18 @@ func saveRecordsFix(copies []lastCopy) finding.Fix {
 	if len(mayBeLost) > 1 {
 		subject = "one of " + subject
 	}
+	if len(withFailedDisk) > 0 {
+		subject = "the disk of " + subject
+	}
 	return fix.Casef("If %s is permanently lost", subject).
 		Thenf("Reassign its replicas of these partitions to other brokers, then run 'kraftctl doctor' again.")
+}
+
+// brokersOf returns the sorted IDs of the brokers that have one of the selected copies.
+func brokersOf(copies []lastCopy, isSelected func(lastCopy) bool) []int32 {
+	ids := sliceutil.Map(sliceutil.Filter(copies, isSelected), func(c lastCopy) int32 { return c.broker })
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // allowsUncleanElections reports whether the running cluster will elect out-of-sync replicas of one of the
